@@ -32,11 +32,11 @@ const lockIn = (folder: string): LockedPackages =>
 /** `pinned` replaces entries of the checkout's lock file. Throws if npm has had to choose a version. */
 export function installLocked(folder: string, pinned: LockedPackages = {}): void {
   const checkout = lockIn(ROOT);
-  const { dependencies = {} } = checkout['']!;
+  const { dependencies = {}, optionalDependencies = {} } = checkout['']!;
   const { [TESTED]: _, ...packages } = neededBy(readJson(folder, 'package.json'), {
     ...checkout,
     ...pinned,
-    [TESTED]: { dependencies },
+    [TESTED]: { dependencies, optionalDependencies },
   });
   const registry = npm(folder, 'config', 'get', 'registry').trim().replace(/\/$/, '');
   const lock = JSON.stringify({ lockfileVersion: 3, packages: withAddresses(packages, registry) });

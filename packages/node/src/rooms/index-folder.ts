@@ -1,32 +1,48 @@
-/** Where a room server keeps its index. */
+/** Where a room server keeps its stores. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import type { Volume } from '@odradek/ports';
+import { join, resolve } from 'node:path';
+import type { Logger, Volume } from '@odradek/ports';
+import { createMemoryEngine, type Engine } from '@odradek/rooms/store';
 import { createMemoryVolume } from '@odradek/storage/memory';
 import { DERIVED_FOLDER, openNodeVolume } from '@odradek/storage/node';
 import { openAfterHandover, type Handover } from '../handover.ts';
-import { createNodeRandom } from '../host.ts';
+import { createNodeCrc32c, createNodeRandom } from '../host.ts';
+import { openSqliteEngine } from './sqlite/engine.ts';
 
 export type IndexPlace = { readonly dataDir: string } | 'memory' | 'temporary';
 
 export interface IndexFolder {
+  /** Whoever opens a table closes the engine before the folder. */
+  readonly engine: Engine;
+  /** Holds the folder's lock, and has the index of an earlier version. */
   readonly volume: Volume;
   close(): Promise<void>;
 }
 
-export async function openIndexFolder(place: IndexPlace, handover: Handover): Promise<IndexFolder> {
-  if (place === 'temporary') {
-    const directory = await mkdtemp(join(tmpdir(), 'odradek-rooms-'));
-    const volume = await openNodeVolume({ directory });
-    const remove = (): Promise<void> => rm(directory, { recursive: true, force: true });
-    return { volume, close: () => volume.close().finally(remove) };
+export async function openIndexFolder(
+  place: IndexPlace,
+  handover: Handover,
+  logger: Logger,
+): Promise<IndexFolder> {
+  if (place === 'memory') {
+    const volume = createMemoryVolume({ random: createNodeRandom() });
+    return { engine: createMemoryEngine(), volume, close: () => volume.close() };
   }
-  const volume =
-    place === 'memory'
-      ? createMemoryVolume({ random: createNodeRandom() })
-      : await openAfterHandover(handover, () =>
-          openNodeVolume({ directory: join(place.dataDir, DERIVED_FOLDER, 'rooms') }),
-        );
-  return { volume, close: () => volume.close() };
+  const directory =
+    place === 'temporary'
+      ? await mkdtemp(join(tmpdir(), 'odradek-rooms-'))
+      : resolve(place.dataDir, DERIVED_FOLDER, 'rooms');
+  const volume = await openAfterHandover(handover, () => openNodeVolume({ directory }));
+  const close = (): Promise<void> =>
+    volume.close().finally(async () => {
+      if (place === 'temporary') await rm(directory, { recursive: true, force: true });
+    });
+  try {
+    const engine = await openSqliteEngine({ directory, crc32c: createNodeCrc32c(), logger });
+    return { engine, volume, close };
+  } catch (error) {
+    await close();
+    throw error;
+  }
 }

@@ -12,7 +12,7 @@ import { messageOf } from '@odradek/ports/errors';
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import { isApp, type App } from '@odradek/rooms/app';
 import { startRoomServer, type RoomServer } from '@odradek/rooms/server';
-import { createMemoryEngine, openStores } from '@odradek/rooms/store';
+import { openStores } from '@odradek/rooms/store';
 import { createOriginCheck } from '@odradek/transport/websocket';
 import { attachTo, checkPath } from '../entrances/attach.ts';
 import { SharedPortClaim } from '../entrances/shared-port.ts';
@@ -23,7 +23,7 @@ import type {
   WebListener,
 } from '../entrances/web-listener.ts';
 import { HANDOVER_KEY, type Handover } from '../handover.ts';
-import { createNodeClock, createNodeCrc32c, createNodeRandom } from '../host.ts';
+import { createNodeClock, createNodeRandom } from '../host.ts';
 import type { MonitorSource } from '../monitor.ts';
 import { connectToOwnCluster, type OwnCluster } from '../own-cluster/connect.ts';
 import { BrokerConfigError } from '../running-broker.ts';
@@ -209,12 +209,11 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
   ): Promise<void> {
     const { app, logger } = this.#options;
     try {
-      this.#folder = await openIndexFolder(place, this.#handover);
+      this.#folder = await openIndexFolder(place, this.#handover, logger);
       const stores = openStores({
-        engine: createMemoryEngine(),
+        engine: this.#folder.engine,
         clock: this.#clock,
         random: createNodeRandom(),
-
         logger,
       });
       this.#server = startRoomServer({

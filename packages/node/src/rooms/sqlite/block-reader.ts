@@ -19,18 +19,25 @@ const BLOCK_AT = `${SELECT} blocks where first <= ? order by first desc limit 1`
 const BLOCK_BEFORE = `${SELECT} blocks where first < ? order by first desc limit 1`;
 const PART = `${SELECT} parts where id = ?`;
 
-export class BlockReader {
-  readonly #connection: Connection;
-  readonly #crc32c: Crc32c;
+const covers = ({ entries, next }: Block, key: Buffer): boolean =>
+  entries.compare(key, 0) >= 0 && compare(key, next) < 0;
 
-  constructor(connection: Connection, crc32c: Crc32c) {
+export class BlockReader {
+  readonly #connection: () => Connection;
+  readonly #crc32c: Crc32c;
+  #lastGot: Block | undefined;
+
+  constructor(connection: () => Connection, crc32c: Crc32c) {
     this.#connection = connection;
     this.#crc32c = crc32c;
   }
 
+  /** Keeps the block for the next call, so the table must not change while this reader is in use. */
   get(text: string): Uint8Array | undefined {
     const key = encodeKey(text);
-    const { entries } = this.blockAt(key);
+    if (this.#lastGot === undefined || !covers(this.#lastGot, key))
+      this.#lastGot = this.blockAt(key);
+    const { entries } = this.#lastGot;
     const index = entries.countBelow(key);
     return entries.compare(key, index) === 0 ? this.#whole(entries.value(index)) : undefined;
   }
@@ -58,20 +65,20 @@ export class BlockReader {
 
   blockAt(key: Buffer): Block {
     const block = this.#block(BLOCK_AT, key);
-    if (block.entries.compare(key, 0) >= 0 && compare(key, block.next) < 0) return block;
-    throw this.#connection.damaged('a block is missing');
+    if (covers(block, key)) return block;
+    throw this.#connection().damaged('a block is missing');
   }
 
   /** The block for the keys just below `key`. */
   blockBefore(key: Buffer): Block {
     const block = this.#block(BLOCK_BEFORE, key);
     if (block.entries.compare(key, 0) > 0 && compare(key, block.next) <= 0) return block;
-    throw this.#connection.damaged('a block is missing');
+    throw this.#connection().damaged('a block is missing');
   }
 
   #block(sql: string, key: Buffer): Block {
     const block = decodeBlock(this.#data(sql, key), this.#crc32c);
-    if (block === undefined) throw this.#connection.damaged('a block has a wrong checksum');
+    if (block === undefined) throw this.#connection().damaged('a block has a wrong checksum');
     return block;
   }
 
@@ -82,13 +89,13 @@ export class BlockReader {
       parts.push(this.#data(PART, value.id + parts.length));
     const whole = parts.length === 1 ? parts[0]! : Buffer.concat(parts);
     if (this.#crc32c(whole) !== value.crc)
-      throw this.#connection.damaged('a value has a wrong checksum');
+      throw this.#connection().damaged('a value has a wrong checksum');
     return new Uint8Array(whole.buffer, whole.byteOffset, whole.length);
   }
 
   #data(sql: string, parameter: Parameter): Buffer {
-    const data = this.#connection.run(sql, parameter)?.['data'];
-    if (!ArrayBuffer.isView(data)) throw this.#connection.damaged('a row is missing');
+    const data = this.#connection().run(sql, parameter)?.['data'];
+    if (!ArrayBuffer.isView(data)) throw this.#connection().damaged('a row is missing');
     return Buffer.isBuffer(data)
       ? data
       : Buffer.from(data.buffer, data.byteOffset, data.byteLength);

@@ -46,7 +46,7 @@ export class BlockWriter {
   constructor(connection: Connection, crc32c: Crc32c) {
     this.#connection = connection;
     this.#crc32c = crc32c;
-    this.#reader = new BlockReader(connection, crc32c);
+    this.#reader = new BlockReader(() => connection, crc32c);
   }
 
   createTables(): void {

@@ -1,6 +1,6 @@
 /** The store of rooms on SQLite, with a file for each table. docs/internals/rooms-sqlite.md explains it. */
 import { join } from 'node:path';
-import { assertFileName, type Crc32c, type Logger } from '@odradek/ports';
+import type { Crc32c, Logger } from '@odradek/ports';
 import { messageOf } from '@odradek/ports/errors';
 import { createMemoryEngine, type Engine } from '@odradek/rooms/store';
 import { Semaphore } from '@odradek/storage/node';
@@ -49,8 +49,6 @@ export async function openSqliteEngine(options: SqliteEngineOptions): Promise<En
   const tables = new Map<string, SqliteTable>();
   return {
     async open(name) {
-      assertFileName(name);
-      if (name.includes('/')) throw new RangeError(`the name of the table ${name} contains "/"`);
       const file = fileNameOf(name);
       if (tables.has(file)) throw new Error(`the table ${name} is open already`);
       const table = new SqliteTable(shared, join(directory, file));

@@ -5,6 +5,7 @@ import { silentLogger } from '@odradek/ports';
 import type { Engine } from '@odradek/rooms/store';
 import { onTestFinished } from 'vitest';
 import { createNodeCrc32c } from '../../host.ts';
+import { loadDriver, type Database, type Driver } from './driver.ts';
 import { openSqliteEngine, type SqliteEngineOptions } from './engine.ts';
 
 export type Files = Record<string, Buffer>;
@@ -20,6 +21,11 @@ export function temporaryFolder(files: Files = {}): string {
 
 export const filesIn = (directory: string): Files =>
   Object.fromEntries(readdirSync(directory).map((it) => [it, readFileSync(join(directory, it))]));
+
+export const driverWith = (change: (real: Database) => Partial<Database>) => (): Driver => () => {
+  const real = loadDriver()();
+  return { ...real, ...change(real) };
+};
 
 export async function openIn(
   directory: string,

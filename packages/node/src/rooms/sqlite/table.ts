@@ -4,6 +4,7 @@
  */
 import { open, rename, writeFile, type FileHandle } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import type { Crc32c, Logger } from '@odradek/ports';
 import { messageOf } from '@odradek/ports/errors';
 import { DamagedStore, type Entry, type Put, type Scan, type Table } from '@odradek/rooms/store';
@@ -27,6 +28,8 @@ const BEGIN = `
   pragma file.secure_delete = on;
   pragma file.max_page_count = ${PAGES_MAX};
   begin immediate`;
+const DESCRIPTOR_ATTEMPTS = 200;
+const DESCRIPTOR_PAUSE_MS = 50;
 const ZEROS = Buffer.alloc(16 * PAGE_BYTES);
 
 export interface Shared {
@@ -43,6 +46,7 @@ export class SqliteTable implements Table {
   readonly #path: string;
   /** How the file is read, or why it cannot be. */
   #state: 'absent' | Mode | Error = 'absent';
+  #blocks: BlockReader | undefined;
 
   constructor(shared: Shared, path: string) {
     this.#shared = shared;
@@ -111,6 +115,7 @@ export class SqliteTable implements Table {
 
   #enter(state: 'absent' | Mode | Error): void {
     this.#state = state;
+    this.#blocks = undefined;
     this.#shared.connections.closeReader(this.#path);
   }
 
@@ -123,7 +128,7 @@ export class SqliteTable implements Table {
     const { connections, crc32c } = this.#shared;
     const state = this.#usableState();
     if (state === 'absent') return undefined;
-    return new BlockReader(connections.reader(this.#path, state), crc32c);
+    return (this.#blocks ??= new BlockReader(() => connections.reader(this.#path, state), crc32c));
   }
 
   async #recover(suffixes: readonly string[]): Promise<void> {
@@ -177,10 +182,10 @@ export class SqliteTable implements Table {
     const path = this.#path;
     let wal: FileHandle | undefined;
     try {
-      wal = await open(path + WAL, 'r+');
+      wal = await withDescriptor(() => open(path + WAL, 'r+'));
       await wal.datasync();
       await rename(path + marker, path + COPYING);
-      await flushFolder(dirname(path));
+      await withDescriptor(() => flushFolder(dirname(path)));
       this.#enter('wal');
       await writer.execInBackground('pragma file.wal_checkpoint');
       // Only a call in this thread has a result. Nothing is left for it to copy.
@@ -199,6 +204,18 @@ export class SqliteTable implements Table {
       await wal?.close();
     }
   }
+}
+
+/** A burst of sockets can use up the descriptors, which should not cost the table. */
+async function withDescriptor<T>(use: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt++)
+    try {
+      return await use();
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException;
+      if ((code !== 'EMFILE' && code !== 'ENFILE') || attempt === DESCRIPTOR_ATTEMPTS) throw error;
+      await setTimeout(DESCRIPTOR_PAUSE_MS);
+    }
 }
 
 async function extend(file: FileHandle, size: number, newSize: number): Promise<void> {
