@@ -41,7 +41,7 @@ export function openStores(options: StoresOptions): Stores {
   async function load(name: string, hasRows: boolean): Promise<PartitionStore> {
     const store = new PartitionStore(parts, name, await engine.open(name), hasRows);
     try {
-      store.load();
+      await store.load();
     } catch (error) {
       if (!(error instanceof DamagedStore)) throw error;
       logger.warn('the store of rooms is built again', { store: name, cause: error.message });

@@ -57,14 +57,20 @@ export class PartitionStore implements Buffered {
     this.#hasRows = hasRows;
   }
 
-  /** Throws `DamagedStore` if the table has to be cleared. */
-  load(): void {
+  /** Rejects with `DamagedStore` if the table has to be cleared. */
+  async load(): Promise<void> {
     this.#begin(this.#newHeader());
     const header = this.#table.get(SPACES.header, HEADER);
     if (header === undefined && !this.#table.hasKeysUnder('')) return;
     if (header?.version !== FORMAT_VERSION) throw new DamagedStore('its format is unknown');
     this.#begin(header);
-    if (header.needsErasure) this.requestErasure();
+    if (!header.needsErasure) return;
+    if (header.hasGarbage) return this.requestErasure();
+    // If this fails, the next write says why.
+    await this.#engineTable.erase().then(
+      () => (header.needsErasure = false),
+      () => this.requestErasure(),
+    );
   }
 
   /** What was last passed to `advance`. Undefined for an empty store. */
@@ -172,8 +178,7 @@ export class PartitionStore implements Buffered {
       if (waiters === undefined) return;
       await this.#engineTable.erase();
       header.needsErasure = this.#erasure !== undefined;
-      // Or each start would erase again.
-      await table.write(() => table.put(SPACES.header, { ...header }, HEADER));
+
       for (const waiter of waiters) waiter.resolve();
     } catch (error) {
       if (waiters !== undefined) this.#erasure = [...waiters, ...(this.#erasure ?? [])];

@@ -1,14 +1,19 @@
 /** Reads a partition in the order of its log, with the marks, the replaced rows and the records of all rooms. */
 import { Fetched } from '@odradek/client/internals';
 import { ErrorCode } from '@odradek/protocol/core';
-import type { FollowedPartition } from './followed-partition.ts';
-import { LogRecord } from './log-record.ts';
+import { LogRecord, type TopicFormat } from './log-record.ts';
+import type { PartitionClient } from './partition-client.ts';
 
 const READ_BYTES = 256 * 1024;
 
+export interface ReadablePartition extends TopicFormat {
+  readonly client: PartitionClient;
+  readonly nextOffset: number;
+}
+
 /** Returns some records from `from` on, which is below `partition.nextOffset`. The store has them all. */
 export async function readOnward(
-  partition: FollowedPartition,
+  partition: ReadablePartition,
   from: number,
 ): Promise<{ readonly records: readonly LogRecord[]; readonly next: number }> {
   const { client, nextOffset: end } = partition;

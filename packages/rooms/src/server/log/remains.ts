@@ -1,13 +1,15 @@
 /** Finds out which records compaction has removed, so that the store can drop its pointers to them. */
 import type { Remains } from '../../store/partition-store.ts';
-import type { FollowedPartition } from './followed-partition.ts';
-import { readOnward } from './read-onward.ts';
+import type { Changes } from '../waiting.ts';
+import { readOnward, type ReadablePartition } from './read-onward.ts';
 
 /** With more, only the longer ones are kept. */
 const GAPS_MAX = 100_000;
 const PAUSE_MS = 10;
 
-export async function remainsOf(partition: FollowedPartition): Promise<Remains> {
+export async function remainsOf(
+  partition: ReadablePartition & { readonly logStart: number; readonly changes: Changes },
+): Promise<Remains> {
   let gaps: Gaps = [];
   let [count, lengthMin, expected] = [0, 1, partition.logStart];
   for (let from = expected, end = partition.nextOffset; from < end;) {
