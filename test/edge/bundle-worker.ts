@@ -31,6 +31,7 @@ export const bundleWorker = async (entry: string | URL, usesPackage = false): Pr
     target: 'es2023',
     conditions: ['workerd', 'worker', 'browser'],
     external: ['cloudflare:*'],
+    alias: { vitest: join(ROOT, 'test/edge/workers/vitest.js') },
     nodePaths: [join(ROOT, 'node_modules')],
     plugins: usesPackage ? [] : [fromSources],
     write: false,

@@ -146,7 +146,10 @@ class ObjectTable implements Table {
     if (value.length <= Math.max(0, INLINE_BYTES_MAX - key.length))
       return void this.#run(`${insert} (?, ?, NULL, NULL)`, key, value);
     for (let at = 0; at < value.length; at += PIECE_BYTES)
-      this.#run(`INSERT INTO ${this.#pieces} VALUES (NULL, ?)`, value.subarray(at, at + PIECE_BYTES));
+      this.#run(
+        `INSERT INTO ${this.#pieces} VALUES (NULL, ?)`,
+        value.subarray(at, at + PIECE_BYTES),
+      );
     const further = Math.ceil(value.length / PIECE_BYTES) - 1;
     this.#run(`${insert} (?, NULL, last_insert_rowid() - ?, last_insert_rowid())`, key, further);
   }

@@ -7,15 +7,19 @@ import { bells } from './bells.ts';
 import { countsOf, watch } from './watched.js';
 
 const always = () => true;
-const appOf = ({ BRIEF_MS = 3000 }) =>
+const appOf = ({ BRIEF_MS = 3000, HAS_ROWS }) =>
   defineApp({
-    topics: [topic('messages', { keep: 'forever' }), topic('brief', { keep: { ms: BRIEF_MS } })],
+    topics: [
+      topic('messages', { keep: 'forever' }),
+      topic('brief', { keep: { ms: BRIEF_MS } }),
+      ...(HAS_ROWS ? [topic('tasks', { keep: 'latest' })] : []),
+    ],
     actors: [bells],
     authenticate: (_, { token }) => token && { id: token },
     rooms: {
       'team/:id': {
         read: always,
-        write: { messages: always, brief: always },
+        write: { messages: always, brief: always, ...(HAS_ROWS && { tasks: always }) },
         presence: true,
         streams: true,
       },
