@@ -1,27 +1,30 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|backup|cancelled|dead-letters|erased-rows|erasure|erasure-times|gaps|handler-ids|identities|jms|journal|kept-writes|last-cancel|mutations|postgres|room-index|room-topics|rooms|rooms-in-page|streams|taking-back|users|versions CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|backup|cancelled|dead-letters|erased-rows|erasure|erasure-times|gaps|handler-ids|identities|jms|journal|kept-writes|last-cancel|mutations|postgres|room-index|room-state|room-topics|rooms|rooms-in-page|streams|taking-back|users|versions CHECKOUT FILE
 //
 // CHECKOUT must already be built.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { brotliCompressSync } from 'node:zlib';
 import { bundled, commandOf, fillBrowser, startBroker, takeFiles } from './earlier-version.mjs';
+import { makeRoomState } from './room-state/make.mjs';
 
 const [kind, ...paths] = process.argv.slice(2);
 const [checkout, file] = paths.map((it) => resolve(it));
 
 async function writeProgram(contents) {
-  const program = join(checkout, '.cache', `${kind}.mjs`);
+  // As deep as the tests' helpers, which find the checkout from their own place.
+  const program = join(checkout, '.cache/programs', `${kind}.mjs`);
+  await mkdir(dirname(program), { recursive: true });
   const banner = {
     js: "import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(import.meta.url);",
   };
-  const external = ['@node-rs/crc32', 'bufferutil', '@bokuweb/zstd-wasm'];
+  const external = ['@node-rs/crc32', 'bufferutil', '@bokuweb/zstd-wasm', 'esbuild'];
   await writeFile(
     program,
     await bundled(checkout, {
@@ -459,6 +462,8 @@ const MAKERS = {
     `);
     return takeFiles(directory);
   },
+
+  'room-state': () => makeRoomState(writeProgram),
 
   /** Events of the server and of a page, a read marker behind the first, a row, and a deleted room. */
   async 'room-topics'() {
