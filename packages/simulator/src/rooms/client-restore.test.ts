@@ -278,9 +278,7 @@ describe('nothing is sent again', () => {
       consumer.seek({ topic: 'tasks', partition: 0 }, 0);
       expect((await world.result(consumer.poll()))!.records[0]!.offset).toBeGreaterThan(0);
     }
-    await whileStopped(world, async () =>
-      isRebuilt ? world.servers[0]!.disk.replace() : undefined,
-    );
+    await whileStopped(world, async () => (isRebuilt ? world.servers[0]!.store.lose() : undefined));
     await comeBack();
     expect(page.sent.filter(({ type }) => type === 'verify')).toHaveLength(2);
     expect([writeCount(), refused, page.errors]).toEqual([2, [], []]);

@@ -214,7 +214,7 @@ describe('a page that reads a room', () => {
     );
     await world.result(bus.admin.createPartitions('messages', 7));
     world.servers[0]!.kill();
-    world.servers[0]!.disk.replace();
+    world.servers[0]!.store.lose();
     world.servers[0]!.start();
     const page = await WirePage.open(world, 'ann');
     for (const room of rooms) {

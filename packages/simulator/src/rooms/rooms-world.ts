@@ -1,7 +1,7 @@
 /** A cluster with room servers in it or in front of it, in virtual time. */
 import type { App } from '@odradek/rooms/app';
 import { ClusterWorld, type ClusterWorldOptions } from '../cluster-world.ts';
-import { ServerNode } from './server-node.ts';
+import { ServerNode, type StoreOptions } from './server-node.ts';
 
 export interface RoomsWorldOptions extends ClusterWorldOptions {
   readonly app: App;
@@ -9,6 +9,7 @@ export interface RoomsWorldOptions extends ClusterWorldOptions {
   readonly servers: number;
   /** Whether each broker runs one, too. */
   readonly inBrokers?: boolean;
+  readonly stores?: StoreOptions;
 }
 
 export class RoomsWorld extends ClusterWorld {
@@ -16,10 +17,10 @@ export class RoomsWorld extends ClusterWorld {
   readonly servers: readonly ServerNode[];
   readonly gateways: readonly ServerNode[];
 
-  constructor({ app, servers, inBrokers = false, ...options }: RoomsWorldOptions) {
+  constructor({ app, servers, inBrokers = false, stores, ...options }: RoomsWorldOptions) {
     super(options);
     const nodeOn = (machine: string): ServerNode =>
-      new ServerNode(this.environment, machine, app, (message) => this.violate(message));
+      new ServerNode(this.environment, machine, app, (message) => this.violate(message), stores);
     const own = (inBrokers ? this.brokers : []).map((brokerNode) => {
       const node = nodeOn(brokerNode.machine);
       brokerNode.onRunning = (process, broker) => node.startInBroker(process, broker);

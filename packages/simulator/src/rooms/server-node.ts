@@ -1,23 +1,28 @@
-/** A room server on a machine of its own, or in a broker. Its index is on a simulated disk. A token is a user's id. */
+/** A room server on a machine of its own, or in a broker. A token is a user's id. */
 import type { Broker } from '@odradek/broker';
 import { localBrokerOf } from '@odradek/broker/local-broker';
 import type { LocalBroker } from '@odradek/ports';
 import type { App, AppRequest } from '@odradek/rooms/app';
 import { startRoomServer, type RoomServer } from '@odradek/rooms/server';
-import { createMemoryEngine, openStores } from '@odradek/rooms/store';
-import { VirtualDisk } from '../disk/virtual-disk.ts';
+import { openStores } from '@odradek/rooms/store';
 import { traceLogger } from '../nodes/broker-node.ts';
 import { SeededRandom } from '../seeded-random.ts';
 import type { Process } from '../time/process.ts';
 import { clientIn, type ClientEnvironment, type SimulatedClient } from '../workload/client-host.ts';
+import { VirtualStore, type NewStorage } from './virtual-store.ts';
 
 export const ROOMS_PORT = 9100;
-/** So little that a short run stores and merges parts of the index. */
-const INDEX_MEMORY_BYTES = 16 * 1024;
+/** So little that a short run writes its stores. */
+const MEMORY_BYTES = 16 * 1024;
+
+export interface StoreOptions {
+  readonly newStorage?: NewStorage | undefined;
+  readonly memoryBytes?: number;
+}
 
 export class ServerNode implements SimulatedClient {
   readonly machine: string;
-  readonly disk: VirtualDisk;
+  readonly store: VirtualStore;
   /** For its next start. */
   app: App;
   /** Why the server could not start. */
@@ -26,6 +31,7 @@ export class ServerNode implements SimulatedClient {
   directTerms = 0;
   readonly #environment: ClientEnvironment;
   readonly #onBrokenInvariant: (message: string) => void;
+  readonly #memoryBytes: number;
   #run: { readonly process: Process; readonly server: RoomServer; isReady: boolean } | undefined;
   #starts = 0;
 
@@ -34,15 +40,17 @@ export class ServerNode implements SimulatedClient {
     machine: string,
     app: App,
     onBrokenInvariant: (message: string) => void,
+    { newStorage, memoryBytes = MEMORY_BYTES }: StoreOptions = {},
   ) {
     this.#environment = environment;
     this.machine = machine;
     this.app = app;
     this.#onBrokenInvariant = onBrokenInvariant;
-    this.disk = new VirtualDisk(
+    this.#memoryBytes = memoryBytes;
+    this.store = new VirtualStore(
       environment.scheduler,
-      new SeededRandom(environment.seed, `disk of ${machine}`),
-      machine,
+      new SeededRandom(environment.seed, `store of ${machine}`),
+      newStorage,
     );
   }
 
@@ -65,7 +73,6 @@ export class ServerNode implements SimulatedClient {
 
   /** It ends with the broker's process. */
   startInBroker(process: Process, broker: Broker): void {
-    if (this.#run !== undefined) this.disk.kill();
     const local = localBrokerOf(broker);
     this.#startIn(process, {
       isStandalone: local.isStandalone,
@@ -80,7 +87,6 @@ export class ServerNode implements SimulatedClient {
 
   kill(): void {
     this.process?.end();
-    this.disk.kill();
     this.#run = undefined;
   }
 
@@ -92,12 +98,11 @@ export class ServerNode implements SimulatedClient {
       { trace: scheduler.trace, machine, onBrokenInvariant: this.#onBrokenInvariant },
       process,
     );
-    const volume = this.disk.mount(process);
     const stores = openStores({
       ...cluster.host,
-      engine: createMemoryEngine(),
+      engine: this.store.mount(process),
       logger,
-      memoryBytes: INDEX_MEMORY_BYTES,
+      memoryBytes: this.#memoryBytes,
     });
     const server = startRoomServer({
       app,

@@ -66,7 +66,7 @@ describe('server code', () => {
     await world.result(on(0).mutate(add, 'a'));
     const server = world.servers[1]!;
     server.kill();
-    server.disk.replace();
+    server.store.lose();
     server.start();
     await world.until(() => server.isReady);
     expect(await world.result(all(1))).toEqual(first);

@@ -134,7 +134,7 @@ it('knows producers, Stream-Seq and the end of a stream after its index is lost'
   const [node] = world.servers;
   const restart = async (): Promise<void> => {
     node!.kill();
-    node!.disk.replace();
+    node!.store.lose();
     node!.start();
     await world.until(() => node!.isReady);
   };

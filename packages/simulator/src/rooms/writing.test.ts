@@ -253,7 +253,7 @@ describe('writes to a room', () => {
     await publish(1);
     await publish(2);
     node!.kill();
-    node!.disk.replace();
+    node!.store.lose();
     await world.result(
       bus.admin.deleteRecords(
         [0, 1].map((partition) => ({ topic: 'messages', partition, offset: -1 })),

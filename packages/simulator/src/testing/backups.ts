@@ -11,7 +11,7 @@ export async function whileStopped(world: RoomsWorld, work: () => Promise<void>)
   await world.start();
 }
 
-/** Returns the function that restores the backup. As the command does, that deletes the index of rooms. */
+/** Returns the function that restores the backup. As the command does, that deletes the store of rooms. */
 export async function backUp(world: RoomsWorld): Promise<() => Promise<void>> {
   const { disk } = world.brokers[0]!;
   const files = new Map<string, Uint8Array>();
@@ -22,7 +22,8 @@ export async function backUp(world: RoomsWorld): Promise<() => Promise<void>> {
   });
   return () =>
     whileStopped(world, async () => {
-      for (const node of [...world.brokers, ...world.servers]) node.disk.replace();
+      for (const node of world.brokers) node.disk.replace();
+      for (const { store } of world.servers) store.lose();
       const volume = disk.memory.mount();
       for (const [name, bytes] of files) await volume.replace(name, bytes);
       await volume.close();

@@ -1,5 +1,6 @@
 /** The harness of rooms, for tests that also need packages which the simulator may not import. */
 export { RoomsWorld } from '../rooms/rooms-world.ts';
+export { inMemory, type NewStorage } from '../rooms/virtual-store.ts';
 export { SeededRandom } from '../seeded-random.ts';
 export { clientIn, startClient } from '../workload/client-host.ts';
 export { backUp } from './backups.ts';

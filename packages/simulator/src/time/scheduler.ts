@@ -31,6 +31,7 @@ export class Scheduler {
   /** The number of events that have run at the present time. */
   #eventsNow = 0;
   #processes = 0;
+  #held: Promise<unknown> | undefined;
   readonly #queue = new EventQueue();
   readonly #microtasks: MicrotaskQueue;
 
@@ -67,6 +68,12 @@ export class Scheduler {
     return new Promise((resolve) => this.after(delayMs, process, 'sleep', resolve));
   }
 
+  /** For an event that begins real work, such as on files. No other runs until that has settled. */
+  holdUntil(work: Promise<unknown>): void {
+    const release = (): void => (this.#held = undefined);
+    this.#held = work.then(release, release);
+  }
+
   pause(process: Process): void {
     process.isPaused = true;
   }
@@ -90,6 +97,7 @@ export class Scheduler {
       const next = (): void => {
         try {
           for (;;) {
+            if (this.#held) return void this.#held.then(() => this.#microtasks.whenDone(next));
             if (isDone()) return resolve(true);
             if (!this.#runNext(untilMs)) return resolve(false);
             if (this.#microtasks.run === undefined) return this.#microtasks.whenDone(next);

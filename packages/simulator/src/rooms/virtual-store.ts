@@ -1,0 +1,106 @@
+/**
+ * Where a simulated server keeps its store. A change happens at one moment of virtual time, and is answered at a later
+ * one. So a kill can come before it or between the two, and a run is the same on every engine.
+ */
+import { createMemoryEngine, type Engine, type Table } from '@odradek/rooms/store';
+import type { SeededRandom } from '../seeded-random.ts';
+import type { Process } from '../time/process.ts';
+import type { Scheduler } from '../time/scheduler.ts';
+
+const DELAY_MS = [0.2, 4] as const;
+
+/** Makes an empty storage. Each call of the result opens an engine on it. */
+export type NewStorage = () => () => Promise<Engine>;
+
+export const inMemory: NewStorage = () => {
+  const engine = createMemoryEngine();
+  return async () => engine;
+};
+
+export class VirtualStore {
+  /** What the latest process has opened, without its buffers. */
+  readonly tables = new Map<string, Table>();
+  /** So many of the next writes fail. */
+  failingWrites = 0;
+  onOpen: (name: string, table: Table) => void = () => {};
+  readonly #scheduler: Scheduler;
+  readonly #random: SeededRandom;
+  readonly #newStorage: NewStorage;
+  #openEngine: ReturnType<NewStorage>;
+  #opened: { readonly engine: Engine; readonly process: Process } | undefined;
+
+  constructor(scheduler: Scheduler, random: SeededRandom, newStorage: NewStorage = inMemory) {
+    this.#scheduler = scheduler;
+    this.#random = random;
+    this.#newStorage = newStorage;
+    this.#openEngine = newStorage();
+  }
+
+  /** The next process finds nothing. */
+  lose(): void {
+    this.#openEngine = this.#newStorage();
+  }
+
+  mount(process: Process): Engine {
+    const engine = async (): Promise<Engine> => {
+      if (this.#opened?.process !== process) await this.close();
+      return (this.#opened ??= { engine: await this.#openEngine(), process }).engine;
+    };
+    return {
+      open: (name) =>
+        this.#paced(process, async () => {
+          const table = await (await engine()).open(name);
+          this.tables.set(name, table);
+          this.onOpen(name, table);
+          return this.#tableIn(process, table);
+        }),
+      keepOnly: (names) =>
+        this.#paced(process, async () => {
+          for (const name of this.tables.keys())
+            if (!names.includes(name)) this.tables.delete(name);
+          await (await engine()).keepOnly(names);
+        }),
+      close: () => this.#paced(process, () => this.close()),
+    };
+  }
+
+  async close(): Promise<void> {
+    await this.#opened?.engine.close();
+    this.#opened = undefined;
+    this.tables.clear();
+  }
+
+  #tableIn(process: Process, table: Table): Table {
+    return {
+      get: (key) => table.get(key),
+      scan: (scan) => table.scan(scan),
+      write: (puts) =>
+        this.#paced(process, () => {
+          if (this.failingWrites === 0) return table.write(puts);
+          this.failingWrites--;
+          return table.write(failingAfter(puts));
+        }),
+      erase: () => this.#paced(process, () => table.erase()),
+      clear: () => this.#paced(process, () => table.clear()),
+    };
+  }
+
+  /** A process that has ended gets no events, so it changes nothing. */
+  #paced<T>(process: Process, change: () => Promise<T>): Promise<T> {
+    const later = (run: () => void): void =>
+      void this.#scheduler.after(this.#random.between(...DELAY_MS), process, 'store', run);
+    return new Promise((resolve) =>
+      later(() => {
+        const changed = change();
+        this.#scheduler.holdUntil(changed);
+        later(() => resolve(changed));
+      }),
+    );
+  }
+}
+
+/** The engine has to undo what it has taken. */
+function* failingAfter<T>(items: Iterable<T>): Generator<T> {
+  yield* items;
+  throw new Error('the simulated disk is full');
+}
