@@ -14,7 +14,7 @@ const DAY_MS = 86_400_000;
 const KIB = 1024;
 const WATCHDOG_MS = 30_000;
 const LEADER_EPOCH_AT = 12;
-const TABLES = ['odradek_files', 'odradek_pieces'];
+const SCHEMA = 'SELECT type, name, sql FROM sqlite_master WHERE sql NOT NULL';
 const yes = (): boolean => true;
 const messages = topic<string, string>('messages', { keep: { ms: DAY_MS } });
 const app = defineApp({
@@ -53,9 +53,11 @@ function fileOf({ storage }: VirtualObject, name: string): string {
   return String(storage.sql.exec(query, name).toArray()[0]?.['text']);
 }
 
+type Row = Readonly<Record<string, unknown>>;
+
 /** What a kill leaves. */
 interface Remains {
-  readonly tables: readonly (readonly Record<string, unknown>[])[];
+  readonly tables: readonly (readonly [schema: Row, rows: readonly Row[]])[];
   readonly alarmInMs: number;
 }
 
@@ -76,7 +78,12 @@ async function remainsDuring(
     } finally {
       if (--depth === 0 && object.writtenRows > before)
         all.push({
-          tables: TABLES.map((name) => exec(`SELECT * FROM ${name}`).toArray()),
+          tables: exec(SCHEMA)
+            .toArray()
+            .map((row) => [
+              row,
+              row['type'] === 'table' ? exec(`SELECT * FROM "${row['name']}"`).toArray() : [],
+            ]),
           alarmInMs: (object.alarmAtMs ?? Infinity) - Date.now(),
         });
     }
@@ -96,10 +103,12 @@ async function remainsDuring(
 function restore(object: VirtualObject, { tables, alarmInMs }: Remains): void {
   const { sql } = object.storage;
   object.crash();
-  for (const [at, name] of TABLES.entries()) {
-    sql.exec(`DELETE FROM ${name}`);
-    for (const row of tables[at]!.map(Object.values))
-      sql.exec(`INSERT INTO ${name} VALUES (${row.map(() => '?').join()})`, ...row);
+  for (const { type, name } of sql.exec(SCHEMA).toArray())
+    sql.exec(`DROP ${type} IF EXISTS "${name}"`);
+  for (const [{ name, sql: create }, rows] of tables) {
+    sql.exec(String(create));
+    for (const row of rows.map(Object.values))
+      sql.exec(`INSERT INTO "${name}" VALUES (${row.map(() => '?').join()})`, ...row);
   }
   object.setAlarm(Date.now() + alarmInMs);
 }

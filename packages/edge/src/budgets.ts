@@ -60,12 +60,13 @@ export const EDGE_BUDGETS = {
   /** `budgets` of the room server. */
   rooms: {
     recentBytes: MIB,
-
     chunkBytes: 2 * MIB,
     serverWriteBytes: 8 * MIB,
   },
-  /** `memoryBytes` of the index store. */
-  indexBytes: 6 * MIB,
+  /** `memoryBytes` of the stores of rooms. Half of it is written in one transaction, which holds the thread. */
+  storeBytes: 3 * MIB,
+  /** The store follows the log, so it needs more than `quota`. It too must leave room for a start. */
+  storeQuotaBytes: 9.8e9,
   /** `memoryBytes` of the host of each kind of actors. */
   actorBytes: 8 * MIB,
   /** The size to which one batch may decompress. */

@@ -7,7 +7,7 @@ import { Admin, Cluster } from '@odradek/client';
 import { createHttpHandler, type HttpHandler, type Identification } from '@odradek/http';
 import type { Connection } from '@odradek/ports';
 import { startRoomServer, type RoomServer } from '@odradek/rooms/server';
-import { createMemoryEngine, openStores } from '@odradek/rooms/store';
+import { openStores } from '@odradek/rooms/store';
 import { openDurableObjectVolume } from '@odradek/storage/durable-object';
 import { forgetFailedAlarms } from './alarm-retries.ts';
 import { EDGE_BUDGETS } from './budgets.ts';
@@ -18,6 +18,7 @@ import { localEnds, runBroker } from './running-broker.ts';
 import type { HibernatingSocket, ObjectState } from './runtime.ts';
 import type { Settings } from './settings.ts';
 import type { Wakeful } from './sleeper.ts';
+import { openObjectEngine } from './store-engine.ts';
 import { WakingAlarm } from './waking-alarm.ts';
 
 const HTTP_BUFFER_BYTES = 16 * 1024 * 1024;
@@ -155,12 +156,11 @@ export class RunningApp implements Wakeful {
       cluster: this.#clusterOf('odradek-rooms'),
       localBroker: localBrokerOf(broker),
       stores: openStores({
-        engine: createMemoryEngine(),
+        engine: openObjectEngine(state.storage, EDGE_BUDGETS.storeQuotaBytes),
         clock,
         random,
-
         logger,
-        memoryBytes: EDGE_BUDGETS.indexBytes,
+        memoryBytes: EDGE_BUDGETS.storeBytes,
         isWorthStoring: (logBytes) => !waking.isLight || logBytes > STRETCH_BYTES,
       }),
       logger,
