@@ -3,6 +3,7 @@
 import { table } from './markdown.mjs';
 
 const ROOMS = '10,000 clients in 2,500 rooms';
+const ROWS = '1,000,000 rows';
 const CURSORS = '1,000 members move a cursor once a second';
 const SQL_WRITES = 'Postgres: writes of 32 clients';
 /** By their keys in figures/edge.json. */
@@ -39,6 +40,29 @@ const GOALS = [
     peer: 'one gateway',
     atMost: 1.5,
   },
+  ...[
+    { name: 'first join of 200, read', peer: 'their values', atMost: 5 },
+    { name: 'first join of 200, CPU time', peer: 'bare SQLite', atMost: 6 },
+    { name: 'tx.list of 5,000, CPU time', peer: 'bare SQLite', atMost: 4 },
+    ...[
+      'a page joins the large room',
+      'all rooms are listed',
+      'server code reads the large room',
+    ].map((when) => ({ name: `longest stall while ${when}`, atMost: 50 })),
+    ...['they are stored', 'pages read', 'server code reads the large room'].map((when) => ({
+      name: `highest memory while ${when}`,
+      atMost: 300,
+    })),
+  ].flatMap((goal) =>
+    ['written', 'imported'].map((side) => ({ ...goal, name: `${ROWS}: ${goal.name}`, side })),
+  ),
+  { name: `${ROWS}: highest memory in a rebuild`, side: 'written', atMost: 300 },
+  ...['written', 'imported'].map((side) => ({
+    name: `${ROWS}: reconnect with one changed row, CPU time`,
+    side: `${side}, large room`,
+    peer: `${side}, small room`,
+    atMost: 1.25,
+  })),
   { name: EDGE_ROWS.loneMessage, atMost: 15 },
   { name: EDGE_ROWS.refusedStranger, atMost: 0 },
   {

@@ -231,6 +231,13 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
   Of the million, 100,000 wait for a timer, and 1,000 get an \`ask\` every second. For a takeover the only host is killed,
   and a new process gets all four partitions. The time lasts until each of them has answered for an actor that was not in
   memory. The host that has created them is measured once. \`from the kill\` includes the six seconds after which the group gives a host up.
+- **1,000,000 rows** (\`--only million-rows\`; \`BENCH_ROWS\` sets another number). Rows of 300 bytes are stored in random order. The
+  large room has a tenth of them, and a small one 200. For \`written\`, server code publishes 200 at a time. For \`imported\`, a Kafka
+  producer sends 5,000 at a time. Both servers have default settings apart from a user's rates, and start again before the
+  reads, with their files in the page cache. \`bare SQLite\` is libsql with prepared statements, without rules, a log or a network.
+  CPU times are those of all threads, and bytes those of system calls. No room has its first join twice, but \`tx.list\` reads
+  the same room each time. A reconnect includes the new connection. A stall is a delay of the server's event loop. A deletion counts until
+  the server has left its files alone for five seconds. A rebuild lasts from the creation of the process until all rooms are listed.
 - **Many rooms** (\`--only million-rooms\`). Two brokers with default settings share all cores with the client. A Kafka
   producer writes ten records of 150 bytes into each of their rooms, spread over the whole log. A join is that of a
   connected client, and a round takes the median of many joins to different rooms. For \`from the disk\`, the files are

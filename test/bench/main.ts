@@ -22,6 +22,7 @@ import { idle } from './idle-scenario.ts';
 import { latency } from './latency-scenario.ts';
 import { inOwnFolder, PEERS, type Context, type Measurement, type Peer } from './measurement.ts';
 import { millionRooms } from './million-rooms-scenario.ts';
+import { millionRows } from './million-rows-scenario.ts';
 import { mutations } from './mutations-scenario.ts';
 import { partitions } from './partitions-scenario.ts';
 import { postgres, postgresBulk, postgresWrites } from './postgres-scenario.ts';
@@ -98,6 +99,7 @@ const SCENARIOS: Readonly<Record<string, (context: Context) => Promise<Measureme
   'rooms-gateways': roomsGateways,
   'rooms-clients': roomsClients,
   'million-rooms': millionRooms,
+  'million-rows': millionRows,
   streams,
   'streams-reads': streamsReads,
   actors,
