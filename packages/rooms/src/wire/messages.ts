@@ -12,6 +12,8 @@ export const SUBPROTOCOL = 'odradek-rooms';
 export const PAGE_RECORDS_MAX = 1000;
 /** The most writes that one `verify` may name. */
 export const VERIFIED_MAX = 500;
+/** The most offsets that one `compare` or `drop` may name. */
+export const BOUNDS_MAX = 8192;
 /** Unread counts end here. */
 export const UNREAD_MAX = 9999;
 
@@ -65,7 +67,8 @@ export type FromPage =
    * `after` and `last`: if more than `last` records follow, `reset` and the `last` records.
    *
    * Rows: the latest record of each row that has changed behind `after`, in the order of the log. Without `after`, all
-   * rows. `last` is ignored.
+   * rows. `last` is ignored. A page that names `differs` understands `compare`. If it is true, or if the log ends in front
+   * of `after`, the server sends `compare`, `drop` and the rows that differ, or else `reset`.
    *
    * Events come with their last edit, and removed ones are left out. With `changes: true`, later edits, removals and
    * erasures come as records (records/changes.ts). A page that names neither true nor false is made to begin again.
@@ -78,7 +81,10 @@ export type FromPage =
       after?: Position;
       last?: number;
       changes?: boolean;
+      differs?: boolean;
     }
+  /** Answers `compare`. */
+  | { type: 'digests'; id: number; digests: readonly number[] }
   /** Asks for the `count` events in front of the offset `before`. Answered by `records`, oldest first, and `done`. */
   | { type: 'older'; id: number; room: string; topic: string; before: number; count: number }
   /**
@@ -217,25 +223,33 @@ export type FromServer =
       ownSequence?: number;
     }
   /**
+   * `bounds` are ascending offsets. `compare` asks for the digest of the page's rows in front of each, with its partial
+   * records applied. `drop` deletes the rows from the first bound to in front of the second, and so on, as partial records do.
+   */
+  | { type: 'compare' | 'drop'; id: number; bounds: readonly number[] }
+  /**
    * The page has caught up. Comes again after each `reset`. Events: `hasOlder` is set if the server has begun with the
    * `last` records, and tells whether there are more. Rows: `digest` is that of all rows (`toggleRow`). If the page's
-   * differs, it drops its copy and follows again without `after`. `deletedAt` is the offset of the room's last
-   * deletion, if there was one.
+   * differs, it follows again: with `differs` and its partial records if the server `compares`, and otherwise without its
+   * copy. With `isCompared`, records in front of its position count, too, and the last record is its new position.
+   * `deletedAt` is the offset of the room's last deletion, if there was one.
    */
   | {
       type: 'live';
       id: number;
       hasOlder?: boolean;
       digest?: number;
+      compares?: boolean;
+      isCompared?: boolean;
       deletedAt?: number;
       ownSequence?: number;
     }
   /**
    * The page drops its copy of this topic in this room, and the subscription begins again as without `after`.
    * 'deleted': the room was deleted. 'changed': retention or a restored backup has removed records. 'behind': more than
-   * `last` records were missed, or changes that the page cannot be sent.
+   * `last` records were missed, or changes that the page cannot be sent. If the server `compares`, the page keeps its copy.
    */
-  | { type: 'reset'; id: number; cause: 'deleted' | 'changed' | 'behind' }
+  | { type: 'reset'; id: number; cause: 'deleted' | 'changed' | 'behind'; compares?: boolean }
   | { type: 'done'; id: number; hasOlder: boolean }
   /**
    * The offsets of the read marker and of the room's last event, or -1, at the time `atMs`. A server that names this has

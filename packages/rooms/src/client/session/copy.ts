@@ -31,7 +31,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   #ownSequence = 0;
   #following: OpenRequest | undefined;
   /** Records that take effect together with later ones. */
-  #partial: CopiedRecord[][] = [];
+  protected partial: CopiedRecord[][] = [];
   /** While the server sends a copy anew, views keep what they show. */
   #isReplacing = false;
   /** What the copy had before the server reported a change of its log. */
@@ -67,7 +67,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.stop();
     if (this.#phase !== 'loaded') return;
     this.failure = undefined;
-    if (this.room.isOpen) this.#follow();
+    if (this.room.isOpen) this.follow();
     else this.#isReplacing = false;
     this.tell();
   }
@@ -88,7 +88,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.retry.clear();
     this.#following?.cancel();
     this.#following = this.liveAtMs = undefined;
-    this.#partial = [];
+    this.partial = [];
   }
 
   protected count(record: CopiedRecord, sign: 1 | -1): void {
@@ -134,7 +134,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.restart();
   }
 
-  #follow(): void {
+  protected follow(differs = false): void {
     const { server } = this.context;
     const { kind, room, topic } = this.name;
     if (kind === 'events' && server.welcome!.rows.includes(topic)) {
@@ -144,8 +144,16 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     for (const { want } of this.interests) this.#adopt(want);
     if (this.position === undefined) this.#beginAnew();
     this.#following = server.request(
-      { type: 'follow', room, topic, after: this.position, last: this.last(), changes: true },
-      (answer, body) => this.#receive(answer, body),
+      {
+        type: 'follow',
+        room,
+        topic,
+        after: this.position,
+        last: this.last(),
+        changes: true,
+        differs: kind === 'rows' ? differs : undefined,
+      },
+      (answer, body) => this.receive(answer, body),
     );
   }
 
@@ -175,15 +183,15 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.liveAtMs = undefined;
   }
 
-  #receive(answer: Answer, body: Uint8Array): void {
+  protected receive(answer: Answer, body: Uint8Array): void {
     if (answer.type === 'records') {
-      this.#partial.push(recordsOf(answer, body));
+      this.partial.push(recordsOf(answer, body));
       return answer.isPartial ? undefined : this.#complete(answer);
     }
-    if (answer.type === 'reset') return this.#reset(answer.cause);
+    if (answer.type === 'reset') return this.#reset(answer);
     if (answer.type === 'failed') {
       this.stop();
-      this.retries(answer, () => this.#follow());
+      this.retries(answer, () => this.follow());
       this.failure = failureOf(answer);
     } else if (answer.type === 'live') {
       this.#complete(answer);
@@ -202,7 +210,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   #complete({ ownSequence = 0 }: { readonly ownSequence?: number }): void {
     const isNew = ownSequence > this.#ownSequence;
     if (isNew) this.#ownSequence = ownSequence;
-    const parts = this.#partial.splice(0);
+    const parts = this.partial.splice(0);
     this.#append(parts.length === 1 ? parts[0]! : parts.flat());
     if (!isNew) return;
     if (this.position !== undefined) this.save([]);
@@ -223,14 +231,14 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.tell(records);
   }
 
-  #reset(cause: MessageOf<FromServer, 'reset'>['cause']): void {
+  #reset({ cause, compares }: MessageOf<FromServer, 'reset'>): void {
     const { room, topic } = this.name;
-    this.#partial = [];
+    this.partial = [];
     if (cause === 'changed') this.#doubted ??= this.all().map(([, record]) => record!);
     if (cause !== 'behind')
       this.context.ledger.strip((write) => write.room === room && write.topic === topic);
     this.deletedAt = cause === 'deleted' ? (this.position?.offset ?? -1) + 1 : -1;
-    this.#beginAnew();
+    if (!compares) this.#beginAnew();
     if (cause !== 'deleted') return;
     this.context.onGone(room);
     this.#isReplacing = false;

@@ -2,10 +2,14 @@ import { EMPTY_DIGEST, toggleRow } from '../../records/digest.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import type { CopiedRecord } from '../storage/format.ts';
 import { Copy } from './copy.ts';
+import type { Answer } from './server-link.ts';
 import type { Edit } from './shelf.ts';
 
 /** So often in a row the rows are fetched anew because their digest differs from the server's. */
 const REFETCHES_MAX = 2;
+
+const toggled = (digest: number, row: CopiedRecord | undefined): number =>
+  row?.value ? toggleRow(digest, row.offset, row.timestampMs) : digest;
 
 /** All rows of a room. */
 export class RowCopy extends Copy<'rows'> {
@@ -44,6 +48,20 @@ export class RowCopy extends Copy<'rows'> {
     return undefined;
   }
 
+  protected override receive(answer: Answer, body: Uint8Array): void {
+    if ('bounds' in answer) return this.#compare(answer);
+    if (answer.type === 'live') {
+      if (answer.compares && answer.digest !== this.#digestWithPartial()) {
+        const { partial } = this;
+        this.stop();
+        this.partial = partial;
+        return this.follow(true);
+      }
+      if (answer.isCompared) this.position = undefined;
+    }
+    super.receive(answer, body);
+  }
+
   protected caughtUp({ digest }: MessageOf<FromServer, 'live'>): boolean {
     const { topic } = this.name;
     if (digest === undefined) {
@@ -68,8 +86,38 @@ export class RowCopy extends Copy<'rows'> {
     return { count: Infinity, isFilled: true, first };
   }
 
+  #withPartial(rows?: ReadonlyMap<string, CopiedRecord>): CopiedRecord[] {
+    const all = new Map(rows);
+    for (const record of this.partial.flat()) if (record.key !== null) all.set(record.key, record);
+    return [...all.values()];
+  }
+
+  #digestWithPartial(): number {
+    return this.#withPartial().reduce(
+      (digest, row) => toggled(toggled(digest, row), this.#rows.get(row.key!)),
+      this.#digest,
+    );
+  }
+
+  #compare({ type, id, bounds }: MessageOf<FromServer, 'compare' | 'drop'>): void {
+    const rows = this.#withPartial(this.#rows).sort((one, other) => one.offset - other.offset);
+    let [at, digest] = [0, EMPTY_DIGEST];
+    const digests = bounds.map((bound, index) => {
+      for (let row; (row = rows[at]) && row.offset < bound; at++) {
+        digest = toggled(digest, row);
+        // Without an author it would count for `deletedAt`, and with the row's position a view would take it for the row.
+        if (type === 'drop' && index % 2)
+          this.partial.push([
+            { ...row, value: null, headers: [], author: '', timestampMs: Infinity },
+          ]);
+      }
+      return digest;
+    });
+    if (type === 'compare') this.context.server.send({ type: 'digests', id, digests });
+  }
+
   #toggle(row: CopiedRecord, sign: 1 | -1): void {
-    this.#digest = toggleRow(this.#digest, row.offset, row.timestampMs);
+    this.#digest = toggled(this.#digest, row);
     this.count(row, sign);
   }
 }

@@ -1,6 +1,6 @@
 /** Checks the shape of what a page has sent. Nothing else in the server trusts a page's types. */
 import { InvalidFrame } from '../../wire/frames.ts';
-import { PAGE_RECORDS_MAX, VERIFIED_MAX, type FromPage } from '../../wire/messages.ts';
+import { BOUNDS_MAX, PAGE_RECORDS_MAX, VERIFIED_MAX, type FromPage } from '../../wire/messages.ts';
 
 type Check = (value: unknown) => boolean;
 
@@ -51,6 +51,11 @@ const FIELDS: {
     after: optional(position),
     last: optional(integer(0, PAGE_RECORDS_MAX)),
     changes: optional(boolean),
+    differs: optional(boolean),
+  },
+  digests: {
+    id: number,
+    digests: (value) => Array.isArray(value) && value.length <= BOUNDS_MAX && value.every(number),
   },
   older: {
     ...request,

@@ -78,6 +78,11 @@ export class PageReads implements ReadOwner {
     if (request instanceof UnreadCount) request.markRead(offset);
   }
 
+  takeDigests(id: number, digests: readonly number[]): void {
+    const request = this.#requests.get(id);
+    if (request instanceof Subscription) request.takeDigests(digests);
+  }
+
   onEnd(request: Request, { id, membership }: ReadParts): void {
     if (this.#requests.get(id) !== request) return;
     this.#page.account.heldBytes -= COSTS.request;

@@ -65,6 +65,8 @@ export class PageRooms implements MembershipOwner {
         return this.#reads.begin(message, membership);
       case 'read':
         return this.#reads.markRead(message.id, message.offset);
+      case 'digests':
+        return this.#reads.takeDigests(message.id, message.digests);
       case 'cancel':
         return this.#reads.cancel(message.id);
       case 'check':

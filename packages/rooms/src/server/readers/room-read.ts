@@ -25,6 +25,8 @@ export interface ReadOwner {
   onEnd(request: Request, parts: ReadParts): void;
 }
 
+export type RowSource = Pick<RowSnapshot, 'after' | 'isDone' | 'read'>;
+
 /** Thrown into work that has ended or has begun anew. */
 class Outdated extends Error {}
 
@@ -34,12 +36,14 @@ export interface Attempt {
   step<T>(work: () => Promise<T>): Promise<T>;
   /** As `step`, for work that finds offsets to send. It waits while the user's slow pages hold too many. */
   lookUp<T>(work: () => Promise<T>): Promise<T>;
+  /** Waits until `holds` after a change of the page, or for the timeout. */
+  until(holds: () => boolean, timeoutMs?: number): Promise<void>;
   /** Calls `send` at a moment at which the page may read the room. */
   whenAllowed(send: () => void): Promise<void>;
   /** Sends the records at these offsets, as fast as the page reads them. */
   sendAll(offsets: readonly number[], isPartial?: true): Promise<void>;
   /** The same for rows. It ends before the snapshot is done if that is lost. */
-  sendRows(snapshot: RowSnapshot, isPartial?: true): Promise<void>;
+  sendRows(snapshot: RowSource, isPartial?: true): Promise<void>;
 }
 
 export abstract class RoomRead implements Request {
@@ -121,6 +125,10 @@ export abstract class RoomRead implements Request {
         }
       }
     };
+    const until: Attempt['until'] = async (holds, timeoutMs) => {
+      await changes.until(() => isOutdated() || holds(), timeoutMs);
+      check();
+    };
     const whenAllowed = async (send: () => void): Promise<void> => {
       const isAllowed = (): boolean => isOutdated() || membership.state === 'granted';
       while (!isAllowed()) await changes.until(isAllowed);
@@ -134,7 +142,7 @@ export abstract class RoomRead implements Request {
       output.sendRecords(id, show ? records.map(show) : records, isPartial);
       return true;
     };
-    const sendRows = async (snapshot: RowSnapshot, isPartial?: true): Promise<void> => {
+    const sendRows = async (snapshot: RowSource, isPartial?: true): Promise<void> => {
       for (let isLost = false; !isLost && !snapshot.isDone;)
         isLost = await step(async () => {
           const read = await snapshot.read();
@@ -155,7 +163,7 @@ export abstract class RoomRead implements Request {
         account.addOffsets(-offsets.length);
       }
     };
-    work({ step, lookUp: (run) => step(run, true), whenAllowed, sendAll, sendRows }).catch(
+    work({ step, lookUp: (run) => step(run, true), until, whenAllowed, sendAll, sendRows }).catch(
       (error: unknown) => {
         if (isOutdated()) return;
         services.warnings.warn('a request of a page has failed', { error });

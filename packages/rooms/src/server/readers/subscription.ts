@@ -11,11 +11,11 @@ import { asSent, changeIn } from '../log/change-marks.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import { ROUND_SILENCE_MS_MAX } from '../log/open-rounds.ts';
 import type { RoomListener } from '../log/record-router.ts';
-
+import { RowSnapshot } from '../log/room-rows.ts';
 import { failRequest } from './fail-request.ts';
 import type { SavedRequest } from './saved-request.ts';
 import { RoomRead, type Attempt, type ReadParts } from './room-read.ts';
-import { RowSnapshot } from '../log/room-rows.ts';
+import { RowComparison } from './row-comparison.ts';
 
 /** What may arrive during the last step of catching up. With more there is another step. */
 const HELD_MAX = 256;
@@ -35,6 +35,7 @@ type ResetCause = MessageOf<FromServer, 'reset'>['cause'];
 interface Wishes {
   readonly last?: number | undefined;
   readonly changes?: boolean | undefined;
+  readonly differs?: boolean | undefined;
 }
 
 export class Subscription extends RoomRead implements RoomListener {
@@ -44,6 +45,7 @@ export class Subscription extends RoomRead implements RoomListener {
   /** Only a timeline names both a position and `last`. */
   readonly #isTimeline: boolean;
   #isLive = false;
+  #comparison: RowComparison | undefined;
   /** The page has all records of the room up to this offset. */
   #after = -1;
   #held: { readonly records: LogRecord[]; bytes: number } | undefined;
@@ -54,13 +56,19 @@ export class Subscription extends RoomRead implements RoomListener {
   #snapshot: RowSnapshot | undefined;
 
   /** With 'live', the page has everything so far. */
-  constructor(parts: ReadParts, after: Position | 'live' | undefined, { last, changes }: Wishes) {
+  constructor(
+    parts: ReadParts,
+    after: Position | 'live' | undefined,
+    { last, changes, differs }: Wishes,
+  ) {
     super(parts);
     this.#last = last;
     this.#wantsChanges = changes;
     this.#isTimeline = typeof after === 'object' && last !== undefined;
     parts.partition.router.add(parts.membership.room, this);
     if (after === 'live') [this.#isLive, this.#after] = [true, parts.partition.nextOffset - 1];
+    else if (after !== undefined && differs !== undefined && parts.partition.hasRows)
+      this.begin((attempt) => this.#resumeRows(attempt, after, differs));
     else this.begin((attempt) => this.#start(attempt, after, undefined));
   }
 
@@ -78,6 +86,10 @@ export class Subscription extends RoomRead implements RoomListener {
     this.parts.partition.router.remove(this.parts.membership.room, this);
     this.#snapshot?.close();
     super.end();
+  }
+
+  takeDigests(digests: readonly number[]): void {
+    this.#comparison?.takeDigests(digests);
   }
 
   onRecord(record: LogRecord): void {
@@ -204,6 +216,26 @@ export class Subscription extends RoomRead implements RoomListener {
     await this.#catchUp(attempt, isResumed && !hasOlder ? {} : { hasOlder });
   }
 
+  /** For a page that can compare its rows with the server's. */
+  async #resumeRows(attempt: Attempt, after: Position, differs: boolean): Promise<void> {
+    const { id, membership } = this.parts;
+    const cause = await attempt.step(() => this.#whyUnusable(after));
+    if (cause === 'changed')
+      await attempt.whenAllowed(() =>
+        membership.page.output.send({ type: 'reset', id, cause, compares: true }),
+      );
+    else if (cause !== undefined) return this.#start(attempt, undefined, cause);
+    else if (!differs) {
+      this.#after = after.offset;
+      return this.#catchUp(attempt, { compares: true });
+    }
+    this.#comparison = new RowComparison(this.parts, attempt);
+    const reached = await this.#comparison.run().finally(() => (this.#comparison = undefined));
+    if (reached === undefined) return this.#start(attempt, undefined, 'behind');
+    await attempt.whenAllowed(() => ([this.#after, this.#isPartial] = [reached, true]));
+    await this.#catchUp(attempt, { isCompared: true });
+  }
+
   async #whyUnusable({ offset, timestampMs }: Position): Promise<ResetCause | undefined> {
     const { membership, partition } = this.parts;
     if (!(await partition.reach(offset))) return 'changed';
@@ -222,7 +254,7 @@ export class Subscription extends RoomRead implements RoomListener {
   /** With `live`, the page is told when it has caught up. */
   async #catchUp(
     attempt: Attempt,
-    live: { readonly hasOlder?: boolean } | undefined,
+    live: Pick<MessageOf<FromServer, 'live'>, 'hasOlder' | 'compares' | 'isCompared'> | undefined,
   ): Promise<void> {
     const { id, membership, partition } = this.parts;
     const { output } = membership.page;
