@@ -79,6 +79,21 @@ describe('a stream of JSON', () => {
   });
 });
 
+it('takes a removed message out of cached responses, also those of a fork', async () => {
+  await send('PUT', 'notes/job/source', '[1, 2, 3]');
+  await send('PUT', 'notes/job/fork', undefined, {
+    'stream-forked-from': '/bus/streams/notes/job/source',
+  });
+  const paths = ['notes/job/source', 'notes/job/fork'];
+  const earlier = await Promise.all(paths.map((path) => get(path)));
+  const room = broker.room('job/source');
+  await room.remove('notes', (await room.read('notes'))[1]!);
+  for (const [at, path] of paths.entries()) {
+    const response = await get(path, { 'if-none-match': earlier[at]!.headers.get('etag')! });
+    expect([await earlier[at]!.text(), await response.text()]).toEqual(['[1,2,3]', '[1,3]']);
+  }
+});
+
 it('finds no stream in a topic of rows, and tells a stranger nothing', async () => {
   expect((await get('rows/team/1')).status).toBe(404);
   expect((await get('missing/team/1')).status).toBe(404);

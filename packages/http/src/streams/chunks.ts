@@ -17,7 +17,8 @@ export async function sendChunk(reading: Reading, { offset, live }: ReadQuery): 
   if (live !== undefined && count === 0 && isUpToDate) return { status: 204, headers };
   if (offset !== 'now') {
     const { version } = reading.visit;
-    const range = `${offset}:${next}${version > 1 ? `:v${version}` : ''}`;
+    // A removal changes only the count.
+    const range = `${offset}:${next}:${count}${version > 1 ? `:v${version}` : ''}`;
     const etag = `"${range}${isAtEnd(chunk) ? ':c' : isUpToDate ? '' : ':m'}"`;
     headers['etag'] = etag;
     headers['cache-control'] = cacheControlOf(reading, chunk);

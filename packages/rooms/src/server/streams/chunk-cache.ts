@@ -26,15 +26,15 @@ export class ChunkCache {
     this.#bytesMax = bytesMax;
   }
 
-  /** `key` names all that the chunk depends on. Without `isKept`, only those share it who ask while it is read. */
-  get(key: string, isKept: boolean, read: () => Promise<Chunk>): Promise<Chunk> {
+  /** `key` names all that the chunk depends on. */
+  get(key: string, read: () => Promise<Chunk>): Promise<Chunk> {
     const known = this.#entries.get(key);
     const entry = known ?? { chunk: read(), bytes: 0 };
     this.#entries.delete(key);
     this.#entries.set(key, entry);
     if (known === undefined)
       entry.chunk.then(
-        ({ body }) => (isKept ? this.#count(key, entry, body.length) : this.#remove(key, entry)),
+        ({ body }) => this.#count(key, entry, body.length),
         () => this.#remove(key, entry),
       );
     return entry.chunk;

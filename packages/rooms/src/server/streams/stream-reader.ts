@@ -103,12 +103,21 @@ export class StreamReader {
       return this.#turns.run(stream, () => this.#read(stream, wanted));
     };
     if (countMax !== undefined) return read();
+    const revisions = partsOf(stream.room, state).map(({ room }) =>
+      this.#revisionOf(stream.topic, room),
+    );
     // A new stream in the same room has another tail.
-    const { logStart, router } = stream.partition;
-    const log = `${stream.id} ${logStart} ${router.removals} ${state.tail.offset} ${isJson} ${wanted.version}`;
-    // What a fork has inherited can be deleted without a trace in its own state.
-    const isKept = state.note?.fork === undefined;
-    return this.#cache.get(`${log} ${from.depth} ${from.offset} ${from.stamp}`, isKept, read);
+    const key = `${stream.id} ${state.tail.offset} ${isJson} ${wanted.version} ${from.depth} ${from.offset} ${from.stamp}`;
+    return Promise.all(revisions).then((all) => this.#cache.get(`${key} ${all.join()}`, read));
+  }
+
+  /** Changes whenever an event leaves the room. */
+  #revisionOf(topic: string, room: string): Promise<string> {
+    const { partition } = this.#services.logs.of(topic, room);
+    return partition.ask(({ rooms }) => {
+      const { deletedAt, changedAt } = rooms.get(room);
+      return `${partition.logStart} ${deletedAt} ${changedAt}`;
+    });
   }
 
   /** Whether the stream has had this position, and retention has removed nothing behind it. */
