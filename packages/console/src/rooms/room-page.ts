@@ -98,10 +98,14 @@ export class RoomPageElement extends RoomsView {
       this.#room.restart();
     }
     const topic = this.#topic;
-    const use = JSON.stringify(this.#room.value?.topics.find((it) => it.topic === topic));
+    const { topics, revisions } = this.#room.value ?? {};
+    const use = JSON.stringify([
+      topics?.find((it) => it.topic === topic),
+      revisions?.[topic ?? ''],
+    ]);
     this.#shown = { room, topic, use };
     if (topic !== before?.topic) this.#turnTo([]);
-    else if (use !== before?.use && this.#places.length === 0) void this.#records.refresh();
+    else if (use !== before?.use) void this.#records.refresh();
   }
 
   async #operator(): Promise<RoomOperator> {
@@ -155,8 +159,10 @@ export class RoomPageElement extends RoomsView {
       this.context.go(formatRoute(this.route.path, { ...this.route.query, topic }), {
         replace: true,
       });
-    const linkOf = ({ topic, partition, offset }: ShownRecord): string =>
-      this.link(['topics', topic, 'messages'], { record: `${partition}:${offset}` });
+    const linkOf = ({ topic, partition, offset, edit }: ShownRecord): string =>
+      this.link(['topics', topic, 'messages'], {
+        record: `${partition}:${edit?.offset ?? offset}`,
+      });
     return html`<section>
       <h2>Records</h2>
       <div class="bar topics" role="group" aria-label="Topic">

@@ -59,12 +59,16 @@ export function memberTable(
   </section>`;
 }
 
-/** Newest first. Each offset links to the whole record. */
+const noteOf = ({ edit, version }: ShownRecord): string =>
+  [edit && 'edited', version > 1 && `version ${version}`].filter(Boolean).join(', ');
+
+/** Newest first. Each offset links to the whole record that has the value. */
 export function recordTable(
   records: readonly ShownRecord[],
   linkOf: (record: ShownRecord) => string,
 ): TemplateResult {
   const hasKeys = records.some(({ key }) => key !== null);
+  const hasNotes = records.some(noteOf);
   return html`<div class="panel records" tabindex="0" role="region" aria-label="Records">
     <table>
       <thead>
@@ -74,6 +78,7 @@ export function recordTable(
           <th>Author</th>
           ${hasKeys ? html`<th>Key</th>` : nothing}
           <th>Value</th>
+          ${hasNotes ? html`<th>Note</th>` : nothing}
         </tr>
       </thead>
       <tbody>
@@ -85,6 +90,7 @@ export function recordTable(
               <td class="name">${record.author ?? '—'}</td>
               ${hasKeys ? html`<td class="name mono">${record.key ?? '—'}</td>` : nothing}
               <td class="value mono">${record.text}</td>
+              ${hasNotes ? html`<td class="time">${noteOf(record)}</td>` : nothing}
             </tr>`,
         )}
       </tbody>

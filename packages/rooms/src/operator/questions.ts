@@ -51,6 +51,8 @@ export interface RoomMember {
 export interface RoomDescription extends RoomSummary {
   /** Fewer than `online` if they do not fit into one answer. */
   readonly members: readonly RoomMember[];
+  /** By topic, a text that changes with each edit, which its count and last time do not. Older servers do not tell. */
+  readonly revisions?: Readonly<Record<string, string>> | undefined;
 }
 
 /** A server's answer to the call. */
@@ -88,6 +90,8 @@ export interface Exchanges {
     answer: {
       readonly partition: number;
       readonly offsets: readonly number[];
+      /** For the edited ones of these events, where their present values are. Older servers do not tell. */
+      readonly edits?: readonly (readonly [event: number, edit: number])[];
       readonly hasOlder: boolean;
       /** The answer covers the partition up to here. */
       readonly nextOffset: number;

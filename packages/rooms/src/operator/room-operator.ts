@@ -23,11 +23,11 @@ export interface RoomsPage {
 }
 
 export interface RecordsPage {
-  /** Oldest first. */
+  /** Oldest first. Events have their present values, each in the version of its writer. */
   readonly records: readonly StoredRecord[];
   /** Pass it as `before` to get older records. Undefined if there are none. */
   readonly older: number | undefined;
-  /** The records that are written later, and 'deleted' where the room is deleted. */
+  /** The records that are written later, and 'deleted' where the room is deleted. As for a page's `follow`, no change comes. */
   follow(signal: AbortSignalLike): AsyncIterable<StoredRecord | 'deleted'>;
 }
 
@@ -63,8 +63,11 @@ export class RoomOperator {
   }
 
   async describe(room: string): Promise<RoomDescription> {
-    const { topics, online, members } = await this.#questioner.ask('describe', named(room));
-    return { room, topics, online, members };
+    const { topics, online, members, revisions } = await this.#questioner.ask(
+      'describe',
+      named(room),
+    );
+    return { room, topics, online, members, revisions };
   }
 
   /** A user's connections and last refusals, on all servers. Rejects with RangeError for an invalid id. */
@@ -102,13 +105,15 @@ export class RoomOperator {
       });
     const first = await ask(count, before);
     let { offsets, hasOlder } = first;
+    const edits = new Map(first.edits);
     while (hasOlder && offsets.length < count) {
       const earlier = await ask(count - offsets.length, offsets[0]);
       [offsets, hasOlder] = [earlier.offsets.concat(offsets), earlier.hasOlder];
+      for (const [event, edit] of earlier.edits ?? []) edits.set(event, edit);
     }
     const place = { room, topic, partition: first.partition };
     return {
-      records: await readAt(this.#cluster, place, offsets),
+      records: await readAt(this.#cluster, place, offsets, edits),
       older: hasOlder ? offsets[0] : undefined,
       follow: (signal) => follow(this.#cluster, place, first.nextOffset, signal),
     };

@@ -1,4 +1,4 @@
-/** Reads the records of a room from their partition, with the rights of the operator. */
+/** Reads the records of a room from their partition, with the rights of the operator. A server's store says which. */
 import {
   ClientClosed,
   Consumer,
@@ -7,13 +7,13 @@ import {
   type Cluster,
   type ReadRecord,
 } from '@odradek/client';
+import { versionOf } from '@odradek/client/versions';
 import type { AbortSignalLike } from '@odradek/ports';
-import { utf8Decode } from '@odradek/protocol/core';
-import { AUTHOR_HEADER, MARK_HEADER, WRITE_HEADER, parseRecordKey } from '../records/keys.ts';
+import { TopicSeals } from '@odradek/protocol/seal';
+import { withEdit } from '../server/log/change-marks.ts';
+import { LogRecord, type TopicFormat } from '../server/log/log-record.ts';
 import { deadlineIn } from './deadline.ts';
 import { RoomServerError } from './questioner.ts';
-import { SEAL_HEADER, TopicSeals } from '@odradek/protocol/seal';
-import { headersThatCount, sealScopeOf } from '../records/passed-headers.ts';
 
 /** Offsets that are closer than this are read by one fetch. */
 const GAP_MAX = 32;
@@ -28,6 +28,10 @@ export interface StoredRecord extends Omit<ReadRecord, 'key' | 'leaderEpoch'> {
   readonly topic: string;
   readonly key: string | null;
   readonly author: string | null;
+  /** Of its value. Only the app has the migrations. */
+  readonly version: number;
+  /** The record with the value of an edited event. */
+  readonly edit?: { readonly offset: number; readonly timestampMs: number };
 }
 
 export interface RoomPlace {
@@ -36,12 +40,29 @@ export interface RoomPlace {
   readonly partition: number;
 }
 
-/** Leaves out the records that retention, compaction or erasure has removed meanwhile. `offsets` are ascending. */
+/** Leaves out the records that retention, compaction or erasure has removed meanwhile. */
 export async function readAt(
   cluster: Cluster,
   place: RoomPlace,
   offsets: readonly number[],
+  edits: ReadonlyMap<number, number>,
 ): Promise<StoredRecord[]> {
+  const all = [...offsets, ...edits.values()].sort((a, b) => a - b);
+  const found = new Map((await readAll(cluster, place, all)).map((it) => [it.offset, it]));
+  return offsets.flatMap((at) => {
+    const [record, latest] = [found.get(at), found.get(edits.get(at) ?? at)];
+    if (record === undefined || latest === undefined || record.mark !== undefined) return [];
+    if (latest === record) return storedOf(place, record);
+    const { offset, timestampMs } = latest;
+    return { ...storedOf(place, withEdit(record, latest)), edit: { offset, timestampMs } };
+  });
+}
+
+async function readAll(
+  cluster: Cluster,
+  place: RoomPlace,
+  offsets: readonly number[],
+): Promise<LogRecord[]> {
   const { topic, partition } = place;
   // A lookup of offsets would take a missing right for a missing leader, and wait.
   await cluster.topic(topic);
@@ -52,7 +73,7 @@ export async function readAt(
     if (run !== undefined && offset - run.at(-1)! <= GAP_MAX) run.push(offset);
     else runs.push([offset]);
   }
-  const records: StoredRecord[] = [];
+  const records: LogRecord[] = [];
   for (let at = 0; at < runs.length; at += PARALLEL_FETCHES_MAX) {
     const some = runs.slice(at, at + PARALLEL_FETCHES_MAX);
     records.push(...(await Promise.all(some.map((run) => readRun(cluster, place, run)))).flat());
@@ -64,25 +85,24 @@ async function readRun(
   cluster: Cluster,
   place: RoomPlace,
   offsets: readonly number[],
-): Promise<StoredRecord[]> {
+): Promise<LogRecord[]> {
   const { topic, partition } = place;
   const [from, until] = [offsets[0]!, offsets.at(-1)! + 1];
   const wanted = new Set(offsets);
   const signal = deadlineIn(cluster.host.clock, cluster.retry.timeoutMs);
   const partitionMaxBytes = Math.min(FETCH_BYTES_MAX, (until - from) * BYTES_PER_OFFSET);
   const ranges = [{ partition, from, until }];
-  const found: StoredRecord[] = [];
+  const found: LogRecord[] = [];
+  const format = formatOf(place);
   try {
     for await (const records of readRanges(cluster, { topic, ranges, partitionMaxBytes, signal }))
-      for (const record of records) {
-        const stored = wanted.has(record.offset) ? ofRoom(place, record) : undefined;
-        if (typeof stored === 'object') found.push(stored);
-      }
+      for (const record of records)
+        if (wanted.has(record.offset)) found.push(new LogRecord(record, format));
   } catch (cause) {
     if (!(cause instanceof ClientClosed && signal.aborted)) throw cause;
     throw new RoomServerError(`${topic}-${partition} cannot be read at offset ${from}`, { cause });
   }
-  return found;
+  return found.filter(({ room }) => room === place.room);
 }
 
 /** Yields the room's records from an offset on, and 'deleted' where the room was deleted. */
@@ -92,45 +112,39 @@ export async function* follow(
   offset: number,
   signal: AbortSignalLike,
 ): AsyncGenerator<StoredRecord | 'deleted', void, undefined> {
+  const format = formatOf(place);
   const consumer = new Consumer(cluster, { isolation: 'read_committed' });
   try {
     await consumer.assign([place], { signal });
     consumer.seek(place, offset);
     for (;;)
-      for (const record of (await consumer.poll(signal))?.records ?? []) {
-        const stored = ofRoom(place, record);
-        if (stored !== undefined) yield stored;
+      for (const each of (await consumer.poll(signal))?.records ?? []) {
+        const record = new LogRecord(each, format);
+        if (record.room !== place.room) continue;
+        if (record.mark === undefined) yield storedOf(place, record);
+        else if (record.mark === 'deleted') yield 'deleted';
       }
   } finally {
     await consumer.close();
   }
 }
 
-/** Undefined for a record of another room, or a note of the servers. */
-function ofRoom(
-  { room, topic }: RoomPlace,
-  { partition, offset, timestampMs, key, value, headers: all }: ReadRecord,
-): StoredRecord | 'deleted' | undefined {
-  const names = key && parseRecordKey(key);
-  if (names?.room !== room) return undefined;
-  const scope = sealScopeOf(new TopicSeals(topic), { value, headers: all }, room, names.key);
-  const headers = headersThatCount(all, scope);
-  const textOf = (name: string): string | null => {
-    const bytes = headers.findLast((header) => header.key === name)?.value;
-    return bytes ? utf8Decode(bytes) : null;
-  };
-  if (headers.some((header) => header.key === MARK_HEADER))
-    return textOf(MARK_HEADER) === 'deleted' ? 'deleted' : undefined;
+const formatOf = ({ topic }: RoomPlace): TopicFormat => ({
+  hasRows: false,
+  seals: new TopicSeals(topic),
+});
+
+function storedOf({ topic, partition }: RoomPlace, record: LogRecord): StoredRecord {
+  const { offset, timestampMs, key, author, value, headers } = record;
   return {
     topic,
     partition,
     offset,
     timestampMs,
-    key: names.key,
-    author: textOf(AUTHOR_HEADER),
+    key,
+    author,
     value,
-    headers: headers.filter(
-      (header) => ![AUTHOR_HEADER, WRITE_HEADER, SEAL_HEADER].includes(header.key),
-    ),
+    headers,
+    version: versionOf(record),
   };
 }

@@ -131,6 +131,25 @@ describe('an operator', () => {
     expect(String(await world.result(controlRecords(bus)))).not.toContain('secret');
   });
 
+  it('sees events as they are now, and can tell that one was edited', async () => {
+    const { world, bus, operator, roomOf, say } = await start(1);
+    const [edited, removed] = await world.result(Promise.all([1, 2, 3].map((it) => say(room, it))));
+    await world.result(roomOf(room).publish(messages, { value: 4, author: 'ann' }));
+    await world.result(roomOf(room).remove(messages, removed!));
+    await world.result(world.servers[0]!.server!.eraseAuthor('ann'));
+    const before = await world.result(operator.describe(room));
+    for (const value of ['draft', 'secret'])
+      await world.result(roomOf(room).edit(messages, edited!, value));
+    const { records } = await world.result(operator.records(room, 'messages', { count: 9 }));
+    expect(records.map((it) => [it.offset, utf8Decode(it.value!), 'edit' in it])).toEqual([
+      [edited!.offset, '"secret"', true],
+      [edited!.offset + 2, '3', false],
+    ]);
+    expect(before.topics).toMatchObject([{ count: 2 }]);
+    expect((await world.result(operator.describe(room))).revisions).not.toEqual(before.revisions);
+    expect(String(await world.result(controlRecords(bus)))).not.toContain('secret');
+  });
+
   it('lets one server delete a room once, and never after its ticket has ended', async () => {
     const { world, bus, operator, roomOf, say } = await start(2);
     const { send, answersTo, ask } = byHand(world, bus);

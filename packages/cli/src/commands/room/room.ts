@@ -68,7 +68,7 @@ const writeRooms = (
 export function describe(world: World, name: string, options: AppOptions): Promise<number> {
   checkRoom(name);
   return withOperator(world, options, async (operator) => {
-    const room = await operator.describe(name);
+    const { revisions: _, ...room } = await operator.describe(name);
     if (options.json) {
       const members = room.members.map((it) => ({ ...it, state: JSON.parse(it.state) as unknown }));
       await writeJson(world, [{ ...room, members }]);

@@ -60,9 +60,14 @@ function lastOfAll(pages: readonly RecordsPage[], count: number): StoredRecord[]
 }
 
 function jsonOf(room: string, record: StoredRecord): object {
-  const { topic, key, author } = record;
+  const { topic, key, author, edit } = record;
   const bytes = key === null ? null : utf8Encode(key);
-  return { room, author, ...envelopeOf(topic, { ...record, key: bytes, leaderEpoch: -1 }) };
+  return {
+    room,
+    author,
+    ...(edit && { editedMs: edit.timestampMs }),
+    ...envelopeOf(topic, { ...record, key: bytes, leaderEpoch: -1 }),
+  };
 }
 
 /** One line, so that a user's text cannot pass for the record of another. */

@@ -6,6 +6,7 @@ import {
   type RoomDescription,
   type RoomMember,
 } from '../../operator/questions.ts';
+import type { RoomStore } from '../../store/state/room-store.ts';
 import type { RoomServer } from '../api.ts';
 import type { Services } from '../services.ts';
 import type { Pages } from '../connections/pages.ts';
@@ -85,7 +86,18 @@ async function describe(
     if (characters > MEMBER_CHARACTERS_MAX) break;
     members.push(member);
   }
-  return { ...summary!, online: all.length, members };
+  const revisions = summary!.topics.map(async ({ topic }) => {
+    const { changedAt, digest } = await services.logs
+      .of(topic, room)
+      .partition.ask(({ rooms }) => rooms.get(room));
+    return [topic, `${changedAt}:${digest}`] as const;
+  });
+  return {
+    ...summary!,
+    online: all.length,
+    members,
+    revisions: Object.fromEntries(await Promise.all(revisions)),
+  };
 }
 
 async function lastOffsets(
@@ -98,22 +110,41 @@ async function lastOffsets(
   const { partition } = logs.of(topic, room);
   await partition.sync();
   const { nextOffset } = partition;
-  const end = Math.min(before, nextOffset);
-  const found = await partition.ask(({ rows, events }) => {
-    const range = { after: -1, before: end };
-    if (!partition.hasRows) return events.offsets(room, range, count + 1, 'newest');
-    const offsets: number[] = [];
-    for (let isAll = false; !isAll && offsets.length <= count; range.before = offsets[0]!) {
-      const some = rows.between(room, range, { count: count + 1, isBackward: true });
-      for (const { record } of some.rows) offsets.unshift(record.offset);
-      isAll = some.isAll;
+  const range = { after: -1, before: Math.min(before, nextOffset) };
+  return partition.ask(async (store) => {
+    const found = await (partition.hasRows
+      ? lastRows(store, room, range.before, count + 1)
+      : store.events.offsets(room, range, count + 1, 'newest'));
+    const offsets = found.slice(-count);
+    const edits: (readonly [number, number])[] = [];
+    for (const offset of partition.hasRows ? [] : offsets) {
+      const valueAt = await store.step(() => store.events.valueAt(room, offset));
+      if (valueAt !== undefined && valueAt !== offset) edits.push([offset, valueAt]);
     }
-    return offsets;
+    return {
+      partition: partition.client.partition,
+      offsets,
+      edits,
+      hasOlder: found.length > count,
+      nextOffset,
+    };
   });
-  return {
-    partition: partition.client.partition,
-    offsets: found.slice(-count),
-    hasOlder: found.length > count,
-    nextOffset,
-  };
+}
+
+async function lastRows(
+  store: RoomStore,
+  room: string,
+  before: number,
+  count: number,
+): Promise<number[]> {
+  const offsets: number[] = [];
+  for (let isAll = false; !isAll && offsets.length < count;) {
+    const range = { after: -1, before: offsets.at(-1) ?? before };
+    const some = await store.step(() =>
+      store.rows.between(room, range, { count: count - offsets.length, isBackward: true }),
+    );
+    for (const { record } of some.rows) offsets.push(record.offset);
+    isAll = some.isAll;
+  }
+  return offsets.reverse();
 }
