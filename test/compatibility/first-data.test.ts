@@ -2,10 +2,7 @@
 import { join } from 'node:path';
 import { connect, topic as describeTopic, type Bus } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
-import { silentLogger } from '@odradek/ports';
 import { defineApp } from '@odradek/rooms/app';
-import { openIndexStore } from '@odradek/rooms/index-store';
-import { openNodeVolume } from '@odradek/storage/node';
 import { expect, it } from 'vitest';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { startSite } from '../page/page.ts';
@@ -108,27 +105,6 @@ it('topics with rooms of format 1 have their authors, rows, read markers and del
   const unread = ada.room('team').unread('messages');
   unread.subscribe(() => {});
   await expect.poll(unread.getSnapshot).toBe(2);
-});
-
-it('an index of rooms of format 1 gives the answers that it gave then', async () => {
-  await using folder = await temporaryFolder();
-  await unpack(await storedData('room-index-2059ccb4'), folder.path);
-  const volume = await openNodeVolume({ directory: folder.path });
-  const store = openIndexStore({ ...createClientHost(), volume, logger: silentLogger });
-  await using _ = { [Symbol.asyncDispose]: () => store.close().then(() => volume.close()) };
-  const [events, rows] = [await store.open('events'), await store.open('rows')];
-  expect(events.checkpoint).toEqual({ next: 201 });
-  expect(await events.events('team/1', { after: -1, before: 150 }, 2, 'newest')).toEqual([
-    148, 149,
-  ]);
-  expect(await events.hasEvent('team/1', 20, 1020)).toBe(true);
-  expect(await events.countEvents('team/1', -1, 'ada', 1000)).toBe(95);
-  expect(await events.write('team/1', 'tab', 7)).toEqual({ offset: 199 });
-  expect(await events.deletedAt('gone')).toBe(200);
-  expect([await rows.row('team/1', 'kept'), await rows.row('team/1', 'removed')]).toEqual([
-    0,
-    undefined,
-  ]);
 });
 
 const PAGE = `

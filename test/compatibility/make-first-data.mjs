@@ -1,8 +1,8 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|backup|cancelled|dead-letters|erased-rows|erasure|erasure-times|gaps|handler-ids|identities|jms|journal|kept-writes|last-cancel|mutations|postgres|room-index|room-state|room-topics|rooms|rooms-in-page|streams|taking-back|users|versions CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|backup|cancelled|dead-letters|erased-rows|erasure|erasure-times|gaps|handler-ids|identities|jms|journal|kept-writes|last-cancel|long-index|mutations|postgres|room-index|room-state|room-topics|rooms|rooms-in-page|streams|taking-back|users|versions CHECKOUT FILE
 //
-// CHECKOUT must already be built.
+// CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -458,6 +458,32 @@ const MAKERS = {
         await index.advance({ next: 201 }, 0);
       }
       await store.close();
+      await volume.close();
+    `);
+    return takeFiles(directory);
+  },
+
+  /** Two runs of 1,100 writes, of which every tenth is refused. The second replaces a write and the marks. */
+  async 'long-index'() {
+    const directory = await mkdtemp(join(tmpdir(), 'odradek-index-'));
+    await runProgram(`
+      import { silentLogger as logger } from '@odradek/ports';
+      import { openIndexStore } from '@odradek/rooms/index-store';
+      import { openNodeVolume } from '@odradek/storage/node';
+      import { createClientHost } from './packages/node/src/client-host.ts';
+      const volume = await openNodeVolume({ directory: ${JSON.stringify(directory)} });
+      for (const first of [0, 1100]) {
+        const store = openIndexStore({ ...createClientHost(), volume, logger });
+        const index = await store.open('events');
+        for (let at = first; at < first + 1100; at++)
+          index.addWrite('team', 'tab' + (at % 3), at, 2 ** 33 + at, at % 10 === 0);
+        index.addWrite('team', 'stream', 0, first, false);
+        index.deleteRoom('team', first + 1);
+        index.addChange('team', first + 2, 0, { type: 'erased', author: 'user' + first });
+        index.addChange('team', first + 3, 0, { type: 'removed', offset: 0, timestampMs: 0 });
+        await index.advance({ nextOffset: 2 ** 34 }, 0);
+        await store.close();
+      }
       await volume.close();
     `);
     return takeFiles(directory);

@@ -1,7 +1,7 @@
 /** Servers go on with what their index or store has known of records that retention, compaction or an erasure has taken. */
 import { once } from 'node:events';
 import { readdir } from 'node:fs/promises';
-import { createServer } from 'node:http';
+import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import * as rooms from 'odradek/rooms';
@@ -44,6 +44,9 @@ async function expectRemembered(port: number, writes: readonly Write[]): Promise
     expect(await Promise.all(answers)).toMatchObject(own.map(({ offset }) => ({ offset })));
   }
   using page = await HandMadePage.signIn(url, 'ada');
+  // Compaction has taken this offset, but the server knows that it was not this page's.
+  page.request({ type: 'verify', room: 'team', topic: 'tasks', receipts: [[1, 5, Date.now()]] });
+  expect(await page.next(['verified'])).toMatchObject({ lost: 1 });
   for (const room of new Set(writes.map((write) => write.room))) {
     const isKept = room === 'team';
     page.request({ type: 'check', room, topic: 'notes', after: { offset: 0, timestampMs: 0 } });
@@ -57,9 +60,18 @@ async function expectRemembered(port: number, writes: readonly Write[]): Promise
   }
 }
 
+async function serve(server: {
+  attach(site: Server): unknown;
+}): Promise<Server & { port: number }> {
+  const site = createServer();
+  await once(site.listen(0, '127.0.0.1'), 'listening');
+  server.attach(site);
+  return Object.assign(site, { port: (site.address() as AddressInfo).port });
+}
+
 afterEach(() => void vi.restoreAllMocks());
 
-describe.each(FIXTURES)('with the data of %s, at the first start and the next,', async (name) => {
+describe.each(FIXTURES)('with the data of %s,', async (name) => {
   const { node, edge, wallTimeMs } = await storedData<Stored>(name);
   // Writes are remembered for 30 days.
   const { now } = Date;
@@ -81,13 +93,30 @@ describe.each(FIXTURES)('with the data of %s, at the first start and the next,',
       });
       await using sized = await startGateway({ ...optionsOf('sized'), brokers: broker.brokers! });
       for (const server of [broker, gateway, sized]) {
-        await using site = createServer();
-        await once(site.listen(0, '127.0.0.1'), 'listening');
-        server.attach(site);
-        await expectRemembered((site.address() as AddressInfo).port, node.writes);
+        await using site = await serve(server);
+        await expectRemembered(site.port, node.writes);
       }
       expect(String(await readdir(folder.path, { recursive: true }))).not.toMatch(OLD_FILE);
     }
+  });
+
+  it.each([
+    ['has lost its end', /^broker\/notes-0\/0+[1-9]|^broker\/\.kafka_clean/],
+    ['is another one', /^broker\/[^~]/],
+  ])('a broker forgets the writes if its log %s', async (_, lost) => {
+    await using folder = await temporaryFolder();
+    const left = Object.entries(node.files).filter(
+      ([file]) => file.startsWith('broker') && !lost.test(file),
+    );
+    await unpack(Object.fromEntries(left), folder.path);
+    await using broker = await startBroker({
+      app: appOf(rooms),
+      dataDir: join(folder.path, 'broker'),
+    });
+    await using site = await serve(broker);
+    using page = await HandMadePage.signIn(`ws://127.0.0.1:${site.port}/bus`, 'ada', 'tab');
+    await page.write('team', 'notes', { value: 1, message: { sequence: 1003, isRepeated: true } });
+    expect(await page.follow('team', 'notes')).toMatchObject([{ value: 1 }]);
   });
 
   it('a Durable Object knows them, although it is killed', async () => {

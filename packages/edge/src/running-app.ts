@@ -157,6 +157,7 @@ export class RunningApp implements Wakeful {
       localBroker: localBrokerOf(broker),
       stores: openStores({
         engine: openObjectEngine(state.storage, EDGE_BUDGETS.storeQuotaBytes),
+        oldIndexes: { volume, crc32c },
         clock,
         random,
         logger,

@@ -23,7 +23,7 @@ import type {
   WebListener,
 } from '../entrances/web-listener.ts';
 import { HANDOVER_KEY, type Handover } from '../handover.ts';
-import { createNodeClock, createNodeRandom } from '../host.ts';
+import { createNodeClock, createNodeCrc32c, createNodeRandom } from '../host.ts';
 import type { MonitorSource } from '../monitor.ts';
 import { connectToOwnCluster, type OwnCluster } from '../own-cluster/connect.ts';
 import { BrokerConfigError } from '../running-broker.ts';
@@ -212,6 +212,7 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
       this.#folder = await openIndexFolder(place, this.#handover, logger);
       const stores = openStores({
         engine: this.#folder.engine,
+        oldIndexes: { volume: this.#folder.volume, crc32c: createNodeCrc32c() },
         clock: this.#clock,
         random: createNodeRandom(),
         logger,

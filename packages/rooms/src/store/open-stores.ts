@@ -1,6 +1,8 @@
 import { WorkSlices, assertFileName, type Clock, type Logger, type Random } from '@odradek/ports';
 import { DamagedStore, type Engine } from './engine/port.ts';
 import { PartitionStore } from './partition-store.ts';
+import type { IndexFiles } from './upgrade/index-files.ts';
+import { OldIndexes, type CheckpointTest } from './upgrade/old-indexes.ts';
 import { WriteBehind } from './write-behind.ts';
 
 const MEMORY_BYTES = 16 * 1024 * 1024;
@@ -8,6 +10,8 @@ const MEMORY_BYTES = 16 * 1024 * 1024;
 export interface StoresOptions {
   /** It is closed with the stores. */
   readonly engine: Engine;
+  /** Where earlier versions kept their indexes. The volume stays open. */
+  readonly oldIndexes?: IndexFiles;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -25,6 +29,8 @@ export interface Stores {
    * @param name - a valid segment of a file name
    */
   open(name: string, hasRows: boolean): Promise<PartitionStore>;
+  /** Imports the index of an earlier version, if there is one. It comes before the first record is applied. */
+  upgrade(store: PartitionStore, isValid: CheckpointTest): Promise<void>;
   /** Removes all other stores, open or not. */
   keepOnly(names: readonly string[]): Promise<void>;
   close(): Promise<void>;
@@ -36,6 +42,8 @@ export function openStores(options: StoresOptions): Stores {
   const writeBehind = new WriteBehind(clock, logger, memoryBytes);
   const parts = { clock, random, writeBehind, slices: new WorkSlices(clock) };
   const stores = new Map<string, Promise<PartitionStore>>();
+  const old =
+    options.oldIndexes && new OldIndexes(options.oldIndexes, logger, engine.isVolatile === true);
   let closed: Promise<void> | undefined;
 
   async function load(name: string, hasRows: boolean): Promise<PartitionStore> {
@@ -73,11 +81,13 @@ export function openStores(options: StoresOptions): Stores {
       if (!stores.has(name)) stores.set(name, load(name, hasRows));
       return stores.get(name)!;
     },
+    upgrade: async (store, isValid) => old?.importInto(store, isValid),
     async keepOnly(names) {
       if (closed !== undefined) return;
       await closeAllBut(names);
       try {
         await engine.keepOnly(names);
+        await old?.keepOnly(names);
       } catch (error) {
         logger.warn('unused stores of rooms stay until the next start', { error });
       }

@@ -2,7 +2,7 @@
 import type { Clock, Random, WorkSlices } from '@odradek/ports';
 import { DamagedStore, type Table } from './engine/port.ts';
 import { Hashes, type HashKey } from './state/keyed-hash.ts';
-import { FORMAT_VERSION, SPACES, type Header } from './state/layout.ts';
+import { FORMAT_VERSION, SPACES, type Header, type Inheritance } from './state/layout.ts';
 import { REMEMBERED_MS, RoomStore } from './state/room-store.ts';
 import { BufferedTable, StoreRetired, retired } from './table/buffered-table.ts';
 import { jsonCodec } from './table/codecs.ts';
@@ -76,6 +76,14 @@ export class PartitionStore implements Buffered {
   /** What was last passed to `advance`. Undefined for an empty store. */
   get checkpoint(): unknown {
     return this.#header.checkpoint;
+  }
+
+  get inheritance(): Inheritance | undefined {
+    return this.#header.inheritance;
+  }
+
+  set inheritance(inheritance: Inheritance | undefined) {
+    this.#header.inheritance = inheritance;
   }
 
   get bufferedBytes(): number {

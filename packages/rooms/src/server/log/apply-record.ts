@@ -19,7 +19,7 @@ export function applyRecord(store: PartitionStore, record: LogRecord, hasRows: b
   const { state } = store;
   const { room, offset, mark } = record;
   try {
-    rememberWrite(state, record);
+    if (offset >= (store.inheritance?.writesTo ?? 0)) rememberWrite(state, record);
     if (hasRows && (mark === 'deleted' || mark === 'erased') && state.rooms.get(room).id > 0)
       store.requestErasure();
     if (mark === 'deleted') state.rooms.delete(room, offset);

@@ -6,6 +6,7 @@ import { Fetched } from '@odradek/client/internals';
 import type { Logger } from '@odradek/ports';
 import { ErrorCode, SHARED_PRODUCER_ID, batchesIn, incrementSequence } from '@odradek/protocol';
 import { DamagedStore } from '../../store/engine/port.ts';
+import type { Stores } from '../../store/open-stores.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
 import type { RoomBudgets } from './budgets.ts';
 import { BrokenInvariantError, assert } from '../invariants.ts';
@@ -43,6 +44,7 @@ const FAILURES_BEFORE_WARNING = 5;
 
 export interface FollowOptions extends RouterOptions {
   readonly client: PartitionClient;
+  readonly stores: Pick<Stores, 'upgrade'>;
   /** The id of the topic that `partitionCount` was agreed for. */
   readonly topicId: string;
   readonly firstId: string;
@@ -121,6 +123,20 @@ export class FollowedPartition {
     return this.#checkpoint.wholeFrom ?? this.nextOffset;
   }
 
+  /** Whether the store would know a write at this offset, even if its record has left the log. */
+  knowsWriteAt(offset: number): boolean {
+    const writesTo = this.#options.store.inheritance?.writesTo ?? 0;
+    return (
+      offset >= this.wholeFrom ||
+      (offset < writesTo && offset >= (this.#inherited!.wholeFrom ?? writesTo))
+    );
+  }
+
+  /** How far the index of an earlier version had come. */
+  get #inherited(): Checkpoint | undefined {
+    return this.#options.store.inheritance?.checkpoint as Checkpoint | undefined;
+  }
+
   /** No server has accepted a record below `nextOffset` later than this, also if its clock is ahead. */
   get latestMs(): number {
     const nowMs = Math.floor(this.client.cluster.host.clock.wallTimeMs());
@@ -129,7 +145,8 @@ export class FollowedPartition {
   }
 
   get nextSequence(): number | undefined {
-    return this.#checkpoint.nextSequence;
+    const inherited = this.#inherited;
+    return (inherited?.nextOffset === this.nextOffset ? inherited : this.#checkpoint).nextSequence;
   }
 
   /** Whether the store has reached the end of the log, and the leader has answered lately. */
@@ -273,6 +290,10 @@ export class FollowedPartition {
       await this.#options.store.clear();
       [this.#checkpoint, this.#isDamaged] = [NOTHING_READ, false];
     }
+    await this.#options.stores.upgrade(
+      this.#options.store,
+      async (old) => (await this.#whyNotInLog(old as Checkpoint, topicId)) === undefined,
+    );
     if (topicId !== this.#checkedTopicId) {
       this.#hasCaughtUp = false;
       this.topicId = await this.#options.checkPartitions(topicId, partitions.length);
@@ -285,9 +306,10 @@ export class FollowedPartition {
   async #whyOutdated(topicId: string): Promise<string | undefined> {
     const checkpoint = this.#checkpoint;
     if (this.#isDamaged) return 'it is damaged';
-    if (checkpoint.nextOffset === 0) return undefined;
-    if (checkpoint.topicId !== topicId) return 'the topic was created again';
-    if (!(await isInLog(this.client, checkpoint))) return 'the cluster has lost records';
+    const inherited = this.#inherited ?? NOTHING_READ;
+    const furthest = inherited.nextOffset > checkpoint.nextOffset ? inherited : checkpoint;
+    const cause = await this.#whyNotInLog(furthest, topicId);
+    if (cause !== undefined || checkpoint.wallTimeMs === NOTHING_READ.wallTimeMs) return cause;
     const awayMs = this.client.cluster.host.clock.wallTimeMs() - checkpoint.wallTimeMs;
     const mayMissDeletions =
       this.hasRows &&
@@ -295,6 +317,12 @@ export class FollowedPartition {
       awayMs > this.#options.tombstonesMs &&
       (await this.client.offsetAt('end')) > checkpoint.nextOffset;
     return mayMissDeletions ? 'it may have missed deleted rows' : undefined;
+  }
+
+  async #whyNotInLog(checkpoint: Checkpoint, topicId: string): Promise<string | undefined> {
+    if (checkpoint.nextOffset === 0) return undefined;
+    if (checkpoint.topicId !== topicId) return 'the topic was created again';
+    return (await isInLog(this.client, checkpoint)) ? undefined : 'the cluster has lost records';
   }
 
   #restart(): void {

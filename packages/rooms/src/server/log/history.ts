@@ -69,7 +69,7 @@ async function isLost(
   if (typeof found === 'object') return false;
   if (!isInLog) return true;
   if (offset < partition.logStart) return false;
-  if (offset >= partition.wholeFrom) return true;
+  if (partition.knowsWriteAt(offset)) return true;
   // The store was built after compaction or an erasure. What these have removed leaves a gap, and no other record.
   return (await partition.readAll([offset])).some(({ mark }) => mark !== 'gap');
 }

@@ -37,6 +37,7 @@ class MemoryTable implements Table {
 export function createMemoryEngine(): Engine {
   const tables = new Map<string, Table>();
   return {
+    isVolatile: true,
     async open(name) {
       if (!tables.has(name)) tables.set(name, new MemoryTable());
       return tables.get(name)!;

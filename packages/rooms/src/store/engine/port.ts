@@ -2,6 +2,8 @@
 
 /** The tables of one server. They share a budget of memory. */
 export interface Engine {
+  /** Set if the tables end with the process. */
+  readonly isVolatile?: boolean;
   /**
    * Opens a table with the result of some `write`, not necessarily the last. It is empty if it is missing, damaged or
    * doubtful. A name is opened once, unless its table was removed since.

@@ -46,6 +46,17 @@ export const SPACES = {
   results: 'S',
 } as const;
 
+/** What was imported from the index of an earlier version (upgrade/). */
+export interface Inheritance {
+  /** Of that index. */
+  readonly checkpoint: { readonly nextOffset: number };
+  /** How many of its parts are done, and whether one of them could not be read. */
+  readonly parts: number;
+  readonly isDamaged: boolean;
+  /** The store has all writes that the index had below this offset. */
+  readonly writesTo: number;
+}
+
 /** Is stored with each write. */
 export interface Header {
   readonly version: number;
@@ -59,6 +70,7 @@ export interface Header {
   rowsStart: number;
   /** Below this offset, the history lacks records that the leader had compacted. */
   prunedTo: number;
+  inheritance?: Inheritance | undefined;
   hasInherited: boolean;
   hasGarbage: boolean;
   /** Whether the engine's files may have something that must be erased. */
