@@ -9,8 +9,9 @@ const PAUSE_MS = 50;
 
 export function suspensionOf(pages: Pages, handlers: Handlers, changes: Changes): Suspension {
   const isIdle = async (): Promise<boolean> => {
-    await pages.services.logs.sync();
-    return pages.areIdle && handlers.areIdle;
+    const { logs } = pages.services;
+    await logs.sync();
+    return pages.areIdle && handlers.areIdle && !logs.all().some((it) => it.partition.isExpiring);
   };
   return {
     get usedMs() {

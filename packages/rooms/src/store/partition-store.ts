@@ -145,11 +145,19 @@ export class PartitionStore implements Buffered {
     const [header, state] = [this.#header, this.state];
     // One that is broken off is repeated after the pause.
     [header.expiredMs, header.expireAt] = [this.#parts.clock.wallTimeMs(), 0];
+    await this.#writeNow();
     const { count, lacks } = this.#hasRows
       ? await survey()
       : { count: header.end - header.logStart, lacks: () => false };
     await this.#inBackground(state.expire(lacks));
     header.expireAt = header.end + Math.max(EXPIRY_RECORDS_MIN, Math.ceil(count / 2));
+    await this.#writeNow();
+  }
+
+  /** For a change that the next start cannot read from the log. */
+  async #writeNow(): Promise<void> {
+    await this.write();
+    void this.#parts.writeBehind.changed(this);
   }
 
   /** Forgets everything. With the key of an earlier index, the state can inherit from that. */

@@ -79,6 +79,8 @@ export class FollowedPartition {
   onServersBatch: () => void = () => {};
   /** Counts how often the server has begun to read the log again. */
   restarts = 0;
+  /** Whether the store is dropping its old entries. */
+  isExpiring = false;
   /** Retention has removed the records below. */
   logStart = 0;
   readonly #options: FollowOptions;
@@ -91,6 +93,8 @@ export class FollowedPartition {
   #nextEnd: Promise<number> | undefined;
   #hasCaughtUp = false;
   #isDamaged = false;
+  /** Set while it reads records that have waited for longer than tombstones stay. A gap among them may have been one. */
+  #overdue: { readonly since: Checkpoint; readonly end: number } | undefined;
   /** Set while the store has no memory for further records. */
   #stored: Promise<void> | undefined;
   #fetchedMs = -Infinity;
@@ -288,7 +292,7 @@ export class FollowedPartition {
       this.#options.logger.warn('the store of rooms is built again', { topic, partition, cause });
       this.#restart();
       await this.#options.store.clear();
-      [this.#checkpoint, this.#isDamaged] = [NOTHING_READ, false];
+      [this.#checkpoint, this.#isDamaged, this.#overdue] = [NOTHING_READ, false, undefined];
     }
     await this.#options.stores.upgrade(
       this.#options.store,
@@ -311,12 +315,16 @@ export class FollowedPartition {
     const cause = await this.#whyNotInLog(furthest, topicId);
     if (cause !== undefined || checkpoint.wallTimeMs === NOTHING_READ.wallTimeMs) return cause;
     const awayMs = this.client.cluster.host.clock.wallTimeMs() - checkpoint.wallTimeMs;
-    const mayMissDeletions =
-      this.hasRows &&
-      !this.isCurrent &&
-      awayMs > this.#options.tombstonesMs &&
-      (await this.client.offsetAt('end')) > checkpoint.nextOffset;
-    return mayMissDeletions ? 'it may have missed deleted rows' : undefined;
+    if (this.#mayMissDeletions) return 'it may have missed deleted rows';
+    if (this.hasRows && !this.isCurrent && awayMs > this.#options.tombstonesMs) {
+      const end = await this.client.offsetAt('end');
+      if (end > checkpoint.nextOffset) this.#overdue = { since: checkpoint, end };
+    }
+    return undefined;
+  }
+
+  get #mayMissDeletions(): boolean {
+    return this.#overdue !== undefined && this.wholeFrom > this.#overdue.since.nextOffset;
   }
 
   async #whyNotInLog(checkpoint: Checkpoint, topicId: string): Promise<string | undefined> {
@@ -348,6 +356,10 @@ export class FollowedPartition {
     this.#setLogStart(data.logStartOffset);
     this.#options.counters.noteTime(this.#nowMs());
     const { records, unpackedBytes } = this.#apply(data);
+    if (this.#mayMissDeletions) {
+      [this.#hasCaughtUp, this.#verifiedMs] = [false, -Infinity];
+      return;
+    }
     if (this.nextOffset >= end) this.#reader.remember(records, bytes + unpackedBytes);
     this.#hasCaughtUp ||= this.nextOffset >= end && !this.#isDamaged;
     this.#fetchedMs = fetchedMs;
@@ -393,7 +405,14 @@ export class FollowedPartition {
 
   #advance(logBytes: number): Promise<void> | undefined {
     const { store, warnings } = this.#options;
-    if (this.#hasCaughtUp && store.isExpiryDue(this.#checkpoint.wallTimeMs))
+    if (this.#overdue !== undefined && this.nextOffset < this.#overdue.end)
+      return store.advance(
+        { ...this.#checkpoint, wallTimeMs: this.#overdue.since.wallTimeMs },
+        logBytes,
+      );
+    this.#overdue = undefined;
+    if (this.#hasCaughtUp && store.isExpiryDue(this.#checkpoint.wallTimeMs)) {
+      this.isExpiring = true;
       store
         .expire(() => remainsOf(this))
         .catch((error: unknown) => {
@@ -402,7 +421,9 @@ export class FollowedPartition {
               store: store.name,
               error,
             });
-        });
+        })
+        .finally(() => (this.isExpiring = false));
+    }
     return store.advance(this.#checkpoint, logBytes);
   }
 

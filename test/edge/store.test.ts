@@ -1,0 +1,46 @@
+/** Tests in virtual time what the store of rooms costs and keeps in an object that sleeps. */
+import { topic } from '@odradek/client';
+import { defineApp } from '@odradek/rooms/app';
+import { expect, it } from 'vitest';
+import { VirtualObject } from './virtual-object.ts';
+
+const DAY_MS = 86_400_000;
+const app = defineApp({
+  topics: [topic('tasks', { keep: 'latest' })],
+  authenticate: () => ({ id: 'ann' }),
+  rooms: { ':name': { read: () => true } },
+});
+
+async function visit(object: VirtualObject, work: Promise<unknown>): Promise<void> {
+  await object.result(work);
+  await object.until(() => object.timers.size === 0);
+}
+
+const put = (object: VirtualObject, room: string, key: string, text?: string): Promise<unknown> =>
+  object.server.rooms.room(room).publish('tasks', { key, value: text ? { text } : null });
+
+function isInStore({ storage: { sql } }: VirtualObject, text: string): boolean {
+  const query = (table: string): string =>
+    `SELECT 1 FROM "odradek_store/tasks-0/${table}" WHERE instr(bytes, CAST(? AS BLOB))`;
+  return ['entries', 'pieces'].some((it) => sql.exec(query(it), text).toArray().length > 0);
+}
+
+it('has no row of a deleted room when the deletion resolves', async () => {
+  const object = await VirtualObject.start({ app, sleepAfterMs: 100 });
+  const texts = ['small', 'large'.repeat(500)];
+  await visit(object, Promise.all(texts.map((text, at) => put(object, 'a', `${at}`, text))));
+  const stored = (): string[] => texts.filter((text) => isInStore(object, text));
+  expect(stored()).toEqual(texts);
+  expect(await object.result(object.server.rooms.room('a').delete().then(stored))).toEqual([]);
+});
+
+it('keeps the store after a long sleep, and finishes and stores its expiry in a light waking', async () => {
+  const object = await VirtualObject.start({ app, sleepAfterMs: 1 });
+  const rows = Array.from({ length: 8 }, (_, at) => put(object, 'a', `${at}`, 'x'.repeat(200_000)));
+  await visit(object, Promise.all([...rows, put(object, 'a', 'tombstone')]));
+  await visit(object, put(object, 'a', 'light', 'x'));
+  await object.wait(31 * DAY_MS);
+  expect(isInStore(object, 'tombstone')).toBe(true);
+  await visit(object, put(object, 'a', 'light', 'y'));
+  expect([isInStore(object, 'tombstone'), object.logged]).toEqual([false, []]);
+});
