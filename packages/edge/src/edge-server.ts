@@ -176,6 +176,7 @@ export class EdgeServer {
       edit: (of, event, value) =>
         sleeper.use(({ rooms }) => rooms.room(name).edit(of, event, value)),
       remove: (of, event) => sleeper.use(({ rooms }) => rooms.room(name).remove(of, event)),
+      erase: (of, event) => sleeper.use(({ rooms }) => rooms.room(name).erase(of, event)),
       members: () => sleeper.use(({ rooms }) => rooms.room(name).members()),
       delete: () => sleeper.use(({ rooms }) => rooms.room(name).delete()),
     };

@@ -120,13 +120,19 @@ export const WRITERS = {
     changes: ['publish', 'edit', 'remove', 'set', 'update', 'delete'],
     flaws: OF_VALUES,
     dropsUnknownFields: true,
-    async send({ site, user: author }, write, flaw) {
+    async send({ model, site, user: author }, write, flaw) {
       const { change } = write;
       const { topic, key, value } = contentOf(write, flaw);
       const room = site.server.room(write.room);
       if (change.type === 'update') return room.update(topic, change.key, value!, { author });
       if (!('event' in change)) return room.publish(topic, { ...key, value, author });
       const event = find(await room.read<Value>(topic, { last: 1000 }), change.event);
+      // A backup would have to be given up.
+      if (!value && model.backup === undefined && write.id % 2 === 0) {
+        model.erasedTexts.push(`(${change.event}:`);
+        if (!(await room.erase(topic, event)).isErased) site.fail('isErased is false');
+        return true;
+      }
       const isFound = await (value ? room.edit(topic, event, value) : room.remove(topic, event));
       return isFound || Promise.reject(new Error('the event is missing'));
     },

@@ -5,7 +5,7 @@
  * `odradek.author`, and with the header `odradek.before` only below that offset. A record's `odradek.event.author` counts
  * in place of its author. Each header `odradek.row` = `OFFSET|KEY` of such a mark also erases the records with the key
  * `OWNER|KEY` below that offset, whoever has written them. A record without a value stays, and loses its `odradek.result`.
- * With `removed` as that header, each header `odradek.erase` = `OFFSET@TIMESTAMP` erases that record of the owner, and
+ * With `purged` as that header, each header `odradek.erase` = `OFFSET@TIMESTAMP` erases that record of the owner, and
  * those that have the same text in `odradek.replaces`.
  */
 import type { BatchView, RecordView } from '@odradek/protocol';
@@ -41,7 +41,7 @@ export function isDeletionMark(folder: string, batch: BatchView, record: RecordV
   const erases =
     mark === 'deleted' ||
     (mark === 'erased' && headerOf(record, AUTHOR_HEADER) !== undefined) ||
-    (mark === 'removed' && headerOf(record, ERASE_HEADER) !== undefined);
+    (mark === 'purged' && headerOf(record, ERASE_HEADER) !== undefined);
   if (!erases) return false;
   // A Kafka program may have passed on the mark of another topic or owner.
   const seal = headerOf(record, SEAL_HEADER);
@@ -112,7 +112,7 @@ export class Marks {
         const row = joined(owner, value.subarray(before.length + 1));
         this.#hasRows = true;
         put(joined(NO_OWNER, row), murmur3(row, 0), asciiText(before.subarray(0, MARK_BYTES_MAX)));
-      } else if (type === 'removed' && key === ERASE_HEADER) {
+      } else if (type === 'purged' && key === ERASE_HEADER) {
         put(eventName(owner, value), murmur3(value, ofOwner));
         if (fits)
           this.offsets.add(Number.parseInt(asciiText(value.subarray(0, MARK_BYTES_MAX)), 10));

@@ -131,9 +131,9 @@ it('serves what a rewrite leaves, for each kind of mark, and frees the space whe
     fill(one);
     // This seals the segment, so that the other marks depend on its index.
     await erase(one, 'r9');
-    write(one, record('e|', null, { mark: 'removed', erase: `0@${START_MS}` }));
-    write(one, record('e|', null, { mark: 'removed', erase: `1@${START_MS + 1}` }));
-    write(one, record('x|', null, { mark: 'removed', erase: `1@${START_MS}` }));
+    write(one, record('e|', null, { mark: 'purged', erase: `0@${START_MS}` }));
+    write(one, record('e|', null, { mark: 'purged', erase: `1@${START_MS + 1}` }));
+    write(one, record('x|', null, { mark: 'purged', erase: `1@${START_MS}` }));
     write(one, record('a|', null, { mark: 'erased', author: 'ann', row: '99|row' }));
     await erase(one, 'd');
   }

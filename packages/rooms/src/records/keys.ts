@@ -48,6 +48,7 @@ export const TABLE_HEADER = 'odradek.table';
  * - early: a lost edit or removal that waits for its lost event.
  * - gap: a move has filled an offset without a record.
  * - erased: the earlier records of its author in the room are erased.
+ * - purged: one event that was removed before, or one of its edits, is erased.
  */
 export type Mark =
   | 'deleted'
@@ -61,6 +62,7 @@ export type Mark =
   | 'removed'
   | 'early'
   | 'gap'
+  | 'purged'
   | 'erased';
 
 /** Control characters, and halves of surrogate pairs, which UTF-8 cannot keep apart. */

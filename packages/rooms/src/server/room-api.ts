@@ -126,6 +126,14 @@ export interface ServerRoom {
     of: Topic<never, never, unknown, unknown> | string,
     event: { readonly offset: number },
   ): Promise<boolean>;
+  /**
+   * Removes an event, unless it was removed before. `isErased` tells whether the cluster also takes it out of its files,
+   * with its edits and the errors of handlers for it. Both are false if the room has no such event.
+   */
+  erase(
+    of: Topic<never, never, unknown, unknown> | string,
+    event: { readonly offset: number },
+  ): Promise<{ readonly isFound: boolean; readonly isErased: boolean }>;
   /** Who shows their presence here, on any server. */
   members(): OnlineMember[];
   /**

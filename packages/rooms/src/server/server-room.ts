@@ -24,6 +24,9 @@ import type { Services } from './services.ts';
 import { admitMessage } from './admission/app-writes.ts';
 import { preload } from './readers/preload.ts';
 import { deleteRoom } from './erasure/delete-room.ts';
+import { eraseEvent } from './erasure/erase-event.ts';
+import { purgedAt } from './log/erased-events.ts';
+import type { RoomLog } from './log/writes/appender.ts';
 import { callMutation, checkAuthor, getRow, updateRow, type Place } from './server-rows.ts';
 import { eventOfServer } from './admission/event-lookup.ts';
 import { mapRows } from './log/room-rows.ts';
@@ -191,21 +194,41 @@ export class TrustedRoom implements ServerRoom {
     return this.#change(topicOf(this.#services, of), event, { value: null, headers: [] });
   }
 
+  async erase(
+    of: Topic<never, never, unknown, unknown> | string,
+    event: { readonly offset: number },
+  ): Promise<{ readonly isFound: boolean; readonly isErased: boolean }> {
+    const log = await this.#logOfEvent(topicOf(this.#services, of), event);
+    return eraseEvent(this.#services, log, this.name, event);
+  }
+
   async #change(
     topic: AnyTopic,
     named: { readonly offset: number },
     content: Parameters<typeof changeMark>[1],
   ): Promise<boolean> {
-    const { logs, serverWriter } = this.#services;
+    const [room, log] = [this.name, await this.#logOfEvent(topic, named)];
+    const event = await eventOfServer(log.partition, room, named);
+    if (event === undefined) return false;
+    // The app may reuse its bytes.
+    const value = content.value && new Uint8Array(content.value);
+    const mark = changeMark(event, { ...content, value });
+    const { offset } = await this.#services.serverWriter.submit(log, value?.length ?? 0, {
+      ...{ room, key: null, author: null, needsPrevious: false },
+      // An edit behind the erasure of its event would stay in the files.
+      decide: () =>
+        log.partition.ask((store) =>
+          purgedAt(store, room, event.offset) === undefined ? mark : { offset: -1 },
+        ),
+    });
+    return offset >= 0;
+  }
+
+  async #logOfEvent(topic: AnyTopic, named: { readonly offset: number }): Promise<RoomLog> {
     if (topic.keep === 'latest') throw new RangeError(`${topic.name} has rows, not events`);
     if (!Number.isSafeInteger(named.offset)) throw new RangeError('an event needs its `offset`');
     await this.#ready;
-    const log = logs.of(topic.name, this.name);
-    const event = await eventOfServer(log.partition, this.name, named);
-    if (event === undefined) return false;
-    const write = { room: this.name, key: null, author: null };
-    await serverWriter.append(log, write, changeMark(event, content));
-    return true;
+    return this.#services.logs.of(topic.name, this.name);
   }
 
   members(): OnlineMember[] {

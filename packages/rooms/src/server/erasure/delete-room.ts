@@ -52,7 +52,9 @@ export async function deleteIn(
           serverWriter.change(log, room, key, (value) => (value === undefined ? null : undefined)),
         ),
     );
-  return requestErasure(cluster, partition.client.topic);
+  const isErased = await requestErasure(cluster, partition.client.topic);
+  await partition.whenErased();
+  return isErased;
 }
 
 async function markDeleted(services: Services, log: RoomLog, room: string): Promise<void> {

@@ -168,6 +168,7 @@ async function carryOut(
     );
   }
   const until = await eraseFromFiles(cluster, topic, needsRows);
+  await inSteps(surveys, async ({ log, rooms }) => rooms.size > 0 && log.partition.whenErased());
   if (unsettledRooms.size > 0)
     return [{ topic, records, until: 'you erase again, because others have just changed a row' }];
   return until === undefined ? [] : [{ topic, records, until }];

@@ -8,6 +8,7 @@ import { erasureMark, type ChangeMark } from '../log/change-marks.ts';
 const ERASE_KEY = 'odradek.erase.request';
 const AUTHORS_FEATURE = 'odradek.erase.author.version';
 const ROWS_FEATURE = 'odradek.erase.row.version';
+const EVENTS_FEATURE = 'odradek.erase.event.version';
 const ROWS_PER_MARK = 64;
 
 /** Resolves with false if the cluster cannot erase records. */
@@ -25,6 +26,9 @@ export async function requestErasure(cluster: Cluster, topic: string): Promise<b
 /** Whether the brokers also erase the rows that a mark names, and results in records without a value. */
 export const erasesRows = async (cluster: Cluster): Promise<boolean> =>
   (await featureLevel(cluster, ROWS_FEATURE)) > 0;
+
+export const erasesEvents = async (cluster: Cluster): Promise<boolean> =>
+  (await featureLevel(cluster, EVENTS_FEATURE)) > 0;
 
 /** Requests the erasure of an author. If the records stay in the files, it says until when. */
 export async function eraseFromFiles(

@@ -1,9 +1,10 @@
 /** Reads and writes any number of records in steps of a limited size. */
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
-import { readOnward } from '../log/read-onward.ts';
+import { RecordReader } from '../log/record-reader.ts';
 
 const ITEMS_PER_STEP = 32;
+const OFFSETS_PER_STEP = 1000;
 
 /** A step is small, because each item may hold a row of the largest size. */
 export async function inSteps<T>(
@@ -15,15 +16,18 @@ export async function inSteps<T>(
     await Promise.all(items.slice(at, at + size).map(work));
 }
 
-export async function scan(
+/** Visits, in their order, those of the records that the log still has. */
+export async function visitAt(
   partition: FollowedPartition,
-  start: number,
-  end: number,
-  visit: (record: LogRecord) => void,
+  offsets: ReadonlySet<number>,
+  visit: (record: LogRecord) => void | Promise<void>,
 ): Promise<void> {
-  for (let from = Math.max(start, partition.logStart); from < end;) {
-    const { records, next } = await readOnward(partition, from);
-    for (const record of records) if (record.offset < end) visit(record);
-    from = next;
+  // The partition's own reader remembers records that the brokers have erased since.
+  const reader = new RecordReader(partition.client, partition, { recentBytes: 0 });
+  const sorted = [...offsets].filter((it) => it >= partition.logStart).sort((a, b) => a - b);
+  for (let at = 0; at < sorted.length;) {
+    const { records, count } = await reader.read(sorted.slice(at, at + OFFSETS_PER_STEP));
+    for (const record of records) await visit(record);
+    at += count;
   }
 }

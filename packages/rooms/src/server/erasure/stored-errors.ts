@@ -6,25 +6,16 @@ import type { FollowedPartition } from '../log/followed-partition.ts';
 import {
   ERASED_ERROR,
   FAILURES_ROOM,
-  PROGRESS_ROOM,
   encodeFailure,
   parseFailure,
   type StoredFailure,
 } from '../log/handler-rows.ts';
-import type { LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
 import { erasureMarks } from './files.ts';
-import { inSteps, scan } from './steps.ts';
-import { countRows } from '../log/room-rows.ts';
+import { inSteps, visitAt } from './steps.ts';
 
 /** A mark needs an author. Failures have none, so it takes only the rows that it names. */
 const NOBODY = '-';
-
-/** The store lacks discarded failures, so the log is read, but each part only once. */
-const scans = new WeakMap<
-  FollowedPartition,
-  { readonly restarts: number; readonly end: number; readonly offsets: readonly number[] }
->();
 
 /** Resolves with the number of errors that it has marked. The caller requests the erasure of the state topic. */
 export async function eraseErrors(
@@ -33,11 +24,14 @@ export async function eraseErrors(
 ): Promise<number> {
   const byRoom = new Map<string, Set<string>>();
   let count = 0;
-  for (const { room, key, value } of await errorsIn(services.logs.state.partition)) {
-    if (!(await isAffected(parseFailure(value!)))) continue;
+  const { partition } = services.logs.state;
+  await visitAt(partition, await failuresIn(partition), async ({ room, key, value }) => {
+    const failure = value && parseFailure(value);
+    if (failure === null || failure.error === ERASED_ERROR) return;
+    if (!(await isAffected(failure))) return;
     byRoom.set(room, (byRoom.get(room) ?? new Set<string>()).add(key!));
     count++;
-  }
+  });
   for (const [room, ids] of byRoom) await eraseErrorsOf(services, room, [...ids]);
   return count;
 }
@@ -59,22 +53,18 @@ export async function eraseErrorsOf(
   );
   for (const mark of erasureMarks(0, new Map(ids.map((id) => [id, before]))))
     await serverWriter.append(state, { room, key: null, author: NOBODY }, mark);
+  await state.partition.whenErased();
 }
 
-async function errorsIn(state: FollowedPartition): Promise<LogRecord[]> {
+/** The offsets of all versions, also of discarded failures. */
+async function failuresIn(state: FollowedPartition): Promise<ReadonlySet<number>> {
   await state.sync();
-  if ((await countRows(state, PROGRESS_ROOM)) === 0) return [];
-  const { restarts, nextOffset: end } = state;
-  const last = scans.get(state);
-  const known = last?.restarts === restarts ? last : { end: 0, offsets: [] };
-  const errors = await state.readAll(known.offsets);
-  await scan(state, known.end, end, (record) => {
-    const { room, value } = record;
-    if (!room.startsWith(FAILURES_ROOM) || value === null) return;
-    // A view would keep its whole fetch in memory.
-    if (parseFailure(value).error !== ERASED_ERROR)
-      errors.push(record.with({ value: new Uint8Array(value), headers: [] }));
+  const offsets = new Set<number>();
+  await state.ask(async ({ rooms, history }) => {
+    for (const room of rooms.names(FAILURES_ROOM)) {
+      if (!room.startsWith(FAILURES_ROOM)) break;
+      await history.ofAllRows(room, (offset) => offsets.add(offset));
+    }
   });
-  scans.set(state, { restarts, end, offsets: errors.map(({ offset }) => offset) });
-  return errors;
+  return offsets;
 }

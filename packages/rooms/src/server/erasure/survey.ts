@@ -1,15 +1,18 @@
-/** Finds what an author has written in a partition. The store has neither replaced rows nor their authors, so the log is read. */
+/** Finds what an author has written in a partition. The store tells where, and the log what is still there. */
 import { Admin } from '@odradek/client';
 import type { App } from '../../app/rules.ts';
 import { erasedBefore, erasedRows, ownerOf, rewriteIn } from '../log/change-marks.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
+import { readOnward } from '../log/read-onward.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
 import type { Services } from '../services.ts';
 import type { AuthoredRow } from './api.ts';
-import { scan } from './steps.ts';
+import { visitAt } from './steps.ts';
 
 const LAG_KEY = 'min.compaction.lag.ms';
+/** How far a call's records are looked for in front of a gap. */
+const CALL_GAP_MAX = 64;
 
 /** A row since it was last created. */
 export interface RowHistory {
@@ -45,20 +48,18 @@ export interface Survey {
 
 const hasResult = ({ group }: LogRecord): boolean => Boolean(group?.result?.trim());
 
-export async function surveyOf(
-  { app, logs }: Services,
-  log: RoomLog,
-  author: string,
-): Promise<Survey> {
+export async function surveyOf({ app }: Services, log: RoomLog, author: string): Promise<Survey> {
   const { partition } = log;
   await partition.sync();
   const rooms = new Map<string, RoomSurvey>();
   const survey = { log, author, end: partition.nextOffset, rooms, records: 0, hasResults: false };
-  await scan(partition, 0, survey.end, (record) => {
+  const offsets = new Set<number>();
+  await partition.ask(({ history }) =>
+    history.ofAuthor(author, ([offset]) => offset < survey.end && offsets.add(offset)),
+  );
+  await visitAt(partition, offsets, (record) => {
     const { room, key, value, mark } = record;
     if (ownerOf(record) !== author) return;
-    // No server would see a write to a room in another partition than its own.
-    if (room === '' || logs.of(partition.client.topic, room) !== log) return;
     if (value !== null) survey.records++;
     else if (hasResult(record)) survey.hasResults = true;
     // A replica may have passed over an earlier mark that it did not know yet.
@@ -79,27 +80,28 @@ async function addHistories(
   const { topic, cluster } = partition.client;
   const lagMs = await compactionLagMs(partition);
   const compactedUntilMs = cluster.host.clock.wallTimeMs() - lagMs;
-  let [expected, hasGap, isInGroup] = [0, false, false];
-  await scan(partition, 0, end, (record) => {
-    const isOfCall = isInGroup || record.group !== undefined;
-    hasGap ||= record.offset !== expected;
-    expected = record.offset + 1;
-    // Anybody's record can follow the last one of a bridge's write.
-    isInGroup = record.group?.hasMore === true && record.group.source === undefined;
+  const offsets = await historyOffsets(partition, rooms, end);
+  const withNeighbours = new Set([...offsets].flatMap((offset) => [offset - 1, offset]));
+  // Compaction removes a version only for a later one that is older than the lag.
+  const oldSince = new Map<RowHistory, number>();
+  let last: LogRecord | undefined;
+  await visitAt(partition, withNeighbours, async (record) => {
+    const before = last;
+    last = record;
     const room = rooms.get(record.room);
-    if (room === undefined) return;
+    if (room === undefined || !offsets.has(record.offset)) return;
     if (record.mark !== undefined) return applyMark(room, record);
     if (!room.keys.has(record.key!)) return;
     if (record.value === null) return applyTombstone(room, record, author);
-    // Compaction removes a version only for a later one that is older than the lag.
-    const isCompacted =
-      !room.rows.has(record.key!) && hasGap && record.timestampMs <= compactedUntilMs;
+    const isOld = !room.rows.has(record.key!) && record.timestampMs <= compactedUntilMs;
     const row = applyVersion(room, record, author);
-    if (isOfCall) row.doubt = 'mutated';
-    else if (isCompacted) row.doubt = 'compacted';
+    if (isOld) oldSince.set(row, record.offset);
+    if (row.doubt === undefined && (await isOfCall(partition, record, before)))
+      row.doubt = 'mutated';
   });
   // Of another version's topic only the settings are known. Those with sets are created without a lag.
   const hasSets = app.topics.has(topic) ? app.topics.get(topic)!.hasSets : lagMs === 0;
+  const hasGapBefore = gapFinder(partition);
   for (const [room, { rows }] of rooms) {
     // Earlier versions have stored a call with one row and no result like a plain write.
     const hasOnlyCalls = app.mutatedTopics?.has(topic) && !app.rulesOf(room)?.write.has(topic);
@@ -108,11 +110,59 @@ async function addHistories(
       else if (hasSets) row.doubt = 'sets';
       else if (row.authors.size > 1) row.doubt = 'shared';
       else if (hasOnlyCalls) row.doubt = 'mutated';
+      else if (row.doubt === undefined && (await hasGapBefore(oldSince.get(row) ?? 0)))
+        row.doubt = 'compacted';
   }
 }
 
+/** Of everybody's versions of the author's rows, and of the erasures in their rooms, since each room was last deleted. */
+async function historyOffsets(
+  partition: FollowedPartition,
+  rooms: Survey['rooms'],
+  end: number,
+): Promise<ReadonlySet<number>> {
+  const offsets = new Set<number>();
+  const add = (offset: number): unknown => offset < end && offsets.add(offset);
+  for (const [room, { keys }] of rooms) {
+    if (keys.size === 0) continue;
+    await partition.ask(({ events, history }) => {
+      for (const offset of events.changes(room, { after: -1, before: end }, Infinity)) add(offset);
+      return history.ofRows(room, keys, add);
+    });
+  }
+  return offsets;
+}
+
+/** The last record of a call may be known only by the one in front. `visited` is that one, unless there is a gap. */
+async function isOfCall(
+  partition: FollowedPartition,
+  { offset, group }: LogRecord,
+  visited: LogRecord | undefined,
+): Promise<boolean> {
+  if (group !== undefined) return true;
+  let before = visited?.offset === offset - 1 ? visited : undefined;
+  if (before === undefined) {
+    const earlier = new Set(Array.from({ length: CALL_GAP_MAX }, (_, at) => offset - 2 - at));
+    await visitAt(partition, earlier, (record) => void (before = record));
+  }
+  // Anybody's record can follow the last one of a bridge's write.
+  return before?.group?.hasMore === true && before.group.source === undefined;
+}
+
+/** The store does not hear of compaction. So this reads the log, at most once and only up to its first gap. */
+function gapFinder(partition: FollowedPartition): (offset: number) => Promise<boolean> {
+  let [wholeTo, isAtGap] = [0, partition.logStart > 0];
+  return async (offset) => {
+    while (!isAtGap && wholeTo < offset) {
+      const { records, next } = await readOnward(partition, wholeTo);
+      for (const record of records) if (record.offset === wholeTo) wholeTo++;
+      isAtGap = wholeTo < next;
+    }
+    return wholeTo < offset;
+  };
+}
+
 function applyMark({ rows }: RoomSurvey, mark: LogRecord): void {
-  if (mark.mark === 'deleted') rows.clear();
   if (mark.mark !== 'erased') return;
   const before = erasedBefore(mark);
   for (const { authors } of rows.values())

@@ -10,6 +10,7 @@ import type {
 import { RESERVED_HEADERS } from '../../records/keys.ts';
 import { isOutage } from '../failure-policy.ts';
 import { changeIn, eventDigestIn, ownerOf, rewriteIn } from '../log/change-marks.ts';
+import { recordOrTrace } from '../log/record-or-trace.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { idOf } from '../log/identity.ts';
 import type { LogRecord } from '../log/log-record.ts';
@@ -223,7 +224,7 @@ async function eventOf(
   const change = changeIn(record);
   if (change === undefined || change.type === 'erased') return undefined;
   const { offset, timestampMs } = change;
-  const [event] = (await partition.read(record.room, [offset])).records;
+  const event = await recordOrTrace(partition, record.room, offset);
   if (event !== undefined) return { id: idOf(partition, event), author: event.author };
   const { topic, partition: number } = partition.client;
   const name = eventDigestIn(record) ?? `${offset}@${Math.floor(timestampMs)}`;

@@ -1,5 +1,6 @@
 /** What has become of a record since it was written. */
 import { changeIn, erasedBefore, ownerOf } from '../log/change-marks.ts';
+import { purgedAt } from '../log/erased-events.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import { rowsIn } from '../log/room-rows.ts';
@@ -16,18 +17,19 @@ export function eventOffsetOf(record: LogRecord): number {
   return change === undefined || change.type === 'erased' ? record.offset : change.offset;
 }
 
-/** Whether the record's room was deleted or its author erased, although the log may still have it. */
+/** Whether the record's room was deleted or its author or its event erased, although the log may still have it. */
 export async function isWithdrawn(
   partition: FollowedPartition,
   record: LogRecord,
 ): Promise<boolean> {
   const { room, offset, value } = record;
   if (value === null) return false;
-  const [deletedAt, erasedAt] = await partition.ask(
-    ({ rooms, events }) =>
-      [rooms.get(room).deletedAt, events.erasedAt(room, ownerOf(record) ?? '')] as const,
-  );
-  if (offset < deletedAt) return true;
+  const { deletedAt, erasedAt, isPurged } = await partition.ask((store) => ({
+    deletedAt: store.rooms.get(room).deletedAt,
+    erasedAt: store.events.erasedAt(room, ownerOf(record) ?? ''),
+    isPurged: purgedAt(store, room, eventOffsetOf(record)) !== undefined,
+  }));
+  if (offset < deletedAt || isPurged) return true;
   if (offset > erasedAt) return false;
   // A row that was written during the erasure stays.
   return !partition.hasRows || (await partition.row(room, record.key!))?.offset !== offset;

@@ -1,7 +1,8 @@
 /** The one place where a committed record gets its meaning for the state of its room. */
 import type { PartitionStore } from '../../store/partition-store.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
-import { changeIn, ownerOf } from './change-marks.ts';
+import { changeIn, eventNameIn, ownerOf } from './change-marks.ts';
+import { TRACES_KEY, traceIn } from './erased-events.ts';
 import {
   STREAM_STATE_KEY,
   earlyChangesKeyOf,
@@ -19,7 +20,7 @@ export function applyRecord(store: PartitionStore, record: LogRecord, hasRows: b
   const { state } = store;
   const { room, offset, mark } = record;
   try {
-    if (offset >= (store.inheritance?.writesTo ?? 0)) rememberWrite(state, record);
+    if (offset >= (store.inheritance?.writesTo ?? 0)) rememberWrite(state.writes, record);
     if (hasRows && (mark === 'deleted' || mark === 'erased') && state.rooms.get(room).id > 0)
       store.requestErasure();
     if (mark === 'deleted') state.rooms.delete(room, offset);
@@ -39,7 +40,7 @@ export function applyRecord(store: PartitionStore, record: LogRecord, hasRows: b
   }
 }
 
-function rememberWrite({ writes }: RoomStore, record: LogRecord): void {
+function rememberWrite(writes: Pick<RoomStore['writes'], 'add'>, record: LogRecord): void {
   const { room, offset, mark, writer } = record;
   if (writer !== undefined && isOfPage(writer))
     writes.add(room, writer, record.sequence, offset, mark === 'refused');
@@ -58,11 +59,27 @@ function rememberWrite({ writes }: RoomStore, record: LogRecord): void {
 }
 
 function applyMark(state: RoomStore, mark: LogRecord): void {
+  const trace = traceIn(mark);
+  if (trace !== undefined) return applyTrace(state, trace, mark.offset);
+  const event = eventNameIn(mark);
+  if (event !== undefined) state.history.addVersion(mark.room, event, mark.offset);
   const change = changeIn(mark);
   if (change === undefined) return addContent(state, mark);
   const bytes = change.type === 'edited' ? storedBytesOf(mark) : 0;
   state.events.change(mark, change, ownerOf(mark), bytes);
   if (change.type === 'erased' || hasContent(mark)) addToAuthors(state, mark, bytes);
+}
+
+/** It comes late, so it must not replace what a later record has noted. */
+function applyTrace({ writes, events }: RoomStore, trace: LogRecord, markOffset: number): void {
+  const add: typeof writes.add = (room, writer, sequence, offset) => {
+    const known = writes.find(room, writer, sequence);
+    if (typeof known !== 'object' || known.offset < offset)
+      writes.add(room, writer, sequence, offset);
+  };
+  rememberWrite({ add }, trace);
+  writes.add(trace.room, TRACES_KEY, trace.offset, markOffset);
+  if (trace.mark === 'edited') events.addErasedEdit(trace);
 }
 
 /** Whether an erasure would take something from it. */

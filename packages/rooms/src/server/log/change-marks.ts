@@ -9,7 +9,7 @@ import {
   targetOf,
 } from '../../records/changes.ts';
 import type { Content } from '../../records/room-record.ts';
-import { textHeader, type LogRecord } from './log-record.ts';
+import { claimOfEvent, parseProof, textHeader, type LogRecord } from './log-record.ts';
 import { digestOf } from './write-digest.ts';
 
 /** An edit belongs to the author of its event, and is erased with that author's records. Empty for an event without one. */
@@ -69,6 +69,14 @@ export function changeIn(record: LogRecord): Change | undefined {
   if (type !== 'edited' && type !== 'removed') return undefined;
   const parts = /^(\d{1,15})@(-?\d{1,16})$/.exec(targetOf(record) ?? '');
   return parts ? { type, offset: Number(parts[1]), timestampMs: Number(parts[2]) } : undefined;
+}
+
+/** For a mark with a new value of an event: the name under which the store has the event's versions. */
+export function eventNameIn(mark: LogRecord): string | undefined {
+  const change = changeIn(mark);
+  if (change?.type === 'edited') return String(change.offset);
+  const awaited = mark.mark === 'early' && mark.value !== null && parseProof(mark.proof ?? '');
+  return awaited ? claimOfEvent(awaited) : undefined;
 }
 
 /** Whose erasure removes the record from the files. */

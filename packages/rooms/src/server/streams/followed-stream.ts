@@ -1,4 +1,5 @@
 /** The state of one stream in this server's memory. It is read through the store once, and then follows the log. */
+import { recordOrTrace } from '../log/record-or-trace.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { RoomListener } from '../log/record-router.ts';
 import { STREAM_STATE_KEY, type LogRecord } from '../log/log-record.ts';
@@ -89,7 +90,7 @@ export class FollowedStream implements RoomListener {
       ({ writes, rooms }) => [writes.find(room, key, 0), rooms.get(room).deletedAt] as const,
     );
     if (typeof found !== 'object' || found.offset <= deletedAt) return undefined;
-    return (await partition.read(room, [found.offset])).records[0];
+    return recordOrTrace(partition, room, found.offset);
   }
 
   async #load(): Promise<void> {

@@ -73,6 +73,13 @@ export class Events {
       ]);
   }
 
+  /** It may still be the position of a page. */
+  addErasedEdit(edit: Written): void {
+    const { key, deletedAt, changedAt } = this.#rooms.get(edit.room);
+    if (edit.offset > deletedAt && edit.offset < changedAt && !this.#changes.get(key, edit.offset))
+      this.#changes.put(key, this.#itemOf(edit, null, 0));
+  }
+
   /** The oldest or the newest `count` offsets, in ascending order, without removed and erased events. */
   async offsets(
     room: string,

@@ -39,6 +39,7 @@ export class History {
     this.#authored.append(this.#nameOf(author), [offset, bytes, id]);
   }
 
+  /** The edits of an event count as versions, too. */
   addVersion(room: string, key: string, offset: number): void {
     const version: Version = [offset, this.#shared.hashes.rowKey(key)];
     this.#versions.append(this.#rooms.getOrCreate(room, offset).key, version);
@@ -55,6 +56,12 @@ export class History {
     const wanted = new Set(Array.from(keys, (key) => this.#shared.hashes.rowKey(key)));
     const ifWanted = (it: Version): void => void (wanted.has(it[1]) && visit(it[0]));
     return this.#shared.run(this.#versions.walk(this.#rooms.get(room).key, this.#all, ifWanted));
+  }
+
+  /** As `ofRows`, for all keys. */
+  ofAllRows(room: string, visit: (offset: number) => void): Promise<void> {
+    const { key } = this.#rooms.get(room);
+    return this.#shared.run(this.#versions.walk(key, this.#all, (it) => void visit(it[0])));
   }
 
   *expire(isCompacted: (offset: number) => boolean): Steps {

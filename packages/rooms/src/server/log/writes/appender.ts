@@ -127,7 +127,8 @@ export class Appender {
       // Another bridge has brought some of these changes.
       if (!isOwn) lane?.decideAgain();
     }
-    if (record.mark === 'deleted' || record.mark === 'closed' || record.mark === 'erased')
+    const { mark } = record;
+    if (mark === 'deleted' || mark === 'closed' || mark === 'erased' || mark === 'purged')
       for (const lane of this.#lanes.values())
         if (lane.writes[0]!.write.room === record.room) lane.decideAgain();
     return (this.#isOwnBatch = isOwn);

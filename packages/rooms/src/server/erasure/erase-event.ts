@@ -1,0 +1,87 @@
+/** Erases one event with its edits. Readers hear only of its removal. Each step can be repeated. */
+import { eventOfServer } from '../admission/event-lookup.ts';
+import { changeMark, eventNameIn } from '../log/change-marks.ts';
+import { purgeMark } from '../log/erased-events.ts';
+import type { FollowedPartition } from '../log/followed-partition.ts';
+import { topicOfFailure } from '../log/handler-rows.ts';
+import { claimOfEvent, firstPositionKeyOf, type LogRecord } from '../log/log-record.ts';
+import { recordOrTrace } from '../log/record-or-trace.ts';
+import type { RoomLog } from '../log/writes/appender.ts';
+import type { Accepted } from '../log/writes/write.ts';
+import type { Services } from '../services.ts';
+import { erasesEvents, requestErasure } from './files.ts';
+import { inSteps } from './steps.ts';
+import { eraseErrors } from './stored-errors.ts';
+
+type Named = Parameters<typeof eventOfServer>[2];
+
+export async function eraseEvent(
+  services: Services,
+  log: RoomLog,
+  room: string,
+  named: Named,
+): Promise<{ readonly isFound: boolean; readonly isErased: boolean }> {
+  const { partition } = log;
+  const { topic, cluster } = partition.client;
+  const append = (mark: Accepted): Promise<number> =>
+    services.serverWriter.append(log, { room, key: null, author: null }, mark);
+  const shown = await eventOfServer(partition, room, named);
+  const event = shown ?? (await removedEvent(partition, room, named));
+  if (event === undefined) return { isFound: false, isErased: false };
+  // A broker that is upgraded after it has passed over the marks does not come back to them.
+  const canErase = await erasesEvents(cluster);
+  if (shown !== undefined) await append(changeMark(shown, { value: null, headers: [] }));
+  const edits = await editsOf(partition, event);
+  // The event's mark comes last, because it would take the edits without their traces.
+  await inSteps(edits.marks, append);
+  await append(purgeMark(event));
+  const requests = [await requestErasure(cluster, topic)];
+  const offsets = new Set([event.offset, ...edits.offsets]);
+  const errors = await eraseErrors(
+    services,
+    (it) => it.room === room && topicOfFailure(it) === topic && offsets.has(it.offset),
+  );
+  if (errors > 0)
+    requests.push(await requestErasure(cluster, services.logs.state.partition.client.topic));
+  return { isFound: true, isErased: canErase && requests.every(Boolean) };
+}
+
+/** As `eventOfServer`. A handler gets a removal with the offset of its event, but with a later time. */
+async function removedEvent(
+  partition: FollowedPartition,
+  room: string,
+  { offset, timestampMs: given }: Named,
+): Promise<LogRecord | undefined> {
+  const timestampMs = typeof given === 'number' ? given : Infinity;
+  const at = await partition.ask(({ events, rooms, writes }) => {
+    const resent = writes.find(room, firstPositionKeyOf({ offset, timestampMs }), 0);
+    const isMoved = typeof resent === 'object' && !events.has(room, offset, timestampMs);
+    const found = isMoved ? resent.offset : offset;
+    const isRemoved =
+      found > rooms.get(room).deletedAt && events.valueAt(room, found) === undefined;
+    return isRemoved ? found : undefined;
+  });
+  const event = at === undefined ? undefined : await recordOrTrace(partition, room, at);
+  return event && event.mark === undefined && event.acceptedMs <= timestampMs ? event : undefined;
+}
+
+/** It includes the edits that an earlier call has erased, perhaps not on all replicas. */
+async function editsOf(
+  partition: FollowedPartition,
+  { room, offset, writer, sequence }: LogRecord,
+): Promise<{ readonly offsets: ReadonlySet<number>; readonly marks: readonly Accepted[] }> {
+  const names = [
+    String(offset),
+    ...(writer === undefined ? [] : [claimOfEvent({ writer, sequence })]),
+  ];
+  const offsets = new Set<number>();
+  await partition.ask(({ history }) => history.ofRows(room, names, (at) => offsets.add(at)));
+  const marks: Accepted[] = [];
+  await inSteps([...offsets], async (at) => {
+    const edit = await recordOrTrace(partition, room, at);
+    if (edit === undefined) return;
+    if (edit.value === null || names.includes(eventNameIn(edit) ?? '')) marks.push(purgeMark(edit));
+    else offsets.delete(at);
+  });
+  return { offsets, marks };
+}
