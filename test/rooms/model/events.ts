@@ -115,16 +115,11 @@ export const EVENTS: Readonly<Record<string, Operation>> = {
     weight: 2,
     async run(step) {
       const { site, random, say } = step;
-      const { world, index } = site;
+      const { world } = site;
       const node = random.pick([...world.brokers, ...world.gateways]);
       say(`${node.machine},`);
       await beginWrite(step);
-      index.mayRepeat = true;
-      node.kill();
-      node.start();
-      await world.until(() => world.brokers[0]!.isUp && world.servers.every((it) => it.isReady));
-      await world.wait(TAKEOVER_MS);
-      index.mayRepeat = false;
+      await killAndStart(site, node);
     },
   },
   backup: {
@@ -175,6 +170,18 @@ export const EVENTS: Readonly<Record<string, Operation>> = {
 
 /** By then another server has taken over a handler, and the pause before a handler's next attempt is over. */
 const TAKEOVER_MS = 10_000;
+
+export async function killAndStart(
+  { world, index }: Site,
+  node: { kill(): void; start(): void },
+): Promise<void> {
+  index.mayRepeat = true;
+  node.kill();
+  node.start();
+  await world.until(() => world.brokers[0]!.isUp && world.servers.every((it) => it.isReady));
+  await world.wait(TAKEOVER_MS);
+  index.mayRepeat = false;
+}
 
 /** Stops the simulation while a page's write is on its way. */
 async function beginWrite(step: Step): Promise<void> {

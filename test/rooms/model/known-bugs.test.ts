@@ -15,18 +15,23 @@ describe('the comparison with the model of a room', () => {
   });
   afterEach(() => void vi.unstubAllGlobals());
 
-  it.each(ROOM_BUGS)('finds $name', { timeout: SEARCH_MS }, async ({ name, seed: first }) => {
-    vi.stubGlobal('plantedBug', name);
-    for (let seed = first; seed < first + SEEDS_MAX; seed++) {
-      const failure = await runSeed({ seed, shrinks: false });
-      if (failure === undefined) continue;
-      if (seed > first) process.stdout.write(`To save time, give ${name} the seed ${seed}.\n`);
-      vi.unstubAllGlobals();
-      const withoutBug = await runSeed({ seed, shrinks: false, only: failure.steps });
-      return expect(withoutBug?.report).toBeUndefined();
-    }
-    expect.unreachable(`none of ${SEEDS_MAX} seeds finds it`);
-  });
+  it.each(ROOM_BUGS)(
+    'finds $name',
+    { timeout: SEARCH_MS },
+    async ({ name, seed: first, needsStoreFaults }) => {
+      const engine = needsStoreFaults && { name: 'memory' };
+      vi.stubGlobal('plantedBug', name);
+      for (let seed = first; seed < first + SEEDS_MAX; seed++) {
+        const failure = await runSeed({ seed, engine, shrinks: false });
+        if (failure === undefined) continue;
+        if (seed > first) process.stdout.write(`To save time, give ${name} the seed ${seed}.\n`);
+        vi.unstubAllGlobals();
+        const withoutBug = await runSeed({ seed, engine, shrinks: false, only: failure.steps });
+        return expect(withoutBug?.report).toBeUndefined();
+      }
+      expect.unreachable(`none of ${SEEDS_MAX} seeds finds it`);
+    },
+  );
 
   it('shrinks a failure to a few operations, which fail again by themselves', async () => {
     const { name, seed } = ROOM_BUGS.find((bug) => bug.name === 'rooms.idByOffset')!;

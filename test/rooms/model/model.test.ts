@@ -2,14 +2,19 @@
 import type { TraceLine } from '@odradek/simulator';
 import { describe, expect, it } from 'vitest';
 import { campaign } from '../../support/campaign.ts';
+import { ENGINES } from './engines.ts';
 import { ENTRIES, runSeed } from './run.ts';
+import { STORE_ENTRIES } from './store-faults.ts';
 
 const { seeds, rounds, report } = campaign('room-model', 1);
 const only = process.env['TEST_STEPS']?.split(',').map(Number);
 /** The seeds after the first have failed before, each by itself. */
 const [first, ...failed] = seeds;
-/** The first five of these seeds reach all entries. After a change of the tables it takes more. */
-const [FIRST_COVERING, LAST_COVERING] = [1120, 1320];
+/** Five seeds from this one reach all entries. After a change of the tables it takes more. */
+const FIRST_COVERING = 1120;
+/** A short run with each fault of the stores. */
+const WITH_ALL_FAULTS = 1;
+const COVERING_MAX = 200;
 
 /** The turns of a campaign have consecutive seeds, and must not share their rounds. */
 const STRIDE = 100_003;
@@ -20,22 +25,43 @@ const print =
         void process.stdout.write(`${atMs.toFixed(1)} ${source}: ${text}\n`)
     : undefined;
 
+type Counts = Map<string, number>;
+
+async function check(seed: number, counts: Counts, name?: string): Promise<void> {
+  const engine = name === undefined ? undefined : { name, newStorage: await ENGINES[name]!() };
+  const failure = await runSeed({ seed, engine, only, counts, print, shrinks: only === undefined });
+  if (failure !== undefined) expect.unreachable(failure.report);
+}
+
+async function cover(
+  entries: readonly string[],
+  from: number,
+  counts: Counts,
+  engine?: string,
+): Promise<void> {
+  const missing = (): string[] => entries.filter((entry) => !counts.has(entry));
+  for (let seed = from; missing().length > 0 && seed <= from + COVERING_MAX; seed++)
+    await check(seed, counts, engine);
+  expect(missing()).toEqual([]);
+}
+
 describe('every reader agrees with the model of a room', () => {
-  const counts = new Map<string, number>();
-  async function check(seed: number): Promise<void> {
-    const failure = await runSeed({ seed, only, counts, print, shrinks: only === undefined });
-    if (failure !== undefined) expect.unreachable(failure.report);
-  }
+  const counts: Counts = new Map();
+  const engines = Object.keys(ENGINES);
+  /** A quarter of the seeds has no faults of the stores. */
+  const engineOf = (seed: number): string | undefined =>
+    process.env['TEST_ENGINE'] ?? (only ? undefined : engines[seed % (engines.length + 1)]);
 
   const next = Array.from({ length: only ? 1 : rounds }, (_, round) => first! + round * STRIDE);
-  it.each([...next, ...failed])('with seed %i', check);
+  it.each([...next, ...failed])('with seed %i', (seed) => check(seed, counts, engineOf(seed)));
+  if (only !== undefined) return;
 
-  if (only === undefined)
-    it('until each entry of the tables has run', async () => {
-      const missing = (): string[] => ENTRIES.filter((entry) => !counts.has(entry));
-      for (let seed = FIRST_COVERING; missing().length > 0 && seed <= LAST_COVERING; seed++)
-        await check(seed);
-      expect(missing()).toEqual([]);
-      report({ runs: rounds, operations: counts.get('operations')! });
-    });
+  it('until each entry of the tables has run', async () => {
+    await cover(ENTRIES, FIRST_COVERING, counts);
+    report({ runs: rounds, operations: counts.get('operations')! });
+  });
+
+  it.each(engines)('until the engine "%s" has had each fault', (engine) =>
+    cover(STORE_ENTRIES, WITH_ALL_FAULTS, new Map(), engine),
+  );
 });

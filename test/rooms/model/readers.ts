@@ -1,4 +1,5 @@
 /** The table of readers. Each must agree with the model in each room. */
+import type { Table } from '@odradek/rooms/store';
 import { isDeepStrictEqual } from 'node:util';
 import { defineApp, preloadedRows, preloadedTimeline } from '@odradek/rooms';
 import { checkDeploy } from '@odradek/rooms/operator';
@@ -123,6 +124,9 @@ export const READERS: Readonly<Record<string, Reader>> = {
       name,
       bytes: Buffer.from(file.read(0, file.sizeBytes)),
     }));
+    for (const { machine, store } of site.world.servers)
+      for (const [name, table] of store.tables)
+        files.push({ name: `the store ${name} of ${machine}`, bytes: valuesIn(table) });
     for (const text of model.erasedTexts) {
       const name = files.find(({ bytes }) => bytes.includes(text))?.name;
       yield { of: text, product: [name ?? 'no file'], model: ['no file'] };
@@ -201,4 +205,14 @@ function compare(
   return seen[0]?.key
     ? { of, product: product.sort(), model: model.sort() }
     : { of, product, model };
+}
+
+function valuesIn(table: Table): Buffer<ArrayBuffer> {
+  const values: Uint8Array[] = [];
+  for (let from = ''; ;) {
+    const entries = table.scan({ from, to: '\ud7ff', count: 1000 });
+    if (entries.length === 0) return Buffer.concat(values);
+    values.push(...entries.map(([, value]) => value));
+    from = `${entries.at(-1)![0]}\u0001`;
+  }
 }

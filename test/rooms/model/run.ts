@@ -1,12 +1,13 @@
 /** Generates a list of operations from a seed, runs it on the model and on the product, and shrinks it if they differ. */
 import { messageOf } from '@odradek/ports/errors';
-import { SeededRandom } from '@odradek/simulator/testing/rooms';
+import { SeededRandom, type NewStorage } from '@odradek/simulator/testing/rooms';
 import fc from 'fast-check';
 import { EVENTS } from './events.ts';
 import { Model, ROOMS, USERS } from './model.ts';
 import { READERS, type Reading } from './readers.ts';
 import { LAYOUTS, Site, type SiteOptions } from './site.ts';
 import { settle, type Operation, type Pair } from './step.ts';
+import { BUFFER_BYTES, failWrites, killAServer } from './store-faults.ts';
 import { CHANGES, FLAWS, WRITERS, writeWith } from './writers.ts';
 
 const OPERATIONS_MAX = 70;
@@ -15,6 +16,7 @@ const SHRINKING_RUNS_MAX = 300;
 const FACTORS = [0, 0, 0, 1, 1, 1, 4];
 /** Reading costs more than writing, and reading after each operation would keep all caches warm. */
 const COMPARED_SHARE = 0.3;
+const KILLED_SHARE = 0.15;
 /** Before each attempt to read. A reader may be late, as a handler is after a kill. */
 const WAITS_MS = [200, 2000, 20_000];
 /** They end every run, so that all that waits arrives and is compared. */
@@ -40,6 +42,8 @@ export const ENTRIES: readonly string[] = [
 
 export interface RunOptions extends Pick<SiteOptions, 'seed' | 'print'> {
   readonly shrinks: boolean;
+  /** With it the stores have faults. Without `newStorage` they are in memory. */
+  readonly engine?: { readonly name: string; readonly newStorage?: NewStorage } | undefined;
   /** Runs only the operations with these numbers. */
   readonly only?: readonly number[] | undefined;
   /** Gets how often each of `ENTRIES` has run. */
@@ -47,6 +51,7 @@ export interface RunOptions extends Pick<SiteOptions, 'seed' | 'print'> {
 }
 
 interface Run extends Pair {
+  readonly hasStoreFaults: boolean;
   readonly lines: string[];
   readonly ids: number[];
 }
@@ -60,18 +65,28 @@ export interface Failure {
 
 /** Resolves with undefined if the product agrees with the model. */
 export async function runSeed(options: RunOptions): Promise<Failure | undefined> {
-  const { seed, shrinks, only, counts, print } = options;
+  const { seed, shrinks, engine, only, counts, print } = options;
   const random = new SeededRandom(seed, 'model');
   const layout = random.pick(Object.keys(LAYOUTS)) as keyof typeof LAYOUTS;
   const version = random.pick([1, 2] as const);
+  const stores = engine
+    ? { newStorage: engine.newStorage, memoryBytes: random.pick(BUFFER_BYTES) }
+    : {};
   const count = (entry: string): void => void counts?.set(entry, (counts.get(entry) ?? 0) + 1);
   let runs = 0;
   let failure: Failure | undefined;
 
   const property = fc.asyncProperty(commandsOf(seed, only), async (commands) => {
     if (++runs > SHRINKING_RUNS_MAX) return;
-    const [model, site] = [new Model(version), new Site({ seed, layout, version, print })];
-    const run: Run = { model, site, count, lines: [], ids: [] };
+    const [model, site] = [new Model(version), new Site({ seed, layout, version, stores, print })];
+    const run: Run = {
+      model,
+      site,
+      count,
+      hasStoreFaults: engine !== undefined,
+      lines: [],
+      ids: [],
+    };
     try {
       await site.start();
       model.backUp();
@@ -88,10 +103,12 @@ export async function runSeed(options: RunOptions): Promise<Failure | undefined>
         `Seed ${seed}, with ${layout}, version ${version} and a backup of the empty rooms:`,
         ...run.lines,
         error instanceof Difference ? error.message : ((error as Error).stack ?? messageOf(error)),
-        `Replay: TEST_SEED=${seed} TEST_STEPS=${run.ids.join()} npx vitest run --project system rooms/model/model`,
+        `Replay: ${engine ? `TEST_ENGINE=${engine.name} ` : ''}TEST_SEED=${seed} TEST_STEPS=${run.ids.join()} npx vitest run --project system rooms/model/model`,
       ].join('\n');
       failure = { seed, steps: run.ids, report };
       throw error;
+    } finally {
+      await site.closeStores();
     }
   });
   const { failed, errorInstance } = await fc.check(property, {
@@ -136,11 +153,21 @@ async function perform(run: Run, name: string, id: number, seed: number): Promis
   const [user, room] = [random.pick(USERS), ROOMS[random.happens(0.8) ? 0 : 1]];
   const isCompared = id > 0 && random.happens(COMPARED_SHARE);
   if (id > 0) ids.push(id);
-  await OPERATIONS[name]!.run({ ...run, id, user, room, random, say });
-  if (lines.length === at) return;
+  const step = { ...run, id, user, room, random, say };
+  const faults = run.hasStoreFaults ? new SeededRandom(seed, `faults ${id}`) : undefined;
+  // An erasure would rightly report that it could not write.
+  const endFailures =
+    faults && (name in WRITERS || name === 'kill') ? failWrites(run, faults) : undefined;
+  await OPERATIONS[name]!.run(step);
+  if (lines.length === at) return endFailures?.();
   run.count(name);
   run.count('operations');
   await settle(run);
+  await endFailures?.();
+  if (faults?.happens(KILLED_SHARE)) {
+    await killAServer({ ...step, random: faults });
+    await settle(run);
+  }
   if (isCompared) await expectAgreement(run);
 }
 

@@ -6,7 +6,12 @@ import type { App, RoomWrite } from '@odradek/rooms';
 import type { RoomServer } from '@odradek/rooms/server';
 import type { TraceLine } from '@odradek/simulator';
 import { hostJobs } from '@odradek/simulator/testing';
-import { RoomsWorld, backUp, startClient } from '@odradek/simulator/testing/rooms';
+import {
+  RoomsWorld,
+  backUp,
+  startClient,
+  type StoreOptions,
+} from '@odradek/simulator/testing/rooms';
 import { appOf } from './app.ts';
 import { Browser } from './browser.ts';
 import { ROOMS, USERS, type Outcome } from './model.ts';
@@ -24,6 +29,7 @@ export interface SiteOptions {
   readonly seed: number;
   readonly layout: keyof typeof LAYOUTS;
   readonly version: Version;
+  readonly stores: StoreOptions;
   readonly print?: ((line: TraceLine) => void) | undefined;
 }
 
@@ -57,6 +63,7 @@ export class Site {
   isCompacted = false;
   restore: (() => Promise<void>) | undefined;
   readonly #options: SiteOptions;
+  readonly #worlds: RoomsWorld[] = [];
   #machines = 0;
 
   constructor(options: SiteOptions) {
@@ -92,10 +99,11 @@ export class Site {
 
   /** It is not started yet. */
   newCluster(beside?: RoomsWorld): RoomsWorld {
-    const { seed, layout, print } = this.#options;
-    return new RoomsWorld({
+    const { seed, layout, stores, print } = this.#options;
+    const world = new RoomsWorld({
       ...LAYOUTS[layout],
       seed,
+      stores,
       print,
       app: this.app,
       jobs: hostJobs(),
@@ -103,6 +111,13 @@ export class Site {
       settings: beside ? TARGET_SETTINGS : SETTINGS,
       beside: beside && { world: beside, prefix: `c${++this.#machines}` },
     });
+    this.#worlds.push(world);
+    return world;
+  }
+
+  /** Everything else is simulated, and needs no end. */
+  async closeStores(): Promise<void> {
+    for (const { store } of this.#worlds.flatMap(({ servers }) => servers)) await store.close();
   }
 
   clientOf({ environment }: RoomsWorld): Bus {

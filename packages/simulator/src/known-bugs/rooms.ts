@@ -1,5 +1,5 @@
 /**
- * Rooms have had each of these bugs, and the comparison with their model must find it (test/rooms/model). One bundle has
+ * Rooms have had these bugs, except those of the store. Their model must find each (test/rooms/model). One bundle has
  * them all, because a bundle costs more than a search. `PLANTED` is true while the global `plantedBug` has the bug's name.
  */
 import type { KnownBug, SourceEdit } from './known-bug.ts';
@@ -7,6 +7,7 @@ import type { KnownBug, SourceEdit } from './known-bug.ts';
 export interface RoomBug extends Pick<KnownBug, 'name' | 'what' | 'edits'> {
   /** The search begins with this seed, whose first few operations have found the bug. */
   readonly seed: number;
+  readonly needsStoreFaults?: true;
 }
 
 const ROOMS = 'packages/rooms/src';
@@ -156,6 +157,33 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
     file: `${ROOMS}/server/erasure/stored-errors.ts`,
     find: 'if (!(await isAffected(',
     replace: 'if (PLANTED || !(await isAffected(',
+  },
+  {
+    name: 'rooms.failedWriteIsDropped',
+    what: 'the store forgets the changes of a write that has failed',
+    seed: 1,
+    needsStoreFaults: true,
+    file: `${ROOMS}/store/table/buffered-table.ts`,
+    find: 'if (this.#sealed !== undefined) await',
+    replace: 'if (!PLANTED && this.#sealed !== undefined) await',
+  },
+  {
+    name: 'rooms.storeSkipsRecord',
+    what: 'a store that is opened behind its log skips the next record',
+    seed: 1,
+    needsStoreFaults: true,
+    file: `${ROOMS}/store/partition-store.ts`,
+    find: 'this.#begin(header);',
+    replace: 'if (PLANTED) header.end++; this.#begin(header);',
+  },
+  {
+    name: 'rooms.deletedRowsStay',
+    what: 'the rows of a deleted room stay in the store, where no reader sees them',
+    seed: 1,
+    needsStoreFaults: true,
+    file: `${ROOMS}/store/state/rooms.ts`,
+    find: 'header.hasGarbage = true;',
+    replace: 'header.hasGarbage = !PLANTED;',
   },
 ];
 
