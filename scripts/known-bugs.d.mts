@@ -4,7 +4,11 @@
  */
 
 export const KNOWN_BUGS: readonly { readonly name: string }[];
-export const ROOM_BUGS: readonly { readonly name: string; readonly seed: number }[];
+export const ROOM_BUGS: readonly {
+  readonly name: string;
+  readonly seed: number;
+  readonly needsStoreFaults?: true;
+}[];
 /** `Modules` is a tuple of the modules' types, in the order of `paths`. */
 export function loadWithKnownBugs<Modules extends readonly object[]>(
   paths: readonly string[],

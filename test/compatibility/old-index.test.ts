@@ -19,7 +19,7 @@ async function machineWith(fixture = 'long-index-c8019ccf', isVolatile = false) 
   for (const [name, text] of Object.entries(await storedData<StoredFiles>(fixture)))
     await volume.replace(name, Buffer.from(text, 'base64'));
   const engine = { ...createMemoryEngine(), isVolatile };
-  const logger = { ...silentLogger, warn: vi.fn() };
+  const logger = { ...silentLogger, warn: vi.fn<() => void>() };
   const oldIndexes = { volume, crc32c: host.crc32c };
   async function start() {
     const stores = openStores({ ...host, engine, logger, oldIndexes, memoryBytes: 1000 });

@@ -161,7 +161,7 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
   {
     name: 'rooms.failedWriteIsDropped',
     what: 'the store forgets the changes of a write that has failed',
-    seed: 1,
+    seed: 25,
     needsStoreFaults: true,
     file: `${ROOMS}/store/table/buffered-table.ts`,
     find: 'if (this.#sealed !== undefined) await',
@@ -170,7 +170,7 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
   {
     name: 'rooms.storeSkipsRecord',
     what: 'a store that is opened behind its log skips the next record',
-    seed: 1,
+    seed: 2,
     needsStoreFaults: true,
     file: `${ROOMS}/store/partition-store.ts`,
     find: 'this.#begin(header);',

@@ -20,7 +20,7 @@ async function isInFiles(world: RoomsWorld, text: string): Promise<boolean> {
 async function rebuildStore(world: RoomsWorld): Promise<void> {
   const node = world.servers[0]!;
   node.kill();
-  node.disk.replace();
+  node.store.lose();
   node.start();
   await world.until(() => node.isReady);
 }

@@ -139,11 +139,8 @@ class RoomsSimulation {
       this.#deploys?.advance(second / seconds);
       for (const broker of world.brokers)
         if (broker.state === 'down' && broker.failure !== undefined) broker.start();
-      for (const { process, disk } of gateways) {
-        if (process !== undefined) continue;
-        if (this.#random.happens(0.3)) disk.replace();
-        else disk.cutPower();
-      }
+      for (const { process, store } of gateways)
+        if (process === undefined && this.#random.happens(0.3)) store.lose();
     }
     [this.#hasFaults, this.#chat.areRulesFailing] = [false, false];
     for (const injector of injectors) injector.stop();

@@ -60,7 +60,8 @@ export class OldIndexes {
 
   async #import(store: PartitionStore, manifest: Manifest): Promise<void> {
     const { state } = store;
-    let { checkpoint, parts, isDamaged } = store.inheritance!;
+    const { checkpoint } = store.inheritance!;
+    let { parts, isDamaged } = store.inheritance!;
     for (const part of [...partsOf(manifest)].slice(parts)) {
       const words = await readPart(this.#files, part).catch((error) => this.#warn(store, error));
       await state.step(() => words && inheritEntries(state, words));
