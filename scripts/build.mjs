@@ -14,7 +14,7 @@ const WARM_UP_TIMEOUT_MS = 30_000;
 /** `withUniqueLength` adds fewer spaces than this. */
 const PADDING_LENGTHS = 4096;
 // Native modules, and a package that loads a .wasm file from its own folder. They are not bundled.
-const external = ['@node-rs/crc32', 'bufferutil', 'utf-8-validate', '@bokuweb/zstd-wasm'];
+const external = ['@node-rs/crc32', 'libsql', 'bufferutil', 'utf-8-validate', '@bokuweb/zstd-wasm'];
 
 // commander loads node:child_process at its start, for subcommands that are separate programs. Odradek has none.
 // Loading it on demand saves 7 ms.

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 const LOADERS = join(import.meta.dirname, 'loaders');
 /** These read what comes from the network, so users must be able to update them without a new Odradek. */
 const IN_NODE = ['@node-rs/crc32', 'jose', 'protobufjs', 're2js', 'ws'];
+const OPTIONAL = ['libsql', 'libsql/promise'];
 const WITH_LOADER = ['jose', 'ws'];
 
 /** Durable actors run the application's machines, and so they use its XState. */
@@ -14,7 +15,7 @@ const usesXStateOfApp = (importer) => /[\\/]packages[\\/]actors[\\/]/.test(impor
 export const dependenciesInNode = () => ({
   name: 'dependencies',
   resolveId: {
-    filter: { id: new RegExp(`^(${[...IN_NODE, 'xstate'].join('|')})$`) },
+    filter: { id: new RegExp(`^(${[...IN_NODE, ...OPTIONAL, 'xstate'].join('|')})$`) },
     handler(id, importer) {
       if (id === 'xstate' && !usesXStateOfApp(importer)) return null;
       if (WITH_LOADER.includes(id) && dirname(importer) !== LOADERS)

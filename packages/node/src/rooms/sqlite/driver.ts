@@ -37,11 +37,30 @@ export function loadDriver(): Driver {
   throw new Error(reasons.join('; '));
 }
 
+declare const __webpack_require__: unknown;
+declare const __non_webpack_require__: NodeJS.Require;
+
+function requireLibsql(): readonly [plain: NativeClass, withPromises: NativeClass] {
+  try {
+    const load = createRequire(import.meta.url);
+    return [load('libsql'), load('libsql/promise')];
+  } catch (error) {
+    // Next.js finds and ships only what a plain `require` names, but webpack alone would fail on the native files.
+    // Within `try`, bundlers accept that the package is missing.
+    try {
+      return typeof __webpack_require__ === 'function'
+        ? [__non_webpack_require__('libsql'), __non_webpack_require__('libsql/promise')]
+        : [require('libsql'), require('libsql/promise')];
+    } catch {
+      throw error;
+    }
+  }
+}
+
 function loadLibsql(): Driver {
-  const load = createRequire(import.meta.url);
-  const Libsql = load('libsql') as NativeClass;
+  const [Libsql, WithPromises] = requireLibsql();
   // Only one of the two classes prepares at once, and only the other runs in the background. They wrap the same handle.
-  const { exec } = (load('libsql/promise') as NativeClass).prototype as NativeDatabase;
+  const { exec } = WithPromises.prototype as NativeDatabase;
   return () => {
     const database = new Libsql(':memory:');
     return {
