@@ -29,6 +29,7 @@ export async function pageLibrary() {
       parts(program, cluster.text),
       withoutBundlersWorkers(),
       smallProtocolCore(),
+      countedErrorCodes(),
       dependenciesInPages(),
       pageGroups(),
     ],
@@ -84,6 +85,29 @@ function smallProtocolCore() {
           ? code + lines.join('')
           : lines.reduce((rest, line) => rest.replace(line, ''), code);
         return { contents, loader: 'ts' };
+      });
+    },
+  };
+}
+
+/** The error codes count up from -1, and such numbers hardly compress. So a page gets only the names. */
+function countedErrorCodes() {
+  return {
+    name: 'counted-error-codes',
+    setup({ onLoad }) {
+      onLoad({ filter: /\/packages\/protocol\/src\/error-codes\.ts$/ }, ({ path }) => {
+        const code = readFileSync(path, 'utf8');
+        const [table] = /(?<=const ErrorCode = )\{[^}]+\} as const/.exec(code);
+        const entries = [...table.matchAll(/^ {2}(\w+): (-?\d+),$/gm)];
+        if (entries.some(([, , number], at) => Number(number) !== at - 1))
+          throw new Error(`${path}: expected codes without gaps`);
+        const names = entries.map(([, name]) => name).join(' ');
+        const counted = `Object.fromEntries('${names}'.split(' ').map((name, at) => [name, at - 1]))`;
+        // The source map needs the same lines.
+        return {
+          contents: code.replace(table, counted + table.replaceAll(/./g, '')),
+          loader: 'ts',
+        };
       });
     },
   };
