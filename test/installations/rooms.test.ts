@@ -1,4 +1,5 @@
 /** Rooms with nothing but Node and the installed package, which is both the server and the client. */
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { BrokerProcess } from '../support/broker-process.ts';
@@ -31,4 +32,8 @@ it('a room keeps what its rules have allowed through a kill of the server', asyn
   await first.kill('SIGKILL');
   await using second = await start();
   expect(say(second, 'bob', 'back')).toEqual({ state: 'sent', said: ['ann: hello', 'bob: back'] });
+  await second.kill('SIGTERM');
+  expect(readdirSync(join(installation.folder, 'data/~derived/rooms')).join()).toMatch(
+    /messages.*\.sqlite/,
+  );
 });

@@ -1,7 +1,5 @@
 /** Where a room server keeps its stores. */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import type { Logger, Volume } from '@odradek/ports';
 import { createMemoryEngine, type Engine } from '@odradek/rooms/store';
 import { createMemoryVolume } from '@odradek/storage/memory';
@@ -9,6 +7,7 @@ import { DERIVED_FOLDER, openNodeVolume } from '@odradek/storage/node';
 import { openAfterHandover, type Handover } from '../handover.ts';
 import { createNodeCrc32c, createNodeRandom } from '../host.ts';
 import { openSqliteEngine } from './sqlite/engine.ts';
+import { createTemporaryFolder, removeTemporaryFolder } from './temporary-folders.ts';
 
 export type IndexPlace = { readonly dataDir: string } | 'memory' | 'temporary';
 
@@ -31,12 +30,12 @@ export async function openIndexFolder(
   }
   const directory =
     place === 'temporary'
-      ? await mkdtemp(join(tmpdir(), 'odradek-rooms-'))
+      ? await createTemporaryFolder(logger)
       : resolve(place.dataDir, DERIVED_FOLDER, 'rooms');
   const volume = await openAfterHandover(handover, () => openNodeVolume({ directory }));
   const close = (): Promise<void> =>
     volume.close().finally(async () => {
-      if (place === 'temporary') await rm(directory, { recursive: true, force: true });
+      if (place === 'temporary') await removeTemporaryFolder(directory);
     });
   try {
     const engine = await openSqliteEngine({ directory, crc32c: createNodeCrc32c(), logger });
