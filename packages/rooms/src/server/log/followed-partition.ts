@@ -12,13 +12,7 @@ import type { RoomBudgets } from './budgets.ts';
 import { BrokenInvariantError, assert } from '../invariants.ts';
 import type { Counters } from '../monitoring/counters.ts';
 import { Changes, retryPauseMs, type MaybePromise } from '../waiting.ts';
-import {
-  MarkOfBatch,
-  NOTHING_READ,
-  isInLog,
-  type BatchHeader,
-  type Checkpoint,
-} from './checkpoint.ts';
+import { MarkOfBatch, NOTHING_READ, type BatchHeader, type Checkpoint } from './checkpoint.ts';
 import type { HeldBatch } from './direct-port.ts';
 import { LogEnd } from './log-end.ts';
 import type { FetchedData } from './log-port.ts';
@@ -28,6 +22,7 @@ import { ReadProgress } from './read-progress.ts';
 import { remainsOf } from './remains.ts';
 import { RecordReader } from './record-reader.ts';
 import { RecordRouter, type RoomListener, type RouterOptions } from './record-router.ts';
+import { StoreCheck, type CheckOptions } from './store-check.ts';
 import { TopicSeals } from '@odradek/protocol/seal';
 
 const FETCH_BYTES = 512 * 1024;
@@ -42,8 +37,7 @@ const SILENCE_MS_MAX = 60_000;
 const CLOCK_SKEW_MS_MAX = 5000;
 const FAILURES_BEFORE_WARNING = 5;
 
-export interface FollowOptions extends RouterOptions {
-  readonly client: PartitionClient;
+export interface FollowOptions extends RouterOptions, CheckOptions {
   readonly stores: Pick<Stores, 'upgrade'>;
   /** The id of the topic that `partitionCount` was agreed for. */
   readonly topicId: string;
@@ -53,8 +47,7 @@ export interface FollowOptions extends RouterOptions {
    * partitions for it.
    */
   readonly checkPartitions: (topicId: string, partitionCount: number) => Promise<string>;
-  /** How long the topic keeps the records that delete rows. */
-  readonly tombstonesMs: number;
+
   readonly budgets?: RoomBudgets | undefined;
   readonly logger: Logger;
   readonly counters: Counters;
@@ -86,6 +79,7 @@ export class FollowedPartition {
   readonly #options: FollowOptions;
   readonly #reader: RecordReader;
   readonly #end: LogEnd;
+  readonly #check: StoreCheck;
   readonly #progress: ReadProgress;
   #checkpoint: Checkpoint;
   #checkedTopicId: string;
@@ -93,8 +87,7 @@ export class FollowedPartition {
   #nextEnd: Promise<number> | undefined;
   #hasCaughtUp = false;
   #isDamaged = false;
-  /** Set while it reads records that have waited for longer than tombstones stay. A gap among them may have been one. */
-  #overdue: { readonly since: Checkpoint; readonly end: number } | undefined;
+
   /** Set while the store has no memory for further records. */
   #stored: Promise<void> | undefined;
   #fetchedMs = -Infinity;
@@ -113,6 +106,7 @@ export class FollowedPartition {
     options.client.handler.onCommitted = (batch, logStart) => this.#takeHeld(batch, logStart);
     this.#end = new LogEnd(options.client, this.changes);
     this.#checkpoint = (options.store.checkpoint as Checkpoint | undefined) ?? NOTHING_READ;
+    this.#check = new StoreCheck(options);
     options.store.onDamage = (error) => this.doubt(error);
     this.#progress = new ReadProgress(options.client, options.logger);
   }
@@ -129,16 +123,7 @@ export class FollowedPartition {
 
   /** Whether the store would know a write at this offset, even if its record has left the log. */
   knowsWriteAt(offset: number): boolean {
-    const writesTo = this.#options.store.inheritance?.writesTo ?? 0;
-    return (
-      offset >= this.wholeFrom ||
-      (offset < writesTo && offset >= (this.#inherited!.wholeFrom ?? writesTo))
-    );
-  }
-
-  /** How far the index of an earlier version had come. */
-  get #inherited(): Checkpoint | undefined {
-    return this.#options.store.inheritance?.checkpoint as Checkpoint | undefined;
+    return offset >= this.wholeFrom || this.#check.hasInheritedWriteAt(offset);
   }
 
   /** No server has accepted a record below `nextOffset` later than this, also if its clock is ahead. */
@@ -149,7 +134,7 @@ export class FollowedPartition {
   }
 
   get nextSequence(): number | undefined {
-    const inherited = this.#inherited;
+    const { inherited } = this.#check;
     return (inherited?.nextOffset === this.nextOffset ? inherited : this.#checkpoint).nextSequence;
   }
 
@@ -287,16 +272,19 @@ export class FollowedPartition {
         'the number of partitions has changed, but rooms stay where they are: records in other partitions reach no page',
         { topic, partitions: partitions.length, used: this.#options.partitionCount },
       );
-    const cause = await this.#whyOutdated(topicId);
+    const cause = this.#isDamaged
+      ? 'it is damaged'
+      : await this.#check.whyOutdated(this.#checkpoint, topicId, this.isCurrent);
     if (cause !== undefined) {
       this.#options.logger.warn('the store of rooms is built again', { topic, partition, cause });
       this.#restart();
       await this.#options.store.clear();
-      [this.#checkpoint, this.#isDamaged, this.#overdue] = [NOTHING_READ, false, undefined];
+      [this.#checkpoint, this.#isDamaged] = [NOTHING_READ, false];
+      this.#check.reset();
     }
     await this.#options.stores.upgrade(
       this.#options.store,
-      async (old) => (await this.#whyNotInLog(old as Checkpoint, topicId)) === undefined,
+      async (old) => (await this.#check.whyNotInLog(old as Checkpoint, topicId)) === undefined,
     );
     if (topicId !== this.#checkedTopicId) {
       this.#hasCaughtUp = false;
@@ -305,32 +293,6 @@ export class FollowedPartition {
     }
     this.#checkpoint = { ...this.#checkpoint, topicId };
     this.#verifiedMs = this.#nowMs();
-  }
-
-  async #whyOutdated(topicId: string): Promise<string | undefined> {
-    const checkpoint = this.#checkpoint;
-    if (this.#isDamaged) return 'it is damaged';
-    const inherited = this.#inherited ?? NOTHING_READ;
-    const furthest = inherited.nextOffset > checkpoint.nextOffset ? inherited : checkpoint;
-    const cause = await this.#whyNotInLog(furthest, topicId);
-    if (cause !== undefined || checkpoint.wallTimeMs === NOTHING_READ.wallTimeMs) return cause;
-    const awayMs = this.client.cluster.host.clock.wallTimeMs() - checkpoint.wallTimeMs;
-    if (this.#mayMissDeletions) return 'it may have missed deleted rows';
-    if (this.hasRows && !this.isCurrent && awayMs > this.#options.tombstonesMs) {
-      const end = await this.client.offsetAt('end');
-      if (end > checkpoint.nextOffset) this.#overdue = { since: checkpoint, end };
-    }
-    return undefined;
-  }
-
-  get #mayMissDeletions(): boolean {
-    return this.#overdue !== undefined && this.wholeFrom > this.#overdue.since.nextOffset;
-  }
-
-  async #whyNotInLog(checkpoint: Checkpoint, topicId: string): Promise<string | undefined> {
-    if (checkpoint.nextOffset === 0) return undefined;
-    if (checkpoint.topicId !== topicId) return 'the topic was created again';
-    return (await isInLog(this.client, checkpoint)) ? undefined : 'the cluster has lost records';
   }
 
   #restart(): void {
@@ -356,7 +318,7 @@ export class FollowedPartition {
     this.#setLogStart(data.logStartOffset);
     this.#options.counters.noteTime(this.#nowMs());
     const { records, unpackedBytes } = this.#apply(data);
-    if (this.#mayMissDeletions) {
+    if (this.#check.mayMissDeletions(this.#checkpoint)) {
       [this.#hasCaughtUp, this.#verifiedMs] = [false, -Infinity];
       return;
     }
@@ -405,12 +367,7 @@ export class FollowedPartition {
 
   #advance(logBytes: number): Promise<void> | undefined {
     const { store, warnings } = this.#options;
-    if (this.#overdue !== undefined && this.nextOffset < this.#overdue.end)
-      return store.advance(
-        { ...this.#checkpoint, wallTimeMs: this.#overdue.since.wallTimeMs },
-        logBytes,
-      );
-    this.#overdue = undefined;
+
     if (this.#hasCaughtUp && store.isExpiryDue(this.#checkpoint.wallTimeMs)) {
       this.isExpiring = true;
       store
@@ -424,7 +381,7 @@ export class FollowedPartition {
         })
         .finally(() => (this.isExpiring = false));
     }
-    return store.advance(this.#checkpoint, logBytes);
+    return store.advance(this.#check.toStore(this.#checkpoint), logBytes);
   }
 
   #setLogStart(offset: number): void {

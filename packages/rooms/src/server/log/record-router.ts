@@ -29,8 +29,7 @@ export interface RouterOptions {
 export class RecordRouter {
   /** Gets all records and marks, before the listeners. Returns whether this server had the write. */
   onApplied: (record: LogRecord) => boolean = () => false;
-  /** Counts the removals and erasures, which outdate what was read before. */
-  removals = 0;
+
   readonly rounds: OpenRounds;
 
   readonly #place: Place;
@@ -79,7 +78,7 @@ export class RecordRouter {
     const { store, hasRows, onSized } = this.#options;
     applyRecord(store, record, hasRows);
     onSized?.(record, hasRows);
-    if (mark === 'removed' || mark === 'erased') this.removals++;
+
     if (group?.source) this.rounds.note(room, group.source.writer, group.hasMore === true);
     const isOwn = this.onApplied(record);
     const listeners = this.#listeners.get(room);

@@ -1,0 +1,77 @@
+/** Decides whether a store still fits its log, or has to be built again. */
+import type { PartitionStore } from '../../store/partition-store.ts';
+import { NOTHING_READ, isInLog, type Checkpoint } from './checkpoint.ts';
+import type { PartitionClient } from './partition-client.ts';
+
+export interface CheckOptions {
+  readonly client: PartitionClient;
+  readonly store: PartitionStore;
+  readonly hasRows: boolean;
+  /** How long the topic keeps the records that delete rows. */
+  readonly tombstonesMs: number;
+}
+
+export class StoreCheck {
+  readonly #options: CheckOptions;
+  /** Set while records are read that have waited for longer than tombstones stay. A gap among them may have been one. */
+  #overdue: { readonly since: Checkpoint; readonly end: number } | undefined;
+
+  constructor(options: CheckOptions) {
+    this.#options = options;
+  }
+
+  /** How far the index of an earlier version had come. */
+  get inherited(): Checkpoint | undefined {
+    return this.#options.store.inheritance?.checkpoint as Checkpoint | undefined;
+  }
+
+  hasInheritedWriteAt(offset: number): boolean {
+    const writesTo = this.#options.store.inheritance?.writesTo ?? 0;
+    return offset < writesTo && offset >= (this.inherited!.wholeFrom ?? writesTo);
+  }
+
+  async whyOutdated(
+    checkpoint: Checkpoint,
+    topicId: string,
+    isCurrent: boolean,
+  ): Promise<string | undefined> {
+    const { client, hasRows, tombstonesMs } = this.#options;
+    const inherited = this.inherited ?? NOTHING_READ;
+    const furthest = inherited.nextOffset > checkpoint.nextOffset ? inherited : checkpoint;
+    const cause = await this.whyNotInLog(furthest, topicId);
+    if (cause !== undefined || checkpoint.wallTimeMs === NOTHING_READ.wallTimeMs) return cause;
+    if (this.mayMissDeletions(checkpoint)) return 'it may have missed deleted rows';
+    const awayMs = client.cluster.host.clock.wallTimeMs() - checkpoint.wallTimeMs;
+    if (hasRows && !isCurrent && awayMs > tombstonesMs) {
+      const end = await client.offsetAt('end');
+      if (end > checkpoint.nextOffset) this.#overdue = { since: checkpoint, end };
+    }
+    return undefined;
+  }
+
+  async whyNotInLog(checkpoint: Checkpoint, topicId: string): Promise<string | undefined> {
+    if (checkpoint.nextOffset === 0) return undefined;
+    if (checkpoint.topicId !== topicId) return 'the topic was created again';
+    return (await isInLog(this.#options.client, checkpoint))
+      ? undefined
+      : 'the cluster has lost records';
+  }
+
+  mayMissDeletions({ wholeFrom, nextOffset }: Checkpoint): boolean {
+    return (
+      this.#overdue !== undefined && (wholeFrom ?? nextOffset) > this.#overdue.since.nextOffset
+    );
+  }
+
+  /** Among overdue records the checkpoint keeps its old time, so that a restart goes on looking for gaps. */
+  toStore(checkpoint: Checkpoint): Checkpoint {
+    if (this.#overdue !== undefined && checkpoint.nextOffset < this.#overdue.end)
+      return { ...checkpoint, wallTimeMs: this.#overdue.since.wallTimeMs };
+    this.reset();
+    return checkpoint;
+  }
+
+  reset(): void {
+    this.#overdue = undefined;
+  }
+}
