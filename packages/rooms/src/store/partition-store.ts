@@ -36,13 +36,13 @@ export class PartitionStore implements Buffered {
   readonly name: string;
   /** `clear` replaces it. */
   state!: RoomStore;
-  /** The store is of no use until its owner has called `clear`. */
-  onDamage: (error: unknown) => void = () => {};
+  /** The store is of no use until its owner has called `load` or `clear`. */
+  onFailure: (error: unknown) => void = () => {};
   unwrittenLogBytes = 0;
   readonly #parts: StoreParts;
   readonly #engineTable: Table;
   readonly #hasRows: boolean;
-  #table!: BufferedTable;
+  #table: BufferedTable;
   #header!: Header;
   /** The engine's table takes one change at a time. Never rejects. */
   #changing: Promise<unknown> = Promise.resolve();
@@ -55,13 +55,15 @@ export class PartitionStore implements Buffered {
     this.name = name;
     this.#engineTable = table;
     this.#hasRows = hasRows;
+    this.#table = new BufferedTable(table);
   }
 
-  /** Rejects with `DamagedStore` if the table has to be cleared. */
+  /** Begins with what was last written. Rejects with `DamagedStore` if the table has to be cleared. */
   async load(): Promise<void> {
-    this.#begin(this.#newHeader());
-    const header = this.#table.get(SPACES.header, HEADER);
-    if (header === undefined && !this.#table.hasKeysUnder('')) return;
+    await this.#changing;
+    const written = new BufferedTable(this.#engineTable);
+    const header = written.get(SPACES.header, HEADER);
+    if (header === undefined && !written.hasKeysUnder('')) return this.#begin(this.#newHeader());
     if (header?.version !== FORMAT_VERSION) throw new DamagedStore('its format is unknown');
     this.#begin(header);
     if (!header.needsErasure) return;
@@ -171,7 +173,7 @@ export class PartitionStore implements Buffered {
   fail(error: unknown): void {
     if (this.#table.isRetired || error instanceof StoreRetired) return;
     this.#retire();
-    this.onDamage(error);
+    this.onFailure(error);
   }
 
   write(): Promise<void> {

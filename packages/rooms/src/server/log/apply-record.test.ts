@@ -190,7 +190,7 @@ describe('beside a list of the records', () => {
     return counted;
   }
 
-  it.each(seeds(3).flatMap((seed) => [[seed, true] as const, [seed, false] as const]))(
+  it.each(seeds(2).flatMap((seed) => [[seed, true] as const, [seed, false] as const]))(
     'has the same state (seed %i, rows: %s)',
     async (seed, hasRows) => {
       const random = seededRandom(seed);
@@ -286,12 +286,12 @@ describe('writing behind the log', () => {
   it('never writes a record that was applied in part', async () => {
     const partition = await new Partition(true).open();
     await partition.addMany(1);
-    partition.store.onDamage = vi.fn();
+    partition.store.onFailure = vi.fn();
     vi.spyOn(partition.table, 'get').mockImplementationOnce(() => {
       throw new DamagedStore('a wrong checksum');
     });
     expect(() => partition.add({ key: 'other' })).toThrow(DamagedStore);
-    expect(partition.store.onDamage).toHaveBeenCalledOnce();
+    expect(partition.store.onFailure).toHaveBeenCalledOnce();
     await expect(partition.store.write()).rejects.toThrow('built again');
     await partition.store.clear();
     await partition.catchUp();

@@ -86,7 +86,8 @@ export class FollowedPartition {
   #askedEnd: Promise<void> | undefined;
   #nextEnd: Promise<number> | undefined;
   #hasCaughtUp = false;
-  #isDamaged = false;
+  /** 'interrupted': the store has failed, but what it has written is sound. */
+  #fault: 'damaged' | 'interrupted' | undefined;
 
   /** Set while the store has no memory for further records. */
   #stored: Promise<void> | undefined;
@@ -107,7 +108,7 @@ export class FollowedPartition {
     this.#end = new LogEnd(options.client, this.changes);
     this.#checkpoint = (options.store.checkpoint as Checkpoint | undefined) ?? NOTHING_READ;
     this.#check = new StoreCheck(options);
-    options.store.onDamage = (error) => this.doubt(error);
+    options.store.onFailure = (error) => this.#onStoreFailure(error);
     this.#progress = new ReadProgress(options.client, options.logger);
   }
 
@@ -238,7 +239,7 @@ export class FollowedPartition {
         if (failures > 0)
           await this.changes.pause(retryPauseMs(cluster.host.random, failures, RETRY_MS_MAX));
         const isOld = this.#nowMs() - this.#verifiedMs > METADATA_AGE_MS_MAX;
-        if (failures > 0 || isOld || this.#isDamaged || !this.client.isStillConnected)
+        if (failures > 0 || isOld || this.#fault || !this.client.isStillConnected)
           await this.#verify();
         await this.#fetch();
         failures = 0;
@@ -257,11 +258,29 @@ export class FollowedPartition {
   /** Nothing that the server has concluded from the log counts any more. */
   doubt(error: unknown): void {
     const { topic, partition } = this.client;
-    this.#options.logger.error(
-      error instanceof DamagedStore ? 'a store of rooms is damaged' : 'the room server has failed',
-      { topic, partition, error },
-    );
-    [this.#isDamaged, this.#hasCaughtUp] = [true, false];
+    this.#options.logger.error('the room server has failed', { topic, partition, error });
+    [this.#fault, this.#hasCaughtUp] = ['damaged', false];
+  }
+
+  #onStoreFailure(error: unknown): void {
+    const { logger, store } = this.#options;
+    logger.error('a store of rooms has failed', { store: store.name, error });
+    this.#fault = error instanceof DamagedStore ? 'damaged' : (this.#fault ?? 'interrupted');
+    this.#hasCaughtUp = false;
+  }
+
+  /** A lack of file descriptors, for instance, must not cost the writes that the store remembers. */
+  async #goBackToWritten(): Promise<void> {
+    const { store } = this.#options;
+    this.#restart();
+    try {
+      await store.load();
+    } catch (error) {
+      if (error instanceof DamagedStore) return this.#onStoreFailure(error);
+      throw error;
+    }
+    this.#checkpoint = (store.checkpoint as Checkpoint | undefined) ?? NOTHING_READ;
+    if (this.#fault === 'interrupted') this.#fault = undefined;
   }
 
   async #verify(): Promise<void> {
@@ -272,14 +291,16 @@ export class FollowedPartition {
         'the number of partitions has changed, but rooms stay where they are: records in other partitions reach no page',
         { topic, partitions: partitions.length, used: this.#options.partitionCount },
       );
-    const cause = this.#isDamaged
-      ? 'it is damaged'
-      : await this.#check.whyOutdated(this.#checkpoint, topicId, this.isCurrent);
+    if (this.#fault === 'interrupted') await this.#goBackToWritten();
+    const cause =
+      this.#fault === 'damaged'
+        ? 'it is damaged'
+        : await this.#check.whyOutdated(this.#checkpoint, topicId, this.isCurrent);
     if (cause !== undefined) {
       this.#options.logger.warn('the store of rooms is built again', { topic, partition, cause });
       this.#restart();
       await this.#options.store.clear();
-      [this.#checkpoint, this.#isDamaged] = [NOTHING_READ, false];
+      [this.#checkpoint, this.#fault] = [NOTHING_READ, undefined];
       this.#check.reset();
     }
     await this.#options.stores.upgrade(
@@ -323,7 +344,7 @@ export class FollowedPartition {
       return;
     }
     if (this.nextOffset >= end) this.#reader.remember(records, bytes + unpackedBytes);
-    this.#hasCaughtUp ||= this.nextOffset >= end && !this.#isDamaged;
+    this.#hasCaughtUp ||= this.nextOffset >= end && this.#fault === undefined;
     this.#fetchedMs = fetchedMs;
     this.#stored = this.#advance(bytes);
     this.#progress.note(

@@ -102,7 +102,7 @@ export abstract class RoomRead implements Request {
         await changes.until(() => isOutdated() || membership.maySend);
         check();
         try {
-          const result = await account.reads.run(
+          const result = await account.readsOf(partition.hasRows).run(
             page,
             async () => {
               check();

@@ -48,6 +48,7 @@ export class Account {
   /** Most users never need these. */
   #freed: Changes | undefined;
   #reads: Turns | undefined;
+  #rowReads: Turns | undefined;
   #rowTurns: SmallMap<object, Turns> | undefined;
 
   constructor(id: string, limits: Limits, clock: Clock) {
@@ -57,7 +58,9 @@ export class Account {
     this.#clock = clock;
   }
 
-  get reads(): Turns {
+  /** Rows come from the store, so they need not wait while the log is out of reach. */
+  readsOf(hasRows: boolean): Turns {
+    if (hasRows) return (this.#rowReads ??= new Turns(READS, READS_OF_PAGE));
     return (this.#reads ??= new Turns(READS, READS_OF_PAGE));
   }
 
