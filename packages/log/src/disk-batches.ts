@@ -5,10 +5,11 @@
 import { joined } from '@odradek/ports/joined';
 import { BATCH_HEADER_BYTES, BatchView, isCrcValid } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';
+import { emptiedIn } from './filler-batch.ts';
 import { segmentEnd } from './log-state.ts';
 import type { LogState } from './log-state.ts';
 import type { OffsetPosition } from './offset-index.ts';
-import { isHeaderNeeded, isPadded, unpadded } from './padded-batch.ts';
+import { isHeaderNeeded, mayBePadded, unpadded } from './padded-batch.ts';
 import { STOP, walk } from './scan.ts';
 import type { Segment } from './segment.ts';
 import type { ReadOptions, ReadResult } from './read-result.ts';
@@ -59,12 +60,13 @@ export function selectBatches(
     if (lastOffset >= endOffset)
       return `a batch ends at offset ${lastOffset}, but the next batches begin at offset ${endOffset}`;
     if (lastOffset < from) return undefined;
-    if (isPadded(batch)) {
+    if (mayBePadded(batch)) {
       // Without its padding it gets a new checksum, which would hide damage.
       if (!isCrcValid(batch, crc32c)) return WRONG_CHECKSUM;
       hasPadding = true;
+      const emptied = emptiedIn(batch);
       // Some clients make no progress if a response has only empty batches.
-      if (batch.recordCount === 0 && !isHeaderNeeded(log, batch, segmentEnd(log, segment)))
+      if (emptied !== undefined && !isHeaderNeeded(log, emptied, segmentEnd(log, segment)))
         return undefined;
     }
     isPast = lastOffset >= below || (size + sizeBytes > maxBytes && (size > 0 || !atLeastOneBatch));

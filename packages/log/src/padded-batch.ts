@@ -1,10 +1,12 @@
 /**
  * A batch that loses records in place has to keep its size, and Kafka's format has no padding. But gzip has: a file name,
- * and empty blocks. So a *padded batch* is an ordinary gzip batch to every program that reads segments.
+ * and empty blocks. So a *padded batch* is an ordinary gzip batch to every program that reads segments. A batch
+ * without records becomes a filler instead (filler-batch.ts).
  */
 import { joined } from '@odradek/ports/joined';
 import { BATCH_HEADER_BYTES } from '@odradek/protocol';
 import type { BatchView, Offset } from '@odradek/protocol';
+import { emptiedIn, fillerFor, mayBeFiller } from './filler-batch.ts';
 import type { LogHost, LogState } from './log-state.ts';
 import { CODEC_MASK, recompressed, withPayload } from './recompress.ts';
 
@@ -19,13 +21,17 @@ const NAME_LETTER = 0x5f;
 const hasAt = (bytes: Uint8Array, at: number, part: readonly number[]): boolean =>
   part.every((byte, n) => bytes[at + n] === byte);
 
-export const isPadded = (batch: BatchView): boolean =>
+/** Reads no records, so the batch may be damaged. */
+export const mayBePadded = (batch: BatchView): boolean => isPaddedGzip(batch) || mayBeFiller(batch);
+
+const isPaddedGzip = (batch: BatchView): boolean =>
   (batch.attributes & CODEC_MASK) === GZIP &&
   hasAt(batch.bytes, batch.start + BATCH_HEADER_BYTES, HEADER);
 
 /** Undefined if the records do not fit. */
 export function padded(batch: BatchView, sizeBytes: number, ports: LogHost): BatchView | undefined {
   if (batch.sizeBytes === sizeBytes) return batch;
+  if (batch.recordCount === 0) return fillerFor(batch, sizeBytes, ports.crc32c);
   const gzip = recompressed(batch, 'gzip', ports).payload();
   // The name ends with a zero.
   const spare = sizeBytes - BATCH_HEADER_BYTES - gzip.length - 1;
@@ -41,7 +47,10 @@ export function padded(batch: BatchView, sizeBytes: number, ports: LogHost): Bat
 
 /** The result is never larger, so it stays compressed only if its producer had compressed it. */
 export function unpadded(batch: BatchView, ports: LogHost): BatchView {
-  if (!isPadded(batch)) return batch;
+  const emptied = emptiedIn(batch);
+  if (emptied !== undefined)
+    return withPayload(emptied, undefined, new Uint8Array(0), ports.crc32c);
+  if (!isPaddedGzip(batch)) return batch;
   const plain = recompressed(batch, undefined, ports);
   if (plain.sizeBytes <= batch.sizeBytes) return plain;
   const payload = batch.payload();

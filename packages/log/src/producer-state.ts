@@ -5,6 +5,7 @@
  */
 import { offset, ErrorCode, SHARED_PRODUCER_ID } from '@odradek/protocol';
 import type { BatchView, EndTxnMarker, Offset, ProducerId } from '@odradek/protocol';
+import { emptiedIn } from './filler-batch.ts';
 import { BATCHES_KEPT_PER_PRODUCER } from './limits.ts';
 import type { AbortedTransaction } from './transaction-index.ts';
 import type {
@@ -158,7 +159,8 @@ export class ProducerStates {
    * Records a batch that is in the log with its final offsets. This happens after an append and during recovery.
    * Returns the transaction that the marker ends.
    */
-  apply(batch: BatchView, marker: EndTxnMarker | undefined): CompletedTransaction | undefined {
+  apply(stored: BatchView, marker: EndTxnMarker | undefined): CompletedTransaction | undefined {
+    const batch = emptiedIn(stored) ?? stored;
     this.endOffset = batch.nextOffset;
     const id = batch.producerId;
     if (id < 0 || (batch.isControl && marker === undefined)) return undefined;

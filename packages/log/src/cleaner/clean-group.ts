@@ -4,6 +4,7 @@ import { newSegment, retireRemoved, segmentEnd } from '../log-state.ts';
 import type { LogState } from '../log-state.ts';
 import { segmentFile } from '../names.ts';
 import { LogFile } from '../open-files.ts';
+import { unpadded } from '../padded-batch.ts';
 import type { Segment } from '../segment.ts';
 import type { AbortedTransaction } from '../transaction-index.ts';
 import { abortedTransactions } from '../transactions.ts';
@@ -77,7 +78,7 @@ async function writeCleaned(
       round,
       segment,
       (batch) => {
-        const bytes = remainingBatch(round, batch, lastOfProducer);
+        const bytes = remainingBatch(round, unpadded(batch, log.ports), lastOfProducer);
         if (bytes !== undefined) output.add(bytes);
         return undefined;
       },

@@ -14,7 +14,7 @@ import { maxSegmentMs } from '../log-config.ts';
 import { activeSegment, segmentEnd, segmentIndexOf } from '../log-state.ts';
 import type { LogState } from '../log-state.ts';
 import { maxTimestampOf } from '../max-timestamp.ts';
-import { isHeaderNeeded, isPadded, unpadded } from '../padded-batch.ts';
+import { isHeaderNeeded, unpadded } from '../padded-batch.ts';
 import { STOP } from '../scan.ts';
 import type { Visit } from '../scan.ts';
 import { roll } from '../sealing.ts';
@@ -99,9 +99,10 @@ async function rewrite(pass: Pass, group: readonly Segment[]): Promise<void> {
   const { log, throttle } = pass;
   const end = segmentEnd(log, group.at(-1)!);
   await replaceGroup(pass, group, async (output) => {
-    const visit: Visit = (batch) => {
+    const visit: Visit = (stored) => {
+      const batch = unpadded(stored, log.ports);
       const bytes =
-        isPadded(batch) || isAffected(pass, batch)
+        batch !== stored || isAffected(pass, batch)
           ? remainder(pass, batch, isHeaderNeeded(log, batch, end))
           : batch.slice();
       if (bytes !== undefined) output.add(bytes);

@@ -6,7 +6,7 @@ import { seededRandom } from '@odradek/ports/testing';
 import { BatchView, batchesIn, producerEpoch, producerId, recordsIn } from '@odradek/protocol';
 import { MemoryDisk } from '@odradek/storage/memory';
 import { ERASURE_DELAY_MS, OWNER_CHUNK_ENTRIES_MAX } from '../limits.ts';
-import { isPadded, padded, unpadded } from '../padded-batch.ts';
+import { mayBePadded, padded, unpadded } from '../padded-batch.ts';
 import { PartitionLog } from '../partition-log.ts';
 import { checkFiles } from '../testing/check-files.ts';
 import { HandClock, START_MS, append, at, batchOf, openLog, turns } from '../testing/fixture.ts';
@@ -128,6 +128,7 @@ it('serves what a rewrite leaves, for each kind of mark, and frees the space whe
     append(one, [], { records, compress: { codec: 'gzip', compress: compression.compress } });
     const by = { producerId: producerId(1), producerEpoch: producerEpoch(0) };
     for (let n = 0; n < 12; n++) append(one, [['d', secret]], { ...by, baseSequence: n });
+    append(one, ['stays'], { ...by, baseSequence: 12 });
     fill(one);
     // This seals the segment, so that the other marks depend on its index.
     await erase(one, 'r9');
@@ -221,7 +222,7 @@ it('pads to every size, and rewrites the segment if a batch does not fit', async
   const batch = new BatchView(batchOf(['word']));
   for (let size = 100; size < 112; size++) {
     const patch = padded(batch, size, ports)!;
-    expect([patch.sizeBytes, isPadded(patch)]).toEqual([size, true]);
+    expect([patch.sizeBytes, mayBePadded(patch)]).toEqual([size, true]);
     expect(unpadded(patch, ports).slice()).toEqual(batch.slice());
   }
   const records = [record('a', 'word'), record('b', 'word')];
@@ -229,6 +230,26 @@ it('pads to every size, and rewrites the segment if a batch does not fit', async
   await erase(log, 'b');
   expect((await served(log)).at(-2)).toMatch(/lz4 \d+: 150$/);
   expect(await volume.list(`${FIRST}.patched`)).toEqual([]);
+});
+
+it('leaves no empty batch with a payload, and keeps sequence numbers without a snapshot', async () => {
+  const { log, volume } = await start();
+  const by = { producerId: producerId(1), producerEpoch: producerEpoch(0) };
+  const send = (to: PartitionLog, n: number) =>
+    append(to, [[n < 60 ? 'a' : 'b', '.'.repeat(20 + n)]], { ...by, baseSequence: n });
+  for (let n = 0; n <= 60; n++) send(log, n);
+  await erase(log, 'a');
+  const batches = [...batchesIn((await volume.readSmall(`${FIRST}.log`))!)];
+  expect(batches.filter((it) => it.isControl && it.recordCount === 1)).toHaveLength(60);
+  await log.close({ clean: false });
+  for (const { name } of await volume.list(''))
+    if (name.endsWith('.snapshot')) await volume.remove(name);
+  const again = await open(volume, { config: { cleanupPolicy: ['compact'] } });
+  expect(send(again, 58).status).toBe('duplicate');
+  await erase(again);
+  await again.compact();
+  const compacted = [...batchesIn((await volume.readSmall(`${FIRST}.log`))!)];
+  expect(compacted.filter(mayBePadded)).toEqual([]);
 });
 
 it('shows no torn batch to running reads, and survives a full disk', async () => {

@@ -1,7 +1,6 @@
 import { BatchView } from '@odradek/protocol';
 import { CLEANER_WRITE_BYTES } from '../limits.ts';
 import type { LogState } from '../log-state.ts';
-import { unpadded } from '../padded-batch.ts';
 import type { Segment } from '../segment.ts';
 import type { Throttle } from './throttle.ts';
 
@@ -19,10 +18,8 @@ export class Output {
     this.#throttle = throttle;
   }
 
-  add(kept: Uint8Array): void {
-    const batch = unpadded(new BatchView(kept), this.#log.ports);
-    const bytes = batch.slice();
-    this.#segment.noteBatch(batch, this.#segment.sizeBytes, this.#log.config);
+  add(bytes: Uint8Array): void {
+    this.#segment.noteBatch(new BatchView(bytes), this.#segment.sizeBytes, this.#log.config);
     this.#pieces.push(bytes);
     this.#sizeBytes += bytes.length;
   }

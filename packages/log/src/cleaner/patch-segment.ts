@@ -40,7 +40,11 @@ export async function patchSegment(
   const patches: FilePatch[] = [];
   let [pendingBytes, fits] = [0, true];
   const visit: Visit = (batch, position) => {
-    const patch = padded(replacementOf(batch), batch.sizeBytes, log.ports);
+    const rest = replacementOf(batch);
+    const patch =
+      rest.recordCount === 0 && needsItsProducer(log, rest)
+        ? undefined
+        : padded(rest, batch.sizeBytes, log.ports);
     fits = patch !== undefined;
     if (patch === undefined) return STOP;
     setMaxTimestamp(patch, batch.maxTimestampMs, crc32c);
@@ -62,6 +66,11 @@ export async function patchSegment(
   await volume.replace(tally, asciiBytes(`${total}\n`));
   return true;
 }
+
+/** An earlier version does not see the producer of a filler. */
+const needsItsProducer = ({ producers }: LogState, batch: BatchView): boolean =>
+  batch.isTransactional ||
+  producers.get(batch.producerId)?.batches.at(-1)?.lastOffset === batch.lastOffset;
 
 async function writePatches(
   log: LogState,
