@@ -216,9 +216,11 @@ export const FILE_NAME_LENGTH_MAX = 768;
  */
 export const SMALL_FILE_BYTES_MAX = 256 * 1024 * 1024;
 
-/** The lookahead excludes the segments `.` and `..`. */
-const SEGMENT = `(?!\\.\\.?(?:/|$))[A-Za-z0-9._-]{1,${FILE_NAME_SEGMENT_LENGTH_MAX}}`;
-const fileNamePattern = /* @__PURE__ */ new RegExp(`^${SEGMENT}(?:/${SEGMENT})*$`);
+const fileNamePattern = /* @__PURE__ */ (() => {
+  // The lookahead excludes the segments `.` and `..`.
+  const segment = `(?!\\.\\.?(?:/|$))[A-Za-z0-9._-]{1,${FILE_NAME_SEGMENT_LENGTH_MAX}}`;
+  return new RegExp(`^${segment}(?:/${segment})*$`);
+})();
 
 /**
  * Whether a name is valid. All adapters use this function. Calls with an invalid name reject with 'invalid'.
