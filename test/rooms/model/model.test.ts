@@ -13,7 +13,7 @@ const [first, ...failed] = seeds;
 /** Five seeds from this one reach all entries. After a change of the tables it takes more. */
 const FIRST_COVERING = 1120;
 /** A short run with each fault of the stores. */
-const WITH_ALL_FAULTS = 1;
+const WITH_ALL_FAULTS = 35_829;
 const COVERING_MAX = 200;
 
 /** The turns of a campaign have consecutive seeds, and must not share their rounds. */

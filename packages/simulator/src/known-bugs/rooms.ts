@@ -177,13 +177,14 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
     replace: 'if (PLANTED) header.end++; this.#begin(header);',
   },
   {
-    name: 'rooms.deletedRowsStay',
-    what: 'the rows of a deleted room stay in the store, where no reader sees them',
-    seed: 1,
+    name: 'rooms.erasedOnlyInBuffer',
+    what: 'an erasure is reported while the engine still has the rows',
+    seed: 2223,
     needsStoreFaults: true,
-    file: `${ROOMS}/store/state/rooms.ts`,
-    find: 'header.hasGarbage = true;',
-    replace: 'header.hasGarbage = !PLANTED;',
+    file: `${ROOMS}/store/partition-store.ts`,
+    find: 'if (waiters !== undefined) this.#erasure = undefined;',
+    replace:
+      'if (waiters) { this.#erasure = undefined; if (PLANTED) return waiters.forEach((it) => it.resolve()); }',
   },
 ];
 
