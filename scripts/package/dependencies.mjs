@@ -1,5 +1,6 @@
 // Decides which libraries the package takes from the application's node_modules. All others are bundled.
 // docs/internals/package.md gives the reasons.
+import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 const LOADERS = join(import.meta.dirname, 'loaders');
@@ -28,7 +29,11 @@ export const dependenciesInNode = () => ({
 /** A plugin for esbuild. */
 export const dependenciesInPages = () => ({
   name: 'dependencies',
-  setup({ onResolve }) {
+  setup({ onLoad, onResolve }) {
+    // This library's source map names folders outside its package.
+    onLoad({ filter: /@js-sdsl[\\/]ordered-map[\\/]/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replace(/^\/\/# sourceMappingURL=.*/m, ''),
+    }));
     onResolve({ filter: /^xstate$/ }, ({ importer }) =>
       usesXStateOfApp(importer) ? { external: true, sideEffects: false } : undefined,
     );
