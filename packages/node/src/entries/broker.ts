@@ -171,7 +171,7 @@ export interface GatewayOptions {
   readonly brokers: ConnectOptions['brokers'];
   /** A result of `defineApp` of `odradek/rooms`. */
   readonly app: App;
-  /** The folder for the index of the rooms. Without it, each start reads the app's topics into a temporary folder. */
+  /** The folder for the store of the rooms. Without it, each start reads the app's topics into a temporary folder. */
   readonly dataDir?: string;
   /** The login at the cluster. It needs the rights to create, describe, read and write the app's topics. */
   readonly sasl?: SaslOptions;
@@ -187,7 +187,7 @@ export interface GatewayOptions {
 export interface EmbeddedGateway extends HostedRooms, Monitored {
   /** Resolves when the gateway has read the app's topics. Pages wait until then. If it rejects, the gateway stops. */
   readonly ready: Promise<void>;
-  /** Disconnects the pages, and stores the index. Further calls return the same promise. */
+  /** Disconnects the pages, and writes the store. Further calls return the same promise. */
   stop(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }

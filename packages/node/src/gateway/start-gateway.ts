@@ -28,7 +28,7 @@ export interface StartGatewayOptions extends Pick<
   StartBrokerOptions,
   'entries' | 'logger' | 'app'
 > {
-  /** The folder for the index of the app's rooms. Default: a temporary one. */
+  /** The folder for the store of the app's rooms. Default: a temporary one. */
   readonly dataDir?: string | undefined;
   /** Returns a client of the cluster: with the gateway's own login, or with another one. The gateway closes it. */
   readonly connect: (sasl?: SaslOptions) => Cluster;

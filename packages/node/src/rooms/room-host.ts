@@ -28,7 +28,7 @@ import type { MonitorSource } from '../monitor.ts';
 import { connectToOwnCluster, type OwnCluster } from '../own-cluster/connect.ts';
 import { BrokerConfigError } from '../running-broker.ts';
 import type { HostedRooms } from './api.ts';
-import { openIndexFolder, type IndexFolder, type IndexPlace } from './index-folder.ts';
+import { openStoreFolder, type StoreFolder, type StorePlace } from './store-folder.ts';
 import { LocalUsers } from './local-users.ts';
 import {
   acceptingPages,
@@ -64,7 +64,7 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
   /** Whether no other process can serve the same data. */
   #isStandalone = false;
   #localUsers: LocalUsers | undefined;
-  #folder: IndexFolder | undefined;
+  #folder: StoreFolder | undefined;
   #closing: Promise<void> | undefined;
 
   /** @throws BrokerConfigError when the app is invalid */
@@ -87,7 +87,7 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
       logger.warn(`NO RULES: ${way} (docs/guides/rooms-servers.md)`);
   }
 
-  /** Without `dataDir` the index is in memory. */
+  /** Without `dataDir` the store is in memory. */
   openInBroker(own: OwnCluster, dataDir: string | undefined): Promise<void> {
     this.#isStandalone = !own.broker.isMember;
     return this.#open(
@@ -98,7 +98,7 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
     );
   }
 
-  /** Takes over `cluster`. Without `dataDir` the index is in a temporary folder. */
+  /** Takes over `cluster`. Without `dataDir` the store is in a temporary folder. */
   openInGateway(cluster: Cluster, dataDir: string | undefined): Promise<void> {
     const { config, layers } = this.#options.parsed;
     const key = 'default.replication.factor';
@@ -194,7 +194,7 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
     return this.isReady ? this.#server.writeProblems() : ['the rooms are starting'];
   }
 
-  /** Never rejects: the index can be rebuilt, and the broker's own stop must follow. */
+  /** Never rejects: the store can be rebuilt, and the broker's own stop must follow. */
   close(): Promise<void> {
     return (this.#closing ??= this.#close().catch((error: unknown) =>
       this.#options.logger.error('the rooms did not stop cleanly', { error }),
@@ -203,13 +203,13 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
 
   async #open(
     cluster: Cluster,
-    place: IndexPlace,
+    place: StorePlace,
     replicationFactor: number | undefined,
     localBroker?: LocalBroker,
   ): Promise<void> {
     const { app, logger } = this.#options;
     try {
-      this.#folder = await openIndexFolder(place, this.#handover, logger);
+      this.#folder = await openStoreFolder(place, this.#handover, logger);
       const stores = openStores({
         engine: this.#folder.engine,
         oldIndexes: { volume: this.#folder.volume, crc32c: createNodeCrc32c() },

@@ -13,7 +13,7 @@ export const ALERTED = 'another log has found differences';
 
 /** How long a bridge may go on under an id that another server has given up. */
 const ID_MS = 1000;
-/** For so long the index remembers a write. A position is at least 100 times the time at which it was given. */
+/** For so long the store remembers a write. A position is at least 100 times the time at which it was given. */
 const WITNESS_MS = 30 * 24 * 60 * 60 * 1000;
 
 export interface Cursor {

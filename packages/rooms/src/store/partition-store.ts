@@ -270,7 +270,7 @@ export class PartitionStore implements Buffered {
     return {
       version: FORMAT_VERSION,
       hashKey: hashKey ?? [random.uint32(), random.uint32()],
-      ...{ checkpoint: undefined, end: 0, logStart: 0, rowsStart: 0, prunedTo: 0 },
+      ...{ checkpoint: undefined, end: 0, logStart: 0, rowsStart: 0 },
       ...{ hasInherited: false, hasGarbage: false, needsErasure: false },
       ...{ expiredMs: clock.wallTimeMs(), expireAt: EXPIRY_RECORDS_MIN },
     };

@@ -21,7 +21,7 @@ With --app, pages reach only the app's rooms at /bus. To offer Kafka's protocol 
 Examples:
   odradek gateway --brokers kafka-1:9092,kafka-2:9092
   odradek gateway --brokers kafka-1:9092 --host 0.0.0.0 --http-port 8080
-  odradek gateway --brokers kafka-1:9092 --app app.js --data-dir index
+  odradek gateway --brokers kafka-1:9092 --app app.js --data-dir store
   odradek gateway --command-config client.properties --config gateway.properties
 `;
 
@@ -41,7 +41,7 @@ export function addGatewayCommand(program: Command, world: World, action: Action
     .addOption(appOption())
     .option(
       '-d, --data-dir <folder>',
-      'with --app: folder for the index of the rooms (default: a temporary one)',
+      'with --app: folder for the store of the rooms (default: a temporary one)',
     )
     .option(
       '--forward-logins',

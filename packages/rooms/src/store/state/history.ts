@@ -29,11 +29,6 @@ export class History {
     this.#versions = new Lists<Version>(shared.table, OF_ROOM.history, 2);
   }
 
-  /** Below this offset the lists lack records that the leader had compacted.  */
-  get prunedTo(): number {
-    return this.#shared.header.prunedTo;
-  }
-
   addToAuthor(author: string, room: string, offset: number, bytes: number): void {
     const { id } = this.#rooms.getOrCreate(room, offset);
     this.#authored.append(this.#nameOf(author), [offset, bytes, id]);
@@ -66,12 +61,8 @@ export class History {
 
   *expire(isCompacted: (offset: number) => boolean): Steps {
     const { header } = this.#shared;
-    const isNeeded = ([offset]: Authored | Version): boolean => {
-      if (offset < header.logStart) return false;
-      if (!isCompacted(offset)) return true;
-      header.prunedTo = Math.max(header.prunedTo, offset + 1);
-      return false;
-    };
+    const isNeeded = ([offset]: Authored | Version): boolean =>
+      offset >= header.logStart && !isCompacted(offset);
     yield* this.#authored.prune(isNeeded);
     yield* this.#versions.prune(isNeeded);
   }

@@ -68,8 +68,7 @@ export interface Header {
   logStart: number;
   /** No row lies below. */
   rowsStart: number;
-  /** Below this offset, the history lacks records that the leader had compacted. */
-  prunedTo: number;
+
   inheritance?: Inheritance | undefined;
   hasInherited: boolean;
   hasGarbage: boolean;

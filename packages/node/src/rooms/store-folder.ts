@@ -9,9 +9,9 @@ import { createNodeCrc32c, createNodeRandom } from '../host.ts';
 import { openSqliteEngine } from './sqlite/engine.ts';
 import { createTemporaryFolder, removeTemporaryFolder } from './temporary-folders.ts';
 
-export type IndexPlace = { readonly dataDir: string } | 'memory' | 'temporary';
+export type StorePlace = { readonly dataDir: string } | 'memory' | 'temporary';
 
-export interface IndexFolder {
+export interface StoreFolder {
   /** Whoever opens a table closes the engine before the folder. */
   readonly engine: Engine;
   /** Holds the folder's lock, and has the index of an earlier version. */
@@ -19,11 +19,11 @@ export interface IndexFolder {
   close(): Promise<void>;
 }
 
-export async function openIndexFolder(
-  place: IndexPlace,
+export async function openStoreFolder(
+  place: StorePlace,
   handover: Handover,
   logger: Logger,
-): Promise<IndexFolder> {
+): Promise<StoreFolder> {
   if (place === 'memory') {
     const volume = createMemoryVolume({ random: createNodeRandom() });
     return { engine: createMemoryEngine(), volume, close: () => volume.close() };
