@@ -2,7 +2,7 @@
 import type { Connection } from '@odradek/ports';
 import type { Mutation, Room, RoomMessage, Timeline } from '@odradek/rooms';
 import type { RoomFront } from '@odradek/rooms/client';
-import { FrameReader, frameHead, type FromPage } from '@odradek/rooms/wire';
+import { FrameReader, frameHead, type FromPage, type FromServer } from '@odradek/rooms/wire';
 import { ClientPage, type RoomsWorld } from '@odradek/simulator/testing/rooms';
 import { mutationOf, readerTopics, type Call, type Topics } from './app.ts';
 import { ROOMS } from './model.ts';
@@ -16,6 +16,8 @@ export class Browser {
   /** So many more frames pass, in either direction. The next one is lost with its connection. */
   framesUntilCut = Infinity;
   cuts = 0;
+  /** Of its rows, after comparisons with a server's. Loading all rows would hide a wrong repair. */
+  readonly repairs: { readonly room: string; isRight: boolean }[] = [];
 
   constructor(world: RoomsWorld, user: string, machine = user) {
     this.page = new ClientPage(world, user, machine);
@@ -23,8 +25,9 @@ export class Browser {
   }
 
   /** Opens a new tab, on the same storage. The earlier one stays to tell what becomes of its writes. */
-  async load(version: Version): Promise<void> {
+  async load(version: Version, lateRoom?: string): Promise<void> {
     if (this.page.session !== undefined) this.close();
+    if (lateRoom !== undefined) await this.#missDeletion(lateRoom);
     this.topics = readerTopics(version);
     this.mutation = mutationOf(this.topics, version);
     this.front = this.page.front();
@@ -62,7 +65,40 @@ export class Browser {
     return all;
   }
 
+  /** Gives the stored copy a row whose deletion no server remembers. */
+  #missDeletion(room: string): Promise<void> {
+    const table = `records|rows|${room}|tasks`;
+    return this.page.storage.transact('strict', async (it) => {
+      const [row] = (await it.list(table)) as { offset: number }[];
+      if (row)
+        it.put(table, 'expired', {
+          ...row,
+          key: 'expired',
+          offset: row.offset >> 1,
+          timestampMs: 1,
+        });
+    });
+  }
+
+  /** The result takes the messages of one connection. */
+  #watchRepairs(): (message: FromPage | FromServer) => void {
+    const rooms = new Map<number, string>();
+    const repairs = new Map<string, Browser['repairs'][number]>();
+    return (message) => {
+      if (message.type === 'follow' && message.topic === 'tasks') {
+        rooms.set(message.id, message.room);
+        const repair = repairs.get(message.room);
+        if (repair && message.after === undefined) repair.isRight = false;
+      } else if (message.type === 'live' && message.isCompared) {
+        const repair = { room: rooms.get(message.id)!, isRight: true };
+        repairs.set(repair.room, repair);
+        this.repairs.push(repair);
+      } else if (message.type === 'denied' || message.type === 'reset') repairs.clear();
+    };
+  }
+
   #countFrames(connection: Connection): void {
+    const watch = this.#watchRepairs();
     let isCut = false;
     const passing = (pass: (frame: Uint8Array) => void): ((bytes: Uint8Array) => void) => {
       const frames = new FrameReader({ messageBytes: Infinity, bodyBytes: Infinity });
@@ -70,6 +106,7 @@ export class Browser {
         frames.add(bytes, false);
         for (let frame; !isCut && (frame = frames.next());) {
           if (this.framesUntilCut-- > 0) {
+            watch(frame.message as FromPage);
             const head = frameHead(frame.message as FromPage, frame.body.length);
             pass(new Uint8Array(Buffer.concat([head, frame.body])));
             continue;

@@ -93,10 +93,12 @@ export const EVENTS: Readonly<Record<string, Operation>> = {
   rollback: { weight: 2, run: (step) => deploy(step, 1) },
   reload: {
     weight: 2,
-    async run({ model, site, user, say }) {
+    async run({ model, site, user, room, say }) {
       say(`${user} gets version ${model.version}`);
       model.pages.get(user)!.version = model.version;
-      await site.browser(user).load(model.version);
+      const { isOnline } = model.pages.get(user)!;
+      if (isOnline) say(`and has missed an expired deletion in ${room}`);
+      await site.browser(user).load(model.version, isOnline ? room : undefined);
     },
   },
   'lost right': { weight: 1, run: (step) => setRight(step, false) },

@@ -2,7 +2,7 @@
 import type { Table } from '@odradek/rooms/store';
 import { isDeepStrictEqual } from 'node:util';
 import { defineApp, preloadedRows, preloadedTimeline } from '@odradek/rooms';
-import { checkDeploy } from '@odradek/rooms/operator';
+import { RoomOperator, checkDeploy } from '@odradek/rooms/operator';
 import { z } from 'zod';
 import { TOPICS, asWritten, inVersion, readerTopics, topicsOf, type TopicName } from './app.ts';
 import type { Browser } from './browser.ts';
@@ -43,6 +43,15 @@ export const READERS: Readonly<Record<string, Reader>> = {
       const { rows } = browser.room(reading.room).rows(browser.topics.tasks).getSnapshot();
       yield compare(name, [...rows.values()], rowsOf(copy), version);
     }
+  },
+  *repair(reading) {
+    for (const { name, browser } of pagesOf(reading))
+      for (const { room, isRight } of browser.repairs)
+        yield {
+          of: `${name} in ${room}`,
+          product: [isRight ? 'enough' : 'loaded again'],
+          model: ['enough'],
+        };
   },
   *follow({ model, site, room, followed }) {
     const events = eventsOf(model.room(room));
@@ -105,6 +114,21 @@ export const READERS: Readonly<Record<string, Reader>> = {
       const product = index.entriesOf(topic, room).map((entry) => lineOf(entry, 1));
       yield { of: topic, product: product.sort(), model: items.map(lineOfItem).sort() };
     }
+  },
+  async *'room tail'({ model, site, room }) {
+    const operator = new RoomOperator(site.bus.cluster, site.app.name);
+    for (const topic of TOPICS) {
+      const { records } = await operator.records(room, topic, { count: 1000 });
+      const product = records.map(({ value, version, ...record }) =>
+        lineOf(
+          { ...record, value: JSON.parse(Buffer.from(value!).toString()) as Value },
+          version as Version,
+        ),
+      );
+      const lines = ITEMS[topic](model.room(room)).map(lineOfItem);
+      yield { of: topic, product: product.sort(), model: lines.sort() };
+    }
+    await operator.close();
   },
   async *'room check'({ model, site, room }) {
     const product: string[] = [];
