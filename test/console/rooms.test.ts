@@ -157,6 +157,10 @@ describe('rooms in the console', () => {
     expect(await isTooWide()).toBe(false);
     await console.goTo(`/rooms/${encodeURIComponent(ROOM)}`);
     await page.getByText('message 59').waitFor();
+    const room = gateway!.room(ROOM);
+    const [event] = await room.read(messages, { last: 2 });
+    await room.edit(messages, event!, { text: 'corrected' });
+    await page.getByRole('row', { name: /corrected.*edited/ }).waitFor();
     await console.expectNoProblems('room-narrow');
     expect(await isTooWide()).toBe(false);
   });
