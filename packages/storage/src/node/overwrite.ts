@@ -2,6 +2,9 @@
 import { VolumeError, type FilePatch } from '@odradek/ports';
 import type { Io } from './io.ts';
 
+/** Small writes do not let the event loop turn (quick-calls.ts). */
+const WRITES_PER_TURN = 256;
+
 export async function overwrite(
   io: Io,
   path: string,
@@ -13,7 +16,10 @@ export async function overwrite(
     for (const { position, bytes } of patches)
       if (!Number.isInteger(position) || position < 0 || position + bytes.length > sizeBytes)
         throw new VolumeError('invalid', `${path} has no ${bytes.length} bytes at ${position}`);
-    for (const { position, bytes } of patches) await io.write(fd, [bytes], position);
+    for (const [at, { position, bytes }] of patches.entries()) {
+      await io.write(fd, [bytes], position);
+      if ((at + 1) % WRITES_PER_TURN === 0) await io.nextTurn();
+    }
     await io.fdatasync(fd);
   } finally {
     await io.close(fd);
