@@ -3,6 +3,7 @@
  * and empty blocks. So a *padded batch* is an ordinary gzip batch to every program that reads segments. A batch
  * without records becomes a filler instead (filler-batch.ts).
  */
+import { CompressionError } from '@odradek/ports';
 import { joined } from '@odradek/ports/joined';
 import { BATCH_HEADER_BYTES } from '@odradek/protocol';
 import type { BatchView, Offset } from '@odradek/protocol';
@@ -51,9 +52,14 @@ export function unpadded(batch: BatchView, ports: LogHost): BatchView {
   if (emptied !== undefined)
     return withPayload(emptied, undefined, new Uint8Array(0), ports.crc32c);
   if (!isPaddedGzip(batch)) return batch;
-  const plain = recompressed(batch, undefined, ports);
-  if (plain.sizeBytes <= batch.sizeBytes) return plain;
   const payload = batch.payload();
+  try {
+    // Each fetch comes here, and a producer can send this header, too.
+    const plain = ports.compression.decompress('gzip', payload, payload.length);
+    return withPayload(batch, undefined, plain, ports.crc32c);
+  } catch (error) {
+    if (!(error instanceof CompressionError && error.kind === 'tooLarge')) throw error;
+  }
   let at = payload.indexOf(0, HEADER.length) + 1;
   while (hasAt(payload, at, EMPTY_BLOCK)) at += EMPTY_BLOCK.length;
   const header = Uint8Array.from(HEADER).fill(0, FLAGS_AT, -1);

@@ -76,7 +76,9 @@ async function readSegment(
 ): Promise<ReadResult | undefined> {
   const { generation } = log;
   let hasRebuilt = false;
-  let entry = (await indexesOf(log, segment)).offsets.entryBefore(from);
+  const { gap } = segment;
+  const isInGap = gap?.generation === generation && from >= gap.from && from < gap.to;
+  let entry = (await indexesOf(log, segment)).offsets.entryBefore(isInGap ? gap.to : from);
   let position: number = entry?.position ?? 0;
   let windowBytes = Math.max(0, options.maxBytes) + READ_SLACK_BYTES;
   for (;;) {
@@ -99,6 +101,9 @@ async function readSegment(
     if (log.generation !== generation) return undefined;
     const selected = selectBatches(log, segment, bytes, position, entry, from, below, options);
     if (selected.result !== undefined) {
+      const isFar = position - (entry?.position ?? 0) > READ_SLACK_BYTES;
+      if (isFar && selected.result.status === 'ok' && selected.result.firstOffset > from)
+        segment.gap = { from, to: selected.result.firstOffset, generation };
       readAheadOf(log, segment, selected.result, position + length, options);
       return selected.result;
     }

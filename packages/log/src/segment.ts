@@ -52,6 +52,10 @@ export class Segment {
   isVerified = true;
   /** The owner index covers the bytes below. Undefined until it has been compared with the segment. */
   ownersEnd: number | undefined;
+  /** Damage has stopped the owner index, and was reported. */
+  isUnindexable = false;
+  /** The offsets of the last long run of fillers that a read has passed over, in that generation of the log. */
+  gap: { readonly from: Offset; readonly to: Offset; readonly generation: number } | undefined;
   readonly #rollJitterMs: number;
   #bytesSinceIndexEntry = 0;
 

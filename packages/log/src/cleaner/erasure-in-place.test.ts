@@ -1,7 +1,13 @@
 /** Tests erasure on a volume that can overwrite: it has the result of a rewrite, and costs what it erases. */
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
-import { VolumeError, type Compression, type Volume } from '@odradek/ports';
+import {
+  CompressionError,
+  VolumeError,
+  silentLogger,
+  type Compression,
+  type Volume,
+} from '@odradek/ports';
 import { seededRandom } from '@odradek/ports/testing';
 import { BatchView, batchesIn, producerEpoch, producerId, recordsIn } from '@odradek/protocol';
 import { MemoryDisk } from '@odradek/storage/memory';
@@ -19,10 +25,13 @@ const random = seededRandom(5);
 /** Its "lz4" is gzip without the header, and so shorter than any padded batch. */
 const compression: Compression = {
   compress: (codec, bytes) => new Uint8Array(gzipSync(bytes)).subarray(codec === 'gzip' ? 0 : 10),
-  decompress: (codec, bytes) =>
-    new Uint8Array(
-      gunzipSync(codec === 'gzip' ? bytes : Buffer.concat([gzipSync('').subarray(0, 10), bytes])),
-    ),
+  decompress(codec, bytes, limitBytes) {
+    const plain = gunzipSync(
+      codec === 'gzip' ? bytes : Buffer.concat([gzipSync('').subarray(0, 10), bytes]),
+    );
+    if (plain.length > limitBytes) throw new CompressionError('tooLarge', 'too large');
+    return new Uint8Array(plain);
+  },
 };
 
 /** Its `overwrite` passes through a state in which all batches are torn. */
@@ -301,4 +310,56 @@ it('leaves a whole log after a power cut at any operation', async () => {
   }
   expect([...results]).toEqual(['0,1,4,5,6,7,8']);
   expect(redone).toBeGreaterThan(3);
+});
+
+it('passes over a long run of emptied batches only once', async () => {
+  const { disk, log } = await start(0);
+  write(log, record('first', 'stays'));
+  for (let n = 0; n < 200; n++) write(log, record('gone', FILLING));
+  fill(log, 220);
+  await erase(log, 'gone');
+  const { bytesRead } = disk.counters;
+  const options = { maxBytes: 1, atLeastOneBatch: true, below: at(1e9) };
+  for (let from = 1; from < 200; from += 10)
+    expect(await log.read(at(from), options)).toMatchObject({ firstOffset: 201 });
+  expect(disk.counters.bytesRead - bytesRead).toBeLessThan(log.sizeBytes);
+  expect(await log.read(at(0), options)).toMatchObject({ firstOffset: 0 });
+  await log.truncateTo(at(100));
+  fill(log);
+  expect(await log.read(at(50), options)).toMatchObject({ firstOffset: 100 });
+});
+
+it("unpacks no more than its size to serve a producer's batch that looks padded", async () => {
+  const { ports } = PartitionLog.stateOf((await start(0)).log);
+  const plain = new BatchView(batchOf([FILLING.repeat(100)]));
+  const limits: number[] = [];
+  const decompress: Compression['decompress'] = (codec, bytes, limitBytes) => {
+    limits.push(limitBytes);
+    return compression.decompress(codec, bytes, limitBytes);
+  };
+  const batch = unpadded(padded(plain, 1000, ports)!, {
+    ...ports,
+    compression: { ...compression, decompress },
+  });
+  expect(gunzipSync(batch.payload()).equals(plain.payload())).toBe(true);
+  expect(Math.max(...limits)).toBeLessThan(1000);
+});
+
+it('reports a damaged segment once and indexes the others, but fails an erasure', async () => {
+  const { log, volume } = await start();
+  await erase(log, 'r1');
+  await log.close({ clean: true });
+  await volume.overwrite!(`${FIRST}.log`, [{ position: 500, bytes: asciiBytes('??') }]);
+  await volume.remove(`${FIRST}.owners`);
+  const errors: string[] = [];
+  const logger = { ...silentLogger, error: (message: string) => void errors.push(message) };
+  const again = await open(volume, { cleanShutdown: true, logger });
+  for (let round = 0; round < 2; round++) {
+    fill(again, 700);
+    await erase(again);
+  }
+  expect(errors).toEqual(['a damaged segment cannot be indexed for erasure']);
+  const files = await volume.list('');
+  expect(files.filter((it) => it.name.endsWith('.owners') && it.sizeBytes > 0)).toHaveLength(1);
+  await expect(erase(again, 'r2')).rejects.toThrow('checksum');
 });

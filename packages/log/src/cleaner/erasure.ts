@@ -12,6 +12,7 @@
 import { offset, recordsIn } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';
 import { saveErasedOffset } from '../erasure-checkpoint.ts';
+import { LogCorruptError } from '../errors.ts';
 import {
   DECOMPRESSED_BYTES_MAX,
   ERASURE_CHECKPOINT_BYTES,
@@ -64,13 +65,22 @@ export function erase(log: LogState, options: ErasureOptions = {}): Promise<Eras
 
 /** Only so long that marks, of other logs too, hardly wait for the first index of a large log. */
 async function extendIndexes(log: LogState): Promise<void> {
-  const { clock } = log.ports;
+  const { clock, logger } = log.ports;
   const walker = { log, throttle: new Throttle(log, Infinity) };
   const untilMs = clock.monotonicMs() + ERASURE_DELAY_MS;
   const isLate = (): boolean => clock.monotonicMs() > untilMs;
   log.isOwnerIndexDue = false;
-  for (const segment of [...log.segments])
-    if (!isLate()) await extendOwnerIndex(walker, segment, isLate);
+  for (const segment of log.segments.filter((it) => !it.isUnindexable))
+    try {
+      if (!isLate()) await extendOwnerIndex(walker, segment, isLate);
+    } catch (error) {
+      if (!(error instanceof LogCorruptError)) throw error;
+      segment.isUnindexable = true;
+      logger.error('a damaged segment cannot be indexed for erasure', {
+        folder: log.folder,
+        error,
+      });
+    }
   log.isOwnerIndexDue ||= isLate();
 }
 
