@@ -9,6 +9,7 @@ import type { RoomLog } from '../log/writes/appender.ts';
 import type { Services } from '../services.ts';
 import type { AuthoredRow } from './api.ts';
 import { visitAt } from './steps.ts';
+import { visitUnlisted } from './unlisted.ts';
 
 const LAG_KEY = 'min.compaction.lag.ms';
 /** How far a call's records are looked for in front of a gap. */
@@ -48,7 +49,11 @@ export interface Survey {
 
 const hasResult = ({ group }: LogRecord): boolean => Boolean(group?.result?.trim());
 
-export async function surveyOf({ app }: Services, log: RoomLog, author: string): Promise<Survey> {
+export async function surveyOf(
+  { app, logs }: Services,
+  log: RoomLog,
+  author: string,
+): Promise<Survey> {
   const { partition } = log;
   await partition.sync();
   const rooms = new Map<string, RoomSurvey>();
@@ -57,6 +62,11 @@ export async function surveyOf({ app }: Services, log: RoomLog, author: string):
   await partition.ask(({ history }) =>
     history.ofAuthor(author, ([offset]) => offset < survey.end && offsets.add(offset)),
   );
+  await visitUnlisted(partition, survey.end, (record) => {
+    if (ownerOf(record) !== author || record.room === '') return;
+    // No server would see a write to a room in another partition than its own.
+    if (logs.of(partition.client.topic, record.room) === log) offsets.add(record.offset);
+  });
   await visitAt(partition, offsets, (record) => {
     const { room, key, value, mark } = record;
     if (ownerOf(record) !== author) return;
@@ -123,13 +133,18 @@ async function historyOffsets(
 ): Promise<ReadonlySet<number>> {
   const offsets = new Set<number>();
   const add = (offset: number): unknown => offset < end && offsets.add(offset);
+  const deletedAt = new Map<string, number>();
   for (const [room, { keys }] of rooms) {
     if (keys.size === 0) continue;
-    await partition.ask(({ events, history }) => {
+    await partition.ask(({ events, history, rooms: stored }) => {
+      deletedAt.set(room, stored.get(room).deletedAt);
       for (const offset of events.changes(room, { after: -1, before: end }, Infinity)) add(offset);
       return history.ofRows(room, keys, add);
     });
   }
+  await visitUnlisted(partition, end, ({ room, key, offset }) => {
+    if (rooms.get(room)?.keys.has(key!) && offset > deletedAt.get(room)!) add(offset);
+  });
   return offsets;
 }
 
