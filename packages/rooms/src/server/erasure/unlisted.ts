@@ -12,7 +12,8 @@ export async function visitUnlisted(
   end: number,
   visit: (record: LogRecord) => void,
 ): Promise<void> {
-  const to = Math.min(end, partition.wholeFrom);
+  const prunedTo = await partition.ask(({ history }) => history.prunedTo);
+  const to = Math.min(end, Math.max(partition.wholeFrom, prunedTo));
   if (!partition.hasRows || to <= partition.logStart) return;
   const { partitions } = await partition.client.describe();
   if (partitions.every(({ replicaNodes }) => replicaNodes.length === 1)) return;

@@ -392,3 +392,17 @@ describe('a snapshot of rows', () => {
     expect([account.held, await snapshot.read()]).toEqual([0, undefined]);
   });
 });
+
+it.each([2 ** 63, -(2 ** 63)])('reads a row with the timestamp %d', async (timestampMs) => {
+  const partition = await new Partition(true).open();
+  const record = { offset: FIRST, timestampMs, key: bytes('r|k'), value: bytes('1'), headers: [] };
+  applyRecord(partition.store, new LogRecord(record), true);
+  expect(partition.state.rows.get('r', 'k')?.record.offset).toBe(FIRST);
+});
+
+it('remembers how far an expiry has dropped pointers to compacted rows', async () => {
+  const partition = await new Partition(true).open();
+  await partition.addMany(9, { key: 'k' });
+  await partition.expire(2, (offset) => offset < FIRST + 5);
+  expect((await partition.open()).state.history.prunedTo).toBe(FIRST + 5);
+});

@@ -56,6 +56,8 @@ export function traceIn(mark: LogRecord): LogRecord | undefined {
     if (![fields['sequence'] ?? 0, fields['firstOffset'] ?? 0].every(Number.isSafeInteger))
       return undefined;
     if (fields['writer'] !== undefined && !(Number(fields['sequence']) >= 0)) return undefined;
+    const producer = fields['producer'] as { readonly id?: unknown } | undefined;
+    if (producer !== undefined && typeof producer.id !== 'string') return undefined;
     const note = typeof stream === 'string' ? utf8Encode(stream) : undefined;
     return Object.assign(trace, fields, { room: mark.room, stream: note });
   } catch {

@@ -202,7 +202,9 @@ export class LogRecord implements RoomRecord {
     this.key = hasRows ? (key ?? '') : key;
     this.value = record.value;
     this.offset = record.offset;
-    this.acceptedMs = this.timestampMs = record.timestampMs;
+    // The ends of an int64 are rounded to numbers that cannot be stored or sent.
+    this.acceptedMs = this.timestampMs =
+      Math.abs(record.timestampMs) < 2 ** 63 ? record.timestampMs : -1;
     if ('origin' in record) {
       const { origin } = record;
       this.headers = record.usersHeaders;

@@ -8,6 +8,9 @@ import type { Place } from './log-port.ts';
 import type { LogRecord } from './log-record.ts';
 import { OpenRounds } from './open-rounds.ts';
 
+/** Of a room's name and a row's key. A unit can take 7 bytes in the store, and the edge stores 2 MB in one piece. */
+const KEY_LENGTH_MAX = 256 * 1024;
+
 export interface RoomListener {
   onRecord(record: LogRecord): void;
   onDeleted(): void;
@@ -76,6 +79,11 @@ export class RecordRouter {
       return false;
     }
     const { store, hasRows, onSized } = this.#options;
+    if (room.length + (hasRows ? record.key!.length : 0) > KEY_LENGTH_MAX) {
+      const message = 'a record has too long a key: no page gets it';
+      this.#options.warnings.warn(message, { topic, partition, offset });
+      return false;
+    }
     applyRecord(store, record, hasRows);
     onSized?.(record, hasRows);
 

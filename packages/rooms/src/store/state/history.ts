@@ -59,10 +59,18 @@ export class History {
     return this.#shared.run(this.#versions.walk(key, this.#all, (it) => void visit(it[0])));
   }
 
+  /** Below it, pointers were dropped to records that one replica had compacted. Another may still have them. */
+  get prunedTo(): number {
+    return this.#shared.header.prunedTo ?? 0;
+  }
+
   *expire(isCompacted: (offset: number) => boolean): Steps {
     const { header } = this.#shared;
-    const isNeeded = ([offset]: Authored | Version): boolean =>
-      offset >= header.logStart && !isCompacted(offset);
+    const isNeeded = ([offset]: Authored | Version): boolean => {
+      if (!isCompacted(offset)) return offset >= header.logStart;
+      header.prunedTo = Math.max(this.prunedTo, offset + 1);
+      return false;
+    };
     yield* this.#authored.prune(isNeeded);
     yield* this.#versions.prune(isNeeded);
   }

@@ -68,6 +68,8 @@ export interface Header {
   logStart: number;
   /** No row lies below. */
   rowsStart: number;
+  /** See `History.prunedTo`. */
+  prunedTo?: number;
 
   inheritance?: Inheritance | undefined;
   hasInherited: boolean;
