@@ -216,11 +216,14 @@ export const FILE_NAME_LENGTH_MAX = 768;
  */
 export const SMALL_FILE_BYTES_MAX = 256 * 1024 * 1024;
 
-const fileNamePattern = /* @__PURE__ */ (() => {
+/** Made at its first use, because a page's bundler would keep a constant. */
+let fileNamePattern: RegExp | undefined;
+
+function newFileNamePattern(): RegExp {
   // The lookahead excludes the segments `.` and `..`.
   const segment = `(?!\\.\\.?(?:/|$))[A-Za-z0-9._-]{1,${FILE_NAME_SEGMENT_LENGTH_MAX}}`;
   return new RegExp(`^${segment}(?:/${segment})*$`);
-})();
+}
 
 /**
  * Whether a name is valid. All adapters use this function. Calls with an invalid name reject with 'invalid'.
@@ -229,7 +232,9 @@ const fileNamePattern = /* @__PURE__ */ (() => {
  * parts of names. So when the last file in `a/` is removed, a new file may have the name `a`.
  */
 export function isFileName(name: string): boolean {
-  return name.length <= FILE_NAME_LENGTH_MAX && fileNamePattern.test(name);
+  return (
+    name.length <= FILE_NAME_LENGTH_MAX && (fileNamePattern ??= newFileNamePattern()).test(name)
+  );
 }
 
 /** Throws VolumeError 'invalid' if `name` is not a valid name. */
