@@ -28,7 +28,7 @@ export interface Stores {
    *
    * @param name - a valid segment of a file name
    */
-  open(name: string, hasRows: boolean): Promise<PartitionStore>;
+  open(name: string, hasRows: boolean, hasQuotas?: boolean): Promise<PartitionStore>;
   /** Imports the index of an earlier version, if there is one. It comes before the first record is applied. */
   upgrade(store: PartitionStore, isValid: CheckpointTest): Promise<void>;
   /** Removes all other stores, open or not. */
@@ -46,8 +46,8 @@ export function openStores(options: StoresOptions): Stores {
     options.oldIndexes && new OldIndexes(options.oldIndexes, logger, engine.isVolatile === true);
   let closed: Promise<void> | undefined;
 
-  async function load(name: string, hasRows: boolean): Promise<PartitionStore> {
-    const store = new PartitionStore(parts, name, await engine.open(name), hasRows);
+  async function load(name: string, hasRows: boolean, hasQuotas: boolean): Promise<PartitionStore> {
+    const store = new PartitionStore(parts, name, await engine.open(name), hasRows, hasQuotas);
     try {
       await store.load();
     } catch (error) {
@@ -74,11 +74,11 @@ export function openStores(options: StoresOptions): Stores {
   }
 
   return {
-    async open(name, hasRows) {
+    async open(name, hasRows, hasQuotas = false) {
       if (closed !== undefined) throw new Error('the stores of rooms are closed');
       assertFileName(name);
       if (name.includes('/')) throw new RangeError(`the name of the store ${name} contains "/"`);
-      if (!stores.has(name)) stores.set(name, load(name, hasRows));
+      if (!stores.has(name)) stores.set(name, load(name, hasRows, hasQuotas));
       return stores.get(name)!;
     },
     upgrade: async (store, isValid) => old?.importInto(store, isValid),

@@ -42,6 +42,7 @@ export class PartitionStore implements Buffered {
   readonly #parts: StoreParts;
   readonly #engineTable: Table;
   readonly #hasRows: boolean;
+  readonly #hasQuotas: boolean;
   #table: BufferedTable;
   #header!: Header;
   /** The engine's table takes one change at a time. Never rejects. */
@@ -50,11 +51,12 @@ export class PartitionStore implements Buffered {
   /** Set while an erasure is wanted that has not begun. */
   #erasure: Waiter[] | undefined;
 
-  constructor(parts: StoreParts, name: string, table: Table, hasRows: boolean) {
+  constructor(parts: StoreParts, name: string, table: Table, hasRows: boolean, hasQuotas: boolean) {
     this.#parts = parts;
     this.name = name;
     this.#engineTable = table;
     this.#hasRows = hasRows;
+    this.#hasQuotas = hasQuotas;
     this.#table = new BufferedTable(table);
   }
 
@@ -66,6 +68,8 @@ export class PartitionStore implements Buffered {
     if (header === undefined && !written.hasKeysUnder('')) return this.#begin(this.#newHeader());
     if (header?.version !== FORMAT_VERSION) throw new DamagedStore('its format is unknown');
     this.#begin(header);
+    header.hasRowBytes &&= this.#hasQuotas;
+    if (this.#hasQuotas && !header.hasRowBytes) await this.#inSteps(this.state.rows.sumUp());
     if (!header.needsErasure) return;
     if (header.hasGarbage) return this.requestErasure();
     // If this fails, the next write says why.
@@ -235,13 +239,18 @@ export class PartitionStore implements Buffered {
   }
 
   /** Never rejects. */
-  async #inBackground(steps: Steps): Promise<void> {
+  #inBackground(steps: Steps): Promise<void> {
+    return this.#inSteps(steps).catch(() => {});
+  }
+
+  /** If a step throws, the store has failed. */
+  async #inSteps(steps: Steps): Promise<void> {
     const step = (): boolean => {
       try {
         return steps.next().done === true;
       } catch (error) {
         this.fail(error);
-        return true;
+        throw error;
       }
     };
     for (let isDone = false; !isDone;) {
@@ -270,8 +279,13 @@ export class PartitionStore implements Buffered {
     return {
       version: FORMAT_VERSION,
       hashKey: hashKey ?? [random.uint32(), random.uint32()],
-      ...{ checkpoint: undefined, end: 0, logStart: 0, rowsStart: 0 },
-      ...{ hasInherited: false, hasGarbage: false, needsErasure: false },
+      ...{ checkpoint: undefined, end: 0, logStart: 0, rowsStart: 0, prunedTo: 0 },
+      ...{
+        hasInherited: false,
+        hasGarbage: false,
+        needsErasure: false,
+        hasRowBytes: this.#hasQuotas,
+      },
       ...{ expiredMs: clock.wallTimeMs(), expireAt: EXPIRY_RECORDS_MIN },
     };
   }

@@ -75,7 +75,7 @@ async function editsOf(
     ...(writer === undefined ? [] : [claimOfEvent({ writer, sequence })]),
   ];
   const offsets = new Set<number>();
-  await partition.ask(({ history }) => history.ofRows(room, names, (at) => offsets.add(at)));
+  await partition.ask((store) => store.versions(room, names, (at) => offsets.add(at)));
   const marks: Accepted[] = [];
   await inSteps([...offsets], async (at) => {
     const edit = await recordOrTrace(partition, room, at);

@@ -60,10 +60,10 @@ export async function eraseErrorsOf(
 async function failuresIn(state: FollowedPartition): Promise<ReadonlySet<number>> {
   await state.sync();
   const offsets = new Set<number>();
-  await state.ask(async ({ rooms, history }) => {
-    for (const room of rooms.names(FAILURES_ROOM)) {
+  await state.ask(async (store) => {
+    for (const room of store.rooms.names(FAILURES_ROOM)) {
       if (!room.startsWith(FAILURES_ROOM)) break;
-      await history.ofAllRows(room, (offset) => offsets.add(offset));
+      await store.versions(room, 'all', (offset) => offsets.add(offset));
     }
   });
   return offsets;

@@ -138,8 +138,9 @@ async function historyOffsets(
     if (keys.size === 0) continue;
     await partition.ask(({ events, history, rooms: stored }) => {
       deletedAt.set(room, stored.get(room).deletedAt);
-      for (const offset of events.changes(room, { after: -1, before: end }, Infinity)) add(offset);
-      return history.ofRows(room, keys, add);
+      for (const offset of store.events.changes(room, { after: -1, before: end }, Infinity))
+        add(offset);
+      return store.versions(room, keys, add);
     });
   }
   await visitUnlisted(partition, end, ({ room, key, offset }) => {

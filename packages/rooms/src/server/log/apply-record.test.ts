@@ -55,13 +55,13 @@ class Partition {
   }
 
   /** Whatever was open is killed. */
-  async open(memoryBytes?: number): Promise<this> {
+  async open(memoryBytes?: number, hasQuotas = true): Promise<this> {
     await this.store?.close();
     const log = (message: string): void => void this.logged.push(message);
     const logger = { ...silentLogger, info: log, warn: log, error: log };
     const { engine, clock } = this;
     this.stores = openStores({ engine, clock, random: seededRandom(1), logger, memoryBytes });
-    this.store = await this.stores.open('t-0', this.hasRows);
+    this.store = await this.stores.open('t-0', this.hasRows, hasQuotas);
     this.table = await engine.open('t-0');
     return this;
   }
@@ -148,8 +148,10 @@ describe('beside a list of the records', () => {
     );
     expect(state.rooms.get(room)).toMatchObject({ rows: rows.length, digest });
     const versions: number[] = [];
-    await state.history.ofRows(room, ['k1'], (offset) => versions.push(offset));
-    expect(versions).toEqual(offsetsOf(all.filter(({ key, mark }) => key === 'k1' && !mark)));
+    await state.versions(room, ['k1'], (offset) => versions.push(offset));
+    expect(versions.sort((a, b) => a - b)).toEqual(
+      offsetsOf(all.filter(({ key, mark }) => key === 'k1' && !mark)),
+    );
     return rows;
   }
 
@@ -205,7 +207,8 @@ describe('beside a list of the records', () => {
         if (dice < 1) partition.add({ room, author: null, value: null, mark: 'deleted' });
         else if (dice < 4) partition.add({ ...write, ...erasureMark(undefined) });
         else if (dice < 10) partition.add({ ...write, value: null, mark: 'refused' });
-        else if (hasRows) partition.add({ ...write, key: `k${below(30)}`, value });
+        else if (hasRows)
+          partition.add({ ...write, key: `k${below(3) === 0 ? 1 : below(30)}`, value });
         else if (dice < 60 && target && !target.mark)
           partition.add({
             room: target.room,
@@ -215,7 +218,9 @@ describe('beside a list of the records', () => {
         else partition.add(write);
         if (below(3) === 0) await partition.advance();
         if (below(100) === 0) await partition.expire(0);
-        if (below(60) === 0) await (await partition.open(20_000)).catchUp();
+        if (below(60) === 0)
+          for (const hasQuotas of [below(2) === 0, true])
+            await (await partition.open(20_000, hasQuotas)).catchUp();
         if (below(200) === 0) logStart = Math.max(logStart, partition.nextOffset - below(200));
         partition.store.setLogStart(logStart);
         if (sequence % 60 < 59) continue;
@@ -286,7 +291,7 @@ describe('writing behind the log', () => {
   it('never writes a record that was applied in part', async () => {
     const partition = await new Partition(true).open();
     await partition.addMany(1);
-    partition.store.onFailure = vi.fn();
+    partition.store.onFailure = vi.fn<() => void>();
     vi.spyOn(partition.table, 'get').mockImplementationOnce(() => {
       throw new DamagedStore('a wrong checksum');
     });

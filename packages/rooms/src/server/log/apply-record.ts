@@ -27,7 +27,7 @@ export function applyRecord(store: PartitionStore, record: LogRecord, hasRows: b
     else if (mark !== undefined) applyMark(state, record);
     else if (hasRows) {
       state.rows.put(room, record.toRow(), storedBytesOf(record));
-      state.history.addVersion(room, record.key!, offset);
+
       addContent(state, record);
     } else {
       const bytes = storedBytesOf(record);
@@ -62,7 +62,10 @@ function applyMark(state: RoomStore, mark: LogRecord): void {
   const trace = traceIn(mark);
   if (trace !== undefined) return applyTrace(state, trace, mark.offset);
   const event = eventNameIn(mark);
-  if (event !== undefined) state.history.addVersion(mark.room, event, mark.offset);
+  if (event !== undefined)
+    state.history.addVersions(state.rooms.getOrCreate(mark.room, mark.offset).key, event, [
+      mark.offset,
+    ]);
   const change = changeIn(mark);
   if (change === undefined) return addContent(state, mark);
   const bytes = change.type === 'edited' ? storedBytesOf(mark) : 0;
@@ -98,5 +101,5 @@ function addToAuthors({ history }: RoomStore, record: LogRecord, bytes: number):
   const { room, offset, author } = record;
   if (author !== null) history.addToAuthor(author, room, offset, bytes);
   const owner = ownerOf(record);
-  if (owner && owner !== author) history.addToAuthor(owner, room, offset, 0);
+  if (owner && owner !== author) history.addToAuthor(owner, room, offset, 0, true);
 }

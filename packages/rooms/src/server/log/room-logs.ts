@@ -199,7 +199,11 @@ export class RoomLogs {
     const hasQuotas = name !== this.#stateTopic && !this.#others.has(name);
     const onSized = hasQuotas ? this.#options.onSized : undefined;
     for (let number = 0; number < partitionCount; number++) {
-      const store = await this.#options.stores.open(storeNameOf(name, number), hasRows);
+      const store = await this.#options.stores.open(
+        storeNameOf(name, number),
+        hasRows,
+        onSized !== undefined,
+      );
       const client = new PartitionClient(this.#options.brokers, name, number);
       const options = { ...this.#options, client, store, hasRows, partitionCount, tombstonesMs };
       const partition = new FollowedPartition({

@@ -21,7 +21,7 @@ export const COSTS = {
 
 /** The share of `memoryBytes` that waiting writes may have on top, and again the offsets that reads have looked up. */
 const PASSING_SHARE = 1 / 4;
-/** How many reads of a user may use the store and the log at the same time, and how many of one page. */
+/** How many reads of a user may use the log at the same time, and how many of one page. As many may read rows. */
 const READS = 8;
 const READS_OF_PAGE = 4;
 /** How many rows may be in memory because one rule or mutation decides about a user's writes to them. */

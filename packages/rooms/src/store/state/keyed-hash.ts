@@ -73,9 +73,8 @@ export class Hashes {
     return 1 + this.#name[0]! * 2 ** 20 + (this.#name[1]! >>> 12);
   });
 
-  /** Only 26 bits. */
   rowKey(key: string): number {
     hashText(this.#key[0], this.#key[1], key, this.#name);
-    return this.#name[0]! >>> 6;
+    return this.#name[0]!;
   }
 }

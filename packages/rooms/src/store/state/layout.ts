@@ -21,8 +21,8 @@ export const OF_ROOM = {
   /** By offset: the record (row-format.ts). */
   rows: 'r',
   tombstones: 't',
-  /** A list of all versions of rows (history.ts). */
-  history: 'h',
+  /** A list for each hash of a key (history.ts). */
+  versions: 'v',
   /** A list (usage.ts). */
   results: 's',
 } as const;
@@ -40,8 +40,9 @@ export const SPACES = {
   garbage: 'G',
   /** A list for each writer in a room (writes.ts). */
   writes: 'W',
-  /** For each author: a list of records (history.ts), the bytes of rows, and a list of results (usage.ts). */
+  /** Lists of records, by their authors (history.ts). */
   authored: 'A',
+  /** For each author: the bytes of rows, and a list of results (usage.ts). */
   rowBytes: 'B',
   results: 'S',
 } as const;
@@ -69,8 +70,9 @@ export interface Header {
   /** No row lies below. */
   rowsStart: number;
   /** See `History.prunedTo`. */
-  prunedTo?: number;
-
+  prunedTo: number;
+  /** Whether the bytes of each author's rows are summed up. Only quotas need that. */
+  hasRowBytes: boolean;
   inheritance?: Inheritance | undefined;
   hasInherited: boolean;
   hasGarbage: boolean;
@@ -89,7 +91,7 @@ export interface Shared {
   readonly clock: Clock;
   readonly slices: WorkSlices;
   /** Does the first step at once. */
-  run<Result>(steps: Steps<Result>): Promise<Result>;
+  readonly run: <Result>(steps: Steps<Result>) => Promise<Result>;
 }
 
 /** The part of the range that the log has at this moment. */

@@ -32,10 +32,11 @@ export class RoomStore {
   constructor(shared: Shared) {
     this.#shared = shared;
     this.rooms = new Rooms(shared);
-    this.rows = new Rows(shared, this.rooms);
+    this.history = new History(shared, this.rooms);
+    this.rows = new Rows(shared, this.rooms, this.history);
     this.events = new Events(shared, this.rooms);
     this.writes = new Writes(shared);
-    this.history = new History(shared, this.rooms);
+
     this.usage = new Usage(shared, this);
   }
 
@@ -50,6 +51,25 @@ export class RoomStore {
       const [last] = this.rows.between(room, EVERYTHING, { count: 1, isBackward: true }).rows;
       return { count: this.rooms.get(room).rows, lastTimestampMs: last?.record.timestampMs ?? -1 };
     });
+  }
+
+  /**
+   * Visits the offsets of the versions and tombstones of rows, or of the edits of events, since the room's last deletion.
+   * They come in no order, and some twice.
+   */
+  async versions(
+    room: string,
+    keys: Iterable<string> | 'all',
+    visit: (offset: number) => void,
+  ): Promise<void> {
+    const { header, run } = this.#shared;
+    const roomKey = this.rooms.get(room).key;
+    const ifInLog = (offset: number): void => void (offset >= header.logStart && visit(offset));
+    for (const key of keys === 'all' ? [undefined] : keys) {
+      // In this order, because versions can move to the history meanwhile.
+      await this.step(() => run(this.rows.lastVersions(roomKey, key, ifInLog)));
+      await run(this.history.versions(roomKey, key, ifInLog));
+    }
   }
 
   /** Drops what is too old, or points to records that the log does not have any more. */

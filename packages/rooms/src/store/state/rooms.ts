@@ -7,7 +7,7 @@ import { OF_ROOM, SPACES, type Shared } from './layout.ts';
 
 const CACHED_MAX = 10_000;
 const NAMES_PER_STEP = 32;
-const KEYS_PER_STEP = 256;
+
 const PRESENT = Uint8Array.of(1);
 
 /** The offsets of a room's last deletion, of its last change of any type, and of its last erasure. -1 if there is none. */
@@ -124,7 +124,8 @@ export class Rooms {
       for (const rooms of table.pages(keysUnder(SPACES.garbage), BYTES, NAMES_PER_STEP))
         for (const [key] of rooms) {
           yield* removeRows(key.slice(1));
-          for (const space of Object.values(OF_ROOM)) yield* this.#removeAll(space + key.slice(1));
+          for (const space of Object.values(OF_ROOM))
+            yield* table.deleteUnder(space + key.slice(1));
           table.delete(key);
         }
     header.hasGarbage = false;
@@ -140,14 +141,6 @@ export class Rooms {
         table.delete(keyOf(name));
         this.#cache.delete(name);
       }
-      yield;
-    }
-  }
-
-  *#removeAll(prefix: string): Steps {
-    const { table } = this.#shared;
-    for (const entries of table.pages(keysUnder(prefix), BYTES, KEYS_PER_STEP)) {
-      for (const [key] of entries) table.delete(key);
       yield;
     }
   }

@@ -7,6 +7,7 @@ import { DamagedStore, SCAN_BYTES } from '../engine/port.ts';
 import { BYTES, integersCodec } from '../table/codecs.ts';
 import {
   endOfNumber,
+  keyAfter,
   keysBetween,
   keysUnder,
   numberKey,
@@ -14,6 +15,7 @@ import {
   type Between,
 } from '../table/keys.ts';
 import type { Steps } from '../table/lists.ts';
+import type { History } from './history.ts';
 import { NO_AUTHOR } from './keyed-hash.ts';
 import { OF_ROOM, SPACES, stampOf, type Shared } from './layout.ts';
 import type { Room, Rooms } from './rooms.ts';
@@ -21,9 +23,18 @@ import { decodeRow, encodeRow, type StoredRow } from './row-format.ts';
 
 const ROWS_PER_STEP = 128;
 
-/** `bytes` is what the row counts for in a quota. A tombstone has 0. */
-type Place = readonly [offset: number, stamp: number, author: number, bytes: number];
-const PLACE = integersCodec<Place>(4);
+/** `bytes` is what the row counts for in a quota. A tombstone has 0. `earlier` has the offsets of its last versions. */
+type Place = readonly [
+  offset: number,
+  stamp: number,
+  author: number,
+  bytes: number,
+  ...earlier: number[],
+];
+const PLACE = integersCodec<Place>(Infinity);
+/** With more they move to the history, which changes another page of the engine. */
+const EARLIER_MAX = 16;
+const versionsIn = (place: Place): number[] => [...place.slice(4), place[0]];
 const SUM = integersCodec<[number]>(1);
 
 export interface RowsOptions {
@@ -47,11 +58,13 @@ const recordKeyOf = (roomKey: string, place: Place): string =>
 export class Rows {
   readonly #shared: Shared;
   readonly #rooms: Rooms;
+  readonly #history: History;
   readonly #watchers = new Map<string, Set<(offset: number, isTombstone: boolean) => void>>();
 
-  constructor(shared: Shared, rooms: Rooms) {
+  constructor(shared: Shared, rooms: Rooms, history: History) {
     this.#shared = shared;
     this.#rooms = rooms;
+    this.#history = history;
   }
 
   put(name: string, row: StoredRow, bytes: number): void {
@@ -61,7 +74,16 @@ export class Rows {
     const placeKey = placeKeyOf(room.key, key!);
     const earlier = table.get(placeKey, PLACE);
     if (earlier !== undefined) room = this.#without(name, room, earlier);
-    const place: Place = [offset, stampOf(timestampMs), hashes.author(author), value ? bytes : 0];
+    const versions = earlier ? versionsIn(earlier) : [];
+    if (versions.length > EARLIER_MAX)
+      this.#history.addVersions(room.key, key!, versions.splice(0));
+    const place: Place = [
+      offset,
+      stampOf(timestampMs),
+      hashes.author(author),
+      value ? bytes : 0,
+      ...versions,
+    ];
     table.put(placeKey, place, PLACE);
     table.insert(recordKeyOf(room.key, place), encodeRow(row));
     this.#rooms.put(name, this.#counted(room, place, 1));
@@ -99,6 +121,27 @@ export class Rows {
     return () => {
       if (watchers.delete(watcher) && watchers.size === 0) this.#watchers.delete(name);
     };
+  }
+
+  /** The last versions of a row, or without a key of all rows. The history has the others. */
+  *lastVersions(roomKey: string, key: string | undefined, visit: (offset: number) => void): Steps {
+    const from = placeKeyOf(roomKey, key ?? '');
+    const range = key === undefined ? keysUnder(from) : { from, to: keyAfter(from) };
+    for (const entries of this.#shared.table.pages(range, PLACE, ROWS_PER_STEP)) {
+      for (const [, place] of entries) for (const offset of versionsIn(place)) visit(offset);
+      yield;
+    }
+  }
+
+  /** Makes `bytesOf` true. No record is applied meanwhile. */
+  *sumUp(): Steps {
+    const { table, header } = this.#shared;
+    yield* table.deleteUnder(SPACES.rowBytes);
+    for (const entries of table.pages(keysUnder(OF_ROOM.keys), PLACE, ROWS_PER_STEP)) {
+      for (const [, place] of entries) this.#addToSum(place, 1);
+      yield;
+    }
+    header.hasRowBytes = true;
   }
 
   /** What the rows that the author has written last count for. */
@@ -145,7 +188,12 @@ export class Rows {
         const { record } = decodeRow(bytes);
         if (record.timestampMs >= sinceMs && record.offset >= header.logStart) continue;
         table.delete(key);
-        table.delete(placeKeyOf(key.slice(1, endOfNumber(key, 1)), record.key!));
+        const roomKey = key.slice(1, endOfNumber(key, 1));
+        const placeKey = placeKeyOf(roomKey, record.key!);
+        const versions = table.get(placeKey, PLACE);
+        if (versions !== undefined)
+          this.#history.addVersions(roomKey, record.key!, versionsIn(versions));
+        table.delete(placeKey);
       }
       yield;
     }
@@ -168,7 +216,11 @@ export class Rows {
     };
   }
 
-  #charge([, , author, bytes]: Place, sign: 1 | -1): void {
+  #charge(place: Place, sign: 1 | -1): void {
+    if (this.#shared.header.hasRowBytes) this.#addToSum(place, sign);
+  }
+
+  #addToSum([, , author, bytes]: Place, sign: 1 | -1): void {
     if (author === NO_AUTHOR || bytes === 0) return;
     const [key, sum] = [SPACES.rowBytes + numberKey(author), this.bytesOf(author) + sign * bytes];
     if (sum === 0) this.#shared.table.delete(key);

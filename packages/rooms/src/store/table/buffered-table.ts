@@ -145,6 +145,13 @@ export class BufferedTable {
     }
   }
 
+  *deleteUnder(prefix: string): Generator<undefined, void> {
+    for (const entries of this.pages(keysUnder(prefix), BYTES, SCAN_COUNT_MAX / 2)) {
+      for (const [key] of entries) this.delete(key);
+      yield;
+    }
+  }
+
   hasKeysUnder(prefix: string): boolean {
     return !this.entries(keysUnder(prefix), BYTES, 1).next().done;
   }

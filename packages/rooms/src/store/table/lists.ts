@@ -10,6 +10,7 @@ const BLOCK_ITEMS = 48;
 /** With the spare room of a growing array. */
 const NUMBER_BYTES = 12;
 const BLOCKS_PER_STEP = 32;
+const LASTS_MAX = 20_000;
 
 type Block = readonly [key: string, numbers: number[]];
 
@@ -25,17 +26,25 @@ export class Lists<Item extends readonly [number, ...number[]]> {
   /** By name: the last block, while it may be changed in place. */
   readonly #tails = new Map<string, number[]>();
 
+  /** By name: the highest first number, for lists that have had a tail and no change since. It saves a read. */
+  readonly #lasts = new Map<string, number>();
+
   constructor(table: BufferedTable, space: string, width: Item['length']) {
     this.#table = table;
     this.#space = space;
     this.#width = width;
     this.#codec = integersCodec(width);
-    table.whenSealed(() => this.#tails.clear());
+    table.whenSealed(() => {
+      if (this.#lasts.size > LASTS_MAX) this.#lasts.clear();
+      for (const [name, tail] of this.#tails) this.#lasts.set(name, tail.at(-width)!);
+      this.#tails.clear();
+    });
   }
 
   /** For an item above all others. It reads nothing. */
   append(name: string, item: Item): void {
     const tail = this.#tails.get(name);
+    if (tail === undefined) this.#lasts.delete(name);
     if (tail === undefined || tail.length >= BLOCK_ITEMS * this.#width)
       return void this.#tails.set(name, this.#putBlock(this.#keyOf(name, item[0]), [...item]));
     for (const number of item) tail.push(number);
@@ -46,7 +55,9 @@ export class Lists<Item extends readonly [number, ...number[]]> {
   put(name: string, item: Item): void {
     const width = this.#width;
     const tail = this.#tails.get(name);
-    if (tail !== undefined && item[0] > tail.at(-width)!) return this.append(name, item);
+    if (item[0] > (tail?.at(-width) ?? this.#lasts.get(name) ?? Infinity))
+      return this.append(name, item);
+    this.#lasts.delete(name);
     if (tail?.at(-width) === item[0]) return void tail.splice(-width, width, ...item);
     const last = this.#blockAt(name, Infinity);
     const isInLast = last === undefined || last[1][0]! <= item[0];
@@ -94,6 +105,19 @@ export class Lists<Item extends readonly [number, ...number[]]> {
       const items = this.read(name, rest, step, isBackward);
       if (items.some((item) => visit(item) === false) || items.length < step) return;
       rest = { ...rest, [isBackward ? 'before' : 'after']: items.at(-1)![0] };
+      yield;
+    }
+  }
+
+  /** Visits the items of all lists whose names begin with `start`. */
+  *walkAll(start: string, visit: (item: Item) => void): Steps {
+    for (const blocks of this.#table.pages(
+      keysUnder(this.#space + start),
+      this.#codec,
+      BLOCKS_PER_STEP,
+    )) {
+      for (const [, numbers] of blocks)
+        for (let at = 0; at < numbers.length; at += this.#width) visit(this.#itemAt(numbers, at));
       yield;
     }
   }
