@@ -2,7 +2,6 @@
 import { defineApp, topic } from '@odradek/rooms';
 import { startRoomServer } from '@odradek/rooms/server';
 import { createMemoryEngine, openStores } from '@odradek/rooms/store';
-import { createMemoryVolume } from '@odradek/storage/memory';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { quietLogger } from '../support/broker-logs.ts';
@@ -28,7 +27,6 @@ it('unpacks a few megabytes at a time, and misses no record', async () => {
   await using bus = await broker.connect();
   const { cluster } = bus;
   const ask = vi.spyOn(cluster, 'ask');
-  const volume = createMemoryVolume({ random: cluster.host.random });
   const stores = openStores({ ...cluster.host, engine: createMemoryEngine(), logger });
   const server = startRoomServer({ app, cluster, stores, logger });
   onTestFinished(() => server.close());

@@ -35,7 +35,7 @@ import type { LogRecord } from './log/log-record.ts';
 const LAST_DEFAULT = 50;
 
 export function topicOf({ app }: Services, topic: { readonly name: string } | string): AnyTopic {
-  const name = typeof topic === 'string' ? topic : topic.name;
+  const name = typeof topic === 'string' ? topic : topic?.name;
   const found = app.topics.get(name);
   if (found === undefined)
     throw new RangeError(`the app has no topic ${JSON.stringify(name)}: add it to \`topics\``);
@@ -120,19 +120,22 @@ export class TrustedRoom implements ServerRoom {
   ): Promise<ServerRecord<V>[]> {
     const topic = topicOf(this.#services, from);
     checkLast(last);
+    if (before === null || Number.isNaN(Number(before)))
+      throw new RangeError('`before` must be the offset of a record');
     await this.#ready;
     const { partition } = this.#services.logs.of(topic.name, this.name);
-    await partition.sync();
     const decode = (records: readonly LogRecord[]): Promise<ServerRecord<V>[]> =>
       this.#decoded(topic, records, onUnfit);
-    if (partition.hasRows) return mapRows(partition, this.name, decode);
-    const offsets = await partition.ask(({ events }) =>
-      events.offsets(this.name, { after: -1, before }, last, 'newest'),
-    );
-    const events: ServerRecord<V>[] = [];
-    for await (const step of eventsAt(partition, this.name, offsets))
-      events.push(...(await decode(step)));
-    return events;
+    return partition.whenSynced(async () => {
+      if (partition.hasRows) return mapRows(partition, this.name, decode);
+      const offsets = await partition.ask(({ events }) =>
+        events.offsets(this.name, { after: -1, before }, last, 'newest'),
+      );
+      const events: ServerRecord<V>[] = [];
+      for await (const step of eventsAt(partition, this.name, offsets))
+        events.push(...(await decode(step)));
+      return events;
+    });
   }
 
   async #decoded<V>(

@@ -39,8 +39,7 @@ export async function getRow<V>(
   checkRow(topic, key);
   await ready;
   const { partition } = services.logs.of(topic.name, room);
-  await partition.sync();
-  const row = await partition.row(room, key);
+  const row = await partition.whenSynced(() => partition.row(room, key));
   if (row === undefined) return undefined;
   const { offset, timestampMs, author } = row;
   const value = (await topic.value.decode(lifted(topic, row).value!)) as V;

@@ -131,7 +131,6 @@ export class PartitionStore implements Buffered {
 
   /** Resolves when they have. Rejects if the table cannot be written; the store goes on trying. */
   whenErased(): Promise<void> {
-    if (!this.#hasRows) return Promise.resolve();
     if (this.#table.isRetired) return Promise.reject(retired());
     return new Promise((resolve, reject) => {
       this.requestErasure();

@@ -136,8 +136,8 @@ async function historyOffsets(
   const deletedAt = new Map<string, number>();
   for (const [room, { keys }] of rooms) {
     if (keys.size === 0) continue;
-    await partition.ask(({ events, history, rooms: stored }) => {
-      deletedAt.set(room, stored.get(room).deletedAt);
+    await partition.ask((store) => {
+      deletedAt.set(room, store.rooms.get(room).deletedAt);
       for (const offset of store.events.changes(room, { after: -1, before: end }, Infinity))
         add(offset);
       return store.versions(room, keys, add);

@@ -8,6 +8,7 @@ import { ErrorCode, SHARED_PRODUCER_ID, batchesIn, incrementSequence } from '@od
 import { DamagedStore } from '../../store/engine/port.ts';
 import type { Stores } from '../../store/open-stores.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
+import { StoreRetired } from '../../store/table/buffered-table.ts';
 import type { RoomBudgets } from './budgets.ts';
 import { BrokenInvariantError, assert } from '../invariants.ts';
 import type { Counters } from '../monitoring/counters.ts';
@@ -153,6 +154,18 @@ export class FollowedPartition {
     await this.#readUpTo(await this.#latestEnd());
   }
 
+  /** Runs `work` after `sync`. If the store turns out to be damaged, it runs once more when that is built again. */
+  async whenSynced<T>(work: () => Promise<T>): Promise<T> {
+    await this.sync();
+    try {
+      return await work();
+    } catch (error) {
+      if (!(error instanceof DamagedStore || error instanceof StoreRetired)) throw error;
+      await this.sync();
+      return work();
+    }
+  }
+
   /** An answer that is on its way may be too old for this caller. Those who come meanwhile share the next one. */
   #latestEnd(): Promise<number> {
     const ask = (): Promise<number> => {
@@ -181,11 +194,17 @@ export class FollowedPartition {
 
   async #readUpTo(end: number): Promise<void> {
     const isReached = (): boolean => this.#hasCaughtUp && this.nextOffset >= end;
-    if (!(await this.changes.until(isReached, SILENCE_MS_MAX)))
-      throw this.client.error(
-        ErrorCode.REQUEST_TIMED_OUT,
-        'the server has not read the latest records',
-      );
+    // A rebuild or an import can take longer.
+    for (
+      let from = this.nextOffset;
+      !(await this.changes.until(isReached, SILENCE_MS_MAX));
+      from = this.nextOffset
+    )
+      if (this.nextOffset <= from)
+        throw this.client.error(
+          ErrorCode.REQUEST_TIMED_OUT,
+          'the server has not read the latest records',
+        );
   }
 
   /** Asks the store, at once. A damaged store is built again. */
@@ -201,7 +220,9 @@ export class FollowedPartition {
 
   /** Resolves when no file of the store has a row that was deleted or replaced so far. */
   whenErased(): Promise<void> {
-    return this.#options.store.whenErased();
+    return this.hasRows
+      ? this.whenSynced(() => this.#options.store.whenErased())
+      : Promise.resolve();
   }
 
   /** Reads the first of a room's offsets from the log. Some are found by hashes, so the room of each record is checked. */
@@ -285,7 +306,12 @@ export class FollowedPartition {
 
   async #verify(): Promise<void> {
     const { topic, partition } = this.client;
-    const { topicId, partitions } = await this.client.describe();
+    const { topicId, partitions } = await this.client.describe().catch(async (error: unknown) => {
+      if (this.#check.isTopicGone(error) && this.nextOffset > 0)
+        await this.#clear('the topic was deleted');
+      throw error;
+    });
+    this.#check.noteTopic();
     if (partitions.length !== this.#options.partitionCount && partition === 0)
       this.#options.warnings.warn(
         'the number of partitions has changed, but rooms stay where they are: records in other partitions reach no page',
@@ -296,13 +322,7 @@ export class FollowedPartition {
       this.#fault === 'damaged'
         ? 'it is damaged'
         : await this.#check.whyOutdated(this.#checkpoint, topicId, this.isCurrent);
-    if (cause !== undefined) {
-      this.#options.logger.warn('the store of rooms is built again', { topic, partition, cause });
-      this.#restart();
-      await this.#options.store.clear();
-      [this.#checkpoint, this.#fault] = [NOTHING_READ, undefined];
-      this.#check.reset();
-    }
+    if (cause !== undefined) await this.#clear(cause);
     await this.#options.stores.upgrade(
       this.#options.store,
       async (old) => (await this.#check.whyNotInLog(old as Checkpoint, topicId)) === undefined,
@@ -314,6 +334,17 @@ export class FollowedPartition {
     }
     this.#checkpoint = { ...this.#checkpoint, topicId };
     this.#verifiedMs = this.#nowMs();
+  }
+
+  async #clear(cause: string): Promise<void> {
+    const { topic, partition } = this.client;
+    this.#options.logger.warn('the store of rooms is built again', { topic, partition, cause });
+    this.#restart();
+    // If clearing fails, it is tried again.
+    this.#fault = 'damaged';
+    await this.#options.store.clear();
+    [this.#checkpoint, this.#fault] = [NOTHING_READ, undefined];
+    this.#check.reset();
   }
 
   #restart(): void {

@@ -1,7 +1,12 @@
 /** Decides whether a store still fits its log, or has to be built again. */
+import { BrokerError } from '@odradek/client';
+import { ErrorCode } from '@odradek/protocol/core';
 import type { PartitionStore } from '../../store/partition-store.ts';
 import { NOTHING_READ, isInLog, type Checkpoint } from './checkpoint.ts';
 import type { PartitionClient } from './partition-client.ts';
+
+/** A broker that has just started may not know a topic yet. */
+const MISSING_MS_MAX = 60_000;
 
 export interface CheckOptions {
   readonly client: PartitionClient;
@@ -15,6 +20,8 @@ export class StoreCheck {
   readonly #options: CheckOptions;
   /** Set while records are read that have waited for longer than tombstones stay. A gap among them may have been one. */
   #overdue: { readonly since: Checkpoint; readonly end: number } | undefined;
+
+  #missingSinceMs: number | undefined;
 
   constructor(options: CheckOptions) {
     this.#options = options;
@@ -55,6 +62,20 @@ export class StoreCheck {
     return (await isInLog(this.#options.client, checkpoint))
       ? undefined
       : 'the cluster has lost records';
+  }
+
+  noteTopic(): void {
+    this.#missingSinceMs = undefined;
+  }
+
+  /** Takes the error of a request for the topic. Only rows must not outlive their topic. */
+  isTopicGone(error: unknown): boolean {
+    const { client, hasRows } = this.#options;
+    const nowMs = client.cluster.host.clock.monotonicMs();
+    const isMissing =
+      error instanceof BrokerError && error.code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    this.#missingSinceMs = isMissing ? (this.#missingSinceMs ?? nowMs) : undefined;
+    return hasRows && nowMs - (this.#missingSinceMs ?? nowMs) >= MISSING_MS_MAX;
   }
 
   mayMissDeletions({ wholeFrom, nextOffset }: Checkpoint): boolean {
