@@ -4,13 +4,15 @@
  */
 import type { BufferedTable } from './buffered-table.ts';
 import { integersCodec, type Codec } from './codecs.ts';
-import { keysBetween, keysUnder, numberKey, type Between } from './keys.ts';
+import { EVERYTHING, keysBetween, keysUnder, numberKey, type Between } from './keys.ts';
 
 const BLOCK_ITEMS = 48;
 /** With the spare room of a growing array. */
 const NUMBER_BYTES = 12;
 const BLOCKS_PER_STEP = 32;
 const LASTS_MAX = 20_000;
+const ENDS_MAX = 4096;
+const END_ITEMS = 8;
 
 type Block = readonly [key: string, numbers: number[]];
 
@@ -29,6 +31,9 @@ export class Lists<Item extends readonly [number, ...number[]]> {
   /** By name: the highest first number, for lists that have had a tail and no change since. It saves a read. */
   readonly #lasts = new Map<string, number>();
 
+  /** By name: the last items of lists that were read and not changed since. A page that returns asks for them several times. */
+  readonly #ends = new Map<string, number[]>();
+
   constructor(table: BufferedTable, space: string, width: Item['length']) {
     this.#table = table;
     this.#space = space;
@@ -43,6 +48,7 @@ export class Lists<Item extends readonly [number, ...number[]]> {
 
   /** For an item above all others. It reads nothing. */
   append(name: string, item: Item): void {
+    this.#ends.delete(name);
     const tail = this.#tails.get(name);
     if (tail === undefined) this.#lasts.delete(name);
     if (tail === undefined || tail.length >= BLOCK_ITEMS * this.#width)
@@ -53,6 +59,7 @@ export class Lists<Item extends readonly [number, ...number[]]> {
 
   /** Replaces the item that has the same first number, if there is one. */
   put(name: string, item: Item): void {
+    this.#ends.delete(name);
     const width = this.#width;
     const tail = this.#tails.get(name);
     if (item[0] > (tail?.at(-width) ?? this.#lasts.get(name) ?? Infinity))
@@ -134,6 +141,7 @@ export class Lists<Item extends readonly [number, ...number[]]> {
         }
         if (kept.length === numbers.length) continue;
         this.#tails.clear();
+        this.#ends.clear();
         if (kept.length === 0) this.#table.delete(key);
         else this.#putBlock(key, kept);
       }
@@ -144,6 +152,9 @@ export class Lists<Item extends readonly [number, ...number[]]> {
   *#blocks(name: string, range: Between, count: number, isBackward: boolean): Generator<number[]> {
     const tail = this.#tails.get(name);
     if (tail !== undefined && tail[0]! <= range.after + 1) return yield tail;
+    const end = range.after < 0 ? undefined : this.#endOf(name);
+    if (end && (end.length < END_ITEMS * this.#width || end[0]! <= range.after + 1))
+      return yield end;
     let keys = keysBetween(this.#space + name, { after: -1, before: range.before });
     if (isBackward && tail !== undefined) yield tail;
     if (!isBackward && range.after >= 0) {
@@ -154,6 +165,17 @@ export class Lists<Item extends readonly [number, ...number[]]> {
     const expected = Math.ceil(count / BLOCK_ITEMS);
     for (const [, numbers] of this.#table.entries({ ...keys, isBackward }, this.#codec, expected))
       if (!isBackward || numbers !== tail) yield numbers;
+  }
+
+  #endOf(name: string): number[] {
+    let end = this.#ends.get(name);
+    if (end !== undefined) return end;
+    if (this.#ends.size >= ENDS_MAX) this.#ends.clear();
+    end = [];
+    for (const numbers of this.#blocks(name, EVERYTHING, 4 * BLOCK_ITEMS, true))
+      if ((end = numbers.concat(end)).length >= END_ITEMS * this.#width) break;
+    this.#ends.set(name, (end = end.slice(-END_ITEMS * this.#width)));
+    return end;
   }
 
   /** The block in which an item with this first number would be. */
