@@ -179,8 +179,8 @@ export class PartitionStore implements Buffered {
     this.onFailure(error);
   }
 
-  write(): Promise<void> {
-    return this.#inTurn(() => this.#write());
+  write(hasTime?: () => boolean): Promise<void> {
+    return this.#inTurn(() => this.#write(hasTime));
   }
 
   /** Writes nothing more. */
@@ -189,12 +189,15 @@ export class PartitionStore implements Buffered {
     await this.#changing;
   }
 
-  async #write(): Promise<void> {
+  async #write(hasTime: (() => boolean) | undefined): Promise<void> {
     const [table, header, logBytes] = [this.#table, this.#header, this.unwrittenLogBytes];
     const waiters = this.isUrgent ? this.#erasure : undefined;
     if (waiters !== undefined) this.#erasure = undefined;
     try {
-      await table.write(() => table.put(SPACES.header, { ...header }, HEADER));
+      await table.write(
+        () => table.put(SPACES.header, { ...header }, HEADER),
+        waiters ? undefined : hasTime,
+      );
       this.unwrittenLogBytes = Math.max(0, this.unwrittenLogBytes - logBytes);
       if (waiters === undefined) return;
       await this.#engineTable.erase();

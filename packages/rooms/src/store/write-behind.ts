@@ -12,7 +12,7 @@ export interface Buffered {
   readonly unwrittenLogBytes: number;
   /** Whether it is to be written however little it has. */
   readonly isUrgent: boolean;
-  write(): Promise<void>;
+  write(hasTime?: () => boolean): Promise<void>;
 }
 
 export class WriteBehind {
@@ -63,6 +63,10 @@ export class WriteBehind {
     await Promise.all(Array.from(this.#stores.keys(), last));
   }
 
+  /** Not if changes gather so quickly that their owners would soon wait. */
+  readonly #hasTime = (): boolean =>
+    !this.#isClosed && this.#urgent.size === 0 && this.#bytes < 0.875 * this.#memoryBytes;
+
   get #hasMemory(): boolean {
     return this.#isClosed || this.#bytes <= this.#memoryBytes;
   }
@@ -105,7 +109,7 @@ export class WriteBehind {
   async #write(stores: Iterable<Buffered>): Promise<void> {
     let failure: { store: string; error: unknown } | undefined;
     for (const store of stores) {
-      await store.write().catch((error: unknown) => {
+      await store.write(this.#hasTime).catch((error: unknown) => {
         if (!(error instanceof StoreRetired)) failure = { store: store.name, error };
       });
       this.#count(store);

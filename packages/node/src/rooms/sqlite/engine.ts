@@ -43,7 +43,7 @@ export async function openSqliteEngine(options: SqliteEngineOptions): Promise<En
     crc32c,
     logger,
     turns: new Semaphore(WRITES_AT_ONCE),
-    run: (steps) => thread.run(() => inSlices(steps)),
+    run: (steps, hasTime) => thread.run(() => inSlices(steps, hasTime)),
   };
   const unopened = await listTables(directory);
   const tables = new Map<string, SqliteTable>();

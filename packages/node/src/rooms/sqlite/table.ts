@@ -38,7 +38,7 @@ export interface Shared {
   readonly turns: Semaphore;
   readonly crc32c: Crc32c;
   readonly logger: Logger;
-  run(steps: Steps): Promise<void>;
+  run(steps: Steps, hasTime?: () => boolean): Promise<void>;
 }
 
 export class SqliteTable implements Table {
@@ -79,13 +79,13 @@ export class SqliteTable implements Table {
     return this.#reader()?.scan(scan) ?? [];
   }
 
-  write(puts: Iterable<Put>): Promise<void> {
+  write(puts: Iterable<Put>, hasTime?: () => boolean): Promise<void> {
     return this.#shared.turns.run(async () => {
       const isNew = this.#usableState() === 'absent';
       try {
         if (isNew) await writeFile(this.#path, '', { mode: FILE_MODE });
         await this.#withWriter(async (writer, file) => {
-          await this.#commit(writer, file, puts);
+          await this.#commit(writer, file, puts, hasTime);
           await this.#checkpoint(writer, file, WRITING);
         });
       } catch (error) {
@@ -153,7 +153,12 @@ export class SqliteTable implements Table {
   }
 
   /** Changes only the WAL, so reads go on as before. */
-  async #commit(writer: Connection, file: FileHandle, puts: Iterable<Put>): Promise<void> {
+  async #commit(
+    writer: Connection,
+    file: FileHandle,
+    puts: Iterable<Put>,
+    hasTime: (() => boolean) | undefined,
+  ): Promise<void> {
     const blocks = new BlockWriter(writer, this.#shared.crc32c);
     const isNew = this.#state === 'absent';
     if (isNew) writer.exec(NEW_FILE);
@@ -162,7 +167,7 @@ export class SqliteTable implements Table {
       writer.exec(BEGIN);
       await writeFile(this.#path + WRITING, '', { mode: FILE_MODE });
       if (isNew) blocks.createTables();
-      await this.#shared.run(blocks.write(puts));
+      await this.#shared.run(blocks.write(puts), hasTime);
       // A full disk must show now, while the write can still be undone.
       await extend(
         file,

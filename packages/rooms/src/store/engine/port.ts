@@ -47,8 +47,9 @@ export interface Table {
    * see any part of it, and no other call changes the table.
    *
    * @param puts - in the order of their keys. Each is encoded when it is taken.
+   * @param hasTime - while it holds, nobody waits, and the write should leave the processor to others
    */
-  write(puts: Iterable<Put>): Promise<void>;
+  write(puts: Iterable<Put>, hasTime?: () => boolean): Promise<void>;
   /** Resolves when no file has a key or a value that was deleted or replaced. It does not cost by the size of the table. */
   erase(): Promise<void>;
   /** Empties the table, even a damaged one, and leaves none of its bytes. Nothing is read meanwhile. */

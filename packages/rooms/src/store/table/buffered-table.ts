@@ -157,12 +157,12 @@ export class BufferedTable {
   }
 
   /** Writes all changes so far, with those that `beforeSealing` makes. One call at a time. */
-  async write(beforeSealing: () => void): Promise<void> {
+  async write(beforeSealing: () => void, hasTime?: () => boolean): Promise<void> {
     if (this.#sealed !== undefined) await this.#inUse.write(this.#sealed.puts());
     beforeSealing();
     [this.#sealed, this.#open] = [this.#open, new Changes()];
     for (const listener of this.#onSealed) listener();
-    await this.#inUse.write(this.#sealed.puts());
+    await this.#inUse.write(this.#sealed.puts(), hasTime);
     this.#sealed = undefined;
   }
 
