@@ -93,6 +93,8 @@ export const PATCHED_SPANS_MAX = 100_000;
 /** One chunk of an owner index describes so many bytes of the log. With more entries it rules nothing out. */
 export const OWNER_CHUNK_LOG_BYTES = 2 * 1024 * 1024;
 export const OWNER_CHUNK_ENTRIES_MAX = 256 * 1024;
+/** About half a millisecond of indexing, with the smallest batches. */
+export const OWNER_STEP_BYTES = 16 * 1024;
 /** Memory for the tails of all logs of one LogResources. Bytes that are not yet written may exceed it. */
 export const TAIL_BYTES_MAX = 64 * 1024 * 1024;
 /** A tail chunk that is older than this is dropped, even if there is enough memory. */

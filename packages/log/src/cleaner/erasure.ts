@@ -18,11 +18,14 @@ import {
   ERASURE_CHECKPOINT_BYTES,
   ERASURE_DELAY_MS,
   ERASURE_MAP_BYTES_MAX,
+  OWNER_CHUNK_LOG_BYTES,
+  OWNER_STEP_BYTES,
 } from '../limits.ts';
 import { segmentIndexOf } from '../log-state.ts';
 import type { LogState } from '../log-state.ts';
 import { STOP } from '../scan.ts';
 import type { Visit } from '../scan.ts';
+import type { Segment } from '../segment.ts';
 import { MARKS_HASH, Marks, isDeletionMark } from './deletion-marks.ts';
 import { eraseSegment } from './erase-segment.ts';
 import type { Pass } from './erase-segment.ts';
@@ -66,13 +69,14 @@ export function erase(log: LogState, options: ErasureOptions = {}): Promise<Eras
 /** Only so long that marks, of other logs too, hardly wait for the first index of a large log. */
 async function extendIndexes(log: LogState): Promise<void> {
   const { clock, logger } = log.ports;
-  const walker = { log, throttle: new Throttle(log, Infinity) };
+
   const untilMs = clock.monotonicMs() + ERASURE_DELAY_MS;
   const isLate = (): boolean => clock.monotonicMs() > untilMs;
   log.isOwnerIndexDue = false;
   for (const segment of log.segments.filter((it) => !it.isUnindexable))
     try {
-      if (!isLate()) await extendOwnerIndex(walker, segment, isLate);
+      if (!isLate())
+        await extendOwnerIndex({ log, throttle: throttleOf(log, segment) }, segment, isLate);
     } catch (error) {
       if (!(error instanceof LogCorruptError)) throw error;
       segment.isUnindexable = true;
@@ -83,6 +87,12 @@ async function extendIndexes(log: LogState): Promise<void> {
     }
   log.isOwnerIndexDue ||= isLate();
 }
+
+/** While the index keeps up with a log in use, it grows in such small steps that deliveries do not wait for it. */
+const throttleOf = (log: LogState, { isSealed, sizeBytes, ownersEnd = 0 }: Segment): Throttle =>
+  !isSealed && sizeBytes - ownersEnd < 2 * OWNER_CHUNK_LOG_BYTES
+    ? new Throttle(log, OWNER_CHUNK_LOG_BYTES, OWNER_STEP_BYTES)
+    : new Throttle(log, Infinity);
 
 async function runPass(
   log: LogState,

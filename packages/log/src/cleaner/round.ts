@@ -6,7 +6,7 @@ import { isCrcValid } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';
 import { LogCorruptError, asError } from '../errors.ts';
 import { scanFrom } from '../indexes.ts';
-import { CLEANER_READ_BYTES, READ_SLACK_BYTES } from '../limits.ts';
+import { READ_SLACK_BYTES } from '../limits.ts';
 import type { LogState } from '../log-state.ts';
 import { STOP, scan } from '../scan.ts';
 import type { Visit } from '../scan.ts';
@@ -81,7 +81,7 @@ export async function walkSegment(
   const range = {
     ...span,
     minOffset: segment.baseOffset,
-    windowBytes: CLEANER_READ_BYTES,
+    windowBytes: throttle.stepBytes,
   };
   const read = async (position: number, length: number): Promise<Uint8Array> => {
     await between();

@@ -2,7 +2,7 @@
  * Throttles log compaction so that it does not delay requests. Also interrupts compaction when a more urgent operation
  * is waiting for the log.
  */
-import { STEP_MS_MAX } from '../limits.ts';
+import { CLEANER_READ_BYTES, STEP_MS_MAX } from '../limits.ts';
 import { nextTurn } from '../log-state.ts';
 import type { LogState } from '../log-state.ts';
 
@@ -14,13 +14,16 @@ export class Interrupted extends Error {}
  * waits, the next call of `step` throws Interrupted.
  */
 export class Throttle {
+  /** So much is read and worked on at a time. */
+  readonly stepBytes: number;
   readonly #log: LogState;
   readonly #bytesPerSecondMax: number;
   #stepStartMs: number;
   readonly #startMs: number;
   #bytes = 0;
 
-  constructor(log: LogState, bytesPerSecondMax: number) {
+  constructor(log: LogState, bytesPerSecondMax: number, stepBytes: number = CLEANER_READ_BYTES) {
+    this.stepBytes = stepBytes;
     this.#log = log;
     this.#bytesPerSecondMax = bytesPerSecondMax;
     this.#startMs = log.ports.clock.monotonicMs();
