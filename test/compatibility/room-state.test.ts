@@ -30,7 +30,7 @@ interface Stored {
 }
 
 /** The first has an index. */
-const FIXTURES = ['room-state-c8019ccf'];
+const FIXTURES = ['room-state-c8019ccf', 'room-state-98145086'];
 const OLD_FILE = /\/manifest|\.run/;
 
 async function expectRemembered(port: number, writes: readonly Write[]): Promise<void> {
