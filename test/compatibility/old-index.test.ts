@@ -21,8 +21,8 @@ async function machineWith(fixture = 'long-index-c8019ccf', isVolatile = false) 
   const engine = { ...createMemoryEngine(), isVolatile };
   const logger = { ...silentLogger, warn: vi.fn<() => void>() };
   const oldIndexes = { volume, crc32c: host.crc32c };
-  async function start() {
-    const stores = openStores({ ...host, engine, logger, oldIndexes, memoryBytes: 1000 });
+  async function start(memoryBytes = 1000) {
+    const stores = openStores({ ...host, engine, logger, oldIndexes, memoryBytes });
     const store = await stores.open('events', false);
     await stores.keepOnly(['events']);
     await stores.upgrade(store, async () => true);
@@ -91,6 +91,13 @@ it.each([
   expect(warn.mock.calls).toEqual([[expect.stringContaining('is damaged'), expect.anything()]]);
   expect([inheritance?.writesTo ?? 0, await files()]).toEqual([0, []]);
   expect(writesIn(state).includes('refused')).toBe(suffix === '.run');
+});
+
+it('serves on a full disk, and keeps the files for the next start', async () => {
+  const { start, files, engine } = await machineWith();
+  vi.spyOn(await engine.open('events'), 'write').mockRejectedValue(new Error('full'));
+  expect(writesIn((await start(1e7)).state)).toEqual(WRITES);
+  expect(await files()).toHaveLength(3);
 });
 
 it('keeps the files if the store is only in memory', async () => {

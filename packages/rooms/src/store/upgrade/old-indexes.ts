@@ -1,12 +1,16 @@
 /** Imports the indexes of earlier versions into empty stores, and removes their files (docs/internals/formats.md). */
 import type { Logger } from '@odradek/ports';
+import { DamagedStore } from '../engine/port.ts';
 import type { PartitionStore } from '../partition-store.ts';
+import { StoreRetired } from '../table/buffered-table.ts';
 import { isDamage, partsOf, readManifest, readPart } from './index-files.ts';
 import type { IndexFiles, Manifest } from './index-files.ts';
 import { inheritEntries } from './inherit-entries.ts';
 
 /** The group is the name of the store. Other files are an engine's. */
 const FILE = /^([^/]+?)(?:\.sized)?\/(?:manifest|[^/]+\.run)$/;
+
+const STAYS = 'an earlier index of rooms stays until the next start';
 
 /** Whether the log still has what was read up to a checkpoint. */
 export type CheckpointTest = (checkpoint: unknown) => Promise<boolean>;
@@ -48,7 +52,9 @@ export class OldIndexes {
       const imported = this.#importing.then(() => this.#import(store, manifest));
       this.#importing = imported.catch(() => {});
       await imported;
-      break;
+      if (await this.#tryWrite(store)) break;
+      // The next start imports the files again, or removes them.
+      return void (await this.#list()).delete(store.name);
     }
     await this.#remove(store.name);
   }
@@ -75,8 +81,19 @@ export class OldIndexes {
       isDamaged,
       writesTo: isDamaged ? 0 : checkpoint.nextOffset,
     };
-    await store.write();
+  }
+
+  /** On a full disk the rooms are served all the same. */
+  async #tryWrite(store: PartitionStore): Promise<boolean> {
+    try {
+      await store.write();
+    } catch (error) {
+      if (error instanceof DamagedStore || error instanceof StoreRetired) throw error;
+      this.#logger.warn(STAYS, { store: store.name, error });
+      return false;
+    }
     this.#logger.info('a store of rooms has imported the earlier index', { store: store.name });
+    return true;
   }
 
   /** Throws other errors than damage. */
@@ -94,10 +111,7 @@ export class OldIndexes {
     try {
       if (!this.#keepsFiles) for (const file of files) await this.#files.volume.remove(file);
     } catch (error) {
-      this.#logger.warn('an earlier index of rooms stays until the next start', {
-        store: name,
-        error,
-      });
+      this.#logger.warn(STAYS, { store: name, error });
     }
   }
 
