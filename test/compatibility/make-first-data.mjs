@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|backup|cancelled|dead-letters|erased-rows|erasure|erasure-times|gaps|handler-ids|identities|jms|journal|kept-writes|last-cancel|long-index|mutations|postgres|room-index|room-state|room-topics|rooms|rooms-in-page|streams|taking-back|users|versions CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|backup|cancelled|dead-letters|erased-in-place|erased-rows|erasure|erasure-times|gaps|handler-ids|identities|jms|journal|kept-writes|last-cancel|long-index|mutations|postgres|room-index|room-state|room-topics|rooms|rooms-in-page|streams|taking-back|users|versions CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -487,6 +487,32 @@ const MAKERS = {
       await volume.close();
     `);
     return takeFiles(directory);
+  },
+
+  /** A room was erased in place, and an event too if the commit can do that. The store is left out. */
+  async 'erased-in-place'() {
+    const dataDir = await mkdtemp(join(tmpdir(), 'odradek-erased-'));
+    await runProgram(`
+      import { readdirSync } from 'node:fs';
+      import { setTimeout as pause } from 'node:timers/promises';
+      import { startBroker } from './packages/node/src/entries/broker.ts';
+      import { defineApp, topic } from './packages/rooms/src/entry.ts';
+      const topics = [topic('notes', { keep: 'forever', partitions: 1 })];
+      const app = defineApp({ topics, authenticate: () => undefined, rooms: { ':name': { read: () => true } } });
+      const dataDir = ${JSON.stringify(dataDir)};
+      const broker = await startBroker({ app, dataDir });
+      const write = (room, value, idempotencyKey) => broker.room(room).publish('notes', { value, idempotencyKey });
+      await Promise.all(['gone', 'kept', 'later'].map((room) => write(room, ('text of ' + room).padEnd(500))));
+      const event = await write('single', 'x'.repeat(500), 'once');
+      for (let count = 0; count < 50; count++) await write('large', '.'.repeat(50_000));
+      await broker.room('single').erase?.('notes', event);
+      await broker.room('gone').delete();
+      while (!readdirSync(dataDir + '/notes-0').join().includes('.patched')) await pause(50);
+      await pause(3000);
+      await broker.stop();
+    `);
+    await rm(join(dataDir, '~derived'), { recursive: true });
+    return takeFiles(dataDir);
   },
 
   'room-state': () => makeRoomState(writeProgram),

@@ -1,11 +1,9 @@
 import { joined } from '@odradek/ports/joined';
-
 import { buildBatch, crc32cJs, offset } from '@odradek/protocol';
 import { utf8Encode } from '@odradek/protocol/core';
 import { expect, it } from 'vitest';
 import type { PartitionClient } from './partition-client.ts';
 import { RecordReader } from './record-reader.ts';
-
 import { TopicSeals } from '@odradek/protocol/seal';
 
 const RECORDS = 2100;

@@ -1,6 +1,5 @@
 /** What records count for in quotas. */
 import { utf8Length } from '@odradek/protocol/core';
-
 import type { Content } from '../../records/room-record.ts';
 import type { GroupNotes } from './log-record.ts';
 

@@ -4,7 +4,6 @@
  */
 import type { Clock } from '@odradek/ports';
 import type { App } from '../../app/rules.ts';
-
 import type { LogRecord } from '../log/log-record.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
 import { storedBytesOf } from '../log/sizes.ts';
