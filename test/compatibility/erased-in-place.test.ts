@@ -19,6 +19,7 @@ const app = defineApp({
 it.each([
   ['7f6eee39', 1],
   ['2c03d2a6', 0],
+  ['0db023b5', 0],
 ])('opens what %s has erased', async (commit, singles) => {
   const files = await storedData<StoredFiles>(`erased-in-place-${commit}`);
   expect(Object.keys(files)).toEqual(
