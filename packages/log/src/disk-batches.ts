@@ -5,11 +5,10 @@
 import { joined } from '@odradek/ports/joined';
 import { BATCH_HEADER_BYTES, BatchView, isCrcValid } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';
-import { emptiedIn } from './filler-batch.ts';
 import { segmentEnd } from './log-state.ts';
 import type { LogState } from './log-state.ts';
 import type { OffsetPosition } from './offset-index.ts';
-import { isHeaderNeeded, mayBePadded, unpadded } from './padded-batch.ts';
+import { emptiedIn, isHeaderNeeded, mayBePadded, unpadded } from '#in-place';
 import { STOP, walk } from './scan.ts';
 import type { Segment } from './segment.ts';
 import type { ReadOptions, ReadResult } from './read-result.ts';

@@ -5,7 +5,7 @@
  */
 import { offset, ErrorCode, SHARED_PRODUCER_ID } from '@odradek/protocol';
 import type { BatchView, EndTxnMarker, Offset, ProducerId } from '@odradek/protocol';
-import { emptiedIn } from './filler-batch.ts';
+import { emptiedIn } from '#fillers';
 import { BATCHES_KEPT_PER_PRODUCER } from './limits.ts';
 import type { AbortedTransaction } from './transaction-index.ts';
 import type {

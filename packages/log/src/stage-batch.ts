@@ -5,7 +5,7 @@
  */
 import type { BatchView } from '@odradek/protocol';
 import type { EndTxnMarker, Offset } from '@odradek/protocol';
-import { sampleBatch } from './erasure-schedule.ts';
+import { sampleBatch } from '#in-place';
 import { activeSegment } from './log-state.ts';
 import type { LogState } from './log-state.ts';
 import { roll, saveLeaderEpochsInBackground } from './sealing.ts';

@@ -23,7 +23,7 @@ import { SWAP, derivedSuffixes, segmentFile } from '../names.ts';
 import type { FolderFiles } from '../names.ts';
 import { LogFile } from '../open-files.ts';
 import { asciiBytes, asciiText } from '../text.ts';
-import { decodePatches } from './patch-file.ts';
+import { decodePatches } from '#in-place';
 
 export interface Swap {
   readonly baseOffset: Offset;
