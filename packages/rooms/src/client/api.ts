@@ -110,6 +110,13 @@ export interface Loading {
   readonly isReady: boolean;
   /** Why the server does not send the records, for example because the user may not read the room. */
   readonly error: Error | undefined;
+  /**
+   * When this device last knew that it had all that the store asks for. Undefined if it never has: then a record that is
+   * missing here may well exist. It does not advance while the store is live.
+   */
+  readonly completeAtMs?: number | undefined;
+  /** Set while a long load is under way, or was cut. It counts records. */
+  readonly progress?: { readonly loaded: number; readonly total: number | undefined } | undefined;
 }
 
 export interface TimelineSnapshot<V> extends Loading {

@@ -6,7 +6,7 @@
 import type { PreloadedRecord } from '../preload/format.ts';
 import type { Position } from '../records/room-record.ts';
 import type { MemberState, PublicUser } from '../wire/messages.ts';
-import type { ConnectionStatus, RoomStatus } from './api.ts';
+import type { ConnectionStatus, Loading, RoomStatus } from './api.ts';
 import type { Failure } from './errors.ts';
 import type { CopiedRecord, StoredWrite } from './storage/format.ts';
 
@@ -81,7 +81,8 @@ export interface Seed {
   readonly hasChanges?: boolean | undefined;
 }
 
-export interface CopyUpdate {
+/** Only a session of an earlier version leaves out the property `completeAtMs`. */
+export interface CopyUpdate extends Pick<Loading, 'completeAtMs' | 'progress'> {
   readonly change?: CopyChange;
   readonly isReady: boolean;
   readonly failure: Failure | undefined;

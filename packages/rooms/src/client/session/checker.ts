@@ -1,7 +1,7 @@
 import { Timer } from '../timer.ts';
 import type { Context } from './part.ts';
 
-type CheckerContext = Pick<Context, 'clock' | 'server' | 'shelf' | 'ledger'>;
+type CheckerContext = Pick<Context, 'clock' | 'server' | 'cache' | 'outbox'>;
 
 /** The joined rooms come first. */
 const FIRST_MS = 1_000;
@@ -21,7 +21,7 @@ export class Checker {
   }
 
   start(): void {
-    for (const key of this.#context.shelf.spare) this.#due.add(key);
+    for (const key of this.#context.cache.spare) this.#due.add(key);
     if (this.#due.size > 0) this.#timer.set(FIRST_MS, () => this.#next());
   }
 
@@ -30,10 +30,10 @@ export class Checker {
   }
 
   #next(): void {
-    const { server, shelf, ledger } = this.#context;
+    const { server, cache, outbox } = this.#context;
     for (const key of this.#due) {
-      const head = shelf.heads.get(key);
-      if (head?.position === undefined || !shelf.spare.has(key)) {
+      const head = cache.heads.get(key);
+      if (head?.position === undefined || !cache.spare.has(key)) {
         this.#due.delete(key);
         continue;
       }
@@ -42,12 +42,12 @@ export class Checker {
         this.#due.delete(key);
         const isLater = answer.type === 'failed' && answer.errorName === 'Unavailable';
         if (isLater) this.#due.add(key);
-        const isUnchanged = shelf.spare.has(key) && shelf.heads.get(key) === head;
+        const isUnchanged = cache.spare.has(key) && cache.heads.get(key) === head;
         if (answer.type === 'checked' && answer.verdict !== 'valid' && isUnchanged) {
           const isDenied = answer.verdict === 'denied';
-          if (isDenied) shelf.dropSpareOf(room);
-          else shelf.drop(key);
-          ledger.strip((write) => write.room === room && (isDenied || write.topic === topic));
+          if (isDenied) cache.dropSpareOf(room);
+          else cache.drop(key);
+          outbox.strip((write) => write.room === room && (isDenied || write.topic === topic));
         }
         const pauseMs = isLater ? Math.max(FIRST_MS, RETRY_MS / this.#due.size) : PAUSE_MS;
         if (this.#due.size > 0) this.#timer.set(pauseMs, () => this.#next());

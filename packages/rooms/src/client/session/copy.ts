@@ -10,7 +10,7 @@ import type { CopiedRecord, CopyName } from '../storage/format.ts';
 import { Part, failureOf, recordsOf } from './part.ts';
 import type { Context, Interest, RoomState } from './part.ts';
 import type { Answer, OpenRequest } from './server-link.ts';
-import type { Edit } from './shelf.ts';
+import type { Edit } from './cache.ts';
 
 export type CopyKind = 'events' | 'rows';
 
@@ -81,7 +81,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.stop();
     if (this.#phase === 'loaded' && this.position !== undefined) this.save([]);
     this.#phase = 'closed';
-    this.context.shelf.release(this.#key);
+    this.context.cache.release(this.#key);
   }
 
   protected stop(): void {
@@ -98,7 +98,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   protected discard(): void {
     this.clear();
     [this.position, this.hasOlder, this.#bytes] = [undefined, false, 0];
-    this.context.shelf.drop(this.#key);
+    this.context.cache.drop(this.#key);
     for (const interest of this.interests) this.stale.add(interest);
   }
 
@@ -106,7 +106,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const { position, hasOlder, context } = this;
     const head = { ...this.name, position, hasOlder, usedAtMs: context.clock.wallTimeMs() };
     const counts = { bytes: this.#bytes, ownSequence: this.#ownSequence };
-    context.shelf.save({ ...head, ...counts }, edits, () => this.all());
+    context.cache.save({ ...head, ...counts }, edits, () => this.all());
   }
 
   protected tell(records: readonly CopiedRecord[] = []): void {
@@ -114,13 +114,13 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   }
 
   async #load(): Promise<void> {
-    const { shelf, report } = this.context;
-    let head = shelf.use(this.#key);
-    const records = await shelf.records(this.#key).catch((error: unknown) => {
+    const { cache, report } = this.context;
+    let head = cache.use(this.#key);
+    const records = await cache.records(this.#key).catch((error: unknown) => {
       const reason = `the copy of ${this.name.topic} cannot be read: ${messageOf(error)}`;
       if (this.#phase !== 'loading') return [];
       report({ errorName: 'StorageFailed', reason }, this.name.room);
-      shelf.drop(this.#key);
+      cache.drop(this.#key);
       head = undefined;
       return [];
     });
@@ -159,7 +159,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
 
   /** Only just before a `follow`, whose answer tells whether these records still hold. */
   #adopt(want: Want<K>): void {
-    const { server, ledger } = this.context;
+    const { server, outbox } = this.context;
     const { seed } = want;
     want.seed = undefined;
     if (seed?.user !== server.welcome!.user.id) return;
@@ -167,7 +167,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const last = seed.records.at(-1)!;
     if (last.offset <= offset || last.timestampMs < timestampMs) return;
     const records = seed.records.map(({ origin, ...record }) =>
-      origin?.[0] === ledger.writer ? { ...record, sequence: origin[1] } : record,
+      origin?.[0] === outbox.writer ? { ...record, sequence: origin[1] } : record,
     );
     const overlaps = records.some((it) => it.offset === offset && it.timestampMs === timestampMs);
     if (overlaps && !seed.hasChanges && want.kind === 'events') return this.#append(records);
@@ -236,7 +236,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.partial = [];
     if (cause === 'changed') this.#doubted ??= this.all().map(([, record]) => record!);
     if (cause !== 'behind')
-      this.context.ledger.strip((write) => write.room === room && write.topic === topic);
+      this.context.outbox.strip((write) => write.room === room && write.topic === topic);
     this.deletedAt = cause === 'deleted' ? (this.position?.offset ?? -1) + 1 : -1;
     if (!compares) this.#beginAnew();
     if (cause !== 'deleted') return;
@@ -246,7 +246,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   }
 
   /**
-   * For own records that the ledger does not keep, because they are old or their server was. They count as lost if they
+   * For own records that the outbox does not keep, because they are old or their server was. They count as lost if they
    * have not come back, and no later record of the old copy has.
    */
   #reportLosses(): void {
@@ -260,12 +260,12 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       .filter(({ offset, timestampMs }) => timestamps.get(offset) === timestampMs)
       .reduce((highest, { offset }) => Math.max(highest, offset), -1);
     const lost = new Set(doubted.filter((it) => it.offset > intactOffset).map((it) => it.sequence));
-    for (const { outcome, sequence, ...write } of this.context.ledger.receipts.values())
+    for (const { outcome, sequence, ...write } of this.context.outbox.receipts.values())
       if (write.room === room && write.topic === topic && write.body === undefined)
         if (outcome?.state === 'sent' && outcome.offset > intactOffset) lost.add(sequence);
     for (const { sequence } of [...now, { sequence: undefined }]) lost.delete(sequence);
     for (const sequence of lost)
-      if (this.context.ledger.watches(room, topic, sequence!)) lost.delete(sequence);
+      if (this.context.outbox.watches(room, topic, sequence!)) lost.delete(sequence);
     if (lost.size === 0) return;
     const reason = `the server may no longer have ${lost.size} of the records that it had accepted from here for ${topic}: it was restored from a backup, or their retention has ended`;
     this.context.report({ errorName: 'RecordsLost', reason }, room);
@@ -273,7 +273,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
 
   #tellOne(interest: Interest<K>, records: readonly CopiedRecord[]): void {
     if (this.#phase !== 'loaded') return;
-    const { server, ledger } = this.context;
+    const { server, outbox } = this.context;
     const failure = this.room.denial ?? this.failure;
     const isLive = this.liveAtMs !== undefined;
     const isUnreachable = failure !== undefined || server.status.connection === 'offline';
@@ -292,7 +292,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     interest.want.seed = undefined;
     const content = isStale ? first() : { records, hasOlder: false };
     const { deletedAt } = this;
-    const marks = { lastOffset, writer: ledger.writer, ownSequence: this.#ownSequence, deletedAt };
+    const marks = { lastOffset, writer: outbox.writer, ownSequence: this.#ownSequence, deletedAt };
     interest.tell({ ...state, change: { isFirst: isStale, ...content, ...marks } });
   }
 }

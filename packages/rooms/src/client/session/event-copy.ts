@@ -6,7 +6,7 @@ import { Copy } from './copy.ts';
 import { failureOf, recordsOf } from './part.ts';
 import type { Interest } from './part.ts';
 import type { OpenRequest } from './server-link.ts';
-import type { Edit } from './shelf.ts';
+import type { Edit } from './cache.ts';
 
 /** The latest events of a room, without a gap. New ones push out old ones that no view wants. */
 export class EventCopy extends Copy<'events'> {

@@ -37,7 +37,7 @@ export class Feed extends Part<'feed'> {
   #receive(answer: Answer, body: Uint8Array): void {
     const interest = this.#interest;
     if (answer.type === 'records') {
-      const { writer } = this.context.ledger;
+      const { writer } = this.context.outbox;
       interest.tell({ type: 'records', writer, records: recordsOf(answer, body) });
     } else if (answer.type === 'live' || answer.type === 'reset') {
       interest.tell({ type: answer.type });

@@ -5,19 +5,19 @@ import type { Failure } from '../errors.ts';
 import type { Kind, ToFront, Update, Want } from '../link.ts';
 import type { CopiedRecord } from '../storage/format.ts';
 import { Timer, retryMs } from '../timer.ts';
-import type { Ledger } from './ledger.ts';
+import type { Outbox } from './outbox.ts';
 import type { Sender } from './sender.ts';
 import type { ServerLink } from './server-link.ts';
-import type { Shelf } from './shelf.ts';
+import type { Cache } from './cache.ts';
 
 /** What the rooms of a session share. */
 export interface Context {
   readonly clock: Clock;
   readonly random: Random;
   readonly server: ServerLink;
-  readonly ledger: Ledger;
+  readonly outbox: Outbox;
   readonly sender: Sender;
-  readonly shelf: Shelf;
+  readonly cache: Cache;
   /** Tells all fronts. */
   report(failure: Failure, room: string): void;
   /** The room was deleted, or the user may not read it any more. */

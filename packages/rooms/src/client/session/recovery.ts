@@ -18,7 +18,7 @@ const FAILURES_BEFORE_REPORT = 2;
 
 type RecoveryContext = Pick<
   Context,
-  'clock' | 'random' | 'server' | 'ledger' | 'sender' | 'report'
+  'clock' | 'random' | 'server' | 'outbox' | 'sender' | 'report'
 >;
 type Verdict = Omit<MessageOf<FromServer, 'verified'>, 'type' | 'id'>;
 
@@ -46,10 +46,10 @@ export class Recovery {
   }
 
   start(): void {
-    const { server, ledger } = this.#context;
+    const { server, outbox } = this.#context;
     if (server.welcome!.verifies !== true) return this.#expire();
-    const due = ledger.unsavedRooms();
-    for (const { room } of ledger.lanes.values()) due.add(room);
+    const due = outbox.unsavedRooms();
+    for (const { room } of outbox.lanes.values()) due.add(room);
     this.#round = { due, urgent: new Set(), running: new Set(), resting: new Set(), failures: 0 };
     if (due.size > 0) this.#pacing.set(FIRST_MS, () => this.#pace());
   }
@@ -70,18 +70,18 @@ export class Recovery {
 
   /** The room was deleted or denied, so its writes may not be wanted any more. */
   doubt(room: string): void {
-    const { ledger } = this.#context;
-    const isKept = [...ledger.lanes.values()].some((lane) => lane.room === room);
-    if (!isKept && !ledger.unsavedRooms().has(room)) return;
+    const { outbox } = this.#context;
+    const isKept = [...outbox.lanes.values()].some((lane) => lane.room === room);
+    if (!isKept && !outbox.unsavedRooms().has(room)) return;
     this.#round?.due.add(room);
     this.holds(room);
   }
 
-  /** To be called when the ledger has stored outcomes. */
+  /** To be called when the outbox has stored outcomes. */
   proceed(): void {
     const round = this.#round;
     if (round === undefined || round.urgent.size === 0) return;
-    const unsaved = this.#context.ledger.unsavedRooms();
+    const unsaved = this.#context.outbox.unsavedRooms();
     for (const room of round.urgent) {
       if (round.running.size >= AT_ONCE_MAX) return;
       if (![round.running, round.resting, unsaved].some((rooms) => rooms.has(room)))
@@ -90,8 +90,8 @@ export class Recovery {
   }
 
   #expire(): void {
-    const { ledger, clock } = this.#context;
-    if (ledger.lanes.size > 0) ledger.expire(clock.wallTimeMs() - KEPT_MS);
+    const { outbox, clock } = this.#context;
+    if (outbox.lanes.size > 0) outbox.expire(clock.wallTimeMs() - KEPT_MS);
   }
 
   #pace(): void {
@@ -101,10 +101,10 @@ export class Recovery {
   }
 
   async #verifyRoom(round: Round, room: string): Promise<void> {
-    const { ledger, sender, random, report } = this.#context;
+    const { outbox, sender, random, report } = this.#context;
     round.running.add(room);
     try {
-      for (const lane of [...ledger.lanes.values()])
+      for (const lane of [...outbox.lanes.values()])
         if (lane.room === room) await this.#verifyLane(round, lane);
       for (const rooms of [round.due, round.urgent]) rooms.delete(room);
     } catch (error) {
@@ -128,11 +128,11 @@ export class Recovery {
   }
 
   async #verifyLane(round: Round, lane: KeptLane): Promise<void> {
-    const { ledger, report } = this.#context;
+    const { outbox, report } = this.#context;
     const first = await this.#ask(round, lane, [lane.newest]);
     const { isRecreated = false, voidUpToMs = -1 } = first;
     if (first.lost === 0 && voidUpToMs < lane.oldest[2]) return;
-    const kept = await ledger.keptIn(lane);
+    const kept = await outbox.keptIn(lane);
     const receipts = kept.map(({ receipt }) => receipt);
     if (lane.dropped !== undefined) receipts.push(lane.dropped);
     let lostCount = isRecreated ? receipts.length : first.lost;
@@ -142,7 +142,7 @@ export class Recovery {
     }
     const left = receipts.slice(lostCount).filter((receipt) => receipt[2] > voidUpToMs);
     const removed = kept.filter(({ receipt }, at) => at < lostCount || receipt[2] <= voidUpToMs);
-    await ledger.revise({ lane, removed, lost: isRecreated ? [] : kept.slice(0, lostCount), left });
+    await outbox.revise({ lane, removed, lost: isRecreated ? [] : kept.slice(0, lostCount), left });
     if (!isRecreated && lostCount <= kept.length) return;
     const why = isRecreated ? 'the topic was created again' : 'some are not kept here any more';
     const reason = `the server has lost records that it had accepted from here for ${lane.topic}, and they cannot be sent again: ${why}`;

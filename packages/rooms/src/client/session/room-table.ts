@@ -29,7 +29,7 @@ export class RoomTable {
       onLive: () => this.sweepSoon(),
       keepCounting: (room, topic, isKept) => this.#keepCounting(room, topic, isKept),
     };
-    for (const { room, topic, unread } of [...context.shelf.heads.values()])
+    for (const { room, topic, unread } of [...context.cache.heads.values()])
       if (unread?.markedOffset !== undefined) this.#keepCounting(room, topic, true);
   }
 
@@ -67,8 +67,8 @@ export class RoomTable {
     const room = this.#rooms.get(name);
     const denial = message.type === 'written' ? room?.denial : message.type === 'denied' && message;
     if (denial && denial.errorName === 'NotAllowed') {
-      this.#host.shelf.dropSpareOf(name);
-      this.#host.ledger.strip((write) => write.room === name);
+      this.#host.cache.dropSpareOf(name);
+      this.#host.outbox.strip((write) => write.room === name);
       this.#host.onGone(name);
     }
     if (room && message.type === 'denied' && message.errorName === 'TooManyRooms')
@@ -79,7 +79,7 @@ export class RoomTable {
   /** Soon removes the content of the sent writes that no view needs any more. */
   sweepSoon(): void {
     if (this.#sweeping.isSet) return;
-    const receipts = [...this.#host.ledger.receipts.values()];
+    const receipts = [...this.#host.outbox.receipts.values()];
     this.#awaited = new Set(receipts.flatMap((it) => (it.body === undefined ? [] : it.sequence)));
     if (this.#awaited.size > 0) this.#sweeping.set(ARRIVAL_MS, () => this.#sweep());
   }
@@ -92,7 +92,7 @@ export class RoomTable {
 
   #sweep(): void {
     let isAgain = false;
-    this.#host.ledger.strip((write) => {
+    this.#host.outbox.strip((write) => {
       const verdict = this.#awaited.has(write.sequence) ? this.#arrivalOf(write) : 'soon';
       isAgain ||= verdict === 'soon';
       return verdict === 'over';
@@ -101,10 +101,10 @@ export class RoomTable {
   }
 
   #arrivalOf({ room, topic, outcome }: StoredWrite): 'over' | 'soon' | 'when live' {
-    const { shelf, clock } = this.#host;
+    const { cache, clock } = this.#host;
     for (const kind of ['events', 'rows'] as const) {
       const copy = this.#rooms.get(room)?.copyOf(kind, topic);
-      const head = shelf.heads.get(copyKeyOf({ kind, room, topic }));
+      const head = cache.heads.get(copyKeyOf({ kind, room, topic }));
       if (copy === undefined && head === undefined) continue;
       if (outcome?.state === 'sent' && outcome.offset <= (head?.position?.offset ?? -1)) continue;
       if (copy?.liveAtMs === undefined) return 'when live';

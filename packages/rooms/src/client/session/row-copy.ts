@@ -3,7 +3,7 @@ import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import type { CopiedRecord } from '../storage/format.ts';
 import { Copy } from './copy.ts';
 import type { Answer } from './server-link.ts';
-import type { Edit } from './shelf.ts';
+import type { Edit } from './cache.ts';
 
 /** So often in a row the rows are fetched anew because their digest differs from the server's. */
 const REFETCHES_MAX = 2;

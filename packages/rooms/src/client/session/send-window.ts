@@ -1,6 +1,6 @@
 import type { PageLimits } from '../../wire/messages.ts';
 import type { StoredWrite } from '../storage/format.ts';
-import { bySequence } from './ledger.ts';
+import { bySequence } from './outbox.ts';
 
 interface Load {
   writes: number;

@@ -1,8 +1,8 @@
-/** Sends the pending writes of the ledger, and gives it the server's answers. */
+/** Sends the pending writes of the outbox, and gives it the server's answers. */
 import type { Clock } from '@odradek/ports';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import { CANCELLED, type StoredWrite } from '../storage/format.ts';
-import type { Ledger } from './ledger.ts';
+import type { Outbox } from './outbox.ts';
 import { SendWindow } from './send-window.ts';
 import type { ServerLink } from './server-link.ts';
 
@@ -14,7 +14,7 @@ const CONFIRMED_MS = 2_000;
 
 export class Sender {
   readonly #clock: Clock;
-  readonly #ledger: Ledger;
+  readonly #outbox: Outbox;
   readonly #server: ServerLink;
   readonly #isUnverified: (room: string) => boolean;
   /** Writes that were stored during this session, and that it has not sent. */
@@ -25,13 +25,13 @@ export class Sender {
 
   constructor(
     clock: Clock,
-    ledger: Ledger,
+    outbox: Outbox,
     server: ServerLink,
     isUnverified: (room: string) => boolean,
   ) {
     this.#isUnverified = isUnverified;
     this.#clock = clock;
-    this.#ledger = ledger;
+    this.#outbox = outbox;
     this.#server = server;
   }
 
@@ -52,7 +52,7 @@ export class Sender {
       this.#server.welcome!.limits,
       (room) => this.#isUnverified(room) || this.#holds.has(room),
     );
-    this.#enqueue(this.#ledger.pending.values());
+    this.#enqueue(this.#outbox.pending.values());
   }
 
   stop(): void {
@@ -70,7 +70,7 @@ export class Sender {
   cancelled(write: StoredWrite): void {
     const { sequence } = write;
     if (this.#neverSent.delete(sequence)) {
-      this.#ledger.settle(sequence, CANCELLED);
+      this.#outbox.settle(sequence, CANCELLED);
       this.#window?.remove(write);
     } else if (this.#window && this.#server.welcome!.withdraws)
       this.#server.send({ type: 'withdraw', sequence });
@@ -91,7 +91,7 @@ export class Sender {
 
   answered(answer: MessageOf<FromServer, 'written' | 'refused'>): void {
     this.#window?.answered(answer.sequence);
-    this.#ledger.settle(
+    this.#outbox.settle(
       answer.sequence,
       answer.type === 'written'
         ? {
@@ -125,7 +125,7 @@ export class Sender {
       else {
         const reason = `the record has ${bytes} bytes, and the server accepts ${bytesMax}`;
         this.#neverSent.delete(write.sequence);
-        this.#ledger.settle(write.sequence, {
+        this.#outbox.settle(write.sequence, {
           state: 'refused',
           errorName: 'RecordTooLarge',
           reason,
@@ -145,7 +145,7 @@ export class Sender {
     for (let write; (write = this.#window?.next());) {
       const { sequence, room, topic, removed, body, acceptedMs, origin } = write;
       const isNew = this.#neverSent.delete(sequence) && ageMs <= CONFIRMED_MS;
-      const { isCancelled } = this.#ledger.pending.get(sequence) ?? write;
+      const { isCancelled } = this.#outbox.pending.get(sequence) ?? write;
       const flags = isNew ? {} : { isRepeated: true, isCancelled, acceptedMs, origin };
       this.#server.send({ type: 'write', sequence, room, topic, removed, ...flags }, body);
     }

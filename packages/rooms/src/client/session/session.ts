@@ -10,13 +10,13 @@ import type { Opened } from '../storage/fenced-storage.ts';
 import { writeHead } from '../storage/format.ts';
 import type { RoomStorage } from '../storage/storage.ts';
 import { Checker } from './checker.ts';
-import { Ledger } from './ledger.ts';
+import { Outbox } from './outbox.ts';
 import type { Interest } from './part.ts';
 import { Recovery } from './recovery.ts';
 import { RoomTable } from './room-table.ts';
 import { Sender } from './sender.ts';
 import { ServerLink } from './server-link.ts';
-import { Shelf } from './shelf.ts';
+import { Cache } from './cache.ts';
 
 export interface SessionOptions {
   readonly clock: Clock;
@@ -53,9 +53,9 @@ export class RoomSession {
   readonly #options: SessionOptions;
   readonly #storage: FencedStorage;
   readonly #server: ServerLink;
-  readonly #ledger: Ledger;
+  readonly #outbox: Outbox;
   readonly #sender: Sender;
-  readonly #shelf: Shelf;
+  readonly #cache: Cache;
   readonly #whileOnline: readonly { start(): void; stop(): void }[];
   readonly #recovery: Recovery;
   readonly #rooms: RoomTable;
@@ -90,7 +90,7 @@ export class RoomSession {
       onStatus: () => this.#connectionChanged(),
       onMessage: (message) => this.#receive(message),
     }));
-    const ledger = (this.#ledger = new Ledger(opened, {
+    const outbox = (this.#outbox = new Outbox(opened, {
       ...host,
       onChange: (change) => this.#broadcast(change),
       onAdded: (writes) => sender.added(writes),
@@ -102,12 +102,12 @@ export class RoomSession {
       },
       keptBytes: copyBytes / 4,
     }));
-    const sender: Sender = (this.#sender = new Sender(clock, ledger, server, (room) =>
+    const sender: Sender = (this.#sender = new Sender(clock, outbox, server, (room) =>
       this.#recovery.holds(room),
     ));
-    const shelf = (this.#shelf = new Shelf(opened, host, copyBytes));
+    const cache = (this.#cache = new Cache(opened, host, copyBytes));
     const report = (failure: Failure, room: string): void => this.#report(failure, room);
-    const context = { clock, random, server, ledger, sender, shelf, report };
+    const context = { clock, random, server, outbox, sender, cache, report };
     this.#recovery = new Recovery(context);
     this.#whileOnline = [this.#recovery, sender, new Checker(context)];
     const onGone = (room: string): void => this.#recovery.doubt(room);
@@ -121,8 +121,8 @@ export class RoomSession {
     if (this.#closing === undefined) {
       this.#fronts.add(front);
       front.messages.add(this.#status());
-      front.messages.add(this.#ledger.all());
-      this.#ledger.refresh('any');
+      front.messages.add(this.#outbox.all());
+      this.#outbox.refresh('any');
     }
     return {
       receive: (messages) => {
@@ -131,7 +131,7 @@ export class RoomSession {
       detach: () => {
         this.#detach(front);
         // The front may have ended between a change of the storage and its message about it.
-        this.#ledger.refresh('any');
+        this.#outbox.refresh('any');
       },
     };
   }
@@ -139,7 +139,7 @@ export class RoomSession {
   /** The network is back, or the user has signed in again: connects at once, or checks the connection. */
   wake(): void {
     this.#server.wake();
-    this.#ledger.refresh();
+    this.#outbox.refresh();
   }
 
   /** Ends the connection at once. Resolves when what the session knows is stored. */
@@ -152,7 +152,7 @@ export class RoomSession {
     for (const each of this.#whileOnline) each.stop();
     for (const front of this.#fronts) this.#detach(front);
     this.#rooms.close();
-    await Promise.all([this.#ledger.close(), this.#shelf.close()]);
+    await Promise.all([this.#outbox.close(), this.#cache.close()]);
     this.#storage.close();
   }
 
@@ -180,7 +180,7 @@ export class RoomSession {
         return interest && this.#rooms.remove(interest);
       }
       case 'stored':
-        return this.#ledger.refresh(message.removed);
+        return this.#outbox.refresh(message.removed);
       case 'signal':
         return this.#rooms.get(message.room)?.signal(message.name, message.data, messages);
       case 'resume':
@@ -190,7 +190,7 @@ export class RoomSession {
 
   #receive(message: FromServer): void {
     if (message.type === 'written' || message.type === 'refused') {
-      const room = this.#ledger.pending.get(message.sequence)?.room;
+      const room = this.#outbox.pending.get(message.sequence)?.room;
       this.#sender.answered(message);
       if (room !== undefined) this.#rooms.receive(room, message);
     } else if ('room' in message) {
@@ -226,13 +226,13 @@ export class RoomSession {
   }
 
   #storageChanged(): void {
-    if (this.#ledger.problem !== undefined) this.#shelf.makeSpace();
+    if (this.#outbox.problem !== undefined) this.#cache.makeSpace();
     this.#broadcast(this.#status());
   }
 
   #status(): ToFront {
     const { user: id } = this.#options;
-    const problem = this.#ledger.problem ?? this.#shelf.problem;
+    const problem = this.#outbox.problem ?? this.#cache.problem;
     const user = this.#user ?? (id === undefined ? undefined : { id });
     const storageProblem = problem && `the storage of rooms has failed: ${problem}`;
     const { status, welcome } = this.#server;

@@ -28,7 +28,7 @@ export class UnreadCount extends Part<'unread'> {
     super(context, room);
     this.#name = { kind: 'unread', room: room.name, topic };
     this.#sources = sources;
-    this.#state = context.shelf.use(copyKeyOf(this.#name))?.unread ?? UNKNOWN;
+    this.#state = context.cache.use(copyKeyOf(this.#name))?.unread ?? UNKNOWN;
     this.restart();
   }
 
@@ -59,7 +59,7 @@ export class UnreadCount extends Part<'unread'> {
 
   close(): void {
     this.#stop();
-    this.context.shelf.release(copyKeyOf(this.#name));
+    this.context.cache.release(copyKeyOf(this.#name));
   }
 
   #stop(): void {
@@ -70,9 +70,9 @@ export class UnreadCount extends Part<'unread'> {
   }
 
   #mark(wanted: number): void {
-    const { shelf, server } = this.context;
+    const { cache, server } = this.context;
     const { readOffset, lastOffset, markedOffset = readOffset } = this.#state;
-    const copied = shelf.heads.get(copyKeyOf({ ...this.#name, kind: 'events' }))?.position;
+    const copied = cache.heads.get(copyKeyOf({ ...this.#name, kind: 'events' }))?.position;
     const known = Math.max(lastOffset, copied?.offset ?? -1);
     // If nothing is known, the server's first answer says what "all" is.
     const isAwaited = known < 0 && !this.#isAnswered && server.status.connection !== 'offline';
@@ -122,11 +122,11 @@ export class UnreadCount extends Part<'unread'> {
   }
 
   #set(unread: UnreadState): void {
-    const { shelf, clock } = this.context;
+    const { cache, clock } = this.context;
     this.#state = unread;
-    if (unread === UNKNOWN) shelf.drop(copyKeyOf(this.#name));
+    if (unread === UNKNOWN) cache.drop(copyKeyOf(this.#name));
     else if (unread.markedOffset !== Infinity)
-      shelf.save({ ...this.#name, unread, bytes: 0, usedAtMs: clock.wallTimeMs() }, [], () => []);
+      cache.save({ ...this.#name, unread, bytes: 0, usedAtMs: clock.wallTimeMs() }, [], () => []);
     const { count, lastOffset } = unread;
     for (const interest of this.interests) interest.tell({ count, lastOffset, isMarked: false });
     this.#sources.onMarker(unread.markedOffset !== undefined);

@@ -5,8 +5,8 @@ import type { CopiedRecord, CopyHead } from '../storage/format.ts';
 import { MemoryStorage } from '../storage/memory-storage.ts';
 import type { RoomStorage } from '../storage/storage.ts';
 import type { ChoreHost } from './chore.ts';
-import { Shelf } from './shelf.ts';
-import type { Edit } from './shelf.ts';
+import { Cache } from './cache.ts';
+import type { Edit } from './cache.ts';
 
 const NAME = { kind: 'rows', room: 'team/1', topic: 'tasks' } as const;
 const KEY = copyKeyOf(NAME);
@@ -36,16 +36,16 @@ async function states(count: number, keys: number) {
       return result;
     },
   };
-  const shelf = new Shelf(await FencedStorage.open(storage, HOST.random), HOST, Infinity);
+  const cache = new Cache(await FencedStorage.open(storage, HOST.random), HOST, Infinity);
   const rows = new Map<string, CopiedRecord>();
   for (let first = 0; first < count; first += 250) {
     const added = Array.from({ length: 250 }, (_, index) => rowAt(first + index, keys));
     for (const row of added) rows.set(row.key!, row);
     const head = { ...NAME, position: added.at(-1), bytes: 100 * rows.size, usedAtMs: 0 };
     const edits = added.map((row): Edit => [row.key!, row]);
-    shelf.save(head, edits, () => [...rows]);
+    cache.save(head, edits, () => [...rows]);
   }
-  await shelf.close();
+  await cache.close();
   return seen;
 }
 
@@ -88,8 +88,8 @@ it.each(['rows', 'events'] as const)(
         return result;
       },
     };
-    const shelf = new Shelf(await FencedStorage.open(storage, HOST.random), HOST, Infinity);
-    const offsets = (await shelf.records(key)).map(({ offset }) => offset);
+    const cache = new Cache(await FencedStorage.open(storage, HOST.random), HOST, Infinity);
+    const offsets = (await cache.records(key)).map(({ offset }) => offset);
     expect(offsets.sort((one, other) => one - other)).toEqual(range(0, 3_999));
     expect(Math.max(...lengths)).toBe(2_000);
   },

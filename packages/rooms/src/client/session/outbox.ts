@@ -1,5 +1,5 @@
 /**
- * The session's view of the stored writes. Fronts add writes to the storage, and the ledger reads them from there. It
+ * The session's view of the stored writes. Fronts add writes to the storage, and the outbox reads them from there. It
  * tells an outcome only when that is on the disk, so no crash can take an outcome back.
  */
 import type { Receipt } from '../../wire/messages.ts';
@@ -12,7 +12,7 @@ import { KeptWrites } from '../storage/kept-writes.ts';
 import { Chore } from './chore.ts';
 import type { ChoreHost } from './chore.ts';
 
-export interface LedgerOptions extends ChoreHost {
+export interface OutboxOptions extends ChoreHost {
   readonly onChange: (change: WritesChange) => void;
   readonly onAdded: (writes: readonly StoredWrite[]) => void;
   readonly onCancelled: (write: StoredWrite) => void;
@@ -43,7 +43,7 @@ const isWithdrawn = ({ isCancelled, outcome }: StoredWrite): boolean | undefined
 export const bySequence = (one: StoredWrite, other: StoredWrite): number =>
   one.sequence - other.sequence;
 
-export class Ledger {
+export class Outbox {
   readonly writer: string;
   /** Those without a known outcome, in their order. */
   readonly pending = new Map<number, StoredWrite>();
@@ -52,7 +52,7 @@ export class Ledger {
   readonly #kept: KeptWrites;
   readonly #revisions: { readonly revision: Revision; readonly done: () => void }[] = [];
   readonly #refused = new Map<number, StoredWrite>();
-  readonly #options: LedgerOptions;
+  readonly #options: OutboxOptions;
   readonly #storage: FencedStorage;
   readonly #reading: Chore;
   readonly #saving: Chore;
@@ -65,7 +65,7 @@ export class Ledger {
   #cancelled: readonly number[] | undefined;
   #sequence: number;
 
-  constructor({ storage, head, writes, lanes }: Opened, options: LedgerOptions) {
+  constructor({ storage, head, writes, lanes }: Opened, options: OutboxOptions) {
     this.writer = head.writer;
     this.#options = options;
     this.#storage = storage;

@@ -26,7 +26,7 @@ const STEP_EDITS = 500;
 const STEPS_MAX = 100;
 const STEP_BYTES_MIN = 100 * STEP_EDITS;
 
-export class Shelf {
+export class Cache {
   /** By key. */
   readonly heads = new Map<string, CopyHead>();
   /** The copies that are not in use, the least recently used first. */
