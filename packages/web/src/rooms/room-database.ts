@@ -12,8 +12,11 @@ const ANSWER_MS = 20_000;
 const NO_ANSWER = `IndexedDB has not answered for ${ANSWER_MS / 1000} s: close the tabs that hang`;
 
 /** An array sorts behind all numbers and strings. */
-const rangeOf = (table: string, after: IDBValidKey = -1): IDBKeyRange =>
-  IDBKeyRange.bound([table, after], [table, []], true);
+const rangeOf = (
+  table: string,
+  after: IDBValidKey = -Infinity,
+  before: IDBValidKey = [],
+): IDBKeyRange => IDBKeyRange.bound([table, after], [table, before], true, true);
 
 const closeWhenOpen = (opening: Promise<IDBPDatabase> | undefined): void =>
   void opening?.then((database) => database.close()).catch(() => {});
@@ -53,7 +56,18 @@ export class RoomDatabase implements RoomStorage {
     const [result, commit] = await Promise.allSettled([
       work({
         get: (table, key) => store.get([table, key]),
-        list: (table, count, after) => store.getAll(rangeOf(table, after), count),
+        list: async (table, count = Infinity, { after, before, isReversed } = {}) => {
+          if (count < 1 || after! >= before!) return [];
+          const limit = count < 2 ** 31 ? count : undefined;
+          if (isReversed && limit) {
+            // `getAll` reads only upwards, so a cursor finds the key below the last `count`.
+            const last = await store.openKeyCursor(rangeOf(table, after, before), 'prev');
+            after =
+              ((await last?.advance(limit))?.key as [string, string] | undefined)?.[1] ?? after;
+          }
+          const values = await store.getAll(rangeOf(table, after, before), limit);
+          return isReversed ? values.toReversed() : values;
+        },
         put: (table, key, value) => change(store.put!(value, [table, key])),
         delete: (table, key) => change(store.delete!([table, key])),
         clear: (table) => change(store.delete!(rangeOf(table))),

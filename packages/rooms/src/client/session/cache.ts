@@ -77,7 +77,7 @@ export class Cache {
     for (;;) {
       const after = records.at(-1)?.[field] ?? undefined;
       const page = await this.#storage.transact('read', (it) =>
-        it.list(table, READ_RECORDS, after),
+        it.list(table, READ_RECORDS, { after }),
       );
       records.push(...(page as CopiedRecord[]));
       if (page.length < READ_RECORDS) return records;

@@ -1,8 +1,9 @@
+import { OrderedMap } from '../store/ordered-map.ts';
 import type { RoomStorage, StorageKey, StorageTransaction, TransactionMode } from './storage.ts';
 
 /** The storage of a client that keeps nothing beyond its own life. */
 export class MemoryStorage implements RoomStorage {
-  readonly #tables = new Map<string, Map<StorageKey, unknown>>();
+  readonly #tables = new Map<string, OrderedMap<StorageKey, unknown>>();
   #last: Promise<unknown> = Promise.resolve();
 
   transact<T>(
@@ -14,14 +15,13 @@ export class MemoryStorage implements RoomStorage {
       const changes: (() => unknown)[] = [];
       const value = await work({
         get: async (table, key) => tables.get(table)?.get(key),
-        list: async (table, count, after) => {
-          const rows = [...(tables.get(table) ?? [])].filter(([key]) => !(key <= after!));
-          if (count) rows.sort(([one], [other]) => (one < other ? -1 : 1)).splice(count);
-          return rows.map(([, stored]) => stored);
-        },
+        list: async (table, count, range) => tables.get(table)?.scan(range, count) ?? [],
         put: (table, key, stored) =>
-          changes.push(() => tables.set(table, (tables.get(table) ?? new Map()).set(key, stored))),
-        delete: (table, key) => changes.push(() => tables.get(table)?.delete(key)),
+          changes.push(() => {
+            if (!tables.has(table)) tables.set(table, new OrderedMap());
+            tables.get(table)!.set(key, stored);
+          }),
+        delete: (table, key) => changes.push(() => tables.get(table)?.set(key, undefined)),
         clear: (table) => changes.push(() => tables.delete(table)),
       });
       for (const change of changes) change();

@@ -1,5 +1,9 @@
 /** Where a client keeps its outbox and its copies of rooms: tables of values, changed in transactions. */
+import type { KeyRange } from '../store/ordered-map.ts';
 
+export type { KeyRange };
+
+/** The keys of one table are all strings or all numbers, and are ordered as by `<`. */
 export type StorageKey = string | number;
 
 /**
@@ -12,8 +16,8 @@ export type TransactionMode = 'read' | 'relaxed' | 'strict';
 /** Values can be cloned with the structured clone algorithm, and nobody changes them. Reads come before changes. */
 export interface StorageTransaction {
   get(table: string, key: StorageKey): Promise<unknown>;
-  /** All values of a table, in any order. With `count`, only the first ones behind the key `after`, in the keys' order. */
-  list(table: string, count?: number, after?: StorageKey): Promise<unknown[]>;
+  /** The values of the first `count` keys in a range, in the keys' order or reversed. Default: the whole table. */
+  list(table: string, count?: number, range?: KeyRange): Promise<unknown[]>;
   put(table: string, key: StorageKey, value: unknown): void;
   delete(table: string, key: StorageKey): void;
   clear(table: string): void;
