@@ -108,8 +108,11 @@ export type ToSession =
   /** Also replaces the want with this id, by one of the same kind, room and topic. */
   | { readonly type: 'want'; readonly id: number; readonly want: Want }
   | { readonly type: 'release'; readonly id: number }
-  /** The front has added writes to the storage, or has removed a refused one, or has cancelled a pending one. */
-  | { readonly type: 'stored'; readonly removed?: number }
+  /**
+   * The front has added writes to the storage, or has removed a refused one, or has cancelled a pending one. With
+   * `isFull` it has met a full quota instead, and the session frees some more space each time.
+   */
+  | { readonly type: 'stored'; readonly removed?: number; readonly isFull?: boolean }
   | { readonly type: 'signal'; readonly room: string; readonly name: string; readonly data: string }
   | { readonly type: 'resume' };
 
@@ -125,6 +128,12 @@ export interface WritesChange {
   readonly cancelled?: readonly number[] | undefined;
 }
 
+/** Why the writes of a room wait although the session is online. `sequence` is the one that the server has named. */
+export interface Delay extends Failure {
+  readonly room: string;
+  readonly sequence?: number | undefined;
+}
+
 export type ToFront =
   | {
       readonly type: 'status';
@@ -132,6 +141,8 @@ export type ToFront =
       readonly topics?: readonly string[];
     }
   | WritesChange
+  /** All present ones, at most one for each room. A session of an earlier version does not tell. */
+  | { readonly type: 'delays'; readonly delays: readonly Delay[] }
   | { readonly type: 'update'; readonly id: number; readonly update: Update }
   | { readonly type: 'error'; readonly failure: Failure; readonly room: string };
 

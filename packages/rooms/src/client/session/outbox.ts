@@ -118,6 +118,12 @@ export class Outbox {
     this.#saving.request();
   }
 
+  /** Gives up the older half of the kept writes. */
+  makeSpace(): void {
+    this.#kept.isCrowded = true;
+    this.#saving.request();
+  }
+
   /** For a new front. */
   all(): WritesChange {
     const undecided = Array.from(this.#decided.values(), (it) => ({ ...it, outcome: undefined }));

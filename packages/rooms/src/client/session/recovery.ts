@@ -7,6 +7,7 @@ import { VERIFIED_MAX } from '../../wire/messages.ts';
 import type { FromServer, MessageOf, Receipt } from '../../wire/messages.ts';
 import type { KeptLane } from '../storage/format.ts';
 import { Timer, retryMs } from '../timer.ts';
+import type { Delays } from './delays.ts';
 import type { Context } from './part.ts';
 
 const KEPT_MS = 7 * 86_400_000;
@@ -35,11 +36,13 @@ interface Round {
 
 export class Recovery {
   readonly #context: RecoveryContext;
+  readonly #delays: Delays;
   readonly #pacing: Timer;
   readonly #resting: Timer;
   #round: Round | undefined;
 
-  constructor(context: RecoveryContext) {
+  constructor(context: RecoveryContext, delays: Delays) {
+    this.#delays = delays;
     this.#context = context;
     this.#pacing = new Timer(context.clock);
     this.#resting = new Timer(context.clock);
@@ -107,12 +110,14 @@ export class Recovery {
       for (const lane of [...outbox.lanes.values()])
         if (lane.room === room) await this.#verifyLane(round, lane);
       for (const rooms of [round.due, round.urgent]) rooms.delete(room);
+      this.#delays.end(room);
     } catch (error) {
       if (round !== this.#round) return;
       round.resting.add(room);
       const reason = `earlier writes cannot be verified, so new ones wait: ${messageOf(error)}`;
-      if (round.failures >= FAILURES_BEFORE_REPORT)
-        report({ errorName: 'Unavailable', reason }, room);
+      const delay = { room, errorName: 'Unavailable', reason };
+      this.#delays.set(delay);
+      if (round.failures >= FAILURES_BEFORE_REPORT) report(delay, room);
       if (!this.#resting.isSet)
         this.#resting.set(retryMs(random, round.failures++), () => {
           round.resting.clear();

@@ -3,6 +3,7 @@ import type { FromServer, PublicUser } from '../../wire/messages.ts';
 import { copyKeyOf } from '../storage/format.ts';
 import type { StoredWrite } from '../storage/format.ts';
 import { Timer } from '../timer.ts';
+import type { Delays } from './delays.ts';
 import { JoinedRoom } from './joined-room.ts';
 import type { RoomHost } from './joined-room.ts';
 import type { Context, Interest } from './part.ts';
@@ -12,6 +13,7 @@ const ARRIVAL_MS = 10_000;
 
 export class RoomTable {
   readonly #host: RoomHost;
+  readonly #delays: Delays;
   readonly #rooms = new Map<string, JoinedRoom>();
   /** Rooms that were denied because too many were joined. */
   readonly #crowdedOut = new Set<JoinedRoom>();
@@ -21,7 +23,12 @@ export class RoomTable {
   /** The sent writes that the last sweep has left. */
   #awaited = new Set<number>();
 
-  constructor(context: Omit<Context, 'onLive'>, user: () => PublicUser | undefined) {
+  constructor(
+    context: Omit<Context, 'onLive'>,
+    user: () => PublicUser | undefined,
+    delays: Delays,
+  ) {
+    this.#delays = delays;
     this.#sweeping = new Timer(context.clock);
     this.#host = {
       ...context,
@@ -50,6 +57,7 @@ export class RoomTable {
     room.remove(interest);
     if (room.isWanted) return;
     this.#rooms.delete(room.name);
+    this.#delays.end(room.name);
     server.send({ type: 'leave', room: room.name });
     if (this.#crowdedOut.delete(room)) return;
     const [next] = this.#crowdedOut;
@@ -65,6 +73,9 @@ export class RoomTable {
 
   receive(name: string, message: FromServer): void {
     const room = this.#rooms.get(name);
+    if (message.type === 'delayed') this.#delays.set(message);
+    else if ('sequence' in message) this.#delays.end(name, message.sequence);
+    else if (message.type === 'joined' || message.type === 'denied') this.#delays.end(name);
     const denial = message.type === 'written' ? room?.denial : message.type === 'denied' && message;
     if (denial && denial.errorName === 'NotAllowed') {
       this.#host.cache.dropSpareOf(name);

@@ -10,6 +10,7 @@ import type { Opened } from '../storage/fenced-storage.ts';
 import { writeHead } from '../storage/format.ts';
 import type { RoomStorage } from '../storage/storage.ts';
 import { Checker } from './checker.ts';
+import { Delays } from './delays.ts';
 import { Outbox } from './outbox.ts';
 import type { Interest } from './part.ts';
 import { Recovery } from './recovery.ts';
@@ -60,6 +61,7 @@ export class RoomSession {
   readonly #recovery: Recovery;
   readonly #rooms: RoomTable;
   readonly #fronts = new Set<Front>();
+  readonly #delays = new Delays((message) => this.#broadcast(message));
   readonly #reportedAtMs = new Map<string, number>();
   #user: PublicUser | undefined;
   #connection: ConnectionStatus['connection'] = 'connecting';
@@ -108,10 +110,10 @@ export class RoomSession {
     const cache = (this.#cache = new Cache(opened, host, copyBytes));
     const report = (failure: Failure, room: string): void => this.#report(failure, room);
     const context = { clock, random, server, outbox, sender, cache, report };
-    this.#recovery = new Recovery(context);
+    this.#recovery = new Recovery(context, this.#delays);
     this.#whileOnline = [this.#recovery, sender, new Checker(context)];
     const onGone = (room: string): void => this.#recovery.doubt(room);
-    this.#rooms = new RoomTable({ ...context, onGone }, () => this.#user);
+    this.#rooms = new RoomTable({ ...context, onGone }, () => this.#user, this.#delays);
     server.wake();
   }
 
@@ -122,6 +124,7 @@ export class RoomSession {
       this.#fronts.add(front);
       front.messages.add(this.#status());
       front.messages.add(this.#outbox.all());
+      front.messages.add(this.#delays.all());
       this.#outbox.refresh('any');
     }
     return {
@@ -180,6 +183,7 @@ export class RoomSession {
         return interest && this.#rooms.remove(interest);
       }
       case 'stored':
+        if (message.isFull) this.#makeSpace();
         return this.#outbox.refresh(message.removed);
       case 'signal':
         return this.#rooms.get(message.room)?.signal(message.name, message.data, messages);
@@ -221,8 +225,15 @@ export class RoomSession {
     if (connection === this.#connection) return;
     this.#connection = connection;
     for (const each of this.#whileOnline) each.stop();
+    this.#delays.clear();
     this.#rooms.connectionChanged();
     if (connection === 'online') for (const each of this.#whileOnline) each.start();
+  }
+
+  /** Copies go first, because the server can send them again. */
+  #makeSpace(): void {
+    if (this.#cache.spare.size === 0) this.#outbox.makeSpace();
+    this.#cache.makeSpace();
   }
 
   #storageChanged(): void {

@@ -26,6 +26,8 @@ export class KeptWrites {
   readonly lanes: Map<string, KeptLane>;
   /** While it is set, the writes that were kept before this time are being removed. */
   expiryMs: number | undefined;
+  /** While it is set, half of the space is being freed. */
+  isCrowded = false;
   readonly #budgetBytes: number;
 
   constructor(lanes: readonly KeptLane[], budgetBytes: number) {
@@ -45,20 +47,21 @@ export class KeptWrites {
     transaction: StorageTransaction,
     writes: readonly Omit<KeptWrite, 'place'>[],
   ): Promise<() => void> {
-    const { expiryMs } = this;
-    if (writes.length === 0 && expiryMs === undefined) return () => {};
+    const { expiryMs, isCrowded } = this;
+    if (writes.length === 0 && expiryMs === undefined && !isCrowded) return () => {};
     const head = await headOf(transaction);
     const added = writes.map((write, at) => Object.assign(write, { place: head.next + at }));
     const next = head.next + added.length;
     let { first, bytes } = head;
     for (const write of added) bytes += bytesOf(write);
+    const bytesMax = isCrowded ? head.bytes / 2 : this.#budgetBytes;
     const removed: KeptWrite[] = [];
     const mayExpire = (): boolean => expiryMs !== undefined && first < head.first + EXPIRED_MAX;
-    for (; first < next && (bytes > this.#budgetBytes || mayExpire()); first++) {
+    for (; first < next && (bytes > bytesMax || mayExpire()); first++) {
       const oldest =
         added[first - head.next] ?? ((await transaction.get(KEPT, first)) as KeptWrite | undefined);
       if (oldest === undefined) continue;
-      if (bytes <= this.#budgetBytes && oldest.keptAtMs >= expiryMs!) break;
+      if (bytes <= bytesMax && oldest.keptAtMs >= expiryMs!) break;
       removed.push(oldest);
       bytes -= bytesOf(oldest);
     }
@@ -70,6 +73,7 @@ export class KeptWrites {
     const done = this.#change(transaction, changes);
     return () => {
       done();
+      if (isCrowded) this.isCrowded = false;
       if (isExpired) this.expiryMs = undefined;
     };
   }
