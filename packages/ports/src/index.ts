@@ -13,6 +13,7 @@ export * from './compression.ts';
  * when it first authenticates.
  */
 export type * from './cryptography.ts';
+export * from './listeners.ts';
 export type * from './local-broker.ts';
 export * from './logger.ts';
 export * from './long-timers.ts';

@@ -1,30 +1,23 @@
+import { listen, notify, subscribeOf } from '@odradek/ports';
+
+// oxlint-disable-next-line no-console -- the application has named no other place
+export const toConsole = (error: unknown): void => console.error(error);
+
 /** The listeners of one kind of change. */
 export class Listeners {
   readonly #all = new Set<() => void>();
 
   /** Returns a function that removes the listener. */
-  readonly add = (listener: () => void): (() => void) => {
-    const own = (): void => listener();
-    this.#all.add(own);
-    return () => void this.#all.delete(own);
-  };
+  readonly add = (listener: () => void): (() => void) => listen(this.#all, listener);
 
   /** One that throws must not keep the others from learning, for example, that the bus is closed. */
-  readonly call = (): void => {
-    for (const listener of [...this.#all])
-      try {
-        listener();
-      } catch (error) {
-        reportError(error);
-      }
-  };
+  readonly call = (): void => notify(this.#all, globalThis.reportError ?? toConsole);
 }
 
 /** A value that `compose` makes of others, as `useSyncExternalStore` of React expects it. */
 export class Composed<Snapshot> {
   readonly #compose: () => Snapshot;
   readonly #listeners = new Listeners();
-  readonly subscribe = this.#listeners.add;
   #snapshot: Snapshot | undefined;
 
   constructor(compose: () => Snapshot) {
@@ -32,6 +25,7 @@ export class Composed<Snapshot> {
   }
 
   readonly getSnapshot = (): Snapshot => (this.#snapshot ??= this.#compose());
+  readonly subscribe = subscribeOf(this.getSnapshot, this.#listeners.add);
 
   /** Calls the listeners only if the new snapshot differs. */
   readonly changed = (): void => {

@@ -1,4 +1,5 @@
-import type { Clock, TimerHandle } from '@odradek/ports';
+import { listen, notify, subscribeOf } from '@odradek/ports';
+import type { Clock, Subscribe, TimerHandle } from '@odradek/ports';
 import type { PublicUser, RefusedWrite, Room, Rows, Store } from '@odradek/rooms';
 import type { Awareness } from 'y-protocols/awareness';
 import * as Y from 'yjs';
@@ -38,6 +39,8 @@ export interface DocumentSnapshot {
  * @throws RangeError when the topic is not a result of `yjsTopic`
  */
 export class RoomProvider implements Store<DocumentSnapshot> {
+  /** @internal Keeps Vue from wrapping this in a proxy, which would lack the private fields. */
+  readonly __v_skip = true;
   readonly doc: Y.Doc;
   /** For editors. Others see it if the room's rules allow `presence`. */
   readonly awareness: Awareness;
@@ -103,11 +106,9 @@ export class RoomProvider implements Store<DocumentSnapshot> {
 
   readonly getSnapshot = (): DocumentSnapshot => this.#snapshot;
 
-  readonly subscribe = (listener: () => void): (() => void) => {
-    const own = (): void => listener();
-    this.#listeners.add(own);
-    return () => void this.#listeners.delete(own);
-  };
+  readonly subscribe: Subscribe<DocumentSnapshot> = subscribeOf(this.getSnapshot, (listener) =>
+    listen(this.#listeners, listener),
+  );
 
   /** Waits for `isReady`. Rejects with the snapshot's `error`. */
   ready(): Promise<void> {
@@ -323,7 +324,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     if (isReady === before.isReady && hasUnsent === before.hasUnsent && error === before.error)
       return;
     this.#snapshot = { isReady, hasUnsent, error };
-    for (const listener of [...this.#listeners]) listener();
+    notify(this.#listeners, (thrown) => this.#host.report(thrown));
   }
 
   #until(isDone: (snapshot: DocumentSnapshot) => boolean): Promise<void> {

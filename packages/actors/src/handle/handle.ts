@@ -21,6 +21,8 @@ interface Shown {
 }
 
 export class Handle {
+  /** @internal Keeps Vue from wrapping this in a proxy, which would lack the private fields. */
+  readonly __v_skip = true;
   readonly id: string;
   readonly sessionId: string;
   readonly #kind: Durable;
@@ -87,12 +89,13 @@ export class Handle {
   /** Only an observer with `complete` ends with the actor. The others go on, because it can be removed and created again. */
   readonly subscribe = (
     listener: Listener<AnyMachineSnapshot>,
-    onError?: (error: unknown) => void,
-    onComplete?: () => void,
+    ...others: [onError?: (error: unknown) => void, onComplete?: () => void]
   ): Subscription => {
-    const observer = toObserver(listener, onError, onComplete);
+    const observer = toObserver(listener, ...others);
     this.#observers.add(observer);
     this.#unwatch ??= this.#link.watch(() => this.#notify());
+    // Svelte's `$handle` and `get`. What its `derived` passes cannot be told from `onError`.
+    if (others.length === 1 && others[0] === undefined) observer.next?.(this.getSnapshot());
     const signal = new AbortSource();
     // What the handle knows may be old, and the same again would not be announced.
     if (observer.complete !== undefined && this.#isDone)

@@ -1,3 +1,4 @@
+import { subscribeOf } from '@odradek/ports';
 import type {
   Holding,
   Loading,
@@ -74,7 +75,10 @@ export function preloadedRows<V>(
 
 const constant = <Snapshot>(snapshot: Snapshot): Store<Snapshot> => ({
   getSnapshot: () => snapshot,
-  subscribe: () => () => {},
+  subscribe: subscribeOf(
+    () => snapshot,
+    () => () => {},
+  ),
 });
 
 /** Undefined if there is neither a room nor anything to show. */

@@ -39,6 +39,8 @@ const ROOMS_FIRST_MS = 3_000;
  * browser, so one tab can read what another tab sends. Topics are created on first use, with one partition.
  */
 export class TabBus extends LateBus {
+  /** @internal Keeps Vue from wrapping this in a proxy, which would lack the private fields. */
+  readonly __v_skip = true;
   /** The name that was passed to `openBus`. */
   readonly name: string;
   /** The name under which this user's data is stored. For the first user of a browser it is `name`. */

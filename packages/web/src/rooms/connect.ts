@@ -3,7 +3,8 @@ import { NoBrokerReachable } from '@odradek/client/client-errors';
 import { connectToRooms } from '@odradek/rooms/client';
 import type { RoomClient, RoomClientOptions } from '@odradek/rooms/client';
 import { createBrowserClock, createBrowserRandom } from '../host.ts';
-import { dialerOfRooms, roomsUrlOf, toConsole, watchNetwork } from './page-host.ts';
+import { toConsole } from '../listeners.ts';
+import { dialerOfRooms, roomsUrlOf, watchNetwork } from './page-host.ts';
 
 /** @param toBrokers - for a Kafka listener that a proxy serves under a path of its own */
 export async function connectInPage<Bus>(

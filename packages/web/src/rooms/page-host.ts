@@ -38,6 +38,3 @@ export function dialerOfRooms(
 /** Calls `wake` when the network is back, and when the user returns to the page. Returns a function that stops it. */
 export const watchNetwork = (wake: () => void): (() => void) =>
   onPageEvents(['online', 'offline', 'visibilitychange'], wake);
-
-// oxlint-disable-next-line no-console -- the application has named no other place
-export const toConsole = (error: unknown): void => console.error(error);

@@ -6,7 +6,7 @@ import { countUnsent, linkDirectly } from '@odradek/rooms/client';
 import type { SessionOptions } from '@odradek/rooms/client';
 import type { BusNetwork } from '../bus/bus-network.ts';
 import { createBrowserClock, createBrowserRandom } from '../host.ts';
-import { Composed } from '../listeners.ts';
+import { Composed, toConsole } from '../listeners.ts';
 import { watchPageCache } from '../tabs/page-cache.ts';
 import { within } from '../timing.ts';
 import { roomDatabaseOf, storageOfPage } from '../users/page-storage.ts';
@@ -14,7 +14,7 @@ import { hasDatabase } from '../users/register-database.ts';
 import type { Unsent, UserData } from '../users/user-data.ts';
 import { LastWrites } from './last-writes.ts';
 import type { OpenRoomsOptions, PageSnapshot, Rooms } from './page-api.ts';
-import { dialerOfRooms, roomsUrlOf, toConsole, watchNetwork } from './page-host.ts';
+import { dialerOfRooms, roomsUrlOf, watchNetwork } from './page-host.ts';
 import { RoomDatabase } from './room-database.ts';
 import { SharedSession } from './shared-session.ts';
 
@@ -34,6 +34,8 @@ export function countUnsentIn(name: string): Promise<Unsent> {
 }
 
 export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
+  /** @internal Keeps Vue from wrapping this in a proxy, which would lack the private fields. */
+  readonly __v_skip = true;
   readonly name: string;
   readonly front: RoomFront;
   readonly #status = new Composed(() => this.#compose());

@@ -1,3 +1,4 @@
+import { listen, notify, subscribeOf } from '@odradek/ports';
 import type { Clock } from '@odradek/ports';
 import type { PublicUser } from '../../wire/messages.ts';
 import type { Store } from '../api.ts';
@@ -27,23 +28,12 @@ export interface RoomContext {
 /** A component that is mounted again finds its store still there. */
 const LINGER_MS = 1_000;
 
-/** Calls each listener, whatever the others throw. */
-export function notify<Arguments extends unknown[]>(
-  listeners: Iterable<(...values: Arguments) => unknown>,
-  report: (error: unknown) => void,
-  ...values: Arguments
-): void {
-  for (const listener of [...listeners])
-    try {
-      const result = listener(...values);
-      if (result instanceof Promise) result.catch(report);
-    } catch (error) {
-      report(error);
-    }
-}
+export { notify };
 
 /** A store that wants something of the session only while it is held, and for a moment after. */
 export abstract class LazyStore<Snapshot> implements Store<Snapshot>, Activity {
+  /** @internal Keeps Vue from wrapping this in a proxy, which would lack the private fields. */
+  readonly __v_skip = true;
   readonly room: RoomContext;
   readonly #listeners = new Set<() => void>();
   readonly #holds = new Set<object>();
@@ -62,15 +52,14 @@ export abstract class LazyStore<Snapshot> implements Store<Snapshot>, Activity {
 
   readonly getSnapshot = (): Snapshot => this.snapshot();
 
-  readonly subscribe = (listener: () => void): (() => void) => {
-    const own = (): void => listener();
-    this.#listeners.add(own);
+  readonly subscribe = subscribeOf(this.getSnapshot, (listener) => {
+    const remove = listen(this.#listeners, listener);
     const release = this.hold();
     return () => {
-      this.#listeners.delete(own);
+      remove();
       release();
     };
-  };
+  });
 
   hold(): () => void {
     const hold = {};
