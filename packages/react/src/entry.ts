@@ -2,6 +2,14 @@
 export { useBus, useConnection, useUnsent } from './bus.ts';
 export type { OpenedBus, RoomsBus } from './bus.ts';
 export { useRefused } from './refused.ts';
-export { usePresence, useRoomStatus, useRow, useRows, useTimeline, useUnread } from './room.ts';
+export {
+  usePendingWrites,
+  usePresence,
+  useRoomStatus,
+  useRow,
+  useRows,
+  useTimeline,
+  useUnread,
+} from './room.ts';
 export type { RowsOptions, RowView, TimelineOptions, TimelineView } from './room.ts';
 export { useStore } from './store.ts';

@@ -11,12 +11,16 @@ import type {
   RowsSnapshot,
   Store,
   TimelineSnapshot,
+  WaitingWrite,
 } from '@odradek/rooms';
+import { pendingWrites } from '@odradek/rooms/client/pending-writes';
 import { preloadedRows, preloadedTimeline } from '@odradek/rooms/preload';
 import { useCallback, useEffect, useMemo } from 'react';
 import { useSelected, useStore } from './store.ts';
 
 const JOINING: RoomStatus = { state: 'joining', reason: undefined };
+const NOT_READY: Loading = { isReady: false, error: undefined };
+const NO_WRITES: readonly WaitingWrite[] = [];
 const NO_MESSAGES: TimelineSnapshot<never> = {
   messages: [],
   hasOlder: false,
@@ -102,7 +106,7 @@ export function useRows<V>(
   return usePreloaded(rows, preloaded, first, NO_ROWS);
 }
 
-/** One row. A change of another row renders nothing, and copies nothing. */
+/** One row. A change of another row renders nothing. */
 export function useRow<V>(
   room: Room | undefined,
   of: Holding<'rows', Readable<V>>,
@@ -110,11 +114,11 @@ export function useRow<V>(
 ): RowView<NonNullable<V>> {
   const rows = room?.rows(of);
   const row = useStore(rows && { subscribe: rows.subscribe, getSnapshot: () => rows.get(key) });
-  const { isReady, error } = useStore(
+  const loading = useStore<Loading, Loading>(
     rows && { subscribe: rows.subscribe, getSnapshot: () => rows.getLoading() },
-    NO_ROWS,
+    NOT_READY,
   );
-  return { row, isReady, error };
+  return { ...loading, row };
 }
 
 function usePreloaded<Snapshot>(
@@ -139,6 +143,13 @@ export function useUnread(
   of: Holding<'events', Readable<unknown>>,
 ): number {
   return useStore(room?.unread(of), 0);
+}
+
+/** The writes of a room, or of all rooms of a bus, that wait for the server, each with why it waits. */
+export function usePendingWrites(
+  of: Parameters<typeof pendingWrites>[0] | undefined,
+): readonly WaitingWrite[] {
+  return useStore(of && pendingWrites(of), NO_WRITES);
 }
 
 /** Whether the room is joined, or why not. */

@@ -34,6 +34,7 @@ export type {
 } from './app/index.ts';
 export type * from './client/api.ts';
 export { RoomError } from './client/errors.ts';
+export { pendingWrites } from './client/front/pending-writes.ts';
 export type {
   Caller,
   Mutation,

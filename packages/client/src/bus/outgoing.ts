@@ -33,6 +33,7 @@ export interface OutgoingMessage<K, V> {
 export function toRecord<K, V>(
   to: Topic<K, V, unknown, unknown> | string,
   { key, value, headers, timestampMs, partition }: OutgoingMessage<NoInfer<K>, NoInfer<V>>,
+  atOnce?: true,
 ): ProducerRecord | Promise<ProducerRecord> {
   const { name, key: keys, value: values, tombstones, keep, version = 1 } = asTopic<K, V>(to);
   // For a key, null and undefined mean the same. For a value only null means a tombstone.
@@ -49,8 +50,8 @@ export function toRecord<K, V>(
     ...(timestampMs !== undefined && { timestampMs }),
     ...(partition !== undefined && { partition }),
   };
-  const encodedKey = key == null ? null : keys.encode(key);
-  const encodedValue = value === null ? null : values.encode(value);
+  const encodedKey = key == null ? null : keys.encode(key, atOnce);
+  const encodedValue = value === null ? null : values.encode(value, atOnce);
   return encodedKey instanceof Promise || encodedValue instanceof Promise
     ? Promise.all([encodedKey, encodedValue]).then((both) => ({
         key: both[0],

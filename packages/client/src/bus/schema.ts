@@ -3,6 +3,7 @@
  * such as zod, valibot and arktype. Only the parts of the interface that the client uses are declared here.
  */
 import { SchemaMismatch } from '../errors/client-errors.ts';
+import { whenKnown, type MaybePromise } from './maybe-promise.ts';
 
 /** A schema of zod, valibot, arktype or any other library with Standard Schema. */
 export interface StandardSchema<In = unknown, Out = In> {
@@ -31,12 +32,14 @@ export const isSchema = (value: unknown): value is StandardSchema =>
   '~standard' in value;
 
 /** Returns the value as the schema returns it. Throws `SchemaMismatch` with the first issues. */
-export async function validated(
+export const validated = (
   schema: StandardSchema,
   value: unknown,
   subject: string,
-): Promise<unknown> {
-  const result = await schema['~standard'].validate(value);
+): MaybePromise<unknown> =>
+  whenKnown(schema['~standard'].validate(value), (result) => valueIn(result, subject));
+
+function valueIn(result: SchemaResult<unknown>, subject: string): unknown {
   if (result.issues === undefined) return result.value;
   const shown = result.issues.slice(0, ISSUES_SHOWN_MAX).map(describe).join('; ');
   const more = result.issues.length - ISSUES_SHOWN_MAX;

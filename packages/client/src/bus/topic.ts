@@ -3,6 +3,7 @@
  * declaration can also contain topic settings, which apply if the client creates the topic.
  */
 import { SchemaMismatch, asError } from '../errors/client-errors.ts';
+import type { MaybePromise } from './maybe-promise.ts';
 import { isSchema, validated } from './schema.ts';
 import type { StandardSchema } from './schema.ts';
 import { serdes } from './serde.ts';
@@ -106,8 +107,9 @@ export interface TypedTopicOptions extends TopicSettings, Versions {
 
 /** Converts keys or values between bytes and the types of the program. */
 export interface Codec<In, Out> {
-  encode(value: In): Promise<Uint8Array> | Uint8Array;
-  decode(bytes: Uint8Array): Promise<Out> | Out;
+  /** A codec with a schema returns promises. If `atOnce` is true, it does so only if the schema is asynchronous. */
+  encode(value: In, atOnce?: unknown): Promise<Uint8Array> | Uint8Array;
+  decode(bytes: Uint8Array, atOnce?: unknown): Promise<Out> | Out;
   /** The built-in serde that makes the bytes, and whether a schema checks them. Undefined for a codec of your own. */
   readonly format?: { readonly serde: SerdeName | undefined; readonly hasSchema: boolean };
   /** The two steps of `decode`, for a reader that cannot wait for a promise. */
@@ -229,14 +231,14 @@ function codecOf(format: Format, subject: string): Codec<unknown, unknown> {
   const serde = (typeof chosen === 'string' ? serdes[chosen] : chosen) as Serde<unknown>;
   const serialize = (value: unknown): Uint8Array =>
     withMismatch(subject, 'sent', () => serde.serialize(value));
-  const validate = schema && ((value: unknown) => validated(schema, value, subject));
-  const decode = (bytes: Uint8Array): unknown => {
-    const value = withMismatch(subject, 'read', () => serde.deserialize(bytes));
-    return validate === undefined ? value : validate(value);
-  };
+  const deserialize = (bytes: Uint8Array): unknown =>
+    withMismatch(subject, 'read', () => serde.deserialize(bytes));
+  const validate = (value: unknown): unknown => validated(schema!, value, subject);
+  const decode = (bytes: Uint8Array): unknown => validate(deserialize(bytes));
+  const encode = (value: unknown) => storedForm(value, { validate, serialize, decode });
   return {
-    encode: validate ? (value) => storedForm(value, { validate, serialize, decode }) : serialize,
-    decode,
+    encode: schema ? (value, atOnce) => called(encode, value, atOnce) : serialize,
+    decode: schema ? (bytes, atOnce) => called(validate, deserialize(bytes), atOnce) : deserialize,
     serde,
     schema,
     format: {
@@ -245,6 +247,16 @@ function codecOf(format: Format, subject: string): Codec<unknown, unknown> {
     },
   };
 }
+
+const promised = async <T>(work: (value: unknown) => MaybePromise<T>, value: unknown): Promise<T> =>
+  work(value);
+
+/** `map` passes an index for `atOnce`. */
+const called = <T>(
+  work: (value: unknown) => MaybePromise<T>,
+  value: unknown,
+  atOnce: unknown,
+): MaybePromise<T> => (atOnce === true ? work(value) : promised(work, value));
 
 function serdeOf(format: Format): SerdeName | Serde<never, unknown> {
   if (typeof format === 'string') return format;

@@ -20,6 +20,7 @@ export type {
 } from '../mutations/api.ts';
 export { mutation } from '../mutations/mutation.ts';
 export type { Preloaded } from '../preload/format.ts';
+export { pendingWrites } from '../client/front/pending-writes.ts';
 export { preloadedRows, preloadedTimeline } from '../preload/stores.ts';
 export type {
   AuthoredRow,

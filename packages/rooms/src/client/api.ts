@@ -1,6 +1,6 @@
 /** What a page can do with rooms. `openBus` and `connect` both offer it. */
 import type { OutgoingMessage, Topic, WaitOptions } from '@odradek/client';
-import type { AbortSignalLike } from '@odradek/ports';
+import type { AbortSignalLike, Subscribe } from '@odradek/ports';
 import type { Mutation } from '../mutations/api.ts';
 import type { Content } from '../records/room-record.ts';
 import type { PublicUser } from '../wire/messages.ts';
@@ -12,6 +12,16 @@ import type { PublicUser } from '../wire/messages.ts';
 export interface Store<Snapshot> {
   readonly getSnapshot: () => Snapshot;
   readonly subscribe: (listener: () => void) => () => void;
+}
+
+/** A store of rooms. It is also a store of Svelte 5, and can be kept in a `ref` of Vue. */
+export interface LiveStore<Snapshot> extends Store<Snapshot> {
+  readonly subscribe: Subscribe<Snapshot>;
+}
+
+/** The result of `debugLog` of `odradek/debug`. */
+export interface DebugLog {
+  readonly isDebugLog: true;
 }
 
 /** A result of `topic()`, or the name of a topic with JSON values. */
@@ -67,8 +77,36 @@ export interface PendingWrite<V = unknown>
     RoomWrite,
     Pick<RefusedWrite<V>, 'room' | 'topic' | 'key' | 'mutation' | 'value' | 'record'> {}
 
+/** Why a write has not been answered yet. */
+export interface Wait {
+  /** 'resume': the client is `stalled`. 'server': the server holds the write back, for example for its rate. */
+  readonly waitsFor:
+    | 'storage'
+    | 'connection'
+    | 'login'
+    | 'resume'
+    | 'server'
+    | 'earlier write'
+    | 'answer';
+  readonly reason: string;
+}
+
+/** An item of the store `pendingWrites`. */
+export interface WaitingWrite<V = unknown> extends PendingWrite<V>, Wait {}
+
+/** What the page expects of a call. It is 'unknown' if the function has thrown, or the device has never had the rows. */
+export type Prediction<Result> =
+  | { readonly state: 'accepted'; readonly value: Result }
+  | Extract<WriteOutcome, { state: 'refused' }>
+  | { readonly state: 'unknown'; readonly reason: string };
+
 /** The call of a mutation that is stored in the outbox. */
 export interface RoomCall<Result> extends RoomWrite {
+  /**
+   * What the mutation gives on the page's rows, also offline, or the server's verdict once there is one. It loads the rows
+   * if nothing shows them. A call whose prediction is refused is still sent, unless it is cancelled.
+   */
+  predicted(options?: WaitOptions): Promise<Prediction<Result>>;
   /** Waits for the server. `value` is what the mutation has returned there. */
   settled(
     options?: WaitOptions,
@@ -129,7 +167,7 @@ export interface TimelineSnapshot<V> extends Loading {
  * The last events of a topic in a room. A new event pushes out the oldest. After `loadOlder` the timeline first grows
  * by 1,000 events, so that nothing vanishes while somebody reads.
  */
-export interface Timeline<V> extends Store<TimelineSnapshot<V>> {
+export interface Timeline<V> extends LiveStore<TimelineSnapshot<V>> {
   /** Adds up to `count` older messages, from the local copy or the server. Rejects if neither can be asked. */
   loadOlder(count?: number): Promise<void>;
 }
@@ -145,26 +183,26 @@ export interface ReplayChange<V> extends Loading {
 }
 
 export interface RowsSnapshot<V> extends Loading {
-  /** By key, with the pending changes of this browser. */
+  /** By key, with the pending changes of this browser. It never changes. To clone it, use `new Map(rows)`. */
   readonly rows: ReadonlyMap<string, RoomMessage<V>>;
 }
 
 /** The rows of a topic with `keep: 'latest'` in a room. */
-export interface Rows<V> extends Store<RowsSnapshot<V>> {
-  /** One row. Unlike `getSnapshot`, this copies nothing. */
+export interface Rows<V> extends LiveStore<RowsSnapshot<V>> {
+  /** One row of the snapshot. */
   get(key: string): RoomMessage<V> | undefined;
-  /** `isReady` and `error` of the snapshot, without the copy of the rows. */
+  /** The snapshot without its rows. It stays the same object when only rows change. */
   getLoading(): Loading;
   /** Whether the row has writes that have not come back from the server, also if they delete it. */
   isPending(key: string): boolean;
   /** The offset at which the server itself has last deleted the room or one of its rows, as far as is known, or -1. */
   deletedAt(): number;
-  /** As `subscribe`, with the keys that have changed. There are none if only `isReady` or `error` has. */
+  /** As `subscribe`, with the keys that have changed, which may be none. It hears of a write just after the call, not within it. */
   onChange(listener: (keys: readonly string[]) => void): () => void;
 }
 
 /** The number of events that others have written since the user last read the room, on any device. At most 9,999. */
-export interface Unread extends Store<number> {
+export interface Unread extends LiveStore<number> {
   /** Marks everything as read that this browser knows of, or everything up to an offset. Also works offline. */
   readonly markRead: (offset?: number) => void;
 }
@@ -180,7 +218,7 @@ export interface Member<State = unknown> {
 }
 
 /** Who is in a room. The list is empty while the server cannot be reached. */
-export interface Presence<State = unknown> extends Store<readonly Member<State>[]> {
+export interface Presence<State = unknown> extends LiveStore<readonly Member<State>[]> {
   /** Shows this user in the room, with a small state, also after each reconnect. */
   set(state: State): void;
   /** Adds a field to the state, which `set` and `clear` leave alone. Undefined removes it. The state must be an object. */
@@ -210,7 +248,7 @@ export interface FollowOptions extends WaitOptions {
 }
 
 /** A named slice of the app's topics. Calls with the same arguments return the same store, so they fit into a render. */
-export interface Room extends Store<RoomStatus> {
+export interface Room extends LiveStore<RoomStatus> {
   readonly name: string;
   /** Writes a row, or an event with a key, exactly once and in order, now or when the server can be reached. */
   publish<V>(
@@ -304,7 +342,7 @@ export interface RoomsSnapshot extends ConnectionStatus {
 }
 
 /** A client of a room server. `connect` returns one for an address with a path. */
-export interface RoomClient extends Store<RoomsSnapshot>, AsyncDisposable {
+export interface RoomClient extends LiveStore<RoomsSnapshot>, AsyncDisposable {
   /** Whom the server has welcomed. */
   readonly user: PublicUser;
   /**
@@ -344,6 +382,8 @@ export type RoomClientOptions = (
    * 'auto' in a page, and 'websocket' in Node.
    */
   readonly transport?: 'auto' | 'websocket' | 'http';
+  /** Logs frames and decisions: the result of `debugLog()` of `odradek/debug`. */
+  readonly debug?: DebugLog | undefined;
   /** Gives up connecting, and later closes the client. */
   readonly signal?: AbortSignalLike;
   /** How long `close` waits for pending writes, in milliseconds. 30,000 by default. */

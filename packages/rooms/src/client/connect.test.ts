@@ -85,6 +85,7 @@ it.each(['written first', 'records first'])('replaces a pending message: %s', as
   await wait();
   const { id } = server.all('follow')[0]!;
   server.say({ type: 'live', id, hasOlder: false });
+  await wait();
   const write = await client.room('a').publish('messages', { value: 1 });
   await wait();
   const steps = [

@@ -5,6 +5,7 @@ import type { RoomContext } from '../client/front/lazy-store.ts';
 import { encodeContent } from '../wire/records.ts';
 import type { Mutation, MutationOptions } from './api.ts';
 import { NAME_PATTERN, contentOfCall } from './call.ts';
+import { predicted } from './predicted.ts';
 import { CallPredictor } from './predictor.ts';
 
 const OPTIONS = ['topic', 'args', 'run', 'version', 'migrate'];
@@ -69,5 +70,5 @@ function register(described: Mutation): void {
   const mutations = (topic.mutations ?? new Map()).set(described.name, described);
   const predictorFor = (room: RoomContext): CallPredictor =>
     new CallPredictor(topic, mutations, room);
-  Object.assign(topic, { mutations, predictorFor });
+  Object.assign(topic, { mutations, predictorFor, predicted });
 }

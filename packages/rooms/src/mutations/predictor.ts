@@ -1,38 +1,30 @@
-/** Turns the unconfirmed calls of one view into the writes that they would make on top of the rows that it has. */
+/** Runs the unconfirmed calls of one view on the rows that it has. */
 import { messageOf } from '@odradek/client/client-errors';
-import { versionOf, withVersion, type Valued } from '@odradek/client/versions';
+import { versionOf, withVersion } from '@odradek/client/versions';
+import type { Prediction } from '../client/api.ts';
 import { RoomError } from '../client/errors.ts';
 import type { RoomContext } from '../client/front/lazy-store.ts';
-import { contentOf, type PredictedWrite, type Predictor } from '../client/front/messages.ts';
-import { applied } from '../client/front/row-writes.ts';
-import type { StoredWrite } from '../client/storage/format.ts';
-import { encodeContent } from '../wire/records.ts';
+import type { Predictor } from '../client/front/messages.ts';
+import type { CopiedRecord } from '../client/storage/format.ts';
+import type { OrderedMap } from '../client/store/ordered-map.ts';
+import type { Below, Layer, Records } from '../client/store/overlay.ts';
 import type { Mutation } from './api.ts';
 import { argumentsOf, callOf } from './call.ts';
-import { runDraft, type StoredRows } from './draft.ts';
-import { PredictedRows } from './predicted-rows.ts';
+import { runDraft, type DraftRefused, type Drafted } from './draft.ts';
 
-/** The view shows no change while a prediction runs. */
+/** The view shows no change of others while a prediction runs. */
 const TIMEOUT_MS = 5000;
 
-/** It holds for as long as the rows that it has read are the same. */
-interface Prediction {
-  readonly read: Map<string, Valued | undefined>;
-  /** The number of rows, if it has listed them. */
-  listedCount: number | undefined;
-  readonly rows: Map<string, Valued>;
-  readonly writes: PredictedWrite[];
-  /** What the function has thrown, now or for earlier rows. */
-  failure: unknown;
-  isReported: boolean;
-}
+/** The last run of each call. */
+export const predictions = /*@__PURE__*/ new WeakMap<Layer, Prediction<unknown>>();
 
 export class CallPredictor implements Predictor {
   readonly #topic: Mutation['topic'];
   readonly #mutations: ReadonlyMap<string, Mutation>;
   readonly #room: RoomContext;
-  /** By sequence number. */
-  #known = new Map<number, Prediction>();
+  /** What functions have thrown in their last run, if that is not reported yet. */
+  readonly #failures = new Map<Layer, unknown>();
+  readonly #reported = new WeakSet<Layer>();
 
   constructor(
     topic: Mutation['topic'],
@@ -44,90 +36,55 @@ export class CallPredictor implements Predictor {
     this.#room = room;
   }
 
-  async expand(
-    confirmed: ReadonlyMap<string, Valued>,
-    unconfirmed: readonly StoredWrite[],
-    isReady: boolean,
-  ): Promise<PredictedWrite[]> {
-    const rows = new PredictedRows(confirmed);
-    const writes: PredictedWrite[] = [];
-    const known = this.#known;
-    this.#known = new Map();
-    for (const write of unconfirmed) {
-      const { key, sequence, removed } = write;
-      if (key !== null) {
-        rows.put(key, applied<Valued>(this.#topic, rows.get(key), contentOf(write), removed));
-        writes.push(write);
-        continue;
-      }
-      let prediction = known.get(sequence);
-      if (prediction === undefined || !holds(prediction, rows))
-        prediction = await this.#predict(write, rows, prediction?.isReported ?? false);
-      this.#known.set(sequence, prediction);
-      for (const [changed, row] of prediction.rows) rows.put(changed, row);
-      writes.push(...prediction.writes);
-      // Before the rows are there, a function may well miss one.
-      if (isReady) this.#report(prediction);
+  /** A call that is refused, or that this page does not know, changes nothing. */
+  async run(layer: Layer, call: CopiedRecord, below: Below): Promise<Records> {
+    const verdict = await this.#verdictOf(call, below).catch((cause: unknown): DraftRefused => ({
+      errorName: 'MutationFailed',
+      reason: '',
+      cause,
+    }));
+    const rows: Records = new Map();
+    this.#failures.delete(layer);
+    if (verdict === undefined) return rows;
+    if ('changes' in verdict) {
+      const headers = withVersion([], this.#topic.version ?? 1);
+      for (const [key, value] of verdict.changes)
+        rows.set(key, value ? { ...call, key, value, headers } : undefined);
+      predictions.set(layer, { state: 'accepted', value: verdict.result });
+    } else if (verdict.cause === undefined) {
+      const { errorName, reason } = verdict;
+      predictions.set(layer, { state: 'refused', errorName, reason });
+    } else {
+      predictions.set(layer, { state: 'unknown', reason: messageOf(verdict.cause) });
+      if (!this.#reported.has(layer)) this.#failures.set(layer, verdict.cause);
     }
-    return writes;
+    return rows;
   }
 
-  /** A call that is refused, or that this page does not know, changes nothing. */
-  async #predict(
-    write: StoredWrite,
-    rows: PredictedRows,
-    isReported: boolean,
-  ): Promise<Prediction> {
-    const prediction: Prediction = {
-      ...{ read: new Map(), listedCount: undefined, rows: new Map(), writes: [] },
-      ...{ failure: undefined, isReported },
-    };
-    const content = contentOf(write);
-    const call = callOf(content);
+  reportFailures(layers: OrderedMap<number, Layer>): void {
+    for (const [layer, cause] of this.#failures) {
+      if (layers.get(layer.write.sequence) !== layer) continue;
+      this.#reported.add(layer);
+      const reason = `a call has no prediction, and is sent all the same: ${messageOf(cause)}`;
+      const error = new RoomError({ errorName: 'MutationFailed', reason }, this.#room.name);
+      this.#room.report(Object.assign(error, { cause }));
+    }
+    this.#failures.clear();
+  }
+
+  async #verdictOf(
+    record: CopiedRecord,
+    below: Below,
+  ): Promise<Drafted | DraftRefused | undefined> {
+    const call = callOf(record);
     const mutation = call && this.#mutations.get(call.name);
     const { version = 1 } = this.#topic;
-    if (!mutation || call.version > (mutation.args.version ?? 1) || versionOf(content) > version)
-      return prediction;
-    const { room, timestampMs } = write;
+    if (!mutation || call.version > (mutation.args.version ?? 1) || versionOf(record) > version)
+      return undefined;
+    const { name: room, clock, report } = this.#room;
     const user = this.#room.user() ?? { id: '' };
-    try {
-      const context = { user, room, params: {}, isServer: false, timestampMs };
-      const stored: StoredRows = {
-        get: (key) => prediction.read.set(key, rows.get(key)).get(key),
-        all() {
-          const all = rows.all();
-          for (const [key, row] of all) prediction.read.set(key, row);
-          prediction.listedCount = all.size;
-          return all;
-        },
-      };
-      const host = { clock: this.#room.clock, timeoutMs: TIMEOUT_MS, onLateUse: this.#room.report };
-      const args = await argumentsOf(mutation, call);
-      const verdict = await runDraft(mutation, args, context, stored, host);
-      if ('reason' in verdict) return Object.assign(prediction, { failure: verdict.cause });
-      const headers = withVersion([], version);
-      for (const [key, value] of verdict.changes) {
-        prediction.rows.set(key, { value, headers });
-        const body = encodeContent({ key, value, headers });
-        prediction.writes.push({ ...write, key, body, prediction });
-      }
-    } catch (error) {
-      prediction.failure = error;
-    }
-    return prediction;
+    const context = { user, room, params: {}, isServer: false, timestampMs: record.timestampMs };
+    const host = { clock, timeoutMs: TIMEOUT_MS, onLateUse: report };
+    return runDraft(mutation, await argumentsOf(mutation, call), context, below, host);
   }
-
-  #report(prediction: Prediction): void {
-    const { failure: cause, isReported } = prediction;
-    if (cause === undefined || isReported) return;
-    prediction.isReported = true;
-    const reason = `a call has no prediction, and is sent all the same: ${messageOf(cause)}`;
-    const error = new RoomError({ errorName: 'MutationFailed', reason }, this.#room.name);
-    this.#room.report(Object.assign(error, { cause }));
-  }
-}
-
-function holds({ read, listedCount }: Prediction, rows: PredictedRows): boolean {
-  for (const [key, row] of read) if (rows.get(key) !== row) return false;
-  return (listedCount ?? rows.size) === rows.size;
 }

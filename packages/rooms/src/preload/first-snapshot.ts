@@ -10,6 +10,7 @@ import type { Preloaded, PreloadedRecord } from './format.ts';
 export interface Beginning {
   readonly records: readonly PreloadedRecord[];
   readonly hasOlder: boolean;
+  readonly completeAtMs: number | undefined;
 }
 
 const READY = { isReady: true, error: undefined };
@@ -22,24 +23,28 @@ export const isOf = (preloaded: Preloaded, kind: Preloaded['kind'], topic: AnyTo
   preloaded.kind === kind &&
   preloaded.topic === topic.name;
 
-export const beginningOf = ({ records, hasOlder }: Preloaded, last: number): Beginning => ({
+export const beginningOf = ({ records, hasOlder, atMs }: Preloaded, last: number): Beginning => ({
   records: records.slice(-last).map(unpacked),
   hasOlder: hasOlder || records.length > last,
+  completeAtMs: atMs,
 });
 
 /** Undefined if the topic's schema is asynchronous. */
 export function firstTimeline<V>(
   topic: AnyTopic,
-  { records, hasOlder }: Beginning,
+  { records, hasOlder, completeAtMs }: Beginning,
 ): TimelineSnapshot<V> | undefined {
   const messages = messagesOf<V>(topic, records, (it) => `${it.offset}@${it.timestampMs}`);
-  return messages && { ...READY, messages, hasOlder };
+  return messages && { ...READY, completeAtMs, messages, hasOlder };
 }
 
 /** Undefined if the topic's schema is asynchronous. */
-export function firstRows<V>(topic: AnyTopic, { records }: Beginning): RowsSnapshot<V> | undefined {
+export function firstRows<V>(
+  topic: AnyTopic,
+  { records, completeAtMs }: Beginning,
+): RowsSnapshot<V> | undefined {
   const rows = messagesOf<V>(topic, records, ({ key }) => key!);
-  return rows && { ...READY, rows: new Map(rows.map((row) => [row.id, row])) };
+  return rows && { ...READY, completeAtMs, rows: new Map(rows.map((row) => [row.id, row])) };
 }
 
 function messagesOf<V>(
@@ -69,11 +74,8 @@ function decoded(
   if (record.value === null) return tombstones ? { value: null } : undefined;
   try {
     const bytes = lifted(topic, record).value!;
-    const { serde, schema } = codec;
-    const value = serde && schema ? serde.deserialize(bytes) : codec.decode(bytes);
-    if (value instanceof Promise) return value;
-    const result = schema?.['~standard'].validate(value) ?? { value };
-    return result instanceof Promise || result.issues === undefined ? result : undefined;
+    const value = codec.decode(bytes, true);
+    return value instanceof Promise ? value : { value };
   } catch {
     return undefined;
   }

@@ -13,6 +13,8 @@ export interface Preloaded {
   readonly topic: string;
   readonly last: number;
   readonly hasOlder: boolean;
+  /** When they were read, by the server's clock. */
+  readonly atMs?: number;
   /** Set if events of the room were edited or removed. A page's copy may lack that, so these records replace it. */
   readonly hasChanges?: boolean;
   readonly records: readonly (readonly [

@@ -1,11 +1,12 @@
 /** A store that begins with preloaded records. It imports only types from the client, so other pages do not load it. */
+import { subscribeOf } from '@odradek/ports';
 import type { Loading, Room, Store } from '../client/api.ts';
 import type { View } from '../client/front/view.ts';
 import type { Beginning } from './first-snapshot.ts';
 import { unescaped } from './format.ts';
 import type { Preloaded } from './format.ts';
 
-const NOTHING: Beginning = { records: [], hasOlder: false };
+const NOTHING: Beginning = { records: [], hasOlder: false, completeAtMs: undefined };
 
 export interface Start<Snapshot> extends Beginning {
   readonly preloaded: Preloaded;
@@ -13,6 +14,8 @@ export interface Start<Snapshot> extends Beginning {
 }
 
 export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot> {
+  /** @internal As in `LazyStore`. */
+  readonly __v_skip = true;
   start: Start<Snapshot>;
   /** Nobody else has it, so no other store shows records that the server has not confirmed to this page. */
   readonly view: View<unknown, Snapshot>;
@@ -40,7 +43,7 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
     return this.#shown[1];
   };
 
-  readonly subscribe = (listener: () => void): (() => void) => {
+  readonly subscribe = subscribeOf(this.getSnapshot, (listener) => {
     if (!this.isActive) this.#begin();
     const ends = [this.view.subscribe(listener)];
     // Without the option `user`, a page learns later who its user is.
@@ -48,7 +51,7 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
     return () => {
       for (const end of ends) end();
     };
-  };
+  });
 
   #begin(): void {
     const { view, start } = this;
@@ -69,13 +72,20 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
     this.view.wanted?.refresh();
   }
 
-  #show({ records, hasOlder }: Beginning): void {
+  #show({ records, hasOlder, completeAtMs }: Beginning): void {
     const { view } = this;
     const { writer = '' } = view.room.mirror;
     const lastOffset = records.at(-1)?.offset ?? -1;
     const ownSequence = records.findLast(({ origin }) => origin?.[0] === writer)?.origin![1] ?? 0;
     const change = { isFirst: true, records, hasOlder, lastOffset, writer, ownSequence };
-    view.update({ change, isReady: false, failure: undefined, count: 0, fill: 'loading' });
+    view.update({
+      change,
+      completeAtMs,
+      isReady: false,
+      failure: undefined,
+      count: 0,
+      fill: 'loading',
+    });
     const { user, hasChanges } = this.start.preloaded;
     if (records.length > 0) view.seed = { user: unescaped(user), records, hasOlder, hasChanges };
   }

@@ -1,5 +1,6 @@
 /** Waiting for a change or a time, in a way that leaves no timer behind when the server or a connection ends. */
 import { ClientClosed } from '@odradek/client';
+import { isThenable, type MaybePromise } from '@odradek/client/maybe-promise';
 import { backoffMs, type Clock, type Random } from '@odradek/ports';
 
 /** Wakes those who wait for some state to change. After `close`, waiting rejects with `ClientClosed`. */
@@ -60,8 +61,7 @@ export const fraction = (random: Random): number => random.uint32() / 2 ** 32;
 export const retryPauseMs = (random: Random, failures: number, maxMs: number): number =>
   backoffMs({ firstMs: 50, maxMs, jitter: 0.25 }, failures, random);
 
-export const isThenable = <T>(value: T | PromiseLike<T>): value is PromiseLike<T> =>
-  typeof (value as Partial<PromiseLike<T>> | undefined)?.then === 'function';
+export { isThenable, type MaybePromise };
 
 export class Late extends Error {}
 
@@ -74,9 +74,6 @@ export const inTime = <T>(clock: Clock, timeoutMs: number, answer: PromiseLike<T
       .then(resolve, reject)
       .finally(() => clock.clearTimeout(timer));
   });
-
-/** A value that needs a promise only if it is not known at once. A function that returns one may also throw at once. */
-export type MaybePromise<T> = T | Promise<T>;
 
 /** `state` spares the caller a closure. */
 export const andThen = <T, State, Next>(

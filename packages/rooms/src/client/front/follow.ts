@@ -34,6 +34,8 @@ export function lastOf({ from = 'latest' }: FollowOptions): number | undefined {
 
 /** One loop over the records of a room. It alone knows its position, so it outlives connections and sessions. */
 export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, Activity {
+  /** @internal As in `LazyStore`. */
+  readonly __v_skip = true;
   readonly #room: RoomContext;
   readonly #topic: AnyTopic;
   readonly #options: FollowOptions;

@@ -1,12 +1,11 @@
 /** A front is what the application calls. It works with one session after the other, and stores writes without any. */
 import type { WaitOptions } from '@odradek/client';
 import { asTopic } from '@odradek/client/outgoing';
-import type { Clock } from '@odradek/ports';
+import { listen, notify, subscribeOf } from '@odradek/ports';
 import { problemOfRoom } from '../../records/keys.ts';
 import type { ConnectionStatus, RefusedWrite, Room, RoomsSnapshot, Store } from '../api.ts';
 import { RoomError } from '../errors.ts';
 import type { LinkEnd, ToFront, ToSession } from '../link.ts';
-import { notify } from './lazy-store.ts';
 import type { AnyTopic } from './messages.ts';
 import { OutboxMirror } from './outbox-mirror.ts';
 import { Publisher } from './publisher.ts';
@@ -17,7 +16,6 @@ import type { FrontContext } from './room.ts';
 import { Wants } from './wants.ts';
 
 export interface FrontOptions extends PublisherOptions {
-  readonly clock: Clock;
   /** Gets the errors that no call can reject with. */
   readonly onError: (error: unknown) => void;
 }
@@ -58,6 +56,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
     const refusals: Refusals = new Refusals({ clock, mirror, publisher, report, topicOf });
     this.#context = {
       ...{ clock, wants, mirror, publisher, refusals, report },
+      status: () => this.#status,
       user: () => this.#status.user,
       outdated: (reason) => {
         if (this.#outdated !== undefined) return;
@@ -103,11 +102,9 @@ export class RoomFront implements Store<RoomsSnapshot> {
 
   readonly getSnapshot = (): RoomsSnapshot => this.#snapshot;
 
-  readonly subscribe = (listener: () => void): (() => void) => {
-    const own = (): void => listener();
-    this.#listeners.add(own);
-    return () => void this.#listeners.delete(own);
-  };
+  readonly subscribe = subscribeOf(this.getSnapshot, (listener) =>
+    listen(this.#listeners, listener),
+  );
 
   onRefused(listener: (write: RefusedWrite) => void): () => void {
     return this.#context.refusals.listen(undefined, listener);
@@ -145,6 +142,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
   #detach(): void {
     this.#link = undefined;
     this.#context.wants.detach();
+    this.#context.mirror.delays = [];
     if (this.#status.connection !== 'online') return;
     this.#status = { ...this.#status, connection: 'connecting' };
     this.#changed();
@@ -158,6 +156,9 @@ export class RoomFront implements Store<RoomsSnapshot> {
         return this.#changed();
       case 'writes':
         return this.#context.mirror.apply(message);
+      case 'delays':
+        this.#context.mirror.delays = message.delays;
+        return this.#changed();
       case 'update':
         return this.#context.wants.update(message.id, message.update);
       case 'error':
@@ -180,6 +181,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
   #changed(): void {
     const [before, status, counts] = [this.#snapshot, this.#status, this.#context.mirror.counts()];
     const outdated = this.#outdated;
+    this.#context.mirror.lanes.tellListeners();
     if (hasAll(before, counts) && hasAll(before, status) && before.outdated === outdated) return;
     // A spread of two objects costs several times as much, and this runs for each write.
     this.#snapshot = Object.assign({ outdated }, status, counts);

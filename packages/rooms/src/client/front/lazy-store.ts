@@ -1,7 +1,7 @@
 import { listen, notify, subscribeOf } from '@odradek/ports';
 import type { Clock } from '@odradek/ports';
 import type { PublicUser } from '../../wire/messages.ts';
-import type { Store } from '../api.ts';
+import type { ConnectionStatus, Store } from '../api.ts';
 import { Timer } from '../timer.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
 import type { Wants } from './wants.ts';
@@ -18,6 +18,7 @@ export interface RoomContext {
   readonly wants: Wants;
   readonly mirror: OutboxMirror;
   user(): PublicUser | undefined;
+  status(): ConnectionStatus;
   report(error: unknown): void;
   outdated(reason: string): void;
   /** Returns false if the client is closed. */
@@ -27,8 +28,6 @@ export interface RoomContext {
 
 /** A component that is mounted again finds its store still there. */
 const LINGER_MS = 1_000;
-
-export { notify };
 
 /** A store that wants something of the session only while it is held, and for a moment after. */
 export abstract class LazyStore<Snapshot> implements Store<Snapshot>, Activity {

@@ -1,6 +1,7 @@
 /** Converts between the application's messages and the bytes of records. */
-import type { OutgoingMessage, Topic } from '@odradek/client';
+import type { OutgoingMessage, Topic, WaitOptions } from '@odradek/client';
 import { SchemaMismatch, messageOf } from '@odradek/client/client-errors';
+import { whenKnown, type MaybePromise } from '@odradek/client/maybe-promise';
 import { toRecord } from '@odradek/client/outgoing';
 import { serdes } from '@odradek/client/serdes';
 import { VERSION_HEADER, lifted, versionOf, withVersion } from '@odradek/client/versions';
@@ -10,29 +11,30 @@ import { RESERVED_HEADERS, problemOfKey } from '../../records/keys.ts';
 import { joinFields } from '../../records/patch.ts';
 import type { Content, RoomRecord } from '../../records/room-record.ts';
 import { decodeRecords, encodeContent } from '../../wire/records.ts';
-import type { RoomMessage } from '../api.ts';
+import type { Prediction, RoomMessage, RoomWrite, Rows } from '../api.ts';
 import type { CopiedRecord, NewWrite, StoredWrite } from '../storage/format.ts';
+import type { OrderedMap } from '../store/ordered-map.ts';
+import type { Below, Layer, Records } from '../store/overlay.ts';
 import type { RoomContext } from './lazy-store.ts';
 
 export interface AnyTopic extends Topic<string, unknown, unknown, unknown> {
   /** Set by collections and views, which encode values themselves. Each field of an `update` is then JSON text. */
   readonly isRaw?: boolean;
   /** Set by `mutation`. */
+  readonly mutations?: ReadonlyMap<string, unknown>;
   readonly predictorFor?: (room: RoomContext) => Predictor;
-}
-
-export interface PredictedWrite extends StoredWrite {
-  /** Identifies the run of a mutation that has made it. */
-  readonly prediction?: object;
+  readonly predicted?: (
+    rows: Rows<unknown>,
+    call: RoomWrite,
+    options?: WaitOptions,
+  ) => Promise<Prediction<unknown>>;
 }
 
 export interface Predictor {
-  /** Replaces each call among the writes by the writes that it would make. */
-  expand(
-    confirmed: ReadonlyMap<string, RoomRecord>,
-    writes: readonly StoredWrite[],
-    isReady: boolean,
-  ): Promise<PredictedWrite[]>;
+  /** The rows that a call would change. */
+  run(layer: Layer, call: CopiedRecord, below: Below): Promise<Records>;
+  /** Once for each of these calls whose function has thrown. */
+  reportFailures(layers: OrderedMap<number, Layer>): void;
 }
 
 export type Encoded = Pick<NewWrite, 'key' | 'body' | 'removed'>;
@@ -52,29 +54,30 @@ export const eventIdOf = (
 
 export const contentOf = ({ body }: Pick<StoredWrite, 'body'>): Content => decodeRecords(body!)[0]!;
 
-export async function encodeMessage(
+export function encodeMessage(
   topic: AnyTopic,
   {
     key = null,
     value,
     headers: given,
   }: Pick<OutgoingMessage<string, unknown>, 'key' | 'value' | 'headers'>,
-): Promise<Encoded> {
+): MaybePromise<Encoded> {
   if (key !== null) checkKey(key);
-  const record = await toRecord(topic, { key, value, headers: given });
-  const { headers = [] } = record;
-  if (headers.some((it) => it.key.startsWith(RESERVED_HEADERS) && it.key !== VERSION_HEADER))
-    throw new RangeError(`the names of headers cannot begin with "${RESERVED_HEADERS}"`);
-  const body = encodeContent({
-    key,
-    value: record.value ?? null,
-    headers: withVersion(headers, topic.version ?? 1),
+  return whenKnown(toRecord(topic, { key, value, headers: given }, true), (record) => {
+    const { headers = [] } = record;
+    if (headers.some((it) => it.key.startsWith(RESERVED_HEADERS) && it.key !== VERSION_HEADER))
+      throw new RangeError(`the names of headers cannot begin with "${RESERVED_HEADERS}"`);
+    const body = encodeContent({
+      key,
+      value: record.value ?? null,
+      headers: withVersion(headers, topic.version ?? 1),
+    });
+    return { key, body: body.slice(), removed: undefined };
   });
-  return { key, body: body.slice(), removed: undefined };
 }
 
 /** The server checks the merged row with the schema. Only it knows the row that the fields are merged into. */
-export async function encodePatch(topic: AnyTopic, key: string, fields: unknown): Promise<Encoded> {
+export function encodePatch(topic: AnyTopic, key: string, fields: unknown): Encoded {
   checkKey(key);
   if (typeof fields !== 'object' || fields === null || Array.isArray(fields))
     throw new SchemaMismatch(`${topic.name}: the changed fields must be an object`);
@@ -97,12 +100,8 @@ export async function encodePatch(topic: AnyTopic, key: string, fields: unknown)
 }
 
 /** Without `edit` it removes the event. */
-export async function encodeChange(
-  message: Changed,
-  nowMs: number,
-  edit?: Promise<Encoded>,
-): Promise<Encoded> {
-  const { value, headers } = edit ? contentOf(await edit) : { value: null, headers: [] };
+export function encodeChange(message: Changed, nowMs: number, edit?: Encoded): Encoded {
+  const { value, headers } = edit ? contentOf(edit) : { value: null, headers: [] };
   const { id, offset, timestampMs } = message ?? {};
   if (offset === undefined || timestampMs === undefined)
     throw new RangeError('`edit` and `remove` need a message, not a write or an id');
@@ -119,18 +118,18 @@ function checkKey(key: unknown): void {
   if (problem !== undefined) throw new RangeError(problem);
 }
 
-/** Rejects if the value does not fit the topic. A pending record has the offset -1. */
-export async function decodeMessage<V>(
+/** Fails if the value does not fit the topic. A pending record has the offset -1. */
+export function decodeMessage<V>(
   topic: AnyTopic,
   id: string,
   record: RoomRecord,
-): Promise<RoomMessage<V>> {
+): MaybePromise<RoomMessage<V>> {
   const { offset, timestampMs, author, key, value: bytes, headers } = lifted(topic, record);
   if (bytes === null && !topic.tombstones) throw new SchemaMismatch('the value is null');
-  const value = (bytes === null ? null : await topic.value.decode(bytes)) as V;
+
   const edit = editOf(record)?.split('@');
   const isPending = offset < 0 || edit?.length === 1;
-  return {
+  return whenKnown((bytes && topic.value.decode(bytes, true)) as MaybePromise<V>, (value) => ({
     id,
     offset,
     timestampMs,
@@ -140,7 +139,7 @@ export async function decodeMessage<V>(
     headers,
     isPending,
     ...(edit && { editedMs: +edit[0]! }),
-  };
+  }));
 }
 
 export const isNewer = (topic: AnyTopic, record: RoomRecord): boolean =>

@@ -2,17 +2,12 @@
 import type { WaitOptions } from '@odradek/client';
 import { ClientClosed, OutcomeUnknown } from '@odradek/client/client-errors';
 import type { RoomsSnapshot, WriteOutcome } from '../api.ts';
-import type { WritesChange } from '../link.ts';
-import { CANCELLED, laneKeyOf } from '../storage/format.ts';
+import type { Delay, WritesChange } from '../link.ts';
+import { CANCELLED } from '../storage/format.ts';
 import type { StoredWrite } from '../storage/format.ts';
+import { Lanes } from './lanes.ts';
+import { UnstoredWrites } from './unstored-writes.ts';
 import { Waiting } from './waiting.ts';
-
-/** A view of one topic in one room. */
-export interface LaneWatcher {
-  invalidate(): void;
-  /** Resolves when the view shows all that it was told. */
-  rendered(): Promise<void>;
-}
 
 export interface MirrorListener {
   onChange(): void;
@@ -21,8 +16,6 @@ export interface MirrorListener {
   /** The session does not know that this front has cancelled a write. */
   onCancelled(sequence: number): void;
 }
-
-type Lane = Pick<StoredWrite, 'room' | 'topic'>;
 
 /** The outcome of one write, for those who hold its `RoomWrite`. */
 interface Fate {
@@ -39,18 +32,20 @@ const CLEARED: WriteOutcome = {
 export class OutboxMirror {
   writer: string | undefined;
   readonly refused = new Map<number, StoredWrite>();
+  delays: readonly Delay[] = [];
+  readonly lanes = new Lanes();
+  readonly unstored = new UnstoredWrites(this.lanes);
   readonly #listener: MirrorListener;
   readonly #writes = new Map<number, StoredWrite>();
   /** The pending writes that the session knows, in their order, and those that it does not know yet. */
   readonly #pending = new Map<number, StoredWrite>();
   readonly #ahead = new Map<number, StoredWrite>();
-  /** The writes that views may have to show. */
-  readonly #lanes = new Map<string, Map<number, StoredWrite>>();
-  readonly #watchers = new Map<string, Set<LaneWatcher>>();
   readonly #fates = new Map<number, Fate>();
   readonly #flushes = new Waiting();
   readonly #formerWriters = new Set<string>();
+  /** Of the latest write that the session knows, and of the latest that this front has stored. */
   #sequence = 0;
+  #ownSequence = 0;
   #pendingBytes = 0;
   #isClosed = false;
 
@@ -66,24 +61,6 @@ export class OutboxMirror {
       oldestTimestampMs: oldest?.timestampMs,
       refused: this.refused.size,
     };
-  }
-
-  /** In their order. */
-  lane(lane: Lane): StoredWrite[] {
-    const writes = [...(this.#lanes.get(laneKeyOf(lane))?.values() ?? [])];
-    return writes.sort((one, other) => one.sequence - other.sequence);
-  }
-
-  watch(lane: Lane, watcher: LaneWatcher): () => void {
-    const watchers = this.#watchers.get(laneKeyOf(lane)) ?? new Set();
-    this.#watchers.set(laneKeyOf(lane), watchers.add(watcher));
-    return () => {
-      if (watchers.delete(watcher) && watchers.size === 0) this.#watchers.delete(laneKeyOf(lane));
-    };
-  }
-
-  async rendered(lane: Lane): Promise<void> {
-    await Promise.all(Array.from(this.#watchers.get(laneKeyOf(lane)) ?? [], (it) => it.rendered()));
   }
 
   apply({ writer, isFirst, sequence, set, removed, cancelled }: WritesChange): void {
@@ -108,8 +85,9 @@ export class OutboxMirror {
   ): ((options?: WaitOptions) => Promise<WriteOutcome>)[] {
     if (!this.#adopt(writer)) return writes.map(() => async () => CLEARED);
     for (const write of writes) if (write.sequence > this.#sequence) this.#set(write, this.#ahead);
+    this.#ownSequence = Math.max(this.#ownSequence, writes.at(-1)?.sequence ?? 0);
     this.#changed();
-    return writes.map((write) => this.#settledOf(write));
+    return writes.map((write) => this.settledOf(write));
   }
 
   /** This front has marked a pending write in the storage. */
@@ -142,7 +120,7 @@ export class OutboxMirror {
     for (const { waiting } of this.#fates.values()) waiting.check();
   }
 
-  #settledOf(write: StoredWrite): (options?: WaitOptions) => Promise<WriteOutcome> {
+  settledOf(write: StoredWrite): (options?: WaitOptions) => Promise<WriteOutcome> {
     const known = this.#writes.get(write.sequence);
     const fate: Fate = this.#fates.get(write.sequence) ?? {
       outcome: known ? known.outcome : 'unknown',
@@ -158,7 +136,7 @@ export class OutboxMirror {
           throw new ClientClosed('the client was closed before the server has answered');
         return fate.outcome;
       }, options);
-      await this.rendered(lane);
+      await this.lanes.rendered(lane);
       return outcome;
     };
   }
@@ -172,7 +150,7 @@ export class OutboxMirror {
     this.#formerWriters.add(former);
     const { pending, refused } = this.counts();
     for (const sequence of this.#writes.keys()) this.#remove(sequence, CLEARED);
-    this.#sequence = 0;
+    this.#sequence = this.#ownSequence = 0;
     this.#listener.onCleared(pending + refused);
     this.#changed();
     return true;
@@ -192,18 +170,15 @@ export class OutboxMirror {
       this.refused.set(sequence, write);
       this.#listener.onRefused(write, before !== undefined);
     } else if (body !== undefined) {
-      const lane = this.#lanes.get(laneKeyOf(write)) ?? new Map<number, StoredWrite>();
-      this.#lanes.set(laneKeyOf(write), lane.set(sequence, write));
-      this.#invalidate(write);
+      this.lanes.add(write);
       if (write.isCancelled && !outcome) this.#hide(write);
       else if (before?.isCancelled && !before.outcome) this.cancelled(sequence);
     }
   }
 
   #hide(write: StoredWrite): void {
+    this.lanes.remove(this.#writes.get(write.sequence)!);
     this.#writes.set(write.sequence, { ...write, isCancelled: true });
-    this.#lanes.get(laneKeyOf(write))?.delete(write.sequence);
-    this.#invalidate(write);
   }
 
   #remove(sequence: number, outcome: Fate['outcome']): void {
@@ -212,9 +187,7 @@ export class OutboxMirror {
     for (const all of [this.#writes, this.#pending, this.#ahead, this.refused])
       all.delete(sequence);
     if (write.outcome === undefined) this.#pendingBytes -= write.body!.length;
-    const lane = this.#lanes.get(laneKeyOf(write));
-    if (lane?.delete(sequence)) this.#invalidate(write);
-    if (lane?.size === 0) this.#lanes.delete(laneKeyOf(write));
+    this.lanes.remove(write);
     const fate = this.#fates.get(sequence);
     if (fate === undefined || outcome === undefined) return;
     this.#fates.delete(sequence);
@@ -222,11 +195,8 @@ export class OutboxMirror {
     fate.waiting.check();
   }
 
-  #invalidate(lane: Lane): void {
-    for (const watcher of this.#watchers.get(laneKeyOf(lane)) ?? []) watcher.invalidate();
-  }
-
   #changed(): void {
+    this.unstored.renumber(Math.max(this.#sequence, this.#ownSequence));
     this.#listener.onChange();
     this.#flushes.check();
   }

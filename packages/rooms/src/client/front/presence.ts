@@ -1,9 +1,10 @@
 import { serdes } from '@odradek/client/serdes';
 import { utf8Decode } from '@odradek/protocol/utf8';
+import { notify } from '@odradek/ports';
 import type { PublicUser } from '../../wire/messages.ts';
 import type { Member, Presence } from '../api.ts';
 import type { Update } from '../link.ts';
-import { LazyStore, notify } from './lazy-store.ts';
+import { LazyStore } from './lazy-store.ts';
 import type { Activity } from './lazy-store.ts';
 import type { Wanted } from './wants.ts';
 

@@ -1,19 +1,22 @@
 /** Adds writes to the stored outbox. It needs no session: the sequence numbers come from the storage's transactions. */
 import type { WaitOptions } from '@odradek/client';
 import { ClientClosed, OutcomeUnknown } from '@odradek/client/client-errors';
+import type { MaybePromise } from '@odradek/client/maybe-promise';
 import { OutboxFull } from '@odradek/client/outbox-full';
-import type { Random } from '@odradek/ports';
+import type { Clock, Random } from '@odradek/ports';
 import type { RoomWrite } from '../api.ts';
 import { RoomError } from '../errors.ts';
 import { WRITES, newHead, newWriter, readHead } from '../storage/format.ts';
 import type { Head, NewWrite, StoredWrite, Unstored, WriteName } from '../storage/format.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
 import { append, storedUpTo, withStored } from './append.ts';
-import { idOf } from './messages.ts';
+import { idOf, type Changed } from './messages.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
+import type { UnstoredWrite } from './unstored-writes.ts';
 import type { Wants } from './wants.ts';
 
 export interface PublisherOptions {
+  readonly clock: Clock;
   readonly random: Random;
   readonly storage: RoomStorage;
   /** How many pending and refused writes the outbox holds. 100,000 by default. */
@@ -24,23 +27,26 @@ export interface PublisherOptions {
   readonly onUnstored?: (() => void) | undefined;
 }
 
-interface Queued {
-  readonly number: number;
-  readonly write: Promise<NewWrite | undefined>;
+interface Queued extends UnstoredWrite {
+  /** Resolves when its schema has answered. */
+  checked?: Promise<void>;
   readonly resolve: (write: RoomWrite) => void;
   readonly reject: (error: unknown) => void;
 }
 
 const BATCH_MAX = 500;
+/** After a full quota the session gets these pauses to free space. */
+const FULL_PAUSES_MS = [100, 200, 400, 800, 1600];
 
 export class Publisher {
   readonly #options: PublisherOptions;
   readonly #mirror: OutboxMirror;
   readonly #wants: Wants;
-  readonly #queue: Queued[] = [];
+  /** The batch that still takes writes. */
+  #batch: Queued[] | undefined;
   /** Names this front in the storage. Undefined without `onUnstored`. */
   readonly #id: string | undefined;
-  readonly #unstored = new Map<number, NewWrite>();
+
   readonly #cancelling = new Set<WriteName>();
   #count = 0;
   /** Settles when all that was asked for so far is stored. */
@@ -54,24 +60,41 @@ export class Publisher {
     this.#id = options.onUnstored && newWriter(options.random);
   }
 
-  /** Writes are stored in the order of the calls, however long a schema takes. Resolves when the views show the write. */
-  publish(write: Promise<NewWrite>): Promise<RoomWrite> {
-    return new Promise((resolve, reject) => {
-      const checked = write.catch((error: unknown) => void reject(error));
-      if (this.#isClosed) throw new ClientClosed('the client is closed');
-      if (this.#queue.length >= this.#maxPending) throw this.#full();
-      const number = ++this.#count;
-      if (this.#id !== undefined) void checked.then((encoded) => this.#note(number, encoded));
-      if (this.#queue.push({ number, write: checked, resolve, reject }) % BATCH_MAX === 1)
-        this.#last = this.#last.then(() => this.#store(this.#queue.splice(0, BATCH_MAX)));
-    });
+  /** The views show a write as soon as it is encoded. Writes are stored in the order of the calls, however long that takes. */
+  publish(write: MaybePromise<NewWrite>): Promise<RoomWrite> {
+    const { unstored, lanes } = this.#mirror;
+    if (write instanceof Promise) write.catch(() => {});
+    const queued = this.#enqueue();
+    const show = (encoded: NewWrite): void => {
+      queued.write = encoded;
+      unstored.show(queued);
+      this.#options.onUnstored?.();
+    };
+    if (write instanceof Promise)
+      queued.checked = write.then(show, (error) => this.#fail([queued], error));
+    else {
+      show(write);
+      for (const view of [...lanes.watchersOf(write)]) view.showNow(queued.shown!);
+    }
+    return queued.stored;
+  }
+
+  /** A message may have been shown before its id was certain. A write that waits for that goes into a later batch. */
+  withFinalId(message: Changed): MaybePromise<Changed> {
+    const write = this.#mirror.unstored.ofMessages.get(message);
+    if (write === undefined) return message;
+    if (write.id) return { ...message, id: write.id };
+    this.#batch = undefined;
+    return write.stored.then(({ id }) => ({ ...message, id }));
   }
 
   /** What `publish` and `cancel` have taken, and have not stored yet. It needs the option `onUnstored`. */
   unstored(): Unstored {
     return {
       front: this.#id!,
-      writes: [...this.#unstored].sort(([one], [other]) => one - other),
+      writes: this.#mirror.unstored.all
+        .scan()
+        .flatMap(({ number, write }) => (write ? [[number, write] as const] : [])),
       cancelled: [...this.#cancelling],
     };
   }
@@ -150,65 +173,98 @@ export class Publisher {
     return this.#options.maxPending ?? 100_000;
   }
 
-  /** Without a write, the number is not unstored any more. */
-  #note(number: number, write: NewWrite | undefined): void {
-    if (write === undefined) this.#unstored.delete(number);
-    else this.#unstored.set(number, write);
-    this.#options.onUnstored!();
+  #enqueue(): Queued {
+    const { unstored } = this.#mirror;
+    if (this.#isClosed) throw new ClientClosed('the client is closed');
+    if (unstored.all.size >= this.#maxPending) throw this.#full();
+    let settle!: Pick<Queued, 'resolve' | 'reject'>;
+    const stored = new Promise<RoomWrite>((resolve, reject) => (settle = { resolve, reject }));
+    const queued = { number: ++this.#count, sequence: 0, stored, ...settle };
+    unstored.add(queued);
+    if (this.#batch && this.#batch.length < BATCH_MAX) this.#batch.push(queued);
+    else {
+      const batch = (this.#batch = [queued]);
+      this.#last = this.#last.then(() => this.#store(batch));
+    }
+    return queued;
   }
 
   async #store(batch: readonly Queued[]): Promise<void> {
-    const { maxPendingBytes = 64 * 2 ** 20 } = this.#options;
-    const id = this.#id;
-    const encoded = await Promise.all(batch.map(({ write }) => write));
-    const valid = batch.flatMap((queued, at) =>
-      encoded[at] ? { queued, write: encoded[at] } : [],
-    );
+    if (this.#batch === batch) this.#batch = undefined;
+    await Promise.all(batch.map(({ checked }) => checked));
+    const valid = batch.filter(({ write }) => write);
     if (valid.length === 0) return;
     try {
-      let own = valid;
-      const { writer, writes } = await this.#transact(async (transaction, head) => {
-        if (id !== undefined) own = valid.filter((it) => it.queued.number > storedUpTo(head, id));
-        return append(
-          transaction,
-          id === undefined ? head : withStored(head, id, batch.at(-1)!.number),
-          own.map(({ write }) => write),
-          (next) =>
-            next.pending + next.refused <= this.#maxPending && next.bytes <= maxPendingBytes,
-        );
-      });
+      const { writer, writes, own } = await this.#transact(
+        async (transaction, head) => this.#append(transaction, head, valid),
+        () => {
+          for (const queued of valid) queued.assigned = undefined;
+        },
+      );
+      const stored = own.filter(({ assigned }) => assigned);
       this.#wants.send({ type: 'stored' });
-      for (const { queued } of valid.slice(0, valid.length - own.length))
-        queued.resolve({
-          id: idOf(id!, queued.number),
+      for (const queued of stored) queued.id = idOf(writer, queued.assigned!);
+      for (const [at, handle] of this.#announce(
+        writer,
+        writes.filter((write) => write !== undefined),
+      ).entries())
+        void handle.then(stored[at]!.resolve);
+      this.#mirror.unstored.remove(valid);
+      for (const { number, resolve } of valid.slice(0, valid.length - own.length))
+        resolve({
+          id: idOf(this.#id!, number),
           settled: adoptedElsewhere,
           cancel: adoptedElsewhere,
         });
-      const stored = own.filter((_, index) => writes[index] !== undefined);
-      const results = this.#announce(
-        writer,
-        writes.filter((write) => write !== undefined),
-      );
-      for (const [index, { queued }] of stored.entries()) void results[index]!.then(queued.resolve);
-      for (const [index, { queued }] of own.entries())
-        if (!writes[index]) queued.reject(this.#full());
+      if (stored.length < own.length)
+        this.#fail(
+          own.filter(({ assigned }) => !assigned),
+          this.#full(),
+        );
+      this.#options.onUnstored?.();
     } catch (error) {
-      for (const { queued } of valid) queued.reject(error);
       // Without `onUnstored`: the end of a page aborts its transaction, and then the page's last note must stay.
-      for (const { queued } of valid) this.#unstored.delete(queued.number);
-      return;
+      this.#fail(valid, error);
     }
-    if (id !== undefined) for (const { queued } of valid) this.#note(queued.number, undefined);
+  }
+
+  /** `own` lacks the writes that another tab has stored for this one. */
+  #append(
+    transaction: StorageTransaction,
+    head: Head,
+    batch: readonly Queued[],
+  ): ReturnType<typeof append> & { own: Queued[] } {
+    const { maxPendingBytes = 64 * 2 ** 20 } = this.#options;
+    const id = this.#id;
+    const own = batch.filter(({ number }) => !id || number > storedUpTo(head, id));
+    const appended = append(
+      transaction,
+      id ? withStored(head, id, batch.at(-1)!.number) : head,
+      own.map(({ write }) => write!),
+      (next) => next.pending + next.refused <= this.#maxPending && next.bytes <= maxPendingBytes,
+    );
+    for (const [at, queued] of batch.entries())
+      queued.assigned = appended.writes[at + own.length - batch.length]?.sequence ?? 0;
+    this.#mirror.unstored.renumber();
+    return { ...appended, own };
+  }
+
+  /** The views have taken the writes back when their calls reject. */
+  #fail(writes: readonly Queued[], error: unknown): void {
+    const { unstored, lanes } = this.#mirror;
+    unstored.remove(writes);
+    for (const { write, reject } of writes)
+      void Promise.resolve(write && lanes.rendered(write)).then(() => reject(error));
   }
 
   #announce(writer: string, writes: readonly StoredWrite[]): Promise<RoomWrite>[] {
     return this.#mirror.stored(writer, writes).map(async (settled, index) => {
-      await this.#mirror.rendered(writes[index]!);
-      return this.#handleOf(writer, writes[index]!.sequence, settled);
+      await this.#mirror.lanes.rendered(writes[index]!);
+      return this.handleOf(writer, writes[index]!.sequence, settled);
     });
   }
 
-  #handleOf(writer: string, sequence: number, settled: RoomWrite['settled']): RoomWrite {
+  handleOf(writer: string, sequence: number, settled: RoomWrite['settled']): RoomWrite {
     const cancel: RoomWrite['cancel'] = async (options) => {
       if (this.#isClosed) throw new ClientClosed('the client is closed');
       const name = [writer, sequence] as const;
@@ -238,11 +294,24 @@ export class Publisher {
     if (await marking) this.#mirror.cancelled(sequence);
   }
 
-  #transact<T>(work: (transaction: StorageTransaction, head: Head) => Promise<T>): Promise<T> {
-    const { storage, random } = this.#options;
-    return storage
-      .transact('strict', async (it) => work(it, (await readHead(it)) ?? newHead(random)))
-      .catch(storageFailed);
+  async #transact<T>(
+    work: (transaction: StorageTransaction, head: Head) => Promise<T>,
+    onRetry?: () => void,
+  ): Promise<T> {
+    const { storage, random, clock } = this.#options;
+    for (let attempt = 0; ; attempt++)
+      try {
+        return await storage.transact('strict', async (it) =>
+          work(it, (await readHead(it)) ?? newHead(random)),
+        );
+      } catch (error) {
+        const pauseMs = FULL_PAUSES_MS[attempt];
+        if ((error as Error)?.name !== 'QuotaExceededError' || !pauseMs || this.#isClosed)
+          storageFailed(error);
+        onRetry?.();
+        this.#wants.send({ type: 'stored', isFull: true });
+        await new Promise<void>((resolve) => clock.setTimeout(resolve, pauseMs));
+      }
   }
 
   #full(): OutboxFull {

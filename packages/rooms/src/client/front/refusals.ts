@@ -2,13 +2,13 @@ import { serdes } from '@odradek/client/serdes';
 import { lifted } from '@odradek/client/versions';
 import type { Clock } from '@odradek/ports';
 import { utf8Decode } from '@odradek/protocol/utf8';
+import { notify } from '@odradek/ports';
 import { MUTATION_HEADER } from '../../records/keys.ts';
 import type { PendingWrite, RefusedWrite, RoomWrite } from '../api.ts';
 import { RoomError } from '../errors.ts';
 import type { Failure } from '../errors.ts';
 import type { StoredWrite } from '../storage/format.ts';
 import { Timer } from '../timer.ts';
-import { notify } from './lazy-store.ts';
 import { contentOf, idOf } from './messages.ts';
 import type { AnyTopic } from './messages.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
@@ -59,7 +59,7 @@ export class Refusals {
   add(write: StoredWrite, isFresh: boolean, isReplay = false): void {
     this.#last = this.#last
       .then(async () => {
-        await this.#options.mirror.rendered(write);
+        await this.#options.mirror.lanes.rendered(write);
         const refused = await this.#describe(write);
         if (!this.#isKept(write)) return;
         const all = [...this.#listenings].filter(

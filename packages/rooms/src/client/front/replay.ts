@@ -1,14 +1,14 @@
+import { isThenable, whenKnown, type MaybePromise } from '@odradek/client/maybe-promise';
 import { editOf, targetOf } from '../../records/changes.ts';
 import type { ReplayChange, RoomMessage } from '../api.ts';
 import type { CopyUpdate, Want } from '../link.ts';
 import type { CopiedRecord } from '../storage/format.ts';
-import { eventIdOf, idOf } from './messages.ts';
-import { NOT_READY, View } from './view.ts';
-
-const ENDED: ReplayChange<never> = { ...NOT_READY, isFirst: true, added: [], pending: [] };
+import type { Below, Layer, Records } from '../store/overlay.ts';
+import { EventView } from './event-view.ts';
+import { contentOf, eventIdOf } from './messages.ts';
 
 /** Passes on each event of a topic once, and keeps none. Its snapshot is the last change, so it has one listener. */
-export class Replay<V> extends View<V, ReplayChange<V>> {
+export class Replay<V> extends EventView<V, ReplayChange<V>> {
   /** How many events have arrived, and the last of them. */
   #count = 0;
   #last: CopiedRecord | undefined;
@@ -16,12 +16,20 @@ export class Replay<V> extends View<V, ReplayChange<V>> {
   #edits = '';
   #isFirst = false;
   #added: { readonly id: string; readonly record: CopiedRecord }[] = [];
-  /** By id and author. Null if the write does not fit the topic. */
-  #pending = new Map<string, Promise<RoomMessage<V> | null>>();
-  #change: ReplayChange<V> = ENDED;
+  /** What the listener has not heard yet. */
+  #untold = { isFirst: false, added: [] as RoomMessage<V>[] };
 
-  protected snapshot(): ReplayChange<V> {
-    return this.#change;
+  /** An edit shows when it is confirmed. */
+  override run(layer: Layer, below: Below): Records {
+    return targetOf(contentOf(layer.write)) ? new Map() : super.run(layer, below);
+  }
+
+  /** Each call takes the events that were added. */
+  compose(): ReplayChange<V> {
+    const { isFirst, added } = this.#untold;
+    const pending = this.content((table) => table.messages.scan());
+    this.#untold = { isFirst: false, added: [] };
+    return { ...this.shown.loading, isFirst, added, pending };
   }
 
   protected want(): Want<'events'> {
@@ -51,51 +59,22 @@ export class Replay<V> extends View<V, ReplayChange<V>> {
     this.#last = records.at(-1) ?? this.#last;
   }
 
-  protected async render(): Promise<() => void> {
-    const [isFirst, entries, before, { loading }] = [
-      this.#isFirst,
-      this.#added,
-      this.#pending,
-      this,
-    ];
-    [this.#isFirst, this.#added, this.#pending] = [false, [], new Map()];
-    for (const write of this.unconfirmed()) {
-      const id = idOf(this.room.mirror.writer!, write.sequence);
-      const record = this.pendingRecord(write);
-      if (targetOf(record)) continue;
-      // The author is not known before the server has welcomed the user.
-      const key = `${id}|${record.author}`;
-      this.#pending.set(key, before.get(key) ?? this.decode(id, record));
-    }
-    const [added, pending] = await Promise.all([
-      fitting(entries.map(({ id, record }) => this.decode(id, record))),
-      fitting([...this.#pending.values()]),
-    ]);
-    return () => {
-      const last = this.#change;
-      const isSamePending =
-        pending.length === last.pending.length &&
-        pending.every((it, at) => it === last.pending[at]);
-      const isSameLoading = loading.isReady === last.isReady && loading.error === last.error;
-      if (!isFirst && added.length === 0 && isSamePending && isSameLoading) return;
-      this.#change = {
-        ...loading,
-        isFirst,
-        added,
-        pending: isSamePending ? last.pending : pending,
-      };
-      this.changed();
-      this.#change = { ...this.#change, added: [] };
-    };
+  protected prepare(): MaybePromise<() => boolean> {
+    const isFirst = this.#isFirst;
+    const decoded = this.#added.map(({ id, record }) => this.decode(id, record));
+    [this.#isFirst, this.#added] = [false, []];
+    const all = decoded.some(isThenable) ? Promise.all(decoded) : (decoded as RoomMessage<V>[]);
+    return whenKnown(all, (messages) => () => {
+      if (isFirst) this.#untold = { isFirst, added: [] };
+      for (const message of messages) if (message) this.#untold.added.push(message);
+      return isFirst || this.#untold.added.length > 0;
+    });
   }
 
   protected clear(): void {
-    [this.#isFirst, this.#added, this.#pending, this.#change] = [false, [], new Map(), ENDED];
+    [this.#isFirst, this.#added, this.#untold] = [false, [], { isFirst: true, added: [] }];
     [this.#count, this.#last, this.#edits] = [0, undefined, ''];
   }
 }
 
 const editsOf = (records: readonly CopiedRecord[]): string => records.map(editOf).join('');
-
-const fitting = async <M>(messages: readonly Promise<M | null>[]): Promise<M[]> =>
-  (await Promise.all(messages)).filter((message) => message !== null);

@@ -1,4 +1,5 @@
-import type { OutgoingMessage } from '@odradek/client';
+import type { OutgoingMessage, WaitOptions } from '@odradek/client';
+import { whenKnown, type MaybePromise } from '@odradek/client/maybe-promise';
 import type { Mutation } from '../../mutations/api.ts';
 import type { PublicUser } from '../../wire/messages.ts';
 import type * as api from '../api.ts';
@@ -58,13 +59,16 @@ class StatusStore extends LazyStore<api.RoomStatus> {
 }
 
 export class FrontRoom implements api.Room {
+  /** @internal As in `LazyStore`. */
+  readonly __v_skip = true;
   readonly name: string;
   readonly presence: PresenceStore;
   /** For the handles of durable actors. */
   readonly host: Pick<FrontContext, 'clock' | 'report'>;
   readonly getSnapshot: () => api.RoomStatus;
-  readonly subscribe: (listener: () => void) => () => void;
-  readonly #front: FrontContext;
+  readonly subscribe: api.Room['subscribe'];
+  /** For the functions that take a room, and that only some pages import. */
+  readonly front: FrontContext;
   readonly #context: RoomContext;
   readonly #status: StatusStore;
   /** What is in use, each with its hold on the status. So `getSnapshot` is right without a listener of its own. */
@@ -73,7 +77,7 @@ export class FrontRoom implements api.Room {
 
   constructor(front: FrontContext, name: string) {
     this.name = name;
-    this.#front = front;
+    this.front = front;
     this.host = { clock: front.clock, report: front.report };
     this.#context = {
       ...front,
@@ -100,7 +104,7 @@ export class FrontRoom implements api.Room {
     to: api.Writable<V>,
     message: Pick<OutgoingMessage<string, V>, 'key' | 'value' | 'headers'>,
   ): Promise<api.RoomWrite> {
-    const topic = this.#front.topicOf(to);
+    const topic = this.front.topicOf(to);
     return this.#write(topic, encodeMessage(topic, message));
   }
 
@@ -111,26 +115,28 @@ export class FrontRoom implements api.Room {
 
   async edit<V>(of: api.Writable<V>, message: Changed, value: V): Promise<api.RoomWrite> {
     const topic = this.#topicWith('events', of);
-    const nowMs = this.#front.clock.wallTimeMs();
-    return this.#write(topic, encodeChange(message, nowMs, encodeMessage(topic, { value })));
+    return this.#change(topic, message, encodeMessage(topic, { value }));
   }
 
   async remove(of: api.Readable<unknown>, message: Changed): Promise<api.RoomWrite> {
-    return this.#write(this.#topicWith('events', of), encodeChange(message, 0));
+    return this.#change(this.#topicWith('events', of), message);
   }
 
   async mutate<Sent, Result>(
     mutation: Mutation<Sent, Result>,
     args?: Sent,
   ): Promise<api.RoomCall<Result>> {
-    return this.#write(this.#front.topicOf(mutation.topic), mutation.encode(args!)) as never;
+    const topic = this.front.topicOf(mutation.topic);
+    const call = await this.#write(topic, mutation.encode(args!));
+    const predicted = (options?: WaitOptions) => topic.predicted!(this.rows(topic), call, options);
+    return { ...call, predicted } as api.RoomCall<Result>;
   }
 
   follow<V>(
     from: api.Readable<V>,
     options: api.FollowOptions = {},
   ): AsyncIterable<api.RoomMessage<V>> {
-    const topic = this.#front.topicOf(from);
+    const topic = this.front.topicOf(from);
     lastOf(options);
     return { [Symbol.asyncIterator]: () => new FollowLoop<V>(this.#context, topic, options) };
   }
@@ -148,7 +154,7 @@ export class FrontRoom implements api.Room {
 
   replay<V>(of: api.Readable<V>, listener: (change: api.ReplayChange<V>) => void): () => void {
     const replay = new Replay<V>(this.#context, this.#topicWith('events', of));
-    return replay.subscribe(() => listener(replay.getSnapshot()));
+    return replay.subscribe(() => listener(replay.compose()));
   }
 
   rows<V>(of: api.Readable<V>): api.Rows<NonNullable<V>> {
@@ -166,7 +172,7 @@ export class FrontRoom implements api.Room {
       throw new RangeError(`the name of a signal must have 1 to ${SIGNAL_NAME_MAX} characters`);
     const json = toJson(data);
     this.#status.hold()();
-    this.#front.wants.send({ type: 'signal', room: this.name, name, data: json });
+    this.front.wants.send({ type: 'signal', room: this.name, name, data: json });
   }
 
   onSignal(name: string, listener: (data: unknown, from: PublicUser) => void): () => void {
@@ -175,11 +181,11 @@ export class FrontRoom implements api.Room {
 
   /** With `id`, it listens for that write alone. */
   onRefused(listener: (write: api.RefusedWrite) => void, id?: string): () => void {
-    return this.#front.refusals.listen(this.name, listener, id);
+    return this.front.refusals.listen(this.name, listener, id);
   }
 
   async pendingWrites(): Promise<api.PendingWrite[]> {
-    const { publisher, refusals } = this.#front;
+    const { publisher, refusals } = this.front;
     const all = await publisher.pending(this.name);
     return Promise.all(
       all.map(async ([stored, it]) => ({ ...it, ...(await refusals.detailsOf(stored)) })),
@@ -192,18 +198,33 @@ export class FrontRoom implements api.Room {
     for (const activity of activities) activity.end();
   }
 
-  #write(topic: AnyTopic, encoded: Promise<Encoded>): Promise<api.RoomWrite> {
+  #change(topic: AnyTopic, message: Changed, edit?: MaybePromise<Encoded>): Promise<api.RoomWrite> {
+    const nowMs = edit ? this.front.clock.wallTimeMs() : 0;
+    const target = this.front.publisher.withFinalId(message);
+    const both =
+      target instanceof Promise || edit instanceof Promise
+        ? Promise.all([target, edit])
+        : ([target, edit] as [Changed, Encoded | undefined]);
+    return this.#write(
+      topic,
+      whenKnown(both, ([event, content]) => encodeChange(event, nowMs, content)),
+    );
+  }
+
+  #write(topic: AnyTopic, encoded: MaybePromise<Encoded>): Promise<api.RoomWrite> {
     const place = {
       room: this.name,
       topic: topic.name,
-      timestampMs: this.#front.clock.wallTimeMs(),
+      timestampMs: this.front.clock.wallTimeMs(),
     };
-    return this.#front.publisher.publish(encoded.then((content) => ({ ...place, ...content })));
+    return this.front.publisher.publish(
+      whenKnown(encoded, (content) => ({ ...place, ...content })),
+    );
   }
 
   /** If the description does not tell what the topic has, the server will. */
   #topicWith(kind: 'events' | 'rows', of: Parameters<FrontContext['topicOf']>[0]): AnyTopic {
-    const topic = this.#front.topicOf(of);
+    const topic = this.front.topicOf(of);
     if (topic.keep === undefined || (topic.keep === 'latest') === (kind === 'rows')) return topic;
     throw new RangeError(
       kind === 'rows'

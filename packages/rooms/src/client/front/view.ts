@@ -1,108 +1,101 @@
-import type { RoomRecord } from '../../records/room-record.ts';
+import { orElse, whenKnown, type MaybePromise } from '@odradek/client/maybe-promise';
+import { isSameValue } from '@odradek/client/same-value';
 import type { Loading, RoomMessage } from '../api.ts';
 import { RoomError } from '../errors.ts';
 import type { CopyChange, CopyUpdate, Seed, Want } from '../link.ts';
-import type { StoredWrite } from '../storage/format.ts';
+import type { CopiedRecord, StoredWrite } from '../storage/format.ts';
+import type { Below, Layer, Records } from '../store/overlay.ts';
+import { RecordStore, type RecordKind, type Writes } from '../store/record-store.ts';
+import { Table, type Entry } from '../store/table.ts';
+import type { Lane, LaneWatcher } from './lanes.ts';
 import { LazyStore } from './lazy-store.ts';
 import type { RoomContext } from './lazy-store.ts';
 import { contentOf, decodeMessage, skip } from './messages.ts';
 import type { AnyTopic } from './messages.ts';
-import type { LaneWatcher } from './outbox-mirror.ts';
 import type { Wanted } from './wants.ts';
 
 export const NOT_READY: Loading = { isReady: false, error: undefined };
 const NO_MARKS = { lastOffset: -1, writer: '', ownSequence: 0 };
+/** Listeners hear of so many writes in a row within their calls, and of the rest of a loop once. */
+const TOLD_AT_ONCE_MAX = 16;
 
-/**
- * A copy of the session with the outbox's writes on top. Updates change the raw records at once. A render takes the
- * records and writes of one moment, decodes them, which a schema may take time for, and then shows them all together.
- */
-export abstract class View<V, Snapshot> extends LazyStore<Snapshot> implements LaneWatcher {
+/** Feeds a `RecordStore` from the session and the outbox, and shows its snapshots. */
+export abstract class View<V, Snapshot>
+  extends LazyStore<Snapshot>
+  implements LaneWatcher, RecordKind<V>
+{
   wanted: Wanted | undefined;
   /** Set while the view has only preloaded records. */
   seed: Seed | undefined;
+  store = new RecordStore<V>(this);
   protected readonly topic: AnyTopic;
   protected marks: Pick<CopyChange, keyof typeof NO_MARKS> = NO_MARKS;
   protected loading = NOT_READY;
+  /** What the app sees. */
+  protected shown = { table: new Table<V>(), loading: NOT_READY };
+  /** Counts the writes of this tab since the last render that was due. */
+  protected writesInRow = 0;
+  readonly #lane: Lane;
+  #snapshot: Snapshot | undefined;
+  #content: unknown;
   #unwatch: (() => void) | undefined;
+  /** The render that is under way, with the writes that were made since it has begun. */
+  #rendering: { done?: MaybePromise<void>; readonly late: StoredWrite[] } | undefined;
   #current: Promise<void> = Promise.resolve();
   #isQueued = false;
+  #isUntold = false;
+  #isTelling = false;
 
   constructor(room: RoomContext, topic: AnyTopic) {
     super(room);
     this.topic = topic;
+    this.#lane = { room: room.name, topic: topic.name };
   }
 
+  abstract run(layer: Layer, below: Below): MaybePromise<Records>;
+  abstract isSameInput(one: CopiedRecord | undefined, other: CopiedRecord | undefined): boolean;
+  abstract placeOf(record: CopiedRecord, before: Entry<V> | undefined): number;
   protected abstract want(): Want<'events' | 'rows'>;
   protected abstract apply(update: CopyUpdate): void;
-  /** Reads the raw state before its first `await`. The function that it returns shows the result. */
-  protected abstract render(): Promise<() => void>;
+  /** Takes the view's further state as a render begins. The function shows it, and says whether it has changed. */
+  protected abstract prepare(): MaybePromise<() => boolean>;
+  protected abstract compose(): Snapshot;
   protected abstract clear(): void;
 
   invalidate(): void {
     if (this.#isQueued) return;
     this.#isQueued = true;
-    this.#current = this.#current
-      .then(async () => {
-        this.#isQueued = false;
-        const { wanted } = this;
-        const show = wanted && (await this.render());
-        if (wanted === this.wanted) show?.();
-      })
-      .catch(this.room.report);
+    this.#current = this.#current.then(async () => {
+      while (this.#rendering) await this.#rendering.done;
+      this.#isQueued = false;
+      this.writesInRow = 0;
+      if (this.wanted) await this.#render();
+    });
   }
 
   rendered(): Promise<void> {
     return this.#current;
   }
 
-  protected activate(): void {
-    const { wants, mirror, name } = this.room;
-    this.wanted = wants.add<'events' | 'rows'>({
-      want: () => ({ ...this.want(), seed: this.seed }),
-      onUpdate: (update) => this.update(update),
-    });
-    this.#unwatch = mirror.watch({ room: name, topic: this.topic.name }, this);
-    this.invalidate();
+  showNow(write: StoredWrite): void {
+    this.writesInRow++;
+    if (this.#rendering) this.#rendering.late.push(write);
+    else if (!(this.#render() instanceof Promise)) return;
+    this.#show(this.store.preview(this.shown.table, write), this.shown.loading, false);
   }
 
-  protected deactivate(): void {
-    this.wanted?.release();
-    this.#unwatch?.();
-    [this.wanted, this.marks, this.loading] = [undefined, NO_MARKS, NOT_READY];
-    this.clear();
-  }
-
-  /** The writes whose records the copy does not have yet, in their order. */
-  protected unconfirmed(): StoredWrite[] {
-    const { mirror, name } = this.room;
-    const { lastOffset, writer, ownSequence } = this.marks;
-    return mirror
-      .lane({ room: name, topic: this.topic.name })
-      .filter(({ sequence }) => writer !== mirror.writer || sequence > ownSequence)
-      .filter(({ outcome }) => outcome?.state !== 'sent' || outcome.offset > lastOffset);
-  }
-
-  protected pendingRecord(write: StoredWrite): RoomRecord {
-    const author = this.room.user()?.id ?? null;
-    return { ...contentOf(write), offset: -1, timestampMs: write.timestampMs, author };
-  }
-
-  /** Null if the record does not fit the topic. */
-  protected decode(id: string, record: RoomRecord): Promise<RoomMessage<V> | null> {
-    return decodeMessage<V>(this.topic, id, record).catch((error: unknown) => {
-      skip(this.room, this.topic, record, error);
-      return null;
-    });
+  decode(id: string, record: CopiedRecord): MaybePromise<RoomMessage<V> | undefined> {
+    return orElse<RoomMessage<V> | undefined>(
+      () => decodeMessage<V>(this.topic, id, record),
+      (error) => void skip(this.room, this.topic, record, error),
+    );
   }
 
   update(update: CopyUpdate): void {
-    const { change, failure } = update;
-    const isReady = this.loading.isReady || update.isReady;
-    const before = this.loading.error as RoomError | undefined;
-    const isSame = before?.errorName === failure?.errorName && before?.reason === failure?.reason;
-    const error = isSame ? before : failure && new RoomError(failure, this.room.name);
-    if (isReady !== this.loading.isReady || !isSame) this.loading = { isReady, error };
+    const { change } = update;
+    const loading = this.#loadingAfter(update);
+    if (!isSameValue(loading, this.loading)) this.loading = loading;
+    if (change?.isFirst) this.store.replace();
     this.apply(update);
     if (change !== undefined) {
       const { lastOffset, writer, ownSequence } = change;
@@ -110,5 +103,109 @@ export abstract class View<V, Snapshot> extends LazyStore<Snapshot> implements L
       this.seed = undefined;
     }
     this.invalidate();
+  }
+
+  protected snapshot(): Snapshot {
+    return (this.#snapshot ??= this.compose());
+  }
+
+  /** The messages in the snapshot's form. It stays the same object until they change. */
+  protected content<Content>(of: (table: Table<V>) => Content): Content {
+    return (this.#content ??= of(this.shown.table)) as Content;
+  }
+
+  protected activate(): void {
+    const { wants, mirror } = this.room;
+    this.wanted = wants.add<'events' | 'rows'>({
+      want: () => ({ ...this.want(), seed: this.seed }),
+      onUpdate: (update) => this.update(update),
+    });
+    this.#unwatch = mirror.lanes.watch(this.#lane, this);
+    this.invalidate();
+  }
+
+  protected deactivate(): void {
+    this.wanted?.release();
+    this.#unwatch?.();
+    [this.wanted, this.marks, this.loading] = [undefined, NO_MARKS, NOT_READY];
+    this.store = new RecordStore(this);
+    this.shown = { table: new Table(), loading: NOT_READY };
+    this.#snapshot = this.#content = undefined;
+    this.clear();
+  }
+
+  protected pendingRecord(write: StoredWrite): CopiedRecord {
+    const { timestampMs, sequence } = write;
+    const author = this.room.user()?.id ?? null;
+    return { ...contentOf(write), offset: -1, timestampMs, author, sequence };
+  }
+
+  #loadingAfter(update: CopyUpdate): Loading {
+    const { change, failure, progress } = update;
+    const before = this.loading;
+    const known = before.error as RoomError | undefined;
+    const isSame = known?.errorName === failure?.errorName && known?.reason === failure?.reason;
+    const error = isSame ? known : failure && new RoomError(failure, this.room.name);
+    let { completeAtMs } = change && 'completeAtMs' in update ? update : before;
+    // A session of an earlier version is ready while online only if it has caught up.
+    if (
+      !('completeAtMs' in update) &&
+      update.isReady &&
+      !error &&
+      this.room.status().connection === 'online'
+    )
+      completeAtMs ??= this.room.clock.wallTimeMs();
+    return { isReady: before.isReady || update.isReady, error, completeAtMs, progress };
+  }
+
+  #writes(): Writes {
+    const { mirror, user } = this.room;
+    const { lastOffset, writer, ownSequence } = this.marks;
+    return {
+      lane: mirror.lanes.snapshot(this.#lane),
+      // A part of the app that is loaded later may bring more mutations.
+      basis: `${mirror.writer} ${this.topic.mutations?.size} ${user()?.id}`,
+      isConfirmed: ({ sequence, outcome }) =>
+        (writer === mirror.writer && sequence <= ownSequence) ||
+        (outcome?.state === 'sent' && outcome.offset <= lastOffset),
+    };
+  }
+
+  /** It waits only for predictions and asynchronous schemas. */
+  #render(): MaybePromise<void> {
+    const { store, loading } = this;
+    const late: StoredWrite[] = [];
+    const rendering = (this.#rendering = { late, done: undefined as MaybePromise<void> });
+    const work = (): MaybePromise<void> => {
+      const prepared = this.prepare();
+      return whenKnown(store.advance(this.#writes()), (table) =>
+        whenKnown(prepared, (showRest) => {
+          const hasMore = store === this.store && showRest();
+          for (const write of late) table = store.preview(table, write);
+          this.#rendering = undefined;
+          if (store === this.store) this.#show(table, loading, hasMore);
+        }),
+      );
+    };
+    return (rendering.done = orElse(work, (error) => {
+      this.#rendering = undefined;
+      this.room.report(error);
+    }));
+  }
+
+  #show(table: Table<V>, loading: Loading, hasMore: boolean): void {
+    const before = this.shown;
+    const hasChanged = table.changedSince(before.table).length > 0;
+    this.shown = { table, loading };
+    if (hasChanged) this.#content = undefined;
+    if (hasChanged || hasMore || loading !== before.loading) {
+      this.#snapshot = undefined;
+      this.#isUntold = true;
+    }
+    // A write is always followed by a render, which tells what is left.
+    if (!this.#isUntold || this.#isTelling || this.writesInRow > TOLD_AT_ONCE_MAX) return;
+    [this.#isUntold, this.#isTelling] = [false, true];
+    this.changed();
+    this.#isTelling = false;
   }
 }

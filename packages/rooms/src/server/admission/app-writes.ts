@@ -56,7 +56,7 @@ export async function encodeUpdate(
   key: string,
   fields: unknown,
 ): Promise<Candidate> {
-  const { body, removed } = await encodePatch(topic, key, valueIn(fields));
+  const { body, removed } = encodePatch(topic, key, valueIn(fields));
   const { value, headers } = decodeRecords(body!)[0]!;
   return { topic: topic.name, room, key, value: exact(topic, fields, value), headers, removed };
 }

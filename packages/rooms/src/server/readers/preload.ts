@@ -77,6 +77,7 @@ async function pack(
     topic,
     last,
     hasOlder,
+    atMs: services.clock.wallTimeMs(),
     ...(changedAt >= 0 && { hasChanges: true }),
     records,
   };
