@@ -1,9 +1,9 @@
 /** The body of a frame is a series of records. Each is encoded by itself, so all its readers get the same bytes. */
 import type { HeaderInput } from '@odradek/protocol';
-import { Reader } from '@odradek/protocol/reader';
 import { utf8Decode, utf8Length, utf8Write } from '@odradek/protocol/utf8';
 import { varlongBytes, writeVarlong } from '@odradek/protocol/varint';
 import type { Content, RoomRecord } from '../records/room-record.ts';
+import { FieldReader } from './field-reader.ts';
 
 type Field = Uint8Array | string | null;
 
@@ -52,7 +52,7 @@ export const encodeContent = ({ key, value, headers }: Content): Uint8Array =>
 
 /** Values are views of `body`. Throws `MalformedFrame`. */
 export function decodeRecords(body: Uint8Array): RoomRecord[] {
-  const reader = new Reader(body, 16);
+  const reader = new FieldReader(body);
   const records: RoomRecord[] = [];
   while (reader.bytesLeft > 0) records.push(readRecord(reader, Infinity));
   return records;
@@ -60,27 +60,27 @@ export function decodeRecords(body: Uint8Array): RoomRecord[] {
 
 /** The body of a `write`. Throws `MalformedFrame`, also if it has more headers than allowed, or a second record. */
 export function decodeContent(body: Uint8Array, headersMax: number): Content {
-  const reader = new Reader(body, 16);
+  const reader = new FieldReader(body);
   const record = readRecord(reader, headersMax);
   if (reader.bytesLeft > 0) reader.fail('too many records');
   return record;
 }
 
-export function readRecord(reader: Reader, headersMax: number): RoomRecord {
+export function readRecord(reader: FieldReader, headersMax: number): RoomRecord {
   const offset = reader.varlong();
   const timestampMs = reader.varlong();
   const key = readText(reader);
   const author = readText(reader);
-  const value = reader.compactNullableBytes();
-  const count = reader.unsignedVarint();
+  const value = reader.field();
+  const count = reader.count();
   if (count > headersMax) reader.fail(`a record may have at most ${headersMax} headers`);
   const headers: HeaderInput[] = [];
   while (headers.length < count)
-    headers.push({ key: readText(reader) ?? '', value: reader.compactNullableBytes() });
+    headers.push({ key: readText(reader) ?? '', value: reader.field() });
   return { offset, timestampMs, key, author, value, headers };
 }
 
-function readText(reader: Reader): string | null {
-  const bytes = reader.compactNullableBytes();
+function readText(reader: FieldReader): string | null {
+  const bytes = reader.field();
   return bytes && utf8Decode(bytes);
 }
