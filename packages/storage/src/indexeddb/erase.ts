@@ -1,5 +1,5 @@
 /** Deletes IndexedDB databases, also while a frozen page has them open. */
-import { hasIndexedDbVolume } from './has-database.ts';
+import { isVolume } from './is-volume.ts';
 
 /**
  * - `deleted`: the database does not exist any more.
@@ -8,20 +8,21 @@ import { hasIndexedDbVolume } from './has-database.ts';
  */
 export type Erasure = 'deleted' | 'emptied' | 'kept';
 
+const FIND_MS = 10_000;
 const EMPTY_MS = 10_000;
 const DELETE_MS = 2_000;
 
 /** Leaves an application's own database of this name alone. */
 export async function eraseIndexedDbVolume(name: string): Promise<Erasure> {
-  const isVolume = await hasIndexedDbVolume(name).catch(() => undefined);
-  if (isVolume === undefined) return 'kept';
-  return isVolume ? eraseDatabase(name) : 'deleted';
+  const isFound = await answerWithin(FIND_MS, (end) => end(isVolume(name)));
+  if (isFound === undefined) return 'kept';
+  return isFound ? eraseDatabase(name) : 'deleted';
 }
 
 /** A deletion waits for all connections to close, but a transaction does not. So the database is emptied first. */
 export async function eraseDatabase(name: string): Promise<Erasure> {
-  const isEmptied = await succeeds(EMPTY_MS, (end) => empty(name, end));
-  const isDeleted = await succeeds(DELETE_MS, (end) => {
+  const isEmptied = await answerWithin(EMPTY_MS, (end) => empty(name, end));
+  const isDeleted = await answerWithin(DELETE_MS, (end) => {
     const request = indexedDB.deleteDatabase(name);
     request.addEventListener('success', () => end(true));
     request.addEventListener('error', () => end(false));
@@ -52,16 +53,15 @@ function empty(name: string, end: (isEmptied: boolean) => void): void {
   });
 }
 
-/** Resolves with false if `work` throws, or does not call `end` in time. */
-async function succeeds(
+/** Resolves with undefined if `work` fails, or has no answer in time. */
+function answerWithin(
   limitMs: number,
-  work: (end: (hasSucceeded: boolean) => void) => void,
-): Promise<boolean> {
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  const hasSucceeded = await new Promise<boolean>((resolve) => {
-    timer = setTimeout(() => resolve(false), limitMs);
-    work(resolve);
-  }).catch(() => false);
-  clearTimeout(timer);
-  return hasSucceeded;
+  work: (end: (answer: boolean | Promise<boolean>) => void) => void,
+): Promise<boolean | undefined> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(() => resolve(undefined), limitMs);
+    void new Promise<boolean>(work)
+      .then(resolve, () => resolve(undefined))
+      .finally(() => clearTimeout(timer));
+  });
 }
