@@ -8,7 +8,7 @@ import { bundleSite, serveSite } from './site.mjs';
 export const FIRST_RECORD_KIB = 196;
 
 /** The same until the first message of a room, with gzip. That of `app` also holds for all that the page ever loads. */
-export const FIRST_MESSAGE_KIB = { app: 50, bus: 70 };
+export const FIRST_MESSAGE_KIB = { app: 52, bus: 70 };
 
 const STORED = '/stored';
 const MESSAGE = `

@@ -11,7 +11,7 @@ const GROUPS = [
   {
     ports:
       'async-dispose backoff compression errors joined long-timers pooled-numbers transport volume',
-    protocol: 'bytes/malformed-frame bytes/reader bytes/utf8 bytes/uuid records/varint',
+    protocol: 'bytes/malformed-frame bytes/utf8 records/varint',
     client: `errors/client-errors errors/retry machines/lifecycle bus/outgoing bus/same-value bus/schema bus/serde
       bus/stored-form bus/topic bus/topic-settings bus/version-header outbox/outbox-full`,
     transport:
@@ -21,13 +21,13 @@ const GROUPS = [
       worker/failure worker/open-connections`,
   },
   {
-    client: `cluster/first-apis cluster/broker-connection cluster/cluster cluster/cluster.machine cluster/connection-pool
-      cluster/leaders-seen`,
+    client: `cluster/cluster-base cluster/cluster.machine cluster/connection-pool cluster/leaders-seen`,
     broker: 'metadata/topic-patterns',
     web: 'client-host compression idle-preload mirror/selection worker/endpoint',
   },
   {
-    client: `bus/keyed-queues bus/message cluster/api consumer/topic-partition records/created-at support/add-to`,
+    client: `bus/keyed-queues bus/message cluster/api cluster/broker-connection cluster/cluster
+      consumer/topic-partition records/created-at support/add-to`,
   },
 ].map((group) =>
   Object.entries(group).flatMap(([name, modules]) =>

@@ -7,12 +7,17 @@ export * from './api-key.ts';
 export * from './apis/00-produce.ts';
 export * from './apis/01-fetch.ts';
 export * from './apis/02-list-offsets.ts';
+export * from './apis/03-metadata.ts';
+export * from './apis/18-api-versions.ts';
 export * from './apis/22-init-producer-id.ts';
 export * from './apis/23-offset-for-leader-epoch.ts';
+export * from './basics.ts';
+export * from './bytes/index.ts';
+export * from './frames.ts';
+export * from './headers.ts';
 export * from './records/index.ts';
 export * from './request-header.ts';
 /** Functions to declare messages that are not part of Kafka's protocol. */
-export * from './requests.ts';
 export * as fields from './schema/fields.ts';
 /** The type declarations of packages that export a message need these types. */
 export type { BodyOf, Field, InputOf } from './schema/fields.ts';
@@ -27,3 +32,4 @@ export {
   type MessageInfo,
   write,
 } from './schema/message.ts';
+export { ODRADEK_VERSION } from './version.ts';

@@ -4,7 +4,7 @@
  */
 import type { ClientHost } from '@odradek/client';
 import type { Crc32c } from '@odradek/ports';
-import { crc32cJs } from '@odradek/protocol/requests';
+import { crc32cJs } from '@odradek/protocol/basics';
 import { createWebSocketDial } from '@odradek/transport/websocket-client';
 import type { WebSocketClass } from '@odradek/transport/websocket-client';
 import { createLazyCompression } from './compression.ts';

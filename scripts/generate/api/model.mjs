@@ -21,7 +21,15 @@ export function readDeclarations(code) {
     if (name !== undefined && !declared.has(name))
       declared.set(name, declarationOf(source, name, node, statement));
   }
+  for (const it of declared.values())
+    if (it.heritage === `${it.name}Base`) includeBase(it, declared.get(it.heritage));
   return { exported, declared };
+}
+
+/** `NameBase` is a part of the class `Name` that can be loaded alone. Readers see one class. */
+function includeBase(it, base) {
+  it.members.push(...base.members);
+  it.uses = new Set([...it.uses, ...base.uses].filter((name) => name !== it.heritage));
 }
 
 function declarationOf(source, name, node, statement) {

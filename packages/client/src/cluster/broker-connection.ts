@@ -11,10 +11,10 @@ import {
   correlationIdOf,
   decodeResponse,
   encodeRequest,
-} from '@odradek/protocol/requests';
+} from '@odradek/protocol/core';
 import type { ApiVersionsResponse, Message } from '@odradek/protocol';
-import { CLIENT_SOFTWARE, apiVersionsApi } from './first-apis.ts';
-import type { Api } from './first-apis.ts';
+import { CLIENT_SOFTWARE, apiVersionsApi } from './api.ts';
+import type { Api } from './api.ts';
 import {
   ClientClosed,
   ConnectionLost,

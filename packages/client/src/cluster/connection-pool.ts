@@ -3,8 +3,7 @@
  * backs off before it tries the same address again. The backoff grows with each further failure (KIP-580).
  */
 import type { Endpoint } from '@odradek/ports';
-import { BrokerConnection } from './broker-connection.ts';
-import type { ConnectionOptions } from './broker-connection.ts';
+import type { BrokerConnection, ConnectionOptions } from './broker-connection.ts';
 import { clusterMachine } from './cluster.machine.ts';
 import type { ClusterContext, ClusterEvent, ClusterState } from './cluster.machine.ts';
 import { ClientClosed, formatEndpoint } from '../errors/errors.ts';
@@ -33,14 +32,16 @@ export class ConnectionPool {
   readonly status: ClusterStatus;
   isClosed = false;
   readonly #host: ClientHost;
+  readonly #connect: typeof BrokerConnection.open;
   readonly #options: ConnectionOptions;
   /** By connection name and "host:port". All callers that ask while a connection opens share its promise. */
   readonly #links = new Map<string, Link>();
   readonly #penalties = new Map<string, Penalty>();
   #openConnections = 0;
 
-  constructor(host: ClientHost, options: ConnectionOptions) {
+  constructor(host: ClientHost, connect: typeof BrokerConnection.open, options: ConnectionOptions) {
     this.#host = host;
+    this.#connect = connect;
     this.#options = options;
     this.status = new Lifecycle(clusterMachine, { lastError: undefined }, {});
   }
@@ -108,7 +109,7 @@ export class ConnectionPool {
     if (waitMs > 0) await pause(this.#host, waitMs);
     if (this.isClosed) throw new ClientClosed('the client is closed');
     try {
-      const connection = await BrokerConnection.open(this.#host, endpoint, this.#options);
+      const connection = await this.#connect(this.#host, endpoint, this.#options);
       this.#penalties.delete(address);
       this.#openConnections += 1;
       this.status.send('connection.opened', { lastError: undefined });

@@ -3,7 +3,7 @@
  * leader names its successor (KIP-951). An update is ignored if its leader epoch is older than the latest one known for
  * the partition (KIP-320).
  */
-import { ErrorCode, ZERO_UUID } from '@odradek/protocol/requests';
+import { ErrorCode, ZERO_UUID } from '@odradek/protocol/basics';
 import type { MetadataResponse } from '@odradek/protocol';
 
 /** A topic as Metadata describes it. `errorCode` is 0 if the topic exists and this client may see it. */

@@ -2,7 +2,7 @@
  * Short explanations for Kafka error codes whose names are unclear. To keep the browser bundle small, only errors that
  * producers and consumers receive are covered. `errorInfo` in the protocol package explains all error codes.
  */
-import { ErrorCode } from '@odradek/protocol/requests';
+import { ErrorCode } from '@odradek/protocol/basics';
 
 const TOO_FEW_REPLICAS = 'fewer replicas are in sync than min.insync.replicas requires';
 

@@ -1,5 +1,5 @@
 /** All errors of the client. Those that need no table of Kafka's codes are apart, because pages with rooms load only them. */
-import { errorName as errorNameOf, isRetriableCode } from '@odradek/protocol/requests';
+import { errorName as errorNameOf, isRetriableCode } from '@odradek/protocol/basics';
 import { ClientError } from './client-errors.ts';
 import { adviceOn } from './error-advice.ts';
 

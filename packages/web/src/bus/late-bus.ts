@@ -3,6 +3,7 @@
  * Only its `cluster` is there from the beginning, because other classes need that at once.
  */
 import type { Bus, BusSnapshot, BusStatus, CloseOptions, Cluster, Producer } from '@odradek/client';
+import type { ClusterProtocol } from '@odradek/client/cluster-base';
 import { asyncDispose } from '@odradek/ports';
 import type { Dial } from '@odradek/ports';
 import { createBrowserClientHost } from '../client-host.ts';
@@ -10,6 +11,7 @@ import { Listeners } from '../listeners.ts';
 import type { UserGuard } from '../users/user-guard.ts';
 import { HOSTED_ENDPOINT } from '../worker/endpoint.ts';
 import { loadedAtLast } from './loaded.ts';
+import type * as LocalBus from './local-bus.ts';
 import type { LocalBroker } from './local-bus.ts';
 import type { OpenBusOptions } from './options.ts';
 import { PatientCluster } from './patient-cluster.ts';
@@ -20,6 +22,9 @@ const UNUSED: BusSnapshot = {
   ...{ connection: 'connected', lastError: undefined },
   ...{ producer: 'idle', consumers: [] },
 };
+
+const loadLocalBus = (): Promise<typeof LocalBus> =>
+  loadedAtLast('the broker', () => import('./local-bus.ts'));
 
 // oxlint-disable-next-line typescript/no-unsafe-declaration-merging -- the class defines each member
 export interface LateBus extends Bus {}
@@ -56,10 +61,21 @@ export abstract class LateBus {
       void this.open();
       return (await this.#starting!).shared.clientHost.dial(endpoint, signal);
     };
+    const protocol: ClusterProtocol = {
+      metadataApi: {} as ClusterProtocol['metadataApi'],
+      connect: async (...target) => {
+        // A `close` during the download must find the bus opening.
+        void this.open();
+        const { kafkaProtocol } = await loadLocalBus();
+        Object.assign(protocol.metadataApi, kafkaProtocol.metadataApi);
+        return kafkaProtocol.connect(...target);
+      },
+    };
     const host = createBrowserClientHost(secure === undefined ? {} : { secure });
     this.cluster = new PatientCluster(
       { ...host, dial: network?.through('tabs', dial) ?? dial },
       { bootstrap: [HOSTED_ENDPOINT] },
+      protocol,
       guard.storageName,
       () => this.broker,
     );
@@ -159,7 +175,7 @@ export abstract class LateBus {
   async #start(): Promise<LocalBroker> {
     const { failure } = this.#guard.options.register;
     if (failure !== undefined) throw failure;
-    const { Bus, LocalBroker } = await loadedAtLast('the broker', () => import('./local-bus.ts'));
+    const { Bus, LocalBroker } = await loadLocalBus();
     // For `instanceof`.
     Object.setPrototypeOf(LateBus.prototype, Bus.prototype);
     this.broker = await LocalBroker.start(this.#options, this.#guard, () => this.cluster.isClosed);

@@ -2,6 +2,7 @@
 import { makeWorker } from '#worker-maker';
 import type { Cluster } from '@odradek/client';
 import { Bus } from '@odradek/client/bus';
+import { kafkaProtocol } from '@odradek/client/cluster';
 import { ClientClosed } from '@odradek/client/errors';
 import { preloadClient } from '@odradek/client/preload';
 import { ErrorCode } from '@odradek/protocol/core';
@@ -17,7 +18,7 @@ import type { OpenBusOptions } from './options.ts';
 import { untilOpen } from './until-open.ts';
 import type { Uplink } from './uplink.ts';
 
-export { Bus, preloadClient };
+export { Bus, kafkaProtocol, preloadClient };
 
 const OUTBOX_TOPIC = 'odradek.outbox';
 /** The options of `openBus` that are not for the worker. */

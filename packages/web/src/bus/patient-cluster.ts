@@ -5,10 +5,10 @@
  * after a minute. It also never asks the broker to create a local topic in the place of a copy.
  */
 import type { ClientHost, ClusterOptions, MetadataQuery, TopicMetadata } from '@odradek/client';
-import { Cluster } from '@odradek/client/cluster';
+import { ClusterBase, type ClusterProtocol } from '@odradek/client/cluster-base';
 import { BrokerError } from '@odradek/client/errors';
 import type { MetadataResponse } from '@odradek/protocol';
-import { ErrorCode } from '@odradek/protocol/requests';
+import { ErrorCode } from '@odradek/protocol/basics';
 import { isWantedBy, newMirrorsChannel } from '../mirror/selection.ts';
 import type { MirrorSelection } from '../mirror/selection.ts';
 
@@ -23,14 +23,20 @@ type Wanted = () =>
     }
   | undefined;
 
-export class PatientCluster extends Cluster {
+export class PatientCluster extends ClusterBase {
   override readonly isMirrored: (topic: string) => boolean;
   readonly #wanted: Wanted;
   readonly #name: string;
 
   /** @param name - the name of the bus */
-  constructor(host: ClientHost, options: ClusterOptions, name: string, wanted: Wanted) {
-    super(host, options);
+  constructor(
+    host: ClientHost,
+    options: ClusterOptions,
+    protocol: ClusterProtocol,
+    name: string,
+    wanted: Wanted,
+  ) {
+    super(host, options, protocol);
     this.#wanted = wanted;
     this.isMirrored = (topic) => isWantedBy(this.#selections(), topic);
     this.#name = name;
@@ -58,7 +64,7 @@ export class PatientCluster extends Cluster {
   }
 
   override async topic(
-    ...[name, options = {}]: Parameters<Cluster['topic']>
+    ...[name, options = {}]: Parameters<ClusterBase['topic']>
   ): Promise<TopicMetadata> {
     if (options.mayCreate !== true || options.timeoutMs !== undefined)
       return super.topic(name, options);
