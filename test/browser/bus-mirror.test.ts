@@ -3,6 +3,7 @@
  * server is down, and the mirror must catch up when the server is back.
  */
 import { Bus, Cluster } from '@odradek/client';
+import { kafkaProtocol } from '@odradek/client/cluster';
 import { openBus } from '@odradek/web/bus';
 import type { OpenBusOptions, TabBus } from '@odradek/web/bus';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -133,10 +134,12 @@ it('a reader waits for a mirrored topic that does not exist yet, longer than the
   await using bus = await openBus(options);
   const local = { bootstrap: [HOSTED_ENDPOINT], retry: { timeoutMs: 200 } };
   const impatient = new Cluster(bus.cluster.host, local);
-  const patient = new PatientCluster(bus.cluster.host, local, options.name, () => ({
+  const patient = new PatientCluster(bus.cluster.host, local, kafkaProtocol, options.name, () => ({
     shared: { wanted: [{ topics: ['late'] }] },
     wishes: { selections: [], refresh: async () => {} },
   }));
+  expect(bus.cluster).toBeInstanceOf(Cluster);
+  expect(impatient).not.toBeInstanceOf(class extends Cluster {});
   const waiting = patient.topic('late', { mayCreate: true });
   await expect(impatient.topic('late', { mayCreate: true })).rejects.toMatchObject({
     errorName: 'LEADER_NOT_AVAILABLE',
