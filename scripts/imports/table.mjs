@@ -36,7 +36,10 @@ export const PACKAGES = {
   transport: { imports: ['ports'], uses: ['libraries', 'node'] },
   compression: { imports: ['ports'], uses: ['libraries', 'node'] },
   http: { imports: ['rooms', 'client', 'transport', ...BASE], uses: ['libraries', 'node'] },
-  node: { imports: ['http', 'amqp', 'zookeeper', 'rooms', ...HOST], uses: ['libraries', 'node'] },
+  node: {
+    imports: ['http', 'amqp', 'zookeeper', 'rooms', 'web/storage', ...HOST],
+    uses: ['libraries', 'node'],
+  },
   web: { imports: ['rooms', ...HOST], uses: ['libraries', 'node'] },
   edge: { imports: ['web', 'http', 'actors', 'rooms', ...HOST], uses: ['libraries', 'node'] },
   cli: {

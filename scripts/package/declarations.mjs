@@ -169,5 +169,5 @@ function workspaceFile(name, field, key, importer) {
   const manifest = JSON.parse(readFileSync(join(root, 'packages', name, 'package.json'), 'utf8'));
   const target = manifest[field][key];
   const source = join('packages', name, typeof target === 'string' ? target : target.default);
-  return importer.startsWith(FOR_PAGES) ? forPages(source) : declarationOf(source, FOR_NODE);
+  return importer.startsWith(FOR_PAGES) ? forPages(source) : forNode(source);
 }
