@@ -29,6 +29,7 @@ const OPTIONS = [
   'retiredHandlers',
   'backendKeys',
   'origins',
+  'environment',
   'limits',
 ];
 const RULES = [
@@ -56,9 +57,11 @@ export function defineApp<U extends User, const T extends Topics, Patterns exten
   options: AppOptions<U, T, Patterns>,
 ): App {
   checkNames(options, OPTIONS, 'the app');
-  const { name = 'app', authenticate, origins = [], backendKeys = [] } = options;
+  const { name = 'app', environment, authenticate, origins = [], backendKeys = [] } = options;
   if (!APP_NAME.test(name))
     throw new RangeError('`name` must have 1 to 64 small letters, digits or hyphens');
+  if (environment !== undefined && typeof environment !== 'string')
+    throw new RangeError('`environment` must be a string such as "staging"');
   if (typeof authenticate !== 'function') throw new RangeError('`authenticate` must be a function');
   if (!Array.isArray(origins) || origins.some((origin) => typeof origin !== 'string'))
     throw new RangeError('`origins` must be a list such as ["https://app.example.org"]');
@@ -86,6 +89,7 @@ export function defineApp<U extends User, const T extends Topics, Patterns exten
     mutatedTopics: new Set(Array.from(mutations.values(), ({ topic }) => topic.name)),
     authenticate,
     origins,
+    environment: environment || undefined,
     limits: limitsOf(options.limits),
     handlers: checkedHandlers(options.handlers ?? {}, topics),
     retiredHandlers: checkedRetired(options.retiredHandlers ?? []),

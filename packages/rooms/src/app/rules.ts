@@ -324,6 +324,11 @@ export interface AppOptions<U extends User, T extends Topics, Patterns extends s
   readonly backendKeys?: readonly string[];
   /** The origins of other sites whose pages may connect. Pages from the server's own origin always may. */
   readonly origins?: readonly string[];
+  /**
+   * Makes a copy of an app's data, such as staging from a backup, another app for pages. Set it only in the copy: after a
+   * change, pages refuse their unsent writes with `OtherApp`.
+   */
+  readonly environment?: string | undefined;
   readonly limits?: LimitOptions;
 }
 
@@ -354,6 +359,7 @@ export interface App {
   readonly mutatedTopics?: ReadonlySet<string>;
   readonly authenticate: AppOptions<User, Topics, string>['authenticate'];
   readonly origins: readonly string[];
+  readonly environment?: string | undefined;
   readonly limits: Limits;
   readonly handlers?: readonly CheckedHandler[];
   readonly retiredHandlers?: readonly string[];

@@ -69,6 +69,8 @@ interface CopyWant {
   readonly topic: string;
   /** The view has come this far with an earlier session, which may not have stored it. */
   readonly seenOffset: number;
+  /** The front needs no records. A session of an earlier version sends them anyway. */
+  readonly isHidden?: boolean;
   /** The session removes it when it has no more use. A session of an earlier version ignores it. */
   seed?: Seed | undefined;
 }
@@ -139,6 +141,8 @@ export type ToFront =
       readonly type: 'status';
       readonly status: ConnectionStatus;
       readonly topics?: readonly string[];
+      /** The `credentials` of the session's tab fail or hang. */
+      readonly lacksToken?: boolean;
     }
   | WritesChange
   /** All present ones, at most one for each room. A session of an earlier version does not tell. */

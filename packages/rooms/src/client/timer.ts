@@ -1,6 +1,8 @@
 import { backoffMs } from '@odradek/ports';
 import type { Clock, Random, TimerHandle } from '@odradek/ports';
 
+const LAST_MS = 1_000;
+
 /** At most one pending call. */
 export class Timer {
   readonly #clock: Clock;
@@ -21,6 +23,17 @@ export class Timer {
       this.#handle = undefined;
       run();
     }, delayMs);
+  }
+
+  /**
+   * As `set`, for a timeout. After a page has stood still, its timers can run before the answers that have waited. So the
+   * last second has a timer of its own, and a wait that was overslept begins again, once.
+   */
+  limit(limitMs: number, run: () => void): void {
+    const endMs = this.#clock.monotonicMs() + limitMs;
+    this.set(limitMs - LAST_MS, () =>
+      this.set(this.#clock.monotonicMs() > endMs ? limitMs : LAST_MS, run),
+    );
   }
 
   clear(): void {

@@ -23,6 +23,12 @@ export interface PublicUser {
   readonly name?: string;
 }
 
+/** The `id` stays through restores and moves. `ageMs` is missing if an earlier version has created the app. */
+export interface AppIdentity {
+  readonly id: string;
+  readonly ageMs?: number | undefined;
+}
+
 /** Why a write is refused for good. */
 export type RefusalName =
   | 'NotAllowed'
@@ -48,8 +54,16 @@ export type FromPage =
   /**
    * `writer` identifies an outbox (1 to 40 characters of `A-Za-z0-9_-`, random), which has one connection at a time: a
    * new one ends the earlier one. If `user` is set and is not who the server finds, it says `bye` with `OtherUser`.
+   * With `asksApp` nobody logs in, and the server says `bye` with `app`.
    */
-  | { type: 'hello'; version: number; writer: string; user?: string; token?: string }
+  | {
+      type: 'hello';
+      version: number;
+      writer: string;
+      user?: string;
+      token?: string;
+      asksApp?: boolean;
+    }
   /** Answers `renew`. */
   | { type: 'token'; token: string }
   | { type: 'ping' }
@@ -177,6 +191,7 @@ export type FromServer =
       limits: PageLimits;
       verifies?: boolean;
       withdraws?: boolean;
+      app?: AppIdentity;
       /** All topics of the app. */
       topics?: readonly string[];
     }
@@ -193,6 +208,7 @@ export type FromServer =
       reason: string;
       /** The server stops, and another is expected soon. For a while, the page's pauses are random up to this, and do not grow. */
       returnMs?: number;
+      app?: AppIdentity;
     }
   /** The token expires soon. */
   | { type: 'renew' }
@@ -220,6 +236,8 @@ export type FromServer =
       id: number;
       own?: readonly (readonly [number, number])[];
       isPartial?: boolean;
+      /** A long first load of rows begins with their number. */
+      total?: number;
       ownSequence?: number;
     }
   /**
@@ -263,7 +281,14 @@ export type FromServer =
       lastOffset: number;
       atMs?: number;
     }
-  | { type: 'checked'; id: number; verdict: 'valid' | 'deleted' | 'denied' }
+  /** `changedAt` is the offset of the last edit or removal of an event. `digest` is as in `live`. */
+  | {
+      type: 'checked';
+      id: number;
+      verdict: 'valid' | 'deleted' | 'denied';
+      changedAt?: number;
+      digest?: number | undefined;
+    }
   /**
    * The log lacks the first `lost` writes. With `isRecreated` they belong to an earlier topic of this name, and must not
    * be sent again. Writes that were accepted up to `voidUpToMs` are not wanted any more: the room was deleted, or the

@@ -10,6 +10,7 @@ import { RoomSession, linkDirectly } from '@odradek/rooms/client';
 import type { LinkEnd, RoomFront, SessionOptions, ToFront, ToSession } from '@odradek/rooms/client';
 import { Election } from '../tabs/election.ts';
 import { TabChannel, holdLock, onRelease, whenAborted } from '../tabs/tab-channel.ts';
+import { LoginTurn } from './login-turn.ts';
 import { RoomDatabase } from './room-database.ts';
 
 export interface SharedSessionOptions {
@@ -44,11 +45,13 @@ export class SharedSession {
   readonly #options: SharedSessionOptions;
   readonly #lobby: TabChannel<LobbyMessage, LobbyMessage>;
   readonly #election: Election;
+  readonly #login: LoginTurn;
   #lead: Lead | undefined;
   #link: { readonly session: string; readonly ending: AbortController } | undefined;
 
   constructor(options: SharedSessionOptions) {
     this.#options = options;
+    this.#login = new LoginTurn(options.clock);
     this.#lobby = new TabChannel(options.lobby, (message) => this.#receive(message));
     this.#election = new Election({
       clock: options.clock,
@@ -74,6 +77,7 @@ export class SharedSession {
     this.#unlink();
     signal.addEventListener('abort', () => {
       this.#lead = undefined;
+      this.#login.led();
       // Only a tab that closes in order still stores what it knows.
       if (this.#election.status.getSnapshot().value !== 'closing') storage.close();
       void lead.session?.close();
@@ -103,12 +107,17 @@ export class SharedSession {
   #receive(message: LobbyMessage): void {
     const lead = this.#lead;
     if (message.type === 'leads') {
-      this.#election.heard();
+      this.#heard();
       const { session } = message;
       if (!lead && session !== undefined && session !== this.#link?.session) this.#linkTo(session);
     } else if (lead === undefined) return;
     else if (message.type === 'whoLeads') this.#lobby.post({ type: 'leads', session: lead.name });
     else if (message.session === lead.name) this.#serve(lead, message.link);
+  }
+
+  #heard(): void {
+    const isOwnTurn = this.#login.check(this.#options.session().credentials);
+    this.#election.status.send(isOwnTurn ? 'leader.outranked' : 'leader.heard');
   }
 
   /** Serves the front of another tab. */
@@ -134,13 +143,18 @@ export class SharedSession {
     const { signal } = (this.#link = { session, ending: new AbortController() }).ending;
     const link = this.#uniqueName();
     let end: LinkEnd<ToFront> | undefined;
+    const send = (messages: ToSession[]): void => {
+      if (messages.some(({ type }) => type === 'resume')) this.#login.renew();
+      channel.post(messages);
+    };
     const channel = new TabChannel<ToFront[], ToSession[]>(
       link,
       (messages) => {
         const isFirst = end === undefined;
-        this.#election.heard();
+        for (const message of messages) this.#login.hear(message);
+        this.#heard();
         // The session's first message shows that it listens on this channel.
-        (end ??= front.attach(channel.post)).receive(messages);
+        (end ??= front.attach(send)).receive(messages);
         if (isFirst) onSession();
       },
       () => this.#relink(),
@@ -164,6 +178,7 @@ export class SharedSession {
   #unlink(): void {
     this.#link?.ending.abort();
     this.#link = undefined;
+    this.#login.isNeeded = false;
   }
 
   #uniqueName(): string {

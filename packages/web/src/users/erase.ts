@@ -73,9 +73,9 @@ async function isInUse(storageName: string): Promise<boolean> {
 }
 
 async function eventually(attempt: () => Promise<boolean>): Promise<boolean> {
-  const endMs = performance.now() + WAIT_MS;
-  while (!(await attempt())) {
-    if (performance.now() > endMs) return false;
+  // Counted and not timed, because the page may stand still.
+  for (let left = WAIT_MS / RETRY_MS; !(await attempt()); left--) {
+    if (left === 0) return false;
     await pause(RETRY_MS);
   }
   return true;

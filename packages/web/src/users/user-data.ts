@@ -94,7 +94,7 @@ export class UserData {
       });
     if (guard.lockout?.reason === 'otherUser') throw new ClientClosed(guard.lockout.message);
     // A sign-out that only this tab knows of would leave the data of earlier visits.
-    if (register.failure && (await hasDatabase())) throw register.failure;
+    if (register.failure && !register.isElsewhere && (await hasDatabase())) throw register.failure;
     register.mayBeVolatile = false;
     await guard.signOut();
     return this.#erase();

@@ -5,6 +5,8 @@ export interface ChoreHost {
   readonly clock: Clock;
   readonly random: Random;
   readonly onProblem: () => void;
+  /** A run has met a full quota. */
+  readonly onFull?: () => void;
 }
 
 /** Work on the storage that runs once at a time, for all who have asked meanwhile, and again after a failure. */
@@ -30,6 +32,14 @@ export class Chore {
     if (!this.#timer.isSet && !this.#isClosed) this.#running ??= this.#run();
   }
 
+  /** Runs the work without a pause, and rejects if it fails. */
+  async finish(): Promise<void> {
+    this.#timer.clear();
+    this.request();
+    await this.#running;
+    if (this.problem !== undefined) throw new Error(this.problem);
+  }
+
   /** Resolves when the work that is due is done, or has failed. */
   async close(): Promise<void> {
     this.#isClosed = true;
@@ -51,6 +61,7 @@ export class Chore {
       this.problem = String(error);
       if (!this.#isClosed)
         this.#timer.set(retryMs(this.#host.random, this.#failures++), () => this.request());
+      if (this.problem.includes('QuotaExceeded')) this.#host.onFull?.();
     }
     this.#running = undefined;
     if (this.problem !== before) this.#host.onProblem();

@@ -75,7 +75,7 @@ export class Liveness {
     const { bufferedBytes } = connection;
     // The server's heartbeat does not wait for the upload.
     const uploadMs = Math.min(heartbeatMs, this.#sentBytes / SLOW_BYTES_PER_MS);
-    this.#timer.set(Math.ceil(patience * ANSWER_MS + uploadMs), () =>
+    this.#timer.limit(Math.ceil(patience * ANSWER_MS + uploadMs), () =>
       connection.bufferedBytes < bufferedBytes ? this.#awaitPong() : onSilent(),
     );
   }

@@ -19,6 +19,8 @@ export interface OutboxOptions extends ChoreHost {
   readonly onSent: () => void;
   /** Writes that the server has lost are pending again. */
   readonly onRevived: (writes: readonly StoredWrite[]) => void;
+  /** Whether an open copy still lacks the record of a sent write. */
+  readonly isAwaited: (write: StoredWrite) => boolean;
   /** The space for accepted writes. */
   readonly keptBytes: number;
 }
@@ -35,6 +37,8 @@ export interface Revision {
 
 /** So many sent writes are remembered, for fronts that have missed the outcome. */
 const RECEIPTS_MAX = 1_000;
+/** And so many while views need them, because their records have not arrived. */
+const AWAITED_MAX = 20_000;
 const CANCELLED_MAX = 100;
 
 const isWithdrawn = ({ isCancelled, outcome }: StoredWrite): boolean | undefined =>
@@ -116,6 +120,16 @@ export class Outbox {
   expire(beforeMs: number): void {
     this.#kept.expiryMs = beforeMs;
     this.#saving.request();
+  }
+
+  /** Refuses the pending writes, and forgets the accepted ones. Resolves when that is stored. */
+  async abandon(refusal: WriteOutcome): Promise<void> {
+    await this.#reading.finish();
+    for (const sequence of this.pending.keys()) this.settle(sequence, refusal);
+    this.strip(() => true);
+    await this.#saving.finish();
+    this.expire(Infinity);
+    await this.#saving.finish();
   }
 
   /** Gives up the older half of the kept writes. */
@@ -265,13 +279,15 @@ export class Outbox {
       // It may have been stripped during the transaction.
       if (write.body === undefined) this.#edited.add(write.sequence);
     }
-    for (const sequence of this.receipts.keys()) {
-      if (this.receipts.size <= RECEIPTS_MAX) break;
+    for (const [sequence, write] of this.receipts) {
+      const isAwaited = write.body !== undefined && this.#options.isAwaited(write);
+      if (this.receipts.size <= (isAwaited ? AWAITED_MAX : RECEIPTS_MAX)) break;
       this.receipts.delete(sequence);
       this.#edited.add(sequence);
       forgotten.push(sequence);
     }
-    if (settled.length === 0) return;
+    if (settled.length === 0 && this.#edited.size > 0) this.#saving.request();
+    if (settled.length + forgotten.length === 0) return;
     this.#options.onChange(this.#change(settled, forgotten));
     this.#options.onSent();
   }

@@ -3,12 +3,16 @@ import type { FromServer, PublicUser } from '../../wire/messages.ts';
 import { copyKeyOf } from '../storage/format.ts';
 import type { StoredWrite } from '../storage/format.ts';
 import { Timer } from '../timer.ts';
+import type { Copy } from './copy.ts';
 import type { Delays } from './delays.ts';
 import { JoinedRoom } from './joined-room.ts';
 import type { RoomHost } from './joined-room.ts';
 import type { Context, Interest } from './part.ts';
 
-/** A sent write is shown until its record arrives. If a live copy has not got it after this time, it never will. */
+/**
+ * A sent write is shown until its record arrives. A live copy that lacks it after this time has fallen behind, or will
+ * never get it. So the copy follows again, and catching up tells which.
+ */
 const ARRIVAL_MS = 10_000;
 
 export class RoomTable {
@@ -20,6 +24,8 @@ export class RoomTable {
   /** The session's own interests in unread counts. */
   readonly #markers = new Map<string, Interest>();
   readonly #sweeping: Timer;
+  /** The writes that were sent before a copy has followed again. */
+  readonly #askedFor = new WeakMap<Copy, ReadonlySet<number>>();
   /** The sent writes that the last sweep has left. */
   #awaited = new Set<number>();
 
@@ -87,6 +93,11 @@ export class RoomTable {
     room?.receive(message);
   }
 
+  /** Whether an open copy may still get the record of a sent write. */
+  awaits(write: StoredWrite): boolean {
+    return this.#lacking(write).some(Boolean);
+  }
+
   /** Soon removes the content of the sent writes that no view needs any more. */
   sweepSoon(): void {
     if (this.#sweeping.isSet) return;
@@ -103,25 +114,33 @@ export class RoomTable {
 
   #sweep(): void {
     let isAgain = false;
+    const late = new Set<Copy>();
     this.#host.outbox.strip((write) => {
-      const verdict = this.#awaited.has(write.sequence) ? this.#arrivalOf(write) : 'soon';
-      isAgain ||= verdict === 'soon';
-      return verdict === 'over';
+      const lacking = this.#lacking(write);
+      if (!this.#awaited.has(write.sequence)) isAgain = true;
+      else if (lacking.length === 0) return true;
+      else for (const copy of lacking) if (copy?.liveAtMs !== undefined) late.add(copy);
+      return false;
     });
+    for (const copy of late) {
+      this.#askedFor.set(copy, this.#awaited);
+      copy.restart();
+    }
     if (isAgain) this.sweepSoon();
   }
 
-  #arrivalOf({ room, topic, outcome }: StoredWrite): 'over' | 'soon' | 'when live' {
-    const { cache, clock } = this.#host;
-    for (const kind of ['events', 'rows'] as const) {
+  /** The copies that may still get the record of a sent write. Undefined stands for one that is only stored. */
+  #lacking({ room, topic, sequence, outcome }: StoredWrite): (Copy | undefined)[] {
+    return (['events', 'rows'] as const).flatMap((kind) => {
       const copy = this.#rooms.get(room)?.copyOf(kind, topic);
-      const head = cache.heads.get(copyKeyOf({ kind, room, topic }));
-      if (copy === undefined && head === undefined) continue;
-      if (outcome?.state === 'sent' && outcome.offset <= (head?.position?.offset ?? -1)) continue;
-      if (copy?.liveAtMs === undefined) return 'when live';
-      if (clock.monotonicMs() - copy.liveAtMs < ARRIVAL_MS) return 'soon';
-    }
-    return 'over';
+      const head = this.#host.cache.heads.get(copyKeyOf({ kind, room, topic }));
+      const isOver =
+        (copy ?? head) === undefined ||
+        (outcome?.state === 'sent' && outcome.offset <= (head?.position?.offset ?? -1)) ||
+        sequence <= (head?.ownSequence ?? 0) ||
+        (copy?.liveAtMs !== undefined && this.#askedFor.get(copy)?.has(sequence));
+      return isOver ? [] : [copy];
+    });
   }
 
   #keepCounting(room: string, topic: string, isKept: boolean): void {

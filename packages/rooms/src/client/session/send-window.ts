@@ -9,7 +9,9 @@ interface Load {
 
 interface RoomQueue extends Load {
   readonly room: string;
-  unsent: Set<StoredWrite>;
+  /** The unsent writes are `first` backwards, and then `later`. So taking one costs the same however many wait. */
+  first: StoredWrite[];
+  readonly later: StoredWrite[];
 }
 
 const ROOM_SHARE = 1 / 8;
@@ -37,22 +39,26 @@ export class SendWindow {
 
   add(write: StoredWrite): void {
     const { room } = write;
-    const queue = this.#queues.get(room) ?? { room, unsent: new Set(), writes: 0, bytes: 0 };
+    const queue = this.#queues.get(room) ?? { room, first: [], later: [], writes: 0, bytes: 0 };
     this.#queues.set(room, queue);
-    queue.unsent.add(write);
+    queue.later.push(write);
     this.#turns.add(queue);
   }
 
   /** For a write that has not been sent. */
   remove({ room, sequence }: StoredWrite): void {
-    const unsent = this.#queues.get(room)?.unsent;
-    for (const it of unsent ?? []) if (it.sequence === sequence) return void unsent!.delete(it);
+    const queue = this.#queues.get(room);
+    for (const unsent of queue ? [queue.first, queue.later] : []) {
+      const at = unsent.findIndex((it) => it.sequence === sequence);
+      if (at >= 0) unsent.splice(at, 1);
+    }
   }
 
   /** For writes that were added behind later ones. */
   sort(room: string): void {
     const queue = this.#queues.get(room);
-    if (queue !== undefined) queue.unsent = new Set([...queue.unsent].sort(bySequence));
+    if (queue !== undefined)
+      queue.first = queue.first.concat(queue.later.splice(0)).sort(bySequence).reverse();
   }
 
   /** The room may be able to send again. */
@@ -64,7 +70,8 @@ export class SendWindow {
   /** The result counts as unanswered. */
   next(): StoredWrite | undefined {
     for (const queue of this.#turns) {
-      const [write] = queue.unsent;
+      if (queue.first.length === 0) queue.first = queue.later.splice(0).reverse();
+      const write = queue.first.at(-1);
       const maySend =
         write !== undefined &&
         this.#fits(queue, write, ROOM_SHARE) &&
@@ -73,7 +80,7 @@ export class SendWindow {
       if (maySend && !this.#fits(this.#load, write, 1)) return undefined;
       this.#turns.delete(queue);
       if (!maySend) continue;
-      queue.unsent.delete(write);
+      queue.first.pop();
       this.#turns.add(queue);
       this.#unanswered.set(write.sequence, write);
       this.#count(queue, write, 1);
@@ -88,7 +95,7 @@ export class SendWindow {
     this.#unanswered.delete(sequence);
     const queue = this.#queues.get(write.room)!;
     this.#count(queue, write, -1);
-    if (queue.unsent.size > 0) this.#turns.add(queue);
+    if (queue.first.length + queue.later.length > 0) this.#turns.add(queue);
     else if (queue.writes === 0) this.#queues.delete(queue.room);
   }
 

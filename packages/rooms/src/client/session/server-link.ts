@@ -33,7 +33,7 @@ export interface ServerLinkOptions {
   /** The id of the user whose outbox this is, if it is known. Called before each attempt, which fails if it rejects. */
   readonly owner: () => Promise<string | undefined>;
   /** The link is online when this has resolved. */
-  readonly admit: (user: PublicUser) => Promise<void>;
+  readonly admit: (welcome: Welcome) => Promise<void>;
   readonly onOtherUser: (user: PublicUser) => void;
   readonly hasUnanswered: () => boolean;
   readonly onStatus: () => void;
@@ -61,8 +61,10 @@ const FIRST_STATUS: Status = {
   ...{ connection: 'connecting', transport: undefined },
   ...{ lastError: undefined, unauthenticated: undefined, stalled: undefined },
 };
-const FRAME_LIMITS = { messageBytes: 64 * 2 ** 20, bodyBytes: 64 * 2 ** 20 };
+export const FRAME_LIMITS = { messageBytes: 64 * 2 ** 20, bodyBytes: 64 * 2 ** 20 };
 const WELCOME_MS = 30_000;
+/** After this time without a token, other tabs may try theirs. */
+const TOKEN_MS = 5_000;
 /** A connection that ends sooner counts as a failed attempt. */
 const STABLE_MS = 10_000;
 /** All tabs report the same change of the network. An attempt that is younger than this is not begun again. */
@@ -77,7 +79,10 @@ const LAST_ANSWERS = new Set(['done', 'checked', 'verified', 'failed']);
 export class ServerLink {
   /** Set while the link is online. */
   welcome: Welcome | undefined;
+  /** Whether `credentials` has failed or hangs. */
+  lacksToken = false;
   readonly #options: ServerLinkOptions;
+  readonly #tokenTimer: Timer;
   readonly #timer: Timer;
   readonly #requests = new Map<number, (answer: Answer, body: Uint8Array) => void>();
   readonly #state = new Lifecycle(connectionMachine, FIRST_STATUS, {
@@ -96,6 +101,7 @@ export class ServerLink {
 
   constructor(options: ServerLinkOptions) {
     this.#options = options;
+    this.#tokenTimer = new Timer(options.clock);
     this.#timer = new Timer(options.clock);
   }
 
@@ -152,10 +158,10 @@ export class ServerLink {
     this.#end('destroy');
     const startedAtMs = this.#options.clock.monotonicMs();
     const attempt: Attempt = (this.#attempt = { startedAtMs, unsent: [], unsentBytes: 0 });
-    this.#timer.set(WELCOME_MS, () => this.#fail(attempt, 'the server has not answered in time'));
+    this.#timer.limit(WELCOME_MS, () => this.#fail(attempt, 'the server has not answered in time'));
     try {
       attempt.owner = await owner();
-      const token = credentials && (await this.#token());
+      const token = credentials && (await this.#firstToken(attempt));
       if (attempt !== this.#attempt) return;
       const connection = await dial();
       if (attempt !== this.#attempt) return connection.destroy();
@@ -171,6 +177,24 @@ export class ServerLink {
         messageOf(error),
         isRejected ? { unauthenticated: messageOf(error) } : {},
       );
+    }
+  }
+
+  async #firstToken(attempt: Attempt): Promise<string | undefined> {
+    const note = (lacksToken: boolean): void => {
+      if (attempt !== this.#attempt) return;
+      this.#tokenTimer.clear();
+      if (lacksToken === this.lacksToken) return;
+      this.lacksToken = lacksToken;
+      this.#options.onStatus();
+    };
+    if (attempt !== this.#attempt) return undefined;
+    this.#tokenTimer.limit(TOKEN_MS, () => note(true));
+    let token: string | undefined;
+    try {
+      return (token = await this.#token());
+    } finally {
+      note(token === undefined);
     }
   }
 
@@ -228,7 +252,7 @@ export class ServerLink {
         return onOtherUser(welcome.user);
       }
       if (this.#isIn('identifying')) return this.#fail(attempt, 'the user has changed');
-      await admit(welcome.user);
+      await admit(welcome);
     } catch (error) {
       return this.#fail(attempt, messageOf(error));
     }
@@ -338,6 +362,7 @@ export class ServerLink {
     const attempt = this.#attempt;
     this.#attempt = this.welcome = undefined;
     this.#timer.clear();
+    this.#tokenTimer.clear();
     this.#requests.clear();
     attempt?.liveness?.stop();
     if (attempt === undefined) return;

@@ -12,6 +12,7 @@ import type { RoomStorage } from '../storage/storage.ts';
 import { Checker } from './checker.ts';
 import { Delays } from './delays.ts';
 import { Outbox } from './outbox.ts';
+import { admitApp } from './own-app.ts';
 import type { Interest } from './part.ts';
 import { Recovery } from './recovery.ts';
 import { RoomTable } from './room-table.ts';
@@ -25,6 +26,10 @@ export interface SessionOptions {
   readonly storage: RoomStorage;
   /** Opens a connection to a room server. */
   readonly dial: () => Promise<Connection>;
+  /** What `dial` connects to, as `claimStorage` has got it. */
+  readonly address?: string | undefined;
+  /** Lets a debug log wrap the connection and the storage. */
+  readonly observe?: ((options: SessionOptions) => SessionOptions) | undefined;
   /** Called for each connection, and before a token expires. */
   readonly credentials?: (() => Promise<string>) | undefined;
   /** The id of the user whose storage it is. By default that is the first user whom a server welcomes. */
@@ -68,13 +73,14 @@ export class RoomSession {
   #closing: Promise<void> | undefined;
 
   /** Takes the storage from any earlier session, and begins to connect. Rejects if the storage fails. */
-  static async open(options: SessionOptions): Promise<RoomSession> {
+  static async open(given: SessionOptions): Promise<RoomSession> {
+    const options = given.observe?.(given) ?? given;
     return new RoomSession(options, await FencedStorage.open(options.storage, options.random));
   }
 
   private constructor(options: SessionOptions, opened: Opened) {
     const { clock, random, dial, credentials, onUser, copyBytes = COPY_BYTES } = options;
-    const host = { clock, random, onProblem: () => this.#storageChanged() };
+    const host = { clock, random, onProblem: () => this.#broadcast(this.#status()) };
     this.#options = options;
     this.#user = opened.head.user;
     this.#storage = opened.storage;
@@ -86,7 +92,10 @@ export class RoomSession {
     const server = (this.#server = new ServerLink({
       ...{ clock, random, dial, credentials, writer: opened.head.writer },
       owner: () => this.#owner(),
-      admit: (user) => this.#admit(user),
+      admit: async ({ user, app }): Promise<void> => {
+        await this.#admit(user);
+        if (app) await admitApp(context, this.#storage, app, options.address);
+      },
       onOtherUser: (user) => void Promise.resolve(onUser?.(user, false)).catch(() => {}),
       hasUnanswered: () => sender.hasUnanswered,
       onStatus: () => this.#connectionChanged(),
@@ -94,6 +103,7 @@ export class RoomSession {
     }));
     const outbox = (this.#outbox = new Outbox(opened, {
       ...host,
+      onFull: () => this.#makeSpace(),
       onChange: (change) => this.#broadcast(change),
       onAdded: (writes) => sender.added(writes),
       onCancelled: (write) => sender.cancelled(write),
@@ -102,6 +112,7 @@ export class RoomSession {
         if (this.#closing === undefined) this.#rooms.sweepSoon();
         this.#recovery.proceed();
       },
+      isAwaited: (write) => this.#rooms.awaits(write),
       keptBytes: copyBytes / 4,
     }));
     const sender: Sender = (this.#sender = new Sender(clock, outbox, server, (room) =>
@@ -236,18 +247,18 @@ export class RoomSession {
     this.#cache.makeSpace();
   }
 
-  #storageChanged(): void {
-    if (this.#outbox.problem !== undefined) this.#cache.makeSpace();
-    this.#broadcast(this.#status());
-  }
-
   #status(): ToFront {
     const { user: id } = this.#options;
     const problem = this.#outbox.problem ?? this.#cache.problem;
     const user = this.#user ?? (id === undefined ? undefined : { id });
     const storageProblem = problem && `the storage of rooms has failed: ${problem}`;
-    const { status, welcome } = this.#server;
-    return { type: 'status', status: { ...status, user, storageProblem }, topics: welcome?.topics };
+    const { status, welcome, lacksToken } = this.#server;
+    return {
+      type: 'status',
+      status: { ...status, user, storageProblem },
+      topics: welcome?.topics,
+      lacksToken,
+    };
   }
 
   #report({ errorName, reason }: Failure, room: string): void {

@@ -7,6 +7,8 @@ import type { StorageTransaction } from './storage.ts';
 
 /** Has one `Head`. */
 const HEAD = 'head';
+/** Has one `StoredApp`. */
+export const APP = 'app';
 /** `StoredWrite` by sequence number. */
 export const WRITES = 'writes';
 /** `CopyHead` by `copyKeyOf`. */
@@ -34,6 +36,15 @@ export interface Head {
   readonly fronts?: readonly (readonly [front: string, number: number])[];
   /** The latest writes that were cancelled in time and are deleted, for fronts that have missed the outcome. */
   readonly cancelled?: readonly number[] | undefined;
+}
+
+/** The app that the storage belongs to. */
+export interface StoredApp {
+  /** Those that are known to lead to it, the latest first. */
+  readonly addresses: readonly string[];
+  /** Of the last welcome that has named an app. The time is by this device's clock. */
+  readonly id?: string;
+  readonly seenAtMs?: number;
 }
 
 export interface NewWrite {
@@ -135,6 +146,9 @@ export interface CopyHead extends CopyName {
   /** Of the latest write of this storage's writer that has arrived. */
   readonly ownSequence?: number;
   readonly hasOlder?: boolean;
+  readonly completeAtMs?: number | undefined;
+  /** Of the rows. */
+  readonly digest?: number | undefined;
   readonly unread?: UnreadState;
 }
 
@@ -142,6 +156,9 @@ export const copyKeyOf = ({ kind, room, topic }: CopyName): string => `${kind}|$
 
 export const readHead = (transaction: StorageTransaction): Promise<Head | undefined> =>
   transaction.get(HEAD, 0) as Promise<Head | undefined>;
+
+export const readApp = async (transaction: StorageTransaction): Promise<StoredApp> =>
+  ((await transaction.get(APP, 0)) as StoredApp | undefined) ?? { addresses: [] };
 
 export const writeHead = (transaction: StorageTransaction, head: Head): void =>
   transaction.put(HEAD, 0, head);

@@ -40,6 +40,7 @@ const FIELDS: {
     writer: (value) => typeof value === 'string' && /^[\w-]{1,40}$/.test(value),
     user: optional(name),
     token: optional(anyText),
+    asksApp: optional(boolean),
   },
   token: { token: anyText },
   ping: {},

@@ -91,8 +91,17 @@ export class PageChecks {
     }
     if (!mayRead) return { type: 'checked', id, verdict: 'denied' };
     const { partition } = services.logs.of(topic, room);
-    const { deletedAt, erasedAt } = await partition.ask(({ rooms }) => rooms.get(room));
+    const { deletedAt, erasedAt, changedAt, digest } = await partition.ask(({ rooms }) =>
+      rooms.get(room),
+    );
     const isOutdated = Math.max(deletedAt, erasedAt) > check.after.offset;
-    return { type: 'checked', id, verdict: isOutdated ? 'deleted' : 'valid' };
+    const verdict = isOutdated ? 'deleted' : 'valid';
+    return {
+      type: 'checked',
+      id,
+      verdict,
+      changedAt,
+      digest: partition.hasRows ? digest : undefined,
+    };
   }
 }

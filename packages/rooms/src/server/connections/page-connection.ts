@@ -11,6 +11,8 @@ import {
   type PublicUser,
 } from '../../wire/messages.ts';
 import type { Identify } from './api.ts';
+import type { AppIdentity } from '../../wire/messages.ts';
+import { identityOf } from '../log/lineage.ts';
 import { writerKeyOf } from '../log/log-record.ts';
 import type { Account } from '../users/accounts.ts';
 import { Allowance } from '../users/allowance.ts';
@@ -186,7 +188,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
 
   end(bye: Bye): void {
     if (this.changes.isClosed) return;
-    this.#noteEnd(bye);
+    if (bye.app === undefined) this.#noteEnd(bye);
     this.release();
     this.output.send({ type: 'bye', ...bye });
     this.output.flush();
@@ -284,7 +286,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
     if (!wasShown && this.#rooms.presence?.isShown) this.#beatLater();
   }
 
-  #hello({ version, writer, user, token }: MessageOf<FromPage, 'hello'>): void {
+  #hello({ version, writer, user, token, asksApp }: MessageOf<FromPage, 'hello'>): void {
     if (version !== PROTOCOL_VERSION)
       throw new InvalidFrame(
         `the page speaks version ${version}, and the server ${PROTOCOL_VERSION}`,
@@ -292,11 +294,13 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
     const login = (this.#login = new PageLogin(this, token, user));
     this.#beatLater();
     this.#pages.ready
-      .then(() => {
+      .then(async () => {
+        if (asksApp) {
+          const reason = 'the page has only asked for the app';
+          return this.end({ errorName: 'Unavailable', reason, app: this.#app() });
+        }
         login.check();
-        return login.user();
-      })
-      .then(({ id, name }) => {
+        const { id, name } = await login.user();
         if (this.changes.isClosed) return;
         this.#welcome(writer, name == null ? { id } : { id, name: name.slice(0, NAME_LENGTH_MAX) });
       })
@@ -339,8 +343,14 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
       limits: pageLimits,
       verifies: true,
       withdraws: true,
+      app: this.#app(),
       topics: [...app.topics.keys()],
     });
+  }
+
+  #app(): AppIdentity {
+    const { app, clock, logs } = this.services;
+    return identityOf(logs.lineage, app.environment, clock.wallTimeMs());
   }
 
   #beatLater(usualMs = HEARTBEAT_MS): void {

@@ -2,8 +2,10 @@
  * Tells a topic that has moved from one that was created again. Both have a new id, but a move or a link also gives the
  * state topic a new one. So a row there notes the ids of both.
  */
+import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
+import type { AppIdentity } from '../../wire/messages.ts';
 import type { RoomLog } from './writes/appender.ts';
 import type { ServerWriter } from './writes/server-writer.ts';
 
@@ -11,6 +13,7 @@ import type { ServerWriter } from './writes/server-writer.ts';
 const ROOM = '\u0000lineage';
 const KEY = 'topics';
 const SECRET_BYTES = 32;
+const ID_BYTES = 12;
 
 interface NamedId {
   readonly name: string;
@@ -26,7 +29,22 @@ interface TopicLineage extends NamedId {
 export interface Lineage {
   /** Signs the proofs that pages keep. It is made at the app's first start, so each later backup has it. */
   readonly secret: string;
+  /** Missing if an earlier version has made the secret. */
+  readonly createdMs?: number;
   readonly topics: readonly TopicLineage[];
+}
+
+/** What pages know the app by. */
+export function identityOf(
+  { secret, createdMs }: Lineage,
+  environment: string | undefined,
+  nowMs: number,
+): AppIdentity {
+  const digest = sha256(utf8Encode(JSON.stringify(['app', secret, environment])));
+  return {
+    id: bytesToHex(digest.subarray(0, ID_BYTES)),
+    ageMs: createdMs === undefined ? undefined : Math.floor(nowMs - createdMs),
+  };
 }
 
 /** The result has an entry for each of `topics`. */
@@ -35,13 +53,17 @@ export async function noteLineage(
   state: RoomLog,
   topics: readonly NamedId[],
 ): Promise<Lineage> {
-  const { random } = state.partition.client.cluster.host;
+  const { random, clock } = state.partition.client.cluster.host;
   let lineage: Lineage | undefined;
   await writer.change(state, ROOM, KEY, (stored) => {
     const stateId = state.partition.topicId;
     const before: Lineage = stored
       ? (JSON.parse(utf8Decode(stored)) as Lineage)
-      : { secret: bytesToHex(random.bytes(SECRET_BYTES)), topics: [] };
+      : {
+          secret: bytesToHex(random.bytes(SECRET_BYTES)),
+          createdMs: Math.ceil(clock.wallTimeMs()),
+          topics: [],
+        };
     const known = new Map(before.topics.map((it) => [it.name, it]));
     for (const { name, id } of topics) {
       const last = known.get(name);

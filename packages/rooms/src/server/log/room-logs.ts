@@ -49,6 +49,10 @@ export class RoomLogs {
     return this.#topics.get(this.#stateTopic)![0]!;
   }
 
+  get lineage(): Lineage {
+    return this.#lineage!;
+  }
+
   /** All servers of the app have the same, also after a restore or a move. */
   get secret(): string {
     return this.#lineage!.secret;
