@@ -32,7 +32,7 @@ function urlOf(address: string): URL {
   const hasProtocol = /^wss?:\/\//.test(address);
   const protocol = origin.startsWith('https:') ? 'wss' : 'ws';
   const text = hasProtocol ? address : `${protocol}://${address}`;
-  if (!URL.canParse(text) || (!hasProtocol && address.includes('://')))
+  if (URL.canParse?.(text) === false || (!hasProtocol && address.includes('://')))
     throw new RangeError(
       `${JSON.stringify(address)} is not an address of a server: use wss://host:port or host:port`,
     );

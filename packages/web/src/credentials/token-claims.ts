@@ -1,4 +1,5 @@
 /** Reads the claims of a JSON Web Token, without verifying its signature. */
+import { utf8Decode } from '@odradek/protocol/utf8';
 
 interface Claims {
   readonly sub?: unknown;
@@ -12,7 +13,7 @@ export function claimsOf(token: string): Claims {
   try {
     const binary = atob(payload.replaceAll('-', '+').replaceAll('_', '/'));
     const bytes = Uint8Array.from(binary, (character) => character.charCodeAt(0));
-    return JSON.parse(new TextDecoder().decode(bytes)) ?? {};
+    return JSON.parse(utf8Decode(bytes)) ?? {};
   } catch {
     return {};
   }

@@ -11,9 +11,9 @@ export function roomsUrlOf(address: unknown): string {
   // `origin` and not `location`, because that of a worker from a blob has no host.
   const url =
     typeof address === 'string' && /^\/(?!\/)/.test(address)
-      ? origin.replace(/^http/, 'ws') + address
+      ? globalThis.origin?.replace(/^http/, 'ws') + address
       : String(address);
-  if (/^wss?:\/\//.test(url) && URL.canParse(url)) return url;
+  if (/^wss?:\/\/./.test(url) && URL.canParse?.(url) !== false) return url;
   throw new RangeError(
     `${JSON.stringify(address)} is not an address of a room server: use /path or wss://host/path`,
   );

@@ -59,7 +59,7 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     const { register } = data.guard.options;
     const name = roomDatabaseOf(data.guard.storageName);
     const database = new RoomDatabase(name);
-    const lack = navigator.locks
+    const lack = globalThis.navigator?.locks
       ? (register.failure ?? (await soon(database.tryWrite())))
       : 'tabs can share a storage only over https or on localhost';
     if (lack !== undefined) database.close();

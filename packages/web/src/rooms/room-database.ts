@@ -1,11 +1,9 @@
 /** Keeps the outbox and the copies of one user's rooms in IndexedDB. All tables share one object store. */
 import { ClientClosed } from '@odradek/client/client-errors';
 import type { RoomStorage, StorageTransaction, TransactionMode } from '@odradek/rooms/client';
-import { openDB } from 'idb';
-import type { IDBPDatabase } from 'idb';
+import { commitOf, openDatabase, resultOf } from '../idb-request.ts';
 import { within } from '../timing.ts';
 
-const VERSION = 1;
 /** Its keys are [table, key]. */
 const STORE = 'tables';
 const ANSWER_MS = 20_000;
@@ -18,14 +16,14 @@ const rangeOf = (
   before: IDBValidKey = [],
 ): IDBKeyRange => IDBKeyRange.bound([table, after], [table, before], true, true);
 
-const closeWhenOpen = (opening: Promise<IDBPDatabase> | undefined): void =>
+const closeWhenOpen = (opening: Promise<IDBDatabase> | undefined): void =>
   void opening?.then((database) => database.close()).catch(() => {});
 
 export class RoomDatabase implements RoomStorage {
   readonly #name: string;
   readonly #onLost: () => void;
   readonly #aborts = new Set<(reason: unknown) => void>();
-  #opening: Promise<IDBPDatabase> | undefined;
+  #opening: Promise<IDBDatabase> | undefined;
   #isClosed = false;
 
   /** @param onLost - the browser or another page has ended the connection, probably to delete the data */
@@ -39,7 +37,7 @@ export class RoomDatabase implements RoomStorage {
     work: (transaction: StorageTransaction) => Promise<T>,
   ): Promise<T> {
     const transaction = await this.#begin(mode);
-    const { store } = transaction;
+    const store = transaction.objectStore(STORE);
     let failure: unknown;
     const abort = (reason: unknown): void => {
       failure ??= reason;
@@ -49,37 +47,37 @@ export class RoomDatabase implements RoomStorage {
         // It has ended, or is being committed.
       }
     };
-    // A request that fails aborts the transaction, which then has the error.
-    const change = (request: Promise<unknown>): void => void request.catch(() => {});
-    const timer = setTimeout(() => abort(new Error(NO_ANSWER)), ANSWER_MS);
+    const committed = commitOf(transaction);
     this.#aborts.add(abort);
     const [result, commit] = await Promise.allSettled([
       work({
-        get: (table, key) => store.get([table, key]),
+        get: (table, key) => resultOf(store.get([table, key])),
         list: async (table, count = Infinity, { after, before, isReversed } = {}) => {
           if (count < 1 || after! >= before!) return [];
           const limit = count < 2 ** 31 ? count : undefined;
           if (isReversed && limit) {
             // `getAll` reads only upwards, so a cursor finds the key below the last `count`.
-            const last = await store.openKeyCursor(rangeOf(table, after, before), 'prev');
-            after =
-              ((await last?.advance(limit))?.key as [string, string] | undefined)?.[1] ?? after;
+            const cursor = store.openKeyCursor(rangeOf(table, after, before), 'prev');
+            if (!(await resultOf(cursor))) return [];
+            cursor.result!.advance(limit);
+            after = ((await resultOf(cursor))?.key as string[] | undefined)?.[1] ?? after;
           }
-          const values = await store.getAll(rangeOf(table, after, before), limit);
+          const values = await resultOf(store.getAll(rangeOf(table, after, before), limit));
           return isReversed ? values.toReversed() : values;
         },
-        put: (table, key, value) => change(store.put!(value, [table, key])),
-        delete: (table, key) => change(store.delete!([table, key])),
-        clear: (table) => change(store.delete!(rangeOf(table))),
+        // A request that fails aborts the transaction, which then has the error.
+        put: (table, key, value) => store.put(value, [table, key]),
+        delete: (table, key) => store.delete([table, key]),
+        clear: (table) => store.delete(rangeOf(table)),
       }).catch((error: unknown) => {
         abort(error);
         throw error;
       }),
-      transaction.done,
+      within(ANSWER_MS, committed, () => (abort(new Error(NO_ANSWER)), committed)),
     ]);
-    clearTimeout(timer);
     this.#aborts.delete(abort);
-    if (commit.status === 'rejected') throw transaction.error ?? failure ?? commit.reason;
+    if (commit.status === 'rejected')
+      throw commit.reason ?? failure ?? new Error('IndexedDB has aborted');
     if (result.status === 'rejected') throw result.reason;
     return result.value;
   }
@@ -105,7 +103,7 @@ export class RoomDatabase implements RoomStorage {
     this.disconnect();
   }
 
-  async #begin(mode: TransactionMode) {
+  async #begin(mode: TransactionMode): Promise<IDBTransaction> {
     for (let isFirst = true; ; isFirst = false) {
       const database = this.#isClosed ? undefined : await (this.#opening ??= this.#open());
       if (this.#isClosed) throw new ClientClosed('the bus is closed');
@@ -121,16 +119,13 @@ export class RoomDatabase implements RoomStorage {
     }
   }
 
-  async #open(): Promise<IDBPDatabase> {
-    const lost = (): void => (this.disconnect(), this.#onLost());
-    const opening = openDB(this.#name, VERSION, {
-      upgrade: (database) => void database.createObjectStore(STORE),
-      blocking: lost,
-      terminated: lost,
-    });
+  async #open(): Promise<IDBDatabase> {
+    const opening = openDatabase(this.#name, STORE);
     const late = (): Promise<never> => Promise.reject(new Error(NO_ANSWER));
     try {
-      return await within(ANSWER_MS, opening, late);
+      const database = await within(ANSWER_MS, opening, late);
+      database.onversionchange = database.onclose = () => (this.disconnect(), this.#onLost());
+      return database;
     } catch (error) {
       this.#opening = undefined;
       closeWhenOpen(opening);

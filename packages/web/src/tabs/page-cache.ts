@@ -20,7 +20,7 @@ export function onPageEvents(
     if (event.type !== 'visibilitychange' || !hidden) listener(event);
   };
   for (const type of types)
-    globalThis.addEventListener(type, onEvent, { capture: true, signal: watching.signal });
+    globalThis.addEventListener?.(type, onEvent, { capture: true, signal: watching.signal });
   return () => watching.abort();
 }
 

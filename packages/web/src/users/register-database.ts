@@ -2,6 +2,7 @@
  * Stores the registers of an origin's buses (register.ts) in IndexedDB. A transaction makes each decision atomic for all
  * tabs. No connection stays open, because that of a frozen tab could not be closed.
  */
+import { commitOf, openDatabase, resultOf } from '../idb-request.ts';
 import { within } from '../timing.ts';
 import { HostedBrokerError } from '../worker/failure.ts';
 import { markedStores } from './owner-marks.ts';
@@ -11,13 +12,6 @@ import type { Decision, Register } from './register.ts';
 const DATABASE = 'odradek.users';
 const STORE = 'registers';
 const ANSWER_MS = 10_000;
-
-/** `idb` would add a KiB to the first download of a bus. */
-const resultOf = <T>(request: IDBRequest<T>): Promise<T> =>
-  new Promise((resolve, reject) => {
-    request.onsuccess = () => resolve(request.result);
-    request.onerror = () => reject(request.error);
-  });
 
 /** Resolves when a change is on the disk. `decide` may be called twice, so it must have no side effects. */
 export async function decideOn<Result>(
@@ -43,6 +37,8 @@ export class BusRegister {
   failure: Error | undefined;
   /** Whether the tab can do so. */
   mayBeVolatile: boolean;
+  /** Set, together with `failure`, if the app has a storage of its own. What the browser has is then not this bus's. */
+  declare readonly isElsewhere?: true;
   readonly #name: string;
   #last: Register;
 
@@ -92,17 +88,11 @@ function transact<T>(
   work: (store: IDBObjectStore) => Promise<T>,
 ): Promise<T> {
   const run = async (): Promise<T> => {
-    const opening = indexedDB.open(DATABASE, 1);
-    opening.onupgradeneeded = () => opening.result.createObjectStore(STORE);
-    const transaction = (await resultOf(opening)).transaction(STORE, mode, {
-      durability: 'strict',
-    });
+    const database = await openDatabase(DATABASE, STORE);
+    const transaction = database.transaction(STORE, mode, { durability: 'strict' });
     // The transaction still completes.
-    opening.result.close();
-    const done = new Promise((resolve, reject) => {
-      transaction.oncomplete = resolve;
-      transaction.onabort = () => reject(transaction.error);
-    });
+    database.close();
+    const done = commitOf(transaction);
     return (await Promise.all([work(transaction.objectStore(STORE)), done]))[0];
   };
   const late = (): Promise<never> => Promise.reject(new Error(`no answer within ${ANSWER_MS} ms`));
