@@ -121,6 +121,11 @@ export type FromPage =
    */
   | { type: 'verify'; id: number; room: string; topic: string; receipts: readonly Receipt[] }
   /**
+   * Asks which of this writer's records, from the offset `from` on, have text that was taken back behind `after`. Answered
+   * by `reviewed`, or by `failed`. The room need not be joined. Only for a server whose `welcome` has `reviews`.
+   */
+  | { type: 'review'; id: number; room: string; topic: string; from: number; after?: Position }
+  /**
    * The body is one record, of which only the content counts. The room need not be joined. `sequence` increases over the
    * life of the writer, and the writes of one room are sent and take effect in its order. `isRepeated` must be
    * set if the write may have been sent on an earlier connection. With `removed`, the value has only the changed fields
@@ -191,6 +196,7 @@ export type FromServer =
       limits: PageLimits;
       verifies?: boolean;
       withdraws?: boolean;
+      reviews?: boolean;
       app?: AppIdentity;
       /** All topics of the app. */
       topics?: readonly string[];
@@ -295,6 +301,18 @@ export type FromServer =
    * user may not read it.
    */
   | { type: 'verified'; id: number; lost: number; isRecreated?: boolean; voidUpToMs?: number }
+  /**
+   * The page forgets its writes at the offsets `gone`, and those up to `voidUpToMs`, which is as in `verified`. The body has
+   * its edited events as they are now. `position` is the next `after`.
+   */
+  | {
+      type: 'reviewed';
+      id: number;
+      gone: readonly number[];
+      voidUpToMs?: number;
+      position?: Position;
+      hasMore?: boolean;
+    }
   /** A request has ended. Only after `Unavailable` is it worth repeating. */
   | {
       type: 'failed';

@@ -28,7 +28,7 @@ const add = mutation('add', {
   run: async (tx, key) => tx.set(key, ((await tx.get(key)) ?? 0) + 1),
 });
 
-async function start(seed = 1) {
+async function start(seed = 1, hiddenFields: readonly string[] = []) {
   /** What the handler has got, by id. */
   const handled = new Map<string, string>();
   const isAllowed = ({ id }: { id: string }): boolean => id.startsWith('mod');
@@ -60,6 +60,7 @@ async function start(seed = 1) {
     async open(user: string) {
       const page = Object.assign(new ClientPage(world, user), {
         server: (pages.length * seed) % 2,
+        hiddenFields,
       });
       pages.push(page);
       const front = page.front();
@@ -106,7 +107,8 @@ describe('after a restore', () => {
   ])(
     'changes find their events, and keep their ids, if pages return as %s (seed %i)',
     async (order, seed) => {
-      const { open, sent, restore, comeBack, texts, handled } = await start(seed);
+      // The pages still have all texts. In removed-text.test.ts they have heard of the changes.
+      const { open, sent, restore, comeBack, texts, handled } = await start(seed, ['reviews']);
       const users = [await open('ann'), await open('mod'), await open('mod 2')] as const;
       const [ann, mod, other] = users;
       for (const value of ['insult', 'at 5']) await sent(ann.room.publish(notes, { value }));

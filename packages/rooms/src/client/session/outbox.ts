@@ -3,12 +3,14 @@
  * tells an outcome only when that is on the disk, so no crash can take an outcome back.
  */
 import type { Receipt } from '../../wire/messages.ts';
+import { decodeRecords } from '../../wire/records.ts';
 import type { WriteOutcome } from '../api.ts';
 import type { WritesChange } from '../link.ts';
 import type { FencedStorage, Opened } from '../storage/fenced-storage.ts';
 import { WRITES, laneKeyOf, writeHead } from '../storage/format.ts';
 import type { KeptLane, KeptWrite, StoredWrite } from '../storage/format.ts';
 import { KeptWrites } from '../storage/kept-writes.ts';
+import type { Review } from '../storage/kept-writes.ts';
 import { Chore } from './chore.ts';
 import type { ChoreHost } from './chore.ts';
 
@@ -19,6 +21,8 @@ export interface OutboxOptions extends ChoreHost {
   readonly onSent: () => void;
   /** Writes that the server has lost are pending again. */
   readonly onRevived: (writes: readonly StoredWrite[]) => void;
+  /** Text in a lane may have been removed or edited. */
+  readonly onTakenBack: (laneKey: string) => void;
   /** Whether an open copy still lacks the record of a sent write. */
   readonly isAwaited: (write: StoredWrite) => boolean;
   /** The space for accepted writes. */
@@ -28,7 +32,7 @@ export interface OutboxOptions extends ChoreHost {
 /** What the server has said about the kept writes of a lane. */
 export interface Revision {
   readonly lane: KeptLane;
-  /** These are not kept any more. The `lost` ones among them become pending. */
+  /** These are not kept any more. The `lost` ones come first, and become pending. */
   readonly removed: readonly KeptWrite[];
   readonly lost: readonly KeptWrite[];
   /** The receipts that remain, newest first. */
@@ -54,7 +58,7 @@ export class Outbox {
   /** The latest sent writes. */
   readonly receipts = new Map<number, StoredWrite>();
   readonly #kept: KeptWrites;
-  readonly #revisions: { readonly revision: Revision; readonly done: () => void }[] = [];
+  readonly #revisions: (() => Promise<void>)[] = [];
   readonly #refused = new Map<number, StoredWrite>();
   readonly #options: OutboxOptions;
   readonly #storage: FencedStorage;
@@ -110,15 +114,45 @@ export class Outbox {
 
   /** Resolves when it is stored. */
   revise(revision: Revision): Promise<void> {
-    return new Promise((done) => {
-      this.#revisions.push({ revision, done });
-      this.#saving.request();
+    return this.#inTurn(() => this.#saveRevision(revision));
+  }
+
+  /** Text in a lane may have been removed or edited. */
+  onTakenBack(lane: Pick<KeptLane, 'room' | 'topic'>): void {
+    this.#options.onTakenBack(laneKeyOf(lane));
+  }
+
+  /** Removes text that was taken back from the kept writes and the receipts. Resolves when that is stored. */
+  async review(lane: KeptLane, review: Review): Promise<void> {
+    const { edited, position, voidUpToMs = -1 } = review;
+    const [key, gone] = [laneKeyOf(lane), new Set(review.gone)];
+    const hasNews = gone.size + edited.length > 0 || voidUpToMs >= lane.oldest[2];
+    if (!hasNews && position?.offset === lane.reviewed?.offset) return;
+    const isGone = (offset: number, acceptedMs: number): boolean =>
+      gone.has(offset) || acceptedMs <= voidUpToMs;
+    await this.#inTurn(async () => {
+      this.#forget(
+        (write, offset) =>
+          laneKeyOf(write) === key &&
+          (isGone(offset, write.acceptedMs!) || edited.some((it) => it.offset === offset)),
+      );
+      await this.#saveOutcomes();
+      const done = await this.#storage.transact('relaxed', (transaction) =>
+        this.#kept.review(transaction, key, review, hasNews ? isGone : undefined),
+      );
+      done();
     });
   }
 
   /** Removes the writes that were kept before this time. */
   expire(beforeMs: number): void {
     this.#kept.expiryMs = beforeMs;
+    // No review would find their text any more.
+    this.#forget(
+      (write) =>
+        (write.body !== undefined || 'value' in write.outcome!) &&
+        (this.lanes.get(laneKeyOf(write))?.keptAtMs ?? write.timestampMs) < beforeMs,
+    );
     this.#saving.request();
   }
 
@@ -126,7 +160,6 @@ export class Outbox {
   async abandon(refusal: WriteOutcome): Promise<void> {
     await this.#reading.finish();
     for (const sequence of this.pending.keys()) this.settle(sequence, refusal);
-    this.strip(() => true);
     await this.#saving.finish();
     this.expire(Infinity);
     await this.#saving.finish();
@@ -163,6 +196,9 @@ export class Outbox {
     const write = this.pending.get(sequence);
     if (write === undefined) return;
     this.pending.delete(sequence);
+    // A write that was sent again may have met a removal that has returned before it.
+    if (proof || write.acceptedMs || decodeRecords(write.body!)[0]?.value === null)
+      this.onTakenBack(write);
     this.#decided.set(
       sequence,
       Object.assign({}, write, { outcome, acceptedMs }, proof && { origin: proof }),
@@ -189,6 +225,27 @@ export class Outbox {
 
   async close(): Promise<void> {
     await Promise.all([this.#reading.close(), this.#saving.close()]);
+  }
+
+  #inTurn(save: () => Promise<void>): Promise<void> {
+    return new Promise((done) => {
+      this.#revisions.push(() => save().then(done));
+      this.#saving.request();
+    });
+  }
+
+  /** Deletes receipts, because the result of a mutation has text, too. */
+  #forget(isMeant: (write: StoredWrite, offset: number) => boolean): void {
+    const forgotten: number[] = [];
+    for (const [sequence, write] of this.receipts)
+      if (write.outcome?.state === 'sent' && isMeant(write, write.outcome.offset)) {
+        this.receipts.delete(sequence);
+        this.#edited.add(sequence);
+        forgotten.push(sequence);
+      }
+    if (forgotten.length === 0) return;
+    this.#options.onChange(this.#change([], forgotten));
+    this.#saving.request();
   }
 
   async #read(): Promise<void> {
@@ -219,10 +276,7 @@ export class Outbox {
 
   async #save(): Promise<void> {
     await this.#saveOutcomes();
-    for (let next; (next = this.#revisions[0]); this.#revisions.shift()) {
-      await this.#saveRevision(next.revision);
-      next.done();
-    }
+    for (let next; (next = this.#revisions[0]); this.#revisions.shift()) await next();
     if (this.#kept.expiryMs !== undefined) this.#saving.request();
   }
 
@@ -249,6 +303,8 @@ export class Outbox {
       return onDone;
     });
     done();
+    const unwanted = new Set(removed.slice(lost.length).map(({ receipt }) => receipt[0]));
+    this.#forget(({ sequence }) => unwanted.has(sequence));
     const added = revived.filter(({ sequence }) => !this.pending.has(sequence)).reverse();
     if (added.length === 0) return;
     for (const { sequence } of added)

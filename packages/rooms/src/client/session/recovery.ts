@@ -63,6 +63,10 @@ export class Recovery {
     this.#resting.clear();
   }
 
+  isVerified(room: string): boolean {
+    return !this.#round?.due.has(room);
+  }
+
   /** Whether the writes of a room have to wait. Then it is verified at once. */
   holds(room: string): boolean {
     if (!this.#round?.due.has(room)) return false;

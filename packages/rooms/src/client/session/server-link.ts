@@ -15,7 +15,7 @@ import { Liveness } from './liveness.ts';
 
 export type Welcome = MessageOf<FromServer, 'welcome'>;
 export type Answer = Extract<FromServer, { id: number }>;
-type Request = MessageOf<FromPage, 'follow' | 'older' | 'count' | 'check' | 'verify'>;
+type Request = MessageOf<FromPage, 'follow' | 'older' | 'count' | 'check' | 'verify' | 'review'>;
 type WithoutId<Each> = Each extends unknown ? Omit<Each, 'id'> : never;
 
 export interface OpenRequest {
@@ -74,7 +74,7 @@ const HANDOVER_MS = 30_000;
 const UNSENT_BYTES_MAX = 4096;
 const PATIENCE_MAX = 16;
 const ANSWERED = new Set(['write', 'join', 'follow', 'older', 'count', 'read', 'check', 'verify']);
-const LAST_ANSWERS = new Set(['done', 'checked', 'verified', 'failed']);
+const LAST_ANSWERS = new Set(['done', 'checked', 'verified', 'reviewed', 'failed']);
 
 export class ServerLink {
   /** Set while the link is online. */

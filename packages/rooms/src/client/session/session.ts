@@ -15,6 +15,7 @@ import { Outbox } from './outbox.ts';
 import { admitApp } from './own-app.ts';
 import type { Interest } from './part.ts';
 import { Recovery } from './recovery.ts';
+import { Reviewer } from './reviewer.ts';
 import { RoomTable } from './room-table.ts';
 import { Sender } from './sender.ts';
 import { ServerLink } from './server-link.ts';
@@ -113,6 +114,7 @@ export class RoomSession {
         this.#recovery.proceed();
       },
       isAwaited: (write) => this.#rooms.awaits(write),
+      onTakenBack: (key) => reviewer.request(key),
       keptBytes: copyBytes / 4,
     }));
     const sender: Sender = (this.#sender = new Sender(clock, outbox, server, (room) =>
@@ -122,7 +124,8 @@ export class RoomSession {
     const report = (failure: Failure, room: string): void => this.#report(failure, room);
     const context = { clock, random, server, outbox, sender, cache, report };
     this.#recovery = new Recovery(context, this.#delays);
-    this.#whileOnline = [this.#recovery, sender, new Checker(context)];
+    const reviewer: Reviewer = new Reviewer(context, (room) => this.#recovery.isVerified(room));
+    this.#whileOnline = [this.#recovery, sender, reviewer, new Checker(context)];
     const onGone = (room: string): void => this.#recovery.doubt(room);
     this.#rooms = new RoomTable({ ...context, onGone }, () => this.#user, this.#delays);
     server.wake();

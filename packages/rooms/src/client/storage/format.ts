@@ -110,6 +110,8 @@ export interface KeptLane {
   readonly newest: Receipt;
   /** The newest of the writes whose content is not kept any more. */
   readonly dropped?: Receipt | undefined;
+  /** No write has text that a change up to here has taken back. */
+  readonly reviewed?: Position | undefined;
   readonly keptAtMs: number;
 }
 

@@ -2,7 +2,9 @@
  * The accepted writes that a browser keeps, oldest first. Only a summary of each room and topic is in memory. The
  * methods read before they change, and return a function for when the transaction has succeeded.
  */
-import type { Receipt } from '../../wire/messages.ts';
+import type { RoomRecord } from '../../records/room-record.ts';
+import type { FromServer, MessageOf, Receipt } from '../../wire/messages.ts';
+import { encodeContent } from '../../wire/records.ts';
 import { KEPT, KEPT_HEAD, KEPT_LANES, laneKeyOf } from './format.ts';
 import type { KeptHead, KeptLane, KeptWrite } from './format.ts';
 import type { StorageTransaction } from './storage.ts';
@@ -14,6 +16,8 @@ const LANES_MAX = 1_000;
 /** So many writes expire in one transaction, which keeps new ones waiting. */
 const EXPIRED_MAX = 500;
 const EMPTY: KeptHead = { first: 0, next: 0, bytes: 0 };
+
+export type Review = MessageOf<FromServer, 'reviewed'> & { readonly edited: readonly RoomRecord[] };
 
 type LaneChanges = Map<string, KeptLane | undefined>;
 
@@ -78,12 +82,35 @@ export class KeptWrites {
     };
   }
 
+  /** Removes the text that was taken back. An edited event gets its present content. */
+  async review(
+    transaction: StorageTransaction,
+    key: string,
+    { edited, position: reviewed }: Review,
+    isGone: ((offset: number, acceptedMs: number) => boolean) | undefined,
+  ): Promise<() => void> {
+    if (!this.lanes.has(key)) return () => {};
+    const lane = { ...this.lanes.get(key)!, reviewed };
+    if (isGone === undefined) return this.#change(transaction, new Map([[key, lane]]));
+    const stays = ([, offset, acceptedMs]: Receipt): boolean => !isGone(offset, acceptedMs);
+    const kept = await this.list(transaction, lane);
+    const left = kept.map(({ receipt }) => receipt);
+    if (lane.dropped) left.push(lane.dropped);
+    const bodies = new Map(edited.map((event) => [event.offset, encodeContent(event)]));
+    const removed = kept.filter(({ receipt }) => !stays(receipt) || bodies.has(receipt[1]));
+    const replacing = removed
+      .filter(({ receipt }) => stays(receipt))
+      .map((write) => ({ ...write, body: bodies.get(write.receipt[1]) }));
+    return this.remove(transaction, lane, removed, left.filter(stays), replacing);
+  }
+
   /** Removes writes of a lane. `left` has the receipts of its others, newest first. */
   async remove(
     transaction: StorageTransaction,
     lane: KeptLane,
     writes: readonly KeptWrite[],
     left: readonly Receipt[],
+    replacing: readonly KeptWrite[] = [],
   ): Promise<() => void> {
     const head = await headOf(transaction);
     const stored = await Promise.all(writes.map(({ place }) => transaction.get(KEPT, place)));
@@ -91,6 +118,10 @@ export class KeptWrites {
     for (const write of writes.filter((_, at) => stored[at] !== undefined)) {
       transaction.delete(KEPT, write.place);
       bytes -= bytesOf(write);
+    }
+    for (const write of replacing) {
+      transaction.put(KEPT, write.place, write);
+      bytes += bytesOf(write);
     }
     transaction.put(KEPT_HEAD, 0, { ...head, bytes });
     const [newest, oldest] = [left[0], left.at(-1)!];
@@ -109,8 +140,10 @@ export class KeptWrites {
       changes.has(key) ? changes.get(key) : this.lanes.get(key);
     for (const { room, topic, receipt, keptAtMs } of added) {
       const key = laneKeyOf({ room, topic });
-      const { oldest = receipt, dropped } = laneOf(key) ?? {};
-      changes.set(key, { room, topic, oldest, newest: receipt, dropped, keptAtMs });
+      const { oldest = receipt, dropped, reviewed: last } = laneOf(key) ?? {};
+      // The answer to a write can come after a review has passed its removal.
+      const reviewed = last && last.offset < receipt[1] ? last : undefined;
+      changes.set(key, { room, topic, oldest, newest: receipt, dropped, reviewed, keptAtMs });
     }
     for (const write of removed) {
       const [key, lane] = [laneKeyOf(write), laneOf(laneKeyOf(write))];

@@ -89,7 +89,10 @@ async function decideRow(it: Resent, acceptedMs: number): Promise<Verdict> {
   if (it.sender.services.app.topics.get(topic)!.hasSets)
     return removed.length > 0 ? NO_RECORD : it.authorize();
   const last = it.row ?? (await it.partition.row(room, key!, true));
-  return last && last.acceptedMs > acceptedMs ? superseded('the row has changed') : it.authorize();
+  if (last && last.acceptedMs > acceptedMs) return superseded('the row has changed');
+  const verdict = await it.authorize();
+  // Pages forget the writes of a deleted row, so a rule may miss the row that it would let this user delete.
+  return 'errorName' in verdict && it.write.value === null && !last?.value ? NO_RECORD : verdict;
 }
 
 async function decideChange(it: Resent, acceptedMs: number): Promise<Verdict> {
@@ -108,8 +111,8 @@ async function decideChange(it: Resent, acceptedMs: number): Promise<Verdict> {
   const written = await partition.ask((store) =>
     store.writes.find(room, name.writer, name.sequence),
   );
-  // The event was removed, or can never come back.
-  if (written !== undefined) return it.authorize();
+  // The event was removed, or can never come back. Its page may have forgotten it because of this very removal.
+  if (written !== undefined && (written !== 'passed' || value !== null)) return it.authorize();
   if (isReplacedBy(await earlyChangeOf(partition, room, name)))
     return superseded('the event has changed');
   return noted(earlyMark(name, write), [textHeader(PROOF_HEADER, String(write.origin))]);

@@ -67,6 +67,7 @@ const FIELDS: {
   read: { id: number, offset: integer(-1, 1e15) },
   cancel: { id: number },
   check: { ...request, after: position },
+  review: { ...request, from: number, after: optional(position) },
   verify: {
     ...request,
     receipts: (value) =>

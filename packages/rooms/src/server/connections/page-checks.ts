@@ -1,7 +1,10 @@
 /** Answers what a page asks about its stored copies and its earlier writes. The room need not be joined. */
+import { joined } from '@odradek/ports/joined';
 import { problemOfRoom } from '../../records/keys.ts';
+import { frameHead } from '../../wire/frames.ts';
 import type { FromPage, FromServer, MessageOf } from '../../wire/messages.ts';
-import { verify } from '../log/history.ts';
+import { deletedMs, verify } from '../log/history.ts';
+import { TakenBack } from '../log/taken-back.ts';
 import { COSTS } from '../users/accounts.ts';
 import { Asker, RuleLate } from '../users/asker.ts';
 import type { Membership } from './membership.ts';
@@ -13,13 +16,17 @@ const CHECKS_MAX = 64;
 /** So many receipts cost as much as a request, and each needs so much memory. */
 const RECEIPTS_PER_REQUEST = 10;
 const RECEIPT_BYTES = 100;
+/** The same for the records that a review reads. */
+const RECORDS_PER_REQUEST = 100;
 
 type Check = MessageOf<FromPage, 'check' | 'verify'>;
+type Review = MessageOf<FromPage, 'review'>;
 
 export class PageChecks {
   readonly #page: Page;
   /** One for each open check. Undefined while there is none. */
   #askers: Set<Asker> | undefined;
+  #isReviewing = false;
 
   constructor(page: Page) {
     this.#page = page;
@@ -30,7 +37,7 @@ export class PageChecks {
   }
 
   /** Never rejects. */
-  async serve(check: Check, membership: Membership | undefined): Promise<void> {
+  async serve(check: Check | Review, membership: Membership | undefined): Promise<void> {
     const { services, output, account, allowance } = this.#page;
     const fail = (reason: string): void => failRequest(this.#page, check, 'Unavailable', reason);
     const receipts = check.type === 'verify' ? check.receipts.length : 0;
@@ -47,7 +54,13 @@ export class PageChecks {
       const { app, otherTopics } = services;
       if (!app.topics.has(check.topic) && !(await otherTopics.followAll()).includes(check.topic))
         return failRequest(this.#page, check, 'UnknownTopic', noSuchTopic(check.topic));
-      output.send(await this.#answer(check, await this.#mayRead(check.room, membership, asker)));
+      const mayRead = await this.#mayRead(check.room, membership, asker);
+      if (check.type !== 'review') output.send(await this.#answer(check, mayRead));
+      else if (this.#isReviewing || output.isBlocked) fail('an earlier answer is on its way');
+      else {
+        this.#isReviewing = true;
+        await this.#review(check, mayRead).finally(() => (this.#isReviewing = false));
+      }
     } catch {
       fail('the server cannot check the room now');
     } finally {
@@ -73,6 +86,31 @@ export class PageChecks {
       } catch (error) {
         if (!(error instanceof RuleLate)) throw error;
       }
+  }
+
+  async #review(review: Review, mayRead: boolean): Promise<void> {
+    const { services, output, account, allowance } = this.#page;
+    const { id, room, topic } = review;
+    const { partition } = services.logs.of(topic, room);
+    const found = new TakenBack(partition, { ...review, writer: output.writer! });
+    // What has left a set may live on in a later member, which a restore can lose.
+    if (mayRead && services.app.topics.has(topic) && !services.app.topics.get(topic)!.hasSets)
+      await found.find();
+    allowance.take('requestsPerSecond', Math.floor(found.cost / RECORDS_PER_REQUEST));
+    const voidUpToMs = mayRead
+      ? await deletedMs(services.logs, review, account.id)
+      : Number.MAX_SAFE_INTEGER;
+    const { gone, edited, position, hasMore } = found;
+    const body = joined(edited.map(({ encoded }) => encoded));
+    const answer: FromServer = {
+      type: 'reviewed',
+      id,
+      gone: [...gone],
+      voidUpToMs,
+      position,
+      hasMore,
+    };
+    output.sendFrames(joined([frameHead(answer, body.length), body]));
   }
 
   async #answer(check: Check, mayRead: boolean): Promise<FromServer> {

@@ -343,6 +343,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
       limits: pageLimits,
       verifies: true,
       withdraws: true,
+      reviews: true,
       app: this.#app(),
       topics: [...app.topics.keys()],
     });

@@ -70,6 +70,7 @@ export class PageRooms implements MembershipOwner {
       case 'cancel':
         return this.#reads.cancel(message.id);
       case 'check':
+      case 'review':
       case 'verify':
         return void (this.#checks ??= new PageChecks(this.#page)).serve(message, membership);
       case 'write':
