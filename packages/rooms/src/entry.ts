@@ -34,6 +34,8 @@ export type {
 } from './app/index.ts';
 export type * from './client/api.ts';
 export { RoomError } from './client/errors.ts';
+export { keepOffline } from './client/front/keep-offline.ts';
+export { svelteStore } from './client/svelte-store.ts';
 export { pendingWrites } from './client/front/pending-writes.ts';
 export type {
   Caller,

@@ -18,6 +18,8 @@ export type {
   MutationOptions,
   RowTransaction,
 } from '../mutations/api.ts';
+export { keepOffline } from '../client/front/keep-offline.ts';
+export { svelteStore } from '../client/svelte-store.ts';
 export { mutation } from '../mutations/mutation.ts';
 export type { Preloaded } from '../preload/format.ts';
 export { pendingWrites } from '../client/front/pending-writes.ts';

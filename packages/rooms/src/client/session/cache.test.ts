@@ -6,7 +6,6 @@ import { MemoryStorage } from '../storage/memory-storage.ts';
 import type { RoomStorage } from '../storage/storage.ts';
 import type { ChoreHost } from './chore.ts';
 import { Cache } from './cache.ts';
-import type { Edit } from './cache.ts';
 
 const NAME = { kind: 'rows', room: 'team/1', topic: 'tasks' } as const;
 const KEY = copyKeyOf(NAME);
@@ -17,7 +16,7 @@ const rowAt = (offset: number, keys: number): CopiedRecord => ({
   ...{ author: null, value: new Uint8Array(), headers: [] },
 });
 
-/** Saves `count` changes of `keys` rows faster than they are stored. Returns what the storage has after each transaction. */
+/** Saves `count` changes of `keys` rows faster than they are stored. Returns what a new session would read after each transaction. */
 async function states(count: number, keys: number) {
   const memory = new MemoryStorage();
   const seen: { puts: number; position: number; offsets: number[] }[] = [];
@@ -28,8 +27,15 @@ async function states(count: number, keys: number) {
         work({ ...it, put: (...row) => (puts++, it.put(...row)) }),
       );
       await memory.transact('read', async (it) => {
-        const head = (await it.get(COPIES, KEY)) as CopyHead | undefined;
-        const rows = (await it.list(recordsTableOf(KEY))) as CopiedRecord[];
+        const copies = (await it.list(COPIES)) as CopyHead[];
+        const frozen = {
+          transact: (_: unknown, read: (it: unknown) => unknown) =>
+            read({ ...it, clear() {}, delete() {} }),
+        };
+        const next = new Cache({ storage: frozen, copies } as never, HOST, Infinity);
+        const [head, copy] = [next.heads.get(KEY), next.use(KEY)];
+        await copy.readRows();
+        const rows = copy.records.scan();
         const offsets = rows.map(({ offset }) => offset).sort((one, other) => one - other);
         seen.push({ puts, position: head?.position?.offset ?? -1, offsets });
       });
@@ -37,13 +43,13 @@ async function states(count: number, keys: number) {
     },
   };
   const cache = new Cache(await FencedStorage.open(storage, HOST.random), HOST, Infinity);
-  const rows = new Map<string, CopiedRecord>();
+  const rows = cache.use(KEY).records;
   for (let first = 0; first < count; first += 250) {
     const added = Array.from({ length: 250 }, (_, index) => rowAt(first + index, keys));
     for (const row of added) rows.set(row.key!, row);
-    const head = { ...NAME, position: added.at(-1), bytes: 100 * rows.size, usedAtMs: 0 };
-    const edits = added.map((row): Edit => [row.key!, row]);
-    cache.save(head, edits, () => [...rows]);
+    const head = { ...NAME, position: added.at(-1), usedAtMs: 0 };
+    cache.save(head);
+    if (first === 1_000) while (seen.length < 2) await undefined;
   }
   await cache.close();
   return seen;
@@ -61,7 +67,7 @@ it('stores a large copy in small transactions, each of which leaves a whole copy
   }
 });
 
-it('stores the latest rows anew, in the order of the log, when too many changes wait', async () => {
+it('stores only the latest rows when many changes wait', async () => {
   const seen = (await states(55_000, 1_200)).filter(({ position }) => position >= 0);
   expect(seen.length).toBeLessThan(20);
   expect(seen.at(-1)!.offsets).toEqual(range(53_800, 54_999));
@@ -89,7 +95,9 @@ it.each(['rows', 'events'] as const)(
       },
     };
     const cache = new Cache(await FencedStorage.open(storage, HOST.random), HOST, Infinity);
-    const offsets = (await cache.records(key)).map(({ offset }) => offset);
+    const copy = cache.use(key);
+    while (copy.floor > 0) await (kind === 'rows' ? copy.readRows() : copy.readEvents(Infinity));
+    const offsets = copy.records.scan().map(({ offset }) => offset);
     expect(offsets.sort((one, other) => one - other)).toEqual(range(0, 3_999));
     expect(Math.max(...lengths)).toBe(2_000);
   },

@@ -1,185 +1,179 @@
-/**
- * The stored copies of rooms. Changes are stored in the background, in small steps, because a `publish` waits for the
- * running transaction. Each step has its position, so a stored copy may be old, but is never torn. Copies that nobody
- * uses stay until their space is needed.
- */
+/** Stores the copies of rooms in the background. Copies that nobody uses stay until their space is needed. */
 import type { FencedStorage, Opened } from '../storage/fenced-storage.ts';
-import { COPIES, copyKeyOf, recordsTableOf } from '../storage/format.ts';
-import type { CopiedRecord, CopyHead } from '../storage/format.ts';
-import type { StorageKey } from '../storage/storage.ts';
+import { copyKeyOf } from '../storage/format.ts';
+import type { CopyHead } from '../storage/format.ts';
 import { Chore } from './chore.ts';
 import type { ChoreHost } from './chore.ts';
-
-/** A record to store, or undefined to delete one. */
-export type Edit = readonly [key: StorageKey, record: CopiedRecord | undefined];
-
-interface Unsaved {
-  readonly steps: { readonly head: CopyHead; readonly edits: Map<StorageKey, Edit[1]> }[];
-  readonly all: () => readonly Edit[];
-}
+import { DRAFT, FOLDING, StoredCopy, erase } from './stored-copy.ts';
+import type { StoredHead } from './stored-copy.ts';
 
 /** What a copy costs besides its records. It limits the number of copies. */
 const COPY_BYTES = 8 * 1024;
-const READ_RECORDS = 2_000;
-const STEP_EDITS = 500;
-/** So many steps may wait, and as many more as the whole copy needs at most. */
-const STEPS_MAX = 100;
-const STEP_BYTES_MIN = 100 * STEP_EDITS;
+
+const spaceOf = (head: StoredHead | undefined): number =>
+  head ? COPY_BYTES + head.bytes + (head.draft?.bytes ?? 0) : 0;
 
 export class Cache {
   /** By key. */
-  readonly heads = new Map<string, CopyHead>();
+  readonly heads = new Map<string, StoredHead>();
   /** The copies that are not in use, the least recently used first. */
-  readonly #spare = new Set<string>();
+  readonly spare = new Set<string>();
+  /** The copies that are in use or unsaved. */
+  readonly #open = new Map<string, StoredCopy>();
+  /** Each with its latest head, until the steps to that are planned. */
+  readonly #unsaved = new Map<string, CopyHead | undefined>();
   readonly #dropped = new Set<string>();
-  readonly #unsaved = new Map<string, Unsaved>();
+  /** The copies that have given way while in use. They are not stored again during that use. */
+  readonly #inMemory = new Set<string>();
   readonly #storage: FencedStorage;
+  readonly #host: ChoreHost;
   readonly #saving: Chore;
-  readonly #budgetBytes: number;
+  #budgetBytes: number;
   #bytes = 0;
 
   constructor({ storage, copies }: Opened, host: ChoreHost, budgetBytes: number) {
     this.#storage = storage;
+    this.#host = host;
     this.#budgetBytes = budgetBytes;
     this.#saving = new Chore(host, () => this.#save());
-    for (const head of copies.toSorted((one, other) => one.usedAtMs - other.usedAtMs)) {
-      this.#list(head);
-      this.#spare.add(copyKeyOf(head));
+    const drafts = new Map<string, StoredHead>();
+    for (let head of [...copies].sort((one, other) => one.usedAtMs - other.usedAtMs)) {
+      if ((head.kind as string) === FOLDING) head = { ...head, kind: 'rows' };
+      const key = copyKeyOf(head);
+      if (key.startsWith(DRAFT)) drafts.set(key.slice(DRAFT.length), head);
+      else {
+        this.#list(key, head);
+        this.spare.add(key);
+      }
+    }
+    // An earlier version may have changed a copy or deleted a draft. Rows that were being folded are then torn.
+    for (const [key, { draft, ...head }] of this.heads)
+      if (draft && !drafts.delete(key))
+        if (draft.load) this.#list(key, head);
+        else this.drop(key);
+    for (const [key, { draft }] of drafts) {
+      if (draft) this.drop(key);
+      this.#dropped.add(DRAFT + key);
+      this.#saving.request();
     }
   }
 
   get problem(): string | undefined {
-    return this.#saving.problem;
-  }
-
-  get spare(): ReadonlySet<string> {
-    return this.#spare;
+    return this.#inMemory.size > 0
+      ? 'it is full (QuotaExceededError), so open rooms are only in memory'
+      : this.#saving.problem;
   }
 
   /** Protects a copy from eviction until `release`. */
-  use(key: string): CopyHead | undefined {
-    this.#spare.delete(key);
-    return this.heads.get(key);
+  use(key: string): StoredCopy {
+    const copy = this.#open.get(key) ?? new StoredCopy(this.#storage, key, this.heads.get(key));
+    this.#open.set(key, copy);
+    this.spare.delete(key);
+    return copy;
   }
 
   release(key: string): void {
-    if (this.heads.has(key)) this.#spare.add(key);
-    this.#evict(this.#budgetBytes);
+    if (this.heads.has(key)) this.spare.add(key);
+    if (!this.#unsaved.has(key)) this.#open.delete(key);
+    if (this.#inMemory.delete(key)) this.#host.onProblem();
+    this.#evict();
   }
 
-  /** In any order. */
-  async records(key: string): Promise<CopiedRecord[]> {
-    if (!this.heads.has(key)) return [];
-    const unsaved = this.#unsaved.get(key);
-    if (unsaved !== undefined) return unsaved.all().map(([, record]) => record!);
-    const [table, records] = [recordsTableOf(key), [] as CopiedRecord[]];
-    const field = this.heads.get(key)!.kind === 'rows' ? 'key' : 'offset';
-    for (;;) {
-      const after = records.at(-1)?.[field] ?? undefined;
-      const page = await this.#storage.transact('read', (it) =>
-        it.list(table, READ_RECORDS, { after }),
-      );
-      records.push(...(page as CopiedRecord[]));
-      if (page.length < READ_RECORDS) return records;
-    }
-  }
-
-  /** @param all - returns the records that belong to the latest `head` of this copy */
-  save(head: CopyHead, edits: readonly Edit[], all: Unsaved['all']): void {
-    const key = copyKeyOf(head);
-    let steps = this.#unsaved.get(key)?.steps ?? [];
-    // The first step may be on its way.
-    const isOpen = steps.length > 1 && steps.at(-1)!.edits.size < STEP_EDITS;
-    const step = { head, edits: isOpen ? steps.pop()!.edits : new Map() };
-    for (const [at, record] of edits) step.edits.set(at, record);
-    if (steps.push(step) > STEPS_MAX + head.bytes / STEP_BYTES_MIN) {
-      this.drop(key);
-      steps = stepsOf(head, all());
-    }
-    this.#unsaved.set(key, { steps, all });
-    this.#list(head);
-    this.#evict(this.#budgetBytes);
+  /** Follows each change of a copy that is in use. */
+  save(latest: Omit<CopyHead, 'bytes'>): void {
+    const key = copyKeyOf(latest);
+    if (this.#inMemory.has(key)) return;
+    const head = { ...latest, bytes: this.heads.get(key)?.bytes ?? 0 };
+    this.#list(key, head);
+    this.#unsaved.set(key, head);
     this.#saving.request();
   }
 
   drop(key: string): void {
-    const head = this.heads.get(key);
-    if (head === undefined) return;
-    this.#bytes -= head.bytes + COPY_BYTES;
-    for (const all of [this.heads, this.#spare, this.#unsaved]) all.delete(key);
-    this.#dropped.add(key);
+    if (!this.heads.has(key)) return;
+    this.#bytes -= spaceOf(this.heads.get(key));
+    this.heads.delete(key);
+    this.#unsaved.delete(key);
+    this.#open.get(key)?.dropped();
+    if (this.spare.delete(key)) this.#open.delete(key);
+    this.#dropped.add(key).add(DRAFT + key);
     this.#saving.request();
   }
 
   dropSpareOf(room: string): void {
-    for (const key of this.#spare) if (this.heads.get(key)!.room === room) this.drop(key);
+    for (const key of this.spare) if (this.heads.get(key)!.room === room) this.drop(key);
   }
 
-  /** Frees half of the space, as far as copies that nobody uses can give it. */
-  makeSpace(): void {
-    this.#evict(this.#bytes / 2);
+  /**
+   * The quota is full. For a write all spare copies go, or else those in use. For a copy the older spare ones go, or else
+   * that copy. Returns whether anything goes.
+   */
+  makeSpace(forCopy?: string): boolean {
+    this.#budgetBytes = Math.min(this.#budgetBytes, this.#bytes / 2);
+    this.#evict(forCopy ? this.#budgetBytes : 0);
+    if (this.#dropped.size === 0)
+      for (const key of forCopy ? [forCopy] : this.heads.keys()) {
+        // A count takes no space, and may have a marker for the server.
+        if (!this.heads.has(key) || this.heads.get(key)!.unread) continue;
+        this.drop(key);
+        this.#inMemory.add(key);
+        this.#host.onProblem();
+      }
+    // The chore may be pausing after a failure.
+    this.#erase().catch(() => {});
+    return this.#dropped.size > 0;
   }
 
   close(): Promise<void> {
     return this.#saving.close();
   }
 
-  #list(head: CopyHead): void {
-    const key = copyKeyOf(head);
-    this.#bytes += head.bytes - (this.heads.get(key)?.bytes ?? -COPY_BYTES);
+  #list(key: string, head: StoredHead): void {
+    this.#bytes += spaceOf(head) - spaceOf(this.heads.get(key));
     this.heads.set(key, head);
   }
 
-  #evict(bytesMax: number): void {
-    for (const key of this.#spare) {
+  #evict(bytesMax = this.#budgetBytes): void {
+    for (const key of this.spare) {
       if (this.#bytes <= bytesMax) return;
       this.drop(key);
     }
   }
 
+  /** Takes one step for each copy. */
   async #save(): Promise<void> {
-    // Deletions go alone, so that they succeed when the storage is full.
     while (this.#dropped.size > 0) await this.#erase();
-    for (const [key, { steps }] of this.#unsaved) {
+    for (const [key, head] of this.#unsaved) {
+      const copy = this.#open.get(key)!;
+      const { steps } = copy;
       this.#saving.request();
-      if (this.#dropped.has(key)) return;
-      const [step, table] = [steps[0]!, recordsTableOf(key)];
+      if (head && steps.length === 0) {
+        this.#unsaved.set(key, undefined);
+        this.#list(key, copy.plan(head));
+        this.#evict();
+      }
+      if (this.#dropped.size > 0) return;
+      if (steps.length === 0) {
+        this.#unsaved.delete(key);
+        if (this.spare.has(key)) this.#open.delete(key);
+        continue;
+      }
       try {
-        await this.#storage.transact('relaxed', (transaction) => {
-          for (const [at, record] of step.edits)
-            if (record === undefined) transaction.delete(table, at);
-            else transaction.put(table, at, record);
-          transaction.put(COPIES, key, step.head);
-        });
+        await steps[0]!();
       } catch (error) {
-        if ((error as Error | undefined)?.name === 'QuotaExceededError') this.makeSpace();
+        if ((error as Error | undefined)?.name === 'QuotaExceededError') this.makeSpace(key);
         throw error;
       }
       steps.shift();
-      if (this.#unsaved.get(key)?.steps.length === 0) this.#unsaved.delete(key);
     }
   }
 
+  /** Deletions go alone, so that they succeed when the storage is full. */
   async #erase(): Promise<void> {
-    const keys = [...this.#dropped];
-    await this.#storage.transact('strict', (transaction) => {
-      for (const key of keys) {
-        transaction.clear(recordsTableOf(key));
-        transaction.delete(COPIES, key);
-      }
+    const keys = await this.#storage.transact('strict', (transaction) => {
+      for (const key of this.#dropped) erase(transaction, key);
+      return [...this.#dropped];
     });
     for (const key of keys) this.#dropped.delete(key);
   }
-}
-
-/** In the order of the log, as a server sends a copy. So it can go on from each step. */
-function stepsOf(head: CopyHead, all: readonly Edit[]): Unsaved['steps'] {
-  const left = all.toSorted(([, one], [, other]) => one!.offset - other!.offset);
-  const steps: Unsaved['steps'] = [];
-  while (left.length > STEP_EDITS) {
-    const { offset, timestampMs } = left[STEP_EDITS - 1]![1]!;
-    const edits = new Map(left.splice(0, STEP_EDITS));
-    steps.push({ head: { ...head, position: { offset, timestampMs } }, edits });
-  }
-  return [...steps, { head, edits: new Map(left) }];
 }

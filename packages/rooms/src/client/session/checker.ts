@@ -1,21 +1,32 @@
 import { Timer } from '../timer.ts';
-import type { Context } from './part.ts';
+import type { CopyUpdate } from '../link.ts';
+import type { CopyName } from '../storage/format.ts';
+import type { Context, Interest } from './part.ts';
 
 type CheckerContext = Pick<Context, 'clock' | 'server' | 'cache' | 'outbox'>;
+type Rooms = Record<'add' | 'remove', (interest: Interest) => void>;
 
 /** The joined rooms come first. */
 const FIRST_MS = 1_000;
 const PAUSE_MS = 100;
 const RETRY_MS = 30_000;
+/** So many events stay of a copy that is too far behind to catch up. */
+const EVENTS_KEPT = 50;
 
-/** After each connect, asks the server whether the copies that nobody uses may be kept, one after the other. */
+/**
+ * After each connect, asks the server whether the copies that nobody uses may be kept, one after the other. A copy that
+ * may have removed or replaced text catches up.
+ */
 export class Checker {
   readonly #context: CheckerContext;
   readonly #timer: Timer;
   /** What an interrupted round has left comes first in the next one. */
   readonly #due = new Set<string>();
+  readonly #rooms: Rooms;
+  #catchingUp: Interest | undefined;
 
-  constructor(context: CheckerContext) {
+  constructor(context: CheckerContext, rooms: Rooms) {
+    this.#rooms = rooms;
     this.#context = context;
     this.#timer = new Timer(context.clock);
   }
@@ -27,17 +38,32 @@ export class Checker {
 
   stop(): void {
     this.#timer.clear();
+    if (this.#catchingUp) this.#rooms.remove(this.#catchingUp);
+    this.#catchingUp = undefined;
+  }
+
+  #catchUp({ kind, room, topic }: CopyName): void {
+    this.#catchingUp = {
+      want: { kind, room, topic, seenOffset: -1, count: 0, keep: EVENTS_KEPT, isHidden: true },
+      front: { add() {} },
+      tell: ({ isReady }: CopyUpdate) => {
+        if (isReady && !this.#timer.isSet) this.#timer.set(PAUSE_MS, () => this.#next());
+      },
+    } as Interest;
+    this.#rooms.add(this.#catchingUp);
   }
 
   #next(): void {
+    this.stop();
     const { server, cache, outbox } = this.#context;
     for (const key of this.#due) {
       const head = cache.heads.get(key);
-      if (head?.position === undefined || !cache.spare.has(key)) {
+      const after = head?.position ?? head?.draft?.load?.position;
+      if (!head || !after || !cache.spare.has(key)) {
         this.#due.delete(key);
         continue;
       }
-      const { room, topic, position: after } = head;
+      const { room, topic } = head;
       return void server.request({ type: 'check', room, topic, after }, (answer) => {
         this.#due.delete(key);
         const isLater = answer.type === 'failed' && answer.errorName === 'Unavailable';
@@ -48,6 +74,10 @@ export class Checker {
           if (isDenied) cache.dropSpareOf(room);
           else cache.drop(key);
           outbox.strip((write) => write.room === room && (isDenied || write.topic === topic));
+        } else if (answer.type === 'checked' && isUnchanged) {
+          const { changedAt = -1, digest = head.digest } = answer;
+          if (changedAt > after.offset || digest !== head.digest || head.draft)
+            return this.#catchUp(head);
         }
         const pauseMs = isLater ? Math.max(FIRST_MS, RETRY_MS / this.#due.size) : PAUSE_MS;
         if (this.#due.size > 0) this.#timer.set(pauseMs, () => this.#next());

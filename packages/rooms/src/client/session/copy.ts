@@ -1,62 +1,89 @@
 /** Keeps the local copy of one topic in one room up to date, and tells the views of all fronts about it. */
 import { messageOf } from '@odradek/client/client-errors';
+import { targetOf } from '../../records/changes.ts';
 import type { Position } from '../../records/room-record.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import type { Failure } from '../errors.ts';
 import type { CopyUpdate, Want } from '../link.ts';
-import { bytesOf } from '../record-bytes.ts';
 import { copyKeyOf } from '../storage/format.ts';
 import type { CopiedRecord, CopyName } from '../storage/format.ts';
+import { OrderedMap } from '../store/ordered-map.ts';
 import { Part, failureOf, recordsOf } from './part.ts';
 import type { Context, Interest, RoomState } from './part.ts';
 import type { Answer, OpenRequest } from './server-link.ts';
-import type { Edit } from './cache.ts';
+import type { StoredCopy } from './stored-copy.ts';
 
 export type CopyKind = 'events' | 'rows';
 
+/**
+ * - reading: from the storage. Views hear nothing.
+ * - behind: views show the copy, but the server may have more.
+ * - replacing: the server sends the copy anew, and views keep what they show.
+ * - live: the copy has caught up on this connection.
+ */
+type Phase = 'reading' | 'behind' | 'replacing' | 'live' | 'closed';
+
+export interface ViewState {
+  readonly count: number;
+  readonly isFilled: boolean;
+  readonly first: () => { records: CopiedRecord[]; hasOlder: boolean };
+}
+
+/** A load of more records has a progress. */
+const SHORT_LOAD = 500;
+
 export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
-  /** When the copy has caught up on this connection, by the monotonic clock. */
-  liveAtMs: number | undefined;
+  readonly stored: StoredCopy;
   protected readonly name: CopyName;
+  protected readonly key: string;
+  protected phase: Phase = 'reading';
   protected position: Position | undefined;
-  protected hasOlder = false;
+  protected ownSequence = 0;
+  /** Only rows have one. */
+  protected digest: number | undefined;
   /** As `Rows.deletedAt`. */
   protected deletedAt = -1;
   protected failure: Failure | undefined;
   /** The views that need all their records again. */
   protected readonly stale = new WeakSet<Interest<K>>();
-  readonly #key: string;
-  #phase: 'loading' | 'loaded' | 'closed' = 'loading';
-  #bytes = 0;
-  #ownSequence = 0;
+  #liveAtMs = 0;
+  #completeAtMs: number | undefined;
+  /** The `completeAtMs` of what each view shows. */
+  readonly #shownAtMs = new WeakMap<Interest<K>, number | undefined>();
   #following: OpenRequest | undefined;
-  /** Records that take effect together with later ones. */
-  protected partial: CopiedRecord[][] = [];
-  /** While the server sends a copy anew, views keep what they show. */
-  #isReplacing = false;
   /** What the copy had before the server reported a change of its log. */
   #doubted: readonly CopiedRecord[] | undefined;
 
   constructor(context: Context, room: RoomState, name: CopyName) {
     super(context, room);
     this.name = { kind: name.kind, room: name.room, topic: name.topic };
-    this.#key = copyKeyOf(name);
-    void this.#load();
+    this.key = copyKeyOf(name);
+    this.stored = context.cache.use(this.key);
+    void this.#open();
   }
 
-  /** All records, with their keys in the storage. */
-  protected abstract all(): Edit[];
-  /** Adds records that follow the copy's, in their order. Reports what has gone with `count`. */
-  protected abstract add(records: readonly CopiedRecord[]): Edit[];
-  protected abstract clear(): void;
+  /** Reads from the storage what the views lack. */
+  protected abstract read(): Promise<void>;
+  /** Takes records that count from the next `commit` on. */
+  protected abstract stage(records: readonly CopiedRecord[], total?: number): void;
+  /** Returns the records for the views that are not stale. */
+  protected abstract commit(): CopiedRecord[];
+  /** What has arrived since the copy was last live. */
+  protected abstract load(): Partial<CopyUpdate['progress']>;
   /** The `last` of the `follow`. */
   protected abstract last(): number | undefined;
-  /** Returns false if the copy is wrong, and has begun again. */
-  protected abstract caughtUp(live: MessageOf<FromServer, 'live'>): boolean;
-  protected abstract viewOf(interest: Interest<K>): Pick<CopyUpdate, 'count'> & {
-    readonly isFilled: boolean;
-    readonly first: () => { records: CopiedRecord[]; hasOlder: boolean };
-  };
+  protected abstract caughtUp(live: MessageOf<FromServer, 'live'>): void;
+  protected abstract viewOf(interest: Interest<K>): ViewState;
+
+  /** When the copy has caught up on this connection, by the monotonic clock. */
+  get liveAtMs(): number | undefined {
+    return this.phase === 'live' ? this.#liveAtMs : undefined;
+  }
+
+  /** Whether an empty copy means an empty room. */
+  protected get isKnown(): boolean {
+    return (this.position ?? this.#completeAtMs) !== undefined;
+  }
 
   wanted(interest: Interest<K>): void {
     this.stale.add(interest);
@@ -64,73 +91,74 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   }
 
   restart(): void {
+    if (this.phase === 'reading') return;
     this.stop();
-    if (this.#phase !== 'loaded') return;
     this.failure = undefined;
     if (this.room.isOpen) this.follow();
-    else this.#isReplacing = false;
+    else this.phase = 'behind';
     this.tell();
   }
 
   override forget(): void {
-    if (this.#phase === 'loading') this.#phase = 'loaded';
     this.discard();
   }
 
   close(): void {
     this.stop();
-    if (this.#phase === 'loaded' && this.position !== undefined) this.save([]);
-    this.#phase = 'closed';
-    this.context.cache.release(this.#key);
+    this.save();
+    this.phase = 'closed';
+    this.context.cache.release(this.key);
   }
 
   protected stop(): void {
     this.retry.clear();
     this.#following?.cancel();
-    this.#following = this.liveAtMs = undefined;
-    this.partial = [];
-  }
-
-  protected count(record: CopiedRecord, sign: 1 | -1): void {
-    this.#bytes += sign * bytesOf(record);
+    this.#following = undefined;
+    if (this.phase === 'live') this.phase = 'behind';
   }
 
   protected discard(): void {
-    this.clear();
-    [this.position, this.hasOlder, this.#bytes] = [undefined, false, 0];
-    this.context.cache.drop(this.#key);
+    const { stored } = this;
+    this.context.cache.drop(this.key);
+    stored.records = new OrderedMap();
+    stored.hasOlder = false;
+    stored.draft = this.position = this.digest = this.#completeAtMs = undefined;
+    this.phase = 'replacing';
     for (const interest of this.interests) this.stale.add(interest);
   }
 
-  protected save(edits: readonly Edit[]): void {
-    const { position, hasOlder, context } = this;
-    const head = { ...this.name, position, hasOlder, usedAtMs: context.clock.wallTimeMs() };
-    const counts = { bytes: this.#bytes, ownSequence: this.#ownSequence };
-    context.cache.save({ ...head, ...counts }, edits, () => this.all());
+  protected save(): void {
+    const { position, ownSequence, digest, context } = this;
+    const [completeAtMs, usedAtMs] = [this.#completeAtMs, context.clock.wallTimeMs()];
+    if (this.phase !== 'reading' && (this.isKnown || this.stored.draft))
+      context.cache.save({ ...this.name, position, ownSequence, digest, completeAtMs, usedAtMs });
   }
 
   protected tell(records: readonly CopiedRecord[] = []): void {
     for (const interest of this.interests) this.#tellOne(interest, records);
   }
 
-  async #load(): Promise<void> {
-    const { cache, report } = this.context;
-    let head = cache.use(this.#key);
-    const records = await cache.records(this.#key).catch((error: unknown) => {
+  protected readOrDrop(): Promise<void> {
+    return this.read().catch((error: unknown) => {
+      if (this.phase === 'closed') return;
       const reason = `the copy of ${this.name.topic} cannot be read: ${messageOf(error)}`;
-      if (this.#phase !== 'loading') return [];
-      report({ errorName: 'StorageFailed', reason }, this.name.room);
-      cache.drop(this.#key);
-      head = undefined;
-      return [];
+      this.context.report({ errorName: 'StorageFailed', reason }, this.name.room);
+      this.context.cache.drop(this.key);
     });
-    if (this.#phase !== 'loading') return;
-    this.#phase = 'loaded';
-    this.add(records.sort((one, other) => one.offset - other.offset));
+  }
+
+  async #open(): Promise<void> {
+    // The first views say how much they want.
+    await undefined;
+    await this.readOrDrop();
+    if (this.phase !== 'reading') return;
+    const head = this.context.cache.heads.get(this.key);
+    if (head === undefined) this.discard();
+    this.phase = 'behind';
     this.position = head?.position;
-    this.hasOlder = head?.hasOlder ?? false;
-    this.#ownSequence = head?.ownSequence ?? 0;
-    if (this.position !== undefined) this.save([]);
+    this.ownSequence = head?.ownSequence ?? 0;
+    this.#completeAtMs = head?.completeAtMs;
+    this.save();
     this.restart();
   }
 
@@ -142,13 +170,16 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       return;
     }
     for (const { want } of this.interests) this.#adopt(want);
-    if (this.position === undefined) this.#beginAnew();
+    if (this.position === undefined) {
+      this.phase = 'replacing';
+      for (const interest of this.interests) this.stale.add(interest);
+    }
     this.#following = server.request(
       {
         type: 'follow',
         room,
         topic,
-        after: this.position,
+        after: this.stored.draft?.load.position ?? this.position,
         last: this.last(),
         changes: true,
         differs: kind === 'rows' ? differs : undefined,
@@ -170,78 +201,77 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       origin?.[0] === outbox.writer ? { ...record, sequence: origin[1] } : record,
     );
     const overlaps = records.some((it) => it.offset === offset && it.timestampMs === timestampMs);
-    if (overlaps && !seed.hasChanges && want.kind === 'events') return this.#append(records);
-    this.#beginAnew();
-    this.#append(records);
-    this.hasOlder = seed.hasOlder;
-    this.save([]);
-  }
-
-  #beginAnew(): void {
-    this.discard();
-    this.#isReplacing = true;
-    this.liveAtMs = undefined;
+    const isContinued = overlaps && !seed.hasChanges && want.kind === 'events';
+    if (!isContinued) this.discard();
+    this.stage(records);
+    this.#complete({});
+    if (!isContinued) this.stored.hasOlder = seed.hasOlder;
   }
 
   protected receive(answer: Answer, body: Uint8Array): void {
+    const { clock, outbox } = this.context;
     if (answer.type === 'records') {
-      this.partial.push(recordsOf(answer, body));
-      return answer.isPartial ? undefined : this.#complete(answer);
-    }
-    if (answer.type === 'reset') return this.#reset(answer);
-    if (answer.type === 'failed') {
-      this.stop();
-      this.retries(answer, () => this.follow());
-      this.failure = failureOf(answer);
-    } else if (answer.type === 'live') {
-      this.#complete(answer);
+      const records = recordsOf(answer, body);
+      if (records.some((it) => it.value === null || targetOf(it))) outbox.onTakenBack(this.name);
+      this.stage(records, answer.total);
+      // Only the digest in `live` tells that rows are a state which the room has had.
+      const isLoading = this.phase !== 'live' && this.name.kind === 'rows';
+      if (!answer.isPartial && !isLoading) return this.#complete(answer);
+      this.save();
+      if (this.#progress()) this.tell();
+    } else if (answer.type === 'reset') this.#reset(answer);
+    else if (answer.type === 'failed') this.fail(answer);
+    else if (answer.type === 'live') {
+      const records = this.#commit(answer);
+      this.phase = 'live';
+      this.#liveAtMs = clock.monotonicMs();
+      this.#completeAtMs = clock.wallTimeMs();
       this.failure = undefined;
-      this.liveAtMs = this.context.clock.monotonicMs();
-      this.deletedAt = Math.max(this.deletedAt, answer.deletedAt ?? -1);
-      if (!this.caughtUp(answer)) return;
       this.failures = 0;
+      this.deletedAt = Math.max(this.deletedAt, answer.deletedAt ?? -1);
+      this.caughtUp(answer);
+      this.save();
       this.#reportLosses();
       this.context.onLive();
-    } else return;
-    this.#isReplacing = false;
+      for (const interest of this.interests)
+        if (this.#shownAtMs.get(interest)) this.#shownAtMs.set(interest, this.#completeAtMs);
+      this.tell(records);
+    }
+  }
+
+  protected fail(failure: Failure): void {
+    this.stop();
+    this.retries(failure, () => this.follow());
+    this.failure = failureOf(failure);
+    this.phase = 'behind';
     this.tell();
   }
 
-  #complete({ ownSequence = 0 }: { readonly ownSequence?: number }): void {
-    const isNew = ownSequence > this.#ownSequence;
-    if (isNew) this.#ownSequence = ownSequence;
-    const parts = this.partial.splice(0);
-    this.#append(parts.length === 1 ? parts[0]! : parts.flat());
-    if (!isNew) return;
-    if (this.position !== undefined) this.save([]);
-    this.tell();
+  #commit({ ownSequence = 0 }: { readonly ownSequence?: number }): CopiedRecord[] {
+    const records = this.commit();
+    this.ownSequence = Math.max(this.ownSequence, ownSequence);
+    return records;
   }
 
-  #append(arrived: readonly CopiedRecord[]): void {
-    const records = arrived.filter(({ offset }) => offset > (this.position?.offset ?? -1));
-    const last = records.at(-1);
-    if (last === undefined) return;
-    // Until `live` tells, the first of the `last` records may have others in front of it.
-    if (this.position === undefined && this.liveAtMs === undefined)
-      this.hasOlder = this.name.kind === 'events';
-    this.position = { offset: last.offset, timestampMs: last.timestampMs };
-    for (const { sequence = 0 } of records)
-      this.#ownSequence = Math.max(this.#ownSequence, sequence);
-    this.save(this.add(records));
+  #complete(answer: { readonly ownSequence?: number }): void {
+    const records = this.#commit(answer);
+    if (this.phase === 'live') this.#completeAtMs = this.context.clock.wallTimeMs();
+    this.save();
     this.tell(records);
   }
 
   #reset({ cause, compares }: MessageOf<FromServer, 'reset'>): void {
     const { room, topic } = this.name;
-    this.partial = [];
-    if (cause === 'changed') this.#doubted ??= this.all().map(([, record]) => record!);
+    this.stored.draft = undefined;
+    this.context.outbox.onTakenBack(this.name);
+    if (cause === 'changed') this.#doubted ??= this.stored.records.scan();
     if (cause !== 'behind')
       this.context.outbox.strip((write) => write.room === room && write.topic === topic);
     this.deletedAt = cause === 'deleted' ? (this.position?.offset ?? -1) + 1 : -1;
-    if (!compares) this.#beginAnew();
+    if (!compares) this.discard();
     if (cause !== 'deleted') return;
     this.context.onGone(room);
-    this.#isReplacing = false;
+    this.phase = 'behind';
     this.tell();
   }
 
@@ -254,7 +284,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     if (doubted === undefined) return;
     this.#doubted = undefined;
     const { room, topic } = this.name;
-    const now = this.all().map(([, record]) => record!);
+    const now = this.stored.records.scan();
     const timestamps = new Map(now.map(({ offset, timestampMs }) => [offset, timestampMs]));
     const intactOffset = doubted
       .filter(({ offset, timestampMs }) => timestamps.get(offset) === timestampMs)
@@ -271,28 +301,41 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.context.report({ errorName: 'RecordsLost', reason }, room);
   }
 
+  #progress(): CopyUpdate['progress'] {
+    const { loaded = 0, total } = this.load() ?? {};
+    if (this.phase === 'live' || (loaded <= SHORT_LOAD && !total)) return undefined;
+    return { loaded, total: total && Math.max(total, loaded) };
+  }
+
   #tellOne(interest: Interest<K>, records: readonly CopiedRecord[]): void {
-    if (this.#phase !== 'loaded') return;
-    const { server, outbox } = this.context;
-    const failure = this.room.denial ?? this.failure;
-    const isLive = this.liveAtMs !== undefined;
-    const isUnreachable = failure !== undefined || server.status.connection === 'offline';
-    const lastOffset = this.position?.offset ?? -1;
+    const { phase, stored, ownSequence, deletedAt } = this;
+    const { want } = interest;
     const { count, isFilled, first } = this.viewOf(interest);
     const isStale = this.stale.has(interest);
-    const isBehindView = !isLive && lastOffset < interest.want.seenOffset;
-    const isGivenUp = interest.want.seed ? this.room.denial !== undefined : isUnreachable;
+    if (phase === 'reading' || (isStale && !isFilled && stored.floor > 0)) return;
+    const { server, outbox } = this.context;
+    const failure = this.room.denial ?? this.failure;
+    const isLive = phase === 'live';
+    const isUnreachable = failure !== undefined || server.status.connection === 'offline';
+    const lastOffset = this.position?.offset ?? -1;
+    const isFirstLoad = !!stored.draft && !this.isKnown;
+    const isBehindView = !isLive && lastOffset < want.seenOffset;
+    const isGivenUp = want.seed ? this.room.denial !== undefined : isUnreachable;
     const mayBeDeleted = lastOffset < 0 && (isGivenUp || this.#following !== undefined);
-    const isWithheld = this.#isReplacing || (isStale && isBehindView && !mayBeDeleted);
-    const isReady = isUnreachable || (isLive && isFilled);
+    const isWithheld =
+      phase === 'replacing' || isFirstLoad || (isStale && isBehindView && !mayBeDeleted);
+    const isReady = isFirstLoad ? !!failure : isUnreachable || (isLive && isFilled);
     const fill = isFilled && !isWithheld ? 'filled' : isUnreachable ? 'unreachable' : 'loading';
-    const state = { isReady, failure, count, fill } as const;
-    if (isWithheld) return records.length > 0 ? undefined : interest.tell(state);
+    let completeAtMs = this.#shownAtMs.get(interest);
+    if (completeAtMs === undefined ? isFilled : !isLive && !isWithheld)
+      this.#shownAtMs.set(interest, (completeAtMs = this.#completeAtMs));
+    const progress = this.#progress();
+    const state = { isReady, failure, count, fill, completeAtMs, progress } as const;
+    if (isWithheld || want.isHidden) return interest.tell(state);
     this.stale.delete(interest);
-    interest.want.seed = undefined;
+    want.seed = undefined;
     const content = isStale ? first() : { records, hasOlder: false };
-    const { deletedAt } = this;
-    const marks = { lastOffset, writer: outbox.writer, ownSequence: this.#ownSequence, deletedAt };
+    const marks = { lastOffset, writer: outbox.writer, ownSequence, deletedAt };
     interest.tell({ ...state, change: { isFirst: isStale, ...content, ...marks } });
   }
 }

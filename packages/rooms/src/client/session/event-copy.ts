@@ -1,121 +1,143 @@
-import { ALL_OF_AUTHOR, editedBy, targetOf } from '../../records/changes.ts';
+import { targetOf } from '../../records/changes.ts';
 import { PAGE_RECORDS_MAX } from '../../wire/messages.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import type { CopiedRecord } from '../storage/format.ts';
 import { Copy } from './copy.ts';
+import type { ViewState } from './copy.ts';
 import { failureOf, recordsOf } from './part.ts';
 import type { Interest } from './part.ts';
 import type { OpenRequest } from './server-link.ts';
-import type { Edit } from './cache.ts';
+import { changedBy, positionOf, rangeOf } from './stored-copy.ts';
+
+/** If more changes wait for events that are only in the storage, those events are deleted. */
+const CHANGES_MAX = 1_000;
 
 /** The latest events of a room, without a gap. New ones push out old ones that no view wants. */
 export class EventCopy extends Copy<'events'> {
-  records: CopiedRecord[] = [];
+  #staged: (readonly CopiedRecord[])[] = [];
+  #loaded = 0;
+  #reading: Promise<void> | undefined;
   #paging: OpenRequest | undefined;
   #isTrimmed = false;
-  #isFirstLoad = true;
   /** After a change, views get all that they may have shown again, which can be more than they have asked for. */
   #resent: 'count' | 'keep' = 'count';
 
   override wanted(interest: Interest<'events'>): void {
-    if (this.liveAtMs !== undefined) this.failure = undefined;
+    if (this.phase === 'live') this.failure = undefined;
     this.#resent = 'count';
     super.wanted(interest);
     this.#fill();
   }
 
-  protected all(): Edit[] {
-    return this.records.map((record) => [record.offset, record]);
+  override restart(): void {
+    super.restart();
+    this.#fill();
   }
 
-  protected add(records: readonly CopiedRecord[]): Edit[] {
+  protected read(): Promise<void> {
+    return this.stored.readEvents(Math.max(1, this.#missing));
+  }
+
+  protected stage(records: readonly CopiedRecord[]): void {
+    this.#staged.push(records);
+    if (this.phase !== 'live') this.#loaded += records.length;
+  }
+
+  protected commit(): CopiedRecord[] {
+    const { stored } = this;
+    const { records } = stored;
     // Pages that were loaded once stay in the copy, so it never shrinks.
-    const kept = this.#isFirstLoad ? Infinity : Math.max(this.records.length, this.#most('keep'));
-    this.#isFirstLoad = false;
-    const edits: Edit[] = [];
-    const put = (record: CopiedRecord): CopiedRecord => {
-      this.count(record, 1);
-      edits.push([record.offset, record]);
-      return record;
-    };
-    for (const record of records) {
-      const target = targetOf(record);
-      if (target === undefined) {
-        this.records.push(put(record));
-        continue;
-      }
-      const offset = Number.parseInt(target);
-      // Older events that are on their way may lack this change.
-      if (!(offset >= this.#firstOffset)) this.#stopPaging();
-      this.records = this.records.flatMap((it) => {
-        if (target === ALL_OF_AUTHOR ? it.author !== record.author : it.offset !== offset)
-          return it;
-        this.count(it, -1);
-        if (record.value !== null) return put(editedBy(it, record));
-        edits.push([it.offset, undefined]);
-        return [];
-      });
+    const kept = Math.max(records.size, this.#most('keep'));
+    const added: CopiedRecord[] = [];
+    for (const record of this.#staged.splice(0).flat()) {
+      if (record.offset <= (this.position?.offset ?? -1)) continue;
+      // Until `live` tells, the first of the `last` records may have others in front of it.
+      if (this.position === undefined && this.phase !== 'live') stored.hasOlder = true;
+      this.position = positionOf(record);
+      this.ownSequence = Math.max(this.ownSequence, record.sequence ?? 0);
+      if (targetOf(record) === undefined) {
+        records.set(record.offset, record);
+        added.push(record);
+      } else this.#change(record);
     }
-    if (records.some(targetOf)) {
-      this.#resent = 'keep';
-      for (const interest of this.interests) this.stale.add(interest);
-      this.#fill();
+    const excess = records.size - kept;
+    if (excess > 0) {
+      stored.hasOlder = this.#isTrimmed = true;
+      if (stored.floor > 0) stored.excess += excess;
+      else for (const { offset } of records.scan({}, excess)) records.set(offset, undefined);
     }
-    for (const record of this.records.splice(0, Math.max(0, this.records.length - kept))) {
-      this.hasOlder = this.#isTrimmed = true;
-      this.count(record, -1);
-      edits.push([record.offset, undefined]);
-    }
-    return edits;
+    if (stored.floor > 0 || !this.failure) this.#fill();
+    return added;
   }
 
-  protected clear(): void {
+  protected load(): { loaded: number } {
+    return { loaded: this.#loaded };
+  }
+
+  protected override discard(): void {
+    super.discard();
     this.#stopPaging();
-    this.records = [];
-    this.#isTrimmed = this.#isFirstLoad = false;
+    [this.#staged, this.#loaded, this.#isTrimmed] = [[], 0, false];
   }
 
   protected override stop(): void {
     super.stop();
     this.#stopPaging();
+    this.#staged = [];
   }
 
   protected last(): number | undefined {
     const count = this.#most('count');
-    return count === Infinity ? undefined : Math.min(count, PAGE_RECORDS_MAX);
+    // A copy that only catches up keeps its events if it can.
+    return count === Infinity ? undefined : Math.min(count || Infinity, PAGE_RECORDS_MAX);
   }
 
-  protected caughtUp({ hasOlder = this.hasOlder }: MessageOf<FromServer, 'live'>): boolean {
-    if (this.position !== undefined && (hasOlder || this.#isTrimmed) !== this.hasOlder) {
-      this.hasOlder = !this.hasOlder;
-      this.save([]);
-    }
+  protected caughtUp({ hasOlder = this.stored.hasOlder }: MessageOf<FromServer, 'live'>): void {
+    if (this.position !== undefined) this.stored.hasOlder = hasOlder || this.#isTrimmed;
+    this.#loaded = 0;
     this.#fill();
-    return true;
   }
 
-  protected viewOf({ want }: Interest<'events'>) {
+  protected viewOf({ want }: Interest<'events'>): ViewState {
     const { count } = want;
     const sent = Math.max(count, want[this.#resent]);
-    const { records, hasOlder } = this;
-    const isKnown = this.position !== undefined || this.liveAtMs !== undefined;
+    const { records, floor } = this.stored;
+    const hasOlder = this.stored.hasOlder || floor > 0;
     return {
       count,
-      isFilled: records.length >= count || (isKnown && !hasOlder),
+      isFilled: records.size >= count || (this.isKnown && !hasOlder),
       first: () => ({
-        records: records.slice(-sent),
-        hasOlder: hasOlder || records.length > sent,
+        records: records.scan({ isReversed: true }, sent).reverse(),
+        hasOlder: hasOlder || records.size > sent,
       }),
     };
   }
 
   /** Changes may have removed all records. */
   get #firstOffset(): number {
-    return (this.records[0] ?? this.position!).offset;
+    return (this.stored.records.scan({}, 1)[0] ?? this.position!).offset;
+  }
+
+  get #missing(): number {
+    return this.#most('count') - this.stored.records.size;
   }
 
   #most(field: 'count' | 'keep'): number {
-    return Math.max(1, ...Array.from(this.interests, ({ want }) => want[field]));
+    return Math.max(0, ...Array.from(this.interests, ({ want }) => want[field]));
+  }
+
+  #change(change: CopiedRecord): void {
+    const { records, floor, changes } = this.stored;
+    const range = rangeOf(change);
+    const lowest = range.after! + 1;
+    // Older events that are on their way may lack this change.
+    if (lowest < this.#firstOffset) this.#stopPaging();
+    if (lowest < floor && changes.push(change) > CHANGES_MAX) this.context.cache.drop(this.key);
+    const events = records.scan(range);
+    if (events.length === 0) return;
+    for (const event of events) records.set(event.offset, changedBy(event, change));
+    this.#resent = 'keep';
+    for (const interest of this.interests) this.stale.add(interest);
   }
 
   #stopPaging(): void {
@@ -123,16 +145,27 @@ export class EventCopy extends Copy<'events'> {
     this.#paging = undefined;
   }
 
-  /** Loads older pages until every view has its `count`. */
+  /** Loads older events, first from the storage and then from the server, until every view has its `count`. */
   #fill(): void {
-    const count = Math.min(PAGE_RECORDS_MAX, this.#most('count') - this.records.length);
-    if (this.liveAtMs === undefined || this.#paging || !this.hasOlder || count <= 0) return;
+    const { stored } = this;
+    const count = Math.min(PAGE_RECORDS_MAX, this.#missing);
+    if (this.phase === 'reading' || this.#reading || count <= 0) return;
+    if (stored.floor > 0)
+      this.#reading = this.readOrDrop().then(() => {
+        this.#reading = undefined;
+        this.#fill();
+        this.tell();
+      });
+    else if (this.phase === 'live' && stored.hasOlder) this.#paging ??= this.#page(count);
+  }
+
+  #page(count: number): OpenRequest {
     const { room, topic } = this.name;
     const before = this.#firstOffset;
     const pages: CopiedRecord[][] = [];
-    const short = [...this.interests].filter(({ want }) => want.count > this.records.length);
+    const short = [...this.interests].filter(({ want }) => want.count > this.stored.records.size);
     const request = { type: 'older', room, topic, before, count } as const;
-    this.#paging = this.context.server.request(request, (answer, body) => {
+    return this.context.server.request(request, (answer, body) => {
       if (answer.type === 'records') return void pages.push(recordsOf(answer, body));
       if (answer.type === 'failed') {
         this.failure = failureOf(answer);
@@ -149,12 +182,12 @@ export class EventCopy extends Copy<'events'> {
   }
 
   #prepend(page: readonly CopiedRecord[], hasOlder: boolean): void {
+    const { stored } = this;
     for (const interest of this.interests)
-      if (interest.want.count > this.records.length) this.stale.add(interest);
-    this.records = [...page, ...this.records];
-    this.hasOlder = hasOlder && page.length > 0;
+      if (interest.want.count > stored.records.size) this.stale.add(interest);
+    for (const record of page) stored.records.set(record.offset, record);
+    stored.hasOlder = hasOlder && page.length > 0;
     this.#isTrimmed = false;
-    for (const record of page) this.count(record, 1);
-    this.save(page.map((record) => [record.offset, record]));
+    this.save();
   }
 }

@@ -166,7 +166,7 @@ export class JoinedRoom implements RoomState {
         return new OwnPresence(host, this);
       case 'unread':
         return new UnreadCount(host, this, want.topic, {
-          events: () => (this.copyOf('events', want.topic) as EventCopy | undefined)?.records ?? [],
+          events: () => this.copyOf('events', want.topic)?.stored.records,
           user: () => host.user()?.id,
           onMarker: (isWaiting) => host.keepCounting(this.name, want.topic, isWaiting),
         });

@@ -2,46 +2,64 @@ import { EMPTY_DIGEST, toggleRow } from '../../records/digest.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import type { CopiedRecord } from '../storage/format.ts';
 import { Copy } from './copy.ts';
+import type { ViewState } from './copy.ts';
 import type { Answer } from './server-link.ts';
-import type { Edit } from './cache.ts';
+import { positionOf } from './stored-copy.ts';
+import type { Load, Records, StoredCopy } from './stored-copy.ts';
 
 /** So often in a row the rows are fetched anew because their digest differs from the server's. */
 const REFETCHES_MAX = 2;
 
 const toggled = (digest: number, row: CopiedRecord | undefined): number =>
-  row?.value ? toggleRow(digest, row.offset, row.timestampMs) : digest;
+  row ? toggleRow(digest, row.offset, row.timestampMs) : digest;
 
-/** All rows of a room. */
+const byOffset = (one: CopiedRecord, other: CopiedRecord): number => one.offset - other.offset;
+
+/** All rows of a room. Records go into a draft, which outlives its connection, and then takes the rows' place. */
 export class RowCopy extends Copy<'rows'> {
-  #rows = new Map<string, CopiedRecord>();
-  #digest = EMPTY_DIGEST;
   #refetches = 0;
 
-  protected all(): Edit[] {
-    return [...this.#rows];
+  protected async read(): Promise<void> {
+    await this.stored.readRows();
+    this.digest = this.stored.records.scan().reduce(toggled, EMPTY_DIGEST);
   }
 
-  protected add(records: readonly CopiedRecord[]): Edit[] {
-    const edits: Edit[] = [];
-    for (const record of records) {
-      if (record.key === null) continue;
-      const before = this.#rows.get(record.key);
-      const row = record.value === null ? undefined : record;
-      if (before !== undefined) this.#toggle(before, -1);
-      if (row === undefined && record.author === null) this.deletedAt = record.offset;
-      if (row === undefined) this.#rows.delete(record.key);
-      else {
-        this.#rows.set(record.key, row);
-        this.#toggle(row, 1);
-      }
-      edits.push([record.key, row]);
+  protected stage(arrived: readonly CopiedRecord[], total?: number): void {
+    const { records, load } = this.#draft();
+    load.total ??= total;
+    load.loaded += arrived.length;
+    for (const record of arrived) {
+      const { key, value, offset, author, sequence = 0 } = record;
+      load.ownSequence = Math.max(load.ownSequence, sequence);
+      // A repair has rows in front of the position, and ends with a blank record at the new one.
+      if (key === null || offset > (load.position?.offset ?? -1))
+        load.position = positionOf(record);
+      if (key === null) continue;
+      if (value === null && author === null) load.deletedAt = offset;
+      records.set(key, value ? record : undefined);
     }
-    return edits;
   }
 
-  protected clear(): void {
-    this.#rows = new Map();
-    this.#digest = EMPTY_DIGEST;
+  protected commit(): CopiedRecord[] {
+    const { stored } = this;
+    const { records, load } = this.#draft();
+    const changes = records.diff(stored.records);
+    this.digest = this.#digestWith(changes);
+    this.position = load.position;
+    this.ownSequence = Math.max(this.ownSequence, load.ownSequence);
+    this.deletedAt = Math.max(this.deletedAt, load.deletedAt);
+    [stored.records, stored.draft] = [records, undefined];
+    // With the row's own time, a view would take a deletion for the row.
+    return changes
+      .map(
+        ([, row, earlier]) =>
+          row ?? { ...earlier!, value: null, headers: [], timestampMs: Infinity },
+      )
+      .sort(byOffset);
+  }
+
+  protected load(): Load | undefined {
+    return this.stored.draft?.load;
   }
 
   protected last(): undefined {
@@ -50,74 +68,59 @@ export class RowCopy extends Copy<'rows'> {
 
   protected override receive(answer: Answer, body: Uint8Array): void {
     if ('bounds' in answer) return this.#compare(answer);
-    if (answer.type === 'live') {
-      if (answer.compares && answer.digest !== this.#digestWithPartial()) {
-        const { partial } = this;
-        this.stop();
-        this.partial = partial;
-        return this.follow(true);
-      }
-      if (answer.isCompared) this.position = undefined;
+    if (answer.type !== 'live') return super.receive(answer, body);
+    if (answer.digest === undefined) {
+      this.discard();
+      const reason = `${this.name.topic} has events, not rows: use \`timeline\``;
+      return this.fail({ errorName: 'InvalidRequest', reason });
+    }
+    if (answer.digest === this.#digestWith(this.#draft().records.diff(this.stored.records)))
+      this.#refetches = 0;
+    else if (answer.compares || this.#refetches++ < REFETCHES_MAX) {
+      this.stop();
+      if (!answer.compares) this.discard();
+      return this.follow(answer.compares);
     }
     super.receive(answer, body);
   }
 
-  protected caughtUp({ digest }: MessageOf<FromServer, 'live'>): boolean {
-    const { topic } = this.name;
-    if (digest === undefined) {
-      this.stop();
-      this.discard();
-      const reason = `${topic} has events, not rows: use \`timeline\``;
-      this.failure = { errorName: 'InvalidRequest', reason };
-    } else if (digest === this.#digest) this.#refetches = 0;
-    else if (this.#refetches++ < REFETCHES_MAX) {
-      this.discard();
-      this.restart();
-      return false;
-    } else {
-      const reason = `the rows of ${topic} differ from the server's, also after fetching them again`;
-      this.failure = { errorName: 'CopyDiffers', reason };
-    }
-    return true;
+  protected caughtUp({ digest }: MessageOf<FromServer, 'live'>): void {
+    if (digest === this.digest) return;
+    const reason = `the rows of ${this.name.topic} differ from the server's, also after fetching them again`;
+    this.failure = { errorName: 'CopyDiffers', reason };
   }
 
-  protected viewOf() {
-    const first = () => ({ records: [...this.#rows.values()], hasOlder: false });
+  protected viewOf(): ViewState {
+    const first = () => ({ records: this.stored.records.scan().sort(byOffset), hasOlder: false });
     return { count: Infinity, isFilled: true, first };
   }
 
-  #withPartial(rows?: ReadonlyMap<string, CopiedRecord>): CopiedRecord[] {
-    const all = new Map(rows);
-    for (const record of this.partial.flat()) if (record.key !== null) all.set(record.key, record);
-    return [...all.values()];
+  #draft(): NonNullable<StoredCopy['draft']> {
+    const { stored, position } = this;
+    return (stored.draft ??= {
+      records: stored.records.snapshot(),
+      load: { position, ownSequence: 0, deletedAt: -1, loaded: 0 },
+    });
   }
 
-  #digestWithPartial(): number {
-    return this.#withPartial().reduce(
-      (digest, row) => toggled(toggled(digest, row), this.#rows.get(row.key!)),
-      this.#digest,
+  #digestWith(changes: ReturnType<Records['diff']>): number {
+    return changes.reduce(
+      (digest, [, row, earlier]) => toggled(toggled(digest, row), earlier),
+      this.digest ?? EMPTY_DIGEST,
     );
   }
 
   #compare({ type, id, bounds }: MessageOf<FromServer, 'compare' | 'drop'>): void {
-    const rows = this.#withPartial(this.#rows).sort((one, other) => one.offset - other.offset);
+    const { records } = this.#draft();
+    const rows = records.scan().sort(byOffset);
     let [at, digest] = [0, EMPTY_DIGEST];
     const digests = bounds.map((bound, index) => {
       for (let row; (row = rows[at]) && row.offset < bound; at++) {
         digest = toggled(digest, row);
-        // Without an author it would count for `deletedAt`, and with the row's position a view would take it for the row.
-        if (type === 'drop' && index % 2)
-          this.partial.push([
-            { ...row, value: null, headers: [], author: '', timestampMs: Infinity },
-          ]);
+        if (type === 'drop' && index % 2) records.set(row.key!, undefined);
       }
       return digest;
     });
     if (type === 'compare') this.context.server.send({ type: 'digests', id, digests });
-  }
-
-  #toggle(row: CopiedRecord, sign: 1 | -1): void {
-    this.#digest = toggled(this.#digest, row);
-    this.count(row, sign);
   }
 }

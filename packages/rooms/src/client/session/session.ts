@@ -125,9 +125,9 @@ export class RoomSession {
     const context = { clock, random, server, outbox, sender, cache, report };
     this.#recovery = new Recovery(context, this.#delays);
     const reviewer: Reviewer = new Reviewer(context, (room) => this.#recovery.isVerified(room));
-    this.#whileOnline = [this.#recovery, sender, reviewer, new Checker(context)];
     const onGone = (room: string): void => this.#recovery.doubt(room);
     this.#rooms = new RoomTable({ ...context, onGone }, () => this.#user, this.#delays);
+    this.#whileOnline = [this.#recovery, sender, reviewer, new Checker(context, this.#rooms)];
     server.wake();
   }
 
@@ -246,8 +246,7 @@ export class RoomSession {
 
   /** Copies go first, because the server can send them again. */
   #makeSpace(): void {
-    if (this.#cache.spare.size === 0) this.#outbox.makeSpace();
-    this.#cache.makeSpace();
+    if (!this.#cache.makeSpace()) this.#outbox.makeSpace();
   }
 
   #status(): ToFront {

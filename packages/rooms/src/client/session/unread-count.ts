@@ -1,16 +1,17 @@
 import { copyKeyOf } from '../storage/format.ts';
-import type { CopiedRecord, CopyName, UnreadState } from '../storage/format.ts';
+import type { CopyName, UnreadState } from '../storage/format.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import { Part, failureOf } from './part.ts';
 import type { Context, Interest, RoomState } from './part.ts';
 import type { OpenRequest } from './server-link.ts';
+import type { Records } from './stored-copy.ts';
 import type { Position } from '../../records/room-record.ts';
 
 const UNKNOWN: UnreadState = { count: 0, readOffset: -1, lastOffset: -1 };
 
 export interface UnreadSources {
   /** The latest events of the topic, if a view has them. */
-  readonly events: () => readonly CopiedRecord[];
+  readonly events: () => Records | undefined;
   readonly user: () => string | undefined;
   /** Whether a marker waits for the server. Then the count has to live on without a front. */
   readonly onMarker: (isWaiting: boolean) => void;
@@ -28,7 +29,8 @@ export class UnreadCount extends Part<'unread'> {
     super(context, room);
     this.#name = { kind: 'unread', room: room.name, topic };
     this.#sources = sources;
-    this.#state = context.cache.use(copyKeyOf(this.#name))?.unread ?? UNKNOWN;
+    context.cache.use(copyKeyOf(this.#name));
+    this.#state = context.cache.heads.get(copyKeyOf(this.#name))?.unread ?? UNKNOWN;
     this.restart();
   }
 
@@ -78,7 +80,7 @@ export class UnreadCount extends Part<'unread'> {
     const isAwaited = known < 0 && !this.#isAnswered && server.status.connection !== 'offline';
     const offset = wanted < Infinity || isAwaited ? wanted : known;
     if (offset <= markedOffset) return;
-    const event = [copied, ...this.#sources.events()].find((it) => it?.offset === offset);
+    const event = copied?.offset === offset ? copied : this.#sources.events()?.get(offset);
     const timestampMs =
       event?.timestampMs ?? (offset === lastOffset ? this.#state.atMs : undefined);
     const after = timestampMs ? { offset, timestampMs } : this.#state.after;
@@ -116,9 +118,9 @@ export class UnreadCount extends Part<'unread'> {
   #estimate(markedOffset: number, lastOffset: number): number {
     if (markedOffset >= lastOffset) return 0;
     const events = this.#sources.events();
-    if ((events[0]?.offset ?? Infinity) > markedOffset) return this.#state.count;
+    if (!events?.scan({ before: markedOffset + 1 }, 1).length) return this.#state.count;
     const user = this.#sources.user();
-    return events.filter(({ offset, author }) => offset > markedOffset && author !== user).length;
+    return events.scan({ after: markedOffset }).filter(({ author }) => author !== user).length;
   }
 
   #set(unread: UnreadState): void {
@@ -126,7 +128,7 @@ export class UnreadCount extends Part<'unread'> {
     this.#state = unread;
     if (unread === UNKNOWN) cache.drop(copyKeyOf(this.#name));
     else if (unread.markedOffset !== Infinity)
-      cache.save({ ...this.#name, unread, bytes: 0, usedAtMs: clock.wallTimeMs() }, [], () => []);
+      cache.save({ ...this.#name, unread, usedAtMs: clock.wallTimeMs() });
     const { count, lastOffset } = unread;
     for (const interest of this.interests) interest.tell({ count, lastOffset, isMarked: false });
     this.#sources.onMarker(unread.markedOffset !== undefined);

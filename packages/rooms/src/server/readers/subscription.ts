@@ -22,6 +22,8 @@ const HELD_MAX = 256;
 const HELD_BYTES_MAX = 256 * 1024;
 /** So often a page that loads rows waits for a moment between two rounds. */
 const ROUND_WAITS_MAX = 3;
+const SHORT_LOAD_ROWS = 500;
+const SHORT_LOAD_BYTES = 2 ** 20;
 
 /** What a page lacks at one moment. */
 type Missed = { readonly ownSequence?: number | undefined } & (
@@ -269,6 +271,7 @@ export class Subscription extends RoomRead implements RoomListener {
       const showsRounds = partition.router.rounds.hasSource && (this.#after >= 0 || !live);
       this.#isPartial ||= ownSequence !== undefined || (partition.hasRows && showsRounds);
       this.#ownSequence = ownSequence;
+      if (live && 'rows' in missed) await this.#announce(attempt, missed.rows);
       if (!(await this.#send(attempt, missed))) continue;
       if (wasInRound && live && partition.hasRows && waits++ < ROUND_WAITS_MAX) {
         await partition.changes.until(() => !this.#isInRound, ROUND_SILENCE_MS_MAX);
@@ -292,6 +295,16 @@ export class Subscription extends RoomRead implements RoomListener {
         [isDone, this.#isLive, this.#held] = [true, true, undefined];
       });
     }
+  }
+
+  /** Tells a copy how many rows a long first load has. */
+  async #announce(attempt: Attempt, { room, after }: RowSnapshot): Promise<void> {
+    const { id, membership } = this.parts;
+    const isLong = room.rows > SHORT_LOAD_ROWS || room.rowBytes > SHORT_LOAD_BYTES;
+    if (!this.#wantsChanges || after >= 0 || !isLong) return;
+    await attempt.whenAllowed(() =>
+      membership.page.output.send({ type: 'records', id, isPartial: true, total: room.rows }),
+    );
   }
 
   /** Resolves with whether that was all which the page lacked. */
