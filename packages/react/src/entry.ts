@@ -1,6 +1,7 @@
 /** The module `odradek/react`. */
 export { useBus, useConnection, useUnsent } from './bus.ts';
 export type { OpenedBus, RoomsBus } from './bus.ts';
+export { useDraft } from './draft.ts';
 export { useRefused } from './refused.ts';
 export {
   usePendingWrites,
