@@ -1,5 +1,6 @@
 /** A real page that has all rooms open. */
 import type { Connection } from '@odradek/ports';
+import { pendingWrites } from '@odradek/rooms';
 import type { Mutation, Room, RoomMessage, Timeline } from '@odradek/rooms';
 import type { RoomFront } from '@odradek/rooms/client';
 import { FrameReader, frameHead, type FromPage, type FromServer } from '@odradek/rooms/wire';
@@ -35,7 +36,12 @@ export class Browser {
     for (const name of ROOMS) {
       const { messages, tasks } = this.topics;
       const room = this.room(name);
-      for (const store of [this.timeline(name), room.rows(tasks), room.unread(messages)])
+      for (const store of [
+        this.timeline(name),
+        room.rows(tasks),
+        room.unread(messages),
+        pendingWrites(room),
+      ])
         store.subscribe(() => {});
     }
   }

@@ -2,7 +2,18 @@
  * The second half of the model: when a write reaches its room. A cut connection, a kill, a move, a promoted link and
  * compaction do not occur here, because they change nothing.
  */
-import { apply, emptyRoom, erase, isSuperseded, markRead, textsOf, versionNeeded } from './room.ts';
+import {
+  apply,
+  emptyRoom,
+  erase,
+  eventsOf,
+  isReadable,
+  rowsOf,
+  isSuperseded,
+  markRead,
+  textsOf,
+  versionNeeded,
+} from './room.ts';
 import type { Room, Version, Write } from './room.ts';
 
 export const ROOMS = ['red', 'blue'] as const;
@@ -70,6 +81,23 @@ export class Model {
 
   seat(user: string, room: string): Seat {
     return this.seats.find((seat) => seat.user === user && seat.room === room)!;
+  }
+
+  /**
+   * The page's copy with its pending writes on top. Undefined without any, and if the page knows less than a server: it
+   * has no rules, cannot read all values, and does not know what a write that is sent again may still change.
+   */
+  predicted(user: string, room: string): Room | undefined {
+    const { copy, outbox, doomed } = this.seat(user, room);
+    const { version } = this.pages.get(user)!;
+    const isPlain = (it: Write): boolean =>
+      !it.isFaulty && it.version <= version && !this.#acceptedAt.has(it.id);
+    if (outbox.length === 0 || doomed.length > 0 || !outbox.every(isPlain)) return undefined;
+    if (![...eventsOf(copy), ...rowsOf(copy)].every((it) => isReadable(it, version)))
+      return undefined;
+    const predicted = structuredClone(copy);
+    for (const write of outbox) apply(predicted, write, Infinity, false);
+    return predicted;
   }
 
   /** Whether the user's page has yet to send something again. */

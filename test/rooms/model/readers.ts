@@ -1,7 +1,7 @@
 /** The table of readers. Each must agree with the model in each room. */
 import type { Table } from '@odradek/rooms/store';
 import { isDeepStrictEqual } from 'node:util';
-import { defineApp, preloadedRows, preloadedTimeline } from '@odradek/rooms';
+import { defineApp, pendingWrites, preloadedRows, preloadedTimeline } from '@odradek/rooms';
 import { RoomOperator, checkDeploy } from '@odradek/rooms/operator';
 import { z } from 'zod';
 import { TOPICS, asWritten, inVersion, readerTopics, topicsOf, type TopicName } from './app.ts';
@@ -42,6 +42,31 @@ export const READERS: Readonly<Record<string, Reader>> = {
     for (const { name, browser, copy, version } of pagesOf(reading)) {
       const { rows } = browser.room(reading.room).rows(browser.topics.tasks).getSnapshot();
       yield compare(name, [...rows.values()], rowsOf(copy), version);
+    }
+  },
+  *prediction({ model, site, room }) {
+    for (const [name, { version }] of model.pages) {
+      const copy = model.predicted(name, room);
+      if (copy === undefined) continue;
+      const browser = site.browser(name);
+      const { rows } = browser.room(room).rows(browser.topics.tasks).getSnapshot();
+      yield compare(name, [...rows.values()], rowsOf(copy), version);
+      yield compare(name, browser.timeline(room).getSnapshot().messages, eventsOf(copy), version);
+    }
+  },
+  *'pending writes'({ model, site, room }) {
+    for (const [name, { isOnline }] of model.pages) {
+      const { outbox, doomed } = model.seat(name, room);
+      if (doomed.length > 0) continue;
+      const writes = pendingWrites(site.browser(name).room(room)).getSnapshot();
+      yield {
+        of: name,
+        product: writes.map(({ id, waitsFor }) => `${id} for ${waitsFor}`),
+        model: outbox.map(({ id }, at) => {
+          const waitsFor = !isOnline ? 'connection' : at === 0 ? 'server' : 'earlier write';
+          return `${site.pageWrites.get(id)!.id} for ${waitsFor}`;
+        }),
+      };
     }
   },
   *repair(reading) {
@@ -192,7 +217,7 @@ interface OpenPage {
   readonly isOnline: boolean;
 }
 
-/** The model does not say what a page predicts, so a page with pending writes in the room is left out. */
+/** A page with pending writes in the room is left to the reader `prediction`. */
 function* pagesOf({ model, site, room, visitor }: Reading): Iterable<OpenPage> {
   const guest = { copy: model.room(room), version: 2, isOnline: true } as const;
   yield { ...guest, name: 'a new page', browser: visitor };
@@ -207,8 +232,11 @@ function* pagesOf({ model, site, room, visitor }: Reading): Iterable<OpenPage> {
 const anonymous = (items: readonly Item[]): Item[] =>
   items.map((item) => ({ ...item, author: null }));
 
-const lineOfItem = ({ name, author, value }: Item): string =>
-  lineOf({ key: typeof name === 'string' ? name : null, author, value }, 1);
+const lineOfItem = ({ name, author, value, at }: Item): string =>
+  lineOf(
+    { key: typeof name === 'string' ? name : null, author, value, isPending: at === Infinity },
+    1,
+  );
 
 /** Events have an order, and rows have none. In place of an item that is too new, a reader may keep an earlier value. */
 function compare(

@@ -97,7 +97,15 @@ export const WRITERS = {
       const { topic, key, value } = contentOf(write, flaw);
       const [room, to] = [browser.room(write.room), browser.topics[topic]];
       if (change.type === 'update') return room.update(to, change.key, value!);
-      if (!('event' in change)) return room.publish(to, { ...key, value });
+      if (!('event' in change)) {
+        const writing = room.publish(to, { ...key, value });
+        const shown = key.key
+          ? room.rows(to).get(key.key)
+          : browser.timeline(write.room).getSnapshot().messages.at(-1);
+        if ((shown?.value as Value | undefined)?.write !== (value ? write.id : undefined))
+          site.fail(`#${write.id} does not show within its call`);
+        return writing;
+      }
       const event = find(browser.timeline(write.room).getSnapshot().messages, change.event);
       return change.type === 'edit' ? room.edit(to, event, value) : room.remove(to, event);
     },

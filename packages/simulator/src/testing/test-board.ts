@@ -49,6 +49,7 @@ export const boardApp = (
           cards: (_, { room }) => more.mayWrite?.('cards', room) ?? true,
           notes: (_, { room }) => more.mayWrite?.('notes', room) ?? true,
         },
+        edit: { notes: () => true },
         mutations,
       },
       news: { read: () => true },
