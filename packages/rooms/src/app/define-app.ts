@@ -95,6 +95,7 @@ export function defineApp<U extends User, const T extends Topics, Patterns exten
     retiredHandlers: checkedRetired(options.retiredHandlers ?? []),
     backendKeys,
     hasStreams: patterns.some(({ rules }) => rules.streams !== undefined),
+    patterns: Object.keys(options.rooms),
     rulesOf(room) {
       for (const { parts, rules } of patterns) {
         const params = match(parts, room);

@@ -366,6 +366,7 @@ export interface App {
   readonly backendKeys?: readonly string[];
   /** Whether any pattern has `streams`. */
   readonly hasStreams?: boolean;
+  readonly patterns?: readonly string[];
   /** Undefined if no pattern matches. */
   rulesOf(room: string): MatchedRules | undefined;
 }
