@@ -1,5 +1,5 @@
 import type { RoomsSnapshot, Store } from '@odradek/rooms';
-import { useEffect, useState } from 'react';
+import { useEffect, useRef, useState } from 'react';
 import { useSelected } from './store.ts';
 
 /** A result of `openRooms` or `openBus`, or of `connect` for a room server. */
@@ -11,6 +11,8 @@ export interface OpenedBus<Bus> {
   readonly error: unknown;
 }
 
+/** An earlier `open` that hangs holds up the next one for so long. */
+const EARLIER_MS = 5_000;
 const OPENING = { bus: undefined, error: undefined };
 const isSame = (one: readonly unknown[], other: readonly unknown[]): boolean =>
   one.length === other.length && one.every((value, index) => Object.is(value, other[index]));
@@ -27,12 +29,13 @@ export function useBus<Bus extends { close(): Promise<unknown> }>(
     opened: OpenedBus<Bus>;
     dependencies: readonly unknown[];
   }>();
+  const earlier = useRef<Promise<unknown>>(undefined);
   useEffect(() => {
     let isWanted = true;
     const show = (opened: OpenedBus<Bus>): void =>
       isWanted ? setState({ opened, dependencies }) : undefined;
     // StrictMode ends its first effect at once. After the wait, that one opens nothing.
-    const opening = Promise.resolve().then(() => (isWanted ? open() : undefined));
+    const opening = Promise.resolve(earlier.current).then(() => (isWanted ? open() : undefined));
     opening.then(
       (bus) => show({ bus, error: undefined }),
       (error: unknown) => show({ bus: undefined, error }),
@@ -40,10 +43,19 @@ export function useBus<Bus extends { close(): Promise<unknown> }>(
     return () => {
       isWanted = false;
       setState(undefined);
-      void opening.then(
-        (bus) => bus?.close(),
-        () => {},
-      );
+      // If this bus opened after the next one, its user would count as the latest, and the next one would close.
+      earlier.current = new Promise<void>((resolve) => {
+        const timer = setTimeout(resolve, EARLIER_MS);
+        void opening
+          .then(
+            (bus) => void bus?.close(),
+            () => {},
+          )
+          .finally(() => {
+            clearTimeout(timer);
+            resolve();
+          });
+      });
     };
   }, dependencies);
   return state !== undefined && isSame(state.dependencies, dependencies) ? state.opened : OPENING;

@@ -31,6 +31,9 @@ export const TOKEN_WAIT_MS = 3_000;
 /** The wait of a page that cannot do without the answer. */
 const TOKEN_WAIT_MS_MAX = 30_000;
 
+/** The user whom a page names last must be the latest, although a choice that changes nothing is quicker. */
+let lastChoice: Promise<unknown> = Promise.resolve();
+
 export async function openStore(options: UserOptions): Promise<OpenedStore> {
   const { name, register: kept, user: named, credentials } = options;
   const visitor = { isNamed: named !== undefined, hasCredentials: credentials !== undefined };
@@ -43,7 +46,11 @@ export async function openStore(options: UserOptions): Promise<OpenedStore> {
     );
     return store && { store, turn, isProven: user !== named };
   };
-  if (named !== undefined) return (await choose(named))!;
+  if (named !== undefined) {
+    const choice = lastChoice.then(() => choose(named));
+    lastChoice = choice.catch(() => {});
+    return (await choice)!;
+  }
   if (credentials === undefined)
     return (await choose(undefined).catch(async (error: unknown) => {
       if (await within(TOKEN_WAIT_MS, hasDatabase(), () => true)) throw error;
