@@ -2,12 +2,16 @@
 import { fileURLToPath } from 'node:url';
 import type { BrowserContext, Page } from 'playwright-core';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
-import { defineApp, topic } from '../../packages/rooms/src/entry.ts';
+import { defineApp, mutation, topic } from '../../packages/rooms/src/entry.ts';
 import { bundleSite, serveSite } from '../../scripts/first-record/site.mjs';
 import { until } from '../support/until.ts';
+import { declareCards } from './cards.ts';
 
 export const INSTALLED = fileURLToPath(new URL('../../.cache/reader', import.meta.url));
-const APP = JSON.stringify(fileURLToPath(new URL('rooms-app.js', import.meta.url)));
+/** For the source of a page. `file` is relative to this folder. */
+export const importPathOf = (file: string): string =>
+  JSON.stringify(fileURLToPath(new URL(file, import.meta.url)));
+const APP = importPathOf('rooms-app.js');
 
 export const IMPORTS = ['app', 'bus'] as const;
 export const SOURCES = {
@@ -19,15 +23,24 @@ export const SOURCES = {
     install((options) => openBus({ rooms: '/bus', ...options }), topic);`,
 };
 
+export const { cards, vote } = declareCards({ topic, mutation });
+
 const appOf = (login: { readonly id: string }) =>
   defineApp({
     topics: [
       topic('messages', { keep: 'forever', partitions: 1 }),
       topic('tasks', { keep: 'latest', partitions: 1 }),
+      cards,
     ],
     origins: ['http://127.0.0.1:*', 'http://laptop.test:*'],
     authenticate: () => ({ ...login }),
-    rooms: { ':name': { read: () => true, write: { messages: () => true, tasks: () => true } } },
+    rooms: {
+      ':name': {
+        read: () => true,
+        write: { messages: () => true, tasks: () => true, cards: () => true },
+        mutations: [vote],
+      },
+    },
   });
 
 export type RoomsSite = Awaited<ReturnType<typeof startRoomsSite>>;
