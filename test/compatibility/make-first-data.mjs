@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|backup|cancelled|dead-letters|erased-in-place|erased-rows|erasure|erasure-times|gaps|handler-ids|identities|jms|journal|kept-writes|last-cancel|long-index|mutations|postgres|room-index|room-state|room-topics|rooms|rooms-in-page|streams|taking-back|users|versions CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|backup|cancelled|dead-letters|erased-in-place|erased-rows|erasure|erasure-times|gaps|handler-ids|identities|jms|journal|kept-writes|last-cancel|long-index|mutations|page-build|postgres|room-index|room-state|room-topics|rooms|rooms-in-page|streams|taking-back|users|versions CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -626,6 +626,17 @@ const MAKERS = {
     const server = await takeFiles(backup);
     await rm(folder, { recursive: true });
     return { storage, left, server };
+  },
+
+  /** `odradek/app` for browsers, as the files of an installed package. two-builds.test.ts runs it. */
+  async 'page-build'() {
+    const stdin = { contents: "export * from 'odradek/app';", resolveDir: checkout };
+    const code = await bundled(checkout, { stdin, minify: true });
+    const licence = new URL('../../node_modules/idb/LICENSE', import.meta.url);
+    return {
+      'node_modules/odradek/app.js': Buffer.from(code).toString('base64'),
+      'node_modules/odradek/LICENSE-idb': await readFile(licence, 'base64'),
+    };
   },
 
   /** A page that went offline: a copy of a room, two unsent messages, an unsent row, and a topic of its own broker. */
