@@ -1,14 +1,12 @@
-/** Keeps a table up to date with the rows that a room has in a topic, and writes the application's changes. */
+/** Reads the rows that a room has in a topic from the client's store, for a collection, and writes the application's changes. */
 import type { RefusedWrite, RoomMessage, RoomWrite, Rows } from '@odradek/rooms/client';
 import { fieldsOf } from '@odradek/rooms/records';
 import type { LiveTableEvents } from '../table/live-table.ts';
 import type { RowCodec, RowFormat } from '../table/row-codec.ts';
-import type { Table, TableChange } from '../table/table.ts';
 import { RoomTopic } from './room-topic.ts';
 import type { Decoded, RoomTopicEvents, RoomTopicOptions } from './room-topic.ts';
 
 export interface RoomTableOptions<Row> extends RoomTopicOptions {
-  readonly rows: Table<Row>;
   readonly codec: RowCodec<Row>;
   readonly format: RowFormat<Row> | undefined;
   /** Removes the properties of a row that the library reserves. */
@@ -27,8 +25,7 @@ interface Change<Row> {
 /** Puts an encoded change into the outbox. Undefined if there is nothing to send. */
 type Send = () => Promise<RoomWrite> | undefined;
 
-/** The room's client has merged all pending writes of a row, so the table has one unsent change at most. */
-const PENDING = 0;
+type Message = RoomMessage<Decoded>;
 
 export class RoomTable<Row extends object> {
   readonly #options: RoomTableOptions<Row>;
@@ -36,9 +33,13 @@ export class RoomTable<Row extends object> {
   readonly #source: RoomTopic;
   readonly #store: Rows<Decoded>;
   readonly #unsubscribe: () => void;
+  /** So `toRow` runs, and `onInvalid` is called, once for a record and not for each query. */
+  readonly #converted = new WeakMap<Message, Row | undefined>();
+  /** The snapshot of which the collection was told last. */
+  #told: ReadonlyMap<string, Message> = new Map();
   /** Resolves when the last change was handed to the room. A schema takes longer for some, but they keep their order. */
   #turn: Promise<unknown> = Promise.resolve();
-  /** By key: resolves when the table shows the last change of the row. */
+  /** By key: resolves when the store shows the last change of the row. */
   readonly #storing = new Map<string, Promise<unknown>>();
   #isClosed = false;
 
@@ -58,7 +59,7 @@ export class RoomTable<Row extends object> {
   }
 
   /**
-   * Resolves when the browser has stored the change, and the table shows it. A client from `connect` stores nothing, so
+   * Resolves when the browser has stored the change, and the store shows it. A client from `connect` stores nothing, so
    * there it waits for the server.
    */
   async write(key: string, row: Row, kind: Change<Row>['kind'], original: Row): Promise<void> {
@@ -70,6 +71,18 @@ export class RoomTable<Row extends object> {
       throw Object.assign(new Error(outcome.reason), { errorName: outcome.errorName });
   }
 
+  *entries(): Generator<readonly [string, Row]> {
+    for (const [key, message] of this.#told) {
+      const row = this.#rowOf(message);
+      if (row !== undefined) yield [key, row];
+    }
+  }
+
+  /** Unlike `isUnsent`, false if the row's pending updates do not apply to it. */
+  showsUnsent(key: string): boolean {
+    return this.#told.get(key)?.isPending ?? false;
+  }
+
   isUnsent(key: string): boolean {
     return this.#store.isPending(key);
   }
@@ -77,7 +90,7 @@ export class RoomTable<Row extends object> {
   close(): void {
     this.#isClosed = true;
     this.#source.close();
-    // An edit that still waits needs the table.
+    // An edit that still waits needs the store.
     void this.#turn.then(this.#unsubscribe);
   }
 
@@ -113,13 +126,15 @@ export class RoomTable<Row extends object> {
 
   async #encode(change: Change<Row>): Promise<Send> {
     const { key, kind, original } = change;
-    const { rows, codec, format, topic } = this.#options;
+    const { codec, format, topic } = this.#options;
     const { room, raw } = this.#source;
     const messageOf = (row: Row): ReturnType<RowFormat<Row>['toMessage']> =>
       format?.toMessage(row) ?? { value: row };
-    const known = kind === 'update' ? rows.get(key) : undefined;
+    const message = kind === 'update' ? this.#store.get(key) : undefined;
+    const known = this.#rowOf(message);
     const present = known && this.#plain(known);
-    const text = present && (rows.textOf(key) ?? JSON.stringify(present));
+    const text =
+      present && (codec.textToKeep(message!.value.bytes, present) ?? JSON.stringify(present));
     const { headers, value } = messageOf(present ? this.#rebased(change, present) : change.row);
     if (kind === 'delete') return () => room.publish(raw, { key, headers, value: null });
     const bytes = await codec.encode(value, present && { row: present, text: () => text! });
@@ -149,40 +164,38 @@ export class RoomTable<Row extends object> {
   }
 
   #changed(keys: readonly string[]): void {
-    const { rows } = this.#options;
-    for (const key of keys) {
-      const message = this.#store.get(key);
-      const change = message === undefined ? { key, value: null } : this.#asChange(key, message);
-      if (message?.isPending) rows.addUnsent(PENDING, change);
-      else {
-        rows.apply(change);
-        rows.removeUnsent(PENDING, key);
-      }
-    }
-    const changes = rows.takeChanges();
     if (this.#isClosed) return;
+    const earlier = this.#told;
+    this.#told = this.#store.getSnapshot().rows;
+    const changes = keys.map((key) => {
+      const [was, is] = [earlier.get(key), this.#told.get(key)];
+      const before = this.#rowOf(was);
+      // A confirmed row keeps its object, because an application may compare objects.
+      if (was?.isPending && is && this.#options.isSameValue(before, this.#rowOf(is)))
+        this.#converted.set(is, before);
+      return { key, before, after: this.#rowOf(is) };
+    });
     if (changes.length > 0) this.#events.changed(changes);
     this.#source.tell(this.#store.getLoading());
   }
 
+  #rowOf(message: Message | undefined): Row | undefined {
+    if (message && !this.#converted.has(message))
+      this.#converted.set(message, this.#convert(message));
+    return message && this.#converted.get(message);
+  }
+
   /** A record that is not a row removes the row, as a new reader would not see one either. */
-  #asChange(
-    key: string,
-    message: Omit<RoomMessage<Decoded>, 'id' | 'isPending'>,
-  ): TableChange<Row> {
-    const { format, codec } = this.#options;
+  #convert(message: Omit<Message, 'id' | 'isPending'>): Row | undefined {
+    const { format } = this.#options;
     const event = this.#source.eventOf(message);
+    if (event?.value == null) return undefined;
     try {
-      if (event?.value == null) return { key, value: null };
       const read = format === undefined ? (event.value as Row) : format.toRow(event);
-      if (read === undefined) return { key, value: null };
       // Another user must not be able to set the author, or the library's own properties.
-      const row = this.#plain(read);
-      const text = codec.textToKeep(message.value.bytes, row);
-      return { key, value: { ...row, $author: message.author }, text };
+      return read === undefined ? read : { ...this.#plain(read), $author: message.author };
     } catch (error) {
-      this.#events.invalid(error);
-      return { key, value: null };
+      return void this.#events.invalid(error);
     }
   }
 
@@ -191,8 +204,8 @@ export class RoomTable<Row extends object> {
     if (record.value === null || key === null) return null;
     const value = await this.#source.decodeWritten(record, this.#store.get(key)?.value.bytes);
     if (value === undefined || 'error' in value) return plain as Row;
-    const row = this.#asChange(key, { ...record, value, offset: -1, author: null }).value;
-    return row === null ? (plain as Row) : this.#plain(row);
+    const row = this.#convert({ ...record, value, offset: -1, author: null });
+    return row === undefined ? (plain as Row) : this.#plain(row);
   }
 
   #plain(row: Row): Row {

@@ -1,5 +1,6 @@
 /** What the collection and the view of a room share: reading one topic, telling when it is ready, and refusals. */
 import type { Topic } from '@odradek/client';
+import { orElse, whenKnown, type MaybePromise } from '@odradek/client/maybe-promise';
 import { lifted, withVersion } from '@odradek/client/versions';
 import type { Loading, RefusedWrite, Room, RoomMessage } from '@odradek/rooms/client';
 import { updatedRow } from '@odradek/rooms/records';
@@ -57,12 +58,12 @@ export class RoomTopic {
     this.raw = { ...topic, value, tombstones: true, isRaw: true };
   }
 
-  async decode(bytes: Uint8Array): Promise<Decoded> {
-    try {
-      return { bytes, value: await this.#topic.value.decode(bytes) };
-    } catch (error) {
-      return { bytes, error };
-    }
+  /** Returns a promise only if the schema does, so that a write shows within its call. */
+  decode(bytes: Uint8Array): MaybePromise<Decoded> {
+    return orElse<Decoded>(
+      () => whenKnown(this.#topic.value.decode(bytes, true), (value) => ({ bytes, value })),
+      (error) => ({ bytes, error }),
+    );
   }
 
   /** A refused write, which an earlier version of the app may have made. Undefined if it gives no value. */
