@@ -10,15 +10,15 @@ const PORTS = join(root, 'packages/ports/src/index.ts');
 const GROUPS = [
   {
     ports:
-      'async-dispose backoff compression errors joined long-timers pooled-numbers transport volume',
+      'async-dispose backoff compression errors joined listeners long-timers pooled-numbers transport volume',
     protocol: 'bytes/malformed-frame bytes/utf8 records/varint',
     client: `errors/client-errors errors/retry machines/lifecycle bus/outgoing bus/same-value bus/schema bus/serde
-      bus/stored-form bus/topic bus/topic-settings bus/version-header outbox/outbox-full`,
+      bus/maybe-promise bus/stored-form bus/topic bus/topic-settings bus/version-header outbox/outbox-full`,
     transport:
       'inbox websocket/client websocket/client-connection websocket/close-cause websocket/messages',
     web: `host listeners timing bus/loaded credentials/token-claims tabs/page-cache tabs/tab-channel users/page-storage users/sign-out
       users/owner-marks users/register users/register-database
-      worker/failure worker/open-connections`,
+      idb-request worker/failure worker/open-connections`,
   },
   {
     client: `cluster/cluster-base cluster/cluster.machine cluster/connection-pool cluster/leaders-seen`,

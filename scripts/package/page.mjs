@@ -8,6 +8,7 @@ import { root, zstdWasmFile } from '../tree.mjs';
 import { clusterProgram } from './cluster-program.mjs';
 import { dependenciesInPages } from './dependencies.mjs';
 import { PAGE_ENTRIES, PEER_DEPENDENCIES } from './entries.mjs';
+import { inlinedNumbers } from './inlined-numbers.mjs';
 import { library } from './library.mjs';
 import { pageGroups } from './page-groups.mjs';
 import { workerPieces } from './worker-pieces.mjs';
@@ -31,6 +32,7 @@ export async function pageLibrary() {
       smallProtocolCore(),
       countedErrorCodes(),
       dependenciesInPages(),
+      inlinedNumbers(),
       pageGroups(),
     ],
   });
