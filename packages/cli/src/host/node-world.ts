@@ -71,6 +71,13 @@ export function createNodeWorld(version: string, startedMs: number): World {
       await promises.writeFile(path, text);
     },
     spawnSelf: async (args) => (await import('./child.ts')).spawnSelf(args),
+    isRunning(pid) {
+      try {
+        return pid > 0 && process.kill(pid, 0);
+      } catch (error) {
+        return (error as NodeJS.ErrnoException).code === 'EPERM';
+      }
+    },
     freePorts: async (count) => (await import('./child.ts')).freePorts(count),
     async fetchText(url, timeoutMs) {
       const response = await fetch(url, { signal: AbortSignal.timeout(timeoutMs) });

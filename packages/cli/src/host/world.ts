@@ -50,6 +50,7 @@ export interface World {
   onParentExit(listener: () => void): Promise<() => void>;
   /** Reduces the garbage collections of a long-running process. Returns a function that restores the default. */
   tuneHeapGrowth(): () => void;
+  isRunning(pid: number): boolean;
   /** Ends the process at once. */
   exit(code: number): void;
   monotonicMs(): number;

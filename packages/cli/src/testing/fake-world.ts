@@ -85,6 +85,7 @@ export function createFakeWorld({
       if (spawn === undefined) throw new Error('this test starts no processes');
       return spawn(args);
     },
+    isRunning: () => false,
     freePorts: async () => 20_000,
     async fetchText(url) {
       const page = pages[url];

@@ -1,9 +1,12 @@
 /** The module `odradek/broker` for Node, Bun and Deno. It starts a broker within the process of the application. */
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { LISTENER_PROTOCOLS, parseBrokerConfig, type ConfigEntry } from '@odradek/broker';
 import type { Bus, ConnectOptions, SaslOptions } from '@odradek/client';
 import { connect } from '@odradek/client';
 import { silentLogger, type Endpoint, type Logger } from '@odradek/ports';
 import type { App } from '@odradek/rooms/app';
+import { DERIVED_FOLDER } from '@odradek/storage/node';
 import { createClientHost, type ClientTls } from '../client-host.ts';
 import { applyListenerFlags, type ListenerFlags } from '../listener-flags.ts';
 import { createNodeLogger } from '../logger.ts';
@@ -136,6 +139,12 @@ export const startBroker = async ({
   const { attach, fetch, connectAs, room, bridgePort, recheck, listRooms, eraseAuthor, failures } =
     running.rooms ?? WITHOUT_APP;
   const brokers = addressOf(kafka!);
+  // `odradek room` reads this. It is valid while the same process has the folder's lock.
+  if (app && dataDir !== undefined)
+    await writeFile(join(dataDir, DERIVED_FOLDER, 'address'), `${process.pid} ${brokers}\n`).catch(
+      (error: unknown) =>
+        (logger ?? warningsLogger()).warn('`odradek room` will need --brokers', { error }),
+    );
   const own =
     dataDir === undefined ? undefined : new OwnClients(running.nodeId, logger ?? silentLogger);
   return {

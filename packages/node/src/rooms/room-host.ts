@@ -36,6 +36,7 @@ import {
   httpHandlerAt,
   type PageSocketsOptions,
 } from './page-sockets.ts';
+import { unmatchedRoomsOf } from './unmatched-rooms.ts';
 
 export const ROOMS_CLIENT_ID = 'odradek-rooms';
 
@@ -224,6 +225,7 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
         stores,
         logger,
         replicationFactor,
+        explainUnmatched: unmatchedRoomsOf(app, logger),
       });
     } catch (error) {
       cluster.close();

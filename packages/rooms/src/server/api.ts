@@ -30,6 +30,8 @@ export interface RoomServerOptions {
   readonly cluster: Cluster;
   /** The broker of `cluster` that runs in this process. The partitions that it leads need no requests. */
   readonly localBroker?: LocalBroker | undefined;
+  /** Returns what a page is told about a room that no pattern matches, if it may know more than of a forbidden one. */
+  readonly explainUnmatched?: ((room: string) => string | undefined) | undefined;
   /** The server closes them. */
   readonly stores: Stores;
   readonly logger: Logger;

@@ -62,6 +62,7 @@ export function createServices(
     otherTopics: new OtherTopics(app, cluster, logs),
     counters,
     refusals: new Refusals(counters, clock, logger),
+    explainUnmatched: options.explainUnmatched,
     pageLimits: pageLimitsOf(app.limits, options.unansweredBytes),
     serverWriter: new ServerWriter(serverId, clock, budgets?.serverWriteBytes),
     accounts: new Accounts(app.limits, clock),

@@ -19,6 +19,7 @@ export interface Services {
   readonly app: App;
   /** The names of the topics that have a handler. */
   readonly handledTopics: ReadonlySet<string>;
+  readonly explainUnmatched?: ((room: string) => string | undefined) | undefined;
   readonly pageLimits: PageLimits;
   readonly clock: Clock;
   readonly random: Random;

@@ -1,23 +1,43 @@
 /** Connects the subcommands of `odradek room` to the room servers of one app. */
-import type { Cluster } from '@odradek/client';
+import { NoBrokerReachable, type Cluster } from '@odradek/client';
 import { RoomOperator, listApps, problemOfRoom } from '@odradek/rooms/operator';
 import type { ClientOptions } from '../../connection/connect-options.ts';
 import { withCluster } from '../../connection/connect.ts';
+import { resolveSettings } from '../../connection/settings.ts';
 import { UsageError } from '../../host/world.ts';
 import type { World } from '../../host/world.ts';
+import { findFolderServer } from './folder-server.ts';
 
 export interface AppOptions extends ClientOptions {
   readonly app?: string;
 }
 
-export const withOperator = <T>(
+/** Unless the user has named brokers, the server of the current folder comes before the default address. */
+export async function withOperator<T>(
   world: World,
   options: AppOptions,
   work: (operator: RoomOperator, cluster: Cluster) => Promise<T>,
-): Promise<T> =>
-  withCluster(world, options, async (cluster) =>
-    work(new RoomOperator(cluster, chosenApp(await listApps(cluster), options.app)), cluster),
-  );
+): Promise<T> {
+  const { brokers } = await resolveSettings(world, options);
+  const found = brokers.origin === 'default' ? await findFolderServer(world) : undefined;
+  let isConnected = false;
+  try {
+    return await withCluster(world, { ...options, ...found }, async (cluster) => {
+      isConnected = true;
+      return work(
+        new RoomOperator(cluster, chosenApp(await listApps(cluster), options.app)),
+        cluster,
+      );
+    });
+  } catch (cause) {
+    if (isConnected || !(found && 'whyNone' in found && cause instanceof NoBrokerReachable))
+      throw cause;
+    throw new Error(
+      `${found.whyNone}, and none answers at ${brokers.value}. Start the app's server and run this in its folder, or pass --brokers`,
+      { cause },
+    );
+  }
+}
 
 export function chosenApp(apps: readonly string[], wanted: string | undefined): string {
   if (apps.length === 0)

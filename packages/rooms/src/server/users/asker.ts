@@ -14,6 +14,7 @@ const MAY_NOT_READ = 'you may not read this room';
 
 export interface AskerServices {
   readonly app: App;
+  readonly explainUnmatched?: ((room: string) => string | undefined) | undefined;
   readonly clock: Clock;
   readonly warnings: RareWarnings;
   readonly counters: Counters;
@@ -75,7 +76,7 @@ export class Asker {
   /** As `whyRefused`, for the right to read a room. */
   whyUnreadable(asking: Asking, room: string): MaybePromise<string | undefined> {
     const rules = this.#services.app.rulesOf(room);
-    if (rules === undefined) return MAY_NOT_READ;
+    if (rules === undefined) return this.#services.explainUnmatched?.(room) ?? MAY_NOT_READ;
     const { read, params } = rules;
     return andThen(asking.user(), this, (asker, user) => {
       const invoke = (): ReturnType<typeof read> => read(user, params);
