@@ -95,6 +95,18 @@ const ENTRIES = [
     intro: "An app's rooms, streams and actors in Cloudflare's Durable Objects.",
   },
   {
+    title: 'odradek/storage',
+    file: 'storage.md',
+    path: PAGE_ENTRIES.storage,
+    intro: 'Storages for `openRooms` outside a browser.',
+  },
+  {
+    title: 'odradek/debug',
+    file: 'debug.md',
+    path: PAGE_ENTRIES.debug,
+    intro: 'A log of what a client of rooms sends, receives and decides.',
+  },
+  {
     title: 'odradek/tanstack-db',
     file: 'tanstack-db.md',
     path: PAGE_ENTRIES['tanstack-db'],

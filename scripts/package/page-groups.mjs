@@ -16,7 +16,7 @@ const GROUPS = [
       bus/maybe-promise bus/stored-form bus/topic bus/topic-settings bus/version-header outbox/outbox-full`,
     transport:
       'inbox websocket/client websocket/client-connection websocket/close-cause websocket/messages',
-    web: `host listeners timing bus/loaded credentials/token-claims tabs/page-cache tabs/tab-channel users/page-storage users/sign-out
+    web: `host idb-request listeners timing bus/loaded credentials/token-claims tabs/page-cache tabs/tab-channel users/page-storage users/sign-out
       users/owner-marks users/register users/register-database
       idb-request worker/failure worker/open-connections`,
   },

@@ -1,4 +1,5 @@
 /** Connects a Node program to a room server, as a page does. `connect` loads this module when it is needed. */
+import type { Connection } from '@odradek/ports';
 import { SUBPROTOCOL, connectToRooms } from '@odradek/rooms/client';
 import type { RoomClient, RoomClientOptions } from '@odradek/rooms/client';
 import { dialWithFallback, transportOf } from '@odradek/transport/fallback';
@@ -18,14 +19,31 @@ export interface NodeRoomOptions {
 export async function connectInNode({
   brokers,
   rooms,
-  headers,
-  tls,
-  transport: given = 'websocket',
   ...options
 }: RoomClientOptions & NodeRoomOptions): Promise<RoomClient> {
   if (brokers !== undefined && rooms !== undefined)
     throw new TypeError('`brokers` and `rooms` are both set: choose one');
-  const url = rooms ?? brokers;
+  const address = rooms ?? brokers;
+  return connectToRooms({
+    ...options,
+    address,
+    clock: createNodeClock(),
+    random: createNodeRandom(),
+    dial: await dialerInNode(address, options),
+    // oxlint-disable-next-line no-console -- the application has named no other place
+    onError: options.onError ?? ((error) => console.error(error)),
+  });
+}
+
+/** Rejects with RangeError for invalid options. */
+export async function dialerInNode(
+  url: string,
+  {
+    headers,
+    tls,
+    transport: given = 'websocket',
+  }: NodeRoomOptions & { readonly transport?: unknown },
+): Promise<() => Promise<Connection>> {
   if (!/^wss?:\/\//.test(url) || !URL.canParse(url))
     throw new RangeError(
       `${JSON.stringify(url)} is not an address of a room server: outside a page, use wss://host/path`,
@@ -39,21 +57,13 @@ export async function connectInNode({
     headers,
     tls: tls && (() => toConnectionOptions(tls)),
   });
-  return connectToRooms({
-    ...options,
-    address: url,
-    clock,
-    random,
-    dial: () =>
-      dialWithFallback(url, {
-        clock,
-        random,
-        transport,
-        headers,
-        dialWebSocket: (signal) =>
-          dialRoomServer(url, { WebSocket, clock, protocols: [SUBPROTOCOL] }, signal),
-      }),
-    // oxlint-disable-next-line no-console -- the application has named no other place
-    onError: options.onError ?? ((error) => console.error(error)),
-  });
+  return () =>
+    dialWithFallback(url, {
+      clock,
+      random,
+      transport,
+      headers,
+      dialWebSocket: (signal) =>
+        dialRoomServer(url, { WebSocket, clock, protocols: [SUBPROTOCOL] }, signal),
+    });
 }

@@ -1,10 +1,22 @@
 /** `odradek/app` in Node. A module that pages and the server share can import all of it. */
+import type { Dial } from '@odradek/ports';
+import type { NodeRoomOptions } from '../room-client.ts';
+
 export * from '@odradek/rooms/strict';
 export { UnsentRecords } from './bus.ts';
 
-export const openRooms = (): Promise<never> =>
-  Promise.reject(
-    new Error(
-      'openRooms needs a browser. Call it in the page, after the first rendering. On a server, use `room` of the broker, or connect() of `odradek`.',
-    ),
-  );
+/** Applications get the types of the entry for pages. */
+interface Options extends NodeRoomOptions {
+  readonly url?: string;
+  readonly storage?: { openRooms?(options: Options, dial: Dial): Promise<unknown> };
+}
+
+export async function openRooms(options?: Options): Promise<unknown> {
+  if (options?.storage?.openRooms === undefined)
+    throw new Error(
+      'openRooms needs a browser, or as `storage` a result of fileStorage() or defineStorage() of `odradek/storage`. In a page, call it after the first rendering. On a server, use `room` of the broker, or connect() of `odradek`.',
+    );
+  const { dialerInNode } = await import('../room-client.ts');
+  const { headers: _, ...others } = options;
+  return options.storage.openRooms(others, await dialerInNode(options.url ?? '/bus', options));
+}

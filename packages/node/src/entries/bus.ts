@@ -4,9 +4,7 @@
  * rejects with an error that explains why.
  */
 export { topic } from '@odradek/client';
-
-/** Lets a module that handles this error of `signOut` be imported on a server. It is never thrown there. */
-export class UnsentRecords extends Error {}
+export { UnsentRecords } from '@odradek/web/sign-out';
 
 export const openBus = (): Promise<never> =>
   Promise.reject(

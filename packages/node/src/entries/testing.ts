@@ -1,6 +1,7 @@
 /** The module `odradek/testing`. It starts a broker for a test, within the process of the test. */
 import { startBroker, type BrokerOptions, type EmbeddedBroker } from './broker.ts';
 
+export { storageContract, type StorageTest } from '@odradek/rooms/adapters/contract';
 export type { BrokerOptions, EmbeddedBroker } from './broker.ts';
 
 /** A group starts at once instead of waiting for more members. */

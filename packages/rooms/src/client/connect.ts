@@ -6,11 +6,12 @@ import {
   OutcomeUnknown,
 } from '@odradek/client/client-errors';
 import type { AbortSignalLike } from '@odradek/ports';
-import type { RoomClient } from './api.ts';
+import type { DebugLog, RoomClient } from './api.ts';
 import { RoomFront } from './front/front.ts';
 import type { FrontOptions } from './front/front.ts';
 import { Waiting } from './front/waiting.ts';
 import type { LinkEnd, ToFront } from './link.ts';
+import { observerOf } from './observer.ts';
 import { RoomSession } from './session/session.ts';
 import type { SessionOptions } from './session/session.ts';
 import { MemoryStorage } from './storage/memory-storage.ts';
@@ -24,6 +25,7 @@ export interface RoomConnectOptions
   readonly address: string;
   /** Gives up connecting, and later closes the client. */
   readonly signal?: AbortSignalLike | undefined;
+  readonly debug?: DebugLog | undefined;
   readonly closeTimeoutMs?: number | undefined;
   /** Calls `wake` whenever the network may be back, until the function that it returns is called. */
   readonly watchNetwork?: (wake: () => void) => () => void;
@@ -48,7 +50,8 @@ export async function connectToRooms(options: RoomConnectOptions): Promise<RoomC
   if (signal?.aborted) throw new ClientClosed('given up by the caller', { cause: signal.reason });
   const storage = new MemoryStorage();
   const front = new RoomFront({ ...options, storage });
-  const session = await RoomSession.open({ ...options, storage, copyBytes: COPY_BYTES });
+  const observe = observerOf(options.debug, front);
+  const session = await RoomSession.open({ ...options, storage, observe, copyBytes: COPY_BYTES });
   const end = (): Promise<unknown> => Promise.all([front.close(), session.close()]);
   linkDirectly(front, session);
   await welcomed(front, options).catch(async (error: unknown) => {

@@ -5,7 +5,7 @@ import type {
   Readable,
   Room,
   RowsSnapshot,
-  Store,
+  LiveStore,
   Timeline,
   TimelineSnapshot,
 } from '../client/api.ts';
@@ -20,13 +20,13 @@ import { PreloadedStore, isOfOtherUser } from './preloaded-store.ts';
 interface Kind<Snapshot> {
   readonly name: Preloaded['kind'];
   readonly last: number;
-  storeOf(room: Room, of: Readable<unknown>): Store<Snapshot>;
+  storeOf(room: Room, of: Readable<unknown>): LiveStore<Snapshot>;
   first(topic: AnyTopic, beginning: Beginning): Snapshot | undefined;
 }
 
 const LOADING = { isReady: false, error: undefined };
 /** By the room's ordinary store for the same arguments. */
-const stores = /*@__PURE__*/ new WeakMap<object, Store<unknown>>();
+const stores = /*@__PURE__*/ new WeakMap<object, LiveStore<unknown>>();
 const reported = /*@__PURE__*/ new WeakSet<Preloaded>();
 
 /**
@@ -63,7 +63,7 @@ export function preloadedRows<V>(
   room: Room | undefined,
   of: Holding<'rows', Readable<V>>,
   preloaded: Preloaded,
-): Store<RowsSnapshot<NonNullable<V>>> {
+): LiveStore<RowsSnapshot<NonNullable<V>>> {
   const store = storeFor<RowsSnapshot<NonNullable<V>>>(room, of, preloaded, {
     name: 'rows',
     last: Infinity,
@@ -73,7 +73,7 @@ export function preloadedRows<V>(
   return store ?? constant({ ...LOADING, rows: new Map() });
 }
 
-const constant = <Snapshot>(snapshot: Snapshot): Store<Snapshot> => ({
+const constant = <Snapshot>(snapshot: Snapshot): LiveStore<Snapshot> => ({
   getSnapshot: () => snapshot,
   subscribe: subscribeOf(
     () => snapshot,
@@ -87,7 +87,7 @@ function storeFor<Snapshot extends Loading>(
   of: Readable<unknown>,
   preloaded: Preloaded,
   kind: Kind<Snapshot>,
-): Store<Snapshot> | undefined {
+): LiveStore<Snapshot> | undefined {
   const topic = topicOf(of);
   const fits = isOf(preloaded, kind.name, topic);
   if (room === undefined) {

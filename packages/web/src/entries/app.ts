@@ -1,4 +1,6 @@
 /** The entry point `odradek/app` for browsers: all that an app with rooms needs, and nothing of Kafka. */
+import { checkOptions } from '../rooms/check-options.ts';
+import type { RoomsOpener } from '../rooms/device-rooms.ts';
 import type { OpenRoomsOptions, Rooms } from '../rooms/page-api.ts';
 import { PageRooms } from '../rooms/page-rooms.ts';
 import { openAsUser } from '../users/user-data.ts';
@@ -10,18 +12,15 @@ export type { ClosedReason } from '../users/register.ts';
 export { UnsentRecords } from '../users/sign-out.ts';
 export type { SignOutOptions, SignedOut } from '../users/sign-out.ts';
 
-const OPTIONS = 'name, url, user, credentials, userOfToken, transport, onError, persist';
-
 /**
  * Opens the rooms of a page. It does not wait for the server, so it also works offline. Pending writes and copies of
- * rooms are kept in IndexedDB, and all tabs share one connection.
+ * rooms are kept in IndexedDB, and all tabs share one connection. Outside a browser, pass `storage`.
  *
  * @throws RangeError when an option is unknown or invalid
  * @throws AuthenticationFailed when the token is not of `user`, or when the page cannot tell whose data to open
  */
 export async function openRooms(options: OpenRoomsOptions): Promise<Rooms> {
-  const unknown = Object.keys(options).find((name) => !OPTIONS.split(', ').includes(name));
-  if (unknown !== undefined) throw new RangeError(`\`${unknown}\` is unknown: use ${OPTIONS}`);
-  if (typeof options.name !== 'string') throw new RangeError('`name` must be a string');
+  checkOptions(options);
+  if (options.storage) return (options.storage as unknown as RoomsOpener).openRooms(options);
   return openAsUser(options, true, (data) => PageRooms.open(options, data)) as Promise<never>;
 }

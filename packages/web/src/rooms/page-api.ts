@@ -1,5 +1,11 @@
 /** The options and the result of `openRooms`. */
-import type { RoomClient, RoomsSnapshot, Store } from '@odradek/rooms/client';
+import type {
+  DebugLog,
+  LiveStore,
+  RoomClient,
+  RoomsSnapshot,
+  StorageAdapter,
+} from '@odradek/rooms/client';
 import type { Credentials } from '../credentials/token-source.ts';
 import type { ClosedReason } from '../users/register.ts';
 import type { SignOutOptions, SignedOut } from '../users/sign-out.ts';
@@ -39,6 +45,13 @@ export interface PageOptions {
    * @defaultValue false
    */
   readonly persist?: boolean;
+  /** Logs the frames and decisions of rooms: the result of `debugLog()` of `odradek/debug`. */
+  readonly debug?: DebugLog | undefined;
+}
+
+/** A result of `fileStorage` or `defineStorage` of `odradek/storage`. */
+export interface DeviceStorage extends StorageAdapter {
+  readonly isDeviceStorage: true;
 }
 
 /** The options of `openRooms`. */
@@ -49,6 +62,10 @@ export interface OpenRoomsOptions extends PageOptions {
    * @defaultValue '/bus'
    */
   readonly url?: string;
+  /** Takes the place of IndexedDB. No tabs share it, and `transport` is then 'websocket' by default. */
+  readonly storage?: DeviceStorage | undefined;
+  /** Only in Node: HTTP headers of the request that opens the WebSocket, such as `cookie`. */
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 /** The state of a page's rooms. */
@@ -69,7 +86,7 @@ export interface PageSnapshot extends RoomsSnapshot {
 /** The rooms of a page. `openRooms` returns them. */
 export interface Rooms
   extends
-    Store<PageSnapshot>,
+    LiveStore<PageSnapshot>,
     Pick<RoomClient, 'room' | 'onRefused' | 'flush' | 'resume'>,
     AsyncDisposable {
   /** The option `name`. */

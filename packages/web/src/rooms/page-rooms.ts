@@ -2,8 +2,8 @@
 import { asyncDispose } from '@odradek/ports';
 import type { Dial } from '@odradek/ports';
 import { MemoryStorage, RoomError, RoomFront, RoomSession } from '@odradek/rooms/client';
-import { countUnsent, linkDirectly } from '@odradek/rooms/client';
-import type { SessionOptions } from '@odradek/rooms/client';
+import { claimStorage, countUnsent, linkDirectly, observerOf } from '@odradek/rooms/client';
+import type { Claim, RoomStorage, SessionOptions } from '@odradek/rooms/client';
 import type { BusNetwork } from '../bus/bus-network.ts';
 import { createBrowserClock, createBrowserRandom } from '../host.ts';
 import { Composed, toConsole } from '../listeners.ts';
@@ -18,14 +18,37 @@ import { dialerOfRooms, roomsUrlOf, watchNetwork } from './page-host.ts';
 import { RoomDatabase } from './room-database.ts';
 import { SharedSession } from './shared-session.ts';
 
-type Options = OpenRoomsOptions & { readonly network?: BusNetwork };
+type Options = Omit<OpenRoomsOptions, 'storage'> & { readonly network?: BusNetwork };
 
 /** The start waits this long for the storage, and again for a session, so that its first snapshot counts the writes. */
 const START_MS = 1_000;
+const LATE = Symbol();
 const LOSSES = ['StorageCleared', 'RecordsLost'];
 const LOSSES_MAX = 20;
 
 const soon = <T>(work: Promise<T>): Promise<T | void> => within(START_MS, work, () => {});
+
+const lobbyOf = (storageName: string): string => `odradek/${storageName}/rooms`;
+
+type Host = Claim & Pick<SessionOptions, 'random'>;
+
+/** Throws RangeError for an invalid address or transport. */
+export function hostOf({ url = '/bus', transport, network }: Options, direct?: Dial): Host {
+  const host = {
+    clock: createBrowserClock(),
+    random: createBrowserRandom(),
+    address: roomsUrlOf(url),
+  };
+  direct ??= dialerOfRooms(host.address, host, transport);
+  const dial = network?.through('server', direct) ?? direct;
+  return { ...host, dial: () => dial({ host: 'rooms', port: 0 }) };
+}
+
+/** Rejects if the storage has the data of another app. */
+export async function assertOwnApp(storage: RoomStorage, claim: Claim): Promise<void> {
+  const reason = await claimStorage(storage, claim);
+  if (reason) throw new RoomError({ errorName: 'OtherApp', reason });
+}
 
 /** Counts the writes in a database that this tab does not use. */
 export function countUnsentIn(name: string): Promise<Unsent> {
@@ -43,27 +66,42 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
   readonly subscribe = this.#status.subscribe;
   readonly #options: Options;
   readonly #data: UserData;
-  readonly #dial: Dial;
-  readonly #host = { clock: createBrowserClock(), random: createBrowserRandom() };
-  /** With a storage in memory, the tab has a session of its own. */
-  readonly #storage: RoomDatabase | MemoryStorage;
+  readonly #host: Host;
+  /** With any other than a `RoomDatabase`, the tab has a session of its own. */
+  readonly #storage: RoomStorage;
   readonly #cleanUps: ((() => unknown) | undefined)[];
+  readonly #observe: SessionOptions['observe'];
   #lastWrites: LastWrites | undefined;
   #session: { close(isAbrupt: boolean): Promise<void> } | undefined;
-  #storageProblem: string | undefined;
+  protected storageProblem: string | undefined;
   #losses: readonly string[] = [];
   #closing: Promise<void> | undefined;
 
   /** Throws RangeError for an invalid address or transport. */
   static async open(options: Options, data: UserData): Promise<PageRooms> {
-    const { register } = data.guard.options;
-    const name = roomDatabaseOf(data.guard.storageName);
+    const {
+      storageName,
+      options: { register },
+    } = data.guard;
+    const host = hostOf(options);
+    const name = roomDatabaseOf(storageName);
     const database = new RoomDatabase(name);
-    const lack = globalThis.navigator?.locks
-      ? (register.failure ?? (await soon(database.tryWrite())))
+    const isShared = async (): Promise<boolean> =>
+      (await navigator.locks.query()).held!.some((lock) => lock.name === lobbyOf(storageName));
+    let lack = globalThis.navigator?.locks
+      ? (register.failure ?? (await within(START_MS, database.tryWrite(), () => LATE)))
       : 'tabs can share a storage only over https or on localhost';
+    database.admitAfter((storage) => assertOwnApp(storage, { ...host, isShared }));
+    // The page does not wait for a storage that hangs, but its writes do.
+    if (lack === LATE) lack = undefined;
+    else lack ??= await database.admit!().catch((error: unknown) => error);
     if (lack !== undefined) database.close();
-    const rooms = new PageRooms(options, data, lack === undefined ? database : new MemoryStorage());
+    const rooms = new PageRooms(
+      options,
+      data,
+      lack === undefined ? database : new MemoryStorage(),
+      host,
+    );
     if (lack === undefined) await soon(rooms.#share(database));
     else await rooms.#goAlone(lack);
     const unsent = async (): Promise<Unsent[]> => [
@@ -77,13 +115,12 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     return rooms;
   }
 
-  private constructor(options: Options, data: UserData, storage: RoomDatabase | MemoryStorage) {
-    const { name, url = '/bus', transport, network } = options;
-    const dial = dialerOfRooms(roomsUrlOf(url), this.#host, transport);
+  protected constructor(options: Options, data: UserData, storage: RoomStorage, host: Host) {
+    const { name, network } = options;
     this.name = name;
     this.#options = options;
     this.#data = data;
-    this.#dial = network?.through('server', dial) ?? dial;
+    this.#host = host;
     this.#storage = storage;
     this.front = new RoomFront({
       ...this.#host,
@@ -91,6 +128,7 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
       onError: (error) => this.#report(error),
       onUnstored: () => this.#lastWrites?.changed(),
     });
+    this.#observe = observerOf(options.debug, this.front);
     this.front.subscribe(this.#status.changed);
     data.subscribe(this.#status.changed);
     // The leader may be hidden, with slow timers, when the user returns to this tab.
@@ -144,11 +182,14 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
           return void (this.#session = undefined);
         }
         this.#session ??= new SharedSession({
-          ...{ clock: this.#host.clock, lobby: `odradek/${storageName}/rooms`, database, front },
-          prepare: () => this.#lastWrites?.adoptAll(),
+          ...{ clock: this.#host.clock, lobby: lobbyOf(storageName), database, front },
+          prepare: async () => {
+            await storage.admit?.();
+            await this.#lastWrites?.adoptAll();
+          },
           session: () => this.#sessionOptions(),
           onSession: (problem) => {
-            this.#storageProblem = problem;
+            this.storageProblem = problem;
             this.#status.changed();
             started();
           },
@@ -169,8 +210,17 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
 
   async #goAlone(lack: unknown): Promise<void> {
     this.#data.guard.options.register.mayBeVolatile = true;
-    this.#storageProblem = `writes do not survive a reload: ${String(lack)}`;
-    const session = await RoomSession.open({ ...this.#sessionOptions(), storage: this.#storage });
+    if (lack instanceof RoomError) this.#report(lack);
+    this.storageProblem = `writes do not survive a reload: ${String(lack)}`;
+    await this.runAlone();
+  }
+
+  protected async runAlone(onFenced = (): void => {}): Promise<void> {
+    const session = await RoomSession.open({
+      ...this.#sessionOptions(),
+      storage: this.#storage,
+      onFenced,
+    });
     linkDirectly(this.front, (this.#session = session));
   }
 
@@ -183,7 +233,7 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
       ...this.#host,
       credentials: credentials && guard.credentials,
       user: isKnownByTokens() ? user : guard.user,
-      dial: () => this.#dial({ host: 'rooms', port: 0 }),
+      observe: this.#observe,
       onUser: ({ id }, isOwner) =>
         guard.admit(isOwner && isKnownByTokens() ? undefined : id, isOwner),
     };
@@ -191,11 +241,11 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
 
   #compose(): PageSnapshot {
     const snapshot = this.front.getSnapshot();
-    const storageProblem = this.#storageProblem ?? snapshot.storageProblem;
+    const storageProblem = this.storageProblem ?? snapshot.storageProblem;
     return {
       ...snapshot,
       storageProblem,
-      isDurable: this.#storage instanceof RoomDatabase,
+      isDurable: !(this.#storage instanceof MemoryStorage),
       closed: this.#data.guard.lockout?.reason,
       problems: this.#data.problemsWith([storageProblem ?? [], this.#losses].flat()),
     };

@@ -20,6 +20,8 @@ const closeWhenOpen = (opening: Promise<IDBDatabase> | undefined): void =>
   void opening?.then((database) => database.close()).catch(() => {});
 
 export class RoomDatabase implements RoomStorage {
+  /** Set until the check of `admitAfter` has passed. */
+  admit: (() => Promise<void>) | undefined;
   readonly #name: string;
   readonly #onLost: () => void;
   readonly #aborts = new Set<(reason: unknown) => void>();
@@ -32,7 +34,21 @@ export class RoomDatabase implements RoomStorage {
     this.#onLost = onLost;
   }
 
-  async transact<T>(
+  /** Later transactions wait for `check`, and reject if it does. The next one then checks again. */
+  admitAfter(check: (storage: RoomStorage) => Promise<void>): void {
+    let checking: Promise<void> | undefined;
+    this.admit = () =>
+      (checking ??= check({ transact: (mode, work) => this.#run(mode, work) })
+        .then(() => (this.admit = undefined))
+        .finally(() => (checking = undefined)));
+  }
+
+  readonly transact: RoomStorage['transact'] = async (mode, work) => {
+    await this.admit?.();
+    return this.#run(mode, work);
+  };
+
+  async #run<T>(
     mode: TransactionMode,
     work: (transaction: StorageTransaction) => Promise<T>,
   ): Promise<T> {

@@ -13,7 +13,7 @@ export type StorageKey = string | number;
  */
 export type TransactionMode = 'read' | 'relaxed' | 'strict';
 
-/** Values can be cloned with the structured clone algorithm, and nobody changes them. Reads come before changes. */
+/** Values are JSON with Uint8Array, undefined and any number in it, and nobody changes them. Reads come before changes. */
 export interface StorageTransaction {
   get(table: string, key: StorageKey): Promise<unknown>;
   /** The values of the first `count` keys in a range, in the keys' order or reversed. Default: the whole table. */
@@ -26,10 +26,23 @@ export interface StorageTransaction {
 export interface RoomStorage {
   /**
    * Runs `work` atomically, and isolated from the transactions of all tabs. `work` waits only for the transaction's
-   * own reads. If it rejects, nothing changes.
+   * own reads. If it rejects, nothing changes. A storage that is full rejects with an error named `QuotaExceededError`.
    */
   transact<T>(
     mode: TransactionMode,
     work: (transaction: StorageTransaction) => Promise<T>,
   ): Promise<T>;
+}
+
+export interface ClosableStorage extends RoomStorage {
+  /** Called when no transaction runs any more. */
+  close(): Promise<void>;
+}
+
+/** Keeps storages by name: one for each user of an app, and one that lists them. A name fits the name of a file. */
+export interface StorageAdapter {
+  /** Creates the storage if there is none. It should reject while another process has it open. */
+  open(name: string): Promise<ClosableStorage>;
+  /** Deletes a storage that is closed, with all its files. There may be none. */
+  erase(name: string): Promise<void>;
 }

@@ -1,0 +1,119 @@
+/** `openRooms` with the option `storage`. That option brings this code along, so other pages do not load it. */
+import { AuthenticationFailed } from '@odradek/client/client-errors';
+import type { Dial } from '@odradek/ports';
+import type { ClosableStorage, StorageAdapter } from '@odradek/rooms/client';
+import { toConsole } from '../listeners.ts';
+import { openStore } from '../users/open-store.ts';
+import { UserData } from '../users/user-data.ts';
+import { UserGuard } from '../users/user-guard.ts';
+import { checkOptions } from './check-options.ts';
+import type { DeviceStorage, OpenRoomsOptions, Rooms } from './page-api.ts';
+import { PageRooms, assertOwnApp, hostOf } from './page-rooms.ts';
+import { StoredRegister } from './stored-register.ts';
+
+/** What a `DeviceStorage` hides. */
+export interface RoomsOpener {
+  /** @param dial - replaces the global WebSocket */
+  openRooms(options: OpenRoomsOptions, dial?: Dial): Promise<Rooms>;
+}
+
+const NAME = /^\w[\w.-]{0,99}$/;
+const REPLACED = 'the rooms are closed, because their storage was opened again or cleared';
+
+/** Makes the option `storage` of `openRooms` from an adapter. */
+export function defineStorage(adapter: StorageAdapter): DeviceStorage {
+  const latest = new Map<string, Promise<DeviceRooms | void>>();
+  const storage: DeviceStorage & RoomsOpener = {
+    isDeviceStorage: true,
+    open: (name) => adapter.open(name),
+    erase: (name) => adapter.erase(name),
+    async openRooms(options, dial) {
+      check(options);
+      // A component opens the rooms of the next user without waiting for the end of the last one's.
+      const opening = Promise.resolve(latest.get(options.name))
+        .then((earlier) => earlier?.giveWay())
+        .then(() => DeviceRooms.openIn(adapter, { transport: 'websocket', ...options }, dial));
+      latest.set(
+        options.name,
+        opening.catch(() => {}),
+      );
+      return opening as Promise<never>;
+    },
+  };
+  return storage;
+}
+
+function check(options: OpenRoomsOptions): void {
+  const { name, user, url = '/bus' } = options;
+  checkOptions(options);
+  if (!NAME.test(name))
+    throw new RangeError(
+      'with `storage`, `name` must have 1 to 100 letters, digits, dots or hyphens',
+    );
+  if (user !== undefined && (typeof user !== 'string' || user === ''))
+    throw new RangeError('`user` must be a string that is not empty');
+  if (globalThis.origin === undefined && !/^wss?:/.test(url))
+    throw new RangeError('outside a page, `url` must be wss://host/path');
+  if (globalThis.crypto?.getRandomValues === undefined)
+    throw new TypeError(
+      'the rooms need crypto.getRandomValues: import react-native-get-random-values first',
+    );
+}
+
+class DeviceRooms extends PageRooms {
+  #release!: () => Promise<void>;
+  #stopping: Promise<void> | undefined;
+
+  static async openIn(
+    adapter: StorageAdapter,
+    options: OpenRoomsOptions,
+    dial?: Dial,
+  ): Promise<DeviceRooms> {
+    const host = hostOf(options, dial);
+    const register = await StoredRegister.open(options.name, adapter);
+    let storage: ClosableStorage | undefined;
+    let guard: UserGuard | undefined;
+    let rooms: DeviceRooms | undefined;
+    const release = async (): Promise<void> => {
+      guard?.close();
+      try {
+        await storage?.close();
+        if (guard?.lockout?.reason === 'signedOut') await register.finishSignOuts();
+      } finally {
+        await register.close();
+      }
+    };
+    try {
+      await register.finishSignOuts().catch(options.onError ?? toConsole);
+      const who = { ...options, register };
+      const chosen = await openStore(who);
+      storage = await adapter.open(chosen.store.storageName);
+      await assertOwnApp(storage, host);
+      const data = new UserData((guard = new UserGuard(who, chosen)));
+      const opened = (rooms = new DeviceRooms(options, data, storage, host));
+      opened.#release = release;
+      await opened.runAlone(() => void opened.giveWay());
+      // Its first snapshot then counts the stored writes.
+      await opened.front.outbox.unsent();
+      if (guard.lockout !== undefined) throw new AuthenticationFailed(guard.lockout.message);
+      data.parts.push({
+        unsent: async () => [await opened.front.outbox.unsent()],
+        stop: () => opened.stop(),
+      });
+      return opened;
+    } catch (error) {
+      await (rooms?.stop() ?? release()).catch(() => {});
+      throw error;
+    }
+  }
+
+  override stop(): Promise<void> {
+    return (this.#stopping ??= super.stop().finally(this.#release));
+  }
+
+  /** Never rejects: a failure belongs to whoever calls `close`. */
+  giveWay(): Promise<void> {
+    if (this.#stopping === undefined) this.storageProblem = REPLACED;
+    return this.stop().catch(() => {});
+  }
+}

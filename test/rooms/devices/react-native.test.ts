@@ -1,0 +1,117 @@
+/** Runs the manual's adapter and the package's code for pages with only the globals of React Native. */
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { createContext, runInContext } from 'node:vm';
+import { build } from 'esbuild';
+import { beforeAll, expect, it } from 'vitest';
+import { WebSocket } from 'ws';
+import Database from 'libsql';
+import type { DeviceStorage } from '../../../packages/node/src/entries/storage.ts';
+import type { storageContract } from '../../../packages/node/src/entries/testing.ts';
+import { blocksOf } from '../../readme/blocks.ts';
+import { READER } from '../../readme/run-block.ts';
+import { offline, tokenOf, useStage, type open } from './stage.ts';
+
+const ROOT = join(import.meta.dirname, '../../..');
+const stage = useStage();
+let app: {
+  storage: DeviceStorage;
+  openRooms: typeof open;
+  storageContract: typeof storageContract;
+};
+
+const expoSqliteIn = (folder: string): object => ({
+  async openDatabaseAsync(name: string) {
+    const database = new Database(join(folder, name));
+    return {
+      execAsync: async (sql: string) => void database.exec(sql),
+      getFirstAsync: async (sql: string, parameters: string[]) =>
+        database.prepare(sql).get(parameters) ?? null,
+      closeAsync: async () => void database.close(),
+    };
+  },
+  deleteDatabaseAsync: async (name: string) => rmSync(join(folder, name)),
+});
+
+beforeAll(async () => {
+  const blocks = blocksOf(readFileSync(join(ROOT, 'docs/guides/rooms-hosts.md'), 'utf8'));
+  const contents = `${blocks.find(({ code }) => code.includes('expo-sqlite'))!.code}
+    export { openRooms } from 'odradek/app';
+    export { storageContract } from ${JSON.stringify(join(ROOT, 'packages/rooms/src/adapters/contract.ts'))};`;
+  // Metro takes neither the condition `browser` nor `node`, and keeps unused code.
+  const { outputFiles, warnings } = await build({
+    stdin: { contents, resolveDir: READER },
+    ...{
+      bundle: true,
+      write: false,
+      treeShaking: false,
+      ignoreAnnotations: true,
+      external: ['expo-sqlite'],
+    },
+    ...{ platform: 'neutral', conditions: ['react-native'], format: 'iife', globalName: 'app' },
+  });
+  expect(warnings).toEqual([]);
+  const sqlite = expoSqliteIn(stage.folder());
+  const context = createContext({
+    ...{
+      setTimeout,
+      clearTimeout,
+      queueMicrotask,
+      performance,
+      console,
+      atob,
+      AbortController,
+      WebSocket,
+    },
+    // The sockets of this process deliver its own buffers.
+    ArrayBuffer,
+    URL: {},
+    navigator: { product: 'ReactNative' },
+    crypto: { getRandomValues: crypto.getRandomValues.bind(crypto) },
+    require: () => sqlite,
+  });
+  const lacking =
+    'Array.prototype.toSorted Promise.withResolvers Object.groupBy Map.groupBy WebAssembly FinalizationRegistry';
+  for (const name of lacking.split(' ')) runInContext(`delete ${name}`, context);
+  app = runInContext(`${outputFiles![0]!.text}; app`, context);
+});
+
+it('the adapter passes the contract', async () => {
+  for (const { run } of app.storageContract(app.storage))
+    await expect(run()).resolves.toBeUndefined();
+});
+
+it('writes offline, sends after a restart, shows its copies offline, and signs out', async () => {
+  const errors: unknown[] = [];
+  const start = async (credentials: () => Promise<string>) => {
+    const rooms = await app.openRooms({
+      name: 'app',
+      url: stage.site.url,
+      storage: app.storage,
+      credentials,
+      onError: (error) => errors.push(error),
+    });
+    const room = rooms.room('team/ann');
+    const [rows, chat] = [room.rows('tasks'), room.timeline('messages')];
+    for (const store of [rows, chat, room.unread('messages'), room.presence])
+      store.subscribe(() => {});
+    const shown = () => [
+      rows.get('a')?.value,
+      ...chat.getSnapshot().messages.map(({ value }) => value),
+    ];
+    return { rooms, room, shown };
+  };
+  const first = await start(offline);
+  await first.room.publish('tasks', { key: 'a', value: { owner: 'ann' } });
+  await first.room.update('tasks', 'a', { title: 'grüß' });
+  await first.rooms.close();
+  await stage.broker.room('team/ann').publish('messages', { value: 'hello' });
+  const expected = [{ owner: 'ann', title: 'grüß' }, 'hello'];
+  const second = await start(async () => tokenOf('ann'));
+  await second.rooms.flush();
+  await expect.poll(second.shown).toEqual(expected);
+  await second.rooms.close();
+  const third = await start(offline);
+  await expect.poll(third.shown).toEqual(expected);
+  expect([await third.rooms.signOut(), errors]).toEqual([{ isErased: true }, []]);
+});
