@@ -8,13 +8,19 @@ import { FieldReader } from './field-reader.ts';
 type Field = Uint8Array | string | null;
 
 export function encodeRecord(record: RoomRecord): Uint8Array {
-  const { offset, timestampMs, key, author, value, headers } = record;
-  let size = varlongBytes(offset) + varlongBytes(timestampMs) + countBytes(headers.length);
+  const { offset, timestampMs, author } = record;
+  const bytes = encodeFields(record, author, varlongBytes(offset) + varlongBytes(timestampMs));
+  writeVarlong(bytes, writeVarlong(bytes, 0, offset), timestampMs);
+  return bytes;
+}
+
+/** Leaves zeros in front of `start`. */
+function encodeFields({ key, value, headers }: Content, author: Field, start: number): Uint8Array {
+  let size = start + countBytes(headers.length);
   size += fieldBytes(key) + fieldBytes(author) + fieldBytes(value);
   for (const header of headers) size += fieldBytes(header.key) + fieldBytes(header.value);
   const bytes = new Uint8Array(size);
-  let at = writeVarlong(bytes, writeVarlong(bytes, 0, offset), timestampMs);
-  at = writeField(bytes, writeField(bytes, at, key), author);
+  let at = writeField(bytes, writeField(bytes, start, key), author);
   at = writeCount(bytes, writeField(bytes, at, value), headers.length);
   for (const header of headers)
     at = writeField(bytes, writeField(bytes, at, header.key), header.value);
@@ -46,9 +52,8 @@ function writeCount(bytes: Uint8Array, at: number, count: number): number {
   return count < 0x80 ? at + 1 : writeCount(bytes, at + 1, count >>> 7);
 }
 
-/** The body of a `write`. */
-export const encodeContent = ({ key, value, headers }: Content): Uint8Array =>
-  encodeRecord({ key, value, headers, offset: 0, timestampMs: 0, author: null });
+/** The body of a `write`: a record without an author, whose offset and time are 0 and take a byte each. */
+export const encodeContent = (content: Content): Uint8Array => encodeFields(content, null, 2);
 
 /** Values are views of `body`. Throws `MalformedFrame`. */
 export function decodeRecords(body: Uint8Array): RoomRecord[] {

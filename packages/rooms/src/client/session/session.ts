@@ -76,7 +76,7 @@ export class RoomSession {
   /** Takes the storage from any earlier session, and begins to connect. Rejects if the storage fails. */
   static async open(given: SessionOptions): Promise<RoomSession> {
     const options = given.observe?.(given) ?? given;
-    return new RoomSession(options, await FencedStorage.open(options.storage, options.random));
+    return new this(options, await FencedStorage.open(options.storage, options.random));
   }
 
   private constructor(options: SessionOptions, opened: Opened) {
