@@ -19,7 +19,8 @@ const PACKAGE = isTrial ? join(READER, 'node_modules/odradek') : root;
 const FOLDER = join(PACKAGE, 'dist');
 
 execFileSync(process.execPath, [join(root, 'scripts/build-console.mjs')], { stdio: 'inherit' });
-const [node, page, types] = await Promise.all([nodeLibrary(), pageLibrary(), declarations()]);
+const declared = declarations();
+const [node, page, types] = await Promise.all([nodeLibrary(), pageLibrary(declared), declared]);
 rmSync(FOLDER, { recursive: true, force: true });
 cpSync(join(root, 'scripts/package/bin'), join(FOLDER, 'bin'), { recursive: true });
 for (const { name, contents } of node.files) put(`lib/node/${name}`, contents);

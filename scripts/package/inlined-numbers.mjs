@@ -1,20 +1,18 @@
 // A named number costs a page its name twice, and short names do not compress. esbuild puts the number in the name's place
 // only if its module has no imports. So this plugin gives each constant such a module.
-import { readFileSync } from 'node:fs';
 import { parseSync } from 'rolldown/utils';
 
-const CONSTANT = /^(export )?const ([A-Z_\d]+) = (-?\d[\d_ *]*);$/m;
+const CONSTANT = /^(export )?const (\w+) = (-?\d[\da-fx_ *]*);$/m;
 
-export const inlinedNumbers = () => ({
+/** `read` returns the code of a source file. */
+export const inlinedNumbers = (read) => ({
   name: 'inlined-numbers',
   setup({ onResolve, onLoad }) {
     onLoad(
       { filter: /\/packages\/(client|protocol|rooms|storage|transport|web)\/src\/.*\.ts$/ },
       ({ path }) => {
-        const code = readFileSync(path, 'utf8');
-        return CONSTANT.test(code)
-          ? { contents: withImports(path, code), loader: 'ts' }
-          : undefined;
+        const code = read(path);
+        return { contents: CONSTANT.test(code) ? withImports(path, code) : code, loader: 'ts' };
       },
     );
     // A module for several importers would become a file of its own.

@@ -9,6 +9,13 @@ import { clusterProgram } from './cluster-program.mjs';
 import { dependenciesInPages } from './dependencies.mjs';
 import { PAGE_ENTRIES, PEER_DEPENDENCIES } from './entries.mjs';
 import { inlinedNumbers } from './inlined-numbers.mjs';
+import {
+  assertInternal,
+  isInside,
+  readSources,
+  shortNamesOf,
+  withShortNames,
+} from './internal-names.mjs';
 import { library } from './library.mjs';
 import { pageGroups } from './page-groups.mjs';
 import { workerPieces } from './worker-pieces.mjs';
@@ -16,7 +23,14 @@ import { workerPieces } from './worker-pieces.mjs';
 const WORKER_OF_BUNDLERS =
   /new Worker\(new URL\('\.\/[\w-]+\.worker\.ts', import\.meta\.url\), \{ type: 'module' \}\)/;
 
-export async function pageLibrary() {
+/** `types` is the promise of the package's declarations. */
+export async function pageLibrary(types = []) {
+  const sources = readSources();
+  const names = shortNamesOf(sources);
+  const read = (path) => {
+    const code = readFileSync(path, 'utf8');
+    return isInside(path) ? withShortNames(code, names) : code;
+  };
   const program = await workerPieces();
   const cluster = await clusterProgram();
   const { modules, inputs } = await library({
@@ -32,10 +46,15 @@ export async function pageLibrary() {
       smallProtocolCore(),
       countedErrorCodes(),
       dependenciesInPages(),
-      inlinedNumbers(),
+      inlinedNumbers(read),
       pageGroups(),
     ],
   });
+  assertInternal(
+    names,
+    sources,
+    (await types).map(({ contents }) => contents),
+  );
   return { modules, inputs: [...inputs, ...program.inputs, ...cluster.inputs] };
 }
 
