@@ -11,7 +11,7 @@ const HIGH_WATER_BYTES = 1024 * 1024;
 const SMALL_BODY_BYTES = 16 * 1024;
 const FAST_MS = 500;
 /** The pauses after failures in a row. Then the connection ends. */
-export const RETRY_DELAYS_MS = [50, 300, 1000];
+const RETRY_DELAYS_MS = [50, 300, 1000];
 /** Proxies cut off requests that wait. That is no sign of a lost server. */
 const WAITED_MS = 4000;
 const CLOSE_GRACE_MS = 5000;

@@ -6,10 +6,11 @@ import {
   type ConnectionHandler,
   type TimerHandle,
 } from '@odradek/ports';
+import { joined } from '@odradek/ports/joined';
 import { sendHighWaterBytes } from '../buffer-limits.ts';
 import { Inbox } from '../inbox.ts';
 import { closeCause } from './close-cause.ts';
-import { cutIntoMessages, sizeOf } from './messages.ts';
+import { messageBytesMax } from './messages.ts';
 
 /**
  * The standard WebSocket interface, so that callers can pass the browser's own class. The interface has three gaps:
@@ -79,7 +80,7 @@ export class WebSocketClientConnection implements Connection {
   readonly #clock: Clock;
   readonly #closeGraceMs: number;
   readonly #heldBytesMax: number;
-  readonly #messageBytes: number | undefined;
+  readonly #messageBytes: number;
   readonly #inbox: Inbox;
   #phase: 'open' | 'closing' | 'closed' = 'open';
   #cause: Error | undefined;
@@ -92,7 +93,7 @@ export class WebSocketClientConnection implements Connection {
     this.#clock = options.clock;
     this.#closeGraceMs = options.closeGraceMs ?? 5_000;
     this.#heldBytesMax = options.heldBytesMax ?? heldBytesMaxDefault;
-    this.#messageBytes = options.messageBytes;
+    this.#messageBytes = options.messageBytes ?? messageBytesMax;
     this.#inbox = new Inbox(() => webSocket.resume?.());
     webSocket.binaryType = 'arraybuffer';
     webSocket.addEventListener('open', () => {
@@ -115,8 +116,9 @@ export class WebSocketClientConnection implements Connection {
 
   send(chunks: readonly Uint8Array[]): boolean {
     if (this.#phase !== 'open') return false;
-    for (const message of cutIntoMessages(chunks, this.#messageBytes))
-      this.#webSocket.send(joined(message) as Uint8Array<ArrayBuffer>);
+    const bytes = joined(chunks) as Uint8Array<ArrayBuffer>;
+    for (let at = 0; at < bytes.length; at += this.#messageBytes)
+      this.#webSocket.send(bytes.subarray(at, at + this.#messageBytes));
     if (this.#drainTimer !== undefined) return false;
     if (this.bufferedBytes < sendHighWaterBytes) return true;
     this.#drainTimer = this.#clock.setTimeout(this.#checkDrain, drainPollMs);
@@ -198,12 +200,4 @@ export class WebSocketClientConnection implements Connection {
     if (this.#graceTimer !== undefined) this.#clock.clearTimeout(this.#graceTimer);
     this.#inbox.handler?.onClose(this.#cause);
   }
-}
-
-/** The function of `@odradek/ports/joined` would be a further file in the first download of a client. */
-function joined(pieces: readonly Uint8Array[]): Uint8Array {
-  if (pieces.length === 1) return pieces[0]!;
-  const whole = new Uint8Array(sizeOf(pieces));
-  pieces.reduce((at, piece) => (whole.set(piece, at), at + piece.length), 0);
-  return whole;
 }
