@@ -17,5 +17,10 @@ export function declareCards({ topic, mutation }: Pick<typeof Rooms, 'topic' | '
       if (card) await tx.update(key, { votes: card.votes + 1 });
     },
   });
-  return { cards, vote };
+  const rename = mutation('rename', {
+    topic: cards,
+    args: z.object({ key: z.string(), title: z.string() }),
+    run: (tx, { key, title }) => tx.update(key, { title }),
+  });
+  return { cards, vote, rename };
 }

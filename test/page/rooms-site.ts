@@ -23,7 +23,7 @@ export const SOURCES = {
     install((options) => openBus({ rooms: '/bus', ...options }), topic);`,
 };
 
-export const { cards, vote } = declareCards({ topic, mutation });
+export const { cards, vote, rename } = declareCards({ topic, mutation });
 
 const appOf = (login: { readonly id: string }) =>
   defineApp({
@@ -38,7 +38,7 @@ const appOf = (login: { readonly id: string }) =>
       ':name': {
         read: () => true,
         write: { messages: () => true, tasks: () => true, cards: () => true },
-        mutations: [vote],
+        mutations: [vote, rename],
       },
     },
   });
