@@ -52,14 +52,17 @@ export function install({ openRooms, topic, mutation }) {
     /** Each number of rows that this tab has shown, other than none. */
     counts: () => [...counts].filter((count) => count > 0),
     received: () => received,
-    /** The number of entries in the rooms' database. */
+    /** How many rows of an unfinished load are stored. */
     async stored() {
       const resultOf = (request) =>
         new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
       const database = await resultOf(indexedDB.open('odradek.rooms/cards'));
-      const counting = database.transaction('tables').objectStore('tables').count();
+      const reading = database
+        .transaction('tables')
+        .objectStore('tables')
+        .get(['copies', `rows|${room.name}|cards`]);
       database.close();
-      return resultOf(counting);
+      return (await resultOf(reading))?.draft?.load?.loaded ?? 0;
     },
   });
 }

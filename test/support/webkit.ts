@@ -31,6 +31,8 @@ export async function openWebKit(url: string): Promise<AsyncDisposable> {
         ...process.env,
         DISPLAY: `:${display}`,
         GDK_BACKEND: 'x11',
+        // The page's process outlives the browser for a moment, and would write into the folder that is being removed.
+        MESA_SHADER_CACHE_DISABLE: 'true',
         XDG_CACHE_HOME: profile.path,
         XDG_CONFIG_HOME: profile.path,
         XDG_DATA_HOME: profile.path,
