@@ -1,0 +1,98 @@
+/** Tests that stored writes go only to the app that they were made for. */
+import { claimStorage, type RefusedWrite } from '@odradek/rooms/client';
+import { expect, it } from 'vitest';
+import { backUp, whileStopped } from '../testing/backups.ts';
+import { ClientPage } from '../testing/client-page.ts';
+import { messages, startTestWorld } from '../testing/test-app.ts';
+import { startClient } from '../workload/client-host.ts';
+import type { RoomsWorld } from './rooms-world.ts';
+import { ROOMS_PORT } from './server-node.ts';
+
+const ROOM = 'team/1';
+
+async function start() {
+  const { world } = await startTestWorld({ servers: 2 });
+  const page = new ClientPage(world, 'ann');
+  const front = page.front();
+  const refused: RefusedWrite[] = [];
+  front.onRefused((write) => refused.push(write));
+  const publish = (value: string) => world.result(front.room(ROOM).publish(messages, { value }));
+  const { process, cluster } = startClient(world.environment, 'tab', 'tab');
+  return {
+    ...{ world, page, refused, publish },
+    another: async () => (await startTestWorld({ seed: 2, beside: { world, prefix: 'x' } })).world,
+    /** The address is the name of a machine. */
+    claim: (address: string, isShared = false) =>
+      world.result(
+        claimStorage(page.storage, {
+          ...{ address, clock: cluster.host.clock, isShared: async () => isShared },
+          dial: () => world.network.dialFrom(process)({ host: address, port: ROOMS_PORT }),
+        }),
+      ),
+    async writeAndLeave(): Promise<void> {
+      await page.lead({ address: 's1' });
+      await publish('accepted');
+      await world.result(front.flush());
+      page.setOffline(true);
+      await publish('pending');
+    },
+    async reach(other: RoomsWorld): Promise<unknown[]> {
+      page.world = other;
+      page.setOffline(false);
+      await world.wait(5_000);
+      return (await world.result(other.servers[0]!.server!.room(ROOM).read(messages))).map(
+        (it) => it.value,
+      );
+    },
+  };
+}
+
+it('a new address may use the storage if it has the same app, also after a restore', async () => {
+  const { world, another, claim, writeAndLeave, reach } = await start();
+  const restore = await backUp(world);
+  await writeAndLeave();
+  await another();
+  await restore();
+  for (const address of ['xs1', 'down']) expect(await claim(address)).toContain('OtherApp');
+  expect(await claim('s2')).toBeUndefined();
+  world.servers[1]!.kill();
+  expect(await claim('s2')).toBeUndefined();
+  expect(await reach(world)).toEqual(['accepted', 'pending']);
+});
+
+it('before any server was reached, writes and open tabs keep the storage for their address', async () => {
+  const { claim, publish } = await start();
+  expect(await claim('mistyped')).toBeUndefined();
+  expect(await claim('down', true)).toContain('OtherApp');
+  expect(await claim('down')).toBeUndefined();
+  await publish('early');
+  expect(await claim('s1')).toContain('OtherApp');
+});
+
+it.each(['an older app', 'a copy with an `environment`'])(
+  '%s at the same address gets only what is resent',
+  async (which) => {
+    const { world, page, refused, another, writeAndLeave, reach } = await start();
+    const other = which === 'an older app' ? await another() : world;
+    const restore = await backUp(world);
+    await writeAndLeave();
+    for (const node of world.servers) node.app = { ...node.app, environment: 'staging' };
+    await restore();
+    expect(await reach(other)).toEqual([]);
+    expect(refused).toMatchObject([{ errorName: 'OtherApp', value: 'pending' }]);
+    expect(page.errors).toMatchObject([{ errorName: 'OtherApp' }]);
+    await world.result(refused[0]!.resend());
+    expect(await reach(other)).toEqual(['pending']);
+  },
+);
+
+it('an app whose data was deleted gets the pending writes', async () => {
+  const { world, page, writeAndLeave, reach } = await start();
+  await writeAndLeave();
+  await whileStopped(world, async () => {
+    world.brokers[0]!.disk.replace();
+    for (const { store } of world.servers) store.lose();
+  });
+  expect(await reach(world)).toEqual(['pending']);
+  expect(page.errors).toMatchObject([{ errorName: 'RecordsLost' }]);
+});

@@ -1,0 +1,50 @@
+/** Tests tabs that differ in their tokens, their servers or their users. */
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { patientContext } from '../support/patient-context.ts';
+import { sharedChromium } from '../support/shared-chromium.ts';
+import { until } from '../support/until.ts';
+import { INSTALLED, SOURCES, call, startRoomsSite, type RoomsSite } from '../page/rooms-site.ts';
+
+const browser = sharedChromium();
+let site: RoomsSite;
+beforeAll(async () => {
+  site = await startRoomsSite({ app: [INSTALLED, `${SOURCES.app} app.openRooms = openRooms;`] });
+});
+afterAll(() => site[Symbol.asyncDispose]());
+
+it('a tab with a token sends the writes of a leader without one, and another server gets none', async () => {
+  await using context = await patientContext(browser);
+  await using staging = await startRoomsSite({});
+  const [old, fresh] = [await site.visit(context, 'app'), await site.visit(context, 'app')];
+  await old.evaluate(
+    `app.open('ann', 'a', { credentials: () => Promise.reject(new Error('no')) })`,
+  );
+  await call(old, 'publish', 'real');
+  await fresh.evaluate(`app.open('ann', 'a', { credentials: async () => 'token' })`);
+  await until(async () => (await site.stored('a')) === 'real');
+
+  await call(old, 'open', 'ann', 'a', { url: `${staging.files.origin.replace('http', 'ws')}/bus` });
+  await call(old, 'publish', 'test');
+  await old.evaluate('app.opened.flush()');
+  expect([await site.stored('a'), await staging.stored('a')]).toEqual(['real', 'test']);
+  expect(await call(old, 'status')).toMatchObject({
+    isDurable: false,
+    storageProblem: expect.stringContaining('OtherApp'),
+  });
+});
+
+it('the user who is named last keeps the rooms', async () => {
+  await using context = await patientContext(browser);
+  const page = await site.visit(context, 'app');
+  site.setOnline(false);
+  const closed = await page.evaluate(`(async () => {
+    const open = (user) => app.openRooms({ name: 'users', user }).catch(() => {});
+    await (await open('ann')).close();
+    const both = await Promise.all([open('bob'), open('ann')]);
+    const closed = () => both.map((it) => !it || it.getSnapshot().closed !== undefined);
+    while (!closed().includes(true)) await new Promise((resolve) => setTimeout(resolve, 20));
+    return closed();
+  })()`);
+  site.setOnline(true);
+  expect(closed).toEqual([true, false]);
+});
