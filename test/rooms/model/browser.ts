@@ -71,6 +71,15 @@ export class Browser {
     return all;
   }
 
+  /** The bodies of the accepted writes that it would send again, by their sequence numbers. */
+  async keptTexts(): Promise<Map<number, string>> {
+    const kept = (await this.page.storage.transact('read', (it) => it.list('kept'))) as {
+      receipt: [number];
+      body: Uint8Array;
+    }[];
+    return new Map(kept.map(({ receipt, body }) => [receipt[0], new TextDecoder().decode(body)]));
+  }
+
   /** Gives the stored copy a row whose deletion no server remembers. */
   #missDeletion(room: string): Promise<void> {
     const table = `records|rows|${room}|tasks`;

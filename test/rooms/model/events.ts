@@ -138,6 +138,7 @@ export const EVENTS: Readonly<Record<string, Operation>> = {
       const { model, site } = step;
       if (model.backup === undefined) return;
       await withoutPages(step, async () => {
+        await forgetTakenBack(step);
         model.restore();
         await site.restore!();
       });
@@ -244,6 +245,20 @@ async function withoutPages(step: Step, work: () => Promise<void>): Promise<void
   for (const user of returning) {
     setOnline(step, user, true);
     await settle(step);
+  }
+}
+
+async function forgetTakenBack({ model, site }: Step): Promise<void> {
+  // An answer that has arrived is still being stored.
+  await site.world.wait(1);
+  for (const seat of model.seats) {
+    const texts = await site.browser(seat.user).keptTexts();
+    model.forgetTakenBack(seat, ({ id }) => {
+      const text = texts.get(Number(site.pageWrites.get(id)!.id.split(':')[1]));
+      return text === undefined ? undefined : Number(/"write":(\d+)/.exec(text)?.[1] ?? id);
+    });
+    for (const { id, change } of seat.kept)
+      if (change.type === 'publish') site.index.eventOfValue.set(change.value.write, id);
   }
 }
 

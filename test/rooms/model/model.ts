@@ -67,6 +67,7 @@ export class Model {
   backup: Data | undefined;
   #data: Data = { rooms: new Map(ROOMS.map((name) => [name, emptyRoom()])), writes: new Set() };
   readonly #acceptedAt = new Map<number, number>();
+  readonly #accepted = new Map<number, Write>();
   readonly #ofPages = new Set<number>();
   #now = 0;
 
@@ -133,6 +134,7 @@ export class Model {
     room.newestVersion = Math.max(room.newestVersion, version);
     if (first !== undefined) this.resent.add(write.id);
     this.#acceptedAt.set(write.id, at);
+    this.#accepted.set(write.id, write);
     this.#data.writes.add(write.id);
     return true;
   }
@@ -198,6 +200,33 @@ export class Model {
 
   backUp(): void {
     this.backup = structuredClone(this.#data);
+  }
+
+  /**
+   * A page forgets text some time after it was taken back, and keeps an edited event with the value of an edit. Only the
+   * time is left to the product. `keptAs` returns the `write` of the value that the page has, if it still has the write.
+   */
+  forgetTakenBack(seat: Seat, keptAs: (write: Write) => number | undefined): void {
+    const changes = [...this.#accepted.values()].filter(({ room }) => room === seat.room);
+    const isDeleted = (key: string): boolean =>
+      changes.some(({ change }) => change.type === 'delete' && change.key === key);
+    seat.kept = seat.kept.flatMap((write): Write | [] => {
+      const { id, change } = write;
+      if (change.type === 'remove' || change.type === 'delete') return write;
+      const kept = keptAs(write);
+      if ('key' in change) {
+        const isGone = isDeleted(change.key) && (!('to' in change) || isDeleted(change.to));
+        return isGone && kept === undefined ? [] : write;
+      }
+      const event = change.type === 'edit' ? change.event : id;
+      for (const { id: otherId, change: other, version } of changes) {
+        if (otherId === id || !('event' in other) || other.event !== event) continue;
+        if (kept === undefined && (other.type === 'remove' || change.type === 'edit')) return [];
+        if (kept === otherId && other.type === 'edit' && change.type === 'publish')
+          return { ...write, version, change: { ...change, value: other.value } };
+      }
+      return write;
+    });
   }
 
   /** Only pages send their writes again. Those of all other writers are lost. */

@@ -12,6 +12,8 @@ interface Entry extends Seen {
 export class SearchIndex {
   /** The handlers throw for these rooms. */
   readonly failing = new Set<string>();
+  /** An edited event can return after a restore with the value of its edit. */
+  readonly eventOfValue = new Map<number, number>();
   readonly problems: string[] = [];
   /** Only a kill may repeat a call that has succeeded. */
   mayRepeat = false;
@@ -65,8 +67,9 @@ export class SearchIndex {
     return () => void (this.#data = structuredClone(copy));
   }
 
-  #checkId(topic: TopicName, { id, room, key, value, author }: HandledWrite<Value>): void {
-    const write = `${value ? `#${value.write}` : 'a removal'} in ${room}/${key ?? topic} by ${author}`;
+  #checkId(topic: TopicName, { id, type, room, key, value, author }: HandledWrite<Value>): void {
+    const event = value && type === 'written' ? this.eventOfValue.get(value.write) : undefined;
+    const write = `${value ? `#${event ?? value.write}` : 'a removal'} in ${room}/${key ?? topic} by ${author}`;
     if (this.#data.handled.has(id) && !this.mayRepeat) this.problems.push(`${write} came again`);
     if ((this.#writeById.get(id) ?? write) !== write)
       this.problems.push(`${write} has the id of ${this.#writeById.get(id)}`);
