@@ -92,7 +92,7 @@ export class Model {
     const { copy, outbox, doomed } = this.seat(user, room);
     const { version } = this.pages.get(user)!;
     const isPlain = (it: Write): boolean =>
-      !it.isFaulty && it.version <= version && !this.#acceptedAt.has(it.id);
+      !it.hasFlaw && it.version <= version && !this.#acceptedAt.has(it.id);
     if (outbox.length === 0 || doomed.length > 0 || !outbox.every(isPlain)) return undefined;
     if (![...eventsOf(copy), ...rowsOf(copy)].every((it) => isReadable(it, version)))
       return undefined;

@@ -69,6 +69,19 @@ export const READERS: Readonly<Record<string, Reader>> = {
       };
     }
   },
+  *completeness({ model, site, room }) {
+    for (const [name, { isOnline }] of model.pages) {
+      if (!isOnline) continue;
+      const browser = site.browser(name);
+      const stores = [browser.timeline(room), browser.room(room).rows(browser.topics.tasks)];
+      const { hasRight } = model.seat(name, room);
+      yield {
+        of: name,
+        product: stores.map((it) => `${it.getSnapshot().completeAtMs !== undefined}`),
+        model: stores.map(() => `${hasRight}`),
+      };
+    }
+  },
   *repair(reading) {
     for (const { name, browser } of pagesOf(reading))
       for (const { room, isRight } of browser.repairs)

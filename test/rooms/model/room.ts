@@ -31,6 +31,8 @@ export interface Write {
   readonly isCall: boolean;
   /** Its value breaks the schema or a limit, or the app's code slips on it. */
   readonly isFaulty: boolean;
+  /** Also if the server mends it. */
+  readonly hasFlaw: boolean;
   /** That fault shows even to a server that does not know the write's version. */
   readonly isTooLarge: boolean;
 }

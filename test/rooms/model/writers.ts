@@ -256,6 +256,7 @@ export async function writeWith(writer: Writer, step: Step): Promise<void> {
     version,
     change,
     isFaulty,
+    hasFlaw: flawName !== undefined,
     isTooLarge: flawName === 'too many bytes',
     isCall: !!writer.isCall,
   };
