@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { MemoryStorage } from '../client/storage/memory-storage.ts';
 import type { StorageAdapter, StorageTransaction } from '../client/storage/storage.ts';
 import { storageContract } from './contract.ts';
-import { decodeValue, encodeValue } from './encoding.ts';
+import { decodeValue, encodeKey, encodeValue } from './encoding.ts';
 
 type Fault = (it: StorageTransaction) => Partial<StorageTransaction>;
 
@@ -44,4 +44,18 @@ it.each<[string, Fault]>([
 it('the encoding refuses what it would change, and damaged text', () => {
   expect(() => encodeValue({ at: new Map() })).toThrow('cannot keep a Map');
   expect(() => decodeValue('["~b?"]')).toThrow('damaged');
+});
+
+it('keeps the encoding that devices have stored', () => {
+  expect(['a é', 1, -1].map(encodeKey)).toEqual([
+    'sa!0020~00e9',
+    'p3ff0000000000000',
+    'mc00fffffffffffff',
+  ]);
+  expect(decodeValue('["~bAQ==","~u","~nInfinity","~s~"]')).toEqual([
+    Uint8Array.of(1),
+    undefined,
+    Infinity,
+    '~',
+  ]);
 });
