@@ -6,6 +6,8 @@ import { within } from '../timing.ts';
 
 /** Its keys are [table, key]. */
 const STORE = 'tables';
+const SCRATCH = 'odradek.scratch';
+const MISSES = 1_000;
 const ANSWER_MS = 20_000;
 const NO_ANSWER = `IndexedDB has not answered for ${ANSWER_MS / 1000} s: close the tabs that hang`;
 
@@ -27,6 +29,7 @@ export class RoomDatabase implements RoomStorage {
   readonly #aborts = new Set<(reason: unknown) => void>();
   #opening: Promise<IDBDatabase> | undefined;
   #isClosed = false;
+  #wasFull = false;
 
   /** @param onLost - the browser or another page has ended the connection, probably to delete the data */
   constructor(name: string, onLost: () => void = () => {}) {
@@ -92,6 +95,12 @@ export class RoomDatabase implements RoomStorage {
       within(ANSWER_MS, committed, () => (abort(new Error(NO_ANSWER)), committed)),
     ]);
     this.#aborts.delete(abort);
+    if (mode !== 'read') {
+      // What follows a full quota is the deletion of copies.
+      const isFull = transaction.error?.name === 'QuotaExceededError';
+      if (isFull || this.#wasFull) this.#reclaim().catch(() => {});
+      this.#wasFull = isFull;
+    }
     if (commit.status === 'rejected')
       throw commit.reason ?? failure ?? new Error('IndexedDB has aborted');
     if (result.status === 'rejected') throw result.reason;
@@ -117,6 +126,18 @@ export class RoomDatabase implements RoomStorage {
     this.#isClosed = true;
     for (const abort of this.#aborts) abort(new ClientClosed('the bus is closed'));
     this.disconnect();
+  }
+
+  /**
+   * Chromium counts deleted values against the quota until LevelDB compacts their files, which no write can cause any more.
+   * Deleting a database makes it write out its log, and reads that miss make it merge the files.
+   */
+  async #reclaim(): Promise<void> {
+    (await openDatabase(SCRATCH, STORE)).close();
+    await resultOf(indexedDB.deleteDatabase(SCRATCH));
+    await this.transact('read', (it) =>
+      Promise.all(Array.from({ length: MISSES }, (_, key) => it.get('records|', key))),
+    );
   }
 
   async #begin(mode: TransactionMode): Promise<IDBTransaction> {
