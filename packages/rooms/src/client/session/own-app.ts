@@ -11,12 +11,12 @@ import type { RoomStorage } from '../storage/storage.ts';
 import { Timer } from '../timer.ts';
 import type { Context } from './part.ts';
 import { FRAME_LIMITS } from './server-link.ts';
-import type { SessionOptions } from './session.ts';
+import type { ServerLinkOptions } from './server-link.ts';
 
 const ADDRESSES_MAX = 8;
 const ANSWER_MS = 10_000;
 
-type Asking = Pick<SessionOptions, 'clock' | 'dial'>;
+type Asking = Pick<ServerLinkOptions, 'clock' | 'dial'>;
 
 export interface Claim extends Asking {
   readonly address: string;
