@@ -1,5 +1,5 @@
 /** Deletes IndexedDB databases, also while a frozen page has them open. */
-import { isVolume } from './is-volume.ts';
+import { isVolume, openExisting } from './existing.ts';
 
 /**
  * - `deleted`: the database does not exist any more.
@@ -21,35 +21,27 @@ export async function eraseIndexedDbVolume(name: string): Promise<Erasure> {
 
 /** A deletion waits for all connections to close, but a transaction does not. So the database is emptied first. */
 export async function eraseDatabase(name: string): Promise<Erasure> {
-  const isEmptied = await answerWithin(EMPTY_MS, (end) => empty(name, end));
+  const isEmptied = await answerWithin(EMPTY_MS, (end) => end(empty(name)));
   const isDeleted = await answerWithin(DELETE_MS, (end) => {
     const request = indexedDB.deleteDatabase(name);
-    request.addEventListener('success', () => end(true));
-    request.addEventListener('error', () => end(false));
+    request.onsuccess = () => end(true);
+    request.onerror = () => end(false);
   });
   if (isDeleted) return 'deleted';
   return isEmptied ? 'emptied' : 'kept';
 }
 
-function empty(name: string, end: (isEmptied: boolean) => void): void {
-  const request = indexedDB.open(name);
-  // There is no such database, and none must be created.
-  request.addEventListener('upgradeneeded', () => request.transaction!.abort());
-  request.addEventListener('error', (event) => {
-    // Without this call, Firefox would report the error as an error of the page.
-    event.preventDefault();
-    end(request.error?.name === 'AbortError');
-  });
-  request.addEventListener('success', () => {
-    const stores = Array.from(request.result.objectStoreNames);
-    if (stores.length === 0) end(true);
-    else {
-      const transaction = request.result.transaction(stores, 'readwrite', { durability: 'strict' });
-      for (const store of stores) transaction.objectStore(store).clear();
-      transaction.addEventListener('complete', () => end(true));
-      transaction.addEventListener('abort', () => end(false));
-    }
-    request.result.close();
+async function empty(name: string): Promise<boolean> {
+  const database = await openExisting(name);
+  const stores = Array.from(database?.objectStoreNames ?? []);
+  const transaction =
+    stores.length > 0 && database!.transaction(stores, 'readwrite', { durability: 'strict' });
+  database?.close();
+  if (!transaction) return true;
+  for (const store of stores) transaction.objectStore(store).clear();
+  return new Promise((resolve) => {
+    transaction.oncomplete = () => resolve(true);
+    transaction.onabort = () => resolve(false);
   });
 }
 

@@ -1,7 +1,7 @@
 /** Checks whether the browser has an IndexedDB database with the files of a broker. Does not create a database. */
 import { VolumeError } from '@odradek/ports';
 import { volumeError } from './errors.ts';
-import { isVolume } from './is-volume.ts';
+import { isVolume } from './existing.ts';
 
 const TIMEOUT_MS = 10_000;
 

@@ -11,25 +11,28 @@ async function mayExist(name: string): Promise<boolean> {
   return databases === undefined || databases.some((each) => each.name === name);
 }
 
-function hasStores(name: string): Promise<boolean> {
+async function hasStores(name: string): Promise<boolean> {
+  const database = await openExisting(name);
+  const names = database?.objectStoreNames;
+  database?.close();
+  return STORES.every((store) => names?.contains(store));
+}
+
+/** Resolves with undefined if there is no such database, and creates none. */
+export function openExisting(name: string): Promise<IDBDatabase | undefined> {
   return new Promise((resolve, reject) => {
     const request = indexedDB.open(name);
     let isNew = false;
-    request.addEventListener('upgradeneeded', () => {
+    request.onupgradeneeded = () => {
       isNew = true;
-      // Without this call, the browser would keep an empty database.
       request.transaction!.abort();
-    });
-    request.addEventListener('success', () => {
-      const { objectStoreNames } = request.result;
-      request.result.close();
-      resolve(STORES.every((store) => objectStoreNames.contains(store)));
-    });
-    request.addEventListener('error', (event) => {
+    };
+    request.onsuccess = () => resolve(request.result);
+    request.onerror = (event) => {
       // Without this call, Firefox would report the error as an error of the page.
       event.preventDefault();
-      if (isNew) resolve(false);
+      if (isNew) resolve(undefined);
       else reject(request.error!);
-    });
+    };
   });
 }
