@@ -3,6 +3,7 @@
  * WebSocket still does not open after that. So a server or a network that was down does not count against WebSockets.
  */
 import { TransportError, type Connection } from '@odradek/ports';
+import { HttpClientConnection } from './client-connection.ts';
 import { BODY_BYTES_MAX } from './protocol.ts';
 import { Requests, type RequestOptions } from './requests.ts';
 
@@ -31,8 +32,6 @@ export async function dialWithFallback(url: string, options: FallbackOptions): P
     const socket = await webSocketOrHttp(requests, options);
     if (socket !== undefined) return socket;
   }
-  // Only now, when the network is known to work: a browser may remember an import that has failed.
-  const { HttpClientConnection } = await import('./client-connection.ts');
   return new HttpClientConnection(requests, BODY_BYTES_MAX);
 }
 

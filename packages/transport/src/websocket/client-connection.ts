@@ -53,6 +53,8 @@ export interface ConnectionOptions {
   readonly heldBytesMax?: number;
   /** The largest message that is sent. Default: about 1 MiB. */
   readonly messageBytes?: number;
+  /** Returns the message that is received in place of a text, or undefined for none. */
+  readonly readText?: (text: string, webSocket: WebSocketLike) => unknown;
 }
 
 /** The interval of the checks for free buffer space while a sender waits. */
@@ -99,7 +101,10 @@ export class WebSocketClientConnection implements Connection {
     webSocket.addEventListener('open', () => {
       if (this.#inbox.handler === undefined) webSocket.pause?.();
     });
-    webSocket.addEventListener('message', (event) => this.#receive(event.data));
+    webSocket.addEventListener('message', ({ data }) => {
+      if (typeof data === 'string' && options.readText) data = options.readText(data, webSocket);
+      if (data !== undefined) this.#receive(data);
+    });
     webSocket.addEventListener('error', (event) => {
       this.#cause ??= new TransportError(
         `The connection to ${url} failed: ${describeError(event.error ?? event.message)}.`,

@@ -18,20 +18,13 @@ export async function dialRoomServer(
   options: WebSocketDialOptions,
   signal?: AbortSignalLike,
 ): Promise<Connection> {
-  let sendText: ((text: string) => void) | undefined;
-  class WithText extends options.WebSocket {
-    override addEventListener(type: string, listener: (event: never) => void): void {
-      const receive = listener as (event: { readonly data: unknown }) => void;
-      if (type !== 'message') return super.addEventListener(type as 'message', receive);
-      super.addEventListener(type, ({ data }) => {
-        if (typeof data !== 'string') return receive({ data });
-        sendText ??= (text) => (this as WebSocketLike).send(text as never);
-        if (data.startsWith(RECEIPT_PREFIX)) sendText(data);
-        else receive({ data: data === PONG_TEXT ? new ArrayBuffer(0) : data });
-      });
-    }
-  }
-  const connection = await dialWebSocket(url, { ...options, WebSocket: WithText }, signal);
-  connection.ping = () => (sendText?.(PING_TEXT), sendText !== undefined);
+  let edge: WebSocketLike | undefined;
+  const readText = (text: string, webSocket: WebSocketLike): unknown => {
+    edge = webSocket;
+    if (text.startsWith(RECEIPT_PREFIX)) return void edge.send(text as never);
+    return text === PONG_TEXT ? new ArrayBuffer(0) : text;
+  };
+  const connection = await dialWebSocket(url, { ...options, readText }, signal);
+  connection.ping = () => (edge?.send(PING_TEXT as never), edge !== undefined);
   return connection;
 }
