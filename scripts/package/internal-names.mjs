@@ -7,8 +7,14 @@ import { parseSync } from 'rolldown/utils';
 import { root } from '../tree.mjs';
 
 /** Only these files are changed. The client's other files declare what is public, stored or sent. */
-const INSIDE =
-  /\/packages\/(rooms\/src\/client\/(front|session|store|timer)|web\/src\/(rooms\/(?!page-api)|users))/;
+const INSIDE = new RegExp(
+  `/packages/(${[
+    'rooms/src/client/(front|session|store|timer|connect|storage/(fenced|kept|memory))',
+    'rooms/src/mutations/predict',
+    'web/src/(rooms/(?!page-api)|users|tabs/election)',
+    'transport/src/(http/(client-connection|fallback|requests)|websocket/(client|to-the-edge))',
+  ].join('|')})`,
+);
 /** The packages whose code or types can meet the client's objects. */
 const AROUND =
   'actors client/src/bus client/src/errors client/src/machines ports react rooms state transport web yjs';
@@ -43,8 +49,8 @@ export function shortNamesOf(sources) {
     const isOwn = isInside(path);
     visit(programOf(code), (node, parent) => {
       const name = memberIn(node)?.name;
-      if (node.type === 'Literal') kept.add(node.value);
-      else if (node.type === 'TemplateElement') kept.add(node.value.cooked);
+      const text = node.type === 'Literal' ? node.value : node.value?.cooked;
+      if (text?.length > 1) kept.add(text);
       else if (name === undefined) return;
       else if (!isOwn || isData(parent)) kept.add(name);
       else if (parent.type === 'ClassBody' || node.type.endsWith('Signature')) members.add(name);
@@ -107,7 +113,7 @@ function platformNames() {
   const folder = join(dirname(createRequire(import.meta.url).resolve(compiler)), 'lib');
   const files = readdirSync(folder).filter((name) => /^lib\.es.*\.d\.ts$/.test(name));
   const text = ['lib.dom.d.ts', ...files].map((name) => readFileSync(join(folder, name))).join();
-  return new Set(text.replaceAll(/\/\*[^]*?\*\//g, '').match(/\w+(?=[?:(<])/g));
+  return new Set(text.replaceAll(/\/\*[^]*?\*\//g, '').match(/\w\w+(?=[?:(<])/g));
 }
 
 /** The bundler of the types appends `$1` to a name that occurs twice. */

@@ -17,7 +17,7 @@ const GROUPS = [
     transport: 'inbox websocket/client websocket/client-connection websocket/close-cause',
     web: `host idb-request listeners timing bus/loaded credentials/token-claims tabs/page-cache tabs/tab-channel users/page-storage users/sign-out
       users/owner-marks users/register users/register-database
-      idb-request worker/failure worker/open-connections`,
+      worker/failure worker/open-connections`,
   },
   {
     client: `cluster/cluster-base cluster/cluster.machine cluster/connection-pool cluster/leaders-seen`,

@@ -11,6 +11,7 @@ const FIRST = {
   guides: [
     'rooms',
     'rooms-page',
+    'rooms-hosts',
     'mutations',
     'postgres',
     'postgres-mutations',
