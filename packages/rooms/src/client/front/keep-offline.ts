@@ -1,11 +1,10 @@
-import type { Loading, Readable, Room, Store } from '../api.ts';
-import { RoomError } from '../errors.ts';
+import type { LiveStore, Loading, Readable, Room } from '../api.ts';
 import type { CopyUpdate, Want } from '../link.ts';
 import { LazyStore } from './lazy-store.ts';
 import type { RoomContext } from './lazy-store.ts';
+import { NOT_READY, loadingAfter } from './loading.ts';
 import type { FrontRoom } from './room.ts';
 import { checkCount } from './timeline.ts';
-import { NOT_READY } from './view.ts';
 import type { Wanted } from './wants.ts';
 
 class KeptStore extends LazyStore<Loading> {
@@ -34,10 +33,9 @@ class KeptStore extends LazyStore<Loading> {
     this.#loading = NOT_READY;
   }
 
-  #update({ isReady, failure, completeAtMs, progress }: CopyUpdate): void {
-    const error = failure && new RoomError(failure, this.room.name);
-    const loading = { isReady: isReady || this.#loading.isReady, error, completeAtMs, progress };
-    if (JSON.stringify(loading) === JSON.stringify(this.#loading)) return;
+  #update(update: CopyUpdate): void {
+    const loading = loadingAfter(this.#loading, update, this.room);
+    if (loading === this.#loading) return;
     this.#loading = loading;
     this.changed();
   }
@@ -46,20 +44,26 @@ class KeptStore extends LazyStore<Loading> {
 /**
  * Keeps a topic of a room on this device and up to date, without showing it, for as long as the store has a listener. It
  * keeps all rows, or the `last` events (50 by default). A topic that does not say what it keeps needs `last` for events.
+ * The same arguments give the same store.
  */
 export function keepOffline(
   room: Room,
   topic: Readable<unknown>,
   { last }: { readonly last?: number } = {},
-): Store<Loading> {
+): LiveStore<Loading> {
   const { front, presence } = room as FrontRoom;
-  const { name, keep } = front.topicOf(topic);
+  const described = front.topicOf(topic);
+  const { name, keep } = described;
   const hasRows = keep === undefined ? last === undefined : keep === 'latest';
   const count = last ?? 50;
   checkCount('last', count);
   const place = { room: room.name, topic: name, seenOffset: -1, isHidden: true };
-  return new KeptStore(
-    presence.room,
-    hasRows ? { kind: 'rows', ...place } : { kind: 'events', ...place, count, keep: count },
+  const want: Want<'events' | 'rows'> = hasRows
+    ? { kind: 'rows', ...place }
+    : { kind: 'events', ...place, count, keep: count };
+  return (room as FrontRoom).storeOf(
+    described,
+    `kept ${last}`,
+    () => new KeptStore(presence.room, want),
   );
 }

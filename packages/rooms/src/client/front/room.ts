@@ -145,7 +145,7 @@ export class FrontRoom implements api.Room {
   timeline<V>(of: api.Readable<V>, { last = 50, keep = 0 } = {}): api.Timeline<V> {
     const topic = this.#topicWith('events', of);
     checkCount('last', last);
-    return this.#store(
+    return this.storeOf(
       topic,
       `${last} ${keep}`,
       () => new TimelineStore<V>(this.#context, topic, last, keep),
@@ -159,12 +159,12 @@ export class FrontRoom implements api.Room {
 
   rows<V>(of: api.Readable<V>): api.Rows<NonNullable<V>> {
     const topic = this.#topicWith('rows', of);
-    return this.#store(topic, 'rows', () => new RowsStore<NonNullable<V>>(this.#context, topic));
+    return this.storeOf(topic, 'rows', () => new RowsStore<NonNullable<V>>(this.#context, topic));
   }
 
   unread(of: api.Readable<unknown>): api.Unread {
     const topic = this.#topicWith('events', of);
-    return this.#store(topic, 'unread', () => new UnreadStore(this.#context, topic.name));
+    return this.storeOf(topic, 'unread', () => new UnreadStore(this.#context, topic.name));
   }
 
   signal(name: string, data?: unknown): void {
@@ -233,7 +233,7 @@ export class FrontRoom implements api.Room {
     );
   }
 
-  #store<S>(topic: AnyTopic, key: string, create: () => S): S {
+  storeOf<S>(topic: AnyTopic, key: string, create: () => S): S {
     const stores = this.#stores.get(topic) ?? new Map<string, unknown>();
     this.#stores.set(topic, stores);
     if (!stores.has(key)) stores.set(key, create());

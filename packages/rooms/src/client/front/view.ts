@@ -1,7 +1,5 @@
 import { orElse, whenKnown, type MaybePromise } from '@odradek/client/maybe-promise';
-import { isSameValue } from '@odradek/client/same-value';
 import type { Loading, RoomMessage } from '../api.ts';
-import { RoomError } from '../errors.ts';
 import type { CopyChange, CopyUpdate, Seed, Want } from '../link.ts';
 import type { CopiedRecord, StoredWrite } from '../storage/format.ts';
 import type { Below, Layer, Records } from '../store/overlay.ts';
@@ -10,11 +8,11 @@ import { Table, type Entry } from '../store/table.ts';
 import type { Lane, LaneWatcher } from './lanes.ts';
 import { LazyStore } from './lazy-store.ts';
 import type { RoomContext } from './lazy-store.ts';
+import { NOT_READY, loadingAfter } from './loading.ts';
 import { contentOf, decodeMessage, skip } from './messages.ts';
 import type { AnyTopic } from './messages.ts';
 import type { Wanted } from './wants.ts';
 
-export const NOT_READY: Loading = { isReady: false, error: undefined };
 const NO_MARKS = { lastOffset: -1, writer: '', ownSequence: 0 };
 /** Listeners hear of so many writes in a row within their calls, and of the rest of a loop once. */
 const TOLD_AT_ONCE_MAX = 16;
@@ -93,8 +91,7 @@ export abstract class View<V, Snapshot>
 
   update(update: CopyUpdate): void {
     const { change } = update;
-    const loading = this.#loadingAfter(update);
-    if (!isSameValue(loading, this.loading)) this.loading = loading;
+    this.loading = loadingAfter(this.loading, update, this.room, !change);
     if (change?.isFirst) this.store.replace();
     this.apply(update);
     if (change !== undefined) {
@@ -138,24 +135,6 @@ export abstract class View<V, Snapshot>
     const { timestampMs, sequence } = write;
     const author = this.room.user()?.id ?? null;
     return { ...contentOf(write), offset: -1, timestampMs, author, sequence };
-  }
-
-  #loadingAfter(update: CopyUpdate): Loading {
-    const { change, failure, progress } = update;
-    const before = this.loading;
-    const known = before.error as RoomError | undefined;
-    const isSame = known?.errorName === failure?.errorName && known?.reason === failure?.reason;
-    const error = isSame ? known : failure && new RoomError(failure, this.room.name);
-    let { completeAtMs } = change && 'completeAtMs' in update ? update : before;
-    // A session of an earlier version is ready while online only if it has caught up.
-    if (
-      !('completeAtMs' in update) &&
-      update.isReady &&
-      !error &&
-      this.room.status().connection === 'online'
-    )
-      completeAtMs ??= this.room.clock.wallTimeMs();
-    return { isReady: before.isReady || update.isReady, error, completeAtMs, progress };
   }
 
   #writes(): Writes {
