@@ -11,6 +11,11 @@ it('shortens a member wherever it is declared, set or read, but no variable', ()
   );
 });
 
+it('drops the declaration of a field only if the constructor always sets it', () => {
+  const rest = 'a; b; c = 1; constructor(x) { this.a = x; if (x) this.b = x; this.c = x; } }';
+  expect(withShortNames(`class A { ${rest}`, new Map())).toBe(`class A { declare ${rest}`);
+});
+
 it('keeps every name that may be seen from outside', () => {
   const members = 'sweep; sent; named; quoted; stored; mixed; toJSON() {} onabort; __v_skip;';
   const names = shortNamesOf([

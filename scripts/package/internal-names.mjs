@@ -43,6 +43,11 @@ export function readSources() {
 /** Returns a map from each internal name to its short one. */
 export function shortNamesOf(sources) {
   const kept = platformNames();
+  const classes = new Set(
+    sources.flatMap(
+      ([path, code]) => (isInside(path) && code.match(/(?<=^export class )\w+/gm)) || [],
+    ),
+  );
   const members = new Set();
   const uses = new Map();
   for (const [path, code] of sources) {
@@ -52,7 +57,7 @@ export function shortNamesOf(sources) {
       const text = node.type === 'Literal' ? node.value : node.value?.cooked;
       if (text?.length > 1) kept.add(text);
       else if (name === undefined) return;
-      else if (!isOwn || isData(parent)) kept.add(name);
+      else if (!isOwn || isData(parent, classes)) kept.add(name);
       else if (parent.type === 'ClassBody' || node.type.endsWith('Signature')) members.add(name);
       if (isOwn && name) uses.set(name, (uses.get(name) ?? 0) + 1);
     });
@@ -67,12 +72,14 @@ export function shortNamesOf(sources) {
   return new Map(internal.map((name, at) => [name, free[at]]));
 }
 
-/** Keeps the lines, for the source map. */
+/** Also drops the declarations of fields that their constructor sets. Keeps the lines, for the source map. */
 export function withShortNames(code, names) {
   const edits = [];
-  visit(programOf(code), (node) => {
+  visit(programOf(code), (node, parent) => {
     const { name, start, end } = memberIn(node) ?? {};
-    if (names.has(name))
+    if (name && isSetByConstructor(node, parent) && !node.override)
+      edits.push([node.start, node.start, 'declare ']);
+    else if (names.has(name))
       edits.push([start, end, names.get(name) + (node.shorthand ? `: ${name}` : '')]);
   });
   return edits
@@ -98,13 +105,30 @@ export function assertInternal(names, sources, types) {
       });
 }
 
-/** What has no function can be stored, or sent to another tab. */
-function isData({ type, body, members = body }) {
+const isSetByConstructor = ({ type, key, value }, { body }) =>
+  type === 'PropertyDefinition' &&
+  value === null &&
+  body
+    .find(({ kind }) => kind === 'constructor')
+    ?.value.body.body.some(
+      ({ expression: { operator, left } = {} }) =>
+        operator === '=' &&
+        left.object?.type === 'ThisExpression' &&
+        memberIn(left)?.name === key.name,
+    );
+
+/** What holds neither a function nor an object of the client's `classes` can be stored, or sent to another tab. */
+function isData({ type, body, members = body }, classes) {
   const isFunction = (member) =>
     !member.optional &&
     (member.type === 'TSMethodSignature' ||
       member.typeAnnotation?.typeAnnotation.type === 'TSFunctionType');
-  return (type === 'TSInterfaceBody' || type === 'TSTypeLiteral') && !members.some(isFunction);
+  const isInstance = (member) => classes.has(member.typeAnnotation?.typeAnnotation.typeName?.name);
+  return (
+    (type === 'TSInterfaceBody' || type === 'TSTypeLiteral') &&
+    !members.some(isFunction) &&
+    !members.some(isInstance)
+  );
 }
 
 /** The members that JavaScript and browsers have, according to TypeScript. */
