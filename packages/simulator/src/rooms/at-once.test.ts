@@ -111,6 +111,31 @@ describe('a write', () => {
     );
   });
 
+  it('is told within its call for each key that is typed during a prediction', async () => {
+    let isRunning = false;
+    const endless = mutation('endless', {
+      topic: cards,
+      run: () => new Promise<void>(() => (isRunning = true)),
+    });
+    const { world, page, room, rows } = await start([endless]);
+    page.setOffline(true);
+    void room.mutate(endless);
+    await world.until(() => isRunning);
+    for (const n of numbers(20, 2)) {
+      void room.update(cards, 'a', { n });
+      expect(rows.all.at(-1)!.rows.get('a')!.value.n).toBe(n);
+      await world.wait(50);
+    }
+  });
+
+  it('shows in no store of a room that a listener leaves', async () => {
+    const { room } = await start();
+    const second = watched(room.timeline(notes, { last: 5 }));
+    room.timeline(notes).subscribe(() => room.leave());
+    void room.publish(notes, { value: 'one' });
+    expect(second().messages).toEqual([]);
+  });
+
   it('reaches no listener within itself, and a loop tells listeners a few times', async () => {
     const { world, room, rows } = await start();
     const heard: string[] = [];
@@ -166,6 +191,20 @@ describe('the prediction of a call', () => {
     page.setOffline(false);
     await world.result(front.flush());
     expect(await predicted()).toMatchObject([{ value: 9 }, { value: 8 }]);
+  });
+
+  it('is unknown if a short first load was cut, whose progress then shows', async () => {
+    const { world, page, front } = await start();
+    const [room, server] = [front.room('team/2'), world.servers[0]!.server!.room('team/2')];
+    const value = { n: 1, text: 'x'.repeat(30_000) };
+    for (const key of numbers(20))
+      await world.result(server.publish(cards, { key: `${key}`, value }));
+    const [rows, before] = [watched(room.rows(cards)), page.receivedRecords];
+    await world.until(() => page.receivedRecords > before);
+    page.setOffline(true);
+    const call = await world.result(room.mutate(take));
+    expect(await world.result(call.predicted())).toMatchObject({ state: 'unknown' });
+    expect(rows()).toMatchObject({ isReady: false, progress: { loaded: expect.any(Number) } });
   });
 
   it('uses a stored copy that nothing shows, and is unknown without one', async () => {

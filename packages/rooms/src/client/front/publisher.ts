@@ -74,7 +74,7 @@ export class Publisher {
       queued.checked = write.then(show, (error) => this.#fail([queued], error));
     else {
       show(write);
-      for (const view of [...lanes.watchersOf(write)]) view.showNow(queued.shown!);
+      for (const view of lanes.watchersOf(write)) view.showNow(queued.shown!);
     }
     return queued.stored;
   }

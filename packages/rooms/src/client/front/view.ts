@@ -31,7 +31,7 @@ export abstract class View<V, Snapshot>
   protected loading = NOT_READY;
   /** What the app sees. */
   protected shown = { table: new Table<V>(), loading: NOT_READY };
-  /** Counts the writes of this tab since the last render that was due. */
+  /** Counts the writes of this tab until the next microtask, which tells what is left. */
   protected writesInRow = 0;
   readonly #lane: Lane;
   #snapshot: Snapshot | undefined;
@@ -66,7 +66,6 @@ export abstract class View<V, Snapshot>
     this.#current = this.#current.then(async () => {
       while (this.#rendering) await this.#rendering.done;
       this.#isQueued = false;
-      this.writesInRow = 0;
       if (this.wanted) await this.#render();
     });
   }
@@ -76,7 +75,12 @@ export abstract class View<V, Snapshot>
   }
 
   showNow(write: StoredWrite): void {
-    this.writesInRow++;
+    // The next render may have to wait for a prediction.
+    if (!this.writesInRow++)
+      void Promise.resolve().then(() => {
+        this.writesInRow = 0;
+        this.#tell();
+      });
     if (this.#rendering) this.#rendering.late.push(write);
     else if (!(this.#render() instanceof Promise)) return;
     this.#show(this.store.preview(this.shown.table, write), this.shown.loading, false);
@@ -181,7 +185,10 @@ export abstract class View<V, Snapshot>
       this.#snapshot = undefined;
       this.#isUntold = true;
     }
-    // A write is always followed by a render, which tells what is left.
+    this.#tell();
+  }
+
+  #tell(): void {
     if (!this.#isUntold || this.#isTelling || this.writesInRow > TOLD_AT_ONCE_MAX) return;
     [this.#isUntold, this.#isTelling] = [false, true];
     this.changed();

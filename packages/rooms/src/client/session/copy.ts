@@ -29,7 +29,7 @@ export interface ViewState {
   readonly first: () => { records: CopiedRecord[]; hasOlder: boolean };
 }
 
-/** A load of more records has a progress. */
+/** A load of more records has a progress, and so has a first load that was cut. */
 const SHORT_LOAD = 500;
 
 export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
@@ -301,9 +301,9 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.context.report({ errorName: 'RecordsLost', reason }, room);
   }
 
-  #progress(): CopyUpdate['progress'] {
+  #progress(isStuck?: boolean): CopyUpdate['progress'] {
     const { loaded = 0, total } = this.load() ?? {};
-    if (this.phase === 'live' || (loaded <= SHORT_LOAD && !total)) return undefined;
+    if (this.phase === 'live' || (loaded <= SHORT_LOAD && !total && !isStuck)) return undefined;
     return { loaded, total: total && Math.max(total, loaded) };
   }
 
@@ -329,7 +329,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     let completeAtMs = this.#shownAtMs.get(interest);
     if (completeAtMs === undefined ? isFilled : !isLive && !isWithheld)
       this.#shownAtMs.set(interest, (completeAtMs = this.#completeAtMs));
-    const progress = this.#progress();
+    const progress = this.#progress(isFirstLoad && isUnreachable);
     const state = { isReady, failure, count, fill, completeAtMs, progress } as const;
     if (isWithheld || want.isHidden) return interest.tell(state);
     this.stale.delete(interest);
