@@ -30,6 +30,7 @@ export class Handle {
   readonly #observers = new Set<Observer<AnyMachineSnapshot>>();
   #unwatch: (() => void) | undefined;
   #shown: Shown | undefined;
+  #isNotifying = false;
 
   constructor(kind: Durable, id: string, link: Link) {
     this.id = id;
@@ -149,13 +150,17 @@ export class Handle {
   }
 
   #notify(): void {
+    // An event that an observer sends shows within that call, when the others have yet to get the earlier snapshot.
+    if (this.#isNotifying) return void Promise.resolve().then(() => this.#notify());
     const { snapshot } = this.#show();
+    this.#isNotifying = true;
     for (const observer of [...this.#observers])
       try {
         if (this.#observers.has(observer)) observer.next?.(snapshot);
       } catch (error) {
         this.#link.report(error);
       }
+    this.#isNotifying = false;
     this.#complete();
   }
 
