@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|backup|cancelled|dead-letters|erased-in-place|erased-rows|erasure|erasure-times|gaps|handler-ids|identities|jms|journal|kept-writes|last-cancel|long-index|mutations|page-build|postgres|room-index|room-state|room-topics|rooms|rooms-in-page|streams|taking-back|users|versions CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|backup|cancelled|dead-letters|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-storage|folder-address|gaps|handler-ids|identities|jms|journal|kept-writes|last-cancel|long-index|mutations|own-app|page-build|postgres|reviewed|room-index|room-state|room-topics|rooms|rooms-in-page|streams|taking-back|users|versions CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -11,6 +11,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { brotliCompressSync } from 'node:zlib';
+import { clientDataMakers } from './client-data/make.mjs';
 import { bundled, commandOf, fillBrowser, startBroker, takeFiles } from './earlier-version.mjs';
 import { makeRoomState } from './room-state/make.mjs';
 
@@ -516,6 +517,8 @@ const MAKERS = {
   },
 
   'room-state': () => makeRoomState(writeProgram),
+
+  ...clientDataMakers(writeProgram),
 
   /** Events of the server and of a page, a read marker behind the first, a row, and a deleted room. */
   async 'room-topics'() {

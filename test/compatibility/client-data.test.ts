@@ -1,0 +1,126 @@
+/** Opens what client-data/make.mjs has stored with the commits that first wrote each format. */
+import { MemoryStorage, RoomFront, RoomSession } from '@odradek/rooms/client';
+import { claimStorage, linkDirectly, observerOf, type StorageKey } from '@odradek/rooms/client';
+import { expect, it, onTestFinished } from 'vitest';
+import { findFolderServer } from '../../packages/cli/src/commands/room/folder-server.ts';
+import { createFakeWorld } from '../../packages/cli/src/testing/fake-world.ts';
+import { startBroker } from '../../packages/node/src/entries/broker.ts';
+import { decodeValue, fileStorage } from '../../packages/node/src/entries/storage.ts';
+import { createNodeClock, createNodeRandom } from '../../packages/node/src/host.ts';
+import { dialerInNode } from '../../packages/node/src/room-client.ts';
+import { debugLog } from '../../packages/rooms/src/debug/entry.ts';
+import * as product from '../../packages/rooms/src/entry.ts';
+import { offline, open } from '../rooms/devices/stage.ts';
+import { siteOf } from '../rooms/hosting/team-site.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+import { ADDRESS, ROWS, appOf } from './client-data/app.ts';
+import { storedData, unpack, type StoredFiles } from './stored-data.ts';
+
+type Data = Record<'server' | 'device', StoredFiles> &
+  Record<'tables' | 'cut' | 'folding' | 'whole' | 'brokers', string> &
+  Record<'wallTimeMs' | 'pid', number>;
+
+const noNetwork = (): Promise<never> => Promise.reject(new Error('no network'));
+
+function forThisTest<T extends AsyncDisposable>(resource: T): T {
+  onTestFinished(async () => resource[Symbol.asyncDispose]());
+  return resource;
+}
+
+async function folderWith(files: StoredFiles): Promise<string> {
+  const { path } = forThisTest(await temporaryFolder());
+  await unpack(files, path);
+  return path;
+}
+
+async function start(name: string) {
+  const data = await storedData<Data>(name);
+  const dataDir = await folderWith(data.server);
+  const broker = forThisTest(await startBroker({ app: appOf(product), port: 0, dataDir }));
+  const { url } = forThisTest(await siteOf(broker));
+  const dial = await dialerInNode(url, {});
+  // Kept writes expire by this clock.
+  const clock = Object.assign(createNodeClock(), { wallTimeMs: () => data.wallTimeMs });
+  /** `frames` has the text of both directions. */
+  async function connect(storage: MemoryStorage, direct = dial) {
+    const frames: string[] = [];
+    const options = { clock, random: createNodeRandom(), storage, dial: direct };
+    const front = new RoomFront({ ...options, onError: (error) => expect.fail(String(error)) });
+    const observe = observerOf(debugLog({ write: (line) => frames.push(line) }), front);
+    const session = await RoomSession.open({ ...options, observe });
+    onTestFinished(async () => void (await Promise.all([front.close(), session.close()])));
+    linkDirectly(front, session);
+    return { front, frames: () => frames.join('\n') };
+  }
+  return { data, url, clock, dial, connect, shop: broker.room('shop') };
+}
+
+async function storageWith(tables: string): Promise<MemoryStorage> {
+  const storage = new MemoryStorage();
+  await storage.transact('strict', async (all) => {
+    for (const entry of decodeValue(tables) as [string, StorageKey, unknown][]) all.put(...entry);
+  });
+  return storage;
+}
+
+it('a storage knows its address and its app, and the app its age', async () => {
+  const { data, url, clock, dial, connect, shop } = await start('own-app-623ad0e2');
+  const storage = await storageWith(data.tables);
+  const claim = (address: string, by = dial) => claimStorage(storage, { address, clock, dial: by });
+  expect(await claim(ADDRESS, noNetwork)).toBeUndefined();
+  expect(await claim(url, noNetwork)).toContain('belongs to the app');
+  expect(await claim(url)).toBeUndefined();
+  const { front, frames } = await connect(storage);
+  await front.flush();
+  expect(await shop.read('notes')).toMatchObject([{ value: 'unsent' }]);
+  expect(frames()).toMatch(/ageMs=-?\d/);
+});
+
+it('a review goes on from its stored position', async () => {
+  const { data, clock, connect, shop } = await start('reviewed-7c210dbc');
+  const storage = await storageWith(data.tables);
+  await shop.remove('notes', (await shop.read('notes'))[0]!);
+  // Shortens the pauses before a review, but no timeout.
+  const later = clock.setTimeout.bind(clock);
+  clock.setTimeout = (work, delayMs) => later(work, delayMs <= 3_000 ? delayMs / 20 : delayMs);
+  const { frames } = await connect(storage);
+  await expect
+    .poll(() => storage.transact('read', (all) => all.list('kept')))
+    .toMatchObject([{ place: 2 }, { place: 3 }]);
+  expect(frames()).toMatch(/-> review .*after=\{offset=3 /);
+});
+
+it('a cut load goes on, and a half-folded copy is whole without a server', async () => {
+  const { data, dial, connect } = await start('drafts-62b3c1ff');
+  for (const moment of ['cut', 'folding', 'whole'] as const) {
+    const storage = await storageWith(data[moment]);
+    const { front, frames } = await connect(storage, moment === 'cut' ? dial : noNetwork);
+    const cards = front.room('shop').rows('cards');
+    cards.subscribe(() => {});
+    await expect.poll(() => cards.getSnapshot().isReady).toBe(true);
+    const { rows, completeAtMs } = cards.getSnapshot();
+    expect([moment, rows.size, typeof completeAtMs]).toEqual([moment, ROWS, 'number']);
+    expect(frames()).not.toMatch(/loads without a copy|is reset/);
+  }
+});
+
+it('the files of a device have its users, their copies and their writes', async () => {
+  const { data, url, shop } = await start('file-storage-7a2f4543');
+  const storage = fileStorage(await folderWith(data.device));
+  const options = { name: 'shop', url, storage, user: 'ada' };
+  await using unsigned = await open({ ...options, credentials: offline });
+  const cards = unsigned.room('shop').rows('cards');
+  cards.subscribe(() => {});
+  await expect.poll(() => cards.getSnapshot().rows.get('é ~')?.value).toBe(1);
+  await using rooms = await open(options);
+  await rooms.flush();
+  expect(await shop.read('notes')).toMatchObject([{ value: 'unsent' }]);
+});
+
+it('the command finds the address in a data folder', async () => {
+  const { server, pid, brokers } = await storedData<Data>('folder-address-b829b731');
+  const files: StoredFiles = { ...server, 'odradek.pid': btoa(`${pid}`) };
+  const readFile = async (path: string) => atob(files[path.replace('.odradek/', '')]!);
+  const world = { ...createFakeWorld({}), readFile, isRunning: () => true };
+  expect(await findFolderServer(world)).toEqual({ brokers });
+});

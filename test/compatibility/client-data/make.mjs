@@ -1,0 +1,136 @@
+// The storage of a client of rooms in Node, and the files of its server. client-data.test.ts opens them.
+// Node 20 needs --experimental-websocket for it.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdtemp } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { takeFiles } from '../earlier-version.mjs';
+
+const here = (path) => JSON.stringify(fileURLToPath(new URL(path, import.meta.url)));
+
+async function until(isTrue) {
+  while (!isTrue()) await pause(50);
+}
+
+/** `dumps` has the tables after each transaction, as `[table, key, value]` in the text of `encodeValue`. */
+async function startClient({ product, url }) {
+  const [memory, entries, dumps] = [new product.MemoryStorage(), new Map(), []];
+  const recording = (it) => ({
+    ...it,
+    put(table, key, value) {
+      entries.set(`${table}\n${key}`, [table, key, value]);
+      it.put(table, key, value);
+    },
+    delete: (table, key) => (entries.delete(`${table}\n${key}`), it.delete(table, key)),
+    clear(table) {
+      for (const [id, entry] of entries) if (entry[0] === table) entries.delete(id);
+      it.clear(table);
+    },
+  });
+  const transact = (mode, work) =>
+    memory.transact(mode, async (it) => {
+      const result = await work(recording(it));
+      dumps.push(product.encodeValue([...entries.values()]));
+      return result;
+    });
+  const host = { clock: product.createNodeClock(), random: product.createNodeRandom() };
+  const dial = product.dialerOfRooms(url, host, 'websocket');
+  const options = { ...host, dial, storage: { transact }, address: product.ADDRESS };
+  const front = new product.RoomFront({ ...options, onError: assert.fail });
+  const session = await product.RoomSession.open(options);
+  product.linkDirectly(front, session);
+  return { front, session, dumps, room: front.room('shop') };
+}
+
+const FILLERS = {
+  /** A storage that knows its app, with an unsent write. */
+  async 'own-app'(stage) {
+    const { front, session, dumps, room } = await startClient(stage);
+    await until(() => dumps.at(-1).includes('seenAtMs'));
+    await session.close();
+    await room.publish('notes', { value: 'unsent' });
+    await front.close();
+    return { tables: dumps.at(-1) };
+  },
+
+  /** Ada has removed the first of her three events, and a review has dropped its kept write. */
+  async reviewed(stage) {
+    const { front, session, dumps, room } = await startClient(stage);
+    for (const value of ['first', 'second', 'third']) await room.publish('notes', { value });
+    await front.flush();
+    await room.remove('notes', (await stage.room.read('notes'))[0]);
+    await until(() => dumps.at(-1).includes('"reviewed":{'));
+    await Promise.all([front.close(), session.close()]);
+    return { tables: dumps.at(-1) };
+  },
+
+  /** What a crash would have left at three moments of a load. */
+  async drafts(stage) {
+    const put = (_, key) => stage.room.publish('cards', { key: `${key}`, value: key });
+    await Promise.all(Array.from({ length: stage.product.ROWS }, put));
+    const { front, session, dumps, room } = await startClient(stage);
+    room.rows('cards').subscribe(() => {});
+    await pause(3000);
+    await Promise.all([front.close(), session.close()]);
+    const [cut, folding] = [/"loaded":[1-9]/, /"folding"/].map((mark) =>
+      dumps.find((dump) => mark.test(dump)),
+    );
+    if (!cut || !folding) throw new Error('the load was not stored in steps');
+    return { cut, folding, whole: dumps.at(-1) };
+  },
+
+  /** Ada has a copy of a row and an unsent write. Bob was there before her. */
+  async 'file-storage'({ product, url, room }) {
+    const folder = await mkdtemp(join(tmpdir(), 'device-'));
+    const options = { name: 'shop', url, storage: product.fileStorage(folder) };
+    const credentials = () => Promise.reject(new Error('offline'));
+    await (await product.openRooms({ ...options, user: 'bob', credentials })).close();
+    await room.publish('cards', { key: 'é ~', value: 1 });
+    const rooms = await product.openRooms({ ...options, user: 'ada' });
+    rooms
+      .room('shop')
+      .rows('cards')
+      .subscribe(() => {});
+    await pause(2000);
+    await rooms.close();
+    const offline = await product.openRooms({ ...options, user: 'ada', credentials });
+    await offline.room('shop').publish('notes', { value: 'unsent' });
+    await offline.close();
+    return { device: await takeFiles(folder) };
+  },
+
+  'folder-address': ({ broker }) => ({ pid: process.pid, brokers: broker.brokers }),
+};
+
+async function make(kind, writeProgram) {
+  const product = await import(
+    await writeProgram(`
+      export * from ${here('app.ts')};
+      export { encodeValue } from ${here('../../../packages/rooms/src/adapters/encoding.ts')};
+      export * from '@odradek/rooms/client';
+      export { createNodeClock, createNodeRandom } from './packages/node/src/host.ts';
+      export { openRooms } from './packages/node/src/entries/app.ts';
+      export { startBroker } from './packages/node/src/entries/broker.ts';
+      export * as rooms from './packages/rooms/src/entry.ts';
+      export { dialerOfRooms } from './packages/web/src/rooms/page-host.ts';
+      ${kind === 'file-storage' ? "export { fileStorage } from './packages/node/src/entries/storage.ts';" : ''}
+    `)
+  );
+  const dataDir = await mkdtemp(join(tmpdir(), 'shop-'));
+  const broker = await product.startBroker({ app: product.appOf(product.rooms), port: 0, dataDir });
+  const site = createServer();
+  broker.attach(site);
+  await once(site.listen(0, '127.0.0.1'), 'listening');
+  const url = `ws://127.0.0.1:${site.address().port}/bus`;
+  const data = await FILLERS[kind]({ product, url, broker, room: broker.room('shop') });
+  await broker.stop();
+  site.close();
+  return { ...data, server: await takeFiles(dataDir), wallTimeMs: Date.now() };
+}
+
+export const clientDataMakers = (writeProgram) =>
+  Object.fromEntries(Object.keys(FILLERS).map((kind) => [kind, () => make(kind, writeProgram)]));
