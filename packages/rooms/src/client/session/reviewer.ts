@@ -8,15 +8,12 @@ type ReviewerContext = Pick<Context, 'clock' | 'server' | 'outbox'>;
 const SOON_MS = 3_000;
 const PAUSE_MS = 100;
 const RETRY_MS = 30_000;
-/** Nothing tells of the changes in rooms that are not open. */
-const ALL_MS = 3_600_000;
 
 /** Asks the server which kept writes have text that was removed, edited or erased, one lane after the other. */
 export class Reviewer {
   readonly #context: ReviewerContext;
   readonly #isVerified: (room: string) => boolean;
   readonly #timer: Timer;
-  readonly #rounds: Timer;
   /** By `laneKeyOf`. */
   readonly #due = new Set<string>();
   /** Set from a question until its answer is stored. */
@@ -26,18 +23,15 @@ export class Reviewer {
     this.#context = context;
     this.#isVerified = isVerified;
     this.#timer = new Timer(context.clock);
-    this.#rounds = new Timer(context.clock);
   }
 
   start(): void {
-    this.#rounds.set(ALL_MS, () => this.start());
     for (const key of this.#context.outbox.lanes.keys()) this.request(key);
   }
 
   stop(): void {
     this.#asking = undefined;
     this.#timer.clear();
-    this.#rounds.clear();
   }
 
   request(key: string): void {
