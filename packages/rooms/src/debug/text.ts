@@ -8,6 +8,8 @@ const DEPTH_MAX = 5;
 const LINE_MAX = 1000;
 const SECRET_FIELDS = new Set(['token', 'proof', 'origin']);
 const TOKENS_MAX = 8;
+/** The error of a connection quotes its address. */
+const QUERIES = /(:\/\/[^\s"?]*\?)[^\s"]+/g;
 
 export class Text {
   /** The latest ones. The reason of a refusal can quote one. */
@@ -16,7 +18,10 @@ export class Text {
   line(words: string, fields: object = {}): string {
     const line = `${this.#hidden(words, LINE_MAX)} ${this.#fields(fields, 0)}`.trimEnd();
     // Other users' text must not steer a terminal, or pass for a line of the log.
-    return this.#hidden(line, LINE_MAX).replace(/\p{Cc}/gu, '\ufffd');
+    return this.#hidden(line.replace(QUERIES, '$1(hidden)'), LINE_MAX).replace(
+      /\p{Cc}/gu,
+      '\ufffd',
+    );
   }
 
   #fields(object: object, depth: number): string {

@@ -21,12 +21,13 @@ async function start() {
   return {
     ...{ world, page, refused, publish },
     another: async () => (await startTestWorld({ seed: 2, beside: { world, prefix: 'x' } })).world,
-    /** The address is the name of a machine. */
+    /** The address is the name of a machine, with any query. */
     claim: (address: string, isShared = false) =>
       world.result(
         claimStorage(page.storage, {
           ...{ address, clock: cluster.host.clock, isShared: async () => isShared },
-          dial: () => world.network.dialFrom(process)({ host: address, port: ROOMS_PORT }),
+          dial: () =>
+            world.network.dialFrom(process)({ host: address.split('?')[0]!, port: ROOMS_PORT }),
         }),
       ),
     async writeAndLeave(): Promise<void> {
@@ -53,7 +54,8 @@ it('a new address may use the storage if it has the same app, also after a resto
   await writeAndLeave();
   await another();
   await restore();
-  for (const address of ['xs1', 'down']) expect(await claim(address)).toContain('OtherApp');
+  for (const address of ['xs1', 'down'])
+    expect(await claim(address)).toContain('belongs to the app');
   expect(await claim('s2')).toBeUndefined();
   world.servers[1]!.kill();
   expect(await claim('s2')).toBeUndefined();
@@ -63,10 +65,10 @@ it('a new address may use the storage if it has the same app, also after a resto
 it('before any server was reached, writes and open tabs keep the storage for their address', async () => {
   const { claim, publish } = await start();
   expect(await claim('mistyped')).toBeUndefined();
-  expect(await claim('down', true)).toContain('OtherApp');
+  expect(await claim('down', true)).toContain('belongs to the app');
   expect(await claim('down')).toBeUndefined();
   await publish('early');
-  expect(await claim('s1')).toContain('OtherApp');
+  expect(await claim('s1')).toContain('belongs to the app');
 });
 
 it.each(['an older app', 'a copy with an `environment`'])(
@@ -95,4 +97,26 @@ it('an app whose data was deleted gets the pending writes', async () => {
   });
   expect(await reach(world)).toEqual(['pending']);
   expect(page.errors).toMatchObject([{ errorName: 'RecordsLost' }]);
+});
+
+it('a new token in the query needs no server, and no query is stored or told', async () => {
+  const { world, page, claim, publish } = await start();
+  await page.lead({ address: 's1?access_token=secret1&tenant=secret7' });
+  await world.result((await publish('accepted')).settled());
+  expect(await claim('s2?k=secret')).toBeUndefined();
+  world.servers[0]!.kill();
+  expect(await claim('s1?access_token=secret2&tenant=secret7')).toBeUndefined();
+  const reason = await claim('s1?access_token=secret2&tenant=secret8');
+  expect(reason).toContain('belongs to the app');
+  const stored = await page.storage.transact('read', (all) => all.list('app'));
+  expect(JSON.stringify([stored, reason])).not.toContain('secret');
+});
+
+it("an app that begins to call its `environment` 'production' stays the same", async () => {
+  const { world, writeAndLeave, reach } = await start();
+  await writeAndLeave();
+  await whileStopped(world, async () => {
+    for (const node of world.servers) node.app = { ...node.app, environment: 'production' };
+  });
+  expect(await reach(world)).toEqual(['accepted', 'pending']);
 });

@@ -2,6 +2,7 @@
  * A storage belongs to one app. A write is made before any server has answered, so it is made for an address. Clients
  * share a storage only if their addresses are known to lead to the same app.
  */
+import { toggleRow } from '../../records/digest.ts';
 import { FrameReader, frameHead } from '../../wire/frames.ts';
 import { PROTOCOL_VERSION } from '../../wire/messages.ts';
 import type { AppIdentity } from '../../wire/messages.ts';
@@ -24,12 +25,21 @@ export interface Claim extends Asking {
   readonly isShared?: () => Promise<boolean>;
 }
 
+/** A query can choose the app, but can have secrets. So it is kept as a digest, without the tokens that a login changes. */
+const storedFormOf = (address: string): string =>
+  address.replace(/\?.*/, (query) => {
+    let digest = 0;
+    for (const unit of query.replace(/(token|auth|jwt|ticket)=[^&]*/gi, ''))
+      digest = toggleRow(0, digest, unit.charCodeAt(0));
+    return `?${digest}`;
+  });
+
 /** Before a client reads or writes. Resolves with the reason if it must not. Only a new address needs its server. */
 export async function claimStorage(
   storage: RoomStorage,
   claim: Claim,
 ): Promise<string | undefined> {
-  const { address } = claim;
+  const address = storedFormOf(claim.address);
   const add = (id?: string, isAlone?: boolean): Promise<string | undefined> =>
     storage.transact('relaxed', async (transaction) => {
       const app = await readApp(transaction);
@@ -41,7 +51,7 @@ export async function claimStorage(
         for (const table of [KEPT, KEPT_HEAD, KEPT_LANES]) transaction.clear(table);
       }
       if (addresses.length > 0 && !(id && id === app.id))
-        return `the data belongs to the app at ${addresses[0]}, and ${address} is not known to be the same: use a \`name\` for each app (OtherApp)`;
+        return `the data belongs to the app at ${addresses[0]}, and ${address} is not known to be the same: use a \`name\` for each app, or delete the data`;
       transaction.put(APP, 0, {
         ...app,
         addresses: [address, ...addresses].slice(0, ADDRESSES_MAX),
@@ -106,7 +116,11 @@ export async function admitApp(
   const noting = storage.transact('relaxed', async (transaction) => {
     const { addresses } = await readApp(transaction);
     const isReplaced = address && (isOther || addresses.length === 0);
-    transaction.put(APP, 0, { id, seenAtMs, addresses: isReplaced ? [address] : addresses });
+    transaction.put(APP, 0, {
+      id,
+      seenAtMs,
+      addresses: isReplaced ? [storedFormOf(address)] : addresses,
+    });
   });
   // A full storage must still send. The outbox reports it, and the next welcome is noted again.
   await (isOther ? noting : void noting.catch(() => {}));

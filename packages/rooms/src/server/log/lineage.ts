@@ -40,7 +40,8 @@ export function identityOf(
   environment: string | undefined,
   nowMs: number,
 ): AppIdentity {
-  const digest = sha256(utf8Encode(JSON.stringify(['app', secret, environment])));
+  const copy = environment === 'production' ? undefined : environment;
+  const digest = sha256(utf8Encode(JSON.stringify(['app', secret, copy])));
   return {
     id: bytesToHex(digest.subarray(0, ID_BYTES)),
     ageMs: createdMs === undefined ? undefined : Math.floor(nowMs - createdMs),
