@@ -1,7 +1,7 @@
 /** Tests `openRooms` in Node. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { UnsentRecords } from '../../../packages/node/src/entries/app.ts';
 import { defineStorage, fileStorage } from '../../../packages/node/src/entries/storage.ts';
@@ -22,6 +22,15 @@ it('passes the contract, and leaves no file', async () => {
   const folder = stage.folder();
   await Promise.all(storageContract(fileStorage(folder)).map(({ run }) => run()));
   expect(readdirSync(folder)).toEqual([]);
+});
+
+it('takes no write after its folder was deleted', async () => {
+  const folder = stage.folder();
+  await using rooms = await open({ ...optionsIn(folder), user: 'ann' });
+  rmSync(folder, { recursive: true });
+  await expect(rooms.room('team/ann').publish('messages', { value: 1 })).rejects.toThrow(
+    'was deleted',
+  );
 });
 
 it('keeps out a second process, and loses no write of one that is killed', async () => {

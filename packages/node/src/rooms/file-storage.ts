@@ -1,4 +1,5 @@
 /** The storages of a client of rooms. Each is a locked folder with one SQLite file. */
+import { fstatSync } from 'node:fs';
 import { mkdir, open, rm, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf } from '@odradek/ports/errors';
@@ -61,7 +62,19 @@ async function openIn(directory: string): Promise<ClosableStorage> {
     connection.attach(path, 'wal');
     undoings.push(() => connection.exec('detach file'));
     connection.exec(SETTINGS);
-    return await withCheckpoints(connection, () => checkpoint(connection, file, path), release);
+    // SQLite goes on writing to a file that has lost its name.
+    const isDeleted = (): boolean => fstatSync(file.fd).nlink === 0;
+    const runCheckpoint = async (): Promise<void> =>
+      isDeleted() ? undefined : checkpoint(connection, file, path);
+    const storage = await withCheckpoints(connection, runCheckpoint, release);
+    return {
+      async transact(mode, work) {
+        if (mode !== 'read' && isDeleted())
+          throw new Error(`${path} was deleted: open the rooms again`);
+        return storage.transact(mode, work);
+      },
+      close: () => storage.close(),
+    };
   } catch (error) {
     await release();
     throw error;
