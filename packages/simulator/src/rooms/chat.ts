@@ -30,6 +30,8 @@ export class Chat {
   /** When a server first asked the rule about each message. Its record was written later. */
   readonly judgedMs = new Map<string, number>();
   areRulesFailing = true;
+  /** Until a server with that topic has started, none can tell it from a mistyped one. */
+  areLikesDeclared = false;
   readonly hasMutations: boolean;
   readonly #scheduler: () => Scheduler;
   readonly #random: SeededRandom;

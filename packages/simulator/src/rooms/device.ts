@@ -145,7 +145,10 @@ export class Device implements SimulatedClient {
     const kind = this.#random.below(10);
     if (kind < 6) {
       const value = { device: this.machine, number };
-      if (likes && kind === 0) await room.publish(likes, { value });
+      this.#chat.areLikesDeclared ||= this.#world.servers.some(
+        ({ isReady, server }) => isReady && server!.app.topics.has('likes'),
+      );
+      if (likes && kind === 0 && this.#chat.areLikesDeclared) await room.publish(likes, { value });
       else await room.publish(messages, { value: storedBy(version, value) });
       this.published.set(idOf(value), room.name);
     } else if (kind < 8) {
