@@ -8,7 +8,7 @@ import { predictions } from './predictor.ts';
 
 const unknown = (reason: string): Prediction<never> => ({ state: 'unknown', reason });
 
-/** Holds the rows until they are loaded, or the server has answered. */
+/** Holds the rows until the server has answered, so that the next call need not read them again. */
 export async function predicted(
   rows: RowsStore<unknown>,
   call: Omit<RoomCall<unknown>, 'predicted'>,
@@ -17,18 +17,23 @@ export async function predicted(
   let answer: Prediction<unknown> | undefined;
   const waiting = new Waiting();
   const release = rows.subscribe(() => waiting.check());
+  const releaseRows = rows.hold();
   void call
     .settled()
     .then(
       (it) => (answer = it.state === 'sent' ? { state: 'accepted', value: it.value } : it),
       (error: Error) => (answer = unknown(error.message)),
     )
-    .then(() => waiting.check());
+    .then(() => {
+      waiting.check();
+      releaseRows();
+    });
   try {
     await waiting.until(() => {
       if (!rows.wanted) throw new ClientClosed('the room was left');
       const { isReady, completeAtMs, progress } = rows.getLoading();
-      return answer ?? completeAtMs ?? progress ?? (isReady || undefined);
+      // A first load may take long, and is not ready even offline.
+      return answer ?? (isReady || (completeAtMs ? undefined : progress));
     }, options);
     await rows.rendered();
     const layer = rows.store.layers.get(Number(call.id.split(':')[1]));

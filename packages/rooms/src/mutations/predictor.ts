@@ -10,13 +10,26 @@ import type { OrderedMap } from '../client/store/ordered-map.ts';
 import type { Below, Layer, Records } from '../client/store/overlay.ts';
 import type { Mutation } from './api.ts';
 import { argumentsOf, callOf } from './call.ts';
-import { runDraft, type DraftRefused, type Drafted } from './draft.ts';
+import { LISTED_ROWS_MAX, runDraft, type DraftRefused, type Drafted } from './draft.ts';
 
 /** The view shows no change of others while a prediction runs. */
 const TIMEOUT_MS = 5000;
 
 /** The last run of each call. */
 export const predictions = /*@__PURE__*/ new WeakMap<Layer, Prediction<unknown>>();
+
+function listed(below: Below): Map<string, CopiedRecord> {
+  const rows = new Map<string, CopiedRecord>();
+  for (const key of below.ids()) {
+    const row = below.get(key);
+    if (row && rows.set(key, row).size > LISTED_ROWS_MAX)
+      throw new RoomError({
+        errorName: 'RecordTooLarge',
+        reason: `a mutation may list ${LISTED_ROWS_MAX} rows`,
+      });
+  }
+  return rows;
+}
 
 export class CallPredictor implements Predictor {
   readonly #topic: Mutation['topic'];
@@ -85,6 +98,13 @@ export class CallPredictor implements Predictor {
     const user = this.#room.user() ?? { id: '' };
     const context = { user, room, params: {}, isServer: false, timestampMs: record.timestampMs };
     const host = { clock, timeoutMs: TIMEOUT_MS, onLateUse: report };
-    return runDraft(mutation, await argumentsOf(mutation, call), context, below, host);
+
+    return runDraft(
+      mutation,
+      await argumentsOf(mutation, call),
+      context,
+      { get: below.get, all: () => listed(below) },
+      host,
+    );
   }
 }

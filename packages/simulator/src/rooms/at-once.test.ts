@@ -5,7 +5,7 @@ import { refuse } from '@odradek/rooms/app';
 import { describe, expect, it } from 'vitest';
 import { ClientPage, watched } from '../testing/client-page.ts';
 import { numbers } from '../testing/test-app.ts';
-import { boardApp, cards, notes, startBoard } from '../testing/test-board.ts';
+import { boardApp, cards, notes, startBoard, type Card } from '../testing/test-board.ts';
 
 const name = 'team/1';
 
@@ -63,6 +63,22 @@ describe('a write', () => {
     expect(texts()).toEqual(['two']);
     await world.result(first);
     expect(texts()).toEqual(['one', 'two']);
+  });
+
+  it('that breaks the schema changes nothing, and hides no other write', async () => {
+    const { world, page, room } = await start();
+    const validate = (value: unknown) =>
+      (value as Card).n > 9 ? { issues: [{ message: 'too many' }] } : { value: value as Card };
+    const small = topic(cards.name, {
+      keep: 'latest',
+      value: { '~standard': { version: 1, vendor: 'test', validate } },
+    });
+    const rows = watched(room.rows(small));
+    await world.until(() => rows().isReady);
+    for (const fields of [{ n: 9 }, { n: 10 }, { note: 'kept' }])
+      void room.update(cards, 'a', fields);
+    expect(rows().rows.get('a')!.value).toEqual({ n: 9, note: 'kept' });
+    expect(page.errors).toMatchObject([{ name: 'SchemaMismatch' }]);
   });
 
   it('is taken back before its call rejects, if it cannot be stored', async () => {
@@ -205,6 +221,14 @@ describe('the prediction of a call', () => {
     const call = await world.result(room.mutate(take));
     expect(await world.result(call.predicted())).toMatchObject({ state: 'unknown' });
     expect(rows()).toMatchObject({ isReady: false, progress: { loaded: expect.any(Number) } });
+  });
+
+  it('does not use an old copy while the server can be asked', async () => {
+    const { world, server, room } = await start();
+    room.leave();
+    await world.result(server.publish(cards, { key: 'a', value: { n: 10 } }));
+    const predicted = room.mutate(take).then((call) => call.predicted());
+    expect(await world.result(predicted)).toEqual({ state: 'accepted', value: 9 });
   });
 
   it('uses a stored copy that nothing shows, and is unknown without one', async () => {

@@ -228,6 +228,19 @@ it('keeps a room for offline use beyond the budget, without sending records to t
   expect(told.filter((it) => it.type === 'update' && 'change' in it.update)).toEqual([]);
 });
 
+it('calls a room that is kept for offline use complete only when it is stored', async () => {
+  const { world, page, room, put, stored } = await start();
+  await put([1], 1);
+  page.storageError = new Error('broken');
+  const kept = watched(keepOffline(room, cards));
+  await world.until(() => kept().isReady);
+  expect(kept().completeAtMs).toBeUndefined();
+  page.storageError = undefined;
+  await world.until(() => kept().completeAtMs !== undefined);
+  expect(await stored('rows')).toEqual([{ n: 1 }]);
+  expect(() => keepOffline(room, notes, 200 as never)).toThrow('{ last }');
+});
+
 it.each(['write', 'copy'])(
   'gives up spare copies and then those in use if a %s lacks space',
   async (what) => {

@@ -62,13 +62,19 @@ it('a new address may use the storage if it has the same app, also after a resto
   expect(await reach(world)).toEqual(['accepted', 'pending']);
 });
 
-it('before any server was reached, writes and open tabs keep the storage for their address', async () => {
-  const { claim, publish } = await start();
+it('before any server was reached, a corrected address takes the storage, and sends only what is resent', async () => {
+  const { world, page, refused, claim, publish, reach } = await start();
   expect(await claim('mistyped')).toBeUndefined();
   expect(await claim('down', true)).toContain('belongs to the app');
   expect(await claim('down')).toBeUndefined();
   await publish('early');
-  expect(await claim('s1')).toContain('belongs to the app');
+  expect(await claim('silent')).toContain('belongs to the app');
+  expect(await claim('s1')).toBeUndefined();
+  await page.lead({ address: 's1' });
+  expect(await reach(world)).toEqual([]);
+  expect(refused).toMatchObject([{ errorName: 'OtherApp', value: 'early' }]);
+  await world.result(refused[0]!.resend());
+  expect(await reach(world)).toEqual(['early']);
 });
 
 it.each(['an older app', 'a copy with an `environment`'])(

@@ -44,14 +44,19 @@ class KeptStore extends LazyStore<Loading> {
 /**
  * Keeps a topic of a room on this device and up to date, without showing it, for as long as the store has a listener. It
  * keeps all rows, or the `last` events (50 by default). A topic that does not say what it keeps needs `last` for events.
- * The same arguments give the same store.
+ * `completeAtMs` is set when the copy is stored. The same arguments give the same store.
  */
 export function keepOffline(
   room: Room,
   topic: Readable<unknown>,
-  { last }: { readonly last?: number } = {},
+  options: { readonly last?: number } = {},
 ): LiveStore<Loading> {
   const { front, presence } = room as FrontRoom;
+  if (!front || typeof options !== 'object')
+    throw new RangeError(
+      'use keepOffline(rooms.room(name), topic) or keepOffline(room, topic, { last })',
+    );
+  const { last } = options;
   const described = front.topicOf(topic);
   const { name, keep } = described;
   const hasRows = keep === undefined ? last === undefined : keep === 'latest';

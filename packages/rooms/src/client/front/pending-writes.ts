@@ -20,6 +20,8 @@ export function pendingWrites(
   if (!stores.has(of)) {
     // To name a room does not join it.
     const { front } = ('room' in of ? of.room('any') : of) as FrontRoom;
+    if (!front)
+      throw new RangeError('`pendingWrites` needs a room or a client: is an `await` missing?');
     stores.set(of, new PendingStore(front, 'room' in of ? undefined : of.name));
   }
   return stores.get(of)!;

@@ -201,13 +201,13 @@ export class FrontRoom implements api.Room {
   #change(topic: AnyTopic, message: Changed, edit?: MaybePromise<Encoded>): Promise<api.RoomWrite> {
     const nowMs = edit ? this.front.clock.wallTimeMs() : 0;
     const target = this.front.publisher.withFinalId(message);
-    const both =
-      target instanceof Promise || edit instanceof Promise
-        ? Promise.all([target, edit])
-        : ([target, edit] as [Changed, Encoded | undefined]);
+    // The write reports its failure, unless the schema fails first.
+    if (target instanceof Promise) target.catch(() => {});
     return this.#write(
       topic,
-      whenKnown(both, ([event, content]) => encodeChange(event, nowMs, content)),
+      whenKnown(edit, (content) =>
+        whenKnown(target, (event) => encodeChange(event, nowMs, content)),
+      ),
     );
   }
 

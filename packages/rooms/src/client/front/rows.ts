@@ -1,4 +1,4 @@
-import type { MaybePromise } from '@odradek/client/maybe-promise';
+import { whenKnown, type MaybePromise } from '@odradek/client/maybe-promise';
 import { updatedRow } from '../../records/updates.ts';
 import type { Loading, RoomMessage, Rows, RowsSnapshot } from '../api.ts';
 import type { CopyUpdate, Want } from '../link.ts';
@@ -45,19 +45,20 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
 
   run(layer: Layer, below: Below): MaybePromise<Records> {
     const { key, removed } = layer.write;
-    let row: CopiedRecord | undefined = this.pendingRecord(layer.write);
+    let row = this.pendingRecord(layer.write);
     if (key === null) {
       this.#predictor ??= this.topic.predictorFor?.(this.room);
       return this.#predictor?.run(layer, row, below) ?? new Map();
     }
-    if (removed)
-      try {
-        row = { ...row, ...updatedRow(this.topic, below.get(key), { ...row, removed }) };
-      } catch {
-        // The row is missing, or is not an object. The server will refuse the write.
-        row = below.get(key);
-      }
-    return new Map([[key, row?.value ? row : undefined]]);
+    // The server will refuse a write that gives no valid row, so later writes must not build on it.
+    const resultOf = (isValid: unknown): Records =>
+      new Map([[key, isValid ? (row.value ? row : undefined) : below.get(key)]]);
+    try {
+      if (removed) row = { ...row, ...updatedRow(this.topic, below.get(key), { ...row, removed }) };
+    } catch {
+      return resultOf(false);
+    }
+    return whenKnown<unknown, Records>(!row.value || this.decode(key, row), resultOf);
   }
 
   /** The row has not gone, so it stays as this page has last understood it. */

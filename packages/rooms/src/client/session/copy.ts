@@ -36,7 +36,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   readonly stored: StoredCopy;
   protected readonly name: CopyName;
   protected readonly key: string;
-  protected phase: Phase = 'reading';
+  phase: Phase = 'reading';
   protected position: Position | undefined;
   protected ownSequence = 0;
   /** Only rows have one. */
@@ -46,7 +46,6 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   protected failure: Failure | undefined;
   /** The views that need all their records again. */
   protected readonly stale = new WeakSet<Interest<K>>();
-  #liveAtMs = 0;
   #completeAtMs: number | undefined;
   /** The `completeAtMs` of what each view shows. */
   readonly #shownAtMs = new WeakMap<Interest<K>, number | undefined>();
@@ -59,6 +58,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.name = { kind: name.kind, room: name.room, topic: name.topic };
     this.key = copyKeyOf(name);
     this.stored = context.cache.use(this.key);
+    this.stored.onSaved = () => this.tell();
     void this.#open();
   }
 
@@ -74,11 +74,6 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   protected abstract last(): number | undefined;
   protected abstract caughtUp(live: MessageOf<FromServer, 'live'>): void;
   protected abstract viewOf(interest: Interest<K>): ViewState;
-
-  /** When the copy has caught up on this connection, by the monotonic clock. */
-  get liveAtMs(): number | undefined {
-    return this.phase === 'live' ? this.#liveAtMs : undefined;
-  }
 
   /** Whether an empty copy means an empty room. */
   protected get isKnown(): boolean {
@@ -224,7 +219,6 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     else if (answer.type === 'live') {
       const records = this.#commit(answer);
       this.phase = 'live';
-      this.#liveAtMs = clock.monotonicMs();
       this.#completeAtMs = clock.wallTimeMs();
       this.failure = undefined;
       this.failures = 0;
@@ -329,6 +323,8 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     let completeAtMs = this.#shownAtMs.get(interest);
     if (completeAtMs === undefined ? isFilled : !isLive && !isWithheld)
       this.#shownAtMs.set(interest, (completeAtMs = this.#completeAtMs));
+    // A copy that is kept for offline use is of no use in memory.
+    if (want.isHidden && !stored.isSaved) completeAtMs = undefined;
     const progress = this.#progress(isFirstLoad && isUnreachable);
     const state = { isReady, failure, count, fill, completeAtMs, progress } as const;
     if (isWithheld || want.isHidden) return interest.tell(state);

@@ -7,7 +7,17 @@ import { FrameReader, frameHead } from '../../wire/frames.ts';
 import { PROTOCOL_VERSION } from '../../wire/messages.ts';
 import type { AppIdentity } from '../../wire/messages.ts';
 import type { FencedStorage } from '../storage/fenced-storage.ts';
-import { APP, KEPT, KEPT_HEAD, KEPT_LANES, readApp, readHead } from '../storage/format.ts';
+import {
+  APP,
+  KEPT,
+  KEPT_HEAD,
+  KEPT_LANES,
+  WRITES,
+  readApp,
+  readHead,
+  writeHead,
+} from '../storage/format.ts';
+import type { StoredWrite } from '../storage/format.ts';
 import type { RoomStorage } from '../storage/storage.ts';
 import { Timer } from '../timer.ts';
 import type { Context } from './part.ts';
@@ -16,6 +26,12 @@ import type { ServerLinkOptions } from './server-link.ts';
 
 const ADDRESSES_MAX = 8;
 const ANSWER_MS = 10_000;
+
+const OTHER_APP = {
+  state: 'refused',
+  errorName: 'OtherApp',
+  reason: 'earlier writes may be for another app, and are not sent: use a `name` for each app',
+} as const;
 
 type Asking = Pick<ServerLinkOptions, 'clock' | 'dial'>;
 
@@ -45,7 +61,17 @@ export async function claimStorage(
       const app = await readApp(transaction);
       let { addresses } = app;
       if (addresses.includes(address)) return undefined;
-      if (isAlone && !app.id && !(await readHead(transaction))?.pending) {
+      const head = await readHead(transaction);
+      // Without a user no server has ever answered, as at a mistyped address. Then no write was sent, and the app decides.
+      if (isAlone && !app.id && (!head?.pending || (id && !head.user))) {
+        if (head?.pending) {
+          for (const write of (await transaction.list(WRITES)) as StoredWrite[])
+            transaction.put(WRITES, write.sequence, {
+              ...write,
+              outcome: write.outcome ?? OTHER_APP,
+            });
+          writeHead(transaction, { ...head, pending: 0, refused: head.refused + head.pending });
+        }
         // No server has named the app, so no other address could ever be confirmed.
         addresses = [];
         for (const table of [KEPT, KEPT_HEAD, KEPT_LANES]) transaction.clear(table);
@@ -106,12 +132,9 @@ export async function admitApp(
   const known = await storage.transact('read', readApp);
   const isOther = (known.id ?? id) !== id;
   if (isOther && seenAtMs - ageMs < known.seenAtMs!) {
-    const reason =
-      'another app answers at this address, and gets no earlier writes: use a `name` for each app';
-    const failure = { errorName: 'OtherApp', reason } as const;
-    for (const { room } of outbox.lanes.values()) report(failure, room);
+    for (const { room } of outbox.lanes.values()) report(OTHER_APP, room);
     for (const key of cache.spare) cache.drop(key);
-    await outbox.abandon({ state: 'refused', ...failure });
+    await outbox.abandon(OTHER_APP);
   }
   const noting = storage.transact('relaxed', async (transaction) => {
     const { addresses } = await readApp(transaction);

@@ -119,7 +119,7 @@ export class RoomTable {
       const lacking = this.#lacking(write);
       if (!this.#awaited.has(write.sequence)) isAgain = true;
       else if (lacking.length === 0) return true;
-      else for (const copy of lacking) if (copy?.liveAtMs !== undefined) late.add(copy);
+      else for (const copy of lacking) if (copy?.phase === 'live') late.add(copy);
       return false;
     });
     for (const copy of late) {
@@ -138,7 +138,7 @@ export class RoomTable {
         (copy ?? head) === undefined ||
         (outcome?.state === 'sent' && outcome.offset <= (head?.position?.offset ?? -1)) ||
         sequence <= (head?.ownSequence ?? 0) ||
-        (copy?.liveAtMs !== undefined && this.#askedFor.get(copy)?.has(sequence));
+        (copy?.phase === 'live' && this.#askedFor.get(copy)?.has(sequence));
       return isOver ? [] : [copy];
     });
   }

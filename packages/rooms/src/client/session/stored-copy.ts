@@ -56,6 +56,9 @@ export class StoredCopy {
   /** How many of those are to be pushed out. */
   excess = 0;
   steps: Step[] = [];
+  /** Whether the storage has a state that was complete. */
+  isSaved: boolean;
+  onSaved: (() => void) | undefined;
   readonly #storage: FencedStorage;
   readonly #key: string;
   readonly #table: string;
@@ -71,6 +74,7 @@ export class StoredCopy {
     this.#key = key;
     this.#table = recordsTableOf(key);
     this.#head = head;
+    this.isSaved = !!head?.completeAtMs;
     this.#bytes = head?.bytes ?? 0;
     this.hasOlder = head?.hasOlder ?? false;
     this.floor = head ? Number.MAX_SAFE_INTEGER : 0;
@@ -129,6 +133,7 @@ export class StoredCopy {
     this.floor = this.excess = this.#bytes = 0;
     this.#head = this.#drafted = undefined;
     this.#stored = new OrderedMap();
+    this.isSaved = false;
     this.changes = [];
     this.steps = [];
   }
@@ -150,6 +155,11 @@ export class StoredCopy {
       head = { ...head, draft: { ...size, load } };
       this.#planEdits([], head);
     }
+    if (head.completeAtMs && !this.isSaved)
+      this.steps.push(async () => {
+        this.isSaved = true;
+        this.onSaved?.();
+      });
     return (this.#head = head);
   }
 

@@ -21,7 +21,8 @@ export interface Layer {
 /** The records below a layer. */
 export interface Below {
   get(id: string): CopiedRecord | undefined;
-  all(): Map<string, CopiedRecord>;
+  /** All that may have a record. */
+  ids(): string[];
 }
 
 /** The layers that use an id, by sequence number. */
@@ -98,22 +99,14 @@ export class Overlay {
   begin(layer: Layer): Below {
     const { sequence } = layer.write;
     const read = (id: string | typeof ALL): void => {
+      if (layer.read.has(ALL)) return;
       layer.read.add(id);
       use(this.#readers, id, layer, true);
     };
     this.#forgetReads(layer);
     return {
       get: (id) => (read(id), this.get(id, sequence)),
-      all: () => {
-        read(ALL);
-        const records = new Map<string, CopiedRecord>();
-
-        for (const id of [...this.#table.ids(), ...this.touched.keys()]) {
-          const record = this.get(id, sequence);
-          if (record) records.set(id, record);
-        }
-        return records;
-      },
+      ids: () => (read(ALL), [...this.#table.ids(), ...this.touched.keys()]),
     };
   }
 

@@ -25,7 +25,10 @@ function effectOf([kind, one, other]: Uint8Array, below: Below): Records {
   if (kind === COPY)
     return get(one!) ? new Map([...set(other!, get(one!)), ...set(one!, 0)]) : new Map();
   if (kind === FOLLOW) return set(get(one!) % 4, get(get(other!) % 4));
-  return set(one!, [...below.all().values()].reduce((sum, row) => sum + numberIn(row), 0) % 5);
+  return set(
+    one!,
+    [...new Set(below.ids())].reduce((sum, key) => sum + numberIn(below.get(key)), 0) % 5,
+  );
 }
 
 class Room {
@@ -77,13 +80,15 @@ class Room {
     const rows = new Map(this.confirmed);
     for (const { body } of this.lane.scan({ after: this.ownSequence }))
       for (const [key, row] of effectOf(body!, belowOf(rows))) rows.set(key, row);
-    return Object.fromEntries([...belowOf(rows).all()].map(([key, row]) => [key, numberIn(row)]));
+    return Object.fromEntries(
+      [...rows].flatMap(([key, row]) => (row ? [[key, numberIn(row)]] : [])),
+    );
   }
 }
 
 const belowOf = (rows: Records): Below => ({
   get: (key) => rows.get(key),
-  all: () => new Map([...rows].flatMap(([key, row]) => (row ? [[key, row] as const] : []))),
+  ids: () => [...rows.keys()],
 });
 
 const shownIn = ({ messages }: Table<number>): Record<string, number> =>

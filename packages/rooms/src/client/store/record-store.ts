@@ -80,7 +80,7 @@ export class RecordStore<V> {
 
   #takeRecords(): void {
     const [overlay, arrived] = [this.#overlay, this.#arrived.splice(0)];
-    if (this.#isReplaced && this.#table.entries.size > 0) {
+    if (this.#isReplaced && this.#table.entries.size) {
       const kept = new Map(arrived);
       for (const id of this.#table.ids()) if (!kept.has(id)) arrived.push([id, undefined]);
     }
@@ -152,13 +152,7 @@ export class RecordStore<V> {
     const place = record ? kind.placeOf(record, before) : (before?.place ?? 0);
     const decoded =
       record && (record === before?.record ? before.message : kind.decode(id, record));
-    const shown = whenKnown(decoded, (message) =>
-      // A write that does not fit the topic will be refused.
-      !message && record && confirmed && confirmed !== record
-        ? kind.decode(id, confirmed)
-        : message,
-    );
-    return whenKnown(shown, (message) => ({ confirmed, record, message, isPending, place }));
+    return whenKnown(decoded, (message) => ({ confirmed, record, message, isPending, place }));
   }
 }
 
