@@ -142,7 +142,6 @@ export class Publisher {
     const writes = (all as StoredWrite[]).filter((it) => it.room === room && !it.outcome);
     // An empty storage has no writer yet.
     if (writes.length === 0) return [];
-    writes.sort((one, other) => one.sequence - other.sequence);
     return (await Promise.all(this.#announce(writer, writes))).map((it, at) => [writes[at]!, it]);
   }
 

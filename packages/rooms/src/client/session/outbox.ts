@@ -48,8 +48,7 @@ const CANCELLED_MAX = 100;
 const isWithdrawn = ({ isCancelled, outcome }: StoredWrite): boolean | undefined =>
   isCancelled && outcome!.state === 'refused';
 
-export const bySequence = (one: StoredWrite, other: StoredWrite): number =>
-  one.sequence - other.sequence;
+const bySequence = (one: StoredWrite, other: StoredWrite): number => one.sequence - other.sequence;
 
 export class Outbox {
   readonly writer: string;

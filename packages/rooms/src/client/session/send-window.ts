@@ -1,6 +1,6 @@
 import type { PageLimits } from '../../wire/messages.ts';
 import type { StoredWrite } from '../storage/format.ts';
-import { bySequence } from './outbox.ts';
+import { OrderedMap } from '../store/ordered-map.ts';
 
 interface Load {
   writes: number;
@@ -9,9 +9,8 @@ interface Load {
 
 interface RoomQueue extends Load {
   readonly room: string;
-  /** The unsent writes are `first` backwards, and then `later`. So taking one costs the same however many wait. */
-  first: StoredWrite[];
-  readonly later: StoredWrite[];
+  /** By sequence number. */
+  readonly unsent: OrderedMap<number, StoredWrite>;
 }
 
 const ROOM_SHARE = 1 / 8;
@@ -39,26 +38,15 @@ export class SendWindow {
 
   add(write: StoredWrite): void {
     const { room } = write;
-    const queue = this.#queues.get(room) ?? { room, first: [], later: [], writes: 0, bytes: 0 };
+    const queue = this.#queues.get(room) ?? { room, unsent: new OrderedMap(), writes: 0, bytes: 0 };
     this.#queues.set(room, queue);
-    queue.later.push(write);
+    queue.unsent.set(write.sequence, write);
     this.#turns.add(queue);
   }
 
   /** For a write that has not been sent. */
   remove({ room, sequence }: StoredWrite): void {
-    const queue = this.#queues.get(room);
-    for (const unsent of queue ? [queue.first, queue.later] : []) {
-      const at = unsent.findIndex((it) => it.sequence === sequence);
-      if (at >= 0) unsent.splice(at, 1);
-    }
-  }
-
-  /** For writes that were added behind later ones. */
-  sort(room: string): void {
-    const queue = this.#queues.get(room);
-    if (queue !== undefined)
-      queue.first = queue.first.concat(queue.later.splice(0)).sort(bySequence).reverse();
+    this.#queues.get(room)?.unsent.set(sequence, undefined);
   }
 
   /** The room may be able to send again. */
@@ -70,8 +58,7 @@ export class SendWindow {
   /** The result counts as unanswered. */
   next(): StoredWrite | undefined {
     for (const queue of this.#turns) {
-      if (queue.first.length === 0) queue.first = queue.later.splice(0).reverse();
-      const write = queue.first.at(-1);
+      const [write] = queue.unsent.scan({}, 1);
       const maySend =
         write !== undefined &&
         this.#fits(queue, write, ROOM_SHARE) &&
@@ -80,7 +67,7 @@ export class SendWindow {
       if (maySend && !this.#fits(this.#load, write, 1)) return undefined;
       this.#turns.delete(queue);
       if (!maySend) continue;
-      queue.first.pop();
+      queue.unsent.set(write.sequence, undefined);
       this.#turns.add(queue);
       this.#unanswered.set(write.sequence, write);
       this.#count(queue, write, 1);
@@ -95,7 +82,7 @@ export class SendWindow {
     this.#unanswered.delete(sequence);
     const queue = this.#queues.get(write.room)!;
     this.#count(queue, write, -1);
-    if (queue.first.length + queue.later.length > 0) this.#turns.add(queue);
+    if (queue.unsent.size > 0) this.#turns.add(queue);
     else if (queue.writes === 0) this.#queues.delete(queue.room);
   }
 

@@ -78,9 +78,7 @@ export class Sender {
 
   /** Takes lost writes of one room, which is being verified and so sends nothing. */
   revived(writes: readonly StoredWrite[]): void {
-    if (this.#window === undefined) return;
-    this.#enqueue(writes);
-    this.#window.sort(writes[0]!.room);
+    if (this.#window !== undefined) this.#enqueue(writes);
   }
 
   /** The room may be able to send again. */

@@ -26,7 +26,6 @@ export class FencedStorage {
       const lanes = (await transaction.list(KEPT_LANES)) as KeptLane[];
       const head = { ...before, epoch: before.epoch + 1 };
       writeHead(transaction, head);
-      writes.sort((one, other) => one.sequence - other.sequence);
       return { storage: new FencedStorage(storage, head), head, writes, copies, lanes };
     });
   }

@@ -43,7 +43,7 @@ export class KeptWrites {
   async list(transaction: StorageTransaction, lane: KeptLane): Promise<KeptWrite[]> {
     return ((await transaction.list(KEPT)) as KeptWrite[])
       .filter(({ room, topic }) => room === lane.room && topic === lane.topic)
-      .sort((one, other) => other.place - one.place);
+      .reverse();
   }
 
   /** Also removes the oldest writes, as far as they have expired or their space is needed. */
