@@ -5,6 +5,7 @@ import { topicCollection } from '@odradek/state/tanstack-db';
 import type { RefusedChange, RoomCollectionOptions } from '@odradek/state/tanstack-db';
 import type { RoomClient } from '@odradek/rooms/client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { z } from 'zod';
 import { startBroker, type EmbeddedBroker } from '../../packages/node/src/entries/broker.ts';
 import { defineApp, mutation, refuse, topic } from '../../packages/rooms/src/entry.ts';
 import { quietLogger } from '../support/broker-logs.ts';
@@ -121,6 +122,20 @@ describe('a collection of a room', () => {
     releaseDeletion();
     await until(() => !yours.has('1') && !mine.utils.isUnsent('1'));
     expect(elsewhere.size).toBe(0);
+  });
+
+  it('keeps a row whose pending update does not fit the schema', async () => {
+    const value = z.object({ id: z.string(), text: z.string(), done: z.boolean().optional() });
+    await broker.room('unfit').publish(tasks, { key: '1', value: { id: '1', text: 'one' } });
+    const mine = await readyIn(ann, 'unfit', {
+      topic: topic('tasks', { keep: 'latest', value }) as never,
+    });
+    const release = hold('unfit');
+    await ann.room('unfit').update(tasks, '1', { text: undefined });
+    await ann.room('unfit').update(tasks, '1', { done: true });
+    expect(mine.get('1')).toMatchObject({ text: 'one', done: true });
+    await mine.cleanup();
+    release();
   });
 
   it.each([

@@ -1,7 +1,9 @@
 /** Logs what only the tab with the session sees: the connection and the storage. */
 import type { Connection } from '@odradek/ports';
 import { messageOf } from '@odradek/ports/errors';
+import { FRAME_LIMITS } from '../client/session/server-link.ts';
 import type { SessionOptions } from '../client/session/session.ts';
+import { DRAFT } from '../client/session/stored-copy.ts';
 import { COPIES } from '../client/storage/format.ts';
 import type { RoomStorage } from '../client/storage/storage.ts';
 import { FrameReader } from '../wire/frames.ts';
@@ -13,7 +15,6 @@ export interface Log {
   frame(words: string, fields: () => object): void;
 }
 
-const FRAME_LIMITS = { messageBytes: 64 * 2 ** 20, bodyBytes: 64 * 2 ** 20 };
 const REQUESTS_MAX = 1000;
 const RESETS = {
   deleted: 'the room was deleted',
@@ -47,7 +48,7 @@ const loggedStorage = (storage: RoomStorage, log: Log): RoomStorage => ({
           put: (...given) => it.put(...given),
           clear: (table) => it.clear(table),
           delete(table, key) {
-            if (table === COPIES) dropped.push(key);
+            if (table === COPIES && !String(key).startsWith(DRAFT)) dropped.push(key);
             it.delete(table, key);
           },
         }),

@@ -32,7 +32,10 @@ export type Decoded = { readonly bytes: Uint8Array } & (
 export class RoomTopic {
   readonly room: Room;
   /** Writes bytes as they are, and reads them together with their value. */
-  readonly raw: Topic<string, Uint8Array | null, string, Decoded | null> & { isRaw: true };
+  readonly raw: Topic<string, Uint8Array | null, string, Decoded | null> & {
+    isRaw: true;
+    isUnfit(value: Decoded): boolean;
+  };
   readonly #topic: Topic<string, unknown>;
   readonly #events: RoomTopicEvents;
   #wasReady = false;
@@ -55,7 +58,7 @@ export class RoomTopic {
     this.#events = events;
     const encode = (bytes: Uint8Array | null): Uint8Array => bytes!;
     const value = { ...topic.value, encode, decode: (bytes: Uint8Array) => this.decode(bytes) };
-    this.raw = { ...topic, value, tombstones: true, isRaw: true };
+    this.raw = { ...topic, value, tombstones: true, isRaw: true, isUnfit: (it) => 'error' in it };
   }
 
   /** Returns a promise only if the schema does, so that a write shows within its call. */

@@ -20,6 +20,8 @@ import type { RoomContext } from './lazy-store.ts';
 export interface AnyTopic extends Topic<string, unknown, unknown, unknown> {
   /** Set by collections and views, which encode values themselves. Each field of an `update` is then JSON text. */
   readonly isRaw?: boolean;
+  /** Set by them, too. Their codec returns its failures. */
+  isUnfit?(value: unknown): boolean;
   /** Set by `mutation`. */
   readonly mutations?: ReadonlyMap<string, unknown>;
   readonly predictorFor?: (room: RoomContext) => Predictor;

@@ -58,7 +58,10 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     } catch {
       return resultOf(false);
     }
-    return whenKnown<unknown, Records>(!row.value || this.decode(key, row), resultOf);
+    if (!row.value) return resultOf(true);
+    return whenKnown(this.decode(key, row), (it) =>
+      resultOf(it && !this.topic.isUnfit?.(it.value)),
+    );
   }
 
   /** The row has not gone, so it stays as this page has last understood it. */
