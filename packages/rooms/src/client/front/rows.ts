@@ -98,7 +98,7 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
   }
 
   protected compose(): RowsSnapshot<V> {
-    return { ...this.shown.loading, rows: this.content(rowMapOf) };
+    return { rows: this.content(rowMapOf), ...this.shown.loading };
   }
 
   protected clear(): void {

@@ -56,7 +56,7 @@ export class TimelineStore<V> extends EventView<V, TimelineSnapshot<V>> implemen
 
   protected compose(): TimelineSnapshot<V> {
     const messages = this.content((table) => table.messages.scan());
-    return { ...this.shown.loading, hasOlder: this.#showsOlder, messages };
+    return { hasOlder: this.#showsOlder, messages, ...this.shown.loading };
   }
 
   protected want(): Want<'events'> {

@@ -83,7 +83,7 @@ export class Cache {
   save(latest: Omit<CopyHead, 'bytes'>): void {
     const key = copyKeyOf(latest);
     if (this.#inMemory.has(key)) return;
-    const head = { ...latest, bytes: this.heads.get(key)?.bytes ?? 0 };
+    const head = { bytes: this.heads.get(key)?.bytes ?? 0, ...latest };
     this.#list(key, head);
     this.#unsaved.set(key, head);
     this.#saving.request();

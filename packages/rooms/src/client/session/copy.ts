@@ -125,8 +125,9 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   protected save(): void {
     const { position, ownSequence, digest, context } = this;
     const [completeAtMs, usedAtMs] = [this.#completeAtMs, context.clock.wallTimeMs()];
+    // V8 is slow to add fields behind a spread, and this runs for each record.
     if (this.phase !== 'reading' && (this.isKnown || this.stored.draft))
-      context.cache.save({ ...this.name, position, ownSequence, digest, completeAtMs, usedAtMs });
+      context.cache.save({ position, ownSequence, digest, completeAtMs, usedAtMs, ...this.name });
   }
 
   protected tell(records: readonly CopiedRecord[] = []): void {
@@ -332,6 +333,6 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     want.seed = undefined;
     const content = isStale ? first() : { records, hasOlder: false };
     const marks = { lastOffset, writer: outbox.writer, ownSequence, deletedAt };
-    interest.tell({ ...state, change: { isFirst: isStale, ...content, ...marks } });
+    interest.tell({ change: { isFirst: isStale, ...content, ...marks }, ...state });
   }
 }
