@@ -281,3 +281,22 @@ describe('the store of pending writes', () => {
     expect(writes()).toEqual([]);
   });
 });
+
+it('a backlog passes the rate in groups, no later than one by one, and says that it waits', async () => {
+  const world = await startBoard(
+    boardApp([take], { limits: { connection: { recordsPerSecond: 20 } } }),
+  );
+  const page = new ClientPage(world, 'ann');
+  const front = page.front();
+  await page.lead();
+  const writes = watched(pendingWrites(front));
+  for (const value of numbers(300)) void front.room(name).publish(notes, { value });
+  await world.until(() => writes()[0]?.waitsFor === 'server');
+  await world.result(front.flush());
+  const stored = await world.result(
+    world.servers[0]!.server!.room(name).read(notes, { last: 300 }),
+  );
+  const pausesMs = stored.slice(1).map((it, at) => it.timestampMs - stored[at]!.timestampMs);
+  expect(pausesMs.slice(200).filter((ms) => ms > 20).length).toBeLessThan(15);
+  expect(pausesMs.reduce((sum, ms) => sum + ms)).toBeCloseTo(5000, -3);
+});

@@ -114,7 +114,8 @@ class PendingStore extends LazyStore<readonly WaitingWrite[]> {
     if (connection !== 'online')
       return { waitsFor: 'connection', reason: lastError ?? 'the client is connecting' };
     const delay = mirror.delays.find((it) => it.room === room);
-    if (!delay || sequence < delay.sequence!) return SENDING;
+    // For its rate the server names the last write that it holds back, and otherwise the first.
+    if (!delay || (sequence < delay.sequence! && delay.errorName !== 'RateLimited')) return SENDING;
     const waitsFor = sequence > delay.sequence! ? 'earlier write' : 'server';
     return { waitsFor, reason: `${delay.reason} (${delay.errorName})` };
   }

@@ -29,6 +29,8 @@ import {
 /** What a header, or the name of a removed field, needs in memory besides its text. */
 const NAME_BYTES = 160;
 const DESCRIBED_WRITES_MAX = 10;
+/** A backlog passes the rate in groups, each saved up for at most this long. One by one, each costs its page several transactions. */
+const GROUP_MS_MAX = 500;
 
 const REASONS: Readonly<Record<DelayName, string>> = {
   RateLimited: 'you write more records a second than the app allows: they are written more slowly',
@@ -297,7 +299,9 @@ export class PageWrites implements WriteOwner {
   #admitAfter(waitMs: number, waiting: Unanswered[]): void {
     this.delayed(waiting.at(-1)!.write.sequence, 'RateLimited');
     this.#overRate = waiting;
-    this.#timer = this.page.services.clock.setTimeout(() => this.#admit(waiting), waitMs);
+    const { allowance, services } = this.page;
+    const groupMs = Math.min(GROUP_MS_MAX, allowance.waitMs('recordsPerSecond', waiting.length));
+    this.#timer = services.clock.setTimeout(() => this.#admit(waiting), Math.max(waitMs, groupMs));
   }
 
   #release({ write, admission, bytes, heldBytes }: Unanswered): void {
