@@ -58,18 +58,19 @@ export function useMoves(columns: Columns): {
       const list = columns.getSnapshot()[status];
       const neighbor = columns.get(beside ?? '') ?? list.at(side === 'above' ? 0 : -1);
       const index = neighbor ? indexIn(list, neighbor) + Number(side === 'below') : 0;
-      await board.mutate(changeIssue, {
-        id,
-        change: { type: 'move', status, rank: columns.rankAt(status, index) },
+      const rank = columns.rankAt(status, index);
+      // The card moves before the call is stored, and the focus has to follow before the next key.
+      const stop = columns.subscribe(() => {
+        const moved = columns.get(id);
+        if (moved?.issue.status !== status || moved.issue.rank !== rank) return;
+        const position = indexIn(columns.getSnapshot()[status], moved) + 1;
+        // In another column the card is a new element, which must exist before it gets the focus.
+        flushSync(() =>
+          announce(`Moved ${moved.issue.title} to ${STATUS_LABELS[status]}, position ${position}`),
+        );
+        focus(linksIn(status)[rowOf(id, status)]);
       });
-      const moved = columns.get(id);
-      if (moved === undefined) return;
-      const position = indexIn(columns.getSnapshot()[status], moved) + 1;
-      // In another column the card is a new element, which must exist before it gets the focus.
-      flushSync(() =>
-        announce(`Moved ${moved.issue.title} to ${STATUS_LABELS[status]}, position ${position}`),
-      );
-      focus(linksIn(status)[rowOf(id, status)]);
+      await board.mutate(changeIssue, { id, change: { type: 'move', status, rank } }).finally(stop);
     },
     [board, columns],
   );
