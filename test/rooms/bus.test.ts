@@ -19,6 +19,14 @@ const code = `
   if (location.hash.includes('deaf'))
     for (const type of ['freeze', 'resume'])
       addEventListener(type, (event) => event.stopImmediatePropagation(), { capture: true });
+    const { transaction } = IDBDatabase.prototype;
+  globalThis.openTransactions = 0;
+  IDBDatabase.prototype.transaction = function (...values) {
+    const begun = transaction.apply(this, values);
+    openTransactions++;
+    for (const end of ['complete', 'abort']) begun.addEventListener(end, () => openTransactions--);
+    return begun;
+  };
   const network = new BusNetwork();
   const errors = [];
   const failure = (work) => work().then(() => {}, ({ name, errorName, message }) => errorName ?? name + ': ' + message);
@@ -220,8 +228,18 @@ it.each(['told', 'deaf'])(
     await until(async () => (await stored(first))!.includes('"author":"ann"'));
     await second.bringToFront();
     const devtools = await browser.tabs.newCDPSession(first);
-    await devtools.send('Page.setWebLifecycleState', { state: 'frozen' });
-    await publish(second, 'b');
+    // A tab that is frozen unawares within a transaction locks the database for all.
+    await until(async () => {
+      await devtools.send('Page.setWebLifecycleState', { state: 'frozen' });
+      const { result } = await devtools.send('Runtime.evaluate', {
+        expression: 'openTransactions',
+      });
+      if (how === 'told' || result.value === 0) return true;
+      await devtools.send('Page.setWebLifecycleState', { state: 'active' });
+      return false;
+    });
+    expect(await publish(second, 'b')).toBeUndefined();
+
     await shows(second, 'a,b');
     await devtools.send('Page.setWebLifecycleState', { state: 'active' });
     await publish(first, 'c');
