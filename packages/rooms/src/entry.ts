@@ -46,6 +46,19 @@ export type {
   RowTransaction,
 } from './mutations/api.ts';
 export { mutation } from './mutations/mutation.ts';
+export type {
+  Condition,
+  FieldOf,
+  Filter,
+  Indexes,
+  IndexValue,
+  Queryable,
+  QueryOptions,
+  Table,
+  TableOptions,
+  Where,
+} from './queries/api.ts';
+export { table } from './queries/table.ts';
 export type { Preloaded } from './preload/format.ts';
 export { preloadedRows, preloadedTimeline } from './preload/stores.ts';
 export { keyOfRoom, partitionOfRoom, roomOfKey } from './records/kafka-programs.ts';

@@ -88,6 +88,8 @@ export interface TopicOptions<
    * row. So two people can change different fields of one row. It needs `keep: 'latest'` and JSON objects as values.
    */
   readonly merge?: 'fields' | undefined;
+  /** For the queries of rooms: by name, the fields by which an index orders the rows. */
+  readonly indexes?: Readonly<Record<string, readonly string[]>>;
 }
 
 /** The options of `topic` when you pass type arguments instead of formats, as in `topic<string, Note>('notes')`. */
@@ -103,6 +105,8 @@ export interface TypedTopicOptions extends TopicSettings, Versions {
    * row. So two people can change different fields of one row. It needs `keep: 'latest'` and JSON objects as values.
    */
   readonly merge?: 'fields' | undefined;
+  /** For the queries of rooms: by name, the fields by which an index orders the rows. */
+  readonly indexes?: Readonly<Record<string, readonly string[]>>;
 }
 
 /** Converts keys or values between bytes and the types of the program. */
@@ -125,6 +129,7 @@ export interface Topic<KIn = unknown, VIn = unknown, KOut = KIn, VOut = VIn>
   readonly value: Codec<VIn, VOut>;
   readonly tombstones: boolean;
   readonly merge?: 'fields' | undefined;
+  readonly indexes?: Readonly<Record<string, readonly string[]>>;
   /** Whether the rows of a room are sets of uniquely named fields: `update` creates a missing row, and deletes an empty one. */
   readonly hasSets?: boolean;
   /** Says why no user may leave a room's row with this value, whatever the app's rules allow. */
@@ -217,6 +222,7 @@ export function topic(
     keep,
     partitions,
     ...(merge && { merge }),
+    ...(options.indexes && { indexes: options.indexes }),
     ...((version ?? migrate) && { version, migrate }),
   };
 }

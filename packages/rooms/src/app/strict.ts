@@ -4,6 +4,7 @@
  */
 import type { Format, ReceivedAs, SentAs, Topic, Versions } from '@odradek/client';
 import { topic as anyTopic } from '@odradek/client/topic';
+import type { Indexes } from '../queries/api.ts';
 import { defineApp as anyApp } from './define-app.ts';
 import type { AnyTopic, App, AppOptions, User } from './rules.ts';
 
@@ -21,6 +22,19 @@ export type {
 export { keepOffline } from '../client/front/keep-offline.ts';
 export { svelteStore } from '../client/svelte-store.ts';
 export { mutation } from '../mutations/mutation.ts';
+export type {
+  Condition,
+  FieldOf,
+  Filter,
+  Indexes,
+  IndexValue,
+  Queryable,
+  QueryOptions,
+  Table,
+  TableOptions,
+  Where,
+} from '../queries/api.ts';
+export { table } from '../queries/table.ts';
 export type { Preloaded } from '../preload/format.ts';
 export { pendingWrites } from '../client/front/pending-writes.ts';
 export { preloadedRows, preloadedTimeline } from '../preload/stores.ts';
@@ -82,7 +96,13 @@ export interface EventsTopic<In, Out = In> extends Topic<string, In, string, Out
 }
 
 /** A topic that keeps the latest value of each key. Null deletes a row. */
-export interface RowsTopic<In, Out = In> extends Topic<string, In | null, string, Out | null> {
+export interface RowsTopic<In, Out = In, I extends Indexes = Indexes> extends Topic<
+  string,
+  In | null,
+  string,
+  Out | null
+> {
+  readonly indexes?: I;
   /** Exists only in the type. */
   readonly holds?: 'rows';
 }
@@ -107,17 +127,20 @@ export interface RowsOptions extends Omit<EventsOptions, 'keep'> {
  *
  * @throws RangeError when `keep`, `partitions` or `version` is invalid
  */
-export function topic<const V extends Format>(
+export function topic<const V extends Format, const I extends Indexes<SentAs<V>> = {}>(
   name: string,
-  options: RowsOptions & { readonly value: V },
-): RowsTopic<SentAs<V>, ReceivedAs<V>>;
+  options: RowsOptions & { readonly value: V; readonly indexes?: I },
+): RowsTopic<SentAs<V>, ReceivedAs<V>, I>;
 /** Describes a topic of events. */
 export function topic<const V extends Format>(
   name: string,
   options: EventsOptions & { readonly value: V },
 ): EventsTopic<SentAs<V>, ReceivedAs<V>>;
 /** Describes a topic of rows in JSON by their type. Nothing checks the values at run time. */
-export function topic<V = unknown>(name: string, options: RowsOptions): RowsTopic<V>;
+export function topic<V = unknown>(
+  name: string,
+  options: RowsOptions & { readonly indexes?: Indexes<V> },
+): RowsTopic<V>;
 /** Describes a topic of events in JSON by their type. Nothing checks the values at run time. */
 export function topic<V = unknown>(name: string, options?: EventsOptions): EventsTopic<V>;
 export function topic(name: string, options?: object): AnyTopic {

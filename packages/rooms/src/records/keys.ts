@@ -34,6 +34,8 @@ export const RESULT_HEADER = 'odradek.result';
 export const SOURCE_HEADER = 'odradek.source';
 /** A checksum of the id of the database from whose table a bridge has written the row. */
 export const TABLE_HEADER = 'odradek.table';
+/** In a row of which a view shows only some fields: a checksum of the value as it is shown. It never reaches the log. */
+export const VIEW_HEADER = 'odradek.view';
 
 /**
  * - deleted: all earlier records of the room are deleted.

@@ -1,4 +1,4 @@
-import { EMPTY_DIGEST, toggleRow } from '../../records/digest.ts';
+import { EMPTY_DIGEST, digestTimeOf, toggleRow } from '../../records/digest.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import type { CopiedRecord } from '../storage/format.ts';
 import { Copy } from './copy.ts';
@@ -11,7 +11,7 @@ import type { Load, Records, StoredCopy } from './stored-copy.ts';
 const REFETCHES_MAX = 2;
 
 const toggled = (digest: number, row: CopiedRecord | undefined): number =>
-  row ? toggleRow(digest, row.offset, row.timestampMs) : digest;
+  row ? toggleRow(digest, row.offset, digestTimeOf(row)) : digest;
 
 const byOffset = (one: CopiedRecord, other: CopiedRecord): number => one.offset - other.offset;
 

@@ -1,6 +1,7 @@
 import { versionOf } from '@odradek/client/versions';
 import { editOf } from '../../records/changes.ts';
 import type { RoomRecord } from '../../records/room-record.ts';
+import { digestTimeOf } from '../../records/digest.ts';
 
 type Bytes = Uint8Array | null | undefined;
 
@@ -17,6 +18,6 @@ export const isSameRow = (one: RoomRecord | undefined, other: RoomRecord | undef
 export const isSameRecord = (one: RoomRecord | undefined, other: RoomRecord | undefined): boolean =>
   one && other && one.offset >= 0
     ? one.offset === other.offset &&
-      one.timestampMs === other.timestampMs &&
+      digestTimeOf(one) === digestTimeOf(other) &&
       editOf(one) === editOf(other)
     : one === other;

@@ -1,0 +1,62 @@
+/**
+ * An index key is a text that sorts, by `<`, as a row does in an index: one part for each field, and one for the row's
+ * key. Pages and servers agree on it, and both store it. Each part begins with a digit for its type.
+ */
+import { serdes } from '@odradek/client/serdes';
+import { lifted } from '@odradek/client/versions';
+import type { Valued, Versioned } from '@odradek/client/versions';
+import { hashOfText } from '../records/digest.ts';
+
+/** Behind some parts, it is above all index keys that begin with them. */
+export const ABOVE = '~';
+
+/** Of a longer text only the beginning has an order. Two hashes stand for the rest. */
+const TEXT_LENGTH_MAX = 256;
+
+const bits = /*@__PURE__*/ new DataView(/*@__PURE__*/ new ArrayBuffer(8));
+
+/** A space ends it, so a space and all that is lower follow a `!`. */
+export const partOfKey = (text: string): string =>
+  `3${text.replace(/[^"-\uffff]/g, (unit) => `!${String.fromCharCode(unit.charCodeAt(0) + 35)}`)} `;
+
+/** Undefined for a value without an order. */
+export function partOf(value: unknown): string | undefined {
+  if (value === null) return '0';
+  if (typeof value === 'boolean') return `1${+value}`;
+  if (typeof value === 'string')
+    return partOfKey(
+      value.length > TEXT_LENGTH_MAX
+        ? `${value.slice(0, TEXT_LENGTH_MAX)}${hashOfText(value)}-${hashOfText(value, 1)}`
+        : value,
+    );
+  if (typeof value !== 'number' || Number.isNaN(value)) return undefined;
+  bits.setFloat64(0, value + 0);
+  const wordAt = (at: number, flipped: number): string =>
+    ((bits.getInt32(at) ^ (value < 0 ? -1 : flipped)) >>> 0).toString(16).padStart(8, '0');
+  return `2${wordAt(0, 1 << 31)}${wordAt(4, 0)}`.replace(/0*$/, ' ');
+}
+
+/** `key` is the one within the table. Undefined if the row is not in the index. Without fields, every row is. */
+export function indexKeyOf(
+  fields: readonly string[],
+  key: string,
+  json: unknown,
+): string | undefined {
+  let parts = '';
+  for (const field of fields) {
+    const part = partOf((json as Record<string, unknown> | undefined)?.[field]);
+    if (part === undefined) return undefined;
+    parts += part;
+  }
+  return parts + partOfKey(key);
+}
+
+/** What indexes see of a row: its stored JSON in the table's version. Undefined if it cannot be read so. */
+export function jsonOf(table: Versioned, row: Valued): object | undefined {
+  try {
+    const json = serdes.json.deserialize(lifted(table, row).value!);
+    return json && typeof json === 'object' ? json : undefined;
+  } catch {
+    return undefined;
+  }
+}

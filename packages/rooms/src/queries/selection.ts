@@ -1,0 +1,116 @@
+/** A query in the form that stores and the wire use: ranges of index keys. */
+import type { Indexes, QueryOptions } from './api.ts';
+import { ABOVE, partOf, partOfKey } from './index-key.ts';
+import { splitName } from './tables.ts';
+
+export const QUERY_ROWS_MAX = 10_000;
+export const RANGES_MAX = 100;
+
+/** `from` is included, and `to` is not. */
+export type IndexRange = readonly [from: string, to: string];
+
+export interface Selection {
+  readonly table: string;
+  /** They identify the index, whatever its name is in this version of the app. Without any, rows lie by key. */
+  readonly fields: readonly string[];
+  /** Ascending and apart, and none is empty. There may be none. */
+  readonly ranges: readonly IndexRange[];
+  readonly isDescending: boolean;
+  /** 0 asks for the number of the rows, and Infinity for all of them. */
+  readonly limit: number;
+}
+
+export interface Indexed {
+  readonly name: string;
+  readonly keep?: unknown;
+  readonly indexes?: Indexes | undefined;
+}
+
+export const wholeTable = (table: string): Selection => ({
+  table,
+  fields: [],
+  ranges: [['', ABOVE]],
+  isDescending: false,
+  limit: Infinity,
+});
+
+export const isWithin = (ranges: readonly IndexRange[], indexKey: string | undefined): boolean =>
+  indexKey !== undefined && ranges.some(([from, to]) => from <= indexKey && indexKey < to);
+
+/**
+ * `usualLimit` applies if the options have none. With 0 it is a count, which ignores their order and limit.
+ *
+ * @throws RangeError when the options do not fit the topic
+ */
+export function selectionOf(of: Indexed, options: QueryOptions = {}, usualLimit = 0): Selection {
+  const check = (isRight: unknown, problem: string): void => {
+    if (!isRight) throw new RangeError(`a query of ${of?.name ?? of}: ${problem}`);
+  };
+  const { index, key, where = {}, order = 'asc', limit, ...unknown } = options;
+  check(of?.keep === 'latest', "it needs a table, or a topic with keep: 'latest'");
+  check(!Object.keys(unknown).length, 'its options are index, where, key, order and limit');
+  check(order === 'asc' || order === 'desc', "`order` must be 'asc' or 'desc'");
+  check(
+    limit === undefined || (Number.isInteger(limit) && limit > 0 && limit <= QUERY_ROWS_MAX),
+    `\`limit\` must be from 1 to ${QUERY_ROWS_MAX}`,
+  );
+  const isByKey = index === undefined;
+  const fields = isByKey ? [] : of.indexes?.[index];
+  check(Array.isArray(fields), `there is no index ${index}`);
+  check(!((isByKey ? 'where' : 'key') in options), 'use `index` with `where`, or `key` alone');
+  check(typeof where === 'object', '`where` must be an object');
+
+  const conditions: Record<string, unknown> = 'key' in options ? { key } : where;
+  const names = isByKey ? ['key'] : fields!;
+  let ranges: IndexRange[] = [['', ABOVE]];
+  let prefix: string | undefined = '';
+  for (const name of Object.keys(conditions).map((_, at) => names[at]!)) {
+    check(
+      name in conditions && prefix !== undefined,
+      `\`where\` needs equal values for the first of ${names.join(', ')}, then at most one range or list`,
+    );
+    const start = prefix!;
+    const equal = (value: unknown): IndexRange => {
+      const part = isByKey
+        ? typeof value === 'string' && partOfKey(value)
+        : partOf(value instanceof Date ? (value.toJSON() ?? NaN) : value);
+      check(part, `${name} cannot be compared with the ${typeof value} ${String(value)}`);
+      return [start + part, start + part + ABOVE];
+    };
+    const condition = conditions[name];
+    const isEqual = !condition || typeof condition !== 'object' || condition instanceof Date;
+    const found = isEqual ? [equal(condition)] : rangesOf(condition, start, equal);
+    check(found, `${name} takes gt, gte, lt and lte, or \`in\` with at most ${RANGES_MAX} values`);
+    ranges = found!;
+    prefix = isEqual ? ranges[0]![0] : undefined;
+  }
+  return {
+    table: splitName(of.name)[1],
+    fields: fields!,
+    ranges,
+    isDescending: usualLimit > 0 && order === 'desc',
+    limit: usualLimit && (limit ?? usualLimit),
+  };
+}
+
+/** Undefined if the condition is invalid. */
+function rangesOf(
+  condition: object,
+  start: string,
+  equal: (value: unknown) => IndexRange,
+): IndexRange[] | undefined {
+  const bounds: [string, unknown][] = Object.entries(condition);
+  const [froms, tos] = [[start], [start + ABOVE]];
+  for (const [bound, value] of bounds) {
+    if (bound === 'in' && bounds.length === 1 && Array.isArray(value) && value.length <= RANGES_MAX)
+      return [...new Map(value.map(equal))].sort(([one], [other]) => (one < other ? -1 : 1));
+    if (!/^[gl]te?$/.test(bound)) return undefined;
+    if (value === undefined) continue;
+    const [at, behind] = equal(value);
+    const type = +at[start.length]!;
+    froms.push(bound === 'gt' ? behind : bound === 'gte' ? at : start + type);
+    tos.push(bound === 'lt' ? at : bound === 'lte' ? behind : start + (type + 1));
+  }
+  const [from, to] = [froms.sort().at(-1)!, tos.sort()[0]!];
+  return Array.isArray(condition) ? undefined : from < to ? [[from, to]] : [];
+}

@@ -1,0 +1,30 @@
+import type { Format, ReceivedAs, SentAs } from '@odradek/client';
+import { topic as describe } from '@odradek/client/topic';
+import type { Indexes, Table, TableOptions } from './api.ts';
+import { TABLE_NAME, joinName } from './tables.ts';
+
+/**
+ * Describes a further kind of rows in a topic, with its own schema, version, indexes and rules. One mutation can change
+ * all tables of a topic. List it in the app's `topics`, and use it wherever a room takes a topic of rows.
+ *
+ * @throws RangeError when the name or an option is invalid
+ */
+export function table<const V extends Format, const I extends Indexes<SentAs<V>> = {}>(
+  topic: Table['topic'],
+  name: string,
+  options: TableOptions<I> & { readonly value: V },
+): Table<SentAs<V>, ReceivedAs<V>, I>;
+/** Describes a table by the type of its rows. Nothing checks the values at run time. */
+export function table<V = unknown>(
+  topic: Table['topic'],
+  name: string,
+  options?: TableOptions<Indexes<V>>,
+): Table<V, V, Indexes<V>>;
+export function table(topic: Table['topic'], name: string, options: TableOptions = {}): Table {
+  if (topic?.keep !== 'latest' || 'topic' in topic || !name?.match?.(TABLE_NAME))
+    throw new RangeError(
+      `a table needs a topic with keep: 'latest', and a name of 1 to 64 letters, digits, "_", "." or "-"`,
+    );
+  const described = describe(joinName(topic.name, name), { ...options, keep: 'latest' });
+  return { ...described, topic, events: !!options.events } as Table;
+}

@@ -1,0 +1,53 @@
+/**
+ * A page follows a query as if it were a topic of rows, whose name has the selection. So its session copies, stores and
+ * repairs the answer without knowing of queries. docs/internals/queries.md has the rules.
+ */
+import { ABOVE } from './index-key.ts';
+import { wholeTable } from './selection.ts';
+import type { Selection } from './selection.ts';
+
+/** Of the name as JSON in UTF-8. */
+export const NAME_BYTES_MAX = 16 * 1024;
+
+/** The answer to a count, or to a query with a limit, has a `Summary` under this key, which no row can have. */
+export const SUMMARY_KEY = '';
+
+export interface Summary {
+  readonly count?: number;
+  /** If more rows follow the window, the index key of its last row. */
+  readonly last?: string;
+}
+
+/** Has no rows. It tells how far all of a page's queries of a topic in a room have come. */
+export const headOf = (topic: string): string => `${topic}?`;
+
+type Packed = [
+  table: string,
+  fields: readonly string[],
+  isDescending: number,
+  limit: number | null,
+  ...ranges: (readonly string[])[],
+];
+
+/** All of the topic's own rows have the name of the topic. */
+export function nameOf(topic: string, selection: Selection): string {
+  const { table, fields, ranges, isDescending, limit } = selection;
+  if (!table && limit === Infinity) return topic;
+  const bounds = ranges.map(([from, to]) => (to === from + ABOVE ? [from] : [from, to]));
+  const packed: Packed = [table, fields, +isDescending, limit, ...bounds];
+  return headOf(topic) + JSON.stringify(packed);
+}
+
+/** Takes a result of `nameOf`, and checks nothing. */
+export function selectionIn(name: string): Selection {
+  const at = name.indexOf('?') + 1;
+  if (at === 0) return wholeTable('');
+  const [table, fields, isDescending, limit, ...bounds] = JSON.parse(name.slice(at)) as Packed;
+  return {
+    table,
+    fields,
+    ranges: bounds.map(([from, to = from + ABOVE]) => [from!, to]),
+    isDescending: !!isDescending,
+    limit: limit ?? Infinity,
+  };
+}
