@@ -86,6 +86,8 @@ export type FromPage =
    *
    * Events come with their last edit, and removed ones are left out. With `changes: true`, later edits, removals and
    * erasures come as records (records/changes.ts). A page that names neither true nor false is made to begin again.
+   *
+   * `topic` may name a query (queries/virtual-topic.ts). With `views`, the page's digests use `digestTimeOf`.
    */
   | {
       type: 'follow';
@@ -96,6 +98,7 @@ export type FromPage =
       last?: number;
       changes?: boolean;
       differs?: boolean;
+      views?: boolean;
     }
   /** Answers `compare`. */
   | { type: 'digests'; id: number; digests: readonly number[] }
@@ -200,6 +203,8 @@ export type FromServer =
       app?: AppIdentity;
       /** All topics of the app. */
       topics?: readonly string[];
+      /** If the app has mutations: its patterns of rooms in their order, with the topics and tables that have a view. */
+      patterns?: Readonly<Record<string, readonly string[]>> | undefined;
     }
   /** The last message. After `OtherUser` and `InvalidMessage`, connecting again in the same way does not help. */
   | {
@@ -218,6 +223,8 @@ export type FromServer =
     }
   /** The token expires soon. */
   | { type: 'renew' }
+  /** A view may hide rows that the page has stored. It sends `check` for the copies that it does not follow. */
+  | { type: 'hidden' }
   /** The page answers `pong` at once, and not from a timer, which a hidden page delays. */
   | { type: 'ping' }
   | { type: 'pong' }

@@ -53,6 +53,7 @@ const FIELDS: {
     last: optional(integer(0, PAGE_RECORDS_MAX)),
     changes: optional(boolean),
     differs: optional(boolean),
+    views: optional(boolean),
   },
   digests: {
     id: number,

@@ -346,6 +346,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
       reviews: true,
       app: this.#app(),
       topics: [...app.topics.keys()],
+      patterns: app.mutatedTopics?.size ? app.viewed : undefined,
     });
   }
 

@@ -1,0 +1,24 @@
+/** The records of an answer that are not in the log. */
+import { utf8Encode } from '@odradek/protocol/core';
+import { SUMMARY_KEY, type Summary } from '../../../queries/virtual-topic.ts';
+import { hashOfText } from '../../../records/digest.ts';
+import type { Position } from '../../../records/room-record.ts';
+import type { FollowedPartition } from '../../log/followed-partition.ts';
+import { LogRecord, NO_HEADERS } from '../../log/log-record.ts';
+
+/** How far the store has come. The offset is -1 in an empty log, and a page must not get that as its position. */
+export const positionOf = (partition: FollowedPartition): Position => ({
+  offset: partition.nextOffset - 1,
+  timestampMs: partition.latestMs,
+});
+
+/** Sets the position of a page's copy. */
+export const blankRecord = ({ offset, timestampMs }: Position): LogRecord =>
+  new LogRecord({ offset, timestampMs, key: null, value: null, headers: NO_HEADERS });
+
+/** Its offset is in no range of a comparison, and is no position. Its time stands for its content in a digest. */
+export function summaryRecord({ count, last }: Summary): LogRecord {
+  const text = JSON.stringify({ count, last });
+  const blank = blankRecord({ offset: -1, timestampMs: hashOfText(text) });
+  return Object.assign(blank, { key: SUMMARY_KEY, value: utf8Encode(text) });
+}
