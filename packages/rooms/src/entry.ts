@@ -17,6 +17,7 @@ export type {
   Limits,
   Login,
   NewStream,
+  OptionalFieldOf,
   Params,
   Rates,
   Refusal,
@@ -30,6 +31,9 @@ export type {
   Topics,
   User,
   Verdict,
+  ViewedRow,
+  ViewRule,
+  Visibility,
   Write,
 } from './app/index.ts';
 export type * from './client/api.ts';

@@ -1,5 +1,6 @@
 import { topic } from '@odradek/client';
 import { describe, expect, expectTypeOf, it } from 'vitest';
+import { table } from '../queries/table.ts';
 import { defineApp } from './define-app.ts';
 
 const notes = topic<string, { text: string }>('my-notes', { keep: 'latest' });
@@ -38,7 +39,45 @@ describe('defineApp', () => {
       expect(app.rulesOf(room)).toBeUndefined();
   });
 
+  it('knows tables and views, and lets a view hide only optional fields', () => {
+    const parts = table<{ name: string; price?: number }>(notes, 'parts');
+    const read = () => true;
+    const app = defineApp({
+      topics: { parts },
+      authenticate: () => ({ id: 'ann' }),
+      rooms: {
+        all: { read },
+        'a/:id': {
+          read,
+          view: { parts: (_, { value, params }) => value.name === params.id || { only: ['name'] } },
+        },
+        b: { read, view: { parts: (_) => ({ except: ['price'] }) } },
+        // @ts-expect-error -- a page could not read the row
+        c: { read, view: { parts: (_) => ({ except: ['name'] }) } },
+      },
+    });
+    expect([...app.topics.keys(), ...app.tables!.keys()]).toEqual(['my-notes', 'my-notes/parts']);
+    defineApp({
+      ...valid,
+      rooms: { all: { read, view: { 'my-notes': () => ({ except: ['any'] }) } } },
+    });
+    expect(app.viewed).toMatchObject({ all: [], 'a/:id': ['my-notes/parts'] });
+  });
+
   it.each([
+    [{ topics: [topic('a', { indexes: { by: ['a'] } })] }, /need JSON with keep/],
+    [{ topics: [table(notes, 'a', { indexes: { by: ['a', 'a'] } })] }, /different fields/],
+    [{ topics: [table(notes, 'a', { indexes: { by: [] } })] }, /different fields/],
+    [{ topics: [notes, table({ ...notes }, 'a')] }, /two descriptions/],
+    [{ topics: [topic('a')], rooms: { all: { read: Boolean, view: { a: Boolean } } } }, /of rows/],
+    [{ rooms: { all: { read: Boolean, view: { 'my-notes': undefined } } } }, /be a function/],
+    [
+      {
+        topics: { a: table(notes, 'a', { events: true }) },
+        rooms: { all: { read: Boolean, write: { a: Boolean } } },
+      },
+      /only through a mutation/,
+    ],
     [{ room: {} }, /`room` is unknown/],
     [{ rooms: {} }, /at least one pattern/],
     [{ rooms: { 'team/*': { read: () => true } } }, /use :name/],

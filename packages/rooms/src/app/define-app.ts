@@ -3,6 +3,7 @@ import { ACTOR_TOPICS } from '../records/actors.ts';
 import { problemOfRoom } from '../records/keys.ts';
 import { checkedKinds, kindOf, writeRuleOf } from './actor-rules.ts';
 import { checkedHandlers, checkedRetired } from './check-handlers.ts';
+import { checkIndexes } from './check-indexes.ts';
 import { checkedMutations } from './check-mutations.ts';
 import { checkVersions } from './check-versions.ts';
 import { limitsOf } from './limits.ts';
@@ -18,6 +19,7 @@ import type {
   Topics,
   User,
 } from './rules.ts';
+import { isEventTable, isTable, storingTopicOf } from './tables.ts';
 
 const OPTIONS = [
   'name',
@@ -34,6 +36,7 @@ const OPTIONS = [
 ];
 const RULES = [
   'read',
+  'view',
   'write',
   'edit',
   'remove',
@@ -73,17 +76,24 @@ export function defineApp<U extends User, const T extends Topics, Patterns exten
       '`backendKeys` must be a list of secrets, each of at least 32 printable ASCII characters',
     );
   const topics = topicsByRuleName(options.topics);
+  const stored = storingTopics([...topics.values()]);
+  const tables = [...topics.values()].filter(isTable);
   const actors = checkedKinds(options.actors ?? []);
   const ofActors = actors.flatMap(({ topics: { events, state } }) => [events, state]);
-  const mutations = checkedMutations(options.rooms ?? {}, [...topics.values()]);
+  const mutations = checkedMutations(options.rooms ?? {}, [...stored, ...tables]);
   const patterns = Object.entries(options.rooms ?? {}).map(([pattern, rules]) => ({
+    pattern,
     parts: partsOf(pattern),
     rules: checkedRules(pattern, rules as RoomRules<User, Params<string>, Topics>, topics, actors),
   }));
   if (patterns.length === 0) throw new RangeError('`rooms` must have at least one pattern');
   return {
     name,
-    topics: new Map([...topics.values(), ...ofActors].map((topic) => [topic.name, topic])),
+    topics: new Map([...stored, ...ofActors].map((topic) => [topic.name, topic])),
+    tables: new Map(tables.map((table) => [table.name, table])),
+    viewed: Object.fromEntries(
+      patterns.map(({ pattern, rules }) => [pattern, [...rules.view!.keys()]]),
+    ),
     actors,
     mutations,
     mutatedTopics: new Set(Array.from(mutations.values(), ({ topic }) => topic.name)),
@@ -100,8 +110,8 @@ export function defineApp<U extends User, const T extends Topics, Patterns exten
       for (const { parts, rules } of patterns) {
         const params = match(parts, room);
         if (params === undefined) continue;
-        const { read, write, edit, remove, mutations, presence, signals, streams } = rules;
-        return { read, write, edit, remove, mutations, presence, signals, streams, params };
+        const { read, view, write, edit, remove, mutations, presence, signals, streams } = rules;
+        return { read, view, write, edit, remove, mutations, presence, signals, streams, params };
       }
       return undefined;
     },
@@ -122,26 +132,40 @@ function topicsByRuleName(topics: Topics | undefined): ReadonlyMap<string, AnyTo
   const entries = Object.entries(topics ?? {}) as [string, AnyTopic][];
   const names = new Set<string>();
   for (const [, topic] of entries) {
-    if (typeof topic?.value?.decode !== 'function')
-      throw new RangeError('`topics` must contain results of topic()');
-    if (topic.name.startsWith(ACTOR_TOPICS))
-      throw new RangeError(
-        `${topic.name} belongs to durable actors: list their kind in \`actors\``,
-      );
+    checkTopic(topic);
     if (names.has(topic.name)) throw new RangeError(`\`topics\` has ${topic.name} twice`);
     names.add(topic.name);
-    if (topic.key.format?.serde !== 'string')
-      throw new RangeError(`${topic.name}: the keys of a topic with rooms must be strings`);
-    checkVersions(topic);
-    const hasFields = topic.keep === 'latest' && topic.value.format?.serde === 'json';
-    if (topic.merge !== undefined && (topic.merge !== 'fields' || !hasFields))
-      throw new RangeError(
-        `${topic.name}: \`merge\` can only be 'fields', for JSON with keep: 'latest'`,
-      );
   }
   return new Map(
     entries.map(([name, topic]) => [Array.isArray(topics) ? topic.name : name, topic]),
   );
+}
+
+function checkTopic(topic: AnyTopic): void {
+  if (typeof topic?.value?.decode !== 'function')
+    throw new RangeError('`topics` must contain results of topic() or table()');
+  if (topic.name.startsWith(ACTOR_TOPICS))
+    throw new RangeError(`${topic.name} belongs to durable actors: list their kind in \`actors\``);
+  if (topic.key.format?.serde !== 'string')
+    throw new RangeError(`${topic.name}: the keys of a topic with rooms must be strings`);
+  checkVersions(topic);
+  checkIndexes(topic);
+  const hasFields = topic.keep === 'latest' && topic.value.format?.serde === 'json';
+  if (topic.merge !== undefined && (topic.merge !== 'fields' || !hasFields))
+    throw new RangeError(
+      `${topic.name}: \`merge\` can only be 'fields', for JSON with keep: 'latest'`,
+    );
+  if (isTable(topic)) checkTopic(topic.topic);
+}
+
+function storingTopics(listed: readonly AnyTopic[]): AnyTopic[] {
+  const topics = new Map<string, AnyTopic>();
+  for (const topic of listed.map(storingTopicOf)) {
+    if ((topics.get(topic.name) ?? topic) !== topic)
+      throw new RangeError(`\`topics\` and their tables have two descriptions of ${topic.name}`);
+    topics.set(topic.name, topic);
+  }
+  return [...topics.values()];
 }
 
 function checkedRules(
@@ -160,6 +184,11 @@ function checkedRules(
     throw new RangeError(
       `${subject}: \`presence\` must be true or false, \`signals\` that or a rule`,
     );
+  const ofEvents = Object.keys(write).find((name) => isEventTable(topics.get(name)!));
+  if (ofEvents !== undefined)
+    throw new RangeError(
+      `${subject}.write.${ofEvents}: users add to a table of events only through a mutation`,
+    );
   const byTopic = Object.entries(write).map(
     ([name, rule]) => [topics.get(name)!.name, rule!] as const,
   );
@@ -175,7 +204,38 @@ function checkedRules(
   const mutations = new Set(rules.mutations?.map(({ name }) => name));
   const edit = checkedChanges(`${subject}.edit`, rules.edit, topics);
   const remove = checkedChanges(`${subject}.remove`, rules.remove, topics);
-  return { read, write: new Map(byTopic), edit, remove, mutations, presence, signals, streams };
+  const view = checkedViews(`${subject}.view`, rules.view, topics);
+  return {
+    read,
+    view,
+    write: new Map(byTopic),
+    edit,
+    remove,
+    mutations,
+    presence,
+    signals,
+    streams,
+  };
+}
+
+function checkedViews(
+  subject: string,
+  rules: object = {},
+  topics: ReadonlyMap<string, AnyTopic>,
+): NonNullable<MatchedRules['view']> {
+  if (typeof rules !== 'object' || rules === null)
+    throw new RangeError(`${subject} must have a rule for each topic`);
+  checkNames(rules, [...topics.keys()], subject);
+  return new Map(
+    Object.entries(rules).map(([name, rule]) => {
+      const topic = topics.get(name)!;
+      if (typeof rule !== 'function' || topic.keep !== 'latest' || topic.hasSets)
+        throw new RangeError(
+          `${subject}.${name} must be a function, for a topic of rows or a table`,
+        );
+      return [topic.name, rule];
+    }),
+  );
 }
 
 function checkedChanges(

@@ -2,3 +2,4 @@ export { defineApp, isApp } from './define-app.ts';
 export type { Limits, LimitOptions, Rates } from './limits.ts';
 export { refuse } from './rules.ts';
 export type * from './rules.ts';
+export { isEventTable, storingTopicOf, tableOf, topicOrTable } from './tables.ts';

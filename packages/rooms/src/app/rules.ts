@@ -1,6 +1,7 @@
 /** The types of what an app's author writes: who a user is, and what the user may do in a room. */
 import type { Topic } from '@odradek/client';
 import type { Mutation } from '../mutations/api.ts';
+import type { FieldOf, Table } from '../queries/api.ts';
 import type { ServerRoom } from '../server/room-api.ts';
 import type { LimitOptions, Limits } from './limits.ts';
 import type { ActorRecord, ShownRecord } from '../records/actors.ts';
@@ -53,6 +54,39 @@ export interface Write<Value, P> {
       }
     | undefined;
 }
+
+/** What a view decides about. */
+export interface ViewedRow<Value, P> {
+  readonly room: string;
+  readonly params: P;
+  readonly key: string;
+  /** Lifted to the topic's version, and checked by its schema. The calls for all users share it: do not change it. */
+  readonly value: Value;
+  /** Who has written it last. */
+  readonly author: string | null;
+}
+
+/** The fields that a row may lack. */
+export type OptionalFieldOf<Row> = unknown extends Row
+  ? string
+  : Row extends unknown
+    ? { [Field in keyof Row]-?: {} extends Pick<Row, Field> ? Field : never }[keyof Row] & string
+    : never;
+
+/**
+ * What a user sees of a row: all, nothing, or some of its fields, by the names under which they are written. A page
+ * checks what it gets with the same schema, so each hidden field must be optional in it.
+ */
+export type Visibility<Row = unknown> =
+  | boolean
+  | { readonly only: readonly FieldOf<Row>[]; readonly except?: undefined }
+  | { readonly except: readonly OptionalFieldOf<Row>[]; readonly only?: undefined };
+
+/** It must answer at once, and from its arguments alone. If it throws, the row is hidden. */
+export type ViewRule<U, P, In = unknown, Out = In> = (
+  user: U,
+  row: ViewedRow<Out, P>,
+) => Visibility<In>;
 
 /** What a rule for removing an event decides about. */
 export interface Removal<Value, P> {
@@ -162,11 +196,21 @@ type ChangeRules<U, P, T extends Topics, Omitted extends 'value'> = T extends re
       >;
     };
 
+type ViewRules<U, P, T extends Topics> = T extends readonly AnyTopic[]
+  ? Readonly<Record<string, ViewRule<U, P, unknown, Unchecked>>>
+  : {
+      readonly [Name in keyof T]?: T[Name] extends Topic<Unchecked, infer In, unknown, infer Out>
+        ? ViewRule<U, P, Exclude<In, null>, Exclude<Out, null>>
+        : never;
+    };
+
 /** The rules of all rooms that match a pattern. What no rule allows is refused. */
 export interface RoomRules<U, P, T extends Topics> {
   /** Whether the user may read all topics in this room. Writes, presence and signals need this right, too. */
   readonly read: Rule<U, P>;
-  /** A rule for each topic to which pages may write. It may be asked more than once for the same write. */
+  /** For a topic of rows or a table, what a reader sees of each row. Without a rule of its own, a table shows all. */
+  readonly view?: ViewRules<U, P, T>;
+  /** A rule for each topic or table to which pages may write. It may be asked more than once for the same write. */
   readonly write?: WriteRules<U, P, T>;
   /** A rule for each topic whose events pages may edit. The new value must pass the topic's `write` rule, too. */
   readonly edit?: ChangeRules<U, P, T, never>;
@@ -303,7 +347,7 @@ export interface AppOptions<U extends User, T extends Topics, Patterns extends s
    * @defaultValue 'app'
    */
   readonly name?: string;
-  /** The topics of the rooms. Missing ones are created. */
+  /** The topics of the rooms, and their tables. Missing topics are created. A table brings its topic along. */
   readonly topics?: T;
   /** The kinds of durable actors that pages use. The actor `42` of the kind `order` is the room `order/42`. */
   readonly actors?: readonly ActorKind[];
@@ -332,11 +376,12 @@ export interface AppOptions<U extends User, T extends Topics, Patterns extends s
   readonly limits?: LimitOptions;
 }
 
-/** The rules of one room, with the write rules by the name of the topic. */
+/** The rules of one room, with those for a topic by its name, and for a table by `TOPIC/TABLE`. */
 export interface MatchedRules {
   readonly params: Params<string>;
   readonly read: Rule<User, Params<string>>;
   readonly write: ReadonlyMap<string, Rule<User, Write<unknown, Params<string>>>>;
+  readonly view?: ReadonlyMap<string, ViewRule<User, Params<string>>> | undefined;
   readonly edit?: ReadonlyMap<string, Rule<User, Edit<unknown, Params<string>>>> | undefined;
   readonly remove?: ReadonlyMap<string, Rule<User, Edit<unknown, Params<string>>>> | undefined;
   /** Their names. */
@@ -352,6 +397,10 @@ export interface App {
   readonly name: string;
   /** With those of the actors. */
   readonly topics: ReadonlyMap<string, AnyTopic>;
+  /** By `TOPIC/TABLE`. They are not among `topics`. */
+  readonly tables?: ReadonlyMap<string, Table>;
+  /** Every pattern, in order, with the topics and tables that have a view there. */
+  readonly viewed?: Readonly<Record<string, readonly string[]>>;
   /** An app that an earlier version of this package has defined has none. */
   readonly actors?: readonly ActorKind[];
   /** Those of all patterns by name, and the names of their topics. */

@@ -74,6 +74,7 @@ export type {
   HandlerContext,
   Login,
   NewStream,
+  OptionalFieldOf,
   Params,
   Refusal,
   Removal,
@@ -86,6 +87,9 @@ export type {
   Topics,
   User,
   Verdict,
+  ViewedRow,
+  ViewRule,
+  Visibility,
   Write,
 } from './rules.ts';
 

@@ -1,0 +1,28 @@
+/** Checks the indexes of a topic or a table at the start. */
+import type { AnyTopic } from './rules.ts';
+
+/** Each index costs every write of a row. */
+export const INDEXES_MAX = 16;
+export const INDEX_FIELDS_MAX = 4;
+const FIELD_LENGTH_MAX = 64;
+
+const isField = (field: unknown): boolean =>
+  typeof field === 'string' && field !== '' && field.length <= FIELD_LENGTH_MAX;
+
+/** Throws RangeError. */
+export function checkIndexes({ name, keep, value, indexes }: AnyTopic): void {
+  if (indexes === undefined) return;
+  if (typeof indexes !== 'object' || Array.isArray(indexes))
+    throw new RangeError(`${name}: \`indexes\` must be an object such as { byState: ['state'] }`);
+  if (keep !== 'latest' || value.format?.serde !== 'json')
+    throw new RangeError(`${name}: \`indexes\` need JSON with keep: 'latest'`);
+  if (Object.keys(indexes).length > INDEXES_MAX)
+    throw new RangeError(`${name} may have ${INDEXES_MAX} indexes`);
+  for (const [index, fields] of Object.entries(indexes)) {
+    const count = Array.isArray(fields) && fields.every(isField) ? new Set(fields).size : 0;
+    if (count === 0 || count !== fields.length || count > INDEX_FIELDS_MAX)
+      throw new RangeError(
+        `${name}: the index ${index} must list 1 to ${INDEX_FIELDS_MAX} different fields, each with a name of at most ${FIELD_LENGTH_MAX} characters`,
+      );
+  }
+}
