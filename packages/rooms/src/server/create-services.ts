@@ -1,4 +1,5 @@
 /** Creates what the pages and the streams of a room server share. */
+import { tablesOf } from '../app/tables.ts';
 import type { RecheckOptions, RoomServerOptions } from './api.ts';
 import { controlTopicOf } from './log/create-topics.ts';
 import { LeaderWatch } from './log/leader-watch.ts';
@@ -46,6 +47,8 @@ export function createServices(
   const logs: RoomLogs = new RoomLogs({
     ...{ brokers, stores, budgets, logger, warnings, writerOf },
     counters,
+    tablesOf: (name) =>
+      app.topics.has(name) ? [app.topics.get(name)!, ...tablesOf(app, name)] : [],
     beforeDelivery: () => (hasReaders() ? rechecks.beforeDelivery() : undefined),
     mayDeliver: () => !hasReaders() || rechecks.mayDeliver(),
     onGap() {

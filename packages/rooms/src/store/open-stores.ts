@@ -1,6 +1,6 @@
 import { WorkSlices, assertFileName, type Clock, type Logger, type Random } from '@odradek/ports';
 import { DamagedStore, type Engine } from './engine/port.ts';
-import { PartitionStore } from './partition-store.ts';
+import { PartitionStore, type StoreContent } from './partition-store.ts';
 import type { IndexFiles } from './upgrade/index-files.ts';
 import { OldIndexes, type CheckpointTest } from './upgrade/old-indexes.ts';
 import { WriteBehind } from './write-behind.ts';
@@ -28,7 +28,12 @@ export interface Stores {
    *
    * @param name - a valid segment of a file name
    */
-  open(name: string, hasRows: boolean, hasQuotas?: boolean): Promise<PartitionStore>;
+  open(
+    name: string,
+    hasRows: boolean,
+    hasQuotas?: boolean,
+    tables?: StoreContent['tables'],
+  ): Promise<PartitionStore>;
   /** Imports the index of an earlier version, if there is one. It comes before the first record is applied. */
   upgrade(store: PartitionStore, isValid: CheckpointTest): Promise<void>;
   /** Removes all other stores, open or not. */
@@ -46,8 +51,8 @@ export function openStores(options: StoresOptions): Stores {
     options.oldIndexes && new OldIndexes(options.oldIndexes, logger, engine.isVolatile === true);
   let closed: Promise<void> | undefined;
 
-  async function load(name: string, hasRows: boolean, hasQuotas: boolean): Promise<PartitionStore> {
-    const store = new PartitionStore(parts, name, await engine.open(name), hasRows, hasQuotas);
+  async function load(name: string, content: StoreContent): Promise<PartitionStore> {
+    const store = new PartitionStore(parts, name, await engine.open(name), content);
     try {
       await store.load();
     } catch (error) {
@@ -74,11 +79,11 @@ export function openStores(options: StoresOptions): Stores {
   }
 
   return {
-    async open(name, hasRows, hasQuotas = false) {
+    async open(name, hasRows, hasQuotas = false, tables = []) {
       if (closed !== undefined) throw new Error('the stores of rooms are closed');
       assertFileName(name);
       if (name.includes('/')) throw new RangeError(`the name of the store ${name} contains "/"`);
-      if (!stores.has(name)) stores.set(name, load(name, hasRows, hasQuotas));
+      if (!stores.has(name)) stores.set(name, load(name, { hasRows, hasQuotas, tables }));
       return stores.get(name)!;
     },
     upgrade: async (store, isValid) => old?.importInto(store, isValid),

@@ -1,8 +1,15 @@
 /** Keeps the state of one partition in its table: how far it has come, when it is tidied, and how it begins anew. */
 import type { Clock, Random, WorkSlices } from '@odradek/ports';
 import { DamagedStore, type Table } from './engine/port.ts';
+import type { IndexedTable } from './state/index-entries.ts';
 import { Hashes, type HashKey } from './state/keyed-hash.ts';
-import { FORMAT_VERSION, SPACES, type Header, type Inheritance } from './state/layout.ts';
+import {
+  FORMAT_VERSION,
+  FORMAT_WITH_INDEXES,
+  SPACES,
+  type Header,
+  type Inheritance,
+} from './state/layout.ts';
 import { REMEMBERED_MS, RoomStore } from './state/room-store.ts';
 import { BufferedTable, StoreRetired, retired } from './table/buffered-table.ts';
 import { jsonCodec } from './table/codecs.ts';
@@ -18,6 +25,13 @@ export interface StoreParts {
   readonly random: Random;
   readonly slices: WorkSlices;
   readonly writeBehind: WriteBehind;
+}
+
+export interface StoreContent {
+  readonly hasRows: boolean;
+  readonly hasQuotas: boolean;
+  /** The store has their indexes, and no others. */
+  readonly tables: readonly IndexedTable[];
 }
 
 /** What compaction has left of a log. */
@@ -38,25 +52,31 @@ export class PartitionStore implements Buffered {
   state!: RoomStore;
   /** The store is of no use until its owner has called `load` or `clear`. */
   onFailure: (error: unknown) => void = () => {};
+  /** The build of an index has come further. */
+  onBuildStep: () => void = () => {};
   unwrittenLogBytes = 0;
   readonly #parts: StoreParts;
   readonly #engineTable: Table;
   readonly #hasRows: boolean;
   readonly #hasQuotas: boolean;
+  readonly #tables: readonly IndexedTable[];
   #table: BufferedTable;
   #header!: Header;
   /** The engine's table takes one change at a time. Never rejects. */
   #changing: Promise<unknown> = Promise.resolve();
   #tidying: Promise<void> | undefined;
+  /** The state whose indexes are built, or are being built. */
+  #indexed: RoomStore | undefined;
   /** Set while an erasure is wanted that has not begun. */
   #erasure: Waiter[] | undefined;
 
-  constructor(parts: StoreParts, name: string, table: Table, hasRows: boolean, hasQuotas: boolean) {
+  constructor(parts: StoreParts, name: string, table: Table, content: StoreContent) {
     this.#parts = parts;
     this.name = name;
     this.#engineTable = table;
-    this.#hasRows = hasRows;
-    this.#hasQuotas = hasQuotas;
+    this.#hasRows = content.hasRows;
+    this.#hasQuotas = content.hasQuotas;
+    this.#tables = content.tables;
     this.#table = new BufferedTable(table);
   }
 
@@ -66,7 +86,8 @@ export class PartitionStore implements Buffered {
     const written = new BufferedTable(this.#engineTable);
     const header = written.get(SPACES.header, HEADER);
     if (header === undefined && !written.hasKeysUnder('')) return this.#begin(this.#newHeader());
-    if (header?.version !== FORMAT_VERSION) throw new DamagedStore('its format is unknown');
+    if (header?.version !== FORMAT_VERSION && header?.version !== FORMAT_WITH_INDEXES)
+      throw new DamagedStore('its format is unknown');
     this.#begin(header);
     header.hasRowBytes &&= this.#hasQuotas;
     if (this.#hasQuotas && !header.hasRowBytes) await this.#inSteps(this.state.rows.sumUp());
@@ -120,6 +141,7 @@ export class PartitionStore implements Buffered {
     this.#header.checkpoint = checkpoint;
     this.unwrittenLogBytes += logBytes;
     this.#tidy();
+    if (this.#indexed !== this.state) void this.#buildIndexes();
     return this.#parts.writeBehind.changed(this);
   }
 
@@ -225,19 +247,24 @@ export class PartitionStore implements Buffered {
     void this.#parts.writeBehind.changed(this);
   }
 
-  /** Removes deleted rooms, and rows that the log has lost. */
+  /** Removes deleted rooms, dropped indexes, and rows that the log has lost. */
   #tidy(): void {
     const { hasGarbage, rowsStart, logStart } = this.#header;
     const isDue = hasGarbage || (this.#hasRows && rowsStart < logStart);
     if (!isDue || this.#tidying !== undefined || this.#table.isRetired) return;
-    const { rooms, rows } = this.state;
-    const steps = hasGarbage
-      ? rooms.collectGarbage((it) => rows.release(it))
-      : rows.followLogStart();
+    const steps = hasGarbage ? this.state.collectGarbage() : this.state.rows.followLogStart();
     this.#tidying = this.#inBackground(steps).then(() => {
       this.#tidying = undefined;
       this.#tidy();
     });
+  }
+
+  async #buildIndexes(): Promise<void> {
+    const { indexEntries } = (this.#indexed = this.state);
+    if (!indexEntries.needsBuild) return;
+    await this.#inBackground(indexEntries.build(() => this.onBuildStep()));
+    // If this fails, the next write says why.
+    await this.#writeNow().catch(() => {});
   }
 
   /** Never rejects. */
@@ -274,6 +301,7 @@ export class PartitionStore implements Buffered {
         return step.value;
       },
     });
+    this.state.indexEntries.declare(this.#tables);
   }
 
   #newHeader(hashKey?: HashKey): Header {

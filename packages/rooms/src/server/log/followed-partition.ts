@@ -73,6 +73,8 @@ export class FollowedPartition {
   onServersBatch: () => void = () => {};
   /** Counts how often the server has begun to read the log again. */
   restarts = 0;
+  /** Counts the steps in which the store builds indexes. `changes` is notified of each. */
+  buildSteps = 0;
   /** Whether the store is dropping its old entries. */
   isExpiring = false;
   /** Retention has removed the records below. */
@@ -110,6 +112,10 @@ export class FollowedPartition {
     this.#checkpoint = (options.store.checkpoint as Checkpoint | undefined) ?? NOTHING_READ;
     this.#check = new StoreCheck(options);
     options.store.onFailure = (error) => this.#onStoreFailure(error);
+    options.store.onBuildStep = () => {
+      this.buildSteps++;
+      this.changes.notify();
+    };
     this.#progress = new ReadProgress(options.client, options.logger);
   }
 

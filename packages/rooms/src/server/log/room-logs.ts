@@ -1,6 +1,7 @@
 /** All partitions that a server follows, and which of them has a room. */
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import type { Stores } from '../../store/open-stores.ts';
+import type { IndexedTable } from '../../store/state/index-entries.ts';
 import { partitionOfRoom } from '../../records/partition.ts';
 import { Appender, type AppenderOptions, type RoomLog } from './writes/appender.ts';
 import type { ServerWriter } from './writes/server-writer.ts';
@@ -27,6 +28,8 @@ export type RoomLogsOptions = Pick<
   AppenderOptions & {
     readonly brokers: Brokers;
     readonly stores: Stores;
+    /** The topic and its tables, as far as the app has them. */
+    readonly tablesOf: (topic: string) => readonly IndexedTable[];
   };
 
 export class RoomLogs {
@@ -207,6 +210,7 @@ export class RoomLogs {
         storeNameOf(name, number),
         hasRows,
         onSized !== undefined,
+        hasRows ? this.#options.tablesOf(name) : [],
       );
       const client = new PartitionClient(this.#options.brokers, name, number);
       const options = { ...this.#options, client, store, hasRows, partitionCount, tombstonesMs };

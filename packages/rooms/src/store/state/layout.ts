@@ -7,6 +7,8 @@ import type { HashKey, Hashes } from './keyed-hash.ts';
 
 /** A table with another version is built again. */
 export const FORMAT_VERSION = 1;
+/** While it has entries of indexes. A version that does not know them would neither change nor erase them. */
+export const FORMAT_WITH_INDEXES = 2;
 
 /** The first letter of the keys in which a room's id follows. They go when the room is deleted. */
 export const OF_ROOM = {
@@ -45,7 +47,30 @@ export const SPACES = {
   /** For each author: the bytes of rows, and a list of results (usage.ts). */
   rowBytes: 'B',
   results: 'S',
+  /** By the id of an index, the id of a room, and a letter of `OF_INDEX` (index-entries.ts). */
+  indexes: 'X',
 } as const;
+
+export const OF_INDEX = {
+  /** By index key. */
+  entries: 'e',
+  /** By offset: the index key of a row of an earlier version. */
+  migrated: 'm',
+  /** The offsets of the rows of later versions, which have no entry. */
+  newer: 'n',
+} as const;
+
+export interface StoredIndex {
+  readonly id: number;
+  readonly table: string;
+  readonly fields: readonly string[];
+  /** Of the table. */
+  readonly version: number;
+  /** A hash of their code, once they have run for a row. */
+  readonly migrations?: number | undefined;
+  /** The rows from this key on are not entered yet, if their offsets are below `end`. */
+  readonly build?: { readonly from: string; readonly end: number } | undefined;
+}
 
 /** What was imported from the index of an earlier version (upgrade/). */
 export interface Inheritance {
@@ -58,9 +83,9 @@ export interface Inheritance {
   readonly writesTo: number;
 }
 
-/** Is stored with each write. */
+/** Is stored with each write, from a shallow copy. */
 export interface Header {
-  readonly version: number;
+  version: number;
   readonly hashKey: HashKey;
   /** Of the last call of `advance`. */
   checkpoint: unknown;
@@ -75,6 +100,9 @@ export interface Header {
   hasRowBytes: boolean;
   inheritance?: Inheritance | undefined;
   hasInherited: boolean;
+  indexes?: readonly StoredIndex[] | undefined;
+  /** The ids of those whose entries are still there. They are garbage. */
+  droppedIndexes?: readonly number[] | undefined;
   hasGarbage: boolean;
   /** Whether the engine's files may have something that must be erased. */
   needsErasure: boolean;

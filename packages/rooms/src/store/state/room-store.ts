@@ -3,6 +3,8 @@ import { EVERYTHING } from '../table/keys.ts';
 import type { Steps } from '../table/lists.ts';
 import { Events } from './events.ts';
 import { History } from './history.ts';
+import { IndexEntries } from './index-entries.ts';
+import { Indexes } from './indexes.ts';
 import type { Shared } from './layout.ts';
 import { Rooms } from './rooms.ts';
 import { Rows } from './rows.ts';
@@ -23,6 +25,8 @@ export interface Summary {
 export class RoomStore {
   readonly rooms: Rooms;
   readonly rows: Rows;
+  readonly indexes: Indexes;
+  readonly indexEntries: IndexEntries;
   readonly events: Events;
   readonly writes: Writes;
   readonly history: History;
@@ -33,7 +37,9 @@ export class RoomStore {
     this.#shared = shared;
     this.rooms = new Rooms(shared);
     this.history = new History(shared, this.rooms);
-    this.rows = new Rows(shared, this.rooms, this.history);
+    this.indexEntries = new IndexEntries(shared);
+    this.rows = new Rows(shared, this.rooms, this.history, this.indexEntries);
+    this.indexes = new Indexes(shared, this.rooms, this.rows, this.indexEntries);
     this.events = new Events(shared, this.rooms);
     this.writes = new Writes(shared);
 
@@ -70,6 +76,15 @@ export class RoomStore {
       await this.step(() => run(this.rows.lastVersions(roomKey, key, ifInLog)));
       await run(this.history.versions(roomKey, key, ifInLog));
     }
+  }
+
+  /** Removes the entries of dropped indexes and of deleted rooms. */
+  *collectGarbage(): Steps {
+    yield* this.indexEntries.removeDropped();
+    yield* this.rooms.collectGarbage(
+      (roomKey) => this.rows.release(roomKey),
+      (roomKey) => this.indexEntries.removeRoom(roomKey),
+    );
   }
 
   /** Drops what is too old, or points to records that the log does not have any more. */

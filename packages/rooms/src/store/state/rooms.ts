@@ -117,15 +117,16 @@ export class Rooms {
     header.hasInherited = true;
   }
 
-  /** Removes the entries of deleted rooms. */
-  *collectGarbage(removeRows: (roomKey: string) => Steps): Steps {
+  /** Removes the entries of deleted rooms. Others remove theirs `before` and `after` that. */
+  *collectGarbage(before: (roomKey: string) => Steps, after: (roomKey: string) => Steps): Steps {
     const { table, header } = this.#shared;
     while (table.hasKeysUnder(SPACES.garbage))
       for (const rooms of table.pages(keysUnder(SPACES.garbage), BYTES, NAMES_PER_STEP))
         for (const [key] of rooms) {
-          yield* removeRows(key.slice(1));
+          yield* before(key.slice(1));
           for (const space of Object.values(OF_ROOM))
             yield* table.deleteUnder(space + key.slice(1));
+          yield* after(key.slice(1));
           table.delete(key);
         }
     header.hasGarbage = false;

@@ -2,6 +2,7 @@
  * The rows of each room with their values. They lie in the order of their positions, in which pages get them. Tombstones
  * lie apart, so that a first join does not pass over them.
  */
+import { TABLE_MARK, tableOfKey } from '../../queries/tables.ts';
 import { toggleRow } from '../../records/digest.ts';
 import { DamagedStore, SCAN_BYTES } from '../engine/port.ts';
 import { BYTES, integersCodec } from '../table/codecs.ts';
@@ -11,11 +12,13 @@ import {
   keysBetween,
   keysUnder,
   numberKey,
+  textIn,
   textKey,
   type Between,
 } from '../table/keys.ts';
 import type { Steps } from '../table/lists.ts';
 import type { History } from './history.ts';
+import type { IndexEntries } from './index-entries.ts';
 import { NO_AUTHOR } from './keyed-hash.ts';
 import { OF_ROOM, SPACES, stampOf, type Shared } from './layout.ts';
 import type { Room, Rooms } from './rooms.ts';
@@ -50,6 +53,24 @@ export interface SomeRows {
   readonly isAll: boolean;
 }
 
+/** Without `to` it has no end. */
+interface RangeOfKeys {
+  readonly from: string;
+  readonly to: string | undefined;
+  readonly isBackward?: boolean;
+}
+
+/** `before` is never a tombstone. `after` can be one, and is undefined if retention has taken the row. */
+export type ChangeWatcher = (before: StoredRow | undefined, after: StoredRow | undefined) => void;
+
+function addWatcher<W>(all: Map<string, Set<W>>, name: string, watcher: W): () => void {
+  const watchers = all.get(name) ?? new Set();
+  all.set(name, watchers.add(watcher));
+  return () => {
+    if (watchers.delete(watcher) && watchers.size === 0) all.delete(name);
+  };
+}
+
 const placeKeyOf = (roomKey: string, key: string): string => OF_ROOM.keys + roomKey + textKey(key);
 
 const recordKeyOf = (roomKey: string, place: Place): string =>
@@ -60,8 +81,11 @@ export class Rows {
   readonly #rooms: Rooms;
   readonly #history: History;
   readonly #watchers = new Map<string, Set<(offset: number, isTombstone: boolean) => void>>();
+  readonly #changeWatchers = new Map<string, Set<ChangeWatcher>>();
+  readonly #indexes: IndexEntries;
 
-  constructor(shared: Shared, rooms: Rooms, history: History) {
+  constructor(shared: Shared, rooms: Rooms, history: History, indexes: IndexEntries) {
+    this.#indexes = indexes;
     this.#shared = shared;
     this.#rooms = rooms;
     this.#history = history;
@@ -73,6 +97,8 @@ export class Rows {
     let room = this.#rooms.getOrCreate(name, offset);
     const placeKey = placeKeyOf(room.key, key!);
     const earlier = table.get(placeKey, PLACE);
+    const isFollowed = this.#indexes.covers(key!) || this.#changeWatchers.has(name);
+    const before = isFollowed && earlier?.[3] ? this.#at(room.key, earlier) : undefined;
     if (earlier !== undefined) room = this.#without(name, room, earlier);
     const versions = earlier ? versionsIn(earlier) : [];
     if (versions.length > EARLIER_MAX)
@@ -87,6 +113,7 @@ export class Rows {
     table.put(placeKey, place, PLACE);
     table.insert(recordKeyOf(room.key, place), encodeRow(row));
     this.#rooms.put(name, this.#counted(room, place, 1));
+    if (isFollowed) this.#changed(name, room.key, before, row);
   }
 
   /** Undefined if it is missing, or deleted unless `orTombstone` is set. */
@@ -95,9 +122,28 @@ export class Rows {
     const room = this.#rooms.get(name);
     const place = room.id === 0 ? undefined : table.get(placeKeyOf(room.key, key), PLACE);
     if (place === undefined || (place[3] === 0 && !orTombstone)) return undefined;
-    const bytes = table.get(recordKeyOf(room.key, place), BYTES);
-    if (bytes === undefined) throw new DamagedStore('a row is missing');
-    return decodeRow(bytes);
+    return this.#at(room.key, place);
+  }
+
+  /** The keys of rows and tombstones in their order. The caller does not wait between two, and expects to take `count`. */
+  *keys(
+    name: string,
+    { from, to, isBackward }: RangeOfKeys,
+    count: number,
+  ): Generator<readonly [key: string, exists: boolean], undefined> {
+    const prefix = placeKeyOf(this.#rooms.get(name).key, '');
+    const end = to === undefined ? keysUnder(prefix).to : prefix + textKey(to);
+    const range = { from: prefix + textKey(from), to: end, isBackward };
+    for (const [key, place] of this.#shared.table.entries(range, PLACE, count))
+      yield [textIn(key.slice(prefix.length)), place[3] > 0];
+  }
+
+  /** Whether the room has a row or a tombstone of any table. True if in doubt. */
+  hasTableRows(name: string): boolean {
+    let others = 0;
+    for (const [key] of this.keys(name, { from: TABLE_MARK, to: ' ' }, 1))
+      if (tableOfKey(key) !== '' || ++others === ROWS_PER_STEP) return true;
+    return false;
   }
 
   /** The first rows in a range of offsets, of about `SCAN_BYTES` at most. */
@@ -116,11 +162,12 @@ export class Rows {
 
   /** `watcher` hears of each record that leaves the room, unless the whole room is deleted. The result ends that. */
   watch(name: string, watcher: (offset: number, isTombstone: boolean) => void): () => void {
-    const watchers = this.#watchers.get(name) ?? new Set();
-    this.#watchers.set(name, watchers.add(watcher));
-    return () => {
-      if (watchers.delete(watcher) && watchers.size === 0) this.#watchers.delete(name);
-    };
+    return addWatcher(this.#watchers, name, watcher);
+  }
+
+  /** As `watch`, for each change of a row, when the store and its indexes have it. If `watcher` throws, the store fails. */
+  watchChanges(name: string, watcher: ChangeWatcher): () => void {
+    return addWatcher(this.#changeWatchers, name, watcher);
   }
 
   /** The last versions of a row, or without a key of all rows. The history has the others. */
@@ -168,11 +215,13 @@ export class Rows {
     for (const name of this.#rooms.names())
       for (let after = -1, isDone = false; !isDone; yield) {
         const { rows, isAll } = this.between(name, { after, before }, { count: ROWS_PER_STEP });
-        for (const { record } of rows) {
+        for (const row of rows) {
+          const { record } = row;
           const room = this.#rooms.get(name);
           const placeKey = placeKeyOf(room.key, record.key!);
           this.#rooms.put(name, this.#without(name, room, table.get(placeKey, PLACE)!));
           table.delete(placeKey);
+          this.#changed(name, room.key, row, undefined);
           after = record.offset;
         }
         isDone = isAll;
@@ -197,6 +246,18 @@ export class Rows {
       }
       yield;
     }
+  }
+
+  #at(roomKey: string, place: Place): StoredRow {
+    const bytes = this.#shared.table.get(recordKeyOf(roomKey, place), BYTES);
+    if (bytes === undefined) throw new DamagedStore('a row is missing');
+    return decodeRow(bytes);
+  }
+
+  #changed(name: string, roomKey: string, before?: StoredRow, after?: StoredRow): void {
+    if (this.#indexes.covers((after ?? before)!.record.key!))
+      this.#indexes.change(roomKey, before?.record, after?.record.value ? after.record : undefined);
+    for (const watcher of this.#changeWatchers.get(name) ?? []) watcher(before, after);
   }
 
   #without(name: string, room: Room, place: Place): Room {
