@@ -14,3 +14,5 @@ export {
 } from './room.ts';
 export type { RowsOptions, RowView, TimelineOptions, TimelineView } from './room.ts';
 export { useStore } from './store.ts';
+export { useCount, useQuery } from './query.ts';
+export type { QueryView } from './query.ts';

@@ -121,7 +121,7 @@ export function useRow<V>(
   return { ...loading, row };
 }
 
-function usePreloaded<Snapshot>(
+export function usePreloaded<Snapshot>(
   store: Store<Snapshot> | undefined,
   preloaded: Preloaded | undefined,
   first: Snapshot | undefined,

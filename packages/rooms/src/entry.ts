@@ -39,6 +39,8 @@ export type {
 export type * from './client/api.ts';
 export { RoomError } from './client/errors.ts';
 export { keepOffline } from './client/front/keep-offline.ts';
+export type * from './client/front/queries/api.ts';
+export { count, query } from './client/front/queries/query.ts';
 export { svelteStore } from './client/svelte-store.ts';
 export { pendingWrites } from './client/front/pending-writes.ts';
 export type {
@@ -48,6 +50,7 @@ export type {
   MutationFunction,
   MutationOptions,
   RowTransaction,
+  TableTransaction,
 } from './mutations/api.ts';
 export { mutation } from './mutations/mutation.ts';
 export type {
@@ -64,6 +67,7 @@ export type {
 } from './queries/api.ts';
 export { table } from './queries/table.ts';
 export type { Preloaded } from './preload/format.ts';
+export { preloadedQuery } from './preload/query.ts';
 export { preloadedRows, preloadedTimeline } from './preload/stores.ts';
 export { keyOfRoom, partitionOfRoom, roomOfKey } from './records/kafka-programs.ts';
 export { AUTHOR_HEADER, MARK_HEADER } from './records/keys.ts';

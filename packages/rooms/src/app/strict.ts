@@ -18,8 +18,11 @@ export type {
   MutationFunction,
   MutationOptions,
   RowTransaction,
+  TableTransaction,
 } from '../mutations/api.ts';
 export { keepOffline } from '../client/front/keep-offline.ts';
+export type * from '../client/front/queries/api.ts';
+export { count, query } from '../client/front/queries/query.ts';
 export { svelteStore } from '../client/svelte-store.ts';
 export { mutation } from '../mutations/mutation.ts';
 export type {
@@ -37,6 +40,7 @@ export type {
 export { table } from '../queries/table.ts';
 export type { Preloaded } from '../preload/format.ts';
 export { pendingWrites } from '../client/front/pending-writes.ts';
+export { preloadedQuery } from '../preload/query.ts';
 export { preloadedRows, preloadedTimeline } from '../preload/stores.ts';
 export type {
   AuthoredRow,

@@ -141,6 +141,8 @@ export type ToFront =
       readonly type: 'status';
       readonly status: ConnectionStatus;
       readonly topics?: readonly string[];
+      /** As in `Head`. */
+      readonly patterns?: string | undefined;
       /** The `credentials` of the session's tab fail or hang. */
       readonly lacksToken?: boolean;
     }

@@ -2,9 +2,13 @@
 import type { Topic, Versions } from '@odradek/client';
 import type { Clock } from '@odradek/ports';
 import type { RefusalName } from '../wire/messages.ts';
+import type { Filter, Indexes, Queryable, QueryOptions, Table } from '../queries/api.ts';
 
 // oxlint-disable-next-line typescript/no-explicit-any -- a list of mutations does not tell their types
 type Unchecked = any;
+
+/** As `NoInfer`, but a union stays a union. */
+type Fixed<T> = [T][T extends unknown ? 0 : never];
 
 /** Who has called a mutation. On the server it is what `authenticate` has returned, in a page only `id` and `name`. */
 export interface Caller {
@@ -16,41 +20,60 @@ export interface Caller {
 export interface MutationContext<U = Caller> {
   readonly user: U;
   readonly room: string;
-  /** The parameters of the room's pattern. A page does not know them. */
+  /** The parameters of the room's pattern. A page knows them once it has been connected. */
   readonly params: Readonly<Record<string, string>>;
 }
 
-/**
- * The rows of one topic in one room, with the mutation's own changes. Calls take effect in their order. If one fails,
- * the mutation fails. So it does if it returns while a read is under way, or while its code waits for a write.
- */
-export interface RowTransaction<In, Out = In, U = Caller> extends MutationContext<U> {
-  /** False in a prediction. */
-  readonly isServer: boolean;
-  /** By the server's clock. A prediction has the time of the call. */
-  readonly timestampMs: number;
+/** The rows of a topic or a table in one room, with the mutation's own changes. */
+export interface TableTransaction<In, Out = In, I extends Indexes = Indexes> {
   get(key: string): Promise<Out | undefined>;
   /** All rows, in the order of their keys. At most 10,000. */
   list(): Promise<Map<string, Out>>;
+  /** The rows that a page's `query` would get, by key and in its order. */
+  query(options?: QueryOptions<In, I>): Promise<Map<string, Out>>;
+  count(filter?: Filter<In, I>): Promise<number>;
   set(key: string, value: In): Promise<void>;
   /** Changes some fields of a row that exists. Undefined removes a field. */
   update(key: string, fields: Partial<In>): Promise<void>;
   delete(key: string): Promise<void>;
 }
 
+/**
+ * What a mutation works with. Calls take effect in their order. If one fails, the mutation fails. So it does if it returns
+ * while a read is under way, or while its code waits for a write.
+ */
+export interface RowTransaction<In, Out = In, U = Caller, I extends Indexes = Indexes>
+  extends MutationContext<U>, TableTransaction<In, Out, I> {
+  /** False in a prediction. */
+  readonly isServer: boolean;
+  /** By the server's clock. A prediction has the time of the call. */
+  readonly timestampMs: number;
+  /** Another table of the same topic, or the topic's own rows. */
+  table<V, Read, J extends Indexes>(of: Queryable<V, Read, J>): TableTransaction<V, Read, J>;
+  /** Adds an event to a table of the same topic that has `events: true`. */
+  append<V>(to: Table<V, unknown>, value: NoInfer<V>): Promise<void>;
+}
+
 /** It may run several times for one call, so it should change nothing but rows. It may return `refuse(reason)`. */
-export type MutationFunction<In, Out, Args, Result, U = Caller> = (
-  tx: RowTransaction<In, Out, U>,
+export type MutationFunction<In, Out, Args, Result, U = Caller, I extends Indexes = Indexes> = (
+  tx: RowTransaction<In, Out, U, I>,
   args: Args,
 ) => Result | { readonly refused: string } | PromiseLike<Result | { readonly refused: string }>;
 
 /** The options of `mutation`. `version` and `migrate` are those of the arguments. */
-export interface MutationOptions<In, Out, Schema, Args, Result> extends Versions {
-  /** A topic of rows in JSON. */
-  readonly topic: Topic<string, In | null, string, Out | null>;
+export interface MutationOptions<
+  In,
+  Out,
+  Schema,
+  Args,
+  Result,
+  I extends Indexes = Indexes,
+> extends Versions {
+  /** A topic of rows in JSON, or a table. */
+  readonly topic: Topic<string, In | null, string, Out | null> & { readonly indexes?: I };
   /** A schema of zod, valibot or arktype, or 'json' for any JSON. Without it, the mutation has no arguments. */
   readonly args?: Schema;
-  readonly run: MutationFunction<NoInfer<In>, NoInfer<Out>, Args, Result>;
+  readonly run: MutationFunction<Fixed<In>, Fixed<Out>, Args, Result, Caller, Fixed<I>>;
 }
 
 /** A result of `mutation()`. A caller passes `Sent`, and the function gets `Args`. */
@@ -63,6 +86,8 @@ export interface Mutation<
 > {
   readonly name: string;
   readonly topic: Topic<string, Unchecked, string, Unchecked>;
+  /** What `tx` itself works on: the topic, or one of its tables. */
+  readonly table?: Topic<string, Unchecked, string, Unchecked>;
   /** Encodes, lifts and checks the arguments as a topic does its values. */
   readonly args: Topic<string, Sent, string, Args>;
   readonly run: MutationFunction<In, Out, Args, Result, Unchecked>;

@@ -17,7 +17,8 @@ const rows = new Map([
 ]);
 const STORED: StoredRows = {
   get: (key) => (key === 'bad' ? rowOf(null) : rows.get(key)),
-  all: () => rows,
+  select: (_, skipped) => new Map([...rows].filter(([key]) => !skipped.has(key))),
+  count: () => rows.size,
 };
 const cards = topic('cards', {
   keep: 'latest',
@@ -33,7 +34,14 @@ function start(run: Run, stored = STORED, nowMs = () => 0) {
     clearTimeout() {},
     monotonicMs: () => nowMs(),
   } as unknown as Clock;
-  const context = { user: { id: 'ann' }, room: 'r', params: {}, isServer: true, timestampMs: 0 };
+  const context = {
+    user: { id: 'ann' },
+    room: 'r',
+    params: {},
+    isServer: true,
+    timestampMs: 0,
+    eventKeyOf: String,
+  };
   const host = { clock, timeoutMs: 1000, onLateUse: (error: Error) => lateUses.push(error) };
   const verdict = runDraft(mutation('m', { topic: cards, run }), undefined, context, stored, host);
   return { verdict, lateUses, timers };

@@ -1,31 +1,24 @@
 /** Runs a mutation's function on stored rows, and collects what it writes. Pages and servers use the same code. */
-import { SchemaMismatch, messageOf } from '@odradek/client/client-errors';
-import { serdes } from '@odradek/client/serdes';
-import { lifted, type Valued } from '@odradek/client/versions';
+import { SchemaMismatch } from '@odradek/client/client-errors';
 import type { Clock } from '@odradek/ports';
 import { RoomError } from '../client/errors.ts';
-import { problemOfKey } from '../records/keys.ts';
-import { applyPatch } from '../records/patch.ts';
+import { splitName } from '../queries/tables.ts';
 import type { RefusalName } from '../wire/messages.ts';
-import type { Mutation, MutationContext, RowTransaction } from './api.ts';
+import type { Mutation, MutationContext, RowTransaction, TableTransaction } from './api.ts';
 import { pacing } from './pacing.ts';
-import { RowCodec } from './row-codec.ts';
 import { Steps } from './steps.ts';
+import { ReadFailed, draftOf, type Run, type StoredRows } from './table-draft.ts';
 
-export const CHANGED_ROWS_MAX = 1000;
-export const LISTED_ROWS_MAX = 10_000;
-const BYTES_PER_STEP = 512;
+export { QUERY_ROWS_MAX as LISTED_ROWS_MAX } from '../queries/selection.ts';
+export { CHANGED_ROWS_MAX, type StoredRows } from './table-draft.ts';
+
 const REASON_LENGTH_MAX = 1000;
 
-/** A `RoomError` refuses the call. After any other failure it has no verdict. */
-export interface StoredRows {
-  get(key: string): Promise<Valued | undefined> | Valued | undefined;
-  all(): Promise<ReadonlyMap<string, Valued>> | ReadonlyMap<string, Valued>;
-}
-
 export interface Drafted {
-  /** In the topic's version. Null deletes a row. */
+  /** By stored key, each in its table's version. Null deletes a row. */
   readonly changes: ReadonlyMap<string, Uint8Array | null>;
+  /** The descriptions that have encoded them, by the name of the table. */
+  readonly tables: ReadonlyMap<string, Mutation['topic']>;
   readonly result: unknown;
 }
 
@@ -37,10 +30,10 @@ export interface DraftRefused {
 }
 
 export type DraftContext = MutationContext &
-  Pick<RowTransaction<never>, 'isServer' | 'timestampMs'>;
-
-const refusal = (errorName: RefusalName, reason: string): RoomError =>
-  new RoomError({ errorName, reason });
+  Pick<RowTransaction<never>, 'isServer' | 'timestampMs'> & {
+    /** The key of the run's event with this number, from 0. */
+    readonly eventKeyOf: (number: number) => string;
+  };
 
 /** The refusal, if a mutation's function has returned one. */
 export function refusalIn(result: unknown): DraftRefused | undefined {
@@ -66,20 +59,20 @@ export interface DraftHost {
   onLateUse(error: Error): void;
 }
 
-/** `cause` is what `StoredRows` has thrown. */
-class ReadFailed extends Error {}
-
 /** Rejects only if `stored` does. */
 export async function runDraft(
-  { name, topic, run }: Mutation,
+  mutation: Mutation,
   args: unknown,
   context: DraftContext,
   stored: StoredRows,
   host?: DraftHost,
 ): Promise<Drafted | DraftRefused> {
+  const { name, run } = mutation;
   const pace = host && context.isServer ? pacing(host.clock, host.timeoutMs) : undefined;
   const steps = new Steps((error) => host?.onLateUse(error), pace);
-  const draft = new Draft(topic, stored, steps);
+  const changes: Run['changes'] = new Map();
+  const tables = new Map<string, Mutation['topic']>();
+  const tx = transactionOf(mutation, context, { stored, steps, changes }, tables);
   const timer = host?.clock.setTimeout(() => {
     const late = new Error(`${name} has not returned within ${host.timeoutMs} ms`);
     steps.fail(Object.assign(late, { retriable: true }));
@@ -88,8 +81,8 @@ export async function runDraft(
   try {
     return await steps.run(async () => {
       try {
-        const result: unknown = await run(draft.transaction(context), args);
-        return (own = refusalIn(result)) ?? { changes: draft.changes, result };
+        const result: unknown = await run(tx, args);
+        return (own = refusalIn(result)) ?? { changes, tables, result };
       } catch (cause) {
         return (own = failureOf(name, cause));
       }
@@ -106,109 +99,31 @@ export async function runDraft(
   }
 }
 
-async function reading<T>(read: () => T | Promise<T>): Promise<T> {
-  try {
-    return await read();
-  } catch (cause) {
-    throw cause instanceof RoomError ? cause : new ReadFailed('', { cause });
-  }
-}
-
-class Draft {
-  readonly changes = new Map<string, Uint8Array | null>();
-  readonly #topic: Mutation['topic'];
-  readonly #codec: RowCodec;
-  readonly #stored: StoredRows;
-  readonly #steps: Steps;
-
-  constructor(topic: Mutation['topic'], stored: StoredRows, steps: Steps) {
-    this.#topic = topic;
-    this.#codec = new RowCodec(topic.value);
-    this.#stored = stored;
-    this.#steps = steps;
-  }
-
-  transaction(context: DraftContext): RowTransaction<unknown> {
-    const { user, room, params, isServer, timestampMs } = context;
-    const steps = this.#steps;
-    return {
-      ...{ user, room, params, isServer, timestampMs },
-      get: (key) => steps.add('read', () => this.#get(key)),
-      list: () => steps.add('read', () => this.#list()),
-      set: (key, value) => steps.add('write', () => this.#set(key, value)),
-      update: (key, fields) => steps.add('write', () => this.#update(key, fields)),
-      delete: (key) => steps.add('write', async () => this.#change(key, null)),
-    };
-  }
-
-  async #get(key: string): Promise<unknown> {
-    const bytes = await this.#bytesOf(key);
-    return bytes === null ? undefined : this.#codec.decode(key, bytes);
-  }
-
-  async #list(): Promise<Map<string, unknown>> {
-    const stored = await reading(() => this.#stored.all());
-    const rows = new Map<string, unknown>();
-    for (const key of [...new Set([...stored.keys(), ...this.changes.keys()])].sort()) {
-      this.#steps.spend(1);
-      const bytes = this.#current(key, stored.get(key));
-      if (bytes !== null) rows.set(key, await this.#codec.decode(key, bytes));
+/** It adds each table that is used to `tables`. */
+function transactionOf(
+  { topic, table: own = topic }: Mutation,
+  { eventKeyOf, ...context }: DraftContext,
+  run: Run,
+  tables: Map<string, Mutation['topic']>,
+): RowTransaction<unknown> {
+  const drafts = new Map<string, TableTransaction<unknown>>();
+  let events = 0;
+  const table = (of: Mutation['topic']): TableTransaction<unknown> => {
+    const [topicName, name] = splitName(`${of?.name}`);
+    if (topicName !== topic.name) throw new RangeError(`${of?.name} is no table of ${topic.name}`);
+    if (!tables.has(name)) {
+      tables.set(name, of);
+      drafts.set(name, draftOf(of, run));
     }
-    return rows;
-  }
-
-  async #set(key: string, value: unknown): Promise<void> {
-    if (value == null) throw new SchemaMismatch('a row needs a value: use `delete`');
-    this.#change(key, await this.#codec.encode(key, value));
-  }
-
-  async #update(key: string, fields: object): Promise<void> {
-    const row = await this.#bytesOf(key);
-    if (row === null) throw refusal('RowMissing', 'the row does not exist any more');
-    this.#change(key, await this.#codec.encode(key, fields, (input) => this.#merged(row, input)));
-  }
-
-  async #merged(row: Uint8Array, fields: object): Promise<Uint8Array> {
-    let merged: Uint8Array;
-    try {
-      const removed = Object.entries(fields).flatMap(([name, it]) =>
-        it === undefined ? name : [],
-      );
-      merged = applyPatch(row, serdes.json.serialize(fields), removed);
-    } catch (error) {
-      throw refusal('InvalidRecord', `the fields cannot be merged: ${messageOf(error)}`);
-    }
-    await this.#topic.value.decode(merged);
-    return merged;
-  }
-
-  async #bytesOf(key: string): Promise<Uint8Array | null> {
-    checkKey(key);
-    const row = this.changes.has(key) ? undefined : await reading(() => this.#stored.get(key));
-    return this.#current(key, row);
-  }
-
-  /** The mutation's own change, or else the stored row in the topic's version. */
-  #current(key: string, row: Valued | undefined): Uint8Array | null {
-    const changed = this.changes.get(key);
-    this.#steps.spend(((changed ?? row?.value)?.length ?? 0) / BYTES_PER_STEP);
-    if (changed !== undefined || row === undefined) return changed ?? null;
-    try {
-      return lifted(this.#topic, row).value;
-    } catch (cause) {
-      throw new SchemaMismatch(`the row ${key} cannot be migrated`, { cause });
-    }
-  }
-
-  #change(key: string, value: Uint8Array | null): void {
-    checkKey(key);
-    this.#steps.spend((value?.length ?? 0) / BYTES_PER_STEP);
-    if (this.changes.set(key, value).size > CHANGED_ROWS_MAX)
-      throw refusal('RecordTooLarge', `a mutation may change ${CHANGED_ROWS_MAX} rows`);
-  }
-}
-
-function checkKey(key: unknown): void {
-  const problem = problemOfKey(typeof key === 'string' ? key : '');
-  if (problem !== undefined) throw refusal('InvalidRecord', problem);
+    return drafts.get(name)!;
+  };
+  return {
+    ...context,
+    ...table(own),
+    table: table as never,
+    append(to, value) {
+      if (!to?.events) throw new RangeError('`append` needs a table with `events: true`');
+      return table(to).set(eventKeyOf(events++), value);
+    },
+  };
 }

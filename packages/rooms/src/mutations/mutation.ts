@@ -7,34 +7,44 @@ import type { Mutation, MutationOptions } from './api.ts';
 import { NAME_PATTERN, contentOfCall } from './call.ts';
 import { predicted } from './predicted.ts';
 import { CallPredictor } from './predictor.ts';
+import type { Indexes, Table } from '../queries/api.ts';
 
 const OPTIONS = ['topic', 'args', 'run', 'version', 'migrate'];
 
 /**
- * Describes a function that reads and writes rows of one topic in a room. A page runs it at once as a prediction, and the
+ * Describes a function that reads and writes the rows and tables of one topic in a room. A page runs it at once as a prediction, and the
  * server decides. Share the result between both. The topic's views predict it from now on, also after a reload.
  *
  * @throws RangeError when the name or an option is invalid
  */
-export function mutation<In, Out, const Schema extends Format, Result = void>(
+export function mutation<
+  In,
+  Out,
+  const Schema extends Format,
+  Result = void,
+  I extends Indexes = Indexes,
+>(
   name: string,
-  options: MutationOptions<In, Out, Schema, ReceivedAs<Schema>, Result> & { readonly args: Schema },
+  options: MutationOptions<In, Out, Schema, ReceivedAs<Schema>, Result, I> & {
+    readonly args: Schema;
+  },
 ): Mutation<SentAs<Schema>, Result, ReceivedAs<Schema>, In, Out>;
 /** Describes a mutation without arguments. */
-export function mutation<In, Out, Result = void>(
+export function mutation<In, Out, Result = void, I extends Indexes = Indexes>(
   name: string,
-  options: MutationOptions<In, Out, undefined, void, Result>,
+  options: MutationOptions<In, Out, undefined, void, Result, I>,
 ): Mutation<void, Result, void, In, Out>;
 export function mutation(
   name: string,
   options: MutationOptions<unknown, unknown, Format | undefined, never, unknown>,
 ): Mutation {
-  const { topic, run, version, migrate } = options;
+  const { topic: table, run, version, migrate } = options;
   const args = describe(name, { value: options.args ?? 'json', version, migrate } as never);
   const problem = problemOf(name, options) ?? (isJson(args) ? undefined : '`args` must be JSON');
   if (problem !== undefined) throw new RangeError(`the mutation ${name}: ${problem}`);
+  const { topic = table } = table as Partial<Table>;
   const described: Mutation = {
-    ...{ name, topic, args: args as Mutation['args'] },
+    ...{ name, topic, table, args: args as Mutation['args'] },
     run: options.args === undefined ? (tx) => run(tx, undefined as never) : (run as never),
     async encode(sent) {
       if (options.args === undefined && sent !== undefined)

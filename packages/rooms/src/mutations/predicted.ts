@@ -2,18 +2,28 @@
 import type { WaitOptions } from '@odradek/client';
 import { ClientClosed } from '@odradek/client/client-errors';
 import type { Prediction, RoomCall } from '../client/api.ts';
+import { HELD, type AnyTopic } from '../client/front/messages.ts';
+import type { FrontRoom } from '../client/front/room.ts';
 import type { RowsStore } from '../client/front/rows.ts';
 import { Waiting } from '../client/front/waiting.ts';
 import { predictions } from './predictor.ts';
+
+const NOT_LOADED = 'this device has not loaded the rows yet';
 
 const unknown = (reason: string): Prediction<never> => ({ state: 'unknown', reason });
 
 /** Holds the rows until the server has answered, so that the next call need not read them again. */
 export async function predicted(
-  rows: RowsStore<unknown>,
+  room: FrontRoom,
+  topic: AnyTopic,
   call: Omit<RoomCall<unknown>, 'predicted'>,
   options?: WaitOptions,
 ): Promise<Prediction<unknown>> {
+  const all = room.rows(topic) as RowsStore<unknown>;
+  const held = room.storeOf<typeof all | undefined>(topic.key, HELD, () => undefined);
+  // A topic with indexes may be too large to load.
+  const rows = all.wanted ? all : (held ?? (!topic.indexes && all));
+  if (!rows) return unknown(NOT_LOADED);
   let answer: Prediction<unknown> | undefined;
   const waiting = new Waiting();
   const release = rows.subscribe(() => waiting.check());
@@ -39,8 +49,7 @@ export async function predicted(
     const layer = rows.store.layers.get(Number(call.id.split(':')[1]));
     if (answer || !layer) return await waiting.until(() => answer, options);
     const { error, completeAtMs } = rows.getLoading();
-    if (completeAtMs === undefined)
-      return unknown(error?.message ?? 'this device has not loaded the rows yet');
+    if (completeAtMs === undefined) return unknown(error?.message ?? NOT_LOADED);
     return predictions.get(layer) ?? unknown('this page cannot run the mutation');
   } finally {
     release();

@@ -4,13 +4,16 @@ import { versionOf, withVersion } from '@odradek/client/versions';
 import type { Prediction } from '../client/api.ts';
 import { RoomError } from '../client/errors.ts';
 import type { RoomContext } from '../client/front/lazy-store.ts';
-import type { Predictor } from '../client/front/messages.ts';
+import type { Holdings, Predictor } from '../client/front/messages.ts';
 import type { CopiedRecord } from '../client/storage/format.ts';
 import type { OrderedMap } from '../client/store/ordered-map.ts';
 import type { Below, Layer, Records } from '../client/store/overlay.ts';
+import { sortableNumber, tableOfKey } from '../queries/tables.ts';
+import { match } from '../records/patterns.ts';
 import type { Mutation } from './api.ts';
 import { argumentsOf, callOf } from './call.ts';
-import { LISTED_ROWS_MAX, runDraft, type DraftRefused, type Drafted } from './draft.ts';
+import { runDraft, type DraftContext, type DraftRefused, type Drafted } from './draft.ts';
+import { RowsLacking, knownRows } from './known-rows.ts';
 
 /** The view shows no change of others while a prediction runs. */
 const TIMEOUT_MS = 5000;
@@ -18,17 +21,13 @@ const TIMEOUT_MS = 5000;
 /** The last run of each call. */
 export const predictions = /*@__PURE__*/ new WeakMap<Layer, Prediction<unknown>>();
 
-function listed(below: Below): Map<string, CopiedRecord> {
-  const rows = new Map<string, CopiedRecord>();
-  for (const key of below.ids()) {
-    const row = below.get(key);
-    if (row && rows.set(key, row).size > LISTED_ROWS_MAX)
-      throw new RoomError({
-        errorName: 'RecordTooLarge',
-        reason: `a mutation may list ${LISTED_ROWS_MAX} rows`,
-      });
+/** The parameters of a room, and the tables that have a view in it. */
+function patternOf(room: RoomContext): [params: DraftContext['params'], viewed: string[]] {
+  for (const [pattern, viewed] of Object.entries<string[]>(JSON.parse(room.patterns() ?? '{}'))) {
+    const params = match(pattern.split('/'), room.name);
+    if (params) return [params, viewed];
   }
-  return rows;
+  return [{}, []];
 }
 
 export class CallPredictor implements Predictor {
@@ -50,26 +49,31 @@ export class CallPredictor implements Predictor {
   }
 
   /** A call that is refused, or that this page does not know, changes nothing. */
-  async run(layer: Layer, call: CopiedRecord, below: Below): Promise<Records> {
-    const verdict = await this.#verdictOf(call, below).catch((cause: unknown): DraftRefused => ({
-      errorName: 'MutationFailed',
-      reason: '',
-      cause,
-    }));
+  async run(layer: Layer, call: CopiedRecord, below: Below, held?: Holdings): Promise<Records> {
+    const verdict = await this.#verdictOf(call, below, held).catch(
+      (cause: unknown): DraftRefused => ({
+        errorName: 'MutationFailed',
+        reason: '',
+        cause,
+      }),
+    );
     const rows: Records = new Map();
     this.#failures.delete(layer);
     if (verdict === undefined) return rows;
     if ('changes' in verdict) {
-      const headers = withVersion([], this.#topic.version ?? 1);
-      for (const [key, value] of verdict.changes)
-        rows.set(key, value ? { ...call, key, value, headers } : undefined);
+      for (const [key, value] of verdict.changes) {
+        const table = tableOfKey(key);
+        const headers = withVersion([], verdict.tables.get(table)!.version ?? 1);
+        if (held || !table) rows.set(key, value ? { ...call, key, value, headers } : undefined);
+      }
       predictions.set(layer, { state: 'accepted', value: verdict.result });
     } else if (verdict.cause === undefined) {
       const { errorName, reason } = verdict;
       predictions.set(layer, { state: 'refused', errorName, reason });
     } else {
       predictions.set(layer, { state: 'unknown', reason: messageOf(verdict.cause) });
-      if (!this.#reported.has(layer)) this.#failures.set(layer, verdict.cause);
+      if (!this.#reported.has(layer) && !(verdict.cause instanceof RowsLacking))
+        this.#failures.set(layer, verdict.cause);
     }
     return rows;
   }
@@ -88,6 +92,7 @@ export class CallPredictor implements Predictor {
   async #verdictOf(
     record: CopiedRecord,
     below: Below,
+    held: Holdings | undefined,
   ): Promise<Drafted | DraftRefused | undefined> {
     const call = callOf(record);
     const mutation = call && this.#mutations.get(call.name);
@@ -96,14 +101,19 @@ export class CallPredictor implements Predictor {
       return undefined;
     const { name: room, clock, report } = this.#room;
     const user = this.#room.user() ?? { id: '' };
-    const context = { user, room, params: {}, isServer: false, timestampMs: record.timestampMs };
+    const [params, viewed] = patternOf(this.#room);
+    const { timestampMs, sequence } = record;
+    // Behind the events that the server has accepted.
+    const eventKeyOf = (number: number): string =>
+      `~${sortableNumber(sequence!)}${sortableNumber(number)}`;
+    const context = { user, room, params, isServer: false, timestampMs, eventKeyOf };
     const host = { clock, timeoutMs: TIMEOUT_MS, onLateUse: report };
 
     return runDraft(
       mutation,
       await argumentsOf(mutation, call),
       context,
-      { get: below.get, all: () => listed(below) },
+      knownRows(this.#topic, below, viewed, held),
       host,
     );
   }

@@ -29,10 +29,18 @@ const ORDER = {
 async function written(value: z.ZodType, stored: unknown, run: Mutation['run']): Promise<unknown> {
   const rows = new Map([['a', { value: serdes.json.serialize(stored), headers: [] }]]);
   const called = mutation('change', { topic: topic('rows', { keep: 'latest', value }), run });
-  const context = { user: { id: 'ann' }, room: 'r', params: {}, isServer: true, timestampMs: 0 };
+  const context = {
+    user: { id: 'ann' },
+    room: 'r',
+    params: {},
+    isServer: true,
+    timestampMs: 0,
+    eventKeyOf: String,
+  };
   const drafted = await runDraft(called, undefined, context, {
     get: (key) => rows.get(key),
-    all: () => rows,
+    select: () => rows,
+    count: () => rows.size,
   });
   return 'reason' in drafted
     ? drafted

@@ -3,7 +3,8 @@ import { topic as describeTopic } from '@odradek/client/topic';
 import { lifted, withVersion } from '@odradek/client/versions';
 import type { Readable, RoomMessage, RowsSnapshot, TimelineSnapshot } from '../client/api.ts';
 import type { AnyTopic } from '../client/front/messages.ts';
-import { PRELOADED_VERSION, unpacked } from './format.ts';
+import { keyInTable } from '../queries/tables.ts';
+import { PRELOADED_VERSION, unescaped, unpacked } from './format.ts';
 import type { Preloaded, PreloadedRecord } from './format.ts';
 
 /** The preloaded records that a store begins with. */
@@ -21,7 +22,7 @@ export const topicOf = (of: Readable<unknown>): AnyTopic =>
 export const isOf = (preloaded: Preloaded, kind: Preloaded['kind'], topic: AnyTopic): boolean =>
   preloaded.version === PRELOADED_VERSION &&
   preloaded.kind === kind &&
-  preloaded.topic === topic.name;
+  unescaped(preloaded.topic) === (topic.followedAs ?? topic.name);
 
 export const beginningOf = ({ records, hasOlder, atMs }: Preloaded, last: number): Beginning => ({
   records: records.slice(-last).map(unpacked),
@@ -43,7 +44,8 @@ export function firstRows<V>(
   topic: AnyTopic,
   { records, completeAtMs }: Beginning,
 ): RowsSnapshot<V> | undefined {
-  const rows = messagesOf<V>(topic, records, ({ key }) => key!);
+  const keyed = records.flatMap((it) => (it.key ? { ...it, key: keyInTable(it.key) } : []));
+  const rows = messagesOf<V>(topic, keyed, ({ key }) => key!);
   return rows && { ...READY, completeAtMs, rows: new Map(rows.map((row) => [row.id, row])) };
 }
 

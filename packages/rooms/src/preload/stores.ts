@@ -16,6 +16,7 @@ import type { Beginning } from './first-snapshot.ts';
 import { unescaped } from './format.ts';
 import type { Preloaded } from './format.ts';
 import { PreloadedStore, isOfOtherUser } from './preloaded-store.ts';
+import { withBeginning } from './selections.ts';
 
 interface Kind<Snapshot> {
   readonly name: Preloaded['kind'];
@@ -73,7 +74,7 @@ export function preloadedRows<V>(
   return store ?? constant({ ...LOADING, rows: new Map() });
 }
 
-const constant = <Snapshot>(snapshot: Snapshot): LiveStore<Snapshot> => ({
+export const constant = <Snapshot>(snapshot: Snapshot): LiveStore<Snapshot> => ({
   getSnapshot: () => snapshot,
   subscribe: subscribeOf(
     () => snapshot,
@@ -100,6 +101,10 @@ function storeFor<Snapshot extends Loading>(
     return ignored(preloaded, ordinary, 'are for another user');
   // This is no mistake: a page keeps the data of its first room while the user visits others.
   if (unescaped(preloaded.room) !== room.name) return ordinary;
+  if (topic.rowsIn)
+    return withBeginning(room, ordinary, preloaded, () =>
+      kind.first(topic, beginningOf(preloaded, kind.last)),
+    );
   const known = stores.get(ordinary) as PreloadedStore<Snapshot> | undefined;
   if (known !== undefined && (known.isActive || known.start.preloaded === preloaded)) return known;
   const beginning = beginningOf(preloaded, kind.last);

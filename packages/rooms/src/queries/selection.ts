@@ -4,6 +4,8 @@ import { ABOVE, partOf, partOfKey } from './index-key.ts';
 import { splitName } from './tables.ts';
 
 export const QUERY_ROWS_MAX = 10_000;
+/** Of a page's query that names no limit. */
+export const PAGE_LIMIT = 100;
 export const RANGES_MAX = 100;
 
 /** `from` is included, and `to` is not. */

@@ -1,7 +1,10 @@
 import type { Format, ReceivedAs, SentAs } from '@odradek/client';
 import { topic as describe } from '@odradek/client/topic';
+import { rowsIn } from '../client/front/queries/table-rows.ts';
 import type { Indexes, Table, TableOptions } from './api.ts';
+import { wholeTable } from './selection.ts';
 import { TABLE_NAME, joinName } from './tables.ts';
+import { nameOf } from './virtual-topic.ts';
 
 /**
  * Describes a further kind of rows in a topic, with its own schema, version, indexes and rules. One mutation can change
@@ -26,5 +29,10 @@ export function table(topic: Table['topic'], name: string, options: TableOptions
       `a table needs a topic with keep: 'latest', and a name of 1 to 64 letters, digits, "_", "." or "-"`,
     );
   const described = describe(joinName(topic.name, name), { ...options, keep: 'latest' });
-  return { ...described, topic, events: !!options.events } as Table;
+  const followedAs = nameOf(topic.name, wholeTable(name));
+  const result = { ...described, topic, events: !!options.events, followedAs, rowsIn };
+  // As with mutations, the topic brings the code to its views.
+  const { tables = new Map() } = topic as { tables?: Map<string, unknown> };
+  Object.assign(topic, { tables: tables.set(name, result), rowsIn });
+  return result as Table;
 }

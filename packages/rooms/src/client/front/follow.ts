@@ -144,7 +144,12 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
     const { name: room, wants } = this.#room;
     this.#feed = wants.add<'feed'>({
       want: () => ({
-        ...{ kind: 'feed', room, topic: this.#topic.name, after: this.#after },
+        ...{
+          kind: 'feed',
+          room,
+          topic: this.#topic.followedAs ?? this.#topic.name,
+          after: this.#after,
+        },
         // What is published after the loop has begun must not count as the past.
         ...(this.#last !== undefined && { last: Math.max(1, this.#last), holdsWrites: true }),
       }),

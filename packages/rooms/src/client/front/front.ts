@@ -14,6 +14,7 @@ import { Refusals } from './refusals.ts';
 import { FrontRoom } from './room.ts';
 import type { FrontContext } from './room.ts';
 import { Wants } from './wants.ts';
+import type { Table } from '../../queries/api.ts';
 
 export interface FrontOptions extends PublisherOptions {
   /** Gets the errors that no call can reject with. */
@@ -33,13 +34,14 @@ export class RoomFront implements Store<RoomsSnapshot> {
     ...{ connection: 'connecting', transport: undefined, user: undefined, lastError: undefined },
     ...{ unauthenticated: undefined, stalled: undefined, storageProblem: undefined },
   };
+  #patterns: string | undefined;
   #outdated: string | undefined;
   #snapshot: RoomsSnapshot;
   #link: object | undefined;
   #closing: Promise<void> | undefined;
 
   constructor(options: FrontOptions) {
-    const { clock } = options;
+    const { clock, storage } = options;
     const report = (error: unknown): void => notify([options.onError], () => {}, error);
     const wants = new Wants();
     const mirror = new OutboxMirror({
@@ -55,9 +57,10 @@ export class RoomFront implements Store<RoomsSnapshot> {
     const topicOf = (name: string): AnyTopic | undefined => this.#describedTopics.get(name);
     const refusals: Refusals = new Refusals({ clock, mirror, publisher, report, topicOf });
     this.#context = {
-      ...{ clock, wants, mirror, publisher, refusals, report },
+      ...{ clock, storage, wants, mirror, publisher, refusals, report },
       status: () => this.#status,
       user: () => this.#status.user,
+      patterns: () => this.#patterns,
       outdated: (reason) => {
         if (this.#outdated !== undefined) return;
         report(new RoomError({ errorName: 'PageOutdated', reason: (this.#outdated = reason) }));
@@ -151,6 +154,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
   #receive(message: ToFront): void {
     switch (message.type) {
       case 'status':
+        this.#patterns = message.patterns ?? this.#patterns;
         this.topics = message.topics ?? this.topics;
         if (this.#closing === undefined) this.#status = message.status;
         return this.#changed();
@@ -167,7 +171,8 @@ export class RoomFront implements Store<RoomsSnapshot> {
   }
 
   #topicOf(topic: AnyTopic | string): AnyTopic {
-    const name: unknown = typeof topic === 'string' ? topic : topic?.name;
+    const name: unknown =
+      typeof topic === 'string' ? topic : ((topic as Table)?.topic ?? topic)?.name;
     if (typeof name !== 'string' || !/^[\w.-]{1,249}$/.test(name))
       throw new RangeError('a topic must be a result of topic(), or the name of a topic');
     if (typeof topic === 'string') {

@@ -62,7 +62,12 @@ export function keepOffline(
   const hasRows = keep === undefined ? last === undefined : keep === 'latest';
   const count = last ?? 50;
   checkCount('last', count);
-  const place = { room: room.name, topic: name, seenOffset: -1, isHidden: true };
+  const place = {
+    room: room.name,
+    topic: described.followedAs ?? name,
+    seenOffset: -1,
+    isHidden: true,
+  };
   const want: Want<'events' | 'rows'> = hasRows
     ? { kind: 'rows', ...place }
     : { kind: 'events', ...place, count, keep: count };

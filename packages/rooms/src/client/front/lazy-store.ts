@@ -18,6 +18,8 @@ export interface RoomContext {
   readonly wants: Wants;
   readonly mirror: OutboxMirror;
   user(): PublicUser | undefined;
+  /** As in `Head`. */
+  patterns(): string | undefined;
   status(): ConnectionStatus;
   report(error: unknown): void;
   outdated(reason: string): void;

@@ -1,7 +1,7 @@
 /** Converts between the application's messages and the bytes of records. */
 import type { OutgoingMessage, Topic, WaitOptions } from '@odradek/client';
 import { SchemaMismatch, messageOf } from '@odradek/client/client-errors';
-import { whenKnown, type MaybePromise } from '@odradek/client/maybe-promise';
+import { orElse, whenKnown, type MaybePromise } from '@odradek/client/maybe-promise';
 import { toRecord } from '@odradek/client/outgoing';
 import { serdes } from '@odradek/client/serdes';
 import { VERSION_HEADER, lifted, versionOf, withVersion } from '@odradek/client/versions';
@@ -11,11 +11,13 @@ import { RESERVED_HEADERS, problemOfKey } from '../../records/keys.ts';
 import { joinFields } from '../../records/patch.ts';
 import type { Content, RoomRecord } from '../../records/room-record.ts';
 import { decodeRecords, encodeContent } from '../../wire/records.ts';
-import type { Prediction, RoomMessage, RoomWrite, Rows } from '../api.ts';
+import type { Prediction, Room, RoomMessage, RoomWrite, Rows } from '../api.ts';
 import type { CopiedRecord, NewWrite, StoredWrite } from '../storage/format.ts';
 import type { OrderedMap } from '../store/ordered-map.ts';
 import type { Below, Layer, Records } from '../store/overlay.ts';
 import type { RoomContext } from './lazy-store.ts';
+import type { Selection } from '../../queries/selection.ts';
+import { keyInTable, splitName, storedKeyOf } from '../../queries/tables.ts';
 
 export interface AnyTopic extends Topic<string, unknown, unknown, unknown> {
   /** Set by collections and views, which encode values themselves. Each field of an `update` is then JSON text. */
@@ -26,15 +28,33 @@ export interface AnyTopic extends Topic<string, unknown, unknown, unknown> {
   readonly mutations?: ReadonlyMap<string, unknown>;
   readonly predictorFor?: (room: RoomContext) => Predictor;
   readonly predicted?: (
-    rows: Rows<unknown>,
+    room: Room,
+    topic: AnyTopic,
     call: RoomWrite,
     options?: WaitOptions,
   ) => Promise<Prediction<unknown>>;
+  /** Set by `table` in its topic. */
+  readonly tables?: ReadonlyMap<string, AnyTopic>;
+  /** Set by `table`, in both. It makes the store for `room.rows`. */
+  readonly rowsIn?: (room: Room, of: AnyTopic) => Rows<unknown>;
+  /** The virtual topic with all rows of a table. */
+  readonly followedAs?: string;
+}
+
+/** Names the store in which a tab has the rows of all its queries of a topic. */
+export const HELD = 'held';
+
+/** What a store with only some of the rows can tell a prediction. */
+export interface Holdings {
+  /** Whether the server has sent this row. */
+  has(storedKey: string): boolean;
+  /** Whether it has all rows of a selection, or those up to an index key. If not, it looks for them, and runs the call again. */
+  need(selection: Selection, last?: string): boolean;
 }
 
 export interface Predictor {
   /** The rows that a call would change. */
-  run(layer: Layer, call: CopiedRecord, below: Below): Promise<Records>;
+  run(layer: Layer, call: CopiedRecord, below: Below, held?: Holdings): Promise<Records>;
   /** Once for each of these calls whose function has thrown. */
   reportFailures(layers: OrderedMap<number, Layer>): void;
 }
@@ -64,7 +84,7 @@ export function encodeMessage(
     headers: given,
   }: Pick<OutgoingMessage<string, unknown>, 'key' | 'value' | 'headers'>,
 ): MaybePromise<Encoded> {
-  if (key !== null) checkKey(key);
+  if (key !== null) key = checkedKey(topic, key);
   return whenKnown(toRecord(topic, { key, value, headers: given }, true), (record) => {
     const { headers = [] } = record;
     if (headers.some((it) => it.key.startsWith(RESERVED_HEADERS) && it.key !== VERSION_HEADER))
@@ -80,7 +100,7 @@ export function encodeMessage(
 
 /** The server checks the merged row with the schema. Only it knows the row that the fields are merged into. */
 export function encodePatch(topic: AnyTopic, key: string, fields: unknown): Encoded {
-  checkKey(key);
+  key = checkedKey(topic, key);
   if (typeof fields !== 'object' || fields === null || Array.isArray(fields))
     throw new SchemaMismatch(`${topic.name}: the changed fields must be an object`);
   if (topic.value.format?.serde !== 'json')
@@ -115,9 +135,11 @@ export function encodeChange(message: Changed, nowMs: number, edit?: Encoded): E
   return { key: null, body: encodeContent({ key: null, value, headers: all }), removed: undefined };
 }
 
-function checkKey(key: unknown): void {
+/** Returns the stored key. */
+function checkedKey(topic: AnyTopic, key: string): string {
   const problem = problemOfKey(typeof key === 'string' ? key : '');
   if (problem !== undefined) throw new RangeError(problem);
+  return storedKeyOf(splitName(topic.name)[1], key);
 }
 
 /** Fails if the value does not fit the topic. A pending record has the offset -1. */
@@ -136,13 +158,25 @@ export function decodeMessage<V>(
     offset,
     timestampMs,
     author,
-    key,
+    key: topic.followedAs ? keyInTable(key!) : key,
     value,
     headers,
     isPending,
     ...(edit && { editedMs: +edit[0]! }),
   }));
 }
+
+/** Undefined if the value does not fit the topic, which is reported. */
+export const decodeOrSkip = <V>(
+  room: RoomContext,
+  topic: AnyTopic,
+  id: string,
+  record: RoomRecord,
+): MaybePromise<RoomMessage<V> | undefined> =>
+  orElse<RoomMessage<V> | undefined>(
+    () => decodeMessage<V>(topic, id, record),
+    (error) => void skip(room, topic, record, error),
+  );
 
 export const isNewer = (topic: AnyTopic, record: RoomRecord): boolean =>
   record.value !== null && versionOf(record) > (topic.version ?? 1);

@@ -3,6 +3,7 @@ import { lifted } from '@odradek/client/versions';
 import type { Clock } from '@odradek/ports';
 import { utf8Decode } from '@odradek/protocol/utf8';
 import { notify } from '@odradek/ports';
+import { joinName, keyInTable, tableOfKey } from '../../queries/tables.ts';
 import { MUTATION_HEADER } from '../../records/keys.ts';
 import type { PendingWrite, RefusedWrite, RoomWrite } from '../api.ts';
 import { RoomError } from '../errors.ts';
@@ -82,13 +83,18 @@ export class Refusals {
 
   /** What the app is shown of a write. */
   async detailsOf(write: StoredWrite): Promise<Omit<PendingWrite, keyof RoomWrite>> {
-    const { room, topic, key, timestampMs, removed } = write;
+    const { room, timestampMs, removed } = write;
+    const topic = joinName(write.topic, tableOfKey(write.key));
+    const key = write.key && keyInTable(write.key);
     const [header] = contentOf(write).headers;
     const mutation = header?.key === MUTATION_HEADER && utf8Decode(header.value!).split(':')[0];
     return {
       ...{ room, topic, key },
       ...(mutation && { mutation }),
-      value: await this.#valueOf(write, !mutation && removed === undefined),
+      value: await this.#valueOf(
+        write,
+        mutation || removed ? undefined : this.#options.topicOf(topic),
+      ),
       record: { ...contentOf(write), timestampMs, removed },
     };
   }
@@ -131,10 +137,9 @@ export class Refusals {
   }
 
   /** By the topic's format if that is known and fits, otherwise as JSON, otherwise the bytes. */
-  async #valueOf(write: StoredWrite, isWhole: boolean): Promise<unknown> {
+  async #valueOf(write: StoredWrite, topic: AnyTopic | undefined): Promise<unknown> {
     const content = contentOf(write);
     const { value } = content;
-    const topic = isWhole ? this.#options.topicOf(write.topic) : undefined;
     if (value === null) return null;
     const byTopic = topic && (() => topic.value.decode(lifted(topic, content).value!));
     for (const decode of [byTopic, serdes.json.deserialize])

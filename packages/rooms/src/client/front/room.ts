@@ -16,11 +16,14 @@ import { RowsStore } from './rows.ts';
 import { TimelineStore, checkCount } from './timeline.ts';
 import { UnreadStore } from './unread.ts';
 import type { Wanted } from './wants.ts';
+import { splitName } from '../../queries/tables.ts';
+import type { RoomStorage } from '../storage/storage.ts';
 
 /** What the rooms of a front share. */
 export interface FrontContext extends Omit<RoomContext, 'name' | 'begin' | 'ended'> {
   readonly publisher: Publisher;
   readonly refusals: Refusals;
+  readonly storage: RoomStorage;
   isClosed(): boolean;
   /** Returns the same description for the same name. */
   topicOf(topic: api.Readable<unknown> | api.Writable<never>): AnyTopic;
@@ -73,7 +76,7 @@ export class FrontRoom implements api.Room {
   readonly #status: StatusStore;
   /** What is in use, each with its hold on the status. So `getSnapshot` is right without a listener of its own. */
   readonly #activities = new Map<Activity, (() => void) | undefined>();
-  readonly #stores = new WeakMap<AnyTopic, Map<string, unknown>>();
+  readonly #stores = new WeakMap<object, Map<string, unknown>>();
 
   constructor(front: FrontContext, name: string) {
     this.name = name;
@@ -128,7 +131,7 @@ export class FrontRoom implements api.Room {
   ): Promise<api.RoomCall<Result>> {
     const topic = this.front.topicOf(mutation.topic);
     const call = await this.#write(topic, mutation.encode(args!));
-    const predicted = (options?: WaitOptions) => topic.predicted!(this.rows(topic), call, options);
+    const predicted = (options?: WaitOptions) => topic.predicted!(this, topic, call, options);
     return { ...call, predicted } as api.RoomCall<Result>;
   }
 
@@ -159,7 +162,11 @@ export class FrontRoom implements api.Room {
 
   rows<V>(of: api.Readable<V>): api.Rows<NonNullable<V>> {
     const topic = this.#topicWith('rows', of);
-    return this.storeOf(topic, 'rows', () => new RowsStore<NonNullable<V>>(this.#context, topic));
+    return this.storeOf(
+      topic,
+      'rows',
+      () => topic.rowsIn?.(this, topic) ?? new RowsStore(this.#context, topic),
+    ) as api.Rows<NonNullable<V>>;
   }
 
   unread(of: api.Readable<unknown>): api.Unread {
@@ -214,7 +221,7 @@ export class FrontRoom implements api.Room {
   #write(topic: AnyTopic, encoded: MaybePromise<Encoded>): Promise<api.RoomWrite> {
     const place = {
       room: this.name,
-      topic: topic.name,
+      topic: splitName(topic.name)[0],
       timestampMs: this.front.clock.wallTimeMs(),
     };
     return this.front.publisher.publish(
@@ -233,10 +240,10 @@ export class FrontRoom implements api.Room {
     );
   }
 
-  storeOf<S>(topic: AnyTopic, key: string, create: () => S): S {
+  storeOf<S>(topic: object, key: string, create: () => S): S {
     const stores = this.#stores.get(topic) ?? new Map<string, unknown>();
     this.#stores.set(topic, stores);
-    if (!stores.has(key)) stores.set(key, create());
+    if (!stores.get(key)) stores.set(key, create());
     return stores.get(key) as S;
   }
 }

@@ -1,4 +1,5 @@
 import { whenKnown, type MaybePromise } from '@odradek/client/maybe-promise';
+import { tableOfKey } from '../../queries/tables.ts';
 import { updatedRow } from '../../records/updates.ts';
 import type { Loading, RoomMessage, Rows, RowsSnapshot } from '../api.ts';
 import type { CopyUpdate, Want } from '../link.ts';
@@ -6,7 +7,14 @@ import type { CopiedRecord } from '../storage/format.ts';
 import type { Below, Layer, Records } from '../store/overlay.ts';
 import { isSameRow } from '../store/same-record.ts';
 import type { Entry } from '../store/table.ts';
-import { isNewer, skip, type Predictor } from './messages.ts';
+import {
+  decodeOrSkip,
+  isNewer,
+  skip,
+  type AnyTopic,
+  type Holdings,
+  type Predictor,
+} from './messages.ts';
 import { rowMapOf } from './row-map.ts';
 import { View } from './view.ts';
 
@@ -43,37 +51,45 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     };
   };
 
-  run(layer: Layer, below: Below): MaybePromise<Records> {
+  run(layer: Layer, below: Below, held?: Holdings): MaybePromise<Records> {
     const { key, removed } = layer.write;
     let row = this.pendingRecord(layer.write);
     if (key === null) {
       this.#predictor ??= this.topic.predictorFor?.(this.room);
-      return this.#predictor?.run(layer, row, below) ?? new Map();
+      return this.#predictor?.run(layer, row, below, held) ?? new Map();
     }
+    const topic = this.tableOf(key);
+    if (!topic) return new Map();
     // The server will refuse a write that gives no valid row, so later writes must not build on it.
     const resultOf = (isValid: unknown): Records =>
       new Map([[key, isValid ? (row.value ? row : undefined) : below.get(key)]]);
     try {
-      if (removed) row = { ...row, ...updatedRow(this.topic, below.get(key), { ...row, removed }) };
+      if (removed) row = { ...row, ...updatedRow(topic, below.get(key), { ...row, removed }) };
     } catch {
       return resultOf(false);
     }
     if (!row.value) return resultOf(true);
-    return whenKnown(this.decode(key, row), (it) =>
-      resultOf(it && !this.topic.isUnfit?.(it.value)),
+    return whenKnown(decodeOrSkip(this.room, topic, key, row), (it) =>
+      resultOf(it && !topic.isUnfit?.(it.value)),
     );
   }
 
   /** The row has not gone, so it stays as this page has last understood it. */
   ignores(record: CopiedRecord): boolean {
-    const isUnknown = isNewer(this.topic, record);
-    if (isUnknown) skip(this.room, this.topic, record);
+    const topic = this.tableOf(record.key!);
+    const isUnknown = !!topic && isNewer(topic, record);
+    if (isUnknown) skip(this.room, topic, record);
     return isUnknown;
   }
 
   /** As in a `Map`, a new row comes last, and a changed one stays where it is. */
   placeOf(_: CopiedRecord, before: Entry<V> | undefined): number {
     return before?.place || ++this.#lastPlace;
+  }
+
+  /** Undefined if the store has no rows of that table. */
+  protected tableOf(storedKey: string): AnyTopic | undefined {
+    return tableOfKey(storedKey) ? undefined : this.topic;
   }
 
   protected want(): Want<'rows'> {
@@ -88,8 +104,7 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
       if (record.key !== null) this.store.confirm(record.key, record.value ? record : undefined);
   }
 
-  protected prepare(): () => boolean {
-    const { isReady } = this.loading;
+  protected prepare(isReady = this.loading.isReady): () => boolean {
     return () => {
       // Before the rows are there, a function may well miss one.
       if (isReady) this.#predictor?.reportFailures(this.store.layers);

@@ -9,7 +9,7 @@ import type { Lane, LaneWatcher } from './lanes.ts';
 import { LazyStore } from './lazy-store.ts';
 import type { RoomContext } from './lazy-store.ts';
 import { NOT_READY, loadingAfter } from './loading.ts';
-import { contentOf, decodeMessage, skip } from './messages.ts';
+import { contentOf, decodeOrSkip } from './messages.ts';
 import type { AnyTopic } from './messages.ts';
 import type { Wanted } from './wants.ts';
 
@@ -32,7 +32,9 @@ export abstract class View<V, Snapshot>
   /** What the app sees. */
   protected shown = { table: new Table<V>(), loading: NOT_READY };
   /** Counts the writes of this tab until the next microtask, which tells what is left. */
-  protected writesInRow = 0;
+  writesInRow = 0;
+  /** Raise it to run all pending writes again. */
+  protected reruns = 0;
   readonly #lane: Lane;
   #snapshot: Snapshot | undefined;
   #content: unknown;
@@ -87,10 +89,7 @@ export abstract class View<V, Snapshot>
   }
 
   decode(id: string, record: CopiedRecord): MaybePromise<RoomMessage<V> | undefined> {
-    return orElse<RoomMessage<V> | undefined>(
-      () => decodeMessage<V>(this.topic, id, record),
-      (error) => void skip(this.room, this.topic, record, error),
-    );
+    return decodeOrSkip(this.room, this.topic, id, record);
   }
 
   update(update: CopyUpdate): void {
@@ -115,13 +114,16 @@ export abstract class View<V, Snapshot>
     return (this.#content ??= of(this.shown.table)) as Content;
   }
 
-  protected activate(): void {
-    const { wants, mirror } = this.room;
-    this.wanted = wants.add<'events' | 'rows'>({
+  protected follow(): Wanted {
+    return this.room.wants.add<'events' | 'rows'>({
       want: () => ({ ...this.want(), seed: this.seed }),
       onUpdate: (update) => this.update(update),
     });
-    this.#unwatch = mirror.lanes.watch(this.#lane, this);
+  }
+
+  protected activate(): void {
+    this.wanted = this.follow();
+    this.#unwatch = this.room.mirror.lanes.watch(this.#lane, this);
     this.invalidate();
   }
 
@@ -142,12 +144,12 @@ export abstract class View<V, Snapshot>
   }
 
   #writes(): Writes {
-    const { mirror, user } = this.room;
+    const { mirror, user, patterns } = this.room;
     const { lastOffset, writer, ownSequence } = this.marks;
     return {
       lane: mirror.lanes.snapshot(this.#lane),
       // A part of the app that is loaded later may bring more mutations.
-      basis: `${mirror.writer} ${this.topic.mutations?.size} ${user()?.id}`,
+      basis: `${mirror.writer} ${this.topic.mutations?.size} ${user()?.id} ${patterns()} ${this.reruns}`,
       isConfirmed: ({ sequence, outcome }) =>
         (writer === mirror.writer && sequence <= ownSequence) ||
         (outcome?.state === 'sent' && outcome.offset <= lastOffset),

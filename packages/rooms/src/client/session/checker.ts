@@ -14,7 +14,7 @@ const RETRY_MS = 30_000;
 const EVENTS_KEPT = 50;
 
 /**
- * After each connect, asks the server whether the copies that nobody uses may be kept, one after the other. A copy that
+ * After each connect, and when a view has changed, asks the server whether the copies that nobody uses may be kept, one after the other. A copy that
  * may have removed or replaced text catches up.
  */
 export class Checker {
@@ -33,7 +33,7 @@ export class Checker {
 
   start(): void {
     for (const key of this.#context.cache.spare) this.#due.add(key);
-    if (this.#due.size > 0) this.#timer.set(FIRST_MS, () => this.#next());
+    if (this.#due.size > 0 && !this.#timer.isSet) this.#timer.set(FIRST_MS, () => this.#next());
   }
 
   stop(): void {

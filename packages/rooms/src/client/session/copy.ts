@@ -46,6 +46,8 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   protected failure: Failure | undefined;
   /** The views that need all their records again. */
   protected readonly stale = new WeakSet<Interest<K>>();
+  /** Of the writes that reach it. The copy of a query has the name of a virtual topic. */
+  readonly #lane: Omit<CopyName, 'kind'>;
   #completeAtMs: number | undefined;
   /** The `completeAtMs` of what each view shows. */
   readonly #shownAtMs = new WeakMap<Interest<K>, number | undefined>();
@@ -56,6 +58,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   constructor(context: Context, room: RoomState, name: CopyName) {
     super(context, room);
     this.name = { kind: name.kind, room: name.room, topic: name.topic };
+    this.#lane = { room: name.room, topic: name.topic.split('?')[0]! };
     this.key = copyKeyOf(name);
     this.stored = context.cache.use(this.key);
     this.stored.onSaved = () => this.tell();
@@ -178,6 +181,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
         after: this.stored.draft?.load.position ?? this.position,
         last: this.last(),
         changes: true,
+        views: true,
         differs: kind === 'rows' ? differs : undefined,
       },
       (answer, body) => this.receive(answer, body),
@@ -208,7 +212,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const { clock, outbox } = this.context;
     if (answer.type === 'records') {
       const records = recordsOf(answer, body);
-      if (records.some((it) => it.value === null || targetOf(it))) outbox.onTakenBack(this.name);
+      if (records.some((it) => it.value === null || targetOf(it))) outbox.onTakenBack(this.#lane);
       this.stage(records, answer.total);
       // Only the digest in `live` tells that rows are a state which the room has had.
       const isLoading = this.phase !== 'live' && this.name.kind === 'rows';
@@ -256,9 +260,9 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   }
 
   #reset({ cause, compares }: MessageOf<FromServer, 'reset'>): void {
-    const { room, topic } = this.name;
+    const { room, topic } = this.#lane;
     this.stored.draft = undefined;
-    this.context.outbox.onTakenBack(this.name);
+    this.context.outbox.onTakenBack(this.#lane);
     if (cause === 'changed') this.#doubted ??= this.stored.records.scan();
     if (cause !== 'behind')
       this.context.outbox.strip((write) => write.room === room && write.topic === topic);
@@ -279,6 +283,8 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     if (doubted === undefined) return;
     this.#doubted = undefined;
     const { room, topic } = this.name;
+    // A row can leave a query without being lost.
+    if (topic !== this.#lane.topic) return;
     const now = this.stored.records.scan();
     const timestamps = new Map(now.map(({ offset, timestampMs }) => [offset, timestampMs]));
     const intactOffset = doubted

@@ -8,6 +8,7 @@ import type { Delays } from './delays.ts';
 import { JoinedRoom } from './joined-room.ts';
 import type { RoomHost } from './joined-room.ts';
 import type { Context, Interest } from './part.ts';
+import { headOf } from '../../queries/virtual-topic.ts';
 
 /**
  * A sent write is shown until its record arrives. A live copy that lacks it after this time has fallen behind, or will
@@ -130,8 +131,9 @@ export class RoomTable {
   }
 
   /** The copies that may still get the record of a sent write. Undefined stands for one that is only stored. */
-  #lacking({ room, topic, sequence, outcome }: StoredWrite): (Copy | undefined)[] {
-    return (['events', 'rows'] as const).flatMap((kind) => {
+  #lacking({ room, topic: name, sequence, outcome }: StoredWrite): (Copy | undefined)[] {
+    return [name, name, headOf(name)].flatMap((topic, at) => {
+      const kind = at === 0 ? 'events' : 'rows';
       const copy = this.#rooms.get(room)?.copyOf(kind, topic);
       const head = this.#host.cache.heads.get(copyKeyOf({ kind, room, topic }));
       const isOver =

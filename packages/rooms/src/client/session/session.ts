@@ -70,6 +70,7 @@ export class RoomSession {
   readonly #delays = new Delays((message) => this.#broadcast(message));
   readonly #reportedAtMs = new Map<string, number>();
   #user: PublicUser | undefined;
+  #patterns: string | undefined;
   #connection: ConnectionStatus['connection'] = 'connecting';
   #closing: Promise<void> | undefined;
 
@@ -84,6 +85,7 @@ export class RoomSession {
     const host = { clock, random, onProblem: () => this.#broadcast(this.#status()) };
     this.#options = options;
     this.#user = opened.head.user;
+    this.#patterns = opened.head.patterns;
     this.#storage = opened.storage;
     this.#storage.onFenced = () => {
       if (this.#closing !== undefined) return;
@@ -93,14 +95,15 @@ export class RoomSession {
     const server = (this.#server = new ServerLink({
       ...{ clock, random, dial, credentials, writer: opened.head.writer },
       owner: () => this.#owner(),
-      admit: async ({ user, app }): Promise<void> => {
-        await this.#admit(user);
+      admit: async ({ user, app, patterns }): Promise<void> => {
+        await this.#admit(user, JSON.stringify(patterns));
         if (app) await admitApp(context, this.#storage, app, options.address);
       },
       onOtherUser: (user) => void Promise.resolve(onUser?.(user, false)).catch(() => {}),
       hasUnanswered: () => sender.hasUnanswered,
       onStatus: () => this.#connectionChanged(),
-      onMessage: (message) => this.#receive(message),
+      onMessage: (message) =>
+        message.type === 'hidden' ? checker.start() : this.#receive(message),
     }));
     const outbox = (this.#outbox = new Outbox(opened, {
       ...host,
@@ -127,7 +130,8 @@ export class RoomSession {
     const reviewer: Reviewer = new Reviewer(context, (room) => this.#recovery.isVerified(room));
     const onGone = (room: string): void => this.#recovery.doubt(room);
     this.#rooms = new RoomTable({ ...context, onGone }, () => this.#user, this.#delays);
-    this.#whileOnline = [this.#recovery, sender, reviewer, new Checker(context, this.#rooms)];
+    const checker: Checker = new Checker(context, this.#rooms);
+    this.#whileOnline = [this.#recovery, sender, reviewer, checker];
     server.wake();
   }
 
@@ -226,11 +230,16 @@ export class RoomSession {
     return this.#user?.id ?? this.#options.user;
   }
 
-  async #admit(user: PublicUser): Promise<void> {
+  async #admit(user: PublicUser, patterns: string | undefined): Promise<void> {
     await this.#options.onUser?.(user, true);
-    if (user.id === this.#user?.id && user.name === this.#user.name) return;
-    await this.#storage.transact('strict', (it, head) => writeHead(it, { ...head, user }));
-    this.#user = user;
+    const isKnown = user.id === this.#user?.id && user.name === this.#user.name;
+    if (isKnown && patterns === this.#patterns) return;
+    const storing = this.#storage.transact('strict', (it, head) =>
+      writeHead(it, { ...head, user, patterns }),
+    );
+    // A full storage must still send, and the outbox reports it.
+    await (isKnown ? storing.catch(() => {}) : storing);
+    [this.#user, this.#patterns] = [user, patterns];
   }
 
   #connectionChanged(): void {
@@ -259,6 +268,7 @@ export class RoomSession {
       type: 'status',
       status: { ...status, user, storageProblem },
       topics: welcome?.topics,
+      patterns: this.#patterns,
       lacksToken,
     };
   }

@@ -32,6 +32,8 @@ export interface Head {
   readonly epoch: number;
   /** Whom the server has welcomed. The outbox is never sent as anybody else. */
   readonly user?: PublicUser;
+  /** Those of the last `welcome`, as JSON. */
+  readonly patterns?: string | undefined;
   /** The fronts that have stored writes last, each with the number of its latest one (`Unstored`). */
   readonly fronts?: readonly (readonly [front: string, number: number])[];
   /** The latest writes that were cancelled in time and are deleted, for fronts that have missed the outcome. */

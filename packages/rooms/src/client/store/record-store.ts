@@ -57,6 +57,10 @@ export class RecordStore<V> {
     this.#arrived.push([id, record]);
   }
 
+  confirmed(id: string): CopiedRecord | undefined {
+    return this.#overlay.confirmed(id);
+  }
+
   /** Returns a snapshot. Only one call may be under way. */
   advance(writes: Writes): MaybePromise<Table<V>> {
     this.#takeRecords();

@@ -1,0 +1,59 @@
+/** As the other hooks, these take `undefined` for a room. Their options may be a new object in each render. */
+import type {
+  CountSnapshot,
+  Filter,
+  Indexes,
+  Query,
+  Queryable,
+  QueryOptions,
+  QuerySnapshot,
+  Room,
+} from '@odradek/rooms';
+import { count, query } from '@odradek/rooms/client/query';
+import { preloadedQuery } from '@odradek/rooms/preload/query';
+import { useMemo } from 'react';
+import { usePreloaded, type RowsOptions } from './room.ts';
+import { useStore } from './store.ts';
+
+const NO_ROWS: QuerySnapshot<never> = {
+  rows: [],
+  hasMore: false,
+  isComplete: false,
+  isReady: false,
+  error: undefined,
+};
+const NO_COUNT: CountSnapshot = { count: 0, isComplete: false, isReady: false, error: undefined };
+
+/** The result of `useQuery`. */
+export interface QueryView<V> extends QuerySnapshot<V>, Pick<Query<V>, 'loadMore'> {}
+
+/** The live answer to a query, with this browser's pending changes. */
+export function useQuery<In, Out, I extends Indexes>(
+  room: Room | undefined,
+  of: Queryable<In, Out, I>,
+  options?: NoInfer<QueryOptions<In, I>> & RowsOptions,
+): QueryView<Out> {
+  const { preloaded, ...rest }: RowsOptions = options ?? {};
+  const asked = rest as never;
+  const store =
+    room && (preloaded ? preloadedQuery(room, of, preloaded, asked) : query(room, of, asked));
+  const text = JSON.stringify(rest);
+  const first = useMemo(
+    () => preloaded && preloadedQuery(undefined, of, preloaded, JSON.parse(text)).getSnapshot(),
+    [of, preloaded, text],
+  );
+  const snapshot = usePreloaded(store, preloaded, first, NO_ROWS);
+  return useMemo(
+    () => ({ ...snapshot, loadMore: store?.loadMore ?? (() => {}) }),
+    [snapshot, store],
+  );
+}
+
+/** The live number of the rows that a filter selects. */
+export function useCount<In, I extends Indexes>(
+  room: Room | undefined,
+  of: Queryable<In, unknown, I>,
+  filter?: NoInfer<Filter<In, I>>,
+): CountSnapshot {
+  return useStore(room && count<In, I>(room, of, filter), NO_COUNT);
+}

@@ -1,0 +1,89 @@
+import { serdes } from '@odradek/client/serdes';
+import type { Selection } from '../../../queries/selection.ts';
+import { SUMMARY_KEY, type Summary } from '../../../queries/virtual-topic.ts';
+import type { CopyUpdate, Seed } from '../../link.ts';
+import type { CopiedRecord } from '../../storage/format.ts';
+import type { RoomContext } from '../lazy-store.ts';
+import { NOT_READY, loadingAfter } from '../loading.ts';
+import type { Wanted } from '../wants.ts';
+import type { Known } from './coverage.ts';
+
+/** The session's copy of one virtual topic, in a tab. Updates wait until a render takes them. */
+export class Answer {
+  readonly rows = new Map<string, CopiedRecord>();
+  readonly wanted: Wanted;
+  known: Known;
+  marks = { lastOffset: -1, writer: '', ownSequence: 0 };
+  /** Of two answers the one with the higher rank is right. It is Infinity while the answer is live. */
+  rank = -1;
+  users = 0;
+  /** The last one that has arrived. */
+  latest: CopyUpdate | undefined;
+  readonly #room: RoomContext;
+  readonly #arrived: CopyUpdate[] = [];
+  #isLive = false;
+
+  constructor(
+    room: RoomContext,
+    topic: string,
+    selection: Selection,
+    onUpdate: () => void,
+    seed?: Seed,
+  ) {
+    this.#room = room;
+    this.known = { selection, loading: NOT_READY };
+    this.wanted = room.wants.add<'rows'>({
+      want: () => ({
+        kind: 'rows',
+        room: room.name,
+        topic,
+        seenOffset: this.marks.lastOffset,
+        seed,
+      }),
+      onUpdate: (update) => {
+        if (update.change) seed = undefined;
+        this.#isLive = update.isReady && !update.failure && room.status().connection === 'online';
+        this.#arrived.push((this.latest = update));
+        onUpdate();
+      },
+    });
+  }
+
+  /** Whether it shows stored rows, which the server has yet to bring up to date. */
+  get isBehind(): boolean {
+    return this.known.loading.completeAtMs !== undefined && !this.latest!.isReady;
+  }
+
+  /** Whether the next `take` brings stored rows up to date. */
+  get hasCaughtUp(): boolean {
+    return this.known.loading.completeAtMs !== undefined && this.#isLive && this.rank < Infinity;
+  }
+
+  /** Adds the keys of the rows that change. */
+  take(changed: Set<string>): void {
+    const { rows } = this;
+    for (const update of this.#arrived.splice(0)) {
+      const { change } = update;
+      if (change?.isFirst) {
+        for (const key of rows.keys()) changed.add(key);
+        rows.clear();
+      }
+      for (const row of change?.records ?? []) {
+        changed.add(row.key!);
+        if (row.value) rows.set(row.key!, row);
+        else rows.delete(row.key!);
+      }
+      const { lastOffset, writer, ownSequence } = change ?? this.marks;
+      const summary = rows.get(SUMMARY_KEY)?.value;
+      const rank = this.#isLive ? Infinity : lastOffset;
+      if (rank !== this.rank) for (const key of rows.keys()) changed.add(key);
+      this.rank = rank;
+      this.marks = { lastOffset, writer, ownSequence };
+      this.known = {
+        ...(summary && (serdes.json.deserialize(summary) as Summary)),
+        selection: this.known.selection,
+        loading: loadingAfter(this.known.loading, update, this.#room, !change),
+      };
+    }
+  }
+}

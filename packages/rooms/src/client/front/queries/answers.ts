@@ -1,0 +1,153 @@
+/** The answers that a tab follows for one topic in one room, merged into one set of rows. */
+import { placeIn } from '../../../queries/selected-rows.ts';
+import { isWithin, wholeTable, type Selection } from '../../../queries/selection.ts';
+import { SUMMARY_KEY, headOf, nameOf } from '../../../queries/virtual-topic.ts';
+import type { Seed } from '../../link.ts';
+import type { CopiedRecord } from '../../storage/format.ts';
+import type { RoomStorage } from '../../storage/storage.ts';
+import { Timer } from '../../timer.ts';
+import type { RoomContext } from '../lazy-store.ts';
+import type { AnyTopic } from '../messages.ts';
+import { Answer } from './answer.ts';
+import { coveredBy, type Known } from './coverage.ts';
+import { storedSelections } from './stored-answers.ts';
+
+/** After a reconnect, answers wait so long for each other, so that no mutation shows in part. */
+const TOGETHER_MS = 1000;
+/** For one selection, and in all. Each becomes a request when the connection returns. */
+const BORROWED_AT_ONCE_MAX = 16;
+const BORROWED_MAX = 64;
+
+export class Answers {
+  /** By the name of their virtual topic. */
+  readonly all = new Map<string, Answer>();
+  /** As of the last `merge`. It is the same map until an answer changes. */
+  known: ReadonlyMap<string, Known> = new Map();
+  readonly #room: RoomContext;
+  readonly #storage: RoomStorage;
+  readonly #topic: AnyTopic;
+  readonly #onChange: () => void;
+  readonly #changed = new Set<string>();
+  readonly #together: Timer;
+  /** The stored answers that are open only because others lack rows, each with its release. */
+  readonly #borrowed = new Map<string, () => void>();
+  /** The selections for which the storage was searched, each with whether that is done. */
+  #searches = new Map<string, boolean>();
+  #isDirty = true;
+  #isImpatient = false;
+
+  constructor(room: RoomContext, storage: RoomStorage, topic: AnyTopic, onChange: () => void) {
+    this.#room = room;
+    this.#storage = storage;
+    this.#topic = topic;
+    this.#together = new Timer(room.clock);
+    this.#onChange = () => {
+      this.#isDirty = true;
+      onChange();
+    };
+  }
+
+  /** Whether more is about to come from the storage. */
+  get isSearching(): boolean {
+    return (
+      [...this.#searches.values()].includes(false) ||
+      [...this.#borrowed.keys()].some((name) => !this.known.get(name)?.loading.isReady)
+    );
+  }
+
+  /** Without a selection it follows the head. The result ends that. */
+  use(selection?: Selection, seed?: Seed): () => void {
+    const name = selection ? nameOf(this.#topic.name, selection) : headOf(this.#topic.name);
+    const answer =
+      this.all.get(name) ??
+      new Answer(
+        this.#room,
+        name,
+        selection ?? { ...wholeTable(''), limit: 0 },
+        this.#onChange,
+        seed,
+      );
+    this.all.set(name, answer);
+    answer.users++;
+    this.#onChange();
+    return () => {
+      if (--answer.users > 0) return;
+      answer.wanted.release();
+      this.all.delete(name);
+      for (const key of answer.rows.keys()) this.#changed.add(key);
+      if (this.all.size === 0) this.#together.clear();
+      this.#onChange();
+    };
+  }
+
+  /** Without a connection, it opens the stored answers that may have rows of a selection. */
+  borrowFor(selection: Selection): void {
+    const [room, searches, { name: topic }] = [this.#room, this.#searches, this.#topic];
+    const wanted = nameOf(topic, selection);
+    if (room.status().connection === 'online' || searches.has(wanted)) return;
+    searches.set(wanted, false);
+    void storedSelections(this.#storage, { room: room.name, topic }, selection)
+      .then((stored) => {
+        for (const it of searches === this.#searches ? stored.slice(0, BORROWED_AT_ONCE_MAX) : []) {
+          const name = nameOf(topic, it);
+          const release = this.use(it);
+          this.#return(name);
+          this.#borrowed.set(name, release);
+          const [oldest] = this.#borrowed.keys();
+          if (this.#borrowed.size > BORROWED_MAX) this.#return(oldest!);
+        }
+      })
+      .catch((error: unknown) => searches === this.#searches && room.report(error))
+      .then(() => {
+        searches.set(wanted, true);
+        this.#onChange();
+      });
+  }
+
+  returnBorrowed(): void {
+    this.#searches = new Map();
+    for (const name of this.#borrowed.keys()) this.#return(name);
+  }
+
+  /** Takes what has arrived, and calls `confirm` for each row that may have changed. */
+  merge(confirm: (key: string, row: CopiedRecord | undefined) => void): void {
+    if (!this.#isDirty) return;
+    this.#isDirty = false;
+    const [answers, changed] = [[...this.all.values()], this.#changed];
+    const isOneBehind = answers.some((it) => it.isBehind);
+    if (!isOneBehind) this.#together.clear();
+    this.#isImpatient &&= isOneBehind;
+    for (const answer of answers) {
+      if (!isOneBehind || this.#isImpatient || !answer.hasCaughtUp) answer.take(changed);
+      else if (!this.#together.isSet)
+        this.#together.set(TOGETHER_MS, () => {
+          this.#isImpatient = true;
+          this.#onChange();
+        });
+      // A later answer may have disproved its rows.
+      if (answer.rank < Infinity) for (const key of answer.rows.keys()) changed.add(key);
+    }
+    answers.sort((one, other) => other.rank - one.rank);
+    changed.delete(SUMMARY_KEY);
+    for (const key of changed) confirm(key, this.#rowOf(answers, key));
+    changed.clear();
+    this.known = new Map([...this.all].map(([name, { known }]) => [name, known]));
+  }
+
+  /** From the latest answer that has it, unless a later one would have to have it, too. */
+  #rowOf(answers: readonly Answer[], key: string): CopiedRecord | undefined {
+    const holder = answers.find(({ rows }) => rows.has(key));
+    const row = holder?.rows.get(key);
+    for (const { rank, known } of answers) {
+      if (!holder || rank <= holder.rank) break;
+      const table = this.#topic.tables?.get(known.selection.table) ?? this.#topic;
+      if (isWithin(coveredBy(known), placeIn(table, known.selection, key, row))) return undefined;
+    }
+    return row;
+  }
+
+  #return(name: string): void {
+    this.#borrowed.get(name)?.();
+    this.#borrowed.delete(name);
+  }
+}

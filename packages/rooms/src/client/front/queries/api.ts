@@ -1,0 +1,27 @@
+import type { LiveStore, Loading, RoomMessage } from '../../api.ts';
+
+/** What the stores of `query` and `count` tell. */
+export interface Completeness extends Loading {
+  /** Whether the device has all that the answer depends on, as of `completeAtMs`. If not, the answer is from what it has. */
+  readonly isComplete: boolean;
+}
+
+/** The answer to a query. */
+export interface QuerySnapshot<V> extends Completeness {
+  /** In the query's order, with the pending changes of this browser. */
+  readonly rows: readonly RoomMessage<V>[];
+  /** Whether rows are known to follow. */
+  readonly hasMore: boolean;
+}
+
+/** A result of `query()`. */
+export interface Query<V> extends LiveStore<QuerySnapshot<V>> {
+  /** Raises the limit while the store is in use, by default by the first limit, and up to 10,000. */
+  readonly loadMore: (count?: number) => void;
+}
+
+/** The answer to a count. */
+export interface CountSnapshot extends Completeness {
+  /** With the pending changes of this browser. */
+  readonly count: number;
+}

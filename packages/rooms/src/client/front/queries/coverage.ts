@@ -1,0 +1,45 @@
+/** What the answers of the server prove: in which ranges of an index a page has every row. */
+import { ABOVE } from '../../../queries/index-key.ts';
+import type { IndexRange, Selection } from '../../../queries/selection.ts';
+import type { Summary } from '../../../queries/virtual-topic.ts';
+import type { Loading } from '../../api.ts';
+
+/** An answer at one moment, without its rows. */
+export interface Known extends Summary {
+  readonly selection: Selection;
+  readonly loading: Loading;
+}
+
+export const indexNameOf = ({ table, fields }: Selection): string =>
+  JSON.stringify([table, fields]);
+
+/** The ranges of a selection up to an index key, in its direction. Some may be empty. */
+export const rangesUpTo = (
+  { ranges, isDescending }: Selection,
+  last: string | undefined,
+): readonly IndexRange[] =>
+  last === undefined
+    ? ranges
+    : ranges.map(([from, to]) =>
+        isDescending ? [from > last ? from : last, to] : [from, to <= last ? to : last + ABOVE],
+      );
+
+/** In the index of the answer. */
+export const coveredBy = ({ selection, loading, last }: Known): readonly IndexRange[] =>
+  selection.limit && loading.completeAtMs !== undefined ? rangesUpTo(selection, last) : [];
+
+/** Whether the answers together have all rows of a selection, or those up to an index key. */
+export function covers(answers: Iterable<Known>, selection: Selection, last?: string): boolean {
+  const held: IndexRange[] = [];
+  for (const answer of answers) {
+    const { table, fields } = answer.selection;
+    const ranges = table === selection.table ? coveredBy(answer) : [];
+    const isAll = fields.length === 0 && `${ranges}` === `,${ABOVE}`;
+    if (isAll || indexNameOf(answer.selection) === indexNameOf(selection)) held.push(...ranges);
+  }
+  held.sort(([one], [other]) => (one < other ? -1 : 1));
+  return rangesUpTo(selection, last).every(
+    ([start, end]) =>
+      held.reduce((at, [from, to]) => (from <= at && at < to ? to : at), start) >= end,
+  );
+}

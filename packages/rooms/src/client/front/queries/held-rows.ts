@@ -1,0 +1,141 @@
+/**
+ * The rows of one topic in one room that a tab has for its queries and tables, with the pending writes on top. Each write is
+ * predicted once, and all readers change in one render.
+ */
+import type { MaybePromise } from '@odradek/client/maybe-promise';
+import type { Table as Described } from '../../../queries/api.ts';
+import type { Selection } from '../../../queries/selection.ts';
+import { tableOfKey } from '../../../queries/tables.ts';
+import type { Loading, Room, RoomMessage } from '../../api.ts';
+import type { CopiedRecord } from '../../storage/format.ts';
+import type { Below, Layer, Records } from '../../store/overlay.ts';
+import type { Table } from '../../store/table.ts';
+import { HELD, type AnyTopic, type Holdings } from '../messages.ts';
+import type { FrontRoom } from '../room.ts';
+import { RowsStore } from '../rows.ts';
+import type { Wanted } from '../wants.ts';
+import { Answers } from './answers.ts';
+import { covers, indexNameOf, type Known } from './coverage.ts';
+import { LocalIndex } from './local-index.ts';
+
+export interface Reader {
+  /** Takes the present rows. It returns a function that tells its listeners, if its snapshot has changed. */
+  refresh(): (() => void) | undefined;
+}
+
+export class HeldRows extends RowsStore<unknown> implements Holdings {
+  readonly answers: Answers;
+  readonly readers = new Set<Reader>();
+  /** The answers that `table` has come from. */
+  known: ReadonlyMap<string, Known> = new Map();
+  readonly #indexes = new Map<string, LocalIndex>();
+  #isLacking = false;
+
+  constructor({ presence, front }: FrontRoom, topic: AnyTopic) {
+    super(presence.room, topic);
+    this.answers = new Answers(this.room, front.storage, topic, () => this.invalidate());
+  }
+
+  get table(): Table {
+    return this.shown.table;
+  }
+
+  /** For `predicted`. A prediction tells by itself what it lacks. */
+  override readonly getLoading = (): Loading => ({
+    isReady:
+      !this.answers.isSearching &&
+      [...this.answers.all.keys()].every((name) => this.known.get(name)?.loading.isReady),
+    error: undefined,
+    completeAtMs: 1,
+  });
+
+  indexOf(described: AnyTopic, selection: Selection): LocalIndex {
+    const name = indexNameOf(selection);
+    const index = this.#indexes.get(name) ?? new LocalIndex(described, selection);
+    this.#indexes.set(name, index);
+    index.update(this.table);
+    return index;
+  }
+
+  has(key: string): boolean {
+    return !!this.store.confirmed(key);
+  }
+
+  need(selection: Selection, last?: string): boolean {
+    if (covers(this.answers.known.values(), selection, last)) return true;
+    this.#isLacking = true;
+    this.answers.borrowFor(selection);
+    return false;
+  }
+
+  override run(layer: Layer, below: Below): MaybePromise<Records> {
+    return super.run(layer, below, this);
+  }
+
+  /** Each reader decodes the rows that it shows, with its own description. */
+  override decode(_: string, record: CopiedRecord): RoomMessage<unknown> {
+    this.ignores(record);
+    return record as never;
+  }
+
+  override changed(): void {
+    for (const tell of Array.from(this.readers, (reader) => reader.refresh())) tell?.();
+    super.changed();
+  }
+
+  protected override tableOf(key: string): AnyTopic | undefined {
+    return super.tableOf(key) ?? this.topic.tables?.get(tableOfKey(key));
+  }
+
+  protected override follow(): Wanted {
+    return { release: this.answers.use(), refresh() {} };
+  }
+
+  protected override prepare(): () => boolean {
+    const { answers } = this;
+    const before = answers.known;
+    answers.merge((key, row) => this.store.confirm(key, row));
+    const { known } = answers;
+    const all = [...answers.all.values()];
+    const { writer = '' } = this.room.mirror;
+    // By the latest answer, so that no write is applied twice.
+    this.marks = {
+      writer,
+      lastOffset: Math.max(...all.map(({ marks }) => marks.lastOffset)),
+      ownSequence: Math.max(
+        ...all.map(({ marks }) => (marks.writer === writer ? marks.ownSequence : 0)),
+      ),
+    };
+    if (
+      this.#isLacking &&
+      [...known].some(([name, it]) => it.loading !== before.get(name)?.loading)
+    ) {
+      this.#isLacking = false;
+      this.reruns++;
+    }
+    const report = super.prepare(true);
+    return () => {
+      report();
+      if (
+        !this.store.layers.size &&
+        all.every(({ rank, latest }) => rank === Infinity || latest?.failure)
+      )
+        answers.returnBorrowed();
+      this.known = known;
+      return true;
+    };
+  }
+
+  protected override clear(): void {
+    super.clear();
+    this.answers.returnBorrowed();
+    this.known = new Map();
+    this.#indexes.clear();
+  }
+}
+
+/** Copies of a description share its codec for keys, and so they share the rows. */
+export function heldRowsOf(room: Room, of: AnyTopic): HeldRows {
+  const { topic = of } = of as Described;
+  return (room as FrontRoom).storeOf(topic.key, HELD, () => new HeldRows(room as FrontRoom, topic));
+}

@@ -1,0 +1,47 @@
+import { placeIn } from '../../../queries/selected-rows.ts';
+import type { IndexRange, Selection } from '../../../queries/selection.ts';
+import type { CopiedRecord } from '../../storage/format.ts';
+import { OrderedMap } from '../../store/ordered-map.ts';
+import type { Entry, Table } from '../../store/table.ts';
+import type { AnyTopic } from '../messages.ts';
+
+type Placed = readonly [indexKey: string, row: CopiedRecord];
+
+/** One index over the rows that a tab has, with their pending changes. */
+export class LocalIndex {
+  /** By stored key: where the rows with pending changes are now, and where the server has them. */
+  readonly pending = new Map<string, readonly [now?: string, confirmed?: string]>();
+  readonly #rows = new OrderedMap<string, Placed>();
+  readonly #placeOf: (key: string, row: CopiedRecord | undefined) => string | undefined;
+  #entries = new OrderedMap<string, Entry>();
+
+  constructor(table: AnyTopic, selection: Selection) {
+    this.#placeOf = (key, row) => placeIn(table, selection, key, row);
+  }
+
+  update({ entries }: Table): void {
+    if (entries === this.#entries) return;
+    for (const [key, now, then] of entries.diff(this.#entries)) {
+      const place = this.#placeOf(key, now?.record);
+      this.#set(this.#placeOf(key, then?.record), undefined);
+      this.#set(place, now?.record);
+      if (now?.isPending) this.pending.set(key, [place, this.#placeOf(key, now.confirmed)]);
+      else this.pending.delete(key);
+    }
+    this.#entries = entries;
+  }
+
+  scan(ranges: readonly IndexRange[], isReversed = false, count = Infinity): Placed[] {
+    let rows: Placed[] = [];
+    for (const [from, before] of isReversed ? [...ranges].reverse() : ranges) {
+      // A scan leaves out its bounds, and the keys have a suffix for that.
+      rows = rows.concat(this.#rows.scan({ after: from, before, isReversed }, count - rows.length));
+    }
+    return rows;
+  }
+
+  #set(place: string | undefined, row: CopiedRecord | undefined): void {
+    if (place === undefined) return;
+    this.#rows.set(`${place} `, row && [place, row]);
+  }
+}

@@ -1,0 +1,51 @@
+import { QUERY_ROWS_MAX } from '../../../queries/selection.ts';
+import type { Loading } from '../../api.ts';
+import type { Query, QuerySnapshot } from './api.ts';
+import { covers, rangesUpTo, type Known } from './coverage.ts';
+import { SelectionStore } from './selection-store.ts';
+
+export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implements Query<V> {
+  /** The rows that it shows, and those that it follows. */
+  #limit = this.selection.limit;
+  #followed = this.#limit;
+  /** The last answer that it has had. */
+  #answer: Known | undefined;
+
+  /** A larger window is another answer, which the server sends whole. So the windows double. It also takes a click's event. */
+  readonly loadMore = (count?: number): void => {
+    if (!this.held.readers.has(this)) return;
+    const more = count! > 0 ? Math.ceil(count!) : this.selection.limit;
+    const followed = this.#followed;
+    this.#limit = Math.min(this.#limit + more, QUERY_ROWS_MAX);
+    while (this.#followed < this.#limit)
+      this.#followed = Math.min(2 * this.#followed, QUERY_ROWS_MAX);
+    if (this.#followed > followed) this.follow({ ...this.selection, limit: this.#followed });
+    this.refresh()?.();
+  };
+
+  protected compose(own: Known | undefined): Omit<QuerySnapshot<V>, keyof Loading> | undefined {
+    const { held, selection, shown } = this;
+    const limit = this.#limit;
+    const { last } = (this.#answer = own ?? this.#answer) ?? {};
+    // The server is about to fill the window, and a row from behind a gap would only flash up.
+    const end = this.room.status().connection === 'online' ? last : undefined;
+    const found = held
+      .indexOf(this.table, selection)
+      .scan(rangesUpTo(selection, end), selection.isDescending, limit + 1);
+    const hasMore = found.splice(limit).length > 0 || last !== undefined;
+    const rows = this.messagesOf(found.map(([, row]) => row))?.filter((it) => it !== undefined);
+    const reached = found[limit - 1]?.[0];
+    const isSame =
+      rows?.length === shown.rows.length && rows.every((it, at) => it === shown.rows[at]);
+    const isComplete =
+      (!!own && covers([own], selection, reached)) ||
+      (!end && covers(held.known.values(), selection, reached));
+    return rows && { rows: isSame ? shown.rows : rows, hasMore, isComplete };
+  }
+
+  protected override deactivate(): void {
+    super.deactivate();
+    this.#limit = this.#followed = this.selection.limit;
+    this.#answer = undefined;
+  }
+}

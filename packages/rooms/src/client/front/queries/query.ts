@@ -1,0 +1,73 @@
+/** Live queries. Only a page that imports them downloads them. */
+import { utf8Length } from '@odradek/protocol/utf8';
+import type { Filter, Indexes, Queryable, QueryOptions } from '../../../queries/api.ts';
+import { PAGE_LIMIT, selectionOf, type Selection } from '../../../queries/selection.ts';
+import { NAME_BYTES_MAX, nameOf } from '../../../queries/virtual-topic.ts';
+import type { LiveStore, Loading, Room } from '../../api.ts';
+import type { AnyTopic } from '../messages.ts';
+import type { FrontRoom } from '../room.ts';
+import type { CountSnapshot, Query } from './api.ts';
+import { CountStore } from './count-store.ts';
+import { QueryStore } from './query-store.ts';
+import type { SelectionStore } from './selection-store.ts';
+
+/** With more, the oldest that is not in use is forgotten. A search field asks anew with each key. */
+const STORES_MAX = 1000;
+
+/**
+ * The first rows in a range of an index, or those with some keys. The page gets only these, and they stay live. Offline it
+ * answers from what the device has. Equal arguments give the same store.
+ *
+ * @throws RangeError when the options do not fit the topic
+ */
+export function query<In, Out, I extends Indexes>(
+  room: Room,
+  of: Queryable<In, Out, I>,
+  options?: NoInfer<QueryOptions<In, I>>,
+): Query<Out> {
+  const selection = selectionOf(of, options as QueryOptions, PAGE_LIMIT);
+  const empty = { rows: [], hasMore: false, isComplete: false };
+  return storeOf(room, of, selection, () => new QueryStore<Out>(room, of, selection, empty));
+}
+
+/**
+ * The number of rows that a query without a limit would have. It stays live, and the page gets none of the rows.
+ *
+ * @throws RangeError when the filter does not fit the topic
+ */
+export function count<In, I extends Indexes>(
+  room: Room,
+  of: Queryable<In, unknown, I>,
+  filter?: NoInfer<Filter<In, I>>,
+): LiveStore<CountSnapshot> {
+  const selection = selectionOf(of, filter as Filter);
+  const empty = { count: 0, isComplete: false };
+  return storeOf(room, of, selection, () => new CountStore(room, of, selection, empty));
+}
+
+function storeOf<S extends SelectionStore<unknown, Loading>>(
+  room: Room,
+  of: AnyTopic,
+  selection: Selection,
+  create: () => S,
+): S {
+  const { front } = (room ?? {}) as FrontRoom;
+  if (!front) throw new RangeError('a query needs a room: use rooms.room(name)');
+  const name = nameOf(of.name, selection);
+  const stores = (room as FrontRoom).storeOf(
+    front.topicOf(of),
+    'queries',
+    () => new Map<string, S>(),
+  );
+  if (!stores.has(name)) {
+    // `loadMore` adds digits.
+    if (utf8Length(JSON.stringify(name)) + 4 > NAME_BYTES_MAX)
+      throw new RangeError(`a query of ${of.name}: its values are too long`);
+    for (const [other, store] of stores) {
+      if (stores.size < STORES_MAX) break;
+      if (!store.held.readers.has(store)) stores.delete(other);
+    }
+    stores.set(name, create());
+  }
+  return stores.get(name)!;
+}

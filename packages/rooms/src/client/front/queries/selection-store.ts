@@ -1,0 +1,113 @@
+import type { Selection } from '../../../queries/selection.ts';
+import { keyInTable, splitName } from '../../../queries/tables.ts';
+import { nameOf } from '../../../queries/virtual-topic.ts';
+import type { Loading, Room, RoomMessage } from '../../api.ts';
+import type { Seed } from '../../link.ts';
+import type { CopiedRecord } from '../../storage/format.ts';
+import { LazyStore } from '../lazy-store.ts';
+import { NOT_READY } from '../loading.ts';
+import { decodeOrSkip, type AnyTopic } from '../messages.ts';
+import type { Known } from './coverage.ts';
+import { heldRowsOf, type HeldRows, type Reader } from './held-rows.ts';
+
+/** Shows a part of the rows that a tab has. */
+export abstract class SelectionStore<V, Snapshot extends Loading>
+  extends LazyStore<Snapshot>
+  implements Reader
+{
+  /** Preloaded rows, which the session need not fetch. */
+  seed: Seed | undefined;
+  readonly held: HeldRows;
+  protected readonly table: AnyTopic;
+  protected readonly selection: Selection;
+  protected shown: Snapshot;
+  readonly #empty: Snapshot;
+  readonly #messages = new WeakMap<CopiedRecord, unknown>();
+  /** Of the answers that it follows. Earlier ones stay until the last has arrived. */
+  readonly #releases: (() => void)[] = [];
+  #releaseRows: (() => void) | undefined;
+  #name = '';
+
+  constructor(
+    room: Room,
+    table: AnyTopic,
+    selection: Selection,
+    empty: Omit<Snapshot, keyof Loading>,
+  ) {
+    const held = heldRowsOf(room, table);
+    super(held.room);
+    this.held = held;
+    this.table = table;
+    this.selection = selection;
+    this.shown = this.#empty = { ...NOT_READY, ...empty } as Snapshot;
+  }
+
+  /** `own` is undefined until the device has the answer. The result is undefined while a schema is at work. */
+  protected abstract compose(own: Known | undefined): Omit<Snapshot, keyof Loading> | undefined;
+
+  refresh(): (() => void) | undefined {
+    const { known, answers } = this.held;
+    const before = this.shown;
+    const own = known.get(this.#name);
+    const { isReady, error, completeAtMs, progress } = own?.loading ?? NOT_READY;
+    const isAnswered = completeAtMs !== undefined;
+    const content = this.compose(isAnswered ? own : undefined);
+    if (!content) return undefined;
+    if (isAnswered) for (const release of this.#releases.splice(1)) release();
+    else if (own && answers.all.get(this.#name)!.latest) answers.borrowFor(own.selection);
+    const next = {
+      ...content,
+      ...{
+        error,
+        progress,
+        completeAtMs: completeAtMs ?? (this.#releases[1] && before.completeAtMs),
+      },
+      isReady: before.isReady || (isReady && (isAnswered || !answers.isSearching)),
+    } as Snapshot;
+    for (const field in next) if (next[field] !== before[field]) this.shown = next;
+    return this.shown === before ? undefined : () => this.changed();
+  }
+
+  protected snapshot(): Snapshot {
+    return this.shown;
+  }
+
+  protected activate(): void {
+    this.#releaseRows = this.held.hold();
+    this.held.readers.add(this);
+    this.follow(this.selection);
+  }
+
+  protected deactivate(): void {
+    this.held.readers.delete(this);
+    for (const release of this.#releases.splice(0)) release();
+    this.#releaseRows!();
+    this.shown = this.#empty;
+  }
+
+  protected follow(selection: Selection): void {
+    this.#name = nameOf(splitName(this.table.name)[0], selection);
+    this.#releases.unshift(this.held.answers.use(selection, this.seed));
+    this.seed = undefined;
+  }
+
+  /** A row that does not fit has no message. Undefined while a schema is at work, and then there is another `refresh`. */
+  protected messagesOf(
+    rows: readonly (CopiedRecord | undefined)[],
+  ): (RoomMessage<V> | undefined)[] | undefined {
+    const known = this.#messages;
+    const messages = rows.map((row) => {
+      if (row && !known.has(row)) {
+        const message = decodeOrSkip(this.room, this.table, keyInTable(row.key!), row);
+        known.set(row, message);
+        if (message instanceof Promise)
+          void message.then((it) => {
+            known.set(row, it);
+            this.held.invalidate();
+          });
+      }
+      return known.get(row!) as RoomMessage<V> | undefined;
+    });
+    return messages.some((it) => it instanceof Promise) ? undefined : messages;
+  }
+}

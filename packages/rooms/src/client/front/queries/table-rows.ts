@@ -1,0 +1,65 @@
+import { isSameValue } from '@odradek/client/same-value';
+import { wholeTable } from '../../../queries/selection.ts';
+import { keyInTable, splitName, tableOfKey } from '../../../queries/tables.ts';
+import type { Loading, Room, RoomMessage, Rows, RowsSnapshot } from '../../api.ts';
+import { Table } from '../../store/table.ts';
+import { NOT_READY } from '../loading.ts';
+import type { AnyTopic } from '../messages.ts';
+import { rowMapOf } from '../row-map.ts';
+import { SelectionStore } from './selection-store.ts';
+
+/** `room.rows` for a table, and for a topic that has tables. */
+class TableRows<V> extends SelectionStore<V, RowsSnapshot<V>> implements Rows<V> {
+  /** The rows of all tables from which `#rows` has come. */
+  #source = new Table();
+  #rows = new Table<V>();
+  #loading = NOT_READY;
+
+  readonly get = (key: string): RoomMessage<V> | undefined => this.shown.rows.get(key);
+
+  readonly isPending = (key: string): boolean => !!this.#rows.entries.get(key)?.isPending;
+
+  readonly deletedAt = (): number => -1;
+
+  readonly getLoading = (): Loading => {
+    const { rows: _, ...loading } = this.shown;
+    return isSameValue(loading, this.#loading) ? this.#loading : (this.#loading = loading);
+  };
+
+  readonly onChange = (listener: (keys: readonly string[]) => void): (() => void) => {
+    let told: Table<V> | undefined = this.#rows;
+    const tell = (before = told): void =>
+      before && listener((told = this.#rows).changedSince(before));
+    // As in `RowsStore`.
+    const end = this.subscribe(() =>
+      this.held.writesInRow > 0 ? Promise.resolve().then(() => tell()) : tell(),
+    );
+    return () => {
+      told = undefined;
+      end();
+    };
+  };
+
+  protected compose(): Pick<RowsSnapshot<V>, 'rows'> | undefined {
+    const { table } = this.held;
+    const changes = table.entries
+      .diff(this.#source.entries)
+      .filter(([key]) => tableOfKey(key) === this.selection.table);
+    const messages = this.messagesOf(changes.map(([, entry]) => entry?.record));
+    if (!messages) return undefined;
+    const before = this.#rows;
+    const rows = (this.#rows = before.snapshot());
+    for (const [at, [key, entry]] of changes.entries())
+      rows.set(keyInTable(key), { ...entry!, message: messages[at] });
+    this.#source = table;
+    return { rows: rows.changedSince(before).length > 0 ? rowMapOf(rows) : this.shown.rows };
+  }
+
+  protected override deactivate(): void {
+    super.deactivate();
+    this.#source = this.#rows = new Table();
+  }
+}
+
+export const rowsIn = (room: Room, of: AnyTopic): Rows<unknown> =>
+  new TableRows(room, of, wholeTable(splitName(of.name)[1]), { rows: new Map() });

@@ -1,0 +1,159 @@
+/** One table as a run of a mutation sees it: the stored rows, with the run's own changes on top. */
+import { SchemaMismatch, messageOf } from '@odradek/client/client-errors';
+import { serdes } from '@odradek/client/serdes';
+import { lifted, withVersion, type Valued } from '@odradek/client/versions';
+import { RoomError } from '../client/errors.ts';
+import type { QueryOptions } from '../queries/api.ts';
+import { selectedOf } from '../queries/selected-rows.ts';
+import { selectionOf, type Selection } from '../queries/selection.ts';
+import { keyInTable, splitName, storedKeyOf, tableOfKey } from '../queries/tables.ts';
+import { problemOfKey } from '../records/keys.ts';
+import { applyPatch } from '../records/patch.ts';
+import type { RefusalName } from '../wire/messages.ts';
+import type { Mutation, TableTransaction } from './api.ts';
+import { RowCodec } from './row-codec.ts';
+import type { Steps } from './steps.ts';
+
+export const CHANGED_ROWS_MAX = 1000;
+const BYTES_PER_STEP = 512;
+
+/** By stored keys. A `RoomError` refuses the call. After any other failure it has no verdict. */
+export interface StoredRows {
+  get(key: string): Promise<Valued | undefined> | Valued | undefined;
+  /** The first rows of a selection that are not skipped, in any order. */
+  select(
+    selection: Selection,
+    skipped: { has(key: string): boolean },
+  ): Promise<ReadonlyMap<string, Valued>> | ReadonlyMap<string, Valued>;
+  count(selection: Selection): Promise<number> | number;
+}
+
+/** What the tables of one run share. */
+export interface Run {
+  readonly stored: StoredRows;
+  readonly steps: Steps;
+  readonly changes: Map<string, Uint8Array | null>;
+}
+
+/** `cause` is what `StoredRows` has thrown. */
+export class ReadFailed extends Error {}
+
+const refusal = (errorName: RefusalName, reason: string): RoomError =>
+  new RoomError({ errorName, reason });
+
+async function reading<T>(read: () => T | Promise<T>): Promise<T> {
+  try {
+    return await read();
+  } catch (cause) {
+    throw cause instanceof RoomError ? cause : new ReadFailed('', { cause });
+  }
+}
+
+export function draftOf(
+  table: Mutation['topic'],
+  { stored, steps, changes }: Run,
+): TableTransaction<unknown> {
+  const [, name] = splitName(table.name);
+  const codec = new RowCodec(table.value);
+
+  /** A key often comes from a user, and must not lead into another table. */
+  function checked(key: string): string {
+    const storedKey = typeof key === 'string' && key ? storedKeyOf(name, key) : '';
+    const problem = problemOfKey(storedKey);
+    if (problem || tableOfKey(storedKey) !== name)
+      throw refusal('InvalidRecord', problem ?? 'the key is that of a table');
+    return storedKey;
+  }
+
+  /** The mutation's own change, or else the stored row in the table's version. */
+  function current(key: string, row: Valued | undefined): Uint8Array | null {
+    const changed = changes.get(key);
+    steps.spend(((changed ?? row?.value)?.length ?? 0) / BYTES_PER_STEP);
+    if (changed !== undefined || row === undefined) return changed ?? null;
+    try {
+      return lifted(table, row).value;
+    } catch (cause) {
+      throw new SchemaMismatch(`a row of ${table.name} cannot be migrated`, { cause });
+    }
+  }
+
+  const storedRow = (key: string): Promise<Valued | undefined> => reading(() => stored.get(key));
+
+  const bytesOf = async (key: string): Promise<Uint8Array | null> =>
+    current(key, changes.has(key) ? undefined : await storedRow(key));
+
+  function change(key: string, value: Uint8Array | null): void {
+    steps.spend((value?.length ?? 0) / BYTES_PER_STEP);
+    if (changes.set(key, value).size > CHANGED_ROWS_MAX)
+      throw refusal('RecordTooLarge', `a mutation may change ${CHANGED_ROWS_MAX} rows`);
+  }
+
+  function ownRows(): [string, Valued][] {
+    const headers = withVersion([], table.version ?? 1);
+    steps.spend(changes.size);
+    return [...changes]
+      .filter(([key]) => tableOfKey(key) === name)
+      .map(([key, value]) => [key, { value, headers }]);
+  }
+
+  async function get(key: string): Promise<unknown> {
+    const bytes = await bytesOf(key);
+    return bytes === null ? undefined : codec.decode(key, bytes);
+  }
+
+  async function query(options?: QueryOptions): Promise<Map<string, unknown>> {
+    const selection = selectionOf(table, options, Infinity);
+    const others = await reading(() => stored.select(selection, changes));
+    const rows = new Map<string, unknown>();
+    for (const [key, row] of selectedOf(table, selection, [...others, ...ownRows()])) {
+      steps.spend(1);
+      rows.set(keyInTable(key), await codec.decode(key, current(key, row)!));
+    }
+    return rows;
+  }
+
+  async function count(options?: QueryOptions): Promise<number> {
+    const selection = selectionOf(table, options);
+    let sum = await reading(() => stored.count(selection));
+    for (const [key, row] of ownRows())
+      sum +=
+        selectedOf(table, selection, [[key, row]]).length -
+        selectedOf(table, selection, [[key, await storedRow(key)]]).length;
+    return sum;
+  }
+
+  async function set(key: string, value: unknown): Promise<void> {
+    if (value == null) throw new SchemaMismatch('a row needs a value: use `delete`');
+    change(key, await codec.encode(key, value));
+  }
+
+  async function update(key: string, fields: object): Promise<void> {
+    const row = await bytesOf(key);
+    if (row === null) throw refusal('RowMissing', 'the row does not exist any more');
+    change(key, await codec.encode(key, fields, (input) => merged(row, input)));
+  }
+
+  async function merged(row: Uint8Array, fields: object): Promise<Uint8Array> {
+    let bytes: Uint8Array;
+    try {
+      const removed = Object.entries(fields).flatMap(([field, it]) =>
+        it === undefined ? field : [],
+      );
+      bytes = applyPatch(row, serdes.json.serialize(fields), removed);
+    } catch (error) {
+      throw refusal('InvalidRecord', `the fields cannot be merged: ${messageOf(error)}`);
+    }
+    await table.value.decode(bytes);
+    return bytes;
+  }
+
+  return {
+    get: (key) => steps.add('read', () => get(checked(key))),
+    list: () => steps.add('read', () => query()),
+    query: (options) => steps.add('read', () => query(options)),
+    count: (options) => steps.add('read', () => count(options)),
+    set: (key, value) => steps.add('write', () => set(checked(key), value)),
+    update: (key, fields) => steps.add('write', () => update(checked(key), fields)),
+    delete: (key) => steps.add('write', async () => change(checked(key), null)),
+  };
+}

@@ -1,0 +1,61 @@
+import { serdes } from '@odradek/client/serdes';
+import type { Room } from '../client/api.ts';
+import type { AnyTopic } from '../client/front/messages.ts';
+import type { Query, QuerySnapshot } from '../client/front/queries/api.ts';
+import { query } from '../client/front/queries/query.ts';
+import type { Indexes, Queryable, QueryOptions } from '../queries/api.ts';
+import { selectedOf } from '../queries/selected-rows.ts';
+import { PAGE_LIMIT, selectionOf, type Selection } from '../queries/selection.ts';
+import { splitName } from '../queries/tables.ts';
+import { SUMMARY_KEY, nameOf, type Summary } from '../queries/virtual-topic.ts';
+import { beginningOf, firstRows } from './first-snapshot.ts';
+import { PRELOADED_VERSION, unescaped, type Preloaded, type PreloadedRecord } from './format.ts';
+import { withBeginning } from './selections.ts';
+import { constant } from './stores.ts';
+
+const LOADING: QuerySnapshot<never> = {
+  rows: [],
+  hasMore: false,
+  isComplete: false,
+  isReady: false,
+  error: undefined,
+};
+
+/**
+ * As `query`, but it begins with the answer that the server's `preload` has read for the same room and options, and is ready
+ * at once. Without a room, as on a server, it has only that answer.
+ */
+export function preloadedQuery<In, Out, I extends Indexes>(
+  room: Room | undefined,
+  of: Queryable<In, Out, I>,
+  preloaded: Preloaded,
+  options?: NoInfer<QueryOptions<In, I>>,
+): Query<Out> {
+  const selection = selectionOf(of, options as QueryOptions, PAGE_LIMIT);
+  const fits =
+    preloaded.version === PRELOADED_VERSION &&
+    unescaped(preloaded.topic) === nameOf(splitName(of.name)[0], selection);
+  const first = (): QuerySnapshot<Out> | undefined => firstAnswer(of, selection, preloaded);
+  if (room === undefined) return { ...constant((fits && first()) || LOADING), loadMore() {} };
+  const ordinary = query<In, Out, I>(room, of, options);
+  // This is no mistake: a page keeps its first answer while the user asks for others.
+  if (!fits || unescaped(preloaded.room) !== room.name) return ordinary;
+  return Object.assign(withBeginning(room, ordinary, preloaded, first), {
+    loadMore: ordinary.loadMore,
+  });
+}
+
+/** Undefined if the schema is asynchronous. */
+function firstAnswer<V>(
+  table: AnyTopic,
+  selection: Selection,
+  preloaded: Preloaded,
+): QuerySnapshot<V> | undefined {
+  const beginning = beginningOf(preloaded, Infinity);
+  const summary = beginning.records.find(({ key }) => key === SUMMARY_KEY)?.value;
+  const hasMore = !!summary && 'last' in (serdes.json.deserialize(summary) as Summary);
+  const rows = beginning.records.filter(({ key }) => key).map((row) => [row.key!, row] as const);
+  const records = selectedOf(table, selection, rows).map(([, row]) => row as PreloadedRecord);
+  const first = firstRows<V>(table, { ...beginning, records });
+  return first && { ...first, rows: [...first.rows.values()], hasMore, isComplete: true };
+}
