@@ -7,8 +7,11 @@ import { bundleSite, serveSite } from './site.mjs';
 /** The most that a page may download until then, in KiB with Brotli. */
 export const FIRST_RECORD_KIB = 196;
 
-/** The same until the first message of a room, with gzip. That of `app` also holds for all that the page ever loads. */
+/** The same until the first message of a room, with gzip. */
 export const FIRST_MESSAGE_KIB = { app: 52, bus: 70 };
+
+/** For all files that the bundler writes, with gzip. */
+export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 60, tables: 60 };
 
 const STORED = '/stored';
 const MESSAGE = `
@@ -18,6 +21,11 @@ const MESSAGE = `
   const shown = new Promise((resolve) => timeline.subscribe(() => timeline.getSnapshot().messages.some(({ offset }) => offset >= 0) && resolve()));
   await (await room.publish(messages, { value: 'hello' })).settled();
   await shown;`;
+const QUERIES = `
+  const room = (await openRooms({ name: 'first', user: 'ann', mutations })).room('team/first');
+  query(room, issues, { index: 'byTime', order: 'desc', limit: 50 }).subscribe(console.log);
+  count(room, issues).subscribe(console.log);`;
+const ISSUES = "const issues = topic('issues', { keep: 'latest', indexes: { byTime: ['time'] } });";
 const PAGES = {
   record: [
     "import { openBus } from 'odradek/bus';",
@@ -26,6 +34,16 @@ const PAGES = {
   app: [
     "import { openRooms, topic } from 'odradek/app';",
     `const opened = await openRooms({ name: 'first', user: 'ann' }); ${MESSAGE}`,
+  ],
+  queries: [
+    "import { count, openRooms, query, topic } from 'odradek/app';",
+    `${ISSUES} const mutations = []; ${QUERIES}`,
+  ],
+  tables: [
+    "import { count, mutation, openRooms, query, table, topic } from 'odradek/app';",
+    `${ISSUES} const labels = table(issues, 'labels');
+    const mutations = [mutation('drop', { topic: labels, run: (tx, key) => tx.delete(key) })];
+    ${QUERIES} await room.mutate(mutations[0], 'old');`,
   ],
   bus: [
     "import { openBus, topic } from 'odradek/bus';",

@@ -10,7 +10,7 @@ import { root } from '../tree.mjs';
 const INSIDE = new RegExp(
   `/packages/(${[
     'rooms/src/client/(front|session|store|timer|connect|storage/(fenced|kept|memory))',
-    'rooms/src/mutations/predict',
+    'rooms/src/(mutations/predict|preload/(preloaded-store|stores))',
     'web/src/(rooms/(?!page-api)|users|tabs/election)',
     'transport/src/(http/(client-connection|fallback|requests)|websocket/(client|to-the-edge))',
   ].join('|')})`,
@@ -22,6 +22,17 @@ const AROUND =
 const SERVER = /\/(rooms\/src\/(server|store|operator)|actors\/src\/host)\//;
 const IMPORT_OF_CLIENT = /(\.\.|rooms)\/client\b/;
 const NOT_BUILT = /\/(node_modules|dist)\/|\b(test|testing)\b/;
+/**
+ * Members that are never stored or sent, and whose names occur elsewhere only by chance. A test has the compiler check
+ * the renamed code against the code around it.
+ */
+const NAMESAKES =
+  `abandon admit adopt assigned begin cache caughtUp check checked confirmed content counts decide
+  denial diff drop ended failures finish flushed forget fronts height hold interests isAwaited
+  isNeeded isOpen isWaiting isWanted items late listen listeners loading mirror onLive onMessage
+  onProblem onSent onUpdate opened outbox phase prepare problem refresh release released restart retry
+  running save seen sender server show snapshot steps store storeOf tell topicOf touched unstored
+  until urgent wanted welcome written`.split(/\s+/);
 const LETTERS = [...'etsironahldcufpmwvgybkxjqzETSIRONAHLDCUFPMWVGYBKXJQZ'];
 
 export const isInside = (path) => INSIDE.test(path.replaceAll('\\', '/'));
@@ -65,24 +76,33 @@ export function shortNamesOf(sources) {
   const free = ['', ...LETTERS]
     .flatMap((first) => LETTERS.map((last) => first + last))
     .filter((name) => !uses.has(name) && !kept.has(name));
-  const internal = [...members]
-    .filter((name) => /^[a-z]\w\w/.test(name) && !kept.has(name))
+  const internal = [...uses.keys()]
+    .filter((name) => NAMESAKES.includes(name) || (members.has(name) && !kept.has(name)))
+    .filter((name) => /^[a-z]\w\w/.test(name))
     .sort()
     .sort((one, other) => uses.get(other) - uses.get(one));
   return new Map(internal.map((name, at) => [name, free[at]]));
 }
 
-/** Also drops the declarations of fields that their constructor sets. Keeps the lines, for the source map. */
+/** Also drops the declarations of fields without a value. Keeps the lines, for the source map. */
 export function withShortNames(code, names) {
   const edits = [];
-  visit(programOf(code), (node, parent) => {
+  visit(programOf(code), (node) => {
     const { name, start, end } = memberIn(node) ?? {};
-    if (name && isSetByConstructor(node, parent) && !node.override)
+    for (const { literal } of keysInType(node))
+      if (names.has(literal?.value))
+        edits.push([literal.start, literal.end, `'${names.get(literal.value)}'`]);
+    if (
+      name &&
+      node.type === 'PropertyDefinition' &&
+      !(node.value || node.override || node.declare)
+    )
       edits.push([node.start, node.start, 'declare ']);
-    else if (names.has(name))
+    if (names.has(name))
       edits.push([start, end, names.get(name) + (node.shorthand ? `: ${name}` : '')]);
   });
   return edits
+    .reverse()
     .sort(([one], [other]) => other - one)
     .reduce((text, [start, end, short]) => text.slice(0, start) + short + text.slice(end), code);
 }
@@ -105,17 +125,12 @@ export function assertInternal(names, sources, types) {
       });
 }
 
-const isSetByConstructor = ({ type, key, value }, { body }) =>
-  type === 'PropertyDefinition' &&
-  value === null &&
-  body
-    .find(({ kind }) => kind === 'constructor')
-    ?.value.body.body.some(
-      ({ expression: { operator, left } = {} }) =>
-        operator === '=' &&
-        left.object?.type === 'ThisExpression' &&
-        memberIn(left)?.name === key.name,
-    );
+/** The keys in `Pick<T, 'a' | 'b'>`, `Omit<T, 'a'>` and `T['a']`. */
+function keysInType({ indexType, typeName, expression, typeArguments }) {
+  const isPart = ['Pick', 'Omit'].includes((typeName ?? expression)?.name);
+  const keys = isPart ? typeArguments.params[1] : indexType;
+  return keys?.types ?? (keys ? [keys] : []);
+}
 
 /** What holds neither a function nor an object of the client's `classes` can be stored, or sent to another tab. */
 function isData({ type, body, members = body }, classes) {

@@ -3,6 +3,7 @@
 import { build } from 'esbuild';
 import { basename, extname, join } from 'node:path';
 import { root } from '../tree.mjs';
+import { minifiedAgain } from './minified-again.mjs';
 import { withMap } from './source-map.mjs';
 
 /**
@@ -47,8 +48,7 @@ export async function library({ entries, platform, conditions = [], external, pl
     .flatMap(({ path, text }) =>
       withMap(
         basename(path),
-        text.replace(unused, ' '.repeat(unused.length)),
-        maps.get(basename(path)),
+        ...minifiedAgain(text.replace(unused, ' '.repeat(unused.length)), maps.get(basename(path))),
       ),
     );
   return { modules, inputs: Object.keys(metafile.inputs) };
