@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { chromium } from 'playwright-core';
 import {
   FIRST_MESSAGE_KIB,
+  WHOLE_PAGE_KIB,
   firstRecordSite,
   measureFirstRecord,
   startRoomServer,
@@ -17,6 +18,11 @@ import { sizeOf } from './sizes.mjs';
 const INSTALLED = join(root, '.cache/reader');
 const PEERS_FOLDER = join(root, '.cache/bundle-size-peers');
 const PEERS_RECORD = join(root, 'scripts/bundle-size/peers.json');
+const WHOLE_PAGES = [
+  ['app', '`openRooms` of `odradek/app`', 'all files that the bundler writes'],
+  ['queries', 'with queries', 'also `query` and `count`'],
+  ['tables', 'with queries, a table and a mutation', 'also `table` and `mutation`'],
+];
 const PEERS = [
   ["Socket.IO's client", 'socket.io-client', '4.8.4', 'io'],
   ["Centrifugo's client", 'centrifuge', '5.7.4', 'Centrifuge'],
@@ -37,13 +43,14 @@ export async function measureRooms() {
   try {
     const files = await firstRecordSite(INSTALLED, 'bus');
     const { requests } = await measureFirstRecord(browser, files, { rooms });
+    const whole = WHOLE_PAGES.map(async ([page, name, what]) => ({
+      name,
+      what,
+      promisedKiB: WHOLE_PAGE_KIB[page],
+      ...sizeOfTexts((await firstRecordSite(INSTALLED, page)).values()),
+    }));
     return [
-      {
-        name: '`openRooms` of `odradek/app`',
-        what: 'all files that the bundler writes',
-        promisedKiB: FIRST_MESSAGE_KIB.app,
-        ...sizeOfTexts((await firstRecordSite(INSTALLED, 'app')).values()),
-      },
+      ...(await Promise.all(whole)),
       {
         name: "`openBus({ upstream: '/bus' })`",
         what: 'until the first message. The code of the broker follows when the page is idle',

@@ -27,12 +27,12 @@ const NOT_BUILT = /\/(node_modules|dist)\/|\b(test|testing)\b/;
  * the renamed code against the code around it.
  */
 const NAMESAKES =
-  `abandon admit adopt assigned begin cache caughtUp check checked confirmed content counts decide
-  denial diff drop ended failures finish flushed forget fronts height hold interests isAwaited
-  isNeeded isOpen isWaiting isWanted items late listen listeners loading mirror onLive onMessage
-  onProblem onSent onUpdate opened outbox phase prepare problem refresh release released restart retry
-  running save seen sender server show snapshot steps store storeOf tell topicOf touched unstored
-  until urgent wanted welcome written`.split(/\s+/);
+  `abandon admit adopt assigned begin cache caughtUp checked confirmed content counts decide denial
+  diff drop ended failures finish flushed forget height hold interests isAwaited isNeeded isOpen
+  isWaiting isWanted items late listen listeners loading mirror onLive onMessage onProblem onSent
+  onUpdate opened outbox phase prepare problem refresh release released restart retry running save
+  seen sender server show snapshot steps store storeOf tell topicOf touched unstored until urgent
+  wanted welcome written`.split(/\s+/);
 const LETTERS = [...'etsironahldcufpmwvgybkxjqzETSIRONAHLDCUFPMWVGYBKXJQZ'];
 
 export const isInside = (path) => INSIDE.test(path.replaceAll('\\', '/'));

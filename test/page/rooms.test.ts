@@ -5,6 +5,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import {
   FIRST_MESSAGE_KIB,
+  WHOLE_PAGE_KIB,
   firstRecordSite,
   measureFirstRecord,
   startRoomServer,
@@ -110,11 +111,14 @@ describe('the weight of a page with rooms', () => {
     }
   });
 
-  it(`is at most ${FIRST_MESSAGE_KIB.app} KiB with all files that the bundler writes for \`openRooms\``, async () => {
-    const texts = [...(await firstRecordSite(INSTALLED, 'app')).values()];
-    const bytes = texts.reduce((sum, text) => sum + gzipSync(text, { level: 9 }).length, 0);
-    expect(bytes / 1024).toBeLessThanOrEqual(FIRST_MESSAGE_KIB.app);
-  });
+  it.each(['app', 'queries', 'tables'] as const)(
+    'is within the limit with all files: %s',
+    async (name) => {
+      const texts = [...(await firstRecordSite(INSTALLED, name)).values()];
+      const bytes = texts.reduce((sum, text) => sum + gzipSync(text, { level: 9 }).length, 0);
+      expect(bytes / 1024).toBeLessThanOrEqual(WHOLE_PAGE_KIB[name]);
+    },
+  );
 
   it("includes neither the broker nor Kafka's client, also beside React and Yjs", async () => {
     const OF_BROKER = ['new Worker', 'odradekModules'];
