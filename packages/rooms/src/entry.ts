@@ -84,6 +84,7 @@ export type {
   RecheckOptions,
   RowErasure,
   ServerMessage,
+  ServerQueryOptions,
   ServerRecord,
   RoomReadOptions,
   UnfitRecord,

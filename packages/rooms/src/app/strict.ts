@@ -55,6 +55,7 @@ export type {
   RecheckOptions,
   RowErasure,
   ServerMessage,
+  ServerQueryOptions,
   ServerRecord,
   ServerRoom,
   ServerWriteOptions,

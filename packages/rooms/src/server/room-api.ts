@@ -3,6 +3,7 @@ import type { OutgoingMessage, Topic } from '@odradek/client';
 import type { User } from '../app/user.ts';
 import type { Mutation } from '../mutations/api.ts';
 import type { Preloaded } from '../preload/format.ts';
+import type { Filter, Indexes, QueryOptions, Queryable } from '../queries/api.ts';
 import type { PublicUser } from '../wire/messages.ts';
 
 /** What all writes of the app's server code may have. */
@@ -51,6 +52,12 @@ export interface ServerRecord<V> {
   readonly editedMs?: number;
 }
 
+/** What a server's `query` and `count` take beside the query. */
+export interface ServerQueryOptions<U extends User = User> {
+  /** Asks as this user, so that the `read` rule and the view apply. If it is named, it cannot be undefined. */
+  readonly user?: U;
+}
+
 /** The options of `preload`. */
 export interface PreloadOptions<U extends User = User> {
   /** As `authenticate` returns it. The `read` rule gets this object. */
@@ -73,7 +80,7 @@ export interface RoomReadOptions {
   readonly onUnfit?: (record: UnfitRecord) => void;
 }
 
-/** A room, as the app's server code uses it. No rule applies, except to `preload`. */
+/** A room, as the app's server code uses it. No rule applies, except to a read with a `user`. */
 export interface ServerRoom {
   readonly name: string;
   /** Writes a record, once and in the order of the calls. Rejects with `OutcomeUnknown` after two minutes. */
@@ -107,6 +114,24 @@ export interface ServerRoom {
     from: Topic<never, never, unknown, V> | string,
     options?: RoomReadOptions,
   ): Promise<ServerRecord<V>[]>;
+  /**
+   * Some rows of one moment, in the order of an index. It waits while the index is being built. Rejects with a
+   * `RoomError`: 'TooLarge' above 10,000 rows or 64 MiB, and with a `user` as `preload` does.
+   */
+  query<In, Out, I extends Indexes, U extends User>(
+    from: Queryable<In, Out, I> | string,
+    options?: NoInfer<QueryOptions<In, I>> & ServerQueryOptions<U>,
+  ): Promise<(ServerRecord<NonNullable<Out>> & { readonly key: string })[]>;
+  /** The number of the rows in a part of an index, as `query` would find them. */
+  count<In, Out, I extends Indexes, U extends User>(
+    of: Queryable<In, Out, I> | string,
+    options?: NoInfer<Filter<In, I>> & ServerQueryOptions<U>,
+  ): Promise<number>;
+  /** Reads the answer to a query as a user, for that user's page to begin with. The page must use equal options. */
+  preload<In, Out, I extends Indexes, U extends User>(
+    from: Queryable<In, Out, I> | string,
+    options: PreloadOptions<U> & { readonly query: NoInfer<QueryOptions<In, I>> },
+  ): Promise<Preloaded>;
   /**
    * Reads all rows, or the last events, as a user, for that user's page to begin with. Rejects with a `RoomError`:
    * 'NotAllowed' if the `read` rule refuses, 'RuleFailed', or 'TooLarge' above 5,000 rows or 4 MiB.

@@ -28,6 +28,7 @@ import { eraseEvent } from './erasure/erase-event.ts';
 import { purgedAt } from './log/erased-events.ts';
 import type { RoomLog } from './log/writes/appender.ts';
 import { callMutation, checkAuthor, getRow, updateRow, type Place } from './server-rows.ts';
+import { checkUser, selectRows } from './server-queries.ts';
 import { eventOfServer } from './admission/event-lookup.ts';
 import { mapRows } from './log/room-rows.ts';
 import type { LogRecord } from './log/log-record.ts';
@@ -166,17 +167,25 @@ export class TrustedRoom implements ServerRoom {
     });
   }
 
-  async preload<U extends User>(
-    from: Topic<never, never, unknown, unknown> | string,
-    options: PreloadOptions<U>,
+  async query<Row>(from: { readonly name: string } | string, options: object = {}): Promise<Row[]> {
+    const { rows } = await selectRows(this.#placeOf(from), options, Infinity);
+    return (await this.#decoded(topicOf(this.#services, from), rows, undefined)) as Row[];
+  }
+
+  async count(of: { readonly name: string } | string, options: object = {}): Promise<number> {
+    return (await selectRows(this.#placeOf(of), options, 0)).count;
+  }
+
+  async preload(
+    of: { readonly name: string } | string,
+    options: PreloadOptions & { readonly query?: object },
   ): Promise<Preloaded> {
-    const { name: topic } = topicOf(this.#services, from);
-    if (typeof options?.user?.id !== 'string' || options.user.id === '')
-      throw new TypeError('`user` must be a user with an `id`, as `authenticate` returns it');
-    const { user, last = LAST_DEFAULT } = options;
+    const from = topicOf(this.#services, of);
+    checkUser(options?.user);
+    const { user, query, last = LAST_DEFAULT } = options;
     checkLast(last);
     await this.#ready;
-    return preload(this.#services, { room: this.name, topic, user, last });
+    return preload(this.#services, { room: this.name, from, user, last, query });
   }
 
   async edit<V>(

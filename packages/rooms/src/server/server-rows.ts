@@ -83,7 +83,7 @@ export async function callMutation(
   const author = user?.id ?? null;
   return serverWriter.submit(log, body.length, {
     ...{ room, key: null, author, idempotencyKey, needsPrevious: true, scope: runner.scope },
-    dependsOn: (key) => runner.read?.includes(key) ?? false,
+    dependsOn: (key, change) => runner.read?.includes(key, change) ?? false,
     decide: (_, own) => runner.decide({ ...own, room, author, user: user ?? NOBODY }),
   });
 }

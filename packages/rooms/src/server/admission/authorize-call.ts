@@ -50,8 +50,8 @@ export async function authorizeCall(
       },
     });
   } finally {
-    const { count = 0, bytes = 0 } = runner.read ?? {};
-    allowance.take('work', count / READS_PER_RECORD + bytes / BYTES_PER_RECORD);
+    const { reads = 0, bytes = 0 } = runner.read ?? {};
+    allowance.take('work', reads / READS_PER_RECORD + bytes / BYTES_PER_RECORD);
   }
 }
 

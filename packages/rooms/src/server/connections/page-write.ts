@@ -105,9 +105,9 @@ export class PageAdmission implements ChangeSender, Write {
     if (!this.#mayBeInDatabase) this.#refuse(CANCELLED);
   }
 
-  dependsOn(key: string): boolean {
+  dependsOn(key: string, change: LogRecord): boolean {
     if (this.scope === undefined || this.#write.acceptedMs !== undefined) return true;
-    return this.#runner?.read?.includes(key) ?? false;
+    return this.#runner?.read?.includes(key, change) ?? false;
   }
 
   hasEnded(): boolean {

@@ -1,10 +1,30 @@
-/** Reads the rows that a query selects. */
-import { joinName } from '../../queries/tables.ts';
+/** What all readers of indexes share. */
+import type { Valued, Versioned } from '@odradek/client/versions';
+import { indexKeyOf, jsonOf } from '../../queries/index-key.ts';
+import { isWithin } from '../../queries/selection.ts';
+import { joinName, keyInTable } from '../../queries/tables.ts';
 import type { Scanned } from '../../store/state/indexes.ts';
 import type { FollowedPartition } from './followed-partition.ts';
 import { ServerOutdated } from './writes/write.ts';
 
-/** Waits while the index is being built for the room. Rejects with `ServerOutdated` if the app does not declare it. */
+export const ROWS_PER_STEP = 128;
+export const KEYS_PER_STEP = 1024;
+
+/** False while the index is being built for the room. Rejects with `ServerOutdated` if the app does not declare it. */
+export const isIndexed = (
+  partition: FollowedPartition,
+  room: string,
+  selection: Scanned,
+): Promise<boolean> =>
+  partition.ask(({ indexes }) => {
+    if (indexes.has(selection)) return indexes.isBuilt(room, selection);
+    const name = joinName(partition.client.topic, selection.table);
+    throw new ServerOutdated(
+      `${name} has no index over ${selection.fields.join(', ')} on this server`,
+    );
+  });
+
+/** Waits until `isIndexed`. */
 export async function whenIndexed(
   partition: FollowedPartition,
   room: string,
@@ -12,13 +32,25 @@ export async function whenIndexed(
 ): Promise<void> {
   for (;;) {
     const { restarts, buildSteps } = partition;
-    if (await partition.ask(({ indexes }) => indexes.isBuilt(room, selection))) return;
-    if (await partition.ask(({ indexes }) => !indexes.has(selection)))
-      throw new ServerOutdated(
-        `${joinName(partition.client.topic, selection.table)} has no index over ${selection.fields.join(', ')} on this server`,
-      );
+    if (await isIndexed(partition, room, selection)) return;
     await partition.changes.until(
       () => partition.buildSteps !== buildSteps || partition.restarts !== restarts,
     );
   }
 }
+
+/** The index key of a row of the table, if it is in the ranges. */
+export function placeIn(
+  table: Versioned,
+  { fields, ranges }: Scanned,
+  storedKey: string,
+  row: Valued | undefined,
+): string | undefined {
+  const json = fields.length > 0 && row?.value ? jsonOf(table, row) : undefined;
+  const indexKey = indexKeyOf(fields, keyInTable(storedKey), json);
+  return isWithin(ranges, indexKey) ? indexKey : undefined;
+}
+
+/** In the direction of the selection. */
+export const isUpTo = ({ isDescending }: Scanned, indexKey: string, last: string): boolean =>
+  isDescending ? indexKey >= last : indexKey <= last;

@@ -1,51 +1,111 @@
 /** Reads what a page of a user would get first, for the app's server code to send along with the page. */
-import type { User } from '../../app/rules.ts';
+import type { AnyTopic, User } from '../../app/rules.ts';
 import { RoomError } from '../../client/errors.ts';
 import { PRELOADED_VERSION, escaped, packed } from '../../preload/format.ts';
 import type { Preloaded, PreloadedRecord } from '../../preload/format.ts';
+import type { QueryOptions } from '../../queries/api.ts';
+import { selectionOf, wholeTable, type Selection } from '../../queries/selection.ts';
+import { splitName } from '../../queries/tables.ts';
+import { nameOf } from '../../queries/virtual-topic.ts';
+import { viewOf } from '../admission/views.ts';
 import { eventsAt } from '../log/current-events.ts';
 import { isOfPage, writerKeyOf, type LogRecord } from '../log/log-record.ts';
 import { shownTo } from './actor-records.ts';
 import { kindOfTopic } from '../admission/actor-version.ts';
 import type { Services } from '../services.ts';
-import { Asker } from '../users/asker.ts';
-import { RuleFailed } from '../log/writes/write.ts';
+import { blankRecord, summaryRecord } from './queries/made-records.ts';
+import { checkRight, selectOnce } from './select-once.ts';
 import { RowSnapshot } from '../log/room-rows.ts';
 
 /** A page stores these in one transaction. */
 const ROWS_MAX = 5000;
 const BYTES_MAX = 4 * 2 ** 20;
 
+/** As in a page. */
+const USUAL_LIMIT = 100;
+
 export interface PreloadRequest {
   readonly room: string;
-  readonly topic: string;
+  /** A topic or a table. */
+  readonly from: AnyTopic;
   readonly user: User;
   readonly last: number;
+  readonly query: QueryOptions | undefined;
 }
 
+type Content = Pick<Preloaded, 'kind' | 'topic' | 'hasOlder' | 'hasChanges' | 'records'>;
+
 export async function preload(services: Services, request: PreloadRequest): Promise<Preloaded> {
-  const { room, topic, last } = request;
+  const { room, user, last } = request;
+  return {
+    version: PRELOADED_VERSION,
+    user: escaped(user.id),
+    room: escaped(room),
+    last,
+    ...(await contentOf(services, request)),
+    atMs: services.clock.wallTimeMs(),
+  };
+}
+
+async function contentOf(services: Services, request: PreloadRequest): Promise<Content> {
+  const { room, from, user, last, query } = request;
+  const [topic, table] = splitName(from.name);
+  if (query !== undefined)
+    return packSelection(services, request, selectionOf(from, query, USUAL_LIMIT));
   const { partition } = services.logs.of(topic, room);
+  if (table || (partition.hasRows && viewOf(services, user, room, topic, table)))
+    return packSelection(services, request, wholeTable(table));
   await partition.sync();
-  const found = await partition.ask<RowSnapshot | number[]>((store) =>
-    partition.hasRows
-      ? new RowSnapshot(partition, store, room, {})
-      : store.events.offsets(room, { after: -1, before: partition.nextOffset }, last + 1, 'newest'),
-  );
+  const found = await partition.ask<RowSnapshot | number[] | undefined>((store) => {
+    if (partition.hasRows)
+      return store.rows.hasTableRows(room)
+        ? undefined
+        : new RowSnapshot(partition, store, room, {});
+    return store.events.offsets(
+      room,
+      { after: -1, before: partition.nextOffset },
+      last + 1,
+      'newest',
+    );
+  });
+  if (found === undefined) return packSelection(services, request, wholeTable(table));
   try {
     // The rule comes second, so that nothing is included that was written after the user has lost the right.
-    await checkRight(services, request);
+    await checkRight(services, user, room);
     return await pack(services, request, found);
   } finally {
     if (found instanceof RowSnapshot) found.close();
   }
 }
 
+/** The records are those that a page gets if it follows the selection. */
+async function packSelection(
+  services: Services,
+  { room, from: table, user }: PreloadRequest,
+  selection: Selection,
+): Promise<Content> {
+  const request = { room, table, selection, user, rowsMax: ROWS_MAX, bytesMax: BYTES_MAX };
+  const { rows: records, last, position } = await selectOnce(services, request);
+  const [topic] = splitName(table.name);
+  const name = nameOf(topic, selection);
+  records.sort((one, other) => one.offset - other.offset);
+  if (selection.limit < Infinity) records.push(summaryRecord(last === undefined ? {} : { last }));
+  if (name !== topic && position.offset >= 0) records.push(blankRecord(position));
+  return {
+    kind: 'rows',
+    // The name has the values of the query, which can come from a visitor.
+    topic: escaped(name),
+    hasOlder: false,
+    records: records.map((record) => packed(record, originOf(record, user))),
+  };
+}
+
 async function pack(
   services: Services,
-  { room, topic, user, last }: PreloadRequest,
+  { room, from, user, last }: PreloadRequest,
   found: RowSnapshot | number[],
-): Promise<Preloaded> {
+): Promise<Content> {
+  const topic = from.name;
   const { partition } = services.logs.of(topic, room);
   const hasRows = found instanceof RowSnapshot;
   const hasOlder = !hasRows && found.length > last;
@@ -70,29 +130,12 @@ async function pack(
   const { changedAt, deletedAt } = await partition.ask(({ rooms }) => rooms.get(room));
   if (hasRows && deletedAt !== found.room.deletedAt) records.length = 0;
   return {
-    version: PRELOADED_VERSION,
     kind: hasRows ? 'rows' : 'events',
-    user: escaped(user.id),
-    room: escaped(room),
     topic,
-    last,
     hasOlder,
-    atMs: services.clock.wallTimeMs(),
     ...(changedAt >= 0 && { hasChanges: true }),
     records,
   };
-}
-
-async function checkRight(services: Services, { room, user }: PreloadRequest): Promise<void> {
-  let reason: string | undefined;
-  try {
-    reason = await new Asker(services, user.id).whyUnreadable({ user: () => user }, room);
-  } catch (error) {
-    if (!(error instanceof RuleFailed)) throw error;
-    const failure = { errorName: 'RuleFailed', reason: 'the read rule has failed, or is too slow' };
-    throw Object.assign(new RoomError(failure, room), { cause: error.cause });
-  }
-  if (reason !== undefined) throw new RoomError({ errorName: 'NotAllowed', reason }, room);
 }
 
 function originOf({ author, writer, sequence }: LogRecord, user: User): PreloadedRecord['origin'] {

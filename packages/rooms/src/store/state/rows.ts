@@ -130,12 +130,12 @@ export class Rows {
     name: string,
     { from, to, isBackward }: RangeOfKeys,
     count: number,
-  ): Generator<readonly [key: string, exists: boolean], undefined> {
+  ): Generator<readonly [key: string, exists: boolean, offset: number], undefined> {
     const prefix = placeKeyOf(this.#rooms.get(name).key, '');
     const end = to === undefined ? keysUnder(prefix).to : prefix + textKey(to);
     const range = { from: prefix + textKey(from), to: end, isBackward };
     for (const [key, place] of this.#shared.table.entries(range, PLACE, count))
-      yield [textIn(key.slice(prefix.length)), place[3] > 0];
+      yield [textIn(key.slice(prefix.length)), place[3] > 0, place[0]];
   }
 
   /** Whether the room has a row or a tombstone of any table. True if in doubt. */

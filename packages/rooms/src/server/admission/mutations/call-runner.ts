@@ -72,7 +72,7 @@ export class CallRunner {
     const { app, clock, warnings } = this.#services;
     const { mutation } = this;
     const { room, user, author, acceptedMs } = calling;
-    const read = (this.read = new ReadRows(this.#partition, mutation.topic, room));
+    const read = (this.read = new ReadRows(app, this.#partition, room));
     const params = app.rulesOf(room)?.params ?? {};
     const context = { user, room, params, isServer: true, timestampMs: clock.wallTimeMs() };
     const warn = (message: string, error: unknown): void =>

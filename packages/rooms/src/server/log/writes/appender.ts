@@ -118,7 +118,7 @@ export class Appender {
     const isItself =
       deciding?.write.writer.key === record.writer && deciding?.write.sequence === record.sequence;
     if ((deciding?.write.needsPrevious || deciding?.write.claim) && !isItself)
-      if (deciding.write.dependsOn?.(record.key!) ?? true) deciding.decideAgain();
+      if (deciding.write.dependsOn?.(record.key!, record) ?? true) deciding.decideAgain();
     let isOwn = record.writer !== undefined && this.#landed(record, record.writer);
     const source = record.group?.source;
     if (source !== undefined) {

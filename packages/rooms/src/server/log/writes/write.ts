@@ -66,10 +66,10 @@ export interface Write {
   /** Takes the place of its decision, unless the log has the write already. `decideAgain` must follow a change. */
   refusal?: Refused | undefined;
   /**
-   * With the scope 'room': whether a change of this row voids the decision. The writes that have it are those that the
+   * With the scope 'room': whether this change of a row voids the decision. The writes that have it are those that the
    * app's code decides.
    */
-  dependsOn?(key: string): boolean;
+  dependsOn?(key: string, change: LogRecord): boolean;
   /** Asked before the row is read, so that not even the time of the answer tells a stranger what the room contains. */
   whyForbidden?(): MaybePromise<Refused | undefined>;
   /** Runs the reading of the row and `decide`, when the writer may have that much memory. */

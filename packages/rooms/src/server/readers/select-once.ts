@@ -1,0 +1,105 @@
+/** Answers a query of the app's server code, with all rows or with what one user sees of them. */
+import type { AnyTopic, User } from '../../app/rules.ts';
+import { RoomError } from '../../client/errors.ts';
+import type { Selection } from '../../queries/selection.ts';
+import { splitName } from '../../queries/tables.ts';
+import type { Position } from '../../records/room-record.ts';
+import { retired } from '../../store/table/buffered-table.ts';
+import { kindOfTopic } from '../admission/actor-version.ts';
+import { viewOf, type View } from '../admission/views.ts';
+import type { FollowedPartition } from '../log/followed-partition.ts';
+import { ROUND_SILENCE_MS_MAX } from '../log/open-rounds.ts';
+import { whenIndexed } from '../log/select-rows.ts';
+import { SelectionRead, type Selected } from '../log/selection-read.ts';
+import { RuleFailed } from '../log/writes/write.ts';
+import type { Services } from '../services.ts';
+import { Asker } from '../users/asker.ts';
+import { shownTo } from './actor-records.ts';
+import { positionOf } from './queries/made-records.ts';
+
+export interface SelectRequest {
+  readonly room: string;
+  /** A topic of rows, or a table. */
+  readonly table: AnyTopic;
+  readonly selection: Selection;
+  readonly user: User | undefined;
+  /** More of either are 'TooLarge'. */
+  readonly rowsMax: number;
+  readonly bytesMax: number;
+}
+
+type Answer = Selected & { readonly position: Position };
+
+/** The answer has all that was acknowledged before the call. */
+export async function selectOnce(services: Services, request: SelectRequest): Promise<Answer> {
+  const { room, table, selection, user, rowsMax } = request;
+  const { partition } = services.logs.of(splitName(table.name)[0], room);
+  if (user) await checkRight(services, user, room);
+  const answer = await partition.whenSynced(() => readInSteps(services, partition, request));
+  // Once more, so that nothing is included that was written after the user has lost the right.
+  if (user) await checkRight(services, user, room);
+  if (answer.last !== undefined && selection.limit > rowsMax)
+    throw tooLarge(request, `${rowsMax} rows`);
+  return answer;
+}
+
+export async function checkRight(services: Services, user: User, room: string): Promise<void> {
+  let reason: string | undefined;
+  try {
+    reason = await new Asker(services, user.id).whyUnreadable({ user: () => user }, room);
+  } catch (error) {
+    if (!(error instanceof RuleFailed)) throw error;
+    const failure = { errorName: 'RuleFailed', reason: 'the read rule has failed, or is too slow' };
+    throw Object.assign(new RoomError(failure, room), { cause: error.cause });
+  }
+  if (reason !== undefined) throw new RoomError({ errorName: 'NotAllowed', reason }, room);
+}
+
+async function readInSteps(
+  services: Services,
+  partition: FollowedPartition,
+  request: SelectRequest,
+): Promise<Answer> {
+  const { room, table, rowsMax, bytesMax } = request;
+  const selection = { ...request.selection, limit: Math.min(request.selection.limit, rowsMax) };
+  await whenIndexed(partition, room, selection);
+  const store = await partition.ask((it) => it);
+  const view = viewFor(services, request);
+  const read = new SelectionRead(store, { room, table, selection, view });
+  const isWhole = (): boolean => !partition.router.rounds.isOpen(room);
+  const step = (): (Answer & { readonly isWhole: boolean }) | undefined => {
+    const selected = read.step();
+    if (read.bytes > bytesMax) throw tooLarge(request, `${bytesMax} bytes`);
+    return selected && { ...selected, position: positionOf(partition), isWhole: isWhole() };
+  };
+  const untilMs = services.clock.monotonicMs() + ROUND_SILENCE_MS_MAX;
+  try {
+    for (;;) {
+      const answer = await partition.ask((now) =>
+        now === store ? store.step(step) : Promise.reject(retired()),
+      );
+      if (answer === undefined) continue;
+      if (answer.isWhole) return answer;
+      const waitMs = untilMs - services.clock.monotonicMs();
+      if (waitMs > 0 && (await partition.changes.until(isWhole, waitMs))) continue;
+      const message = 'a bridge is within a long transaction: a query has only a part of it';
+      services.warnings.warn(message, { topic: table.name, room });
+      return answer;
+    }
+  } finally {
+    read.close();
+  }
+}
+
+function viewFor(services: Services, { room, table, user }: SelectRequest): View | undefined {
+  if (user === undefined) return undefined;
+  const [topic, name] = splitName(table.name);
+  const kind = kindOfTopic(services.app, topic);
+  return kind ? shownTo(services, kind, topic, user) : viewOf(services, user, room, topic, name);
+}
+
+const tooLarge = ({ room, table }: SelectRequest, most: string): RoomError =>
+  new RoomError(
+    { errorName: 'TooLarge', reason: `at most ${most} of ${table.name} can be read at once` },
+    room,
+  );
