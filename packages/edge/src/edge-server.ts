@@ -172,7 +172,10 @@ export class EdgeServer {
       update: (...all) => sleeper.use(({ rooms }) => rooms.room(name).update(...all)),
       mutate: (...all) => sleeper.use(({ rooms }) => rooms.room(name).mutate(...all)),
       read: (from, range) => sleeper.use(({ rooms }) => rooms.room(name).read(from, range)),
-      preload: (from, as) => sleeper.use(({ rooms }) => rooms.room(name).preload(from, as)),
+      query: (...all) => sleeper.use(({ rooms }) => rooms.room(name).query(...all)),
+      count: (...all) => sleeper.use(({ rooms }) => rooms.room(name).count(...all)),
+      preload: (...[from, as]: Parameters<EdgeRoom['preload']>) =>
+        sleeper.use(({ rooms }) => rooms.room(name).preload(from, as)),
       edit: (of, event, value) =>
         sleeper.use(({ rooms }) => rooms.room(name).edit(of, event, value)),
       remove: (of, event) => sleeper.use(({ rooms }) => rooms.room(name).remove(of, event)),

@@ -4,7 +4,7 @@ import { RoomError } from '../../client/errors.ts';
 import { PRELOADED_VERSION, escaped, packed } from '../../preload/format.ts';
 import type { Preloaded, PreloadedRecord } from '../../preload/format.ts';
 import type { QueryOptions } from '../../queries/api.ts';
-import { selectionOf, wholeTable, type Selection } from '../../queries/selection.ts';
+import { PAGE_LIMIT, selectionOf, wholeTable, type Selection } from '../../queries/selection.ts';
 import { splitName } from '../../queries/tables.ts';
 import { nameOf } from '../../queries/virtual-topic.ts';
 import { viewOf } from '../admission/views.ts';
@@ -20,9 +20,6 @@ import { RowSnapshot } from '../log/room-rows.ts';
 /** A page stores these in one transaction. */
 const ROWS_MAX = 5000;
 const BYTES_MAX = 4 * 2 ** 20;
-
-/** As in a page. */
-const USUAL_LIMIT = 100;
 
 export interface PreloadRequest {
   readonly room: string;
@@ -51,7 +48,7 @@ async function contentOf(services: Services, request: PreloadRequest): Promise<C
   const { room, from, user, last, query } = request;
   const [topic, table] = splitName(from.name);
   if (query !== undefined)
-    return packSelection(services, request, selectionOf(from, query, USUAL_LIMIT));
+    return packSelection(services, request, selectionOf(from, query, PAGE_LIMIT));
   const { partition } = services.logs.of(topic, room);
   if (table || (partition.hasRows && viewOf(services, user, room, topic, table)))
     return packSelection(services, request, wholeTable(table));
