@@ -1,7 +1,7 @@
 // Measures the package `odradek` as a user installs it, beside other products and the limits of the machine.
 //
 // npm run bench -- [--rounds 3] [--seconds 10] [--room-seconds 120] [--only SCENARIO,...]
-//   [--peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durable-streams] [--out FILE [--keep]]
+//   [--peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durable-streams,zero] [--out FILE [--keep]]
 //
 // test/bench/main.ts lists the scenarios. --out writes the results as lines of JSON. With --keep, the file keeps the
 // results that this run does not repeat. --room-seconds is the window of the scenario `rooms`.
@@ -50,6 +50,7 @@ const { outputFiles } = await build({
     'mutation-server',
     'mutation-load',
     'rows-server',
+    'query-load',
     'profiler',
     'raw-server',
     'raw-append',
@@ -68,6 +69,7 @@ const { outputFiles } = await build({
     'bufferutil',
     '@bokuweb/zstd-wasm',
     'amqplib',
+    'esbuild',
     'kafkajs',
     'libsql',
     'pg',

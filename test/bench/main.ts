@@ -12,6 +12,7 @@ import { cpus, tmpdir, totalmem } from 'node:os';
 import { dirname, join } from 'node:path';
 import { actors, millionActors } from './actors-scenario.ts';
 import { amqp } from './amqp-scenario.ts';
+import { besideZero } from './beside-zero-scenario.ts';
 import { clients } from './client-scenario.ts';
 import { failover, replication, scale } from './cluster-scenario.ts';
 import { consume } from './consume-scenario.ts';
@@ -108,6 +109,7 @@ const SCENARIOS: Readonly<Record<string, (context: Context) => Promise<Measureme
   postgres,
   'postgres-writes': postgresWrites,
   'postgres-bulk': postgresBulk,
+  'beside-zero': besideZero,
   tracker,
   restarts,
   replication,

@@ -17,6 +17,7 @@ export const PEERS = [
   'socket.io',
   'centrifugo',
   'durable-streams',
+  'zero',
 ] as const;
 export type Peer = (typeof PEERS)[number];
 

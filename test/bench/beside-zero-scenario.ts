@@ -1,0 +1,62 @@
+/** A page shows the 50 newest open issues of one large table in Postgres, with Odradek and with Rocicorp's Zero. */
+import { execFileSync } from 'node:child_process';
+import { cpSync, existsSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { findChromium } from '../support/chromium.ts';
+import type { Task } from './beside-zero/servers.ts';
+import { compare, inOwnFolder, type Context, type Measurement } from './measurement.ts';
+import { installWithNpm } from './peer-install.ts';
+import type { Samples } from './query-load.ts';
+
+const ZERO = '@rocicorp/zero@1.11.3';
+const ROWS = Number(process.env['BENCH_POSTGRES_ROWS'] ?? 1_000_000);
+const VISITS_PER_ROUND = 3;
+
+export async function besideZero(context: Context): Promise<Measurement[]> {
+  if (!(ROWS >= 250 && ROWS % 5 === 0))
+    throw new Error('BENCH_POSTGRES_ROWS must be a multiple of 5, from 250 on');
+  const sides: Task['side'][] = context.peers.has('zero') ? ['zero', 'odradek'] : ['odradek'];
+  const all: { side: string; results: Samples }[] = [];
+  for (const side of sides)
+    all.push({ side, results: await inOwnFolder(context, async (own) => measure(own, side)) });
+  return Object.entries(all.at(-1)!.results).flatMap(([title, { unit, samples }]) =>
+    compare(
+      `50 of ${ROWS.toLocaleString('en')} rows: ${title}`,
+      unit,
+      all.flatMap(({ side, results }) => (title in results ? { side, ...results[title]! } : [])),
+    ).map((it) => ({ ...it, rounds: samples.length })),
+  );
+}
+
+/** The folder whose `node_modules` has the side's packages. */
+function installed(context: Context, side: Task['side']): string {
+  if (side === 'zero') {
+    if (Number.parseInt(process.versions.node) < 22) throw new Error('--peer zero needs Node 22');
+    return join(installWithNpm(context, ZERO), '..');
+  }
+  const modules = join(process.env['TEST_COMMAND']!, '../../../..');
+  if (!existsSync(join(modules, 'pg')))
+    symlinkSync(join(context.root, 'node_modules/pg'), join(modules, 'pg'));
+  return join(modules, '..');
+}
+
+/** Zero listens on all interfaces. So each side runs in a network namespace that has only loopback. */
+function measure(context: Context, side: Task['side']): Samples {
+  const { root, tools, folder, rounds, progress } = context;
+  const apps = join(installed(context, side), 'apps');
+  cpSync(join(root, 'test/bench/beside-zero/apps'), apps, { recursive: true });
+  writeFileSync(join(apps, 'package.json'), '{ "type": "module" }\n');
+  progress(`   ${side}`);
+  const task: Task = { side, apps, folder, rows: ROWS, visits: VISITS_PER_ROUND * rounds };
+  const args = [
+    ...(process.getuid!() === 0 ? [] : ['--map-current-user', '--keep-caps']),
+    ...['--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'],
+    ...[process.execPath, join(tools, 'query-load.mjs'), JSON.stringify(task)],
+  ];
+  const { PATH } = process.env;
+  const output = execFileSync('unshare', args, {
+    env: { PATH, HOME: folder, NODE_ENV: 'production', CHROMIUM: findChromium() },
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  return JSON.parse(String(output)) as Samples;
+}
