@@ -9,6 +9,7 @@ export const JOURNEYS = [
   'test/cluster/groups.test.ts',
   'test/edge/eviction.test.ts',
   'test/installations/rooms.test.ts',
+  'test/rooms/model/firm/firm.test.ts',
   'test/rooms/model/known-bugs.test.ts',
   'test/rooms/model/model.test.ts',
   'test/rooms/simulation.test.ts',

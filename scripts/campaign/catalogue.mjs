@@ -263,6 +263,12 @@ export const CAMPAIGNS = [
     rounds: 50,
   },
   {
+    name: 'query-model',
+    what: 'generated queries, mutations of several tables and changes of views, with a search of each frame for what is hidden',
+    test: 'test/rooms/model/firm/firm.test.ts',
+    rounds: 40,
+  },
+  {
     name: 'unruly',
     what: "floods and damaged requests of one user, in the rooms' wire format and over HTTP, against a server with a heap of 128 MB",
     test: 'test/rooms/unruly/unruly.test.ts',

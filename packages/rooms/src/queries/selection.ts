@@ -36,6 +36,8 @@ export const wholeTable = (table: string): Selection => ({
   limit: Infinity,
 });
 
+const isDate = (value: unknown): value is { toJSON(): string | null } => 'toJSON' in Object(value);
+
 export const isWithin = (ranges: readonly IndexRange[], indexKey: string | undefined): boolean =>
   indexKey !== undefined && ranges.some(([from, to]) => from <= indexKey && indexKey < to);
 
@@ -75,12 +77,12 @@ export function selectionOf(of: Indexed, options: QueryOptions = {}, usualLimit 
     const equal = (value: unknown): IndexRange => {
       const part = isByKey
         ? typeof value === 'string' && partOfKey(value)
-        : partOf(value instanceof Date ? (value.toJSON() ?? NaN) : value);
+        : partOf(isDate(value) ? (value.toJSON() ?? NaN) : value);
       check(part, `${name} cannot be compared with the ${typeof value} ${String(value)}`);
       return [start + part, start + part + ABOVE];
     };
     const condition = conditions[name];
-    const isEqual = !condition || typeof condition !== 'object' || condition instanceof Date;
+    const isEqual = !condition || typeof condition !== 'object' || isDate(condition);
     const found = isEqual ? [equal(condition)] : rangesOf(condition, start, equal);
     check(found, `${name} takes gt, gte, lt and lte, or \`in\` with at most ${RANGES_MAX} values`);
     ranges = found!;

@@ -32,6 +32,8 @@ export class ClientPage {
   isBeforeChanges = false;
   /** The index of the server that it connects to. */
   server = 0;
+  /** Replace it for a page of an earlier version. */
+  client = { RoomFront, RoomSession };
   session: RoomSession | undefined;
   /** Whose servers it dials. */
   world: RoomsWorld;
@@ -61,7 +63,13 @@ export class ClientPage {
   front(options: Partial<FrontOptions> = {}): RoomFront {
     const { clock, random } = this.#start().cluster.host;
     const onError = (error: unknown): void => void this.errors.push(error as Error);
-    const front = new RoomFront({ clock, random, storage: this.storage, onError, ...options });
+    const front = new this.client.RoomFront({
+      clock,
+      random,
+      storage: this.storage,
+      onError,
+      ...options,
+    });
     this.#fronts.push(front);
     if (this.session !== undefined) this.#link(front, this.session);
     return front;
@@ -79,7 +87,7 @@ export class ClientPage {
     const credentials = async (): Promise<string> => this.user;
     const dial = (): Promise<Connection> => this.#dial(process);
     const session = await this.world.result(
-      RoomSession.open({ clock, random, storage, credentials, dial, ...options }),
+      this.client.RoomSession.open({ clock, random, storage, credentials, dial, ...options }),
     );
     [this.#process, this.session] = [process, session];
     for (const front of this.#fronts) this.#link(front, session);

@@ -64,7 +64,7 @@ export class Checker {
         continue;
       }
       const { room, topic } = head;
-      return void server.request({ type: 'check', room, topic, after }, (answer) => {
+      return void server.request({ type: 'check', room, topic, after, views: true }, (answer) => {
         this.#due.delete(key);
         const isLater = answer.type === 'failed' && answer.errorName === 'Unavailable';
         if (isLater) this.#due.add(key);

@@ -212,7 +212,8 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const { clock, outbox } = this.context;
     if (answer.type === 'records') {
       const records = recordsOf(answer, body);
-      if (records.some((it) => it.value === null || targetOf(it))) outbox.onTakenBack(this.#lane);
+      if (records.some((it) => (it.key && it.value === null) || targetOf(it)))
+        outbox.onTakenBack(this.#lane);
       this.stage(records, answer.total);
       // Only the digest in `live` tells that rows are a state which the room has had.
       const isLoading = this.phase !== 'live' && this.name.kind === 'rows';
@@ -221,7 +222,10 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       if (this.#progress()) this.tell();
     } else if (answer.type === 'reset') this.#reset(answer);
     else if (answer.type === 'failed') this.fail(answer);
-    else if (answer.type === 'live') {
+    else if (answer.type === 'behind') {
+      this.phase = 'behind';
+      this.tell();
+    } else if (answer.type === 'live') {
       const records = this.#commit(answer);
       this.phase = 'live';
       this.#completeAtMs = clock.wallTimeMs();

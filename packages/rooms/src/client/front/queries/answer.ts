@@ -19,6 +19,7 @@ export class Answer {
   users = 0;
   /** The last one that has arrived. */
   latest: CopyUpdate | undefined;
+  arrivedOffset = -1;
   readonly #room: RoomContext;
   readonly #arrived: CopyUpdate[] = [];
   #isLive = false;
@@ -41,7 +42,7 @@ export class Answer {
         seed,
       }),
       onUpdate: (update) => {
-        if (update.change) seed = undefined;
+        if (update.change) [seed, this.arrivedOffset] = [undefined, update.change.lastOffset];
         this.#isLive = update.isReady && !update.failure && room.status().connection === 'online';
         this.#arrived.push((this.latest = update));
         onUpdate();
@@ -59,11 +60,12 @@ export class Answer {
     return this.known.loading.completeAtMs !== undefined && this.#isLive && this.rank < Infinity;
   }
 
-  /** Adds the keys of the rows that change. */
-  take(changed: Set<string>): void {
+  /** Takes the updates up to an offset, and adds the keys of the rows that change. Returns whether those were all. */
+  take(changed: Set<string>, upTo: number): boolean {
     const { rows } = this;
-    for (const update of this.#arrived.splice(0)) {
+    for (let update; (update = this.#arrived[0]); this.#arrived.shift()) {
       const { change } = update;
+      if ((change?.lastOffset ?? -1) > upTo) return false;
       if (change?.isFirst) {
         for (const key of rows.keys()) changed.add(key);
         rows.clear();
@@ -85,5 +87,6 @@ export class Answer {
         loading: loadingAfter(this.known.loading, update, this.#room, !change),
       };
     }
+    return true;
   }
 }

@@ -12,7 +12,7 @@ import { Answer } from './answer.ts';
 import { coveredBy, type Known } from './coverage.ts';
 import { storedSelections } from './stored-answers.ts';
 
-/** After a reconnect, answers wait so long for each other, so that no mutation shows in part. */
+/** Answers wait so long for each other, so that no mutation shows in part. */
 const TOGETHER_MS = 1000;
 /** For one selection, and in all. Each becomes a request when the connection returns. */
 const BORROWED_AT_ONCE_MAX = 16;
@@ -115,18 +115,27 @@ export class Answers {
     this.#isDirty = false;
     const [answers, changed] = [[...this.all.values()], this.#changed];
     const isOneBehind = answers.some((it) => it.isBehind);
-    if (!isOneBehind) this.#together.clear();
-    this.#isImpatient &&= isOneBehind;
+    // The head is the last to arrive of each change.
+    const headOffset = this.all.get(headOf(this.#topic.name))!.arrivedOffset;
+    let isWaiting = false;
     for (const answer of answers) {
-      if (!isOneBehind || this.#isImpatient || !answer.hasCaughtUp) answer.take(changed);
-      else if (!this.#together.isSet)
-        this.#together.set(TOGETHER_MS, () => {
-          this.#isImpatient = true;
-          this.#onChange();
-        });
+      const upTo =
+        answer.rank === Infinity
+          ? headOffset
+          : isOneBehind && answer.hasCaughtUp
+            ? -Infinity
+            : Infinity;
+      if (!answer.take(changed, this.#isImpatient ? Infinity : upTo)) isWaiting = true;
       // A later answer may have disproved its rows.
       if (answer.rank < Infinity) for (const key of answer.rows.keys()) changed.add(key);
     }
+    this.#isImpatient = false;
+    if (!isWaiting) this.#together.clear();
+    else if (!this.#together.isSet)
+      this.#together.set(TOGETHER_MS, () => {
+        this.#isImpatient = true;
+        this.#onChange();
+      });
     answers.sort((one, other) => other.rank - one.rank);
     changed.delete(SUMMARY_KEY);
     for (const key of changed) confirm(key, this.#rowOf(answers, key));

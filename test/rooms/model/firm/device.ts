@@ -1,0 +1,133 @@
+/** One user's page, with what the model expects of it. It searches all that it receives for what is hidden. */
+import type { Connection } from '@odradek/ports';
+import { count, query } from '@odradek/rooms';
+import type { CountSnapshot, LiveStore, Query, Room } from '@odradek/rooms';
+import type { RoomFront } from '@odradek/rooms/client';
+import { ClientPage, type RoomsWorld } from '@odradek/simulator/testing/rooms';
+import { ROOM, audit, orders, parts } from './app.ts';
+import {
+  emptyFirm,
+  secretsIn,
+  type Change,
+  type Order,
+  type Person,
+  type Question,
+} from './model.ts';
+
+/** The client of an earlier version. */
+export type EarlierClient = ClientPage['client'] & {
+  topic(name: string, options: object): typeof orders;
+};
+
+export interface OpenQuery {
+  readonly question: Question;
+  readonly rows: Query<Order>;
+  readonly count: LiveStore<CountSnapshot>;
+  limit: number;
+  /** Whether it has had the server's answer for its present limit until the page went offline. */
+  isCurrent: boolean;
+  close(): void;
+}
+
+export class Device {
+  readonly page: ClientPage;
+  readonly person: Person;
+  readonly orders: typeof orders;
+  readonly isEarlier: boolean;
+  /** Whether it also shows all orders. */
+  readonly hasAll: boolean;
+  front!: RoomFront;
+  room!: Room;
+  queries: OpenQuery[] = [];
+  isOnline = true;
+  /** What it saw when it was last online. */
+  copy = emptyFirm();
+  readonly outbox: { readonly id: number; readonly change: Change }[] = [];
+  /** The secrets that it could see at some time while it was online. */
+  readonly allowed = new Set<string>();
+  /** So many more bytes arrive before its connection is lost. */
+  bytesUntilCut = Infinity;
+
+  constructor(world: RoomsWorld, person: Person, hasAll: boolean, earlier?: EarlierClient) {
+    this.page = new ClientPage(world, person.id, person.id);
+    this.person = person;
+    this.hasAll = hasAll;
+    this.isEarlier = earlier !== undefined;
+    this.orders = earlier?.topic('orders', { keep: 'latest' }) ?? orders;
+    this.page.client = earlier ?? this.page.client;
+    this.page.onConnection = (connection) => this.#watch(connection);
+  }
+
+  /** Opens a new tab with the same queries. */
+  async load(): Promise<void> {
+    if (this.page.session !== undefined) {
+      this.room.leave();
+      this.page.crash();
+    }
+    this.front = this.page.front();
+    await this.page.lead();
+    const room = (this.room = this.front.room(ROOM));
+    this.front.onRefused(() => {});
+    if (this.hasAll) room.rows(this.orders).subscribe(() => {});
+    if (this.isEarlier) return;
+    for (const store of [room.rows(parts), this.lastEvents(), count(room, audit)])
+      store.subscribe(() => {});
+    for (const { question, limit, isCurrent } of this.queries.splice(0))
+      this.open(question, isCurrent && limit === question.limit);
+  }
+
+  lastEvents(): Query<{ order: string; by: string }> {
+    return query(this.room, audit, { order: 'desc', limit: 3 });
+  }
+
+  open(question: Question, isCurrent = false): void {
+    const rows = query(this.room, orders, question as never);
+    if (this.queries.some((it) => it.rows === rows)) return;
+    const stores = { rows, count: count(this.room, orders, question as never) };
+    const ends = Object.values(stores).map((it) => it.subscribe(() => {}));
+    const close = (): void => ends.forEach((end) => end());
+    this.queries.push({ ...stores, question, limit: question.limit, isCurrent, close });
+  }
+
+  /** The orders that it shows anywhere. */
+  shown(): Map<string, Order> {
+    const all = this.hasAll ? [...this.room.rows(this.orders).getSnapshot().rows.values()] : [];
+    const rows = this.queries.flatMap((it) => it.rows.getSnapshot().rows);
+    return new Map([...all, ...rows].map(({ id, value }) => [id, value]));
+  }
+
+  /** In its copies, also in those that nothing shows. */
+  storedSecrets(): Promise<string[]> {
+    return this.page.storage.transact('read', async (transaction) => {
+      const secrets: string[] = [];
+      for (const { topic } of (await transaction.list('copies')) as { topic: string }[]) {
+        const rows = await transaction.list(`records|rows|${ROOM}|${topic}`);
+        for (const { key, value } of rows as { key: string; value: Uint8Array }[])
+          secrets.push(...secretsIn(key + Buffer.from(value).toString()));
+      }
+      return secrets;
+    });
+  }
+
+  #watch(connection: Connection): void {
+    const start = connection.start.bind(connection);
+    let [received, found, isCut] = ['', 0, false];
+    connection.start = (handler) =>
+      start({
+        onDrain: () => handler.onDrain(),
+        onClose: (...reason) => handler.onClose(...reason),
+        onBytes: (bytes) => {
+          if (isCut) return;
+          const secrets = secretsIn((received += Buffer.from(bytes).toString('latin1')));
+          for (const secret of secrets.slice(found))
+            if (!this.allowed.has(secret))
+              this.page.world.violate(`a frame to ${this.person.id} has ${secret}`);
+          found = secrets.length;
+          handler.onBytes(bytes.subarray(0, this.bytesUntilCut), false);
+          if ((this.bytesUntilCut -= bytes.length) >= 0) return;
+          [isCut, this.bytesUntilCut] = [true, Infinity];
+          connection.destroy();
+        },
+      });
+  }
+}

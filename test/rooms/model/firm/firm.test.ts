@@ -1,0 +1,84 @@
+/** Compares queries, tables and views with their model (docs/internals/testing.md). */
+import { SeededRandom } from '@odradek/simulator/testing/rooms';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { storedData, type StoredFiles } from '../../../compatibility/stored-data.ts';
+import { campaign } from '../../../support/campaign.ts';
+import { ENGINES } from '../engines.ts';
+import { BUFFER_BYTES } from '../store-faults.ts';
+import type { EarlierClient } from './device.ts';
+import { OPERATIONS, questionOf } from './operations.ts';
+import { expectPage, expectServer, watchRenders } from './readers.ts';
+import { Site } from './site.ts';
+
+const { seeds, rounds, report } = campaign('query-model', 3);
+const [first, ...failed] = seeds;
+const STRIDE = 100_003;
+const STEPS = 90;
+const NAMES = Object.entries(OPERATIONS).flatMap(([name, [weight]]) =>
+  Array.from({ length: weight }, () => name),
+);
+
+const counts: Record<string, number> = {};
+const add = (name: string, count = 1): unknown => (counts[name] = (counts[name] ?? 0) + count);
+
+/** `RoomFront`, `RoomSession` and `topic` of c8019ccf, in one module. */
+let earlier: EarlierClient;
+beforeAll(async () => {
+  const files = await storedData<StoredFiles>('rooms-client-c8019ccf');
+  earlier = (await import(`data:text/javascript;base64,${files['client.mjs']}`)) as EarlierClient;
+});
+
+async function run(seed: number): Promise<void> {
+  const random = new SeededRandom(seed, 'firm');
+  const newStorage = await random.pick(Object.values(ENGINES))();
+  const site = new Site(
+    seed,
+    random,
+    { newStorage, memoryBytes: random.pick(BUFFER_BYTES) },
+    earlier,
+  );
+  const { world, devices, outcomes } = site;
+  const lines: string[] = [];
+  try {
+    await world.start();
+    for (const device of devices) await device.load();
+    watchRenders(site, devices[0]!);
+    await site.settle();
+    for (let id = 1; id <= STEPS + devices.length; id++) {
+      const device = devices[id - STEPS - 1] ?? random.pick(devices);
+      const name = id > STEPS ? 'online' : random.pick(NAMES);
+      lines.push(`#${id} ${name}, ${device.person.id}`);
+      const done = await OPERATIONS[name]![1]({ site, device, random, id });
+      const line = lines.pop();
+      if (done === undefined) continue;
+      lines.push(`${line}: ${JSON.stringify(done)}`);
+      add(name);
+      await site.settle();
+      expect(world.violation).toBeUndefined();
+      expect(outcomes.product).toEqual(outcomes.model);
+      for (const each of devices)
+        add(each.outbox.length > 0 ? 'predicted answers' : 'answers', expectPage(each));
+      if (random.happens(0.2))
+        await world.result(expectServer(site, questionOf(random), device.person));
+    }
+  } catch (error) {
+    const replay = `TEST_SEED=${seed} TEST_ROUNDS=1 npx vitest run --project system model/firm`;
+    (error as Error).message = [...lines, (error as Error).message, `Replay: ${replay}`].join('\n');
+    throw error;
+  } finally {
+    for (const { store } of world.servers) await store.close();
+  }
+}
+
+describe('queries, tables and views agree with their model', () => {
+  const next = Array.from({ length: rounds }, (_, round) => first! + round * STRIDE);
+  it.each([...next, ...failed])('with seed %i', run);
+
+  it('until each operation has run, and answers were compared', async () => {
+    const missing = (): string[] =>
+      [...Object.keys(OPERATIONS), 'answers', 'predicted answers'].filter((name) => !counts[name]);
+    for (let seed = 1; seed <= 20 && missing().length > 0; seed++) await run(seed);
+    expect(missing()).toEqual([]);
+    report(counts);
+  });
+});

@@ -1,0 +1,87 @@
+/** The product and the model of a firm side by side. */
+import type { ServerRoom } from '@odradek/rooms';
+import { hostJobs } from '@odradek/simulator/testing';
+import { RoomsWorld, type SeededRandom, type StoreOptions } from '@odradek/simulator/testing/rooms';
+import { LAYOUTS } from '../site.ts';
+import { ROOM, appOf } from './app.ts';
+import { Device, type EarlierClient } from './device.ts';
+import { apply, emptyFirm, secretsOf, seenBy, type Change, type Person } from './model.ts';
+
+/** The first is always in the office. The last has the earlier client. */
+export const NAMES = ['olga', 'tim', 'tara', 'otto'];
+const QUIET_MS = 2500;
+
+export class Site {
+  readonly world: RoomsWorld;
+  readonly devices: readonly Device[];
+  firm = emptyFirm();
+  /** Whether each write of a page is accepted, by its step. */
+  readonly outcomes = { model: new Map<number, boolean>(), product: new Map<number, boolean>() };
+
+  constructor(seed: number, random: SeededRandom, stores: StoreOptions, earlier: EarlierClient) {
+    const people = NAMES.map((id, at) => ({ id, isOffice: at === 0 }));
+    const layout = random.pick(Object.values(LAYOUTS));
+    this.world = new RoomsWorld({
+      ...layout,
+      seed,
+      stores,
+      app: appOf(people),
+      jobs: hostJobs(),
+      brokers: 1,
+    });
+    this.devices = people.map((person, at) => {
+      const isLast = at === people.length - 1;
+      const device = new Device(
+        this.world,
+        person,
+        isLast || random.happens(0.25),
+        isLast ? earlier : undefined,
+      );
+      device.page.server = at % this.world.servers.length;
+      return device;
+    });
+  }
+
+  get room(): ServerRoom {
+    return this.world.servers[0]!.server!.room(ROOM);
+  }
+
+  /** In the model. */
+  apply(change: Change, by: Person): boolean {
+    const isAccepted = apply(this.firm, change, by);
+    this.show();
+    return isAccepted;
+  }
+
+  /** In the model, the pages that are online catch up. */
+  show(): void {
+    for (const device of this.devices.filter(({ isOnline }) => isOnline)) {
+      device.copy = seenBy(device.person, this.firm);
+      for (const secret of secretsOf(device.copy)) device.allowed.add(secret);
+      for (const open of device.queries) open.isCurrent = true;
+    }
+  }
+
+  /** In the model, they send their writes. */
+  send(): void {
+    this.show();
+    for (const { isOnline, outbox, person } of this.devices)
+      for (const { id, change } of isOnline ? outbox.splice(0) : [])
+        this.outcomes.model.set(id, this.apply(change, person));
+  }
+
+  async settle(): Promise<void> {
+    this.send();
+    const online = this.devices.filter(({ isOnline }) => isOnline);
+    const dials = (): string => online.map(({ page }) => page.dialedAtMs.length).join();
+    const isDone = (): boolean =>
+      online.every(
+        ({ front }) => front.getSnapshot().connection === 'online' && !front.getSnapshot().pending,
+      );
+    for (let before; before !== dials() || !isDone();) {
+      await this.world.until(isDone);
+      before = dials();
+      await this.world.wait(QUIET_MS);
+    }
+  }
+}
