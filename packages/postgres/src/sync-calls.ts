@@ -2,7 +2,7 @@
  * Finds slips among this process's calls of `syncTable`. Without a `name`, a second audience looks like changed options.
  * But those come with a deploy, and so in another process.
  */
-import type { BridgePort } from '@odradek/rooms/bridges';
+import { topicOrTable, type BridgePort } from '@odradek/rooms/bridges';
 import type { TableOptions } from './tables/options.ts';
 
 const ADVICE = 'for a second audience, give it a `name`';
@@ -59,7 +59,7 @@ export class SyncCalls {
     const logger = ports[0]?.logger;
     if (logger === undefined) return;
     for (const topic of this.#uncheckedTopics)
-      if (!ports.some(({ app }) => app.topics.has(topic)))
+      if (!ports.some(({ app }) => topicOrTable(app, topic)))
         logger.warn('a table goes to a topic that the app lacks: add it to `topics`', { topic });
     this.#uncheckedTopics.clear();
     for (const table of this.#replaced)

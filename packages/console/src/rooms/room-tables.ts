@@ -68,6 +68,7 @@ export function recordTable(
   linkOf: (record: ShownRecord) => string,
 ): TemplateResult {
   const hasKeys = records.some(({ key }) => key !== null);
+  const hasTables = records.some(({ table }) => table);
   const hasNotes = records.some(noteOf);
   return html`<div class="panel records" tabindex="0" role="region" aria-label="Records">
     <table>
@@ -76,7 +77,7 @@ export function recordTable(
           <th class="number">Offset</th>
           <th>Time</th>
           <th>Author</th>
-          ${hasKeys ? html`<th>Key</th>` : nothing}
+          ${hasTables ? html`<th>Table</th>` : nothing} ${hasKeys ? html`<th>Key</th>` : nothing}
           <th>Value</th>
           ${hasNotes ? html`<th>Note</th>` : nothing}
         </tr>
@@ -88,6 +89,7 @@ export function recordTable(
               <td class="number"><a href=${linkOf(record)}>${record.offset}</a></td>
               <td class="time">${formatSeconds(record.timestampMs)}</td>
               <td class="name">${record.author ?? '—'}</td>
+              ${hasTables ? html`<td class="name">${record.table ?? '—'}</td>` : nothing}
               ${hasKeys ? html`<td class="name mono">${record.key ?? '—'}</td>` : nothing}
               <td class="value mono">${record.text}</td>
               ${hasNotes ? html`<td class="time">${noteOf(record)}</td>` : nothing}

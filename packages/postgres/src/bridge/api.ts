@@ -23,7 +23,7 @@ export interface Reconciliation {
 }
 
 export interface ReconcileOptions {
-  /** By default all topics that tables go to. */
+  /** By default all topics that tables go to. A topic is always reconciled together with its own tables. */
   readonly topic?: { readonly name: string } | string;
   /** Only compares, and counts what it would do. */
   readonly dryRun?: boolean;

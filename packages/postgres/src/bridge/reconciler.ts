@@ -2,7 +2,7 @@
  * Makes the rooms of a topic equal their tables, one step at a time. A step collects and reads in one snapshot, and relays
  * the outbox up to there. Then the rooms should have just what it has read, and it writes the difference.
  */
-import type { StoredRow, Witness } from '@odradek/rooms/bridges';
+import { tableOfKey, type StoredRow, type Witness } from '@odradek/rooms/bridges';
 import { literal } from '../pool.ts';
 import type { Reconciliation } from './api.ts';
 import { bookkeeping, inTurn, json } from './connection.ts';
@@ -31,7 +31,12 @@ interface Snapshot<Row> {
   readonly position: number;
   readonly rows: readonly Row[];
   readonly revision: number;
-  readonly audiences: readonly { id: number; isExclusive: boolean; hasProblem: boolean }[];
+  readonly audiences: readonly {
+    id: number;
+    name: string;
+    isExclusive: boolean;
+    hasProblem: boolean;
+  }[];
 }
 
 export interface Step {
@@ -145,13 +150,16 @@ export class Reconciler {
     if (read.revision !== progress.revision) return { progress };
     // Its rows would look as if no table had them. Its repair starts another run.
     if (read.audiences.some(({ hasProblem }) => hasProblem)) return done;
-    const isExclusive = read.audiences.some((it) => it.isExclusive);
+    const audiencesAt = (at: number): typeof read.audiences =>
+      read.audiences.filter(({ name }) => tableOfKey(name) === tableOfKey(stored[at]!.key));
+    const goes = ([at, , isAdopted]: (typeof read.rows)[number]): boolean =>
+      isAdopted || stored[at]!.isOfTable || audiencesAt(at).some((it) => it.isExclusive);
     const strays = read.rows.filter(([, owners]) => owners === 0);
     const wanted = strays
-      .filter(([at, , isAdopted]) => isExclusive || isAdopted || stored[at]!.isOfTable)
+      .filter(goes)
       .map(([at]): Wanted => [stored[at]!.room, stored[at]!.key, null, 1, null]);
     const step = await this.#apply(progress, read.position, wanted, {
-      foreign: read.audiences.length > 0 ? strays.length - wanted.length : 0,
+      foreign: strays.filter((it) => !goes(it) && audiencesAt(it[0]).length > 0).length,
       duplicates: read.rows.length - strays.length,
     });
     if (step.progress !== progress) sweep.taken = undefined;
@@ -173,7 +181,7 @@ export class Reconciler {
            'position', setval('odradek.positions', nextval('odradek.positions') + count(*)) - count(*),
            'revision', (select revision from odradek.topics where topic = ${topic}),
            'audiences', array(
-             select json_build_object('id', id, 'isExclusive', is_exclusive, 'hasProblem', problem is not null)
+             select json_build_object('id', id, 'name', name, 'isExclusive', is_exclusive, 'hasProblem', problem is not null)
              from odradek.audiences where topic = ${topic} order by id
            )
          )::text as answer from (${query}) as it (found)`,

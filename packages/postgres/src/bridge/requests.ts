@@ -1,5 +1,5 @@
 /** What the app can ask of a bridge. Each works on any server, whichever has the turn. */
-import type { Changes } from '@odradek/rooms/bridges';
+import { splitName, type Changes } from '@odradek/rooms/bridges';
 import { watchTables } from '../tables/watch.ts';
 import type { ReconcileOptions, Reconciliation } from './api.ts';
 import { bookkeeping, inTurn, texts } from './connection.ts';
@@ -49,7 +49,7 @@ export async function caughtUp(
 
 async function checkTables(cursors: Cursors, topics: readonly string[]): Promise<void> {
   for (const { table, topic, problem } of (await statusOf(cursors)).tables)
-    if (problem !== null && topics.includes(topic))
+    if (problem !== null && topics.includes(splitName(topic)[0]))
       throw new Error(`${table} cannot be followed: ${problem}`);
 }
 
@@ -58,11 +58,12 @@ export async function reconcile(
   { topic, dryRun, onProgress }: ReconcileOptions,
 ): Promise<Reconciliation[]> {
   const { cursors } = request;
-  const followed = new Set((await statusOf(cursors)).tables.map((it) => it.topic));
+  const targets = (await statusOf(cursors)).tables.map((it) => it.topic);
+  const followed = new Set(targets.map((it) => splitName(it)[0]));
   const name = typeof topic === 'object' ? topic.name : topic;
-  if (name !== undefined && !followed.has(name))
+  if (name !== undefined && !followed.has(name) && !targets.includes(name))
     throw new RangeError(`no table goes to a topic ${JSON.stringify(name)} of this app`);
-  const topics = name === undefined ? [...followed].sort() : [name];
+  const topics = name === undefined ? [...followed].sort() : [splitName(name)[0]];
   if (!dryRun) {
     await cursors.sql.run(
       bookkeeping(cursors.requesting('it was asked for', `topic = any(${texts(topics)})`)),

@@ -1,7 +1,7 @@
 /** How far a log is behind its database, for the app and as metrics. */
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import { counter, gauge } from '@odradek/ports/metrics';
-import type { BridgePort } from '@odradek/rooms/bridges';
+import { joinName, keyInTable, tableOfKey, type BridgePort } from '@odradek/rooms/bridges';
 import type { BridgeStatus, Reconciliation } from './api.ts';
 import { bookkeeping } from './connection.ts';
 import { isDue, type Cursor, type Cursors, type Polled } from './cursors.ts';
@@ -15,7 +15,12 @@ export async function statusOf(cursors: Cursors): Promise<BridgeStatus> {
   const [status, polled] = await cursors.sql.run<[BridgeStatus, Polled]>(
     bookkeeping(`select odradek.status(${cursors.args}) as answer`, cursors.polling),
   );
-  return { ...status, reconciliations: polled.cursors.filter(isDue).map(reportOf) };
+  const tables = status.tables.map((it) => ({
+    ...it,
+    topic: joinName(it.topic, tableOfKey(it.name)),
+    name: keyInTable(it.name),
+  }));
+  return { ...status, tables, reconciliations: polled.cursors.filter(isDue).map(reportOf) };
 }
 
 /** Of a cursor that is due. */

@@ -1,8 +1,9 @@
 /** Runs the server's half of a mutation as a transaction. */
-import type { Caller, MutationContext } from '@odradek/rooms';
+import type { Caller, MutationContext, Table } from '@odradek/rooms';
 import { failureOf, isOutage, refusalIn, storedResult } from '@odradek/rooms/bridges';
 import type { OutsideCall, OutsideFunction } from '@odradek/rooms/bridges';
 import type { Pool, Queryable } from '../pool.ts';
+import { append } from './append.ts';
 import { callPoolOf } from './call-pool.ts';
 import { commitCall, earlierAnswer, openCall, type Answer, type Verdict } from './call-record.ts';
 import { checkOptions, type SqlMutationOptions } from './options.ts';
@@ -17,6 +18,8 @@ export interface SqlTransaction<U = Caller> extends MutationContext<U>, Queryabl
   /** The same transaction as a `Pool` of `pg`, for an ORM. */
   // oxlint-disable-next-line typescript/no-explicit-any -- ORMs ask for the class of `pg`, which is not imported here
   readonly pool: any;
+  /** Adds an event to a table of the mutation's topic. It commits and arrives with the rows. Await it. */
+  append<In>(to: Table<In, unknown>, value: NoInfer<In>): Promise<void>;
 }
 
 /** It may run several times for one call. It may return or throw `refuse(reason)`. */
@@ -48,12 +51,13 @@ export function outsideFunctionOf<Args>(
         const opened = await openCall(sql, call, isolation, lockTimeoutMs);
         if (opened === undefined) return await earlierAnswer(sql, call);
         const session = new Session(sql, opened.isolation);
-        const tx = {
+        const tx: SqlTransaction<never> = {
           user: user as never,
           room,
           params,
           query: session.queryOf(),
           pool: poolViewOf(pool, session),
+          append: (to, value) => append(tx.query, call, to, value),
         };
         const verdict = givenUpFor
           ? failureOf(name, givenUpFor)

@@ -9,15 +9,27 @@ import { UPKEEP } from './upkeep.ts';
 
 const AS_DEFINER = 'security definer set search_path = pg_catalog, pg_temp';
 
-/** These run in the app's transactions. They only insert, so they neither wait nor conflict. */
-const OF_WRITERS = `
+/** `TOPIC/TABLE` becomes a stored key. What could reach another table gets the empty key, which a bridge rejects. */
+export const PUBLISH: string = `
 create or replace function odradek.publish(
   room text, topic text, key text, value jsonb, author text default null, version integer default 1
 ) returns void language sql ${AS_DEFINER} as $$
   insert into odradek.changes (room, topic, key, value, author, version, sequence)
-  values ($1, $2, $3, nullif($4, 'null')::text, $5, $6, nextval('odradek.note_numbers'))
+  values ($1, split_part($2, '/', 1), case
+    when strpos($2, '/') = 0 then case when ascii($3) = 31 then '' else $3 end
+    when $2 collate "C" ~ '^[^/]+/[A-Za-z0-9_.-]{1,64}$' then chr(31) || split_part($2, '/', 2) || chr(31) || coalesce($3, '')
+    else ''
+  end, nullif($4, 'null')::text, $5, $6, nextval('odradek.note_numbers'))
 $$;
+`;
 
+/** Finds a `publish` that knows no tables. Replacing it needs no new format, which earlier servers would refuse. */
+export const EARLIER_PUBLISH = `select from pg_catalog.pg_proc
+  where pronamespace = to_regnamespace('odradek') and proname = 'publish' and prosrc like '%values ($1, $2, $3,%'`;
+
+/** These run in the app's transactions. They only insert, so they neither wait nor conflict. */
+const OF_WRITERS = `
+${PUBLISH}
 create function odradek.recheck(user_id text default null, room text default null)
 returns void language sql ${AS_DEFINER} as $$
   insert into odradek.changes (room, topic, value)

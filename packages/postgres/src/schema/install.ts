@@ -1,7 +1,7 @@
 /** Creates or upgrades the schema `odradek`, and guards each later change of it. */
 import { inTransaction, type Pool, type Queryable } from '../pool.ts';
 import { AS_FIRST_OWNER, fromFirstSchema } from '../upgrade/first-schema.ts';
-import { FUNCTIONS } from './functions.ts';
+import { EARLIER_PUBLISH, FUNCTIONS, PUBLISH } from './functions.ts';
 import {
   COMMIT_AT_ONCE,
   GIVING_UP,
@@ -62,6 +62,9 @@ export function namesOf(
 
 const run = (statements: string): string => `execute $odradek_sql$${statements}$odradek_sql$;`;
 
+const MAY_RENEW_PUBLISH = `exists (${EARLIER_PUBLISH}
+  and pg_has_role(proowner, 'usage') and has_schema_privilege(pronamespace, 'create'))`;
+
 /** One statement that installs the schema, upgrades it, or does nothing if it is current. */
 export const installSql = (): string =>
   block(`
@@ -69,7 +72,13 @@ declare
   found_format integer;
 begin
 ${READ_FORMAT}
-if found_format = ${FORMAT} then return; end if;
+if found_format = ${FORMAT} then
+  if ${MAY_RENEW_PUBLISH} then
+    perform ${INSTALL_LOCK};
+    ${run(PUBLISH)}
+  end if;
+  return;
+end if;
 if found_format = 1 then ${READ_COMMITTED}
 end if;
 perform ${INSTALL_LOCK};
@@ -93,11 +102,12 @@ end if;
 end;`);
 
 export async function install(pool: Pool): Promise<void> {
-  const format = await inTransaction(pool, async (sql) => {
+  const isCurrent = await inTransaction(pool, async (sql) => {
     const { rows } = await sql.query(`select where ${IS_INSTALLED}`);
-    return rows.length === 0 ? 0 : (await readSource(sql)).format;
+    if (rows.length === 0 || (await readSource(sql)).format !== FORMAT) return false;
+    return (await sql.query(`select where ${MAY_RENEW_PUBLISH}`)).rows.length === 0;
   });
-  if (format !== FORMAT) await runBlock(pool, installSql());
+  if (!isCurrent) await runBlock(pool, installSql());
 }
 
 export async function runBlock(pool: Pool, statement: string): Promise<void> {

@@ -115,7 +115,7 @@ export const shownRows = (
   id = 'null',
   where = 'true',
 ): string =>
-  `select * from (
+  `select id, room, ${key.startsWith(MARKED) ? 'key' : UNMARKED_KEY}, value from (
     select odradek_found as id, odradek_room collate "default" as room, ${enclosed(key)}::text collate "default" as key,
       nullif(${enclosed(value)}::jsonb, 'null')::text collate "default" as value
     from ${from}, lateral (
@@ -123,6 +123,14 @@ export const shownRows = (
     ) as odradek_rooms
     where odradek_room is not null offset 0
   ) as odradek_rows where value is not null`;
+
+const MARKED = 'chr(31) || ';
+/** A user may have chosen the key, which must not lead into a table of the topic. A row without a key is rejected. */
+const UNMARKED_KEY = 'case when ascii(key) <> 31 then key end as key';
+
+/** `storedKeyOf` for an expression. */
+export const keyIn = (table: string, key: string): string =>
+  `${MARKED}'${table}' || ${MARKED}${enclosed(key)}::text`;
 
 export function evaluatorOf(identity: Identity, alias: string, expressions: Expressions): string {
   const ids = 'unnest($1::text[]) as odradek_ids (odradek_id)';

@@ -1,10 +1,12 @@
 /** What an app says about a table. */
 import type { AnyTopic } from '@odradek/rooms';
 import { checkNames } from '../option-names.ts';
+import { splitName, storedKeyOf } from '@odradek/rooms/bridges';
+import { keyIn } from './identity.ts';
 
 /** The options of `syncTable`. `room`, `key` and `value` are SQL expressions over the table's columns. They may read other tables. */
 export interface TableOptions {
-  /** A topic with `keep: 'latest'`. */
+  /** A topic with `keep: 'latest'`, or one of its tables. */
   readonly topic: AnyTopic;
   /** Such as `'team/' || team_id`. A row for which it is null is in no room. */
   readonly room: string;
@@ -14,7 +16,7 @@ export interface TableOptions {
   readonly value?: string;
   /** Tells a second audience of the same table and topic from changed options. */
   readonly name?: string;
-  /** Only tables fill this topic, so a reconciliation deletes every other row. */
+  /** Only the database fills this topic or table, so a reconciliation deletes every other row of it. */
   readonly exclusive?: boolean;
   /** Reconciles the topic also if nothing has changed. */
   readonly copy?: boolean;
@@ -42,7 +44,7 @@ const OPTIONS = ['topic', 'room', 'key', 'value', 'name', 'exclusive', 'copy'];
 export function checkTableOptions(options: TableOptions): void {
   checkNames(options, OPTIONS);
   if (options.topic?.keep !== 'latest')
-    throw new RangeError("`topic` must be a result of topic(), with keep: 'latest'");
+    throw new RangeError("`topic` must be a result of table(), or of topic() with keep: 'latest'");
   if (typeof options.room !== 'string')
     throw new RangeError("`room` must be an SQL expression, such as 'team/' || team_id");
   if (typeof (options.name ?? '') !== 'string') throw new RangeError('`name` must be a string');
@@ -50,9 +52,23 @@ export function checkTableOptions(options: TableOptions): void {
     throw new RangeError('`exclusive` must be true or false');
 }
 
-export function plainOf({ topic, name, room, key, value, exclusive }: TableOptions): PlainOptions {
+/** The database knows only topics. An audience for a table has that table in front of its name and its keys. */
+export function plainOf({
+  topic: into,
+  name,
+  room,
+  key,
+  value,
+  exclusive,
+}: TableOptions): PlainOptions {
+  const [topic, table] = splitName(into.name);
   return {
-    ...{ topic: topic.name, version: topic.version ?? 1, name: name ?? '' },
-    ...{ room, key, value, isExclusive: exclusive ?? false },
+    ...{ topic, version: into.version ?? 1, name: storedKeyOf(table, name ?? '') },
+    ...{
+      room,
+      key: table ? keyIn(table, key ?? 'id') : key,
+      value,
+      isExclusive: exclusive ?? false,
+    },
   };
 }

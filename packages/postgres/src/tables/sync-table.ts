@@ -162,7 +162,7 @@ export async function unsyncTable(
   table: string,
   options: Pick<TableOptions, 'topic' | 'name'>,
 ): Promise<boolean> {
-  const [topic, name] = [options.topic.name, options.name ?? ''];
+  const { topic, name } = plainOf({ ...options, room: '' });
   const wasThere = await whileChanging(pool, async (sql) => {
     for (const { table_name } of await select<{ table_name: string }>(sql, CANDIDATES, [table])) {
       const { rows } = await sql.query(

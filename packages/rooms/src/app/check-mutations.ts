@@ -13,11 +13,7 @@ export function checkedMutations(
     if (!Array.isArray(mutations) || mutations.some((it) => typeof it?.encode !== 'function'))
       throw new RangeError(`rooms['${pattern}'].mutations must be a list of results of mutation()`);
     for (const mutation of mutations as readonly Mutation[]) {
-      const {
-        name,
-        args,
-        table: topic = mutation.topic,
-      } = mutation as Mutation & { table?: AnyTopic };
+      const { name, args, table: topic = mutation.topic } = mutation;
       if ((all.get(name) ?? mutation) !== mutation)
         throw new RangeError(`two different mutations have the name ${name}`);
       if (!topics.includes(topic))

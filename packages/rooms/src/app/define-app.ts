@@ -1,6 +1,7 @@
 /** Checks an app's definition at the start, so that a misspelt name does not refuse every write later. */
 import { ACTOR_TOPICS } from '../records/actors.ts';
 import { problemOfRoom } from '../records/keys.ts';
+import { match } from '../records/patterns.ts';
 import { checkedKinds, kindOf, writeRuleOf } from './actor-rules.ts';
 import { checkedHandlers, checkedRetired } from './check-handlers.ts';
 import { checkIndexes } from './check-indexes.ts';
@@ -275,18 +276,4 @@ function partsOf(pattern: string): readonly string[] {
   const problem = pattern.includes('*') ? 'use :name instead of *' : problemOfRoom(pattern);
   if (problem !== undefined) throw new RangeError(`rooms['${pattern}']: ${problem}`);
   return pattern.split('/');
-}
-
-function match(parts: readonly string[], room: string): Params<string> | undefined {
-  const params: Record<string, string> = {};
-  let start = 0;
-  for (const part of parts) {
-    if (start > room.length) return undefined;
-    const slash = room.indexOf('/', start);
-    const end = slash < 0 ? room.length : slash;
-    if (part.startsWith(':') && end > start) params[part.slice(1)] = room.slice(start, end);
-    else if (part.length !== end - start || !room.startsWith(part, start)) return undefined;
-    start = end + 1;
-  }
-  return start > room.length ? params : undefined;
 }

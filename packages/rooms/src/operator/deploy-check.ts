@@ -4,6 +4,8 @@ import { lifted } from '@odradek/client/versions';
 import { messageOf } from '@odradek/ports/errors';
 import { TopicSeals } from '@odradek/protocol/seal';
 import type { AnyTopic, App } from '../app/rules.ts';
+import { tableOfRecord, tablesOf, topicOrTable } from '../app/tables.ts';
+import { keyInTable } from '../queries/tables.ts';
 import { ACTOR_TOPICS } from '../records/actors.ts';
 import { changeIn, ownerOf } from '../server/log/change-marks.ts';
 import { LogRecord } from '../server/log/log-record.ts';
@@ -39,8 +41,8 @@ export async function* checkDeploy(
 ): AsyncGenerator<Change | Unfit, void, undefined> {
   const admin = new Admin(cluster);
   const existing = new Set((await admin.listTopics()).map(({ name }) => name));
-  for (const { name } of running)
-    if (!app.topics.has(name))
+  for (const { name } of running.flatMap((it) => [it, ...(it.tables ?? [])]))
+    if (!topicOrTable(app, name))
       yield change(name, 'leaves the app: its records stay, and writes of older pages wait');
   for (const topic of app.topics.values()) {
     const { name, keep } = topic;
@@ -52,6 +54,11 @@ export async function* checkDeploy(
     }
     const before = running.find((it) => it.name === name);
     yield* changesOf(topic, before);
+    for (const table of tablesOf(app, name))
+      yield* changesOf(
+        table,
+        before?.tables?.find((it) => it.name === table.name),
+      );
     const stored = await storedTopic(cluster, admin, name);
     if ((topic.partitions ?? stored.partitionCount) !== stored.partitionCount)
       yield change(name, `keeps its ${stored.partitionCount} partitions`);
@@ -60,7 +67,7 @@ export async function* checkDeploy(
       else if (kind === 'applied') yield change(name, `is changed at the start: ${text}`);
       else yield change(name, `${text}, until this deletes them: ${commandFor(name, configs)}`);
     }
-    if (!name.startsWith(ACTOR_TOPICS)) yield* unfitIn(cluster, topic);
+    if (!name.startsWith(ACTOR_TOPICS)) yield* unfitIn(cluster, app, topic);
   }
 }
 
@@ -84,7 +91,11 @@ function* changesOf(topic: AnyTopic, before: AppTopic | undefined): Generator<Ch
 /** By a row's key or an event's offset. A later record may replace or delete an entry. */
 type UnfitOfRoom = Map<string | number, { readonly unfit: Unfit; readonly owner: string | null }>;
 
-async function* unfitIn(cluster: Cluster, topic: AnyTopic): AsyncGenerator<Change | Unfit> {
+async function* unfitIn(
+  cluster: Cluster,
+  app: App,
+  topic: AnyTopic,
+): AsyncGenerator<Change | Unfit> {
   const rooms = new Map<string, UnfitOfRoom>();
   const format = { hasRows: topic.keep === 'latest', seals: new TopicSeals(topic.name) };
   const range = { topic: topic.name, from: { at: 'earliest' }, until: { at: 'latest' } } as const;
@@ -92,10 +103,11 @@ async function* unfitIn(cluster: Cluster, topic: AnyTopic): AsyncGenerator<Chang
   for await (const records of readTopic(cluster, range)) {
     for (const each of records) {
       const record = new LogRecord(each, format);
-      if (record.room === '') continue;
+      const table = tableOfRecord(app, topic.name, record.key);
+      if (record.room === '' || table === undefined) continue;
       const found: UnfitOfRoom = rooms.get(record.room) ?? new Map();
       count -= found.size;
-      await apply(topic, record, found);
+      await apply(table, record, found);
       count += found.size;
       if (found.size > 0) rooms.set(record.room, found);
     }
@@ -119,7 +131,8 @@ async function apply(topic: AnyTopic, record: LogRecord, found: UnfitOfRoom): Pr
   if (mark !== undefined && target === undefined) return;
   const { offset } = target ?? record;
   const place = hasRows ? record.key! : offset;
-  const key = record.key || (found.get(place)?.unfit.key ?? null);
+  const key =
+    (hasRows ? keyInTable(record.key!) : record.key) || (found.get(place)?.unfit.key ?? null);
   const problem = mark === 'removed' ? undefined : await problemOf(topic, record);
   found.delete(place);
   if (problem === undefined) return;

@@ -23,12 +23,14 @@ export interface AppTopic {
   readonly hasRows: boolean;
   /** Undefined if the app names none. */
   readonly version?: number | undefined;
+  /** Each has the name `TOPIC/TABLE`. */
+  readonly tables?: readonly AppTopic[];
 }
 
 /** What a room has in one topic. */
 export interface TopicUse {
   readonly topic: string;
-  /** Its events, or its rows. */
+  /** Its events, or its rows with those of its tables. */
   readonly count: number;
   readonly lastTimestampMs: number;
 }
@@ -92,6 +94,8 @@ export interface Exchanges {
       readonly offsets: readonly number[];
       /** For the edited ones of these events, where their present values are. Older servers do not tell. */
       readonly edits?: readonly (readonly [event: number, edit: number])[];
+      /** Older servers do not tell. */
+      readonly hasRows?: boolean;
       readonly hasOlder: boolean;
       /** The answer covers the partition up to here. */
       readonly nextOffset: number;

@@ -1,6 +1,7 @@
 /** What the command and the console do with the rooms of an app. It needs only Kafka's protocol. */
 import type { Cluster } from '@odradek/client';
 import type { AbortSignalLike } from '@odradek/ports';
+import { splitName } from '../queries/tables.ts';
 import { problemOfRoom } from '../records/keys.ts';
 import { Questioner } from './questioner.ts';
 import {
@@ -90,7 +91,10 @@ export class RoomOperator {
     };
   }
 
-  /** The last `count` events, or the rows that were changed last, in front of the offset `before`. */
+  /**
+   * The last `count` events, or the rows that were changed last, in front of the offset `before`. A topic comes with all
+   * its tables, and `TOPIC/TABLE` gives one of them.
+   */
   async records(
     room: string,
     topic: string,
@@ -111,7 +115,14 @@ export class RoomOperator {
       [offsets, hasOlder] = [earlier.offsets.concat(offsets), earlier.hasOlder];
       for (const [event, edit] of earlier.edits ?? []) edits.set(event, edit);
     }
-    const place = { room, topic, partition: first.partition };
+    const [name, table] = splitName(topic);
+    const place = {
+      room,
+      topic: name,
+      table,
+      hasRows: first.hasRows === true,
+      partition: first.partition,
+    };
     return {
       records: await readAt(this.#cluster, place, offsets, edits),
       older: hasOlder ? offsets[0] : undefined,

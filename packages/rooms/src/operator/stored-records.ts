@@ -10,6 +10,7 @@ import {
 import { versionOf } from '@odradek/client/versions';
 import type { AbortSignalLike } from '@odradek/ports';
 import { TopicSeals } from '@odradek/protocol/seal';
+import { keyInTable, tableOfKey } from '../queries/tables.ts';
 import { withEdit } from '../server/log/change-marks.ts';
 import { LogRecord, type TopicFormat } from '../server/log/log-record.ts';
 import { deadlineIn } from './deadline.ts';
@@ -26,6 +27,8 @@ const EARLIEST = -2;
 /** A record of a room. Its key is that within the room, and the servers' own headers are left out. */
 export interface StoredRecord extends Omit<ReadRecord, 'key' | 'leaderEpoch'> {
   readonly topic: string;
+  /** Set for the row of a table, within which the key is then. */
+  readonly table?: string;
   readonly key: string | null;
   readonly author: string | null;
   /** Of its value. Only the app has the migrations. */
@@ -37,6 +40,10 @@ export interface StoredRecord extends Omit<ReadRecord, 'key' | 'leaderEpoch'> {
 export interface RoomPlace {
   readonly room: string;
   readonly topic: string;
+  /** Empty for all records of the topic. */
+  readonly table: string;
+  /** The key of an event names no table, whatever it looks like. */
+  readonly hasRows: boolean;
   readonly partition: number;
 }
 
@@ -121,7 +128,8 @@ export async function* follow(
       for (const each of (await consumer.poll(signal))?.records ?? []) {
         const record = new LogRecord(each, format);
         if (record.room !== place.room) continue;
-        if (record.mark === undefined) yield storedOf(place, record);
+        const isWanted = place.table === '' || place.table === tableOfKey(record.key);
+        if (record.mark === undefined && isWanted) yield storedOf(place, record);
         else if (record.mark === 'deleted') yield 'deleted';
       }
   } finally {
@@ -134,14 +142,16 @@ const formatOf = ({ topic }: RoomPlace): TopicFormat => ({
   seals: new TopicSeals(topic),
 });
 
-function storedOf({ topic, partition }: RoomPlace, record: LogRecord): StoredRecord {
+function storedOf({ topic, partition, hasRows }: RoomPlace, record: LogRecord): StoredRecord {
   const { offset, timestampMs, key, author, value, headers } = record;
+  const table = hasRows ? tableOfKey(key) : '';
   return {
     topic,
     partition,
     offset,
     timestampMs,
     key,
+    ...(table && { table, key: keyInTable(key!) }),
     author,
     value,
     headers,

@@ -1,4 +1,5 @@
 /** Creates what the pages and the streams of a room server share. */
+import { storingTopicOf } from '../app/tables.ts';
 import { tablesOf } from '../app/tables.ts';
 import type { RecheckOptions, RoomServerOptions } from './api.ts';
 import { controlTopicOf } from './log/create-topics.ts';
@@ -61,7 +62,7 @@ export function createServices(
   const quotas = hasQuotas(app) ? new Quotas(app, logs, clock) : undefined;
   const services: Services = {
     ...{ app, clock, random, warnings, logs, presence, rechecks, quotas, whyClosed },
-    handledTopics: new Set(app.handlers?.map(({ topic }) => topic.name)),
+    handledTopics: new Set(app.handlers?.map(({ topic }) => storingTopicOf(topic).name)),
     otherTopics: new OtherTopics(app, cluster, logs),
     counters,
     refusals: new Refusals(counters, clock, logger),

@@ -83,7 +83,10 @@ export interface RoomReadOptions {
 /** A room, as the app's server code uses it. No rule applies, except to a read with a `user`. */
 export interface ServerRoom {
   readonly name: string;
-  /** Writes a record, once and in the order of the calls. Rejects with `OutcomeUnknown` after two minutes. */
+  /**
+   * Writes a record, once and in the order of the calls. A table of events makes the key. Rejects with `OutcomeUnknown`
+   * after two minutes.
+   */
   publish<V>(
     to: Topic<string, V, unknown, unknown> | string,
     message: ServerMessage<NoInfer<V>>,

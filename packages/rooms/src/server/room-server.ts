@@ -119,6 +119,8 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     recheck: (selection = {}) => recheck(selection, false),
     async listRooms(topic, { after, count = LISTED_ROOMS_DEFAULT } = {}) {
       const { name } = topicOf(services, topic);
+      if (!app.topics.has(name))
+        throw new RangeError(`${name} is a table: list the rooms of its topic`);
       await ready;
       return listRooms(logs.partitionsOf(name), after, count);
     },

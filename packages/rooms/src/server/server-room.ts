@@ -3,8 +3,10 @@ import { SchemaMismatch, type Cluster, type Topic } from '@odradek/client';
 import { lifted } from '@odradek/client/versions';
 import { messageOf } from '@odradek/ports/errors';
 import type { AnyTopic, User } from '../app/rules.ts';
+import { isEventTable, storingTopicOf, topicOrTable } from '../app/tables.ts';
 import type { Mutation } from '../mutations/api.ts';
 import type { Preloaded } from '../preload/format.ts';
+import { keyInTable, splitName, tableOfKey } from '../queries/tables.ts';
 import { editOf } from '../records/changes.ts';
 import { problemOfRoom } from '../records/keys.ts';
 import { PAGE_RECORDS_MAX } from '../wire/messages.ts';
@@ -27,17 +29,26 @@ import { deleteRoom } from './erasure/delete-room.ts';
 import { eraseEvent } from './erasure/erase-event.ts';
 import { purgedAt } from './log/erased-events.ts';
 import type { RoomLog } from './log/writes/appender.ts';
-import { callMutation, checkAuthor, getRow, updateRow, type Place } from './server-rows.ts';
+import {
+  appendEvent,
+  callMutation,
+  checkAuthor,
+  getRow,
+  storedKeyIn,
+  updateRow,
+  type Place,
+} from './server-rows.ts';
 import { checkUser, selectRows } from './server-queries.ts';
 import { eventOfServer } from './admission/event-lookup.ts';
 import { mapRows } from './log/room-rows.ts';
 import type { LogRecord } from './log/log-record.ts';
+import { latestRows } from './readers/latest-rows.ts';
 
 const LAST_DEFAULT = 50;
 
 export function topicOf({ app }: Services, topic: { readonly name: string } | string): AnyTopic {
   const name = typeof topic === 'string' ? topic : topic?.name;
-  const found = app.topics.get(name);
+  const found = topicOrTable(app, name);
   if (found === undefined)
     throw new RangeError(`the app has no topic ${JSON.stringify(name)}: add it to \`topics\``);
   return found;
@@ -46,6 +57,20 @@ export function topicOf({ app }: Services, topic: { readonly name: string } | st
 function checkLast(last: number): void {
   if (!(Number.isInteger(last) && last >= 1 && last <= PAGE_RECORDS_MAX))
     throw new RangeError(`\`last\` is ${last}: use 1 to ${PAGE_RECORDS_MAX}`);
+}
+
+/** Oldest first. */
+async function lastOfTable(
+  partition: RoomLog['partition'],
+  room: string,
+  table: string,
+  count: number,
+  before: number,
+): Promise<LogRecord[]> {
+  const rows: LogRecord[] = [];
+  for await (const row of latestRows(partition, room, table, before))
+    if (rows.push(row) === count) break;
+  return rows.reverse();
 }
 
 export class TrustedRoom implements ServerRoom {
@@ -70,15 +95,19 @@ export class TrustedRoom implements ServerRoom {
   ): Promise<{ readonly offset: number }> {
     const { logs, serverWriter, rechecks } = this.#services;
     const topic = topicOf(this.#services, to);
-    const { key = null, author = null, idempotencyKey } = message;
+    if (isEventTable(topic) && message.value != null)
+      return { offset: (await appendEvent(this.#placeOf(topic), message)).offset };
+    const { name } = storingTopicOf(topic);
+    const { author = null, idempotencyKey } = message;
+    const key = storedKeyIn(topic, message.key ?? null);
     const content = await serverWriter.inOrder(
-      `${topic.name}|${this.name}`,
-      admitMessage(this.#services, topic, this.name, message),
+      `${name}|${this.name}`,
+      admitMessage(this.#services, topic, this.name, { ...message, key }),
     );
     checkAuthor(author);
     await this.#ready;
     rechecks.expectRecord();
-    const log = logs.of(topic.name, this.name);
+    const log = logs.of(name, this.name);
     const write = { room: this.name, key, author, idempotencyKey };
     return { offset: await serverWriter.append(log, write, content) };
   }
@@ -124,11 +153,17 @@ export class TrustedRoom implements ServerRoom {
     if (before === null || Number.isNaN(Number(before)))
       throw new RangeError('`before` must be the offset of a record');
     await this.#ready;
-    const { partition } = this.#services.logs.of(topic.name, this.name);
+    const [name, table] = splitName(topic.name);
+    const { partition } = this.#services.logs.of(name, this.name);
     const decode = (records: readonly LogRecord[]): Promise<ServerRecord<V>[]> =>
       this.#decoded(topic, records, onUnfit);
     return partition.whenSynced(async () => {
-      if (partition.hasRows) return mapRows(partition, this.name, decode);
+      if (isEventTable(topic))
+        return decode(await lastOfTable(partition, this.name, table, last, before));
+      if (partition.hasRows)
+        return mapRows(partition, this.name, (rows) =>
+          decode(rows.filter(({ key }) => tableOfKey(key) === table)),
+        );
       const offsets = await partition.ask(({ events }) =>
         events.offsets(this.name, { after: -1, before }, last, 'newest'),
       );
@@ -150,7 +185,8 @@ export class TrustedRoom implements ServerRoom {
         return (value && (await topic.value.decode(value))) as V;
       }),
     );
-    return records.flatMap(({ offset, timestampMs, author, key, value: bytes }, at) => {
+    return records.flatMap(({ offset, timestampMs, author, key: stored, value: bytes }, at) => {
+      const key = topic.keep === 'latest' ? keyInTable(stored!) : stored;
       const result = results[at]!;
       const edit = editOf(records[at]!);
       const edited = edit !== undefined && { editedMs: Number.parseInt(edit) };

@@ -1,14 +1,18 @@
-/** The app's server code reads one row, changes its fields, or calls a mutation. */
+/** The app's server code reads one row, changes its fields, adds an event to a table, or calls a mutation. */
 import { lifted } from '@odradek/client/versions';
 import type { AnyTopic } from '../app/rules.ts';
+import { storingTopicOf } from '../app/tables.ts';
 import type { Mutation } from '../mutations/api.ts';
 import { callOf, type Call } from '../mutations/call.ts';
+import { splitName, storedKeyOf, tableOfKey } from '../queries/tables.ts';
 import { problemOfKey } from '../records/keys.ts';
 import { decodeRecords } from '../wire/records.ts';
-import type { MutateOptions, ServerRecord, ServerWriteOptions } from './api.ts';
+import type { MutateOptions, ServerMessage, ServerRecord, ServerWriteOptions } from './api.ts';
 import { CallRunner } from './admission/mutations/call-runner.ts';
 import type { Services } from './services.ts';
-import { admitUpdate, encodeUpdate } from './admission/app-writes.ts';
+import { admitMessage, admitUpdate, encodeUpdate } from './admission/app-writes.ts';
+import { eventKeysOf } from './admission/event-keys.ts';
+import { noteOf } from './log/writes/pending.ts';
 import type { Written } from './log/writes/server-writer.ts';
 
 /** Whom a mutation sees if the server names no user. No user's id is empty. */
@@ -17,6 +21,7 @@ const NOBODY = { id: '' };
 export interface Place {
   readonly services: Services;
   readonly room: string;
+  /** It may be a table. */
   readonly topic: AnyTopic;
   readonly ready: Promise<void>;
 }
@@ -26,20 +31,33 @@ export function checkAuthor(author: unknown): void {
     throw new RangeError('`author` must be the id of a user');
 }
 
-function checkRow({ name, keep }: AnyTopic, key: unknown): void {
+export function storedKeyIn({ name, keep }: AnyTopic, key: string | null): string | null {
+  if (keep !== 'latest') return key;
+  const [, table] = splitName(name);
+  if (table === '' && tableOfKey(key) !== '')
+    throw new RangeError(`a key of ${name} cannot begin like that of a table`);
+  if (table === '') return key;
+  if (typeof key !== 'string') throw new RangeError(`a row of ${name} needs a text as its key`);
+  return storedKeyOf(table, key);
+}
+
+/** Returns the stored key. */
+function checkedKey(topic: AnyTopic, key: string): string {
+  const { name, keep } = topic;
   if (keep !== 'latest') throw new RangeError(`${name} has events, not rows`);
   const problem = problemOfKey(typeof key === 'string' ? key : '');
   if (problem !== undefined) throw new RangeError(problem);
+  return storedKeyIn(topic, key)!;
 }
 
 export async function getRow<V>(
   { services, room, topic, ready }: Place,
   key: string,
 ): Promise<ServerRecord<V> | undefined> {
-  checkRow(topic, key);
+  const storedKey = checkedKey(topic, key);
   await ready;
-  const { partition } = services.logs.of(topic.name, room);
-  const row = await partition.whenSynced(() => partition.row(room, key));
+  const { partition } = services.logs.of(storingTopicOf(topic).name, room);
+  const row = await partition.whenSynced(() => partition.row(room, storedKey));
   if (row === undefined) return undefined;
   const { offset, timestampMs, author } = row;
   const value = (await topic.value.decode(lifted(topic, row).value!)) as V;
@@ -48,20 +66,51 @@ export async function getRow<V>(
 
 export async function updateRow(
   { services, room, topic, ready }: Place,
-  key: string,
+  given: string,
   fields: unknown,
   { author = null, idempotencyKey }: ServerWriteOptions & { readonly author?: string | null },
 ): Promise<Written> {
   const { logs, serverWriter, rechecks } = services;
-  checkRow(topic, key);
+  const key = checkedKey(topic, given);
+  const { name } = storingTopicOf(topic);
   checkAuthor(author);
   const encoded = encodeUpdate(topic, room, key, fields);
-  const update = await serverWriter.inOrder(`${topic.name}|${room}`, encoded);
+  const update = await serverWriter.inOrder(`${name}|${room}`, encoded);
   await ready;
   rechecks.expectRecord();
-  return serverWriter.submit(logs.of(topic.name, room), update.value!.length, {
+  return serverWriter.submit(logs.of(name, room), update.value!.length, {
     ...{ room, key, author, idempotencyKey, needsPrevious: true },
     decide: (row) => admitUpdate(services, update, row),
+  });
+}
+
+export async function appendEvent(
+  { services, room, topic, ready }: Place,
+  message: ServerMessage<unknown>,
+): Promise<Written> {
+  const { logs, serverWriter, rechecks } = services;
+  const { key = null, author = null, idempotencyKey } = message;
+  if (key !== null)
+    throw new RangeError(`${topic.name} makes the keys of its events: leave out \`key\``);
+  checkAuthor(author);
+  const [name, table] = splitName(topic.name);
+  const admitted = admitMessage(services, topic, room, {
+    ...message,
+    key: storedKeyOf(table, '0'),
+  });
+  const { value, headers } = await serverWriter.inOrder(`${name}|${room}`, admitted);
+  // The app may reuse its bytes.
+  const content = { value: new Uint8Array(value!), headers };
+  await ready;
+  rechecks.expectRecord();
+  const log = logs.of(name, room);
+  return serverWriter.submit(log, content.value.length, {
+    ...{ room, key: null, author, idempotencyKey, needsPrevious: true, scope: 'room' },
+    dependsOn: (changed) => tableOfKey(changed) === table,
+    decide(_, own) {
+      const made = storedKeyOf(table, eventKeysOf(log.partition, own)(0));
+      return { records: [noteOf({ ...own, room, author, key: made }, content)] };
+    },
   });
 }
 
@@ -83,7 +132,7 @@ export async function callMutation(
   const author = user?.id ?? null;
   return serverWriter.submit(log, body.length, {
     ...{ room, key: null, author, idempotencyKey, needsPrevious: true, scope: runner.scope },
-    dependsOn: (key, change) => runner.read?.includes(key, change) ?? false,
+    dependsOn: (key, change) => runner.dependsOn(key, change),
     decide: (_, own) => runner.decide({ ...own, room, author, user: user ?? NOBODY }),
   });
 }

@@ -17,7 +17,12 @@ export async function namesToComplete(
   const isFor = (option: string): boolean => before === option || last.startsWith(`${option}=`);
   const operator = (): RoomOperator => new RoomOperator(cluster, chosenApp(names.apps, app));
   if (isFor('--topic') || isFor('-t'))
-    return { ...names, topics: (await operator().topics()).map(({ name }) => name) };
+    return {
+      ...names,
+      topics: (await operator().topics())
+        .flatMap((it) => [it, ...(it.tables ?? [])])
+        .map(({ name }) => name),
+    };
   const takesRoom = words.length > 2 && ['describe', 'tail', 'delete'].includes(words[1]!);
   if (isFor('--app') || !(isFor('--room') || (takesRoom && !last.startsWith('-')))) return names;
   const { rooms } = await operator().list({ count: ROOMS_MAX });

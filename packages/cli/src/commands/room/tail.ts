@@ -60,10 +60,11 @@ function lastOfAll(pages: readonly RecordsPage[], count: number): StoredRecord[]
 }
 
 function jsonOf(room: string, record: StoredRecord): object {
-  const { topic, key, author, edit } = record;
+  const { topic, table, key, author, edit } = record;
   const bytes = key === null ? null : utf8Encode(key);
   return {
     room,
+    ...(table && { table }),
     author,
     ...(edit && { editedMs: edit.timestampMs }),
     ...envelopeOf(topic, { ...record, key: bytes, leaderEpoch: -1 }),
@@ -71,9 +72,15 @@ function jsonOf(room: string, record: StoredRecord): object {
 }
 
 /** One line, so that a user's text cannot pass for the record of another. */
-function lineOf({ timestampMs, topic, author, key, value }: StoredRecord): string {
+function lineOf({ timestampMs, topic, table, author, key, value }: StoredRecord): string {
   const text =
     value === null ? 'null' : (textOf(value) ?? `0x${Buffer.from(value).toString('hex')}`);
-  const cells = [formatTime(timestampMs), topic, author ?? '-', key ?? '-', text];
+  const cells = [
+    formatTime(timestampMs),
+    table ? `${topic}/${table}` : topic,
+    author ?? '-',
+    key ?? '-',
+    text,
+  ];
   return `${cells.map(oneLine).join('  ')}\n`;
 }

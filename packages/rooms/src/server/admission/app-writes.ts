@@ -1,7 +1,9 @@
 /** Encodes what the app's server code or a backend writes, and takes it through the gate. */
 import { RecordTooLarge, SchemaMismatch, toRecord, type OutgoingMessage } from '@odradek/client';
 import type { AnyTopic } from '../../app/rules.ts';
+import { storingTopicOf } from '../../app/tables.ts';
 import { encodePatch } from '../../client/front/messages.ts';
+import { keyInTable } from '../../queries/tables.ts';
 import { decodeRecords } from '../../wire/records.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { Accepted, Refused } from '../log/writes/write.ts';
@@ -18,7 +20,7 @@ const exact = (topic: AnyTopic, given: unknown, bytes: Uint8Array | null): Uint8
     ? withNumbersOf(given.source, bytes)
     : bytes;
 
-/** Rejects with `SchemaMismatch` or `RecordTooLarge`. */
+/** Takes a stored key. Rejects with `SchemaMismatch` or `RecordTooLarge`. */
 export async function admitMessage(
   services: Services,
   topic: AnyTopic,
@@ -31,7 +33,7 @@ export async function admitMessage(
     headers: named,
   });
   return admitEncoded(services, {
-    topic: topic.name,
+    topic: storingTopicOf(topic).name,
     room,
     key,
     value: exact(topic, given, value),
@@ -50,15 +52,23 @@ export async function admitEncoded(services: Services, encoded: Candidate): Prom
   return { value: verdict.content.value, headers: verdict.content.headers };
 }
 
+/** Takes a stored key. */
 export async function encodeUpdate(
   topic: AnyTopic,
   room: string,
   key: string,
   fields: unknown,
 ): Promise<Candidate> {
-  const { body, removed } = encodePatch(topic, key, valueIn(fields));
+  const { body, removed } = encodePatch(topic, keyInTable(key), valueIn(fields));
   const { value, headers } = decodeRecords(body!)[0]!;
-  return { topic: topic.name, room, key, value: exact(topic, fields, value), headers, removed };
+  return {
+    topic: storingTopicOf(topic).name,
+    room,
+    key,
+    value: exact(topic, fields, value),
+    headers,
+    removed,
+  };
 }
 
 export async function admitUpdate(

@@ -1,6 +1,8 @@
 /** Takes a user's write through the gate, the app's rule and the quotas. The rule sees it in the server's version. */
 import { withVersion, type Valued } from '@odradek/client/versions';
 import type { AnyTopic, MatchedRules, User, Write } from '../../app/rules.ts';
+import { isTable } from '../../app/tables.ts';
+import { keyInTable, tableOfKey } from '../../queries/tables.ts';
 import { checkActorVersion } from './actor-version.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { Accepted, Refused } from '../log/writes/write.ts';
@@ -8,12 +10,22 @@ import type { Services } from '../services.ts';
 import type { Asker, Asking } from '../users/asker.ts';
 import { andThen, type MaybePromise } from '../waiting.ts';
 import { decoded, presentValue, uncheckedValue, type Decoded } from './decode.ts';
-import { checkVersion, validateWellFormed, type Candidate, type Validated } from './gate.ts';
-import { reserveSpace, type Payer } from './metering.ts';
+import {
+  checkVersion,
+  tableOfWrite,
+  validateWellFormed,
+  type Candidate,
+  type Validated,
+} from './gate.ts';
+import { validateKeepingHidden } from './keep-hidden.ts';
+import { reserveSpace, workOf, type Payer } from './metering.ts';
 import { refused } from './validate-form.ts';
+import { sightOf } from './views.ts';
 import { WRITERS } from './writers.ts';
 
 const MAY_NOT_WRITE = 'you may not write this record';
+/** Ends a write in the log, and changes no row. */
+const NO_CHANGE: Accepted = { value: null, headers: [], mark: 'called' };
 
 /** The page or the request from which a user's write comes. */
 export interface Sender extends Asking, Payer {
@@ -43,7 +55,7 @@ export function authorizeWrite(
   row: LogRecord | undefined,
 ): Verdict {
   const { app } = sender.services;
-  const topic = app.topics.get(write.topic)!;
+  const topic = tableOfWrite(app, write);
   const rules = app.rulesOf(write.room)!;
   checkActorVersion(app, write);
   if (!rules.write.has(topic.name)) {
@@ -63,7 +75,26 @@ export function authorizeWrite(
     previous: undefined,
     userId: '',
   };
-  return andThen(validateWellFormed(WRITERS.user, sender, write, row), it, withValue);
+  return row !== undefined && rules.view?.has(topic.name) ? underView(it, row) : inFull(it);
+}
+
+const inFull = (it: Authorization): Verdict =>
+  andThen(validateWellFormed(WRITERS.user, it.sender, it.write, it.row), it, withValue);
+
+async function underView(it: Authorization, row: LogRecord): Promise<Accepted | Refused> {
+  const { sender, write, topic } = it;
+  checkVersion(topic, row);
+  sender.allowance.take('work', workOf(topic, row.value!));
+  const user = await sender.user();
+  const see = sightOf(sender.services, user, write.room, write.topic, tableOfKey(write.key))!;
+  const { shown, hides } = see(row) ?? {};
+  if (shown !== undefined)
+    return hides
+      ? withValue(it, await validateKeepingHidden(sender, write, row, { shown, hides }))
+      : inFull(it);
+  const asMissing = await inFull({ ...it, row: undefined });
+  if ('reason' in asMissing) return asMissing;
+  return write.value === null ? NO_CHANGE : refused('NotAllowed', MAY_NOT_WRITE);
 }
 
 function withValue(it: Authorization, validated: Validated | Refused): Verdict {
@@ -116,7 +147,8 @@ function previousOf(
 
 function withUser(it: Authorization, user: User): Verdict {
   const { sender, topic, rules, row, seen, previous } = it;
-  const { room, key } = it.write;
+  const { room } = it.write;
+  const key = isTable(topic) ? keyInTable(it.write.key!) : it.write.key;
   const headers = topic.version ? withVersion(it.write.headers, 1) : it.write.headers;
   const rule = rules.write.get(topic.name)!;
   const subject = { room, params: rules.params, key, value: seen, headers, previous };

@@ -5,6 +5,8 @@
 import { versionOf, withVersion, type Valued } from '@odradek/client/versions';
 import { utf8Encode, utf8Length } from '@odradek/protocol/core';
 import type { AnyTopic, App } from '../../app/rules.ts';
+import { storingTopicOf, tableOfRecord } from '../../app/tables.ts';
+import { joinName, tableOfKey } from '../../queries/tables.ts';
 import { countFields, shapeOf, type JsonShape } from '../../records/json.ts';
 import type { Content } from '../../records/room-record.ts';
 import { liftedUpdate, updatedRow } from '../../records/updates.ts';
@@ -35,6 +37,7 @@ export interface Origin extends Pick<DecodeOptions, 'isUntimed'> {
   readonly allowance?: Allowance | undefined;
 }
 
+/** The row of a table has the name of its topic, and its stored key. */
 export interface Candidate extends Content {
   readonly topic: string;
   readonly room: string;
@@ -74,7 +77,7 @@ export function validate(
   row?: Valued,
 ): Verdict {
   const { app } = origin.services;
-  const problem = problemOfContent(app, app.topics.get(write.topic)!, write);
+  const problem = problemOfContent(app, tableOfWrite(app, write), write);
   return problem === undefined
     ? validateWellFormed(policy, origin, write, row)
     : refused('InvalidRecord', problem);
@@ -88,7 +91,7 @@ export function validateWellFormed(
   row: Valued | undefined,
 ): Verdict {
   const { services, allowance } = origin;
-  const topic = services.app.topics.get(write.topic)!;
+  const topic = tableOfWrite(services.app, write);
   if (policy.newer === 'wait') checkVersion(topic, write);
   checkVersion(topic, row);
   const shape = policy.hasRule && write.value && isJson(topic) ? shapeOf(write.value) : undefined;
@@ -120,6 +123,13 @@ export function validateWellFormed(
     seen: undefined,
   };
   return andThen(decoded(services, topic, value, origin), it, withValue);
+}
+
+/** The table, or else the topic. Throws `ServerOutdated` if the app lacks the table. */
+export function tableOfWrite(app: App, { topic, key }: Pick<Candidate, 'topic' | 'key'>): AnyTopic {
+  const table = tableOfRecord(app, topic, key);
+  if (table !== undefined) return table;
+  throw new ServerOutdated(`this server has no table ${joinName(topic, tableOfKey(key))}`);
 }
 
 const isNewer = (topic: AnyTopic, record: Valued): boolean =>
@@ -164,7 +174,7 @@ function whyTooLarge(
   const grows = valueBytes > (row?.value?.length ?? 0);
   if (
     policy.limited === 'sharedRows' &&
-    !(grows && hasSharedRows(app, app.topics.get(write.topic)!, write.room))
+    !(grows && hasSharedRows(app, tableOfWrite(app, write), write.room))
   )
     return undefined;
   return refused(
@@ -173,12 +183,13 @@ function whyTooLarge(
   );
 }
 
-function hasSharedRows(app: App, { name, keep }: AnyTopic, room: string): boolean {
+function hasSharedRows(app: App, table: AnyTopic, room: string): boolean {
+  const { name, keep } = storingTopicOf(table);
   const rules = app.rulesOf(room);
   if (keep !== 'latest' || rules === undefined) return false;
   const mutations = [...(app.mutations?.values() ?? [])];
   return (
-    rules.write.has(name) ||
+    rules.write.has(table.name) ||
     mutations.some((it) => it.topic.name === name && rules.mutations?.has(it.name))
   );
 }

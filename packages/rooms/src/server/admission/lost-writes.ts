@@ -3,6 +3,8 @@
  * the time at which a write was first accepted decides: a lost write undoes nothing that was accepted after it.
  */
 import type { HeaderInput } from '@odradek/protocol';
+import { tableOfRecord } from '../../app/tables.ts';
+import { tableOfKey } from '../../queries/tables.ts';
 import { editOf } from '../../records/changes.ts';
 import { FIRST_OFFSET_HEADER, PROOF_HEADER, RESTORED_HEADER } from '../../records/keys.ts';
 import { earlyChangeOf, earlyMark, withEarlyChange } from '../log/early-changes.ts';
@@ -11,16 +13,18 @@ import { deletedMs } from '../log/history.ts';
 import { claimOfEvent, textHeader, type LogRecord } from '../log/log-record.ts';
 import type { GroupMember } from '../log/writes/record-group.ts';
 import type { Accepted, Outcome, Prepared, Refused } from '../log/writes/write.ts';
+import type { Asking } from '../users/asker.ts';
 import type { MaybePromise } from '../waiting.ts';
 import { eventOfPage, targetWriteOf, type Changer } from './event-lookup.ts';
 import { provenTarget, type Prover } from './proofs.ts';
 import type { PageWrite } from './validate-form.ts';
+import { viewOf } from './views.ts';
 
 type Verdict = Accepted | Prepared | Outcome;
 
 /** A write that may have been in the log before. */
 export interface Resent {
-  readonly sender: Changer & Prover;
+  readonly sender: Changer & Prover & Pick<Asking, 'user'>;
   readonly partition: FollowedPartition;
   readonly write: PageWrite;
   readonly row: LogRecord | undefined;
@@ -86,13 +90,30 @@ const noted = (verdict: Verdict, notes: readonly HeaderInput[]): Verdict =>
 async function decideRow(it: Resent, acceptedMs: number): Promise<Verdict> {
   const { room, topic, key, removed = [] } = it.write;
   // What has replaced the removed fields of a set may be lost for good, and they do no harm.
-  if (it.sender.services.app.topics.get(topic)!.hasSets)
+  if (tableOfRecord(it.sender.services.app, topic, key)?.hasSets)
     return removed.length > 0 ? NO_RECORD : it.authorize();
-  const last = it.row ?? (await it.partition.row(room, key!, true));
+  // No write changes a hidden row, and its time is hidden, too.
+  const last = it.row ? await unlessHidden(it, it.row) : await it.partition.row(room, key!, true);
   if (last && last.acceptedMs > acceptedMs) return superseded('the row has changed');
   const verdict = await it.authorize();
   // Pages forget the writes of a deleted row, so a rule may miss the row that it would let this user delete.
   return 'errorName' in verdict && it.write.value === null && !last?.value ? NO_RECORD : verdict;
+}
+
+async function unlessHidden(
+  { sender, write }: Resent,
+  row: LogRecord,
+): Promise<LogRecord | undefined> {
+  const { services } = sender;
+  if (!services.app.rulesOf(write.room)?.view?.size) return row;
+  const view = viewOf(
+    services,
+    await sender.user(),
+    write.room,
+    write.topic,
+    tableOfKey(write.key),
+  );
+  return view === undefined || view(row) ? row : undefined;
 }
 
 async function decideChange(it: Resent, acceptedMs: number): Promise<Verdict> {

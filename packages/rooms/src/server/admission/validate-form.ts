@@ -2,7 +2,9 @@
 import { VERSION_HEADER } from '@odradek/client/versions';
 import { isUtf8, utf8Decode } from '@odradek/protocol/core';
 import type { AnyTopic, App } from '../../app/rules.ts';
+import { tableOfRecord } from '../../app/tables.ts';
 import type { Call } from '../../mutations/call.ts';
+import { keyInTable } from '../../queries/tables.ts';
 import { EDITED_HEADER, REPLACES_HEADER, targetOf } from '../../records/changes.ts';
 import { problemOfJson } from '../../records/json.ts';
 import { RESERVED_HEADERS, problemOfKey, problemOfRoom } from '../../records/keys.ts';
@@ -55,8 +57,11 @@ export function problemOfWrite(app: App, write: PageWrite): Refused | undefined 
   if (write.target !== undefined && topic.keep === 'latest')
     return refused('InvalidRecord', `${topic.name} has rows, not events: use \`update\``);
   const isRemoval = write.target !== undefined && write.value === null;
+  // A write to a table that the app lacks waits for a server that can check it.
+  const table = tableOfRecord(app, write.topic, write.key);
   const problem =
-    problemOfRoom(write.room) ?? (isRemoval ? undefined : problemOfContent(app, topic, write));
+    problemOfRoom(write.room) ??
+    (isRemoval ? undefined : table && problemOfContent(app, table, write));
   if (problem !== undefined) return refused('InvalidRecord', problem);
   if (write.removed !== undefined && (topic.keep !== 'latest' || write.value === null))
     return refused(
@@ -90,7 +95,7 @@ export function problemOfContent(
   topic: AnyTopic,
   { key, value, headers }: Content,
 ): string | undefined {
-  if (key === null && topic.keep === 'latest')
+  if (topic.keep === 'latest' && (key === null || (key && !keyInTable(key))))
     return `${topic.name} has rows, so a record needs a key`;
   if (value === null && !topic.tombstones) return `a record of ${topic.name} needs a value`;
   return (

@@ -78,7 +78,8 @@ export function sightOf(
       if (typeof verdict === 'boolean') return verdict ? { shown: row } : undefined;
       const hides = hiddenBy(atOnce(verdict, 'a view'), parsed);
       problem = REQUIRED;
-      return { shown: partOf(described!, row, parsed, hides), hides };
+      const shown = partOf(described!, row, parsed, hides);
+      return verdict.except?.length === 0 ? { shown } : { shown, hides };
     } catch (error) {
       warnings.warn(problem, { topic: name, room, key, error }, name);
       return undefined;

@@ -10,6 +10,7 @@ export interface OutsideChange {
   /** Increases within a room and topic. At most 15 digits. */
   readonly position: number;
   readonly transaction: string;
+  /** A stored key. That of a table's new event is empty within the table, until it is appended. */
   readonly key: string | null;
   readonly value: Uint8Array | null;
   readonly version: number;

@@ -1,9 +1,11 @@
 /** Takes the changes of a database into the log, each once. The store knows the last position of each room and topic. */
 import { problemOfRoom } from '../../records/keys.ts';
+import { eventKeysOf } from '../admission/event-keys.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
 import type { Services } from '../services.ts';
 import type { OutsideChange, Witness } from './api.ts';
 import { chunksOf, recordsOfChunk, type Source } from './chunks.ts';
+import { isNewEvent } from './validate-change.ts';
 
 export class ChangeWriter {
   readonly #services: Services;
@@ -61,9 +63,14 @@ export class ChangeWriter {
       needsPrevious: false,
       scope: 'room',
       as: { writer: { id, key: id, mayBeRepeated: false }, sequence },
-      async decide() {
+      async decide(_, own) {
         last = await partition.ask(({ writes }) => writes.last(room, id));
-        const rest = chunk.filter(({ position }) => position > last);
+        const eventKeyOf = eventKeysOf(partition, own);
+        const rest = chunk
+          .filter(({ position }) => position > last)
+          .map((it, at) =>
+            partition.hasRows && isNewEvent(it) ? { ...it, key: it.key + eventKeyOf(at) } : it,
+          );
         const isAwaited = partition.router.rounds.isOpen(room);
         return rest.some(({ isVoid }) => isAwaited || !isVoid)
           ? { records: recordsOfChunk(source, room, rest) }

@@ -5,3 +5,5 @@ export * from '../failure-policy.ts';
 export { Turns } from '../users/turns.ts';
 export { Changes, Late, inTime, retryPauseMs } from '../waiting.ts';
 export type * from './api.ts';
+export { isEventTable, topicOrTable } from '../../app/tables.ts';
+export { joinName, keyInTable, splitName, storedKeyOf, tableOfKey } from '../../queries/tables.ts';

@@ -1,6 +1,8 @@
 /** Takes a change of a database through the gate. */
 import { versionOf, withVersion } from '@odradek/client/versions';
-import { problemOfRoom } from '../../records/keys.ts';
+import { isEventTable, tableOfRecord } from '../../app/tables.ts';
+import { joinName, keyInTable, tableOfKey } from '../../queries/tables.ts';
+import { problemOfKey, problemOfRoom } from '../../records/keys.ts';
 import { validate, type Validated } from '../admission/gate.ts';
 import { isJson } from '../admission/validate-form.ts';
 import { WRITERS } from '../admission/writers.ts';
@@ -23,14 +25,33 @@ export function validateChange(
 ): MaybePromise<Verdict> {
   const problem = problemOfRoom(room);
   if (problem !== undefined || change.call || change.isVoid) return problem ?? change;
+  const table = tableOfRecord(services.app, topic, change.key);
+  if (table === undefined) return ofUnknownTable(services, topic, change);
+  const key = isEventTable(table) && isNewEvent(change) ? `${change.key}0` : change.key;
   const check = (value: Uint8Array | null): MaybePromise<Verdict> => {
-    const write = { topic, room, key: change.key, value, headers: withVersion([], change.version) };
+    const write = { topic, room, key, value, headers: withVersion([], change.version) };
     return andThen(validate(WRITERS.app, { services, isUntimed: true }, write), change, verdictOf);
   };
   const { value } = change;
-  const numbers = value && isJson(services.app.topics.get(topic)!) ? longNumbersIn(value) : [];
+  const numbers = value && isJson(table) ? longNumbersIn(value) : [];
   if (numbers.length === 0) return check(value);
   return withMostQuoted(numbers, (quoted) => check(withQuoted(value!, quoted)));
+}
+
+/** For a change to a topic of rows. */
+export const isNewEvent = ({ key, value, isOfTable }: OutsideChange): boolean =>
+  !isOfTable && value !== null && !!key && keyInTable(key) === '';
+
+/** This server may be the last of a deploy. A synced row is tried again, and what was published is stored unchecked. */
+function ofUnknownTable({ warnings }: Services, topic: string, change: OutsideChange): Verdict {
+  const table = joinName(topic, tableOfKey(change.key));
+  if (change.isOfTable && change.value !== null) return `the app has no table ${table}`;
+  warnings.warn('a database writes to a table that the app lacks: add it to `topics`', {
+    table,
+  });
+  return isNewEvent(change)
+    ? change
+    : (problemOfKey(keyInTable(change.key!) && change.key!) ?? change);
 }
 
 function verdictOf(change: OutsideChange, result: Validated | Refused): Verdict {

@@ -1,5 +1,6 @@
 /** One write of a page on its way into the log. The lane may ask for its decision several times before it ends. */
 import type { User } from '../../app/rules.ts';
+import { tableOfRecord } from '../../app/tables.ts';
 import type { DelayName } from '../../wire/messages.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { claimOfResent, decideResent } from '../admission/lost-writes.ts';
@@ -107,7 +108,7 @@ export class PageAdmission implements ChangeSender, Write {
 
   dependsOn(key: string, change: LogRecord): boolean {
     if (this.scope === undefined || this.#write.acceptedMs !== undefined) return true;
-    return this.#runner?.read?.includes(key, change) ?? false;
+    return this.#runner?.dependsOn(key, change) ?? false;
   }
 
   hasEnded(): boolean {
@@ -133,8 +134,9 @@ export class PageAdmission implements ChangeSender, Write {
 
   inTurn<T>(work: () => Promise<T>): Promise<T> {
     const { page } = this.#owner;
-    const rule =
-      this.#runner?.mutation ?? this.services.app.rulesOf(this.room)?.write.get(this.#write.topic);
+    const { app } = this.services;
+    const table = tableOfRecord(app, this.#write.topic, this.key);
+    const rule = this.#runner?.mutation ?? (table && app.rulesOf(this.room)?.write.get(table.name));
     return page.account.rowTurnsOf(rule).run(page, () => (this.#checkRate(), work()));
   }
 

@@ -3,6 +3,7 @@ import type { Topic } from '@odradek/client';
 
 /** An existing row that the erased user has written, last or earlier. */
 export interface AuthoredRow {
+  /** `TOPIC/TABLE` for the row of a table. */
   readonly topic: string;
   readonly room: string;
   readonly key: string;
@@ -24,9 +25,9 @@ export type RowErasure = 'erase' | 'keep' | { readonly value: unknown };
 
 /** The options of `eraseAuthor`. */
 export interface EraseOptions {
-  /** Topics to leave alone. */
+  /** Topics to leave alone, with their tables. */
   readonly except?: readonly (Topic<never, never, unknown, unknown> | string)[];
-  /** By the name of a topic: what becomes of each row that the user has written. A function may be asked again for a row. */
+  /** By the name of a topic, or by `TOPIC/TABLE`: what becomes of each row that the user has written. A function may be asked again for a row. */
   readonly rows?: Readonly<
     Record<string, 'erase' | 'keep' | ((row: AuthoredRow) => RowErasure | PromiseLike<RowErasure>)>
   >;

@@ -4,6 +4,7 @@
  */
 import type { Cluster } from '@odradek/client';
 import { UnclearOwnership } from '../../app/unclear-ownership.ts';
+import { splitName } from '../../queries/tables.ts';
 import { ownerOf } from '../log/change-marks.ts';
 import { topicOfFailure, type StoredFailure } from '../log/handler-rows.ts';
 import type { Services } from '../services.ts';
@@ -45,8 +46,8 @@ export async function eraseAuthor(
   const { spared, policies } = checkedOptions(services, topics, options);
   const plans: TopicPlan[] = [];
   for (const topic of topics)
-    if (!spared.includes(topic))
-      plans.push(await planOf(services, topic, author, policies.get(topic)));
+    if (!spared.includes(topic)) plans.push(await planOf(services, topic, author, policies));
+  checkTables(services, plans, policies);
   const records = plans.reduce((sum, plan) => sum + plan.records, 0);
   if (options.dryRun) {
     const rows = plans.flatMap((plan) => plan.rows.map(({ row, action }) => ({ ...row, action })));
@@ -88,11 +89,15 @@ function checkedOptions(
     throw invalid("`rows` must be an object such as { issues: 'keep' }");
   const spared = except.map((topic) => (typeof topic === 'string' ? topic : topic.name));
   const policies = new Map(Object.entries(rows));
-  for (const name of [...spared, ...policies.keys()])
+  for (const name of spared)
+    if (app.tables?.has(name))
+      throw invalid(`\`except\` takes whole topics: use { rows: { '${name}': 'keep' } }`);
+  for (const name of [...spared, ...Array.from(policies.keys(), (it) => splitName(it)[0])])
     if (!topics.includes(name))
       throw invalid(`the app has no topic ${name}: use ${topics.join(', ')}`);
   for (const [name, policy] of policies) {
-    if (spared.includes(name) || !logs.partitionsOf(name)[0]!.partition.hasRows)
+    const [topic] = splitName(name);
+    if (spared.includes(topic) || !logs.partitionsOf(topic)[0]!.partition.hasRows)
       throw invalid(`rows.${name} must name a topic of rows that is not in \`except\``);
     if (policy !== 'keep' && policy !== 'erase' && typeof policy !== 'function')
       throw invalid(`rows.${name} must be 'keep', 'erase' or a function`);
@@ -102,11 +107,24 @@ function checkedOptions(
   return { spared, policies };
 }
 
+/** Only its rows tell the table of another version from a misspelt name. */
+function checkTables(
+  { app }: Services,
+  plans: readonly TopicPlan[],
+  policies: ReadonlyMap<string, RowPolicy>,
+): void {
+  for (const name of policies.keys()) {
+    if (!name.includes('/') || app.tables?.has(name)) continue;
+    if (!plans.some(({ rows }) => rows.some(({ row }) => row.topic === name)))
+      throw new RangeError(`eraseAuthor: the app has no table ${name}`);
+  }
+}
+
 async function planOf(
   services: Services,
   topic: string,
   author: string,
-  policy: RowPolicy | undefined,
+  policies: ReadonlyMap<string, RowPolicy>,
 ): Promise<TopicPlan> {
   const surveys: Survey[] = [];
   for (const log of services.logs.partitionsOf(topic))
@@ -115,15 +133,16 @@ async function planOf(
   for (const survey of surveys)
     for (const [room, found] of survey.rooms)
       for (const key of found.rows.keys())
-        rows.push(new RowPlan(services, survey, room, key, policy));
+        rows.push(new RowPlan(services, survey, room, key, policies));
   await inSteps(rows, (row) => row.decide());
   return { topic, surveys, rows, records: surveys.reduce((sum, { records }) => sum + records, 0) };
 }
 
 function rejectUnclear(plans: readonly TopicPlan[]): void {
-  const examples = plans.flatMap(
-    ({ rows }) => rows.find(({ action }) => action === 'unclear')?.row ?? [],
-  );
+  const examples: RowPlan['row'][] = [];
+  for (const { action, row } of plans.flatMap(({ rows }) => rows))
+    if (action === 'unclear' && !examples.some(({ topic }) => topic === row.topic))
+      examples.push(row);
   if (examples.length === 0) return;
   const topics = examples.map(({ topic }) => topic);
   const lines = [

@@ -1,6 +1,8 @@
 /** Decides what becomes of one row of an erased author, and later writes that. */
 import { VERSION_HEADER, lifted, versionOf, withVersion } from '@odradek/client/versions';
+import { tableOfRecord } from '../../app/tables.ts';
 import { RowCodec } from '../../mutations/row-codec.ts';
+import { joinName, keyInTable, tableOfKey } from '../../queries/tables.ts';
 import { RESERVED_HEADERS, RESTORED_HEADER } from '../../records/keys.ts';
 import { admitEncoded } from '../admission/app-writes.ts';
 import { withNumbersOf } from '../admission/exact-numbers.ts';
@@ -22,6 +24,7 @@ export class RowPlan {
   action: 'erase' | 'keep' | 'replace' | 'unclear' = 'unclear';
   readonly #services: Services;
   readonly #survey: Survey;
+  /** With the stored key. */
   readonly #place: Pick<AuthoredRow, 'topic' | 'room' | 'key'>;
   readonly #room: RoomSurvey;
   readonly #history: RowHistory;
@@ -33,19 +36,21 @@ export class RowPlan {
     survey: Survey,
     room: string,
     key: string,
-    policy: RowPolicy | undefined,
+    policies: ReadonlyMap<string, RowPolicy>,
   ) {
     this.#services = services;
     this.#survey = survey;
     this.#place = { topic: survey.log.partition.client.topic, room, key };
     this.#room = survey.rooms.get(room)!;
     this.#history = this.#room.rows.get(key)!;
-    this.#policy = policy;
+    this.#policy = policies.get(this.row.topic);
   }
 
   get row(): Omit<AuthoredRow, 'value'> {
     const { author, authors, doubt } = this.#history;
-    return { ...this.#place, author, authors: [...authors.keys()], doubt };
+    const { topic, room, key } = this.#place;
+    const place = { topic: joinName(topic, tableOfKey(key)), room, key: keyInTable(key) };
+    return { ...place, author, authors: [...authors.keys()], doubt };
   }
 
   /** Changes nothing. */
@@ -55,7 +60,7 @@ export class RowPlan {
       this.action = policy ?? (this.#history.doubt === undefined ? 'erase' : 'unclear');
       return;
     }
-    const topic = this.#services.app.topics.get(this.#place.topic);
+    const topic = tableOfRecord(this.#services.app, this.#place.topic, this.#place.key);
     // As in a mutation, what the function passes back unchanged is not converted again.
     const codec = topic && new RowCodec(topic.value);
     const [row] = await this.#survey.log.partition.readAll([this.#history.offset]);
@@ -117,7 +122,7 @@ export class RowPlan {
   }
 
   async #valueOf(row: LogRecord | undefined, codec: RowCodec | undefined): Promise<unknown> {
-    const topic = this.#services.app.topics.get(this.#place.topic);
+    const topic = tableOfRecord(this.#services.app, this.#place.topic, this.#place.key);
     if (!topic || !row || versionOf(row) > (topic.version ?? 1)) return undefined;
     try {
       return await codec!.decode(this.#place.key, lifted(topic, row).value!);
@@ -134,14 +139,14 @@ export class RowPlan {
   ): Promise<Accepted> {
     const { app } = this.#services;
     const { topic: name, room, key } = this.#place;
-    const topic = app.topics.get(name);
+    const topic = tableOfRecord(app, name, key);
     if (given === undefined || given === null || topic === undefined)
       throw new RangeError(
-        `rows.${name} must return 'keep', 'erase' or, for a topic of this app, { value }`,
+        `rows.${this.row.topic} must return 'keep', 'erase' or, for a topic of this app, { value }`,
       );
     const bytes = await codec!.encode(key, given);
     const value = row?.value && isJson(topic) ? withNumbersOf(row.value, bytes) : bytes;
     const headers = withVersion([], topic.version ?? 1);
-    return admitEncoded(this.#services, { topic: topic.name, room, key, value, headers });
+    return admitEncoded(this.#services, { topic: name, room, key, value, headers });
   }
 }

@@ -1,6 +1,7 @@
 /** Finds what an author has written in a partition. The store tells where, and the log what is still there. */
 import { Admin } from '@odradek/client';
 import type { App } from '../../app/rules.ts';
+import { joinName, tableOfKey } from '../../queries/tables.ts';
 import { erasedBefore, erasedRows, ownerOf, rewriteIn } from '../log/change-marks.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
@@ -114,12 +115,14 @@ async function addHistories(
   const hasGapBefore = gapFinder(partition);
   for (const [room, { rows }] of rooms) {
     // Earlier versions have stored a call with one row and no result like a plain write.
-    const hasOnlyCalls = app.mutatedTopics?.has(topic) && !app.rulesOf(room)?.write.has(topic);
+    const hasOnlyCalls = (key: string): boolean | undefined =>
+      app.mutatedTopics?.has(topic) &&
+      !app.rulesOf(room)?.write.has(joinName(topic, tableOfKey(key)));
     for (const [key, row] of rows)
       if (!row.authors.has(author)) rows.delete(key);
-      else if (hasSets) row.doubt = 'sets';
+      else if (hasSets && tableOfKey(key) === '') row.doubt = 'sets';
       else if (row.authors.size > 1) row.doubt = 'shared';
-      else if (hasOnlyCalls) row.doubt = 'mutated';
+      else if (hasOnlyCalls(key)) row.doubt = 'mutated';
       else if (row.doubt === undefined && (await hasGapBefore(oldSince.get(row) ?? 0)))
         row.doubt = 'compacted';
   }

@@ -91,7 +91,7 @@ export class FailedWrites implements HandlerFailures {
     const row = await (await this.#state()).row(this.#room, id);
     if (row === undefined) return false;
     const stored = parseFailure(row.value!);
-    const { partition } = this.#services.logs.of(this.#calls.handler.topic.name, stored.room);
+    const { partition } = this.#services.logs.of(this.#calls.topic, stored.room);
     const record = await recordOf(partition, stored);
     const attempt = { partition, number: 1, isPresent: true, overtakenUntil: Infinity };
     const failure = record && (await this.#calls.deliver(record, attempt, id));

@@ -1,5 +1,6 @@
 /** Deals with what renamed and dropped handlers have left in the state topic: hands it over, forgets it, or warns of it. */
 import type { Logger } from '@odradek/ports';
+import { storingTopicOf } from '../../app/tables.ts';
 import { deleteIn } from '../erasure/delete-room.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { FAILURES_ROOM, PROGRESS_ROOM } from '../log/handler-rows.ts';
@@ -23,13 +24,15 @@ export async function settleFormerHandlers(services: Services, logger: Logger): 
   let abandoned = 0;
   for (const [name, left] of await leftProgress(services)) {
     const heir = handlers.find(
-      ({ formerly, topic }) => formerly === name && left.some((it) => it.topic === topic.name),
+      ({ formerly, topic }) =>
+        formerly === name && left.some((it) => it.topic === storingTopicOf(topic).name),
     );
     // A handler that has moved to another topic keeps its failures.
     const hasMoved = handlers.some((handler) => handler.name === name);
     if (heir !== undefined) {
       for (const each of left)
-        if (each.topic === heir.topic.name) await handOver(services, each, heir.name);
+        if (each.topic === storingTopicOf(heir.topic).name)
+          await handOver(services, each, heir.name);
       await copyFailures(services, name, heir.name);
     }
     if (heir !== undefined || retiredHandlers.includes(name)) {
@@ -57,7 +60,8 @@ async function leftProgress(services: Services): Promise<ReadonlyMap<string, rea
   const byName = new Map<string, Left[]>();
   for (const { key } of await readRows(logs.state.partition, PROGRESS_ROOM)) {
     const [name = '', topic = '', number] = key!.split('/');
-    if (app.handlers?.some((it) => it.name === name && it.topic.name === topic)) continue;
+    if (app.handlers?.some((it) => it.name === name && storingTopicOf(it.topic).name === topic))
+      continue;
     const row = new ProgressRow(services, name, { topic, partition: Number(number) });
     const log = app.topics.has(topic) ? logs.partitionsOf(topic)[Number(number)] : undefined;
     byName.set(name, [...(byName.get(name) ?? []), { topic, row, partition: log?.partition }]);

@@ -7,6 +7,7 @@ import type {
   HandledWrite,
   HandlerContext,
 } from '../../app/rules.ts';
+import { keyInTable, splitName, tableOfKey } from '../../queries/tables.ts';
 import { RESERVED_HEADERS } from '../../records/keys.ts';
 import { isOutage } from '../failure-policy.ts';
 import { changeIn, eventDigestIn, ownerOf, rewriteIn } from '../log/change-marks.ts';
@@ -46,11 +47,14 @@ export interface Attempt {
 
 export class HandlerCalls {
   readonly handler: CheckedHandler;
+  /** The name of the topic, also for a handler of one of its tables. */
+  readonly topic: string;
   readonly outcomes: Tally<'Returned' | 'Error' | 'Timeout'> = new Tally([
     'Returned',
     'Error',
     'Timeout',
   ]);
+  readonly #table: string;
   readonly #logs: RoomLogs;
   readonly #room: HandlerContext['room'];
   readonly #changes: Changes;
@@ -63,6 +67,7 @@ export class HandlerCalls {
     changes: Changes,
   ) {
     this.handler = handler;
+    [this.topic, this.#table] = splitName(handler.topic.name);
     this.#logs = logs;
     this.#room = room;
     this.#changes = changes;
@@ -72,9 +77,9 @@ export class HandlerCalls {
     return this.handler.topic.version ?? 1;
   }
 
-  /** False for the servers' notes, and for a record without a room. */
+  /** False for the servers' notes, the rows of other tables, and a record without a room. */
   wants(partition: FollowedPartition, record: LogRecord): boolean {
-    if (record.room === '') return false;
+    if (record.room === '' || this.#isOfOtherTable(partition, record)) return false;
     // A row that an erasure has kept has only lost its author. That is no news for a handler that sends mail.
     if (isErasure(record) || rewriteIn(record)?.action === 'keep')
       return this.handler.onErased !== undefined && this.#isIndexed(partition, record);
@@ -89,7 +94,8 @@ export class HandlerCalls {
   ): Promise<Failure | undefined> {
     const { partition } = attempt;
     if (isErasure(record)) return this.#deliverErasure(id, record, attempt);
-    if (await isWithdrawn(partition, record)) return undefined;
+    if (this.#isOfOtherTable(partition, record) || (await isWithdrawn(partition, record)))
+      return undefined;
     if (!attempt.isPresent || !this.#isIndexed(partition, record))
       return this.#handle(id, record, record, attempt);
     let latest = await latestOf(partition, record);
@@ -114,6 +120,10 @@ export class HandlerCalls {
       isFinal: false,
       shown: record,
     };
+  }
+
+  #isOfOtherTable({ hasRows }: FollowedPartition, { key, mark }: LogRecord): boolean {
+    return hasRows && mark === undefined && tableOfKey(key) !== this.#table;
   }
 
   #isIndexed(partition: FollowedPartition, { room, offset }: LogRecord): boolean {
@@ -169,7 +179,7 @@ export class HandlerCalls {
       ...{ id, room, author, timestampMs },
       eventId: event?.id ?? id,
       owner: event ? event.author : author,
-      key: key || null,
+      key: (this.#table ? keyInTable(key!) : key) || null,
       offset: eventOffsetOf(shown),
       headers: shown.headers.filter((header) => !header.key.startsWith(RESERVED_HEADERS)),
     };

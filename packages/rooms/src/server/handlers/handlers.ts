@@ -62,9 +62,7 @@ export class Handlers {
     this.#abandoned = await settleFormerHandlers(this.#services, this.#logger);
     for (const { failures } of this.#parts) await failures.open();
     for (const parts of this.#parts)
-      for (const { partition } of parts.services.logs.partitionsOf(
-        parts.calls.handler.topic.name,
-      )) {
+      for (const { partition } of parts.services.logs.partitionsOf(parts.calls.topic)) {
         const handler = new PartitionHandler(parts, partition, this.#holder);
         await handler.open();
         if (this.#changes.isClosed) return;

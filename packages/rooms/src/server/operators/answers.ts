@@ -6,10 +6,11 @@ import {
   type RoomDescription,
   type RoomMember,
 } from '../../operator/questions.ts';
-import type { RoomStore } from '../../store/state/room-store.ts';
+import { splitName } from '../../queries/tables.ts';
 import type { RoomServer } from '../api.ts';
 import type { Services } from '../services.ts';
 import type { Pages } from '../connections/pages.ts';
+import { latestRows } from '../readers/latest-rows.ts';
 import { topicOf } from '../server-room.ts';
 import type { Fields } from './question-desk.ts';
 import { listOnline, listStored, summariesOf } from './summaries.ts';
@@ -44,6 +45,8 @@ export async function answer(
   switch (question['type']) {
     case 'list': {
       const topics = text('topic') === undefined ? await all() : [await topic()];
+      if (services.app.tables?.has(topics[0]!))
+        throw new RangeError(`${topics[0]} is a table: list the rooms of its topic`);
       const list = question['isOnline'] === true ? listOnline : listStored;
       return list(services, topics, text('after'), whole('count', 1, ROOMS_PER_ANSWER_MAX));
     }
@@ -103,17 +106,22 @@ async function describe(
 async function lastOffsets(
   { logs }: Services,
   room: string,
-  topic: string,
+  name: string,
   before: number,
   count: number,
 ): Promise<Exchanges['offsets']['answer']> {
+  const [topic, table] = splitName(name);
   const { partition } = logs.of(topic, room);
   await partition.sync();
   const { nextOffset } = partition;
   const range = { after: -1, before: Math.min(before, nextOffset) };
+  const rows: number[] = [];
+  if (partition.hasRows)
+    for await (const { offset } of latestRows(partition, room, table || undefined, range.before))
+      if (rows.unshift(offset) > count) break;
   return partition.ask(async (store) => {
     const found = await (partition.hasRows
-      ? lastRows(store, room, range.before, count + 1)
+      ? rows
       : store.events.offsets(room, range, count + 1, 'newest'));
     const offsets = found.slice(-count);
     const edits: (readonly [number, number])[] = [];
@@ -125,26 +133,9 @@ async function lastOffsets(
       partition: partition.client.partition,
       offsets,
       edits,
+      hasRows: partition.hasRows,
       hasOlder: found.length > count,
       nextOffset,
     };
   });
-}
-
-async function lastRows(
-  store: RoomStore,
-  room: string,
-  before: number,
-  count: number,
-): Promise<number[]> {
-  const offsets: number[] = [];
-  for (let isAll = false; !isAll && offsets.length < count;) {
-    const range = { after: -1, before: offsets.at(-1) ?? before };
-    const some = await store.step(() =>
-      store.rows.between(room, range, { count: count - offsets.length, isBackward: true }),
-    );
-    for (const { record } of some.rows) offsets.push(record.offset);
-    isAll = some.isAll;
-  }
-  return offsets.reverse();
 }

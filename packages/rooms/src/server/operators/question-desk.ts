@@ -2,6 +2,7 @@
 import type { Clock, Random } from '@odradek/ports';
 import { messageOf } from '@odradek/ports/errors';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
+import { tablesOf } from '../../app/tables.ts';
 import {
   ANSWER_KEY,
   QUESTION_KEY,
@@ -94,6 +95,13 @@ export class QuestionDesk {
         name,
         version,
         hasRows: keep === 'latest',
+        ...(this.#services.app.tables?.size && {
+          tables: tablesOf(this.#services.app, name).map((it) => ({
+            name: it.name,
+            version: it.version,
+            hasRows: true,
+          })),
+        }),
       })),
     };
   }

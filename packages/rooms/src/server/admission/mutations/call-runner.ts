@@ -1,9 +1,11 @@
 /** Decides about one call of a mutation, for a page or for the app's server code. Its lane may ask several times. */
 import { SchemaMismatch } from '@odradek/client';
 import type { User } from '../../../app/rules.ts';
+import { isEventTable, tableOfRecord, topicOrTable } from '../../../app/tables.ts';
+import { splitName } from '../../../queries/tables.ts';
 import type { Mutation, OutsideFunction } from '../../../mutations/api.ts';
 import { argumentsOf, type Call } from '../../../mutations/call.ts';
-import { runDraft, type DraftRefused } from '../../../mutations/draft.ts';
+import { failureOf, runDraft, type DraftRefused } from '../../../mutations/draft.ts';
 import { CallFailures, isOutage } from '../../failure-policy.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
 import { logIdOf } from '../../log/log-id.ts';
@@ -20,6 +22,7 @@ import {
   type Refused,
   type Write,
 } from '../../log/writes/write.ts';
+import { eventKeysOf } from '../event-keys.ts';
 import { ReadRows } from './read-rows.ts';
 import { storedResult } from './result.ts';
 import { rowsOfLostCall } from '../lost-writes.ts';
@@ -27,8 +30,11 @@ import { validateRows, type ChangedRow } from './validate-rows.ts';
 
 const UNREADABLE: Refused = { errorName: 'SchemaMismatch', reason: 'the arguments cannot be read' };
 
+const QUOTING_ROWS = ['SchemaMismatch', 'InvalidRecord', 'RecordTooLarge'];
+
 export interface Calling extends Pick<Write, 'writer' | 'sequence' | 'room' | 'author'> {
   readonly user: User;
+  /** Set if a page calls. */
   readonly allowance?: Allowance;
   /** Set if a restored cluster has lost the call. */
   readonly acceptedMs?: number | undefined;
@@ -52,6 +58,8 @@ export class CallRunner {
   readonly #services: Services;
   readonly #partition: FollowedPartition;
   readonly #call: Call;
+  /** Whether the latest run has made the key of an event. */
+  #hasAppended = false;
   #failures: CallFailures | undefined;
   #givenUpFor: Error | undefined;
 
@@ -61,6 +69,13 @@ export class CallRunner {
     this.#services = services;
     this.#partition = partition;
     this.#call = call;
+  }
+
+  /** Whether a change of this row voids the latest run. Another server's event does, because its key may be later. */
+  dependsOn(key: string, change?: Parameters<ReadRows['includes']>[1]): boolean {
+    const table =
+      this.#hasAppended && tableOfRecord(this.#services.app, this.mutation.topic.name, key);
+    return (table && isEventTable(table)) || (this.read?.includes(key, change) ?? false);
   }
 
   /** Rejects if the call has to wait. */
@@ -74,7 +89,19 @@ export class CallRunner {
     const { room, user, author, acceptedMs } = calling;
     const read = (this.read = new ReadRows(app, this.#partition, room));
     const params = app.rulesOf(room)?.params ?? {};
-    const context = { user, room, params, isServer: true, timestampMs: clock.wallTimeMs() };
+    this.#hasAppended = false;
+    const eventKeyOf = (number: number): string => {
+      this.#hasAppended = true;
+      return eventKeysOf(this.#partition, calling)(number);
+    };
+    const context = {
+      user,
+      room,
+      params,
+      isServer: true,
+      timestampMs: clock.wallTimeMs(),
+      eventKeyOf,
+    };
     const warn = (message: string, error: unknown): void =>
       warnings.warn(message, { mutation: mutation.name, room, error });
     const watch = {
@@ -84,7 +111,9 @@ export class CallRunner {
         warn('a mutation has used `tx` after its end, without effect', error),
     };
     const drafted = await this.#ask(calling, (args) =>
-      runDraft(mutation, args, context, read, watch),
+      runDraft(mutation, args, context, read, watch).then((it) =>
+        'reason' in it ? this.#withoutHidden(calling, it) : it,
+      ),
     );
     if ('reason' in drafted && isOutage(drafted.cause)) {
       warn('a mutation waits for an outage to end', drafted.cause);
@@ -93,6 +122,15 @@ export class CallRunner {
       });
     }
     if ('reason' in drafted) return this.#refusal(room, drafted);
+    for (const { name } of drafted.tables.values())
+      if (topicOrTable(app, name) === undefined)
+        return this.#refusal(
+          room,
+          failureOf(
+            mutation.name,
+            new RangeError(`the app has no table ${name}: add it to \`topics\``),
+          ),
+        );
     const stored = storedResult(drafted.result);
     if ('reason' in stored) return stored;
     const { changes } = drafted;
@@ -101,8 +139,8 @@ export class CallRunner {
       acceptedMs ? [...changes.keys()].filter((key) => !read.includes(key)) : [],
     );
     const origin = { services: this.#services, allowance: calling.allowance };
-    const changed = await validateRows(origin, mutation.topic, room, changes, read);
-    if ('reason' in changed) return changed;
+    const changed = await validateRows(origin, mutation.topic.name, room, drafted, read);
+    if ('reason' in changed) return this.#refusal(room, this.#withoutHidden(calling, changed));
     const refusal = await calling.admit?.(changed, stored.result, read);
     if (refusal !== undefined) return refusal;
     const all = changed.map((row) => ({ ...row, author }));
@@ -181,6 +219,20 @@ export class CallRunner {
       this.#services.warnings.warn('a mutation is slow, and will run again', details);
       throw new RuleFailed('a mutation has not answered', { cause });
     }
+  }
+
+  /** A mutation sees all rows, so what the server says of them is not for a page under a view. The log gets it. */
+  #withoutHidden({ room, allowance }: Calling, refusal: DraftRefused): DraftRefused {
+    const { errorName, reason, cause = new Error(reason) } = refusal;
+    const viewed = [...(this.#services.app.rulesOf(room)?.view?.keys() ?? [])];
+    const hasView = viewed.some((name) => splitName(name)[0] === this.mutation.topic.name);
+    return hasView && allowance !== undefined && QUOTING_ROWS.includes(errorName)
+      ? {
+          errorName,
+          reason: "the rows of the mutation do not fit: the server's log has the cause",
+          cause,
+        }
+      : refusal;
   }
 
   #refusal(room: string, { errorName, reason, cause }: DraftRefused): Refused {

@@ -1,8 +1,9 @@
 /** Takes the rows that a mutation has changed through the gate. */
 import { versionOf, withVersion } from '@odradek/client/versions';
 import { utf8Length } from '@odradek/protocol/core';
-import type { AnyTopic } from '../../../app/rules.ts';
+import { tableOf } from '../../../app/tables.ts';
 import type { Drafted } from '../../../mutations/draft.ts';
+import { tableOfKey } from '../../../queries/tables.ts';
 import type { GroupMember } from '../../log/writes/record-group.ts';
 import type { Refused } from '../../log/writes/write.ts';
 import { validate, type Origin } from '../gate.ts';
@@ -14,21 +15,24 @@ export interface ChangedRow extends Pick<GroupMember, 'value' | 'version'> {
   readonly key: string;
 }
 
-/** Fails as `validate` does. */
+/** For tables that the app has. Fails as `validate` does. */
 export async function validateRows(
   origin: Origin,
-  topic: AnyTopic,
+  topic: string,
   room: string,
-  changes: Drafted['changes'],
+  { changes, tables }: Drafted,
   read: ReadRows,
 ): Promise<ChangedRow[] | Refused> {
-  const { limits, topics } = origin.services.app;
-  const headers = withVersion([], topic.version ?? 1);
-  const isEncoded = topic.value === topics.get(topic.name)!.value;
+  const { app } = origin.services;
+  const { limits } = app;
   const rows: ChangedRow[] = [];
   let bytes = 0;
   for (const [key, value] of changes) {
-    const write = { topic: topic.name, room, key, value, headers, isEncoded };
+    const table = tableOfKey(key);
+    const { version = 1, value: codec } = tables.get(table)!;
+    const headers = withVersion([], version);
+    const isEncoded = codec === tableOf(app, topic, table)!.value;
+    const write = { topic, room, key, value, headers, isEncoded };
     let verdict =
       value === null ? { content: write } : await validate(WRITERS.mutation, origin, write);
     // The unknown fields that the row has had before may stay. Few rows have any, so it is read only now.

@@ -1,0 +1,77 @@
+/**
+ * Validates a user's write to a row of which a view shows that user only some fields. It is checked against the row as
+ * shown, so that no reason can quote the rest, and then gets the hidden fields back.
+ */
+import { lifted, withVersion, type Valued } from '@odradek/client/versions';
+import type { AnyTopic } from '../../app/rules.ts';
+import { fieldsOf, joinFields } from '../../records/patch.ts';
+import { liftedUpdate } from '../../records/updates.ts';
+import type { Refused } from '../log/writes/write.ts';
+import { parse } from './decode.ts';
+import { withNumbersOf } from './exact-numbers.ts';
+import {
+  tableOfWrite,
+  validateWellFormed,
+  type Candidate,
+  type Origin,
+  type Validated,
+} from './gate.ts';
+import { refused } from './validate-form.ts';
+import type { Sight } from './views.ts';
+import { WRITERS } from './writers.ts';
+
+/** Fails as `validate` does. */
+export async function validateKeepingHidden(
+  origin: Origin,
+  write: Candidate,
+  row: Valued,
+  { shown, hides }: Required<Sight>,
+): Promise<Validated | Refused> {
+  if (write.value === null)
+    return refused('NotAllowed', 'you may not delete a row of which you see only some fields');
+  const table = tableOfWrite(origin.services.app, write);
+  const visible = await validateWellFormed(WRITERS.user, origin, write, shown);
+  if ('reason' in visible) return visible;
+  const own = presentFields(table, visible.content);
+  if (own === undefined) return refused('InvalidRecord', 'the row must stay an object');
+  const named = namedFields(table, write).find(hides);
+  if (named !== undefined)
+    return refused(
+      'NotAllowed',
+      `you may not write the field ${JSON.stringify(named.slice(0, 200))}`,
+    );
+  const value = joinFields([
+    // A migration may have added a hidden field.
+    ...own.filter(([name]) => !hides(name)),
+    ...presentFields(table, row)!.filter(([name]) => hides(name)),
+  ]);
+  const headers = withVersion(write.headers, table.version ?? 1);
+  const whole = { topic: write.topic, room: write.room, key: write.key, value, headers };
+  const verdict = await validateWellFormed(WRITERS.user, origin, whole, row);
+  if ('content' in verdict) return verdict;
+  origin.services.warnings.warn('a write does not fit the fields that its author cannot see', {
+    topic: table.name,
+    room: write.room,
+    reason: verdict.reason,
+  });
+  return refused(verdict.errorName, 'the write does not fit the rest of the row');
+}
+
+/** Undefined if the value is no object. */
+function presentFields(table: AnyTopic, record: Valued): [string, string][] | undefined {
+  try {
+    return [...fieldsOf(withNumbersOf(record.value!, lifted(table, record).value!))];
+  } catch {
+    return undefined;
+  }
+}
+
+/** By their names in the server's version, unless a migration needs whole rows. */
+function namedFields(table: AnyTopic, { value, headers, removed = [] }: Candidate): string[] {
+  try {
+    const update = liftedUpdate(table, { value, headers, removed }, table.version ?? 1);
+    return [...fieldsOf(update.value!).keys(), ...update.removed];
+  } catch {
+    return [...Object.keys(Object(parse(value))), ...removed];
+  }
+}
