@@ -9,6 +9,9 @@ export const TOPICS = ['messages', 'tasks'] as const;
 export type TopicName = (typeof TOPICS)[number];
 export type Topics = Readonly<Record<TopicName, Topic<string, unknown, string, Value>>>;
 
+/** The task that was written last. */
+export const LATEST = { index: 'byWrite', order: 'desc', limit: 1 } as const;
+
 export const BACKEND_KEY = 'k'.repeat(40);
 export const RECORD_BYTES = 4096;
 const RECORDS_PER_SECOND = 20;
@@ -46,7 +49,7 @@ export function topicsOf(version: Version, schema: z.ZodType): Topics {
   const options = { value: schema, partitions: 1, ...(version === 2 && { version, migrate }) };
   return {
     messages: topic('messages', { keep: 'forever', ...options }),
-    tasks: topic('tasks', { keep: 'latest', ...options }),
+    tasks: topic('tasks', { keep: 'latest', indexes: { byWrite: ['write'] }, ...options }),
   } as Topics;
 }
 

@@ -1,11 +1,11 @@
 /** A real page that has all rooms open. */
 import type { Connection } from '@odradek/ports';
-import { pendingWrites } from '@odradek/rooms';
+import { count, pendingWrites, query } from '@odradek/rooms';
 import type { Mutation, Room, RoomMessage, Timeline } from '@odradek/rooms';
 import type { RoomFront } from '@odradek/rooms/client';
 import { FrameReader, frameHead, type FromPage, type FromServer } from '@odradek/rooms/wire';
 import { ClientPage, type RoomsWorld } from '@odradek/simulator/testing/rooms';
-import { mutationOf, readerTopics, type Call, type Topics } from './app.ts';
+import { LATEST, mutationOf, readerTopics, type Call, type Topics } from './app.ts';
 import { ROOMS } from './model.ts';
 import type { Value, Version } from './room.ts';
 
@@ -39,6 +39,8 @@ export class Browser {
       for (const store of [
         this.timeline(name),
         room.rows(tasks),
+        query(room, tasks, LATEST),
+        count(room, tasks),
         room.unread(messages),
         pendingWrites(room),
       ])

@@ -1,10 +1,25 @@
 /** The table of readers. Each must agree with the model in each room. */
 import type { Table } from '@odradek/rooms/store';
 import { isDeepStrictEqual } from 'node:util';
-import { defineApp, pendingWrites, preloadedRows, preloadedTimeline } from '@odradek/rooms';
+import {
+  count,
+  defineApp,
+  pendingWrites,
+  preloadedRows,
+  preloadedTimeline,
+  query,
+} from '@odradek/rooms';
 import { RoomOperator, checkDeploy } from '@odradek/rooms/operator';
 import { z } from 'zod';
-import { TOPICS, asWritten, inVersion, readerTopics, topicsOf, type TopicName } from './app.ts';
+import {
+  LATEST,
+  TOPICS,
+  asWritten,
+  inVersion,
+  readerTopics,
+  topicsOf,
+  type TopicName,
+} from './app.ts';
 import type { Browser } from './browser.ts';
 import { USERS } from './model.ts';
 import { eventsOf, firstValuesOf, isReadable, rowsOf, unreadOf } from './room.ts';
@@ -44,6 +59,22 @@ export const READERS: Readonly<Record<string, Reader>> = {
       yield compare(name, [...rows.values()], rowsOf(copy), version);
     }
   },
+  *query(reading) {
+    for (const { name, browser, copy, version, isOnline } of pagesOf(reading)) {
+      const [room, all] = [browser.room(reading.room), rowsOf(copy)];
+      const counted = count(room, browser.topics.tasks).getSnapshot().count;
+      yield { of: name, product: [`${counted}`], model: [`${all.length}`] };
+      // An index has the rows that its server can read, and an offline page had an unknown server.
+      const common = Math.min(version, isOnline ? reading.model.version : 1) as Version;
+      if (!all.every((it) => isReadable(it, common))) continue;
+      all.sort(
+        (one, other) => one.value.write - other.value.write || (one.name < other.name ? -1 : 1),
+      );
+      const { rows } = query(room, browser.topics.tasks, LATEST).getSnapshot();
+      yield compare(name, rows, all.slice(-1), version);
+    }
+  },
+
   *prediction({ model, site, room }) {
     for (const [name, { version }] of model.pages) {
       const copy = model.predicted(name, room);
@@ -105,8 +136,8 @@ export const READERS: Readonly<Record<string, Reader>> = {
   *unread(reading) {
     for (const { name, browser, copy, isOnline } of pagesOf(reading)) {
       if (!isOnline) continue;
-      const count = browser.room(reading.room).unread(browser.topics.messages).getSnapshot();
-      yield { of: name, product: [`${count}`], model: [`${unreadOf(copy, browser.page.user)}`] };
+      const unread = browser.room(reading.room).unread(browser.topics.messages).getSnapshot();
+      yield { of: name, product: [`${unread}`], model: [`${unreadOf(copy, browser.page.user)}`] };
     }
   },
   async *preload({ model, site, room }) {

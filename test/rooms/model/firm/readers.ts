@@ -18,36 +18,37 @@ export function expectPage(device: Device): number {
   const firm = structuredClone(device.copy);
   for (const { change } of outbox) apply(firm, change, person, true);
   const who = `${person.id}${isOnline ? '' : ' offline'}`;
-  expect(device.page.errors.map(String), who).toEqual([]);
+  expect(device.page.errors.map(String), `for ${who}`).toEqual([]);
   if (device.hasAll)
-    expect(new Map(pairsOf(room.rows(device.orders).getSnapshot().rows.values())), who).toEqual(
-      firm.orders,
-    );
+    expect(
+      new Map(pairsOf(room.rows(device.orders).getSnapshot().rows.values())),
+      `for ${who}`,
+    ).toEqual(firm.orders);
   // Other stored answers may be of any age.
   if (device.isEarlier || device.queries.some(({ isCurrent }) => !isCurrent)) return 0;
 
   const used = pairsOf(room.rows(parts).getSnapshot().rows.values());
-  expect(new Map(used.map(([key, value]) => [key, value.used])), who).toEqual(firm.used);
+  expect(new Map(used.map(([key, value]) => [key, value.used])), `for ${who}`).toEqual(firm.used);
   expect(
     device
       .lastEvents()
       .getSnapshot()
       .rows.map(({ value }) => value),
-    who,
+    `for ${who}`,
   ).toMatchObject(firm.audit.slice(-3).reverse());
-  expect(count(room, audit).getSnapshot().count, who).toBe(firm.audit.length);
+  expect(count(room, audit).getSnapshot().count, `for ${who}`).toBe(firm.audit.length);
   return device.queries.filter(({ question, limit, ...stores }) => {
     const subject = `${who}, ${JSON.stringify(question)} up to ${limit}`;
     const all = answerTo(question, firm.orders);
     const { rows, ...state } = stores.rows.getSnapshot();
     if (outbox.length === 0)
-      expect(state, subject).toMatchObject({
+      expect(state, `for ${subject}`).toMatchObject({
         isReady: true,
         isComplete: true,
         hasMore: all.length > limit,
       });
-    if (state.isComplete) expect(pairsOf(rows), subject).toEqual(all.slice(0, limit));
-    expect(stores.count.getSnapshot(), subject).toMatchObject({
+    if (state.isComplete) expect(pairsOf(rows), `for ${subject}`).toEqual(all.slice(0, limit));
+    expect(stores.count.getSnapshot(), `for ${subject}`).toMatchObject({
       count: all.length,
       isComplete: true,
     });
@@ -79,7 +80,7 @@ export async function expectServer(
       },
       preload: { rows: pairsOf(first.rows), hasMore: first.hasMore },
     },
-    subject,
+    `for ${subject}`,
   ).toEqual({
     code: { rows: all.slice(0, question.limit), count: all.length },
     mutation: { rows: all.slice(0, question.limit), count: all.length },

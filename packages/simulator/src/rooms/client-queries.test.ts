@@ -1,0 +1,200 @@
+/** Tests what a page makes of the rows that its queries have. test/rooms/model/firm compares the answers themselves. */
+import {
+  count,
+  defineApp,
+  keepOffline,
+  mutation,
+  preloadedQuery,
+  preloadedRows,
+  query,
+  table,
+  topic,
+} from '@odradek/rooms/strict';
+import { describe, expect, it } from 'vitest';
+import { ClientPage, watched } from '../testing/client-page.ts';
+import { numbers } from '../testing/test-app.ts';
+import { startBoard } from '../testing/test-board.ts';
+
+const name = 'team/1';
+const cards = topic<{ n: number }>('cards', { keep: 'latest', indexes: { byNumber: ['n'] } });
+const totals = table<{ n: number }>(cards, 'totals');
+const secrets = table<{ n: number }>(cards, 'secrets');
+const raise = mutation('raise', {
+  topic: cards,
+  args: 'json',
+  async run(tx, key) {
+    const { n = 0 } = (await tx.get(key as string)) ?? {};
+    await tx.set(key as string, { n: n + 100 });
+    return tx.params['id'];
+  },
+});
+const dropFirst = mutation('dropFirst', {
+  topic: cards,
+  async run(tx) {
+    const [key] = (await tx.query({ index: 'byNumber', limit: 1 })).keys();
+    await tx.delete(key!);
+    return key;
+  },
+});
+const total = mutation('total', { topic: totals, run: async (tx) => (await tx.get('all'))?.n });
+const guess = mutation('guess', { topic: secrets, run: async (tx) => !(await tx.get('a')) });
+const ownChanges = mutation('ownChanges', {
+  topic: cards,
+  async run(tx) {
+    await Promise.all([tx.delete('k0'), tx.update('k1', { n: 50 }), tx.set('new', { n: 2.5 })]);
+    const low = { index: 'byNumber', where: { n: { lt: 10 } } };
+    return [...(await tx.query({ ...low, limit: 3 })).keys(), await tx.count(low)];
+  },
+});
+const app = defineApp({
+  topics: { cards, totals, secrets },
+  authenticate: (_, { token }) => ({ id: token! }),
+  rooms: {
+    'team/:id': {
+      read: () => true,
+      write: { cards: () => true },
+      view: { secrets: () => false },
+      mutations: [raise, dropFirst, total, guess, ownChanges],
+    },
+  },
+});
+const FIRST = { index: 'byNumber', limit: 2 };
+
+const keysOf = ({ rows }: { rows: readonly { id: string }[] }): string =>
+  rows.map(({ id }) => id).join();
+
+async function start() {
+  const world = await startBoard(app);
+  const server = world.servers[0]!.server!.room(name);
+  await world.result(
+    Promise.all(numbers(20).map((_, n) => server.publish(cards, { key: `k${n}`, value: { n } }))),
+  );
+  await world.result(server.publish(totals, { key: 'all', value: { n: 20 } }));
+  const page = new ClientPage(world, 'ann');
+  const room = page.front().room(name);
+  await page.lead();
+  const ready = async <S extends { isReady: boolean }>(store: Parameters<typeof watched<S>>[0]) => {
+    const snapshot = watched(store);
+    await world.until(() => snapshot().isReady);
+    return snapshot;
+  };
+  const reloadOffline = async () => {
+    await world.wait(100);
+    room.leave();
+    page.crash();
+    page.setOffline(true);
+    await page.lead();
+    return page.front().room(name);
+  };
+  const predicted = (call: Promise<{ predicted(): unknown }>) =>
+    world.result(call.then((it) => it.predicted()));
+  return { world, server, page, room, ready, reloadOffline, predicted };
+}
+
+describe('a query', () => {
+  it('shows a write within its call, says what it lacks, and fills up again', async () => {
+    const { world, room, ready } = await start();
+    const first = await ready(query(room, cards, FIRST));
+    const far = await ready(query(room, cards, { key: 'k9' }));
+    const before = far();
+    expect(query(room, cards, { ...FIRST })).toBe(query(room, cards, FIRST));
+    void room.publish(cards, { key: 'k0', value: null });
+    expect([keysOf(first()), first().isComplete]).toEqual(['k1', false]);
+    await world.until(() => first().isComplete);
+    query(room, cards, FIRST).loadMore(1);
+    await world.until(() => first().isComplete);
+    expect([...new Set(first.all.map(keysOf))]).toEqual(['k0,k1', 'k1', 'k1,k2', 'k1,k2,k3']);
+    expect(far()).toBe(before);
+  });
+
+  it('answers offline from other stored answers', async () => {
+    const { room, ready, reloadOffline } = await start();
+    await ready(query(room, cards, { ...FIRST, limit: 5 }));
+    const again = await reloadOffline();
+    const within = { ...FIRST, where: { n: { gt: 1, lte: 3 } } };
+    const answers = [];
+    for (const options of [
+      within,
+      { ...FIRST, order: 'desc' as const },
+      { key: 'k1' },
+      { key: 'k9' },
+    ]) {
+      const answer = (await ready(query(again, cards, options)))();
+      answers.push([keysOf(answer), answer.isComplete]);
+    }
+    expect(answers).toEqual([
+      ['k2,k3', true],
+      ['k4,k3', false],
+      ['k1', false],
+      ['', false],
+    ]);
+    expect((await ready(count(again, cards, within)))()).toMatchObject({
+      count: 2,
+      isComplete: true,
+    });
+  });
+
+  it('does not bring back a row that a later answer lacks', async () => {
+    const { world, server, room, ready, reloadOffline } = await start();
+    (await ready(query(room, cards, { ...FIRST, limit: 5 }))).stop();
+    await world.wait(3000);
+    await world.result(server.publish(cards, { key: 'k0', value: null }));
+    await ready(query(room, cards, FIRST));
+    expect(keysOf((await ready(query(await reloadOffline(), cards)))())).toBe('k1,k2,k3,k4');
+  });
+
+  it('begins with a preloaded answer, and so does a table', async () => {
+    const { world, server, page, room } = await start();
+    const [user, options] = [{ id: 'ann' }, { ...FIRST, limit: 15 }];
+    const preloaded = await world.result(server.preload(cards, { user, query: options }));
+    const ofTable = await world.result(server.preload(totals, { user }));
+    await world.result(server.publish(cards, { key: 'k1', value: null }));
+    const first = watched(preloadedQuery(room, cards, preloaded, options));
+    expect(first()).toMatchObject({ isReady: true, hasMore: true, rows: { length: 15 } });
+    expect(preloadedRows(room, totals, ofTable).getSnapshot().rows.get('all')?.value.n).toBe(20);
+    await world.until(() => keysOf(first()).startsWith('k0,k2,'));
+    expect(first.all.every(({ rows }) => rows.length === 15)).toBe(true);
+    expect(page.receivedRecords).toBeLessThan(15);
+  });
+});
+
+describe('a prediction', () => {
+  it('tells a missing row from one that the device lacks, and has the room’s params', async () => {
+    const { page, room, ready, reloadOffline, predicted } = await start();
+    await ready(query(room, cards, { key: { in: ['k1', 'none'] } }));
+    await ready(keepOffline(room, totals));
+    await ready(room.rows(secrets));
+    const again = await reloadOffline();
+    expect(await predicted(again.mutate(raise, 'none'))).toEqual({ state: 'accepted', value: '1' });
+    expect(await predicted(again.mutate(total))).toEqual({ state: 'accepted', value: 20 });
+    expect(await predicted(again.mutate(raise, 'k9'))).toMatchObject({ state: 'unknown' });
+    expect(await predicted(again.mutate(guess))).toMatchObject({ state: 'unknown' });
+    expect(page.errors).toEqual([]);
+  });
+
+  it('can query as far as a window reaches', async () => {
+    const { world, page, room, ready, predicted } = await start();
+    const first = await ready(query(room, cards, FIRST));
+    page.setOffline(true);
+    const results = [];
+    for (const _ of numbers(3)) results.push(await predicted(room.mutate(dropFirst)));
+    expect(results).toMatchObject([{ value: 'k0' }, { value: 'k1' }, { state: 'unknown' }]);
+    page.setOffline(false);
+    await world.until(() => keysOf(first()) === 'k3,k4');
+  });
+});
+
+describe('a mutation', () => {
+  it('queries and counts with its own changes', async () => {
+    const { world, server } = await start();
+    expect(
+      await world.result(server.mutate(ownChanges, undefined, { user: { id: 'ann' } })),
+    ).toEqual(['k2', 'new', 'k3', 9]);
+  });
+
+  it('takes no key of another table', async () => {
+    const { world, room } = await start();
+    const call = await world.result(room.mutate(raise, '\u001fsecrets\u001fa'));
+    expect(await world.result(call.settled())).toMatchObject({ errorName: 'InvalidRecord' });
+  });
+});
