@@ -1,7 +1,7 @@
 /** A backend in another language writes into rooms and calls `recheck`, over HTTP. */
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { startBroker, type EmbeddedBroker } from '../../packages/node/src/entries/broker.ts';
-import { defineApp, topic } from '../../packages/rooms/src/entry.ts';
+import { defineApp, table, topic } from '../../packages/rooms/src/entry.ts';
 import { z } from 'zod';
 import { until } from '../support/until.ts';
 import { siteOf, teamApp, type Site } from './hosting/team-site.ts';
@@ -9,12 +9,14 @@ import { siteOf, teamApp, type Site } from './hosting/team-site.ts';
 const [KEY, NEXT_KEY] = ['k'.repeat(32), 'n'.repeat(40)];
 const notes = topic('notes', { keep: 'forever', partitions: 3, value: z.string() });
 const cards = topic('cards', { keep: 'latest', partitions: 3 });
+const labels = table(cards, 'labels');
+const moves = table(cards, 'moves', { events: true });
 const members = new Set(['ann']);
 let broker: EmbeddedBroker;
 let site: Site;
 beforeAll(async () => {
   const app = defineApp({
-    topics: [notes, cards],
+    topics: [notes, cards, labels, moves],
     authenticate: () => ({ id: 'ann' }),
     rooms: { 'team/:id': { read: ({ id }) => members.has(id) } },
     backendKeys: [KEY, NEXT_KEY],
@@ -60,6 +62,24 @@ it('writes, updates and deletes a row', async () => {
   expect((await broker.room('team/2').get(cards, 'c'))?.value).toEqual({ a: 1, b: 2 });
   await post('publish', { ...row, value: null });
   expect((await post('update', { ...row, fields: { b: 3 } }))[0]).toBe(409);
+});
+
+it('writes to the tables of a topic', async () => {
+  const room = broker.room('team/6');
+  const row = { room: room.name, topic: 'cards/labels', key: 'c' };
+  await post('publish', { ...row, value: { a: 1 } });
+  await post('update', { ...row, fields: { b: 2 } });
+  for (const value of [1, 2])
+    await post('publish', { room: room.name, topic: 'cards/moves', value });
+  expect((await post('publish', { room: room.name, topic: 'cards/moves', value: null }))[0]).toBe(
+    400,
+  );
+  expect(await room.read(labels)).toMatchObject([{ key: 'c', value: { a: 1, b: 2 } }]);
+  const events = await room.read(moves);
+  expect(events).toMatchObject([{ value: 1 }, { value: 2 }]);
+  await post('publish', { ...row, topic: 'cards/moves', key: events[0]!.key, value: null });
+  expect(await room.read(moves)).toMatchObject([{ value: 2 }]);
+  expect(await room.read(cards)).toEqual([]);
 });
 
 it('keeps the digits of long numbers, also in a body as Windows saves it', async () => {

@@ -23,7 +23,7 @@ import type {
 import { changeMark } from './log/change-marks.ts';
 import { eventsAt } from './log/current-events.ts';
 import type { Services } from './services.ts';
-import { admitMessage } from './admission/app-writes.ts';
+import { admitMessage, valueIn } from './admission/app-writes.ts';
 import { preload } from './readers/preload.ts';
 import { deleteRoom } from './erasure/delete-room.ts';
 import { eraseEvent } from './erasure/erase-event.ts';
@@ -95,7 +95,7 @@ export class TrustedRoom implements ServerRoom {
   ): Promise<{ readonly offset: number }> {
     const { logs, serverWriter, rechecks } = this.#services;
     const topic = topicOf(this.#services, to);
-    if (isEventTable(topic) && message.value != null)
+    if (isEventTable(topic) && valueIn(message.value) != null)
       return { offset: (await appendEvent(this.#placeOf(topic), message)).offset };
     const { name } = storingTopicOf(topic);
     const { author = null, idempotencyKey } = message;

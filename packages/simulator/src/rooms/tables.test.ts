@@ -8,6 +8,8 @@ import type { HandledWrite, LimitOptions } from '@odradek/rooms/strict';
 import { encodeContent } from '@odradek/rooms/wire';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
+import { backUp } from '../testing/backups.ts';
+import { ClientPage } from '../testing/client-page.ts';
 import { numbers } from '../testing/test-app.ts';
 import { startBoard } from '../testing/test-board.ts';
 import { WirePage } from '../testing/wire-page.ts';
@@ -177,6 +179,29 @@ describe('a table', () => {
     expect(await run(room.read(audit, { last: 2, before: events[5]!.offset }))).toEqual(
       events.slice(3, 5),
     );
+  });
+
+  it('gets back what a restore has lost, each event once', async () => {
+    const { world, run } = await start();
+    const restore = await backUp(world);
+    const page = new ClientPage(world, 'tom');
+    const room = page.front().room(ROOM);
+    await page.lead();
+    const writes = [room.mutate(pay, 5), room.publish(parts, { key: 'b', value: { stock: 1 } })];
+    for (const write of writes)
+      expect(await run(write.then((it) => it.settled()))).toMatchObject({ state: 'sent' });
+    await world.wait(10);
+    page.setOffline(true);
+    await restore();
+    const onServer = world.servers[0]!.server!.room(ROOM);
+    await run(onServer.mutate(note, 1));
+    page.setOffline(false);
+    await world.wait(5000);
+    expect(await run(onServer.read(audit))).toMatchObject([
+      { value: { n: 1 } },
+      { value: { n: 5 } },
+    ]);
+    expect(await run(onServer.read(parts))).toMatchObject([{ key: 'a' }, { key: 'b' }]);
   });
 
   it('counts in quotas', async () => {

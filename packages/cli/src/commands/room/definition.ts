@@ -52,7 +52,7 @@ export function addRoomCommands(program: Command, world: World, action: Action):
 
   add('tail <room>')
     .description("print a room's last events, and the rows that were changed last")
-    .option('-t, --topic <topic>', 'read only this topic')
+    .option('-t, --topic <topic>', 'read only this topic, or TOPIC/TABLE')
     .option('-n, --last <n>', 'number of records (default: 20)', positive)
     .option('-f, --follow', 'then print new records, until Ctrl-C')
     .action((name: string, options: TailOptions) =>

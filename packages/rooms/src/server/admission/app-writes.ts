@@ -13,7 +13,8 @@ import { validate, type Candidate } from './gate.ts';
 import { isJson, refused } from './validate-form.ts';
 import { WRITERS } from './writers.ts';
 
-const valueIn = (given: unknown): unknown => (given instanceof ParsedJson ? given.value : given);
+export const valueIn = (given: unknown): unknown =>
+  given instanceof ParsedJson ? given.value : given;
 
 const exact = (topic: AnyTopic, given: unknown, bytes: Uint8Array | null): Uint8Array | null =>
   bytes && given instanceof ParsedJson && isJson(topic)
