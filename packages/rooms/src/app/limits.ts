@@ -8,12 +8,14 @@ export interface Rates {
   readonly signalsPerSecond: number;
   /** All other messages, such as joins. Ten times as many may come at once. Then the server reads more slowly. */
   readonly requestsPerSecond: number;
+  /** The rows that queries read, also hidden ones. Ten times as many may come at once. Then long scans go more slowly. */
+  readonly scannedRowsPerSecond: number;
 }
 
 export interface Limits {
   readonly user: Rates & {
     readonly connections: number;
-    /** The memory for the user's rooms, subscriptions and presence. Waiting writes and reads each get a quarter more. */
+    /** The memory for the user's rooms, subscriptions, queries and presence. Waiting writes and reads each get a quarter more. */
     readonly memoryBytes: number;
     /** The bytes of the events and rows whose author the user is. No limit by default. */
     readonly storedBytes: number;
@@ -48,8 +50,15 @@ const DEFAULTS: Limits = {
     recordsPerSecond: 200,
     signalsPerSecond: 120,
     requestsPerSecond: 1000,
+    scannedRowsPerSecond: 50_000,
   },
-  connection: { rooms: 1000, recordsPerSecond: 100, signalsPerSecond: 60, requestsPerSecond: 300 },
+  connection: {
+    rooms: 1000,
+    recordsPerSecond: 100,
+    signalsPerSecond: 60,
+    requestsPerSecond: 300,
+    scannedRowsPerSecond: 25_000,
+  },
   recordBytes: 256 * 1024,
   signalBytes: 4096,
   roomStoredBytes: Infinity,

@@ -115,9 +115,9 @@ export type FromPage =
   | { type: 'cancel'; id: number }
   /**
    * Asks whether a stored copy of a room that is not joined may be kept. `after` is its latest record. Answered by
-   * `checked`, or by `failed` if the server cannot tell now.
+   * `checked`, or by `failed` if the server cannot tell now. `topic` and `views` are as in `follow`.
    */
-  | { type: 'check'; id: number; room: string; topic: string; after: Position }
+  | { type: 'check'; id: number; room: string; topic: string; after: Position; views?: boolean }
   /**
    * Asks whether the log still has what it has accepted from this writer, newest first. Answered by `verified`, or by
    * `failed`. The room need not be joined. Only for a server whose `welcome` has `verifies`.
@@ -281,6 +281,8 @@ export type FromServer =
    * `last` records were missed, or changes that the page cannot be sent. If the server `compares`, the page keeps its copy.
    */
   | { type: 'reset'; id: number; cause: 'deleted' | 'changed' | 'behind'; compares?: boolean }
+  /** A live query needs a long scan, and the page's others go on without it. The page keeps its records. `live` follows. */
+  | { type: 'behind'; id: number }
   | { type: 'done'; id: number; hasOlder: boolean }
   /**
    * The offsets of the read marker and of the room's last event, or -1, at the time `atMs`. A server that names this has

@@ -1,4 +1,5 @@
 /** Checks the shape of what a page has sent. Nothing else in the server trusts a page's types. */
+import { NAME_BYTES_MAX } from '../../queries/virtual-topic.ts';
 import { InvalidFrame } from '../../wire/frames.ts';
 import { BOUNDS_MAX, PAGE_RECORDS_MAX, VERIFIED_MAX, type FromPage } from '../../wire/messages.ts';
 
@@ -30,6 +31,8 @@ const anyText = text(Infinity);
 const position: Check = (value) =>
   isObject(value) && number(value.offset) && Number.isSafeInteger(value.timestampMs);
 const receipt: Check = (value) => Array.isArray(value) && value.length === 3 && value.every(number);
+const topicOrQuery: Check = (value) =>
+  text(NAME_BYTES_MAX)(value) && name((value as string).split('?', 1)[0]);
 const request = { id: number, room: name, topic: name };
 
 const FIELDS: {
@@ -49,6 +52,7 @@ const FIELDS: {
   leave: { room: name },
   follow: {
     ...request,
+    topic: topicOrQuery,
     after: optional(position),
     last: optional(integer(0, PAGE_RECORDS_MAX)),
     changes: optional(boolean),
@@ -67,7 +71,7 @@ const FIELDS: {
   count: { ...request, after: optional(position) },
   read: { id: number, offset: integer(-1, 1e15) },
   cancel: { id: number },
-  check: { ...request, after: position },
+  check: { ...request, topic: topicOrQuery, after: position, views: optional(boolean) },
   review: { ...request, from: number, after: optional(position) },
   verify: {
     ...request,

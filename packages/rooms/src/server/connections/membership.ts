@@ -80,12 +80,17 @@ export class Membership implements RoomAccess {
     this.state = 'checking';
     this.#version++;
     this.#asker?.forget();
+    this.doubtViews();
     const { account, changes } = this.page;
     if (isAsking) return changes.notify();
     account.heldBytes += COSTS.question;
     const release = (): void => void (account.heldBytes -= COSTS.question);
     // It rejects only when the connection closes.
     this.#ask().then(release, release);
+  }
+
+  doubtViews(): void {
+    for (const request of this.requests.values()) request.doubtView?.();
   }
 
   /** To be called before the room is used. */

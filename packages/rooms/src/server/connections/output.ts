@@ -65,6 +65,7 @@ export class Output {
   #last: Piece | undefined;
   #bytes = 0;
   #isMoreExpected = false;
+  #isTogether = false;
 
   constructor(connection: Connection, shared: Outputs) {
     this.#connection = connection;
@@ -107,6 +108,22 @@ export class Output {
     }
     this.#add(this.#recordsText(id, own, isPartial), bodyBytes, undefined);
     for (const { encoded } of records) this.#add(undefined, 0, encoded);
+    this.#flushIfFull();
+  }
+
+  complete(id: number, last: LogRecord | undefined, ownSequence: number | undefined): void {
+    const text = JSON.stringify({ type: 'records', id, ownSequence } satisfies FromServer);
+    this.#add(text, last?.encoded.length ?? 0, last?.encoded);
+    this.#flushIfFull();
+  }
+
+  together(send: () => void): void {
+    this.#isTogether = true;
+    try {
+      send();
+    } finally {
+      this.#isTogether = false;
+    }
     this.#flushIfFull();
   }
 
@@ -156,6 +173,6 @@ export class Output {
   }
 
   #flushIfFull(): void {
-    if (this.#bytes >= MESSAGE_BYTES_MAX) this.flush();
+    if (this.#bytes >= MESSAGE_BYTES_MAX && !this.#isTogether) this.flush();
   }
 }

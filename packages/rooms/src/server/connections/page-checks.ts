@@ -10,6 +10,9 @@ import { Asker, RuleLate } from '../users/asker.ts';
 import type { Membership } from './membership.ts';
 import type { Page } from './page.ts';
 import { failRequest } from '../readers/fail-request.ts';
+import { checkQuery } from '../readers/queries/check-query.ts';
+import { hasViews, queryIn, topicIn } from '../readers/queries/query-names.ts';
+import { ViewedReview } from '../readers/queries/viewed-review.ts';
 import { noSuchTopic } from '../admission/validate-form.ts';
 
 const CHECKS_MAX = 64;
@@ -39,9 +42,12 @@ export class PageChecks {
   /** Never rejects. */
   async serve(check: Check | Review, membership: Membership | undefined): Promise<void> {
     const { services, output, account, allowance } = this.#page;
-    const fail = (reason: string): void => failRequest(this.#page, check, 'Unavailable', reason);
+    const topic = check.type === 'check' ? topicIn(check.topic) : check.topic;
+    const request = { id: check.id, room: check.room, topic };
+    const fail = (reason: string): void => failRequest(this.#page, request, 'Unavailable', reason);
     const receipts = check.type === 'verify' ? check.receipts.length : 0;
-    const bytes = COSTS.request + RECEIPT_BYTES * receipts;
+    const bytes =
+      COSTS.request + RECEIPT_BYTES * receipts + 2 * (check.topic.length - topic.length);
     // A user's writes wait for this, so one check is served even if the account is full.
     if (this.#askers && (this.#askers.size >= CHECKS_MAX || account.whyFull(bytes) !== undefined))
       return fail('too many checks wait');
@@ -52,8 +58,8 @@ export class PageChecks {
     try {
       // The room's writes wait for the answer, so it is given for the topics of other versions, too.
       const { app, otherTopics } = services;
-      if (!app.topics.has(check.topic) && !(await otherTopics.followAll()).includes(check.topic))
-        return failRequest(this.#page, check, 'UnknownTopic', noSuchTopic(check.topic));
+      if (!app.topics.has(topic) && !(await otherTopics.followAll()).includes(topic))
+        return failRequest(this.#page, request, 'UnknownTopic', noSuchTopic(topic));
       const mayRead = await this.#mayRead(check.room, membership, asker);
       if (check.type !== 'review') output.send(await this.#answer(check, mayRead));
       else if (this.#isReviewing || output.isBlocked) fail('an earlier answer is on its way');
@@ -92,7 +98,10 @@ export class PageChecks {
     const { services, output, account, allowance } = this.#page;
     const { id, room, topic } = review;
     const { partition } = services.logs.of(topic, room);
-    const found = new TakenBack(partition, { ...review, writer: output.writer! });
+    const question = { ...review, writer: output.writer! };
+    const found = hasViews(services.app, room, topic)
+      ? new ViewedReview(this.#page, partition, question)
+      : new TakenBack(partition, question);
     // What has left a set may live on in a later member, which a restore can lose.
     if (mayRead && services.app.topics.has(topic) && !services.app.topics.get(topic)!.hasSets)
       await found.find();
@@ -128,12 +137,18 @@ export class PageChecks {
       return { type: 'verified', id, ...(await verify(services.logs, claim)) };
     }
     if (!mayRead) return { type: 'checked', id, verdict: 'denied' };
-    const { partition } = services.logs.of(topic, room);
+    const { partition } = services.logs.of(topicIn(topic), room);
     const { deletedAt, erasedAt, changedAt, digest } = await partition.ask(({ rooms }) =>
       rooms.get(room),
     );
     const isOutdated = Math.max(deletedAt, erasedAt) > check.after.offset;
     const verdict = isOutdated ? 'deleted' : 'valid';
+    const query = queryIn(services, check);
+    if (query)
+      return isOutdated ? { type: 'checked', id, verdict } : checkQuery(this.#page, check, query);
+    // The version that has the topic may have a view of it.
+    if (partition.hasRows && !services.app.topics.has(topic))
+      return { type: 'checked', id, verdict };
     return {
       type: 'checked',
       id,

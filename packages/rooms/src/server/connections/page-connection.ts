@@ -278,7 +278,10 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
     const bytes = messageBytes + (message.type === 'write' ? 0 : body.length);
     const count = Number(isRequest) + Math.floor(bytes / BYTES_PER_REQUEST);
     if (count > 0) this.allowance.take('requestsPerSecond', count);
-    if (message.type === 'token') return this.#login!.check(message.token);
+    if (message.type === 'token') {
+      this.#login!.check(message.token);
+      return this.#rooms.doubtUser();
+    }
     if (message.type === 'ping') return this.output.send({ type: 'pong' });
     if (message.type === 'pong') return;
     const wasShown = this.#rooms.presence?.isShown;

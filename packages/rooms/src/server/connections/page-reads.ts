@@ -12,45 +12,54 @@ import { UnreadCount } from '../readers/unread-count.ts';
 import { failUnknown } from './refusing.ts';
 import { failRequest } from '../readers/fail-request.ts';
 import type { SavedRequest } from '../readers/saved-request.ts';
+import { HiddenNotice } from '../readers/queries/hidden-notice.ts';
+import { LiveQuery } from '../readers/queries/live-query.ts';
+import { queryIn, topicIn } from '../readers/queries/query-names.ts';
 
 const REQUESTS_PER_ROOM_MAX = 128;
+/** A list may have a query for each of its lines. */
+const QUERIES_PER_ROOM_MAX = 1000;
 
 export class PageReads implements ReadOwner {
   readonly #page: Page;
   readonly #requests = new SmallMap<number, Request>();
+  #hiddenNotice: HiddenNotice | undefined;
 
   constructor(page: Page) {
     this.#page = page;
+  }
+
+  get hiddenNotice(): HiddenNotice {
+    return (this.#hiddenNotice ??= new HiddenNotice(this.#page));
+  }
+
+  get isBusy(): boolean {
+    return this.#hiddenNotice?.isDue ?? false;
   }
 
   begin(
     message: MessageOf<FromPage, 'follow' | 'older' | 'count'>,
     membership: Membership | undefined,
   ): void {
-    const { id, room, topic } = message;
-    const { app, logs } = this.#page.services;
+    const { id, room } = message;
+    const { services, account } = this.#page;
+    const topic = message.type === 'follow' ? topicIn(message.topic) : message.topic;
+    const fail = failRequest.bind(null, this.#page, { id, room, topic });
     this.cancel(id);
-    if (!membership?.acceptsRequests)
-      return failRequest(this.#page, message, 'NotJoined', 'the room is not joined');
-    if (!app.topics.has(topic)) return void failUnknown(this.#page, message);
-    if (membership.requests.size >= REQUESTS_PER_ROOM_MAX)
-      return failRequest(
-        this.#page,
-        message,
-        'TooManyRequests',
-        `a page may have ${REQUESTS_PER_ROOM_MAX} requests in a room`,
-      );
-    const problem = this.#page.account.whyFull(COSTS.request);
-    if (problem !== undefined) return failRequest(this.#page, message, 'TooManyRequests', problem);
-    const { partition } = logs.of(topic, room);
+    if (!membership?.acceptsRequests) return fail('NotJoined', 'the room is not joined');
+    if (!services.app.topics.has(topic)) return void failUnknown(this.#page, { id, room, topic });
+    const { partition } = services.logs.of(topic, room);
+    const query = message.type === 'follow' ? queryIn(services, message) : undefined;
+    if (query && 'reason' in query) return fail(query.errorName, query.reason);
+    const problem =
+      whyTooMany(membership, query !== undefined) ??
+      account.whyFull(COSTS.request + (query?.bytes ?? 0));
+    if (problem !== undefined) return fail('TooManyRequests', problem);
     if (partition.hasRows && message.type !== 'follow')
-      return failRequest(
-        this.#page,
-        message,
-        'InvalidRequest',
-        `${topic} has rows, so it has no older or unread events`,
-      );
+      return fail('InvalidRequest', `${topic} has rows, so it has no older or unread events`);
     this.#add(id, membership, partition, (parts) => {
+      if (message.type === 'follow' && query)
+        return new LiveQuery(parts, query, message, this.hiddenNotice);
       if (message.type === 'follow') return new Subscription(parts, message.after, message);
       if (message.type === 'older') return new OlderEvents(parts, message.before, message.count);
       return new UnreadCount(parts, undefined, message.after);
@@ -59,14 +68,22 @@ export class PageReads implements ReadOwner {
 
   /** Throws if the log has changed since the request was saved. */
   resume(saved: SavedRequest, membership: Membership): void {
-    const { partition } = this.#page.services.logs.of(saved.topic, membership.room);
+    const { services } = this.#page;
+    const { partition } = services.logs.of(saved.topic, membership.room);
     if (partition.nextOffset !== saved.nextOffset)
       throw new Error(`${saved.topic} has changed while the page was suspended`);
-    this.#add(saved.id, membership, partition, (parts) =>
-      saved.type === 'follow'
-        ? new Subscription(parts, 'live', saved)
-        : new UnreadCount(parts, saved.unread),
-    );
+    this.#add(saved.id, membership, partition, (parts) => {
+      if (saved.type === 'follow') return new Subscription(parts, 'live', saved);
+      if (saved.type === 'count') return new UnreadCount(parts, saved.unread);
+      const query = queryIn(services, { room: membership.room, topic: saved.name });
+      if (!query || 'reason' in query) throw new Error(`a query of ${saved.topic} cannot go on`);
+      return new LiveQuery(
+        parts,
+        query,
+        { ...saved.wishes, saved: saved.answer },
+        this.hiddenNotice,
+      );
+    });
   }
 
   cancel(id: number): void {
@@ -79,8 +96,7 @@ export class PageReads implements ReadOwner {
   }
 
   takeDigests(id: number, digests: readonly number[]): void {
-    const request = this.#requests.get(id);
-    if (request instanceof Subscription) request.takeDigests(digests);
+    this.#requests.get(id)?.takeDigests?.(digests);
   }
 
   onEnd(request: Request, { id, membership }: ReadParts): void {
@@ -101,4 +117,12 @@ export class PageReads implements ReadOwner {
     this.#requests.set(id, request);
     membership.requests.set(id, request);
   }
+}
+
+function whyTooMany({ requests }: Membership, isQuery: boolean): string | undefined {
+  const most = isQuery ? QUERIES_PER_ROOM_MAX : REQUESTS_PER_ROOM_MAX;
+  const isAlike = (request: Request): boolean => request instanceof LiveQuery === isQuery;
+  return requests.size >= most && requests.values().filter(isAlike).length >= most
+    ? `a page may have ${most} ${isQuery ? 'queries' : 'requests'} in a room`
+    : undefined;
 }

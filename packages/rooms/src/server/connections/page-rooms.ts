@@ -92,6 +92,13 @@ export class PageRooms implements MembershipOwner {
     if (room === undefined) for (const membership of this.#memberships.values()) membership.check();
     else this.#memberships.get(room)?.check();
     this.#writes?.decideAgain(room);
+    this.#doubtCopies(room);
+  }
+
+  /** `authenticate` is asked about a new token. */
+  doubtUser(): void {
+    for (const membership of this.#memberships.values()) membership.doubtViews();
+    this.#doubtCopies(undefined);
   }
 
   /** The rooms that were joined last. */
@@ -103,7 +110,7 @@ export class PageRooms implements MembershipOwner {
 
   /** Undefined while any part has work to do. */
   save(): SavedRoom[] | undefined {
-    const parts = [this.#checks, this.#presence, this.#watches];
+    const parts = [this.#reads, this.#checks, this.#presence, this.#watches];
     if (this.#writes?.isEmpty === false || parts.some((part) => part?.isBusy)) return undefined;
     const rooms: SavedRoom[] = [];
     for (const membership of this.#memberships.values()) {
@@ -149,6 +156,14 @@ export class PageRooms implements MembershipOwner {
   onDecided(membership: Membership): void {
     this.#watches?.update(membership);
     this.#presence?.update(membership);
+  }
+
+  #doubtCopies(room: string | undefined): void {
+    const { app } = this.#page.services;
+    const hasViews =
+      Object.values(app.viewed ?? {}).some((names) => names.length > 0) &&
+      (room === undefined || app.rulesOf(room)?.view?.size);
+    if (hasViews) this.#reads.hiddenNotice.request();
   }
 
   #usedPresence(): PagePresence {

@@ -7,7 +7,7 @@ import type { FollowedPartition } from './followed-partition.ts';
 import type { LogRecord } from './log-record.ts';
 
 /** One answer covers so many changes, and ends early after so many records or bytes. */
-const CHANGES_MAX = 100;
+export const CHANGES_MAX = 100;
 const RECORDS_MAX = 2_000;
 const EDITED_BYTES_MAX = 256 * 1024;
 const READ_RECORDS = 100;
@@ -39,13 +39,14 @@ export class TakenBack {
     this.#question = question;
   }
 
-  async find(): Promise<void> {
+  /** The changes up to the offset `passed` are known to have been looked at. */
+  async find(passed = -1): Promise<void> {
     const partition = this.#partition;
     const { room, from, after } = this.#question;
     await partition.sync();
     // After a restore, other changes can have the offsets that the page has passed.
     if (after && (await this.#isInLog(after))) this.position = after;
-    const range = { after: Math.max(from, this.position?.offset ?? -1), before: Infinity };
+    const range = { after: Math.max(from, this.position?.offset ?? passed), before: Infinity };
     if (partition.hasRows) {
       const options = { count: CHANGES_MAX, ofTombstones: true };
       const { rows, isAll } = await partition.ask((it) => it.rows.between(room, range, options));

@@ -17,6 +17,8 @@ export interface Range {
 }
 
 export interface Sides {
+  /** Whether one question names each row. That takes more bytes, and saves the further round trips. */
+  readonly asksOnce?: boolean;
   /** Visits the server's rows in their order. Rows may leave a range meanwhile, but none enters it. */
   scan(range: Range, visit: (row: Position) => void): Promise<void>;
   /** The digests of the copy's rows in front of each bound. Undefined if it does not answer. */
@@ -61,11 +63,12 @@ async function split(range: Range, count: number, sides: Sides): Promise<Part[]>
     if (to > from) parts.push({ from, to, rows, digest });
     [from, rows, digest] = [to, 0, EMPTY_DIGEST];
   };
+  const isSingly = range.rows === 1 || sides.asksOnce;
   await sides.scan(range, ({ offset, timestampMs }) => {
-    if (range.rows === 1 || rows >= range.rows / count) cut(offset);
+    if (isSingly || rows >= range.rows / count) cut(offset);
     rows++;
     digest = toggleRow(digest, offset, timestampMs);
-    if (range.rows === 1) cut(offset + 1);
+    if (isSingly) cut(offset + 1);
   });
   cut(range.to);
   return parts;

@@ -17,6 +17,9 @@ export interface Request {
   save(): SavedRequest | undefined;
   /** Only a subscription has it. */
   describe?(): JoinedRoom['subscriptions'][number];
+  takeDigests?(digests: readonly number[]): void;
+  /** The user or the rules may have changed. */
+  doubtView?(): void;
 }
 
 export interface RecordOutput {
@@ -26,6 +29,10 @@ export interface RecordOutput {
   send(message: FromServer): void;
   sendRecord(id: number, record: LogRecord, isPartial?: true): void;
   sendRecords(id: number, records: readonly LogRecord[], isPartial?: true): void;
+  /** Lets the partial records take effect. */
+  complete(id: number, last: LogRecord | undefined, ownSequence: number | undefined): void;
+  /** What `send` sends is in one message. */
+  together(send: () => void): void;
 }
 
 /** `user` is the latest result of `authenticate`, and waits while that is asked again. */

@@ -1,4 +1,5 @@
 /** The base of the requests that read a topic in a room: waiting for the right, the page and the log, and ending. */
+import { tableOfKey } from '../../queries/tables.ts';
 import { readCurrent } from '../log/current-events.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
@@ -32,6 +33,8 @@ class Outdated extends Error {}
 
 /** One attempt at a request's work. Each function rejects if the request has ended or begun anew meanwhile. */
 export interface Attempt {
+  /** Throws if that is so. */
+  check(): void;
   /** Runs `work` when the page may get its result, and again after each failure. */
   step<T>(work: () => Promise<T>): Promise<T>;
   /** As `step`, for work that finds offsets to send. It waits while the user's slow pages hold too many. */
@@ -146,7 +149,9 @@ export abstract class RoomRead implements Request {
       for (let isLost = false; !isLost && !snapshot.isDone;)
         isLost = await step(async () => {
           const read = await snapshot.read();
-          if (read && (await trySend(read.records, isPartial))) snapshot.after = read.reached;
+          // The first row of an unknown table may have come since the `follow`. Then the digest makes the page ask again.
+          const rows = read?.records.filter(({ key }) => !tableOfKey(key)) ?? [];
+          if (read && (await trySend(rows, isPartial))) snapshot.after = read.reached;
           return read === undefined;
         });
     };
@@ -163,15 +168,24 @@ export abstract class RoomRead implements Request {
         account.addOffsets(-offsets.length);
       }
     };
-    work({ step, lookUp: (run) => step(run, true), until, whenAllowed, sendAll, sendRows }).catch(
-      (error: unknown) => {
-        if (isOutdated()) return;
-        services.warnings.warn('a request of a page has failed', { error });
-        const request = { id, room: membership.room, topic: partition.client.topic };
-        failRequest(page, request, 'Unavailable', 'the server cannot read the room now');
-        this.end();
-      },
-    );
+    const lookUp: Attempt['lookUp'] = (run) => step(run, true);
+    work({ check, step, lookUp, until, whenAllowed, sendAll, sendRows }).catch((error: unknown) => {
+      if (!isOutdated()) this.giveUp(error);
+    });
+  }
+
+  /** The page will ask again. */
+  giveUp(error: unknown): void {
+    const { warnings } = this.parts.membership.page.services;
+    warnings.warn('a request of a page has failed', { error });
+    this.fail('Unavailable', 'the server cannot read the room now');
+  }
+
+  protected fail(errorName: 'Unavailable' | 'TooManyRequests', reason: string): void {
+    const { id, membership, partition } = this.parts;
+    const request = { id, room: membership.room, topic: partition.client.topic };
+    failRequest(membership.page, request, errorName, reason);
+    this.end();
   }
 
   #outdate(): void {

@@ -2,35 +2,33 @@
  * Repairs a page's copy of rows when no tombstone or position tells what it lacks. It covers the offsets that the log has
  * at its beginning, and needs no snapshot: whatever changes these rows meanwhile has a later offset, and is sent afterwards.
  */
-import { BOUNDS_MAX } from '../../wire/messages.ts';
-import { LogRecord, NO_HEADERS } from '../log/log-record.ts';
+import { LogRecord } from '../log/log-record.ts';
 import type { Step } from '../log/room-rows.ts';
-import { RANGES_MAX, differingRanges, type Range, type Sides } from './differing-ranges.ts';
+import { CopyComparison } from './copy-comparison.ts';
+import type { Range } from './differing-ranges.ts';
+import { blankRecord } from './queries/made-records.ts';
 import type { Attempt, ReadParts, RowSource } from './room-read.ts';
 
 /** Reading so many rows is one slice of work, and costs the user one request. */
 const ROWS_PER_STEP = 500;
 /** What a query of the store costs by itself, in rows. */
 const QUERY_ROWS = 10;
-/** In the heap, with its bounds, its digests and the range that it is part of. */
-const RANGE_BYTES = 200;
-const ANSWER_MS_MAX = 30_000;
 
-export class RowComparison implements Sides {
+export class RowComparison {
   readonly #parts: ReadParts;
   readonly #attempt: Attempt;
-  #onDigests: ((digests: readonly number[]) => void) | undefined;
+  readonly #copy: CopyComparison;
   #unpaidRows = 0;
 
   constructor(parts: ReadParts, attempt: Attempt) {
     this.#parts = parts;
     this.#attempt = attempt;
+    this.#copy = new CopyComparison(parts, attempt);
   }
 
   /** Sends the repair as partial records. Resolves with the last offset that it covers, or undefined if the page needs all rows. */
   async run(): Promise<number | undefined> {
     const { membership, partition } = this.#parts;
-    const { account } = membership.page;
     const all = await this.#attempt.step(() =>
       partition.ask(({ rooms }) => ({
         from: 0,
@@ -38,25 +36,20 @@ export class RowComparison implements Sides {
         rows: rooms.get(membership.room).rows,
       })),
     );
-    const bytes = RANGE_BYTES * Math.min(RANGES_MAX, 2 * all.rows + 1);
-    // As much again stays free for the user's other requests.
-    if (all.rows === 0 || account.whyFull(2 * bytes) !== undefined) return undefined;
-    account.heldBytes += bytes;
-    try {
-      const ranges = await differingRanges(all, this);
-      if (ranges === undefined) return undefined;
-      await this.#replace(ranges, all.to);
-      return all.to - 1;
-    } finally {
-      account.heldBytes -= bytes;
-    }
+    if (all.rows === 0) return undefined;
+    const isRepaired = await this.#copy.run({
+      all,
+      scan: (range, visit) => this.#scan(range, visit),
+      replace: (ranges) => this.#replace(ranges, all.to),
+    });
+    return isRepaired ? all.to - 1 : undefined;
   }
 
   takeDigests(digests: readonly number[]): void {
-    this.#onDigests?.(digests);
+    this.#copy.takeDigests(digests);
   }
 
-  async scan({ from, to }: Range, visit: (row: LogRecord) => void): Promise<void> {
+  async #scan({ from, to }: Range, visit: (row: LogRecord) => void): Promise<void> {
     for (let after = from - 1; after + 1 < to;) {
       await this.#pay();
       const { records, reached } = await this.#attempt.step(() => this.#read(after, to));
@@ -65,29 +58,9 @@ export class RowComparison implements Sides {
     }
   }
 
-  async ask(all: readonly number[]): Promise<number[] | undefined> {
-    const digests: number[] = [];
-    while (digests.length < all.length) {
-      const bounds = all.slice(digests.length, digests.length + BOUNDS_MAX);
-      let answer: readonly number[] | undefined;
-      this.#onDigests = (given) => {
-        answer = given.length === bounds.length ? given : [];
-        this.#parts.membership.page.changes.notify();
-      };
-      await this.#send('compare', bounds);
-      await this.#attempt.until(() => answer !== undefined, ANSWER_MS_MAX);
-      this.#onDigests = undefined;
-      if (!answer?.length) return undefined;
-      digests.push(...answer);
-    }
-    return digests;
-  }
-
   async #replace(ranges: readonly Range[], end: number): Promise<void> {
     const { id, membership, partition } = this.#parts;
-    const bounds = [...ranges.flatMap(({ from, to }) => [from, to]), end, Number.MAX_SAFE_INTEGER];
-    while (bounds.length > 0) await this.#send('drop', bounds.splice(0, BOUNDS_MAX));
-    for (const { from, to } of ranges.filter(({ rows }) => rows > 0)) {
+    for (const { from, to } of ranges) {
       const source: RowSource = {
         after: from - 1,
         get isDone() {
@@ -97,15 +70,8 @@ export class RowComparison implements Sides {
       };
       await this.#attempt.sendRows(source, true);
     }
-    const position = { offset: end - 1, timestampMs: Math.floor(partition.latestMs) };
-    const blank = new LogRecord({ ...position, key: null, value: null, headers: NO_HEADERS });
+    const blank = blankRecord({ offset: end - 1, timestampMs: Math.floor(partition.latestMs) });
     await this.#attempt.whenAllowed(() => membership.page.output.sendRecord(id, blank, true));
-  }
-
-  async #send(type: 'compare' | 'drop', bounds: readonly number[]): Promise<void> {
-    const { id, membership } = this.#parts;
-    await this.#attempt.until(() => membership.maySend);
-    await this.#attempt.whenAllowed(() => membership.page.output.send({ type, id, bounds }));
   }
 
   async #read(after: number, before: number): Promise<Step> {

@@ -11,8 +11,32 @@ export type SavedRequest = {
       readonly last: number | undefined;
       readonly changes?: boolean | undefined;
     }
+  | {
+      readonly type: 'query';
+      /** The `topic` of the `follow`. */
+      readonly name: string;
+      readonly wishes: QueryWishes;
+      readonly answer: SavedAnswer;
+    }
   | { readonly type: 'count'; readonly unread: Unread }
 );
+
+/** As in the page's `follow`. */
+export interface QueryWishes {
+  readonly changes?: boolean | undefined;
+  readonly differs?: boolean | undefined;
+  readonly views?: boolean | undefined;
+}
+
+/** It is small for an answer of any size. Each kind of answer has some of the fields. */
+export interface SavedAnswer {
+  readonly count?: number;
+  readonly digest?: number;
+  readonly plainDigest?: number;
+  /** The summary that the page has: its count, or a hash. */
+  readonly told?: number | undefined;
+  readonly edge?: string | undefined;
+}
 
 export interface Unread {
   readonly count: number;

@@ -4,6 +4,7 @@
  */
 
 import type { JoinedRoom } from '../../operator/user-report.ts';
+import { tableOfKey } from '../../queries/tables.ts';
 import type { Position } from '../../records/room-record.ts';
 import { PAGE_RECORDS_MAX, type FromServer, type MessageOf } from '../../wire/messages.ts';
 import { assert } from '../invariants.ts';
@@ -12,7 +13,6 @@ import type { LogRecord } from '../log/log-record.ts';
 import { ROUND_SILENCE_MS_MAX } from '../log/open-rounds.ts';
 import type { RoomListener } from '../log/record-router.ts';
 import { RowSnapshot } from '../log/room-rows.ts';
-import { failRequest } from './fail-request.ts';
 import type { SavedRequest } from './saved-request.ts';
 import { RoomRead, type Attempt, type ReadParts } from './room-read.ts';
 import { RowComparison } from './row-comparison.ts';
@@ -95,7 +95,8 @@ export class Subscription extends RoomRead implements RoomListener {
   }
 
   onRecord(record: LogRecord): void {
-    const { id, membership } = this.parts;
+    const { id, membership, partition } = this.parts;
+    if (partition.hasRows && tableOfKey(record.key)) return this.#onCall(record);
     const show = this.#isLive && membership.maySend ? this.showing : undefined;
     if (show instanceof Promise) {
       // Catching up waits for the user again.
@@ -125,13 +126,10 @@ export class Subscription extends RoomRead implements RoomListener {
     if (!this.#mustReload(mark.mark === 'erased')) return;
     if (this.#isTimeline || mark.mark === 'erased') return this.#reset('behind');
     // This may be a loop, which a reset would make repeat its events. A page that asks again shows what it is.
-    const { id, membership, partition } = this.parts;
-    const request = { id, room: membership.room, topic: partition.client.topic };
-    failRequest(membership.page, request, 'Unavailable', 'an event has changed: ask again');
-    this.end();
+    this.fail('Unavailable', 'an event has changed: ask again');
   }
 
-  /** A call that has changed nothing has no record that would end its prediction. */
+  /** A call that has changed nothing, or only a table that the app lacks, has no record that would end its prediction. */
   #onCall({ writer, sequence, group }: LogRecord): void {
     if (writer === this.parts.membership.page.output.writer) {
       if (this.#isLive) [this.#isPartial, this.#ownSequence] = [true, sequence];

@@ -14,6 +14,10 @@ export const COSTS = {
   room: 1536,
   question: 4096,
   request: 4096,
+  /** On top of `request`. */
+  query: 4096,
+  range: 256,
+  windowRow: 192,
   watch: 4096,
   write: 5120,
   text: 1024,

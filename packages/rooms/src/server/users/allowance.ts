@@ -14,6 +14,7 @@ const BURST_SECONDS: Readonly<Record<RateName, number>> = {
   recordsPerSecond: 10,
   signalsPerSecond: 2,
   requestsPerSecond: 10,
+  scannedRowsPerSecond: 10,
   work: 10,
 };
 

@@ -22,3 +22,7 @@ export function summaryRecord({ count, last }: Summary): LogRecord {
   const blank = blankRecord({ offset: -1, timestampMs: hashOfText(text) });
   return Object.assign(blank, { key: SUMMARY_KEY, value: utf8Encode(text) });
 }
+
+/** For a row that has left an answer. It tells neither why, nor through whom. */
+export const tombstoneOf = (key: string, position: Position): LogRecord =>
+  Object.assign(blankRecord(position), { key });

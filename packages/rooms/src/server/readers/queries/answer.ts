@@ -1,0 +1,90 @@
+/**
+ * An answer keeps what one query selects for one user, and knows what the page lacks of it. It reads the store in steps, and
+ * applies each change to the part that it has read. So it needs no snapshot, and ends also under steady writes.
+ */
+import type { AnyTopic } from '../../../app/rules.ts';
+import { indexKeyOf, jsonOf } from '../../../queries/index-key.ts';
+import type { IndexRange, Selection } from '../../../queries/selection.ts';
+import { keyInTable } from '../../../queries/tables.ts';
+import type { Summary } from '../../../queries/virtual-topic.ts';
+import type { RoomStore } from '../../../store/state/room-store.ts';
+import type { View } from '../../admission/views.ts';
+import type { FollowedPartition } from '../../log/followed-partition.ts';
+import type { LogRecord } from '../../log/log-record.ts';
+import type { ComparedRows } from '../copy-comparison.ts';
+import type { QueryWishes, SavedAnswer } from '../saved-request.ts';
+
+/** A change of a row, for one index. */
+export interface RowChange {
+  readonly key: string;
+  readonly before: LogRecord | undefined;
+  /** It may be a tombstone. Undefined if retention has taken the row. */
+  readonly after: LogRecord | undefined;
+  /** The index keys of the two. */
+  readonly from: string | undefined;
+  readonly to: string | undefined;
+}
+
+/** For whom an answer is. */
+export interface Outlet {
+  readonly partition: FollowedPartition;
+  readonly room: string;
+  readonly wishes: QueryWishes;
+  readonly isViewed: boolean;
+  readonly maySend: boolean;
+  /** As partial records. */
+  send(records: readonly LogRecord[]): void;
+}
+
+/** What the page has when an answer begins. Without any of these it has nothing. */
+export interface Beginning {
+  /** Its copy was right at this offset. */
+  readonly after?: number | undefined;
+  readonly differs?: boolean | undefined;
+  /** It has everything so far. */
+  readonly saved?: SavedAnswer | undefined;
+}
+
+/** Reads about `count` rows at most, and returns how many it has. */
+export type Scan = (store: RoomStore, count: number) => number;
+
+/** Both reject when the work is not wanted any more. */
+export interface Tools {
+  /** Runs when the user's rate allows it, and the page may get records. */
+  step(scan: Scan): Promise<void>;
+  /** If the page cannot compare, a new answer takes this one's place. */
+  compare(rows: ComparedRows): Promise<void>;
+}
+
+export interface Answer {
+  /** The index keys whose changes it needs. */
+  readonly ranges: readonly IndexRange[];
+  /** Whether `work` is needed until the page has been sent the present rows. */
+  readonly hasWork: boolean;
+  readonly bytes: number;
+  /** Of the rows, without the summary. These two count only while it has no work. */
+  readonly digest: number;
+  readonly summary: Summary | undefined;
+  /** Comes before the first `work`, and again after `doubt`. */
+  open(view: View): void;
+  /** Nothing more is sent by the present view. */
+  doubt(): void;
+  /** Gets at least the changes in its ranges, also while it is not open. */
+  apply(change: RowChange): void;
+  /** Follows soon after changes. Sends the rows that it has at hand, or lets go of them. */
+  flush?(): void;
+  work(tools: Tools): Promise<void>;
+  save(): SavedAnswer;
+}
+
+export const SHOW_ALL: View = (row) => (row.value === null ? undefined : row);
+
+/** For a user, a row whose indexed fields are hidden is not in the index. */
+export function viewInIndex(view: View, table: AnyTopic, { fields }: Selection): View {
+  if (fields.length === 0) return view;
+  return (row) => {
+    const shown = view(row);
+    if (shown === undefined || shown === row) return shown;
+    return indexKeyOf(fields, keyInTable(row.key!), jsonOf(table, shown)) ? shown : undefined;
+  };
+}

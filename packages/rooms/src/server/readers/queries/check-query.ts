@@ -1,0 +1,53 @@
+/** Answers `check` for a query. The page learns the digest of what it would get now, and nothing else. */
+import type { FromPage, FromServer, MessageOf } from '../../../wire/messages.ts';
+import { assert } from '../../invariants.ts';
+import { whenIndexed } from '../../log/select-rows.ts';
+import type { Recipient } from '../recipient.ts';
+import type { Outlet, Scan } from './answer.ts';
+import { createAnswer, digestOfAnswer, viewFor } from './create-answer.ts';
+import { hasViews, topicIn, type NoQuery, type Query } from './query-names.ts';
+import { ScanPace } from './scan-pace.ts';
+
+/** A change during the scan can make the digest wrong. Then the page follows the query for a moment. */
+export async function checkQuery(
+  page: Recipient,
+  { id, room, topic: name, views }: MessageOf<FromPage, 'check'>,
+  query: Query | NoQuery,
+): Promise<FromServer> {
+  const { services, account, changes } = page;
+  const topic = topicIn(name);
+  // A copy that cannot be compared may have what a view hides by now.
+  if ('reason' in query ? hasViews(services.app, room, topic) : query.isViewed && !views)
+    return { type: 'checked', id, verdict: 'deleted' };
+  if ('reason' in query) return { type: 'failed', id, ...query };
+  const { selection, isViewed } = query;
+  const { partition } = services.logs.of(topic, room);
+  const outlet: Outlet = { partition, room, isViewed, wishes: { views }, maySend: true, send() {} };
+  const answer = createAnswer(outlet, selection, {});
+  if (selection) {
+    await whenIndexed(partition, room, selection);
+    answer.open(viewFor(services, await page.user(), outlet, selection));
+  }
+  const pace = new ScanPace(page);
+  let bytes = 0;
+  const step = async (scan: Scan): Promise<void> => {
+    const run = (): Promise<boolean> =>
+      partition.ask((store) => store.step(() => pace.tryStep(store, scan)));
+    do await changes.until(() => pace.waitMs === 0, pace.waitMs);
+    while (!(await account.readsOf(true).run(page, run)));
+    const more = query.bytes + answer.bytes - bytes;
+    const problem = account.whyFull(more);
+    if (problem !== undefined) throw new RangeError(problem);
+    account.heldBytes += more;
+    bytes += more;
+  };
+  try {
+    await answer.work({
+      step,
+      compare: async () => assert(false, 'a new answer compares nothing'),
+    });
+    return { type: 'checked', id, verdict: 'valid', digest: digestOfAnswer(answer) };
+  } finally {
+    account.heldBytes -= bytes;
+  }
+}

@@ -1,0 +1,54 @@
+import type { User } from '../../../app/rules.ts';
+import { tableOf } from '../../../app/tables.ts';
+import type { Selection } from '../../../queries/selection.ts';
+import { EMPTY_DIGEST, toggleRow } from '../../../records/digest.ts';
+import { viewOf, type View } from '../../admission/views.ts';
+import type { Services } from '../../services.ts';
+import { SHOW_ALL, viewInIndex, type Answer, type Beginning, type Outlet } from './answer.ts';
+import { CountAnswer } from './count-answer.ts';
+import { summaryRecord } from './made-records.ts';
+import { TableAnswer } from './table-answer.ts';
+import { WindowAnswer } from './window-answer.ts';
+
+/** Of a head, and of a query that has not begun. */
+export const NO_ANSWER: Answer = {
+  ranges: [],
+  hasWork: false,
+  bytes: 0,
+  digest: EMPTY_DIGEST,
+  summary: undefined,
+  open() {},
+  doubt() {},
+  apply() {},
+  async work() {},
+  save: () => ({}),
+};
+
+export function createAnswer(
+  outlet: Outlet,
+  selection: Selection | undefined,
+  beginning: Beginning,
+): Answer {
+  if (selection === undefined) return NO_ANSWER;
+  if (selection.limit === 0) return new CountAnswer(outlet, selection, beginning);
+  if (selection.limit === Infinity) return new TableAnswer(outlet, selection, beginning);
+  return new WindowAnswer(outlet, selection, beginning);
+}
+
+/** The argument of `open`. */
+export function viewFor(
+  services: Services,
+  user: User,
+  { partition, room }: Outlet,
+  selection: Selection,
+): View {
+  const { topic } = partition.client;
+  const view = viewOf(services, user, room, topic, selection.table) ?? SHOW_ALL;
+  return viewInIndex(view, tableOf(services.app, topic, selection.table)!, selection);
+}
+
+/** As a page computes it. */
+export function digestOfAnswer({ digest, summary }: Answer): number {
+  const record = summary && summaryRecord(summary);
+  return record ? toggleRow(digest, record.offset, record.timestampMs) : digest;
+}

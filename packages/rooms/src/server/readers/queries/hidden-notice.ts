@@ -1,0 +1,31 @@
+import type { Recipient } from '../recipient.ts';
+
+/** Longer than a page waits before it begins its checks. */
+const INTERVAL_MS = 5000;
+
+/** Sends a page `hidden`, but not often, because each makes it check all its stored copies. */
+export class HiddenNotice {
+  isDue = false;
+  readonly #page: Recipient;
+  #sentMs = -Infinity;
+
+  constructor(page: Recipient) {
+    this.#page = page;
+  }
+
+  request(): void {
+    if (this.isDue) return;
+    this.isDue = true;
+    // It rejects only when the connection closes.
+    this.#send().catch(() => {});
+  }
+
+  async #send(): Promise<void> {
+    const { changes, output, services } = this.#page;
+    const waitMs = this.#sentMs + INTERVAL_MS - services.clock.monotonicMs();
+    if (waitMs > 0) await changes.pause(waitMs);
+    await changes.until(() => !output.isBlocked);
+    [this.isDue, this.#sentMs] = [false, services.clock.monotonicMs()];
+    output.send({ type: 'hidden' });
+  }
+}

@@ -1,0 +1,158 @@
+/**
+ * Lets all of a page's live queries of one topic in one room advance together. It acts in a microtask, and so between two
+ * batches, which is between two mutations.
+ */
+import type { RoomStore } from '../../../store/state/room-store.ts';
+import type { FollowedPartition } from '../../log/followed-partition.ts';
+import type { LogRecord } from '../../log/log-record.ts';
+import { Later } from '../../waiting.ts';
+import type { RoomAccess } from '../recipient.ts';
+import { blankRecord, positionOf } from './made-records.ts';
+
+export interface Moment {
+  /** Undefined in an empty log. */
+  readonly blank: LogRecord | undefined;
+  readonly ownSequence: number | undefined;
+  readonly deletedAt: number;
+}
+
+export interface Member {
+  readonly kind: 'head' | 'table' | 'range';
+  /** Sends what it has at hand, and begins its other work. The others wait for one that is 'working', but not 'behind'. */
+  prepare(): 'ready' | 'working' | 'behind';
+  /** Returns whether it had anything to tell. */
+  complete(moment: Moment): boolean;
+  /** It will tell the next moment, also if nothing of it has changed. */
+  move(): void;
+  onDeleted(): void;
+  giveUp(error: unknown): void;
+}
+
+interface Room {
+  /** If so, `advanceSoon` is called afterwards. */
+  waitsForRound(page: PageQueries): boolean;
+  onEmpty(page: PageQueries, writer: string): void;
+}
+
+export class PageQueries {
+  readonly advanceSoon: () => void = new Later(() => {
+    if (this.#touched.size === 0) return;
+    this.#partition
+      .ask((store) => this.#advance(store))
+      .catch((error: unknown) => this.#all().forEach((member) => member.giveUp(error)));
+  }).request;
+
+  readonly #membership: RoomAccess;
+  readonly #partition: FollowedPartition;
+  readonly #room: Room;
+  readonly #members: Record<Member['kind'], Set<Member>> = {
+    head: new Set(),
+    table: new Set(),
+    range: new Set(),
+  };
+  readonly #touched = new Set<Member>();
+  #ownSequence: number | undefined | 'unknown' = 'unknown';
+  #waitsForPage = false;
+  /** Whether rows were sent since the last moment. */
+  #mayOverfill = false;
+
+  constructor(membership: RoomAccess, partition: FollowedPartition, room: Room) {
+    this.#membership = membership;
+    this.#partition = partition;
+    this.#room = room;
+  }
+
+  get isIdle(): boolean {
+    return this.#touched.size === 0;
+  }
+
+  add(member: Member): void {
+    this.#members[member.kind].add(member);
+  }
+
+  remove(member: Member): void {
+    this.#members[member.kind].delete(member);
+    if (this.#touched.delete(member)) this.advanceSoon();
+    if (Object.values(this.#members).every(({ size }) => size === 0))
+      this.#room.onEmpty(this, this.#membership.page.output.writer!);
+  }
+
+  touch(member: Member): void {
+    this.#touched.add(member);
+    this.advanceSoon();
+  }
+
+  onSent(): void {
+    this.#mayOverfill = true;
+  }
+
+  /** A page can follow a whole table without the head, and has to end its prediction there, too. */
+  onOwnWrite(): void {
+    this.#ownSequence = 'unknown';
+    for (const member of [...this.#members.head, ...this.#members.table]) member.move();
+  }
+
+  /** The mark names an author and keys, so it is not sent. But `check` accepts only a position behind it. */
+  onErasure(): void {
+    for (const member of this.#all()) member.move();
+  }
+
+  onDeleted(): void {
+    for (const member of this.#all()) member.onDeleted();
+  }
+
+  #all(): Member[] {
+    return Object.values(this.#members).flatMap((members) => [...members]);
+  }
+
+  #advance(store: RoomStore): void {
+    const membership = this.#membership;
+    const touched = this.#touched;
+    membership.rouse();
+    let isReady = true;
+    for (const member of touched) {
+      const state = member.prepare();
+      if (state === 'behind') touched.delete(member);
+      else if (state === 'working') isReady = false;
+    }
+    if (!isReady || touched.size === 0 || this.#room.waitsForRound(this)) return;
+    // A page that is blocked by the last rows of each moment would never get the end of one.
+    const mayTell = membership.maySend || (membership.state === 'granted' && this.#mayOverfill);
+    if (!mayTell) return this.#waitForPage();
+    this.#mayOverfill = false;
+    const moment = this.#momentIn(store);
+    membership.page.output.together(() => {
+      let hasTold = false;
+      for (const member of touched)
+        if (member.kind !== 'head' && member.complete(moment)) hasTold = true;
+      for (const head of this.#members.head) {
+        if (hasTold) head.move();
+        if (head.prepare() === 'ready') head.complete(moment);
+      }
+      touched.clear();
+    });
+  }
+
+  #momentIn({ rooms, writes }: RoomStore): Moment {
+    const { room, page } = this.#membership;
+    if (this.#ownSequence === 'unknown') this.#ownSequence = writes.last(room, page.output.writer!);
+    const position = positionOf(this.#partition);
+    return {
+      blank: position.offset < 0 ? undefined : blankRecord(position),
+      ownSequence: this.#ownSequence,
+      deletedAt: rooms.get(room).deletedAt,
+    };
+  }
+
+  #waitForPage(): void {
+    if (this.#waitsForPage) return;
+    this.#waitsForPage = true;
+    const goOn = (): void => {
+      this.#waitsForPage = false;
+      this.advanceSoon();
+    };
+    this.#membership.page.changes
+      .until(() => this.#membership.maySend || this.#touched.size === 0)
+      .then(goOn, () => {});
+  }
+}

@@ -1,0 +1,104 @@
+/** Finds out what a page asks for with the `topic` of a `follow` or a `check`. */
+import type { App } from '../../../app/rules.ts';
+import { tableOf, tablesOf } from '../../../app/tables.ts';
+import {
+  QUERY_ROWS_MAX,
+  RANGES_MAX,
+  wholeTable,
+  type Selection,
+} from '../../../queries/selection.ts';
+import { TABLE_NAME, joinName, splitName } from '../../../queries/tables.ts';
+import { headOf, nameOf, selectionIn } from '../../../queries/virtual-topic.ts';
+import { kindOfTopic } from '../../admission/actor-version.ts';
+import type { FollowedPartition } from '../../log/followed-partition.ts';
+import type { Services } from '../../services.ts';
+import { COSTS } from '../../users/accounts.ts';
+
+/** A name is held as it is, and as both bounds of its ranges. */
+const BYTES_PER_CHARACTER = 6;
+
+export interface Query {
+  readonly name: string;
+  /** Undefined for the head. */
+  readonly selection: Selection | undefined;
+  readonly isViewed: boolean;
+  /** Its memory without any rows. */
+  readonly bytes: number;
+}
+
+export interface NoQuery {
+  readonly errorName: 'InvalidRequest' | 'Unavailable';
+  readonly reason: string;
+}
+
+export const topicIn = (name: string): string => name.split('?', 1)[0]!;
+
+/** Whether the topic or one of its tables has a view in the room. */
+export const hasViews = (app: App, room: string, topic: string): boolean =>
+  [...(app.rulesOf(room)?.view?.keys() ?? [])].some((name) => splitName(name)[0] === topic);
+
+/** Undefined for a topic whose records the page gets as they are. */
+export function queryIn(
+  { app, logs }: Services,
+  {
+    room,
+    topic: name,
+    changes,
+  }: { readonly room: string; readonly topic: string; readonly changes?: boolean },
+): Query | NoQuery | undefined {
+  const topic = topicIn(name);
+  const { partition } = logs.of(topic, room);
+  const isPlain = name === topic;
+  if (!app.topics.has(topic)) return isPlain ? undefined : lacking(`the topic ${topic}`);
+  if (!partition.hasRows || kindOfTopic(app, topic) !== undefined)
+    return isPlain ? undefined : invalid(`${topic} has no rows that can be queried`);
+  if (name === headOf(topic))
+    return { name, selection: undefined, isViewed: false, bytes: COSTS.query };
+  const selection = parsed(topic, name);
+  if (selection === undefined) return invalid(`a query of ${topic} is malformed`);
+  const { table, fields, ranges, limit } = selection;
+  if (changes === false && limit < Infinity) return invalid('a loop cannot follow a query');
+  const fullName = joinName(topic, table);
+  const described = tableOf(app, topic, table);
+  if (described === undefined) return lacking(`the table ${fullName}`);
+  const indexes = [[], ...Object.values(described.indexes ?? {})].map((it) => JSON.stringify(it));
+  if (!indexes.includes(JSON.stringify(fields))) return lacking(`this index of ${fullName}`);
+  const isViewed = app.rulesOf(room)?.view?.has(fullName) ?? false;
+  if (isPlain && !isViewed && tablesOf(app, topic).length === 0 && !hasTableRows(partition, room))
+    return undefined;
+  const bytes = COSTS.query + COSTS.range * ranges.length + BYTES_PER_CHARACTER * name.length;
+  return { name, selection, isViewed, bytes };
+}
+
+const invalid = (reason: string): NoQuery => ({ errorName: 'InvalidRequest', reason });
+
+const lacking = (what: string): NoQuery => ({
+  errorName: 'Unavailable',
+  reason: `this server has a version of the app without ${what}`,
+});
+
+/** False while the store cannot be asked. A `Subscription` waits for it, and leaves out such rows, too. */
+function hasTableRows(partition: FollowedPartition, room: string): boolean {
+  let has = false;
+  partition.ask(({ rows }) => (has = rows.hasTableRows(room))).catch(() => {});
+  return has;
+}
+
+/** Accepts only what `nameOf` makes of a valid selection. */
+function parsed(topic: string, name: string): Selection | undefined {
+  try {
+    const selection = selectionIn(name);
+    const { table, fields, ranges, limit } = selection;
+    const isValid =
+      Array.isArray(fields) &&
+      [table, ...fields, ...ranges.flat()].every((text) => typeof text === 'string') &&
+      (table === '' || TABLE_NAME.test(table)) &&
+      ranges.length <= RANGES_MAX &&
+      ranges.every(([from, to], at) => (ranges[at - 1]?.[1] ?? '') <= from && from < to) &&
+      (limit === Infinity || (Number.isInteger(limit) && limit >= 0 && limit <= QUERY_ROWS_MAX)) &&
+      name === nameOf(topic, limit === Infinity ? wholeTable(table) : selection);
+    return isValid ? selection : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,228 @@
+/** All rows of a table that a user sees. In place of the rows it keeps an offset, up to which the page has them. */
+import type { IndexRange, Selection } from '../../../queries/selection.ts';
+import { EMPTY_DIGEST, digestTimeOf, toggleRow } from '../../../records/digest.ts';
+import type { Position } from '../../../records/room-record.ts';
+import type { RoomStore } from '../../../store/state/room-store.ts';
+import type { View } from '../../admission/views.ts';
+import type { LogRecord } from '../../log/log-record.ts';
+import { COSTS } from '../../users/accounts.ts';
+import type { Range } from '../differing-ranges.ts';
+import type { SavedAnswer } from '../saved-request.ts';
+import {
+  SHOW_ALL,
+  type Answer,
+  type Beginning,
+  type Outlet,
+  type RowChange,
+  type Tools,
+} from './answer.ts';
+import { positionOf, tombstoneOf } from './made-records.ts';
+import { TableRows } from './table-rows.ts';
+
+/** Sums up the rows that a view shows up to an offset. */
+class Tally {
+  /** After a suspension it is unknown until the user is. */
+  view: View | undefined;
+  upTo: number;
+  count: number;
+  digest: number;
+  /** As a page computes it that does not know views. */
+  plainDigest: number;
+
+  constructor(view: View | undefined, upTo: number, saved: SavedAnswer = {}) {
+    this.view = view;
+    this.upTo = upTo;
+    this.count = saved.count ?? 0;
+    this.digest = saved.digest ?? EMPTY_DIGEST;
+    this.plainDigest = saved.plainDigest ?? EMPTY_DIGEST;
+  }
+
+  /** Returns the row as it is shown, if it counts. */
+  add(row: LogRecord | undefined, sign: 1 | -1): LogRecord | undefined {
+    const shown = row && row.offset <= this.upTo ? this.view!(row) : undefined;
+    if (shown === undefined) return undefined;
+    this.count += sign;
+    this.digest = toggleRow(this.digest, shown.offset, digestTimeOf(shown));
+    this.plainDigest = toggleRow(this.plainDigest, shown.offset, shown.timestampMs);
+    return shown;
+  }
+}
+
+const owedBytesOf = (key: string): number => COSTS.windowRow + 2 * key.length;
+
+export class TableAnswer implements Answer {
+  readonly ranges: readonly IndexRange[];
+  readonly summary = undefined;
+  readonly #outlet: Outlet;
+  readonly #rows: TableRows;
+  /** The page's rows, without those that are owed. Its offset is Infinity while changes are passed on at once. */
+  #sent: Tally;
+  /** Set while the same rows are summed up by a new view. */
+  #recount: Tally | undefined;
+  /** 'claimed': only the page's offset is known, and the digest in `live` will tell. 'doubted': the recount will tell. */
+  #copy: 'known' | 'claimed' | 'doubted' | 'differs';
+  /**
+   * The keys of the page's rows that have changed since, in the order of their last changes. Only these get tombstones
+   * under a view, because a stored tombstone does not tell who has seen its row.
+   */
+  readonly #owed = new Map<string, Position>();
+  #owedBytes = 0;
+  /** The changes that have come after a suspension, while the view was unknown. */
+  #early: { readonly changes: RowChange[]; bytes: number } | undefined;
+  /** The stored tombstones behind this offset are sent. */
+  readonly #tombstonesAfter: number;
+
+  constructor(outlet: Outlet, { table, ranges }: Selection, { after, differs, saved }: Beginning) {
+    const { isViewed, wishes, partition } = outlet;
+    this.ranges = ranges;
+    this.#outlet = outlet;
+    this.#rows = new TableRows(outlet, table);
+    this.#sent = new Tally(
+      isViewed ? undefined : SHOW_ALL,
+      saved ? Infinity : (after ?? -1),
+      saved,
+    );
+    this.#tombstonesAfter = isViewed ? Infinity : (after ?? partition.nextOffset - 1);
+    const needsDigest = isViewed || wishes.changes !== false;
+    this.#copy = differs ? 'differs' : after !== undefined && needsDigest ? 'claimed' : 'known';
+  }
+
+  get hasWork(): boolean {
+    return this.#sent.upTo < Infinity;
+  }
+
+  get bytes(): number {
+    return this.#rows.bytes + this.#owedBytes + (this.#early?.bytes ?? 0);
+  }
+
+  get digest(): number {
+    return this.#outlet.wishes.views ? this.#sent.digest : this.#sent.plainDigest;
+  }
+
+  open(view: View): void {
+    this.#sent.view ??= view;
+    for (const change of this.#early?.changes ?? []) this.apply(change);
+    this.#early = undefined;
+    if (this.#copy !== 'known') this.#recount = new Tally(view, -1);
+  }
+
+  doubt(): void {
+    this.#stopAt(this.#outlet.partition.nextOffset);
+    if (this.#copy === 'known') this.#copy = 'doubted';
+  }
+
+  apply(change: RowChange): void {
+    const { key, before, after } = change;
+    const outlet = this.#outlet;
+    const sent = this.#sent;
+    if (!outlet.maySend || !sent.view) this.#stopAt(after?.offset ?? outlet.partition.nextOffset);
+    if (sent.view === undefined) return this.#keep(change);
+    this.#recount?.add(before, -1);
+    const had = sent.add(before, -1) !== undefined || this.#settle(key);
+    const row = sent.add(after, 1);
+    if (row) return outlet.send([row]);
+    if (after && !outlet.isViewed) return outlet.send(this.hasWork ? [] : [after]);
+    if (!had || (after === undefined && outlet.wishes.changes === false)) return;
+    const { offset, timestampMs } = after ?? positionOf(outlet.partition);
+    if (!this.hasWork) return outlet.send([tombstoneOf(key, { offset, timestampMs })]);
+    this.#owed.set(key, { offset, timestampMs });
+    this.#owedBytes += owedBytesOf(key);
+  }
+
+  async work(tools: Tools): Promise<void> {
+    await this.#rows.prepare((this.#recount ?? this.#sent).upTo, tools);
+    while (this.#recount) await tools.step((store, count) => this.#sumUp(store, count));
+    if (this.#copy === 'differs') await this.#repair(tools);
+    while (this.hasWork) await tools.step((store, count) => this.#catchUp(store, count));
+  }
+
+  save(): SavedAnswer {
+    const { count, digest, plainDigest } = this.#sent;
+    return { count, digest, plainDigest };
+  }
+
+  #stopAt(offset: number): void {
+    if (!this.hasWork) this.#sent.upTo = offset - 1;
+  }
+
+  #keep(change: RowChange): void {
+    const early = (this.#early ??= { changes: [], bytes: 0 });
+    early.changes.push(change);
+    early.bytes += COSTS.text + (change.before?.sizeBytes ?? 0) + (change.after?.sizeBytes ?? 0);
+    this.doubt();
+  }
+
+  /** Returns whether the key was owed. */
+  #settle(key: string): boolean {
+    if (!this.#owed.delete(key)) return false;
+    this.#owedBytes -= owedBytesOf(key);
+    return true;
+  }
+
+  #sumUp(store: RoomStore, count: number): number {
+    const [recount, sent] = [this.#recount!, this.#sent];
+    const step = this.#rows.read(store, { after: recount.upTo, before: sent.upTo + 1 }, { count });
+    recount.upTo = step.reached;
+    for (const row of step.records) recount.add(row, 1);
+    if (recount.upTo < sent.upTo) return step.scanned;
+    if (this.#copy === 'doubted' && recount.digest !== sent.digest) this.#copy = 'differs';
+    else if (this.#copy !== 'differs') this.#copy = 'known';
+    [this.#sent, this.#recount] = [recount, undefined];
+    return step.scanned;
+  }
+
+  async #repair({ step, compare }: Tools): Promise<void> {
+    const { upTo, count: rows, view } = this.#sent;
+    const read = async ({ from, to }: Range, take: (rows: LogRecord[]) => void): Promise<void> => {
+      for (let after = from - 1; after + 1 < to;)
+        await step((store, count) => {
+          const { records, reached, scanned } = this.#rows.read(
+            store,
+            { after, before: to },
+            { count },
+          );
+          take(records.flatMap((row) => view!(row) ?? []));
+          after = reached;
+          return scanned;
+        });
+    };
+    await compare({
+      all: { from: 0, to: upTo + 1, rows },
+      scan: (range, visit) =>
+        read(range, (shown) => {
+          for (const row of shown) visit({ offset: row.offset, timestampMs: digestTimeOf(row) });
+        }),
+      replace: async (ranges) => {
+        for (const range of ranges) await read(range, (shown) => this.#outlet.send(shown));
+      },
+    });
+  }
+
+  #catchUp(store: RoomStore, count: number): number {
+    this.#copy = 'known';
+    const sent = this.#sent;
+    const end = this.#outlet.partition.nextOffset;
+    const range = { after: Math.max(sent.upTo, this.#tombstonesAfter), before: end };
+    const deleted =
+      range.after + 1 < end
+        ? this.#rows.read(store, range, { count, ofTombstones: true })
+        : { records: [], reached: end - 1, scanned: 0 };
+    const step = this.#rows.read(
+      store,
+      { after: sent.upTo, before: deleted.reached + 1 },
+      { count },
+    );
+    sent.upTo = step.reached + 1 < end ? step.reached : Infinity;
+    const records = step.records.flatMap((row) => sent.add(row, 1) ?? []);
+    for (const { key } of records) this.#settle(key!);
+    records.push(...deleted.records.filter(({ offset }) => offset <= step.reached));
+    for (const [key, position] of this.#owed) {
+      if (position.offset > step.reached) break;
+      records.push(tombstoneOf(key, position));
+      this.#settle(key);
+    }
+    if (!this.hasWork) this.#rows.release();
+    this.#outlet.send(records.sort((one, other) => one.offset - other.offset));
+    return step.scanned + deleted.scanned;
+  }
+}

@@ -1,0 +1,95 @@
+/** Reads one table in the order of the log, which loops, interrupted loads and comparisons need. */
+import { wholeTable } from '../../../queries/selection.ts';
+import { keyInTable, tableOfKey } from '../../../queries/tables.ts';
+import { SCAN_BYTES } from '../../../store/engine/port.ts';
+import type { RoomStore } from '../../../store/state/room-store.ts';
+import type { RowsOptions } from '../../../store/state/rows.ts';
+import type { Between } from '../../../store/table/keys.ts';
+import { LogRecord } from '../../log/log-record.ts';
+import type { Step } from '../../log/room-rows.ts';
+import type { Outlet, Tools } from './answer.ts';
+
+/** Fewer rows are simply passed over. */
+const PASSED_ROWS_MAX = 1000;
+/** A table with more rows, or with a larger share of its room, is not listed. */
+const LISTED_MAX = 50_000;
+const LISTED_SHARE_MAX = 1 / 8;
+
+export interface TableStep extends Step {
+  readonly scanned: number;
+}
+
+export class TableRows {
+  readonly #outlet: Outlet;
+  readonly #table: string;
+  /** Ascending. The table has no other rows in front of `#listedTo`. */
+  #offsets: number[] = [];
+  #listedTo = 0;
+
+  constructor(outlet: Outlet, table: string) {
+    this.#outlet = outlet;
+    this.#table = table;
+  }
+
+  get bytes(): number {
+    return 8 * this.#offsets.length;
+  }
+
+  /** The store has all tables of a room in one order. So before a long read, a small table's offsets are looked up by key. */
+  async prepare(from: number, { step }: Tools): Promise<void> {
+    const { partition, room } = this.#outlet;
+    const end = partition.nextOffset;
+    if (end - from <= PASSED_ROWS_MAX) return;
+    this.release();
+    let after: string | undefined;
+    for (let isDone = false; !isDone;)
+      await step(({ rooms, rows, indexes }, count) => {
+        const passed = Math.min(rooms.get(room).rows, end - from);
+        const most = Math.min(LISTED_MAX, passed * LISTED_SHARE_MAX);
+        isDone =
+          passed <= PASSED_ROWS_MAX || this.#offsets.length > most || !rows.hasTableRows(room);
+        if (isDone) return 0;
+        const found = indexes.scan(room, wholeTable(this.#table), { after, count });
+        for (const { row } of found.rows) this.#offsets.push(row.record.offset);
+        [after, isDone] = [found.reached, found.isAll];
+        if (isDone) [this.#offsets, this.#listedTo] = [this.#offsets.sort((a, b) => a - b), end];
+        return found.scanned;
+      });
+  }
+
+  release(): void {
+    [this.#offsets, this.#listedTo] = [[], 0];
+  }
+
+  read(store: RoomStore, range: Between, options: RowsOptions): TableStep {
+    if (options.ofTombstones || range.after + 1 >= this.#listedTo)
+      return this.#passOver(store, range, options);
+    const before = Math.min(range.before, this.#listedTo);
+    const records: LogRecord[] = [];
+    let [scanned, bytes] = [0, 0];
+    for (const offset of this.#offsets) {
+      if (offset <= range.after) continue;
+      if (offset >= before) break;
+      const [row] = this.#passOver(
+        store,
+        { after: offset - 1, before: offset + 1 },
+        { count: 1 },
+      ).records;
+      if (row) records.push(row);
+      bytes += row?.sizeBytes ?? 0;
+      if (++scanned >= options.count || bytes >= SCAN_BYTES)
+        return { records, reached: offset, scanned };
+    }
+    return { records, reached: before - 1, scanned };
+  }
+
+  #passOver(store: RoomStore, range: Between, options: RowsOptions): TableStep {
+    const { room } = this.#outlet;
+    const { rows, isAll } = store.rows.between(room, range, options);
+    const records = rows
+      .filter(({ record: { key } }) => tableOfKey(key) === this.#table && keyInTable(key!) !== '')
+      .map((row) => new LogRecord({ room, row }));
+    const reached = isAll ? range.before - 1 : rows.at(-1)!.record.offset;
+    return { records, reached, scanned: rows.length };
+  }
+}

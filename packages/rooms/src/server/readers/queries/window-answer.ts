@@ -1,0 +1,265 @@
+/** The first rows of a selection. It knows their places, and that of one more, but holds no values. */
+import type { IndexRange, Selection } from '../../../queries/selection.ts';
+import type { Summary } from '../../../queries/virtual-topic.ts';
+import { EMPTY_DIGEST, digestTimeOf, toggleRow } from '../../../records/digest.ts';
+import type { Position } from '../../../records/room-record.ts';
+import { SCAN_BYTES } from '../../../store/engine/port.ts';
+import type { RoomStore } from '../../../store/state/room-store.ts';
+import type { View } from '../../admission/views.ts';
+import { LogRecord } from '../../log/log-record.ts';
+import { COSTS } from '../../users/accounts.ts';
+import type { Range } from '../differing-ranges.ts';
+import type { SavedAnswer } from '../saved-request.ts';
+import type { Answer, Beginning, Outlet, RowChange, Tools } from './answer.ts';
+import { Frontier } from './frontier.ts';
+import { positionOf, tombstoneOf } from './made-records.ts';
+
+/** A copy of at most so many rows is compared in one round trip. */
+const ASKED_ONCE_ROWS_MAX = 200;
+
+/** Its time is a result of `digestTimeOf`. */
+interface Place extends Position {
+  readonly key: string;
+  readonly indexKey: string;
+}
+
+/** Each of the two maps pays for half of a row. */
+const bytesOf = (place: Place | undefined): number =>
+  place ? COSTS.windowRow + place.key.length + place.indexKey.length : 0;
+
+/** The number of the first items for which `isInFront` holds. */
+function countInFront(places: readonly Place[], isInFront: (place: Place) => boolean): number {
+  let low = 0;
+  for (let high = places.length; low < high;) {
+    const middle = (low + high) >> 1;
+    if (isInFront(places[middle]!)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+export class WindowAnswer implements Answer {
+  bytes = 0;
+  readonly #outlet: Outlet;
+  readonly #selection: Selection;
+  /** All rows up to the frontier, in their order. */
+  readonly #places: Place[] = [];
+  readonly #byKey = new Map<string, Place>();
+  readonly #sent = new Map<string, Place>();
+  /** The keys in which the page differs, each with its row until the next `flush`. */
+  readonly #due = new Map<string, LogRecord | undefined>();
+  #frontier: Frontier;
+  #view: View | undefined;
+  /** Set until `#sent` has what the page has. */
+  #unsettled: Beginning | undefined;
+  /** After a suspension it reads its rows only when one of them changes. */
+  #asleep: SavedAnswer | undefined;
+
+  constructor(outlet: Outlet, selection: Selection, beginning: Beginning) {
+    const { after, saved } = beginning;
+    this.#outlet = outlet;
+    this.#selection = selection;
+    this.#frontier = new Frontier(selection);
+    this.#asleep = saved;
+    if (saved || after !== undefined) this.#unsettled = beginning;
+    if (saved) this.#frontier.moveTo(saved.edge);
+  }
+
+  get ranges(): readonly IndexRange[] {
+    return this.#frontier.ranges;
+  }
+
+  get hasWork(): boolean {
+    return !this.#asleep && (this.#lacksRows || !!this.#unsettled || this.#due.size > 0);
+  }
+
+  get digest(): number {
+    return this.#rows().reduce(
+      (all, it) => toggleRow(all, it.offset, it.timestampMs),
+      EMPTY_DIGEST,
+    );
+  }
+
+  get summary(): Summary | undefined {
+    if (this.#asleep) return undefined;
+    return this.#next ? { last: this.#places.at(-2)!.indexKey } : {};
+  }
+
+  open(view: View): void {
+    this.#view = view;
+  }
+
+  doubt(): void {
+    [this.#frontier, this.#asleep] = [new Frontier(this.#selection), undefined];
+    while (this.#places.length > 0) this.#remove(this.#places.at(-1)!.key);
+  }
+
+  apply({ key, after, to }: RowChange): void {
+    if (this.#asleep) return this.doubt();
+    const shown = this.#frontier.covers(to) && this.#view!(after!);
+    if (shown) this.#put(to!, shown);
+    else this.#remove(key);
+  }
+
+  flush(): void {
+    if (this.#due.size === 0) return;
+    const outlet = this.#outlet;
+    const records: LogRecord[] = [];
+    let bytes = 0;
+    for (const [key, row] of this.#due) {
+      const place = this.#wanted(key);
+      // The rest of a scan may find the row again.
+      const isGone = place === undefined && !this.#lacksRows;
+      if (!outlet.maySend || bytes >= SCAN_BYTES || !(row || isGone)) {
+        this.#due.set(key, undefined);
+        continue;
+      }
+      const record = row ?? tombstoneOf(key, positionOf(outlet.partition));
+      records.push(record);
+      bytes += record.sizeBytes;
+      this.#set(this.#sent, key, place);
+      this.#due.delete(key);
+    }
+    outlet.send(records);
+  }
+
+  async work(tools: Tools): Promise<void> {
+    for (let scanned = 0; this.hasWork;)
+      if (this.#unsettled && !this.#lacksRows) await this.#settle(this.#unsettled, tools);
+      else
+        await tools.step((store, count) => {
+          // The steps grow while a view hides what they find.
+          const wanted = this.#selection.limit + 1 - this.#places.length + scanned;
+          const cost = this.#lacksRows
+            ? this.#scan(store, Math.min(count, wanted))
+            : this.#readDue(store, count);
+          scanned += cost;
+          this.flush();
+          return cost;
+        });
+  }
+
+  save(): SavedAnswer {
+    return this.#asleep ?? { digest: this.digest, edge: this.#frontier.edge };
+  }
+
+  /** The row behind the window. */
+  get #next(): Place | undefined {
+    return this.#places[this.#selection.limit];
+  }
+
+  get #lacksRows(): boolean {
+    return !this.#frontier.isAll && this.#next === undefined;
+  }
+
+  #rows(): Place[] {
+    return this.#places.slice(0, this.#selection.limit);
+  }
+
+  #wanted(key: string): Place | undefined {
+    const place = this.#byKey.get(key);
+    return place === this.#next ? undefined : place;
+  }
+
+  #scan({ indexes }: RoomStore, count: number): number {
+    const { room } = this.#outlet;
+    const step = indexes.scan(room, this.#selection, { after: this.#frontier.edge, count });
+    this.#frontier.pass(step);
+    for (const { indexKey, row } of step.rows) {
+      const shown = this.#view!(new LogRecord({ room, row }));
+      if (shown) this.#put(indexKey, shown);
+      if (this.#next) break;
+    }
+    return step.scanned;
+  }
+
+  #readDue({ rows }: RoomStore, count: number): number {
+    const { room } = this.#outlet;
+    let [read, bytes] = [0, 0];
+    for (const key of [...this.#due.keys()].slice(0, count)) {
+      const place = this.#wanted(key);
+      if (place === undefined || bytes >= SCAN_BYTES) continue;
+      const row = rows.get(room, key);
+      // A view that looks at more than its arguments may answer otherwise by now.
+      const shown = row && this.#view!(new LogRecord({ room, row }));
+      if (shown) this.#put(place.indexKey, shown);
+      else this.#remove(key);
+      read++;
+      bytes += row?.encoded.length ?? 0;
+    }
+    return read;
+  }
+
+  /** If nothing speaks against it, the page is taken to have the rows. The digest in `live` tells it otherwise. */
+  async #settle({ after = -1, differs, saved }: Beginning, { compare }: Tools): Promise<void> {
+    const rows = this.#rows().sort((one, other) => one.offset - other.offset);
+    const within = ({ from, to }: Range): Place[] =>
+      rows.slice(
+        countInFront(rows, (it) => it.offset < from),
+        countInFront(rows, (it) => it.offset < to),
+      );
+    const isSame = saved
+      ? saved.digest === this.digest
+      : !differs && rows.every(({ offset }) => offset <= after);
+    let dropped = new Set<Place>();
+    if (!isSame) {
+      this.#unsettled = { differs: true };
+      await compare({
+        all: { from: 0, to: (rows.at(-1)?.offset ?? -1) + 1, rows: rows.length },
+        asksOnce: rows.length <= ASKED_ONCE_ROWS_MAX,
+        scan: async (range, visit) => within(range).forEach(visit),
+        replace: (ranges) => void (dropped = new Set(ranges.flatMap(within))),
+      });
+    }
+    this.#unsettled = undefined;
+    for (const place of rows) if (!dropped.has(place)) this.#set(this.#sent, place.key, place);
+    for (const { key } of [...rows, ...this.#places]) this.#note(key);
+  }
+
+  #put(indexKey: string, row: LogRecord): void {
+    const key = row.key!;
+    const place = { key, indexKey, offset: row.offset, timestampMs: digestTimeOf(row) };
+    this.#remove(key);
+    this.#places.splice(this.#indexOf(place), 0, place);
+    this.#set(this.#byKey, key, place);
+    if (this.#places.length > this.#selection.limit + 1)
+      this.#set(this.#byKey, this.#places.pop()!.key, undefined);
+    this.#note(key, row);
+    const next = this.#next;
+    if (next === undefined) return;
+    this.#note(next.key);
+    if (next.indexKey !== this.#frontier.edge) this.#frontier.moveTo(next.indexKey);
+  }
+
+  #remove(key: string): void {
+    const [place, next] = [this.#byKey.get(key), this.#next];
+    if (place === undefined) return;
+    this.#places.splice(this.#indexOf(place), 1);
+    this.#set(this.#byKey, key, undefined);
+    this.#note(key);
+    if (next) this.#note(next.key);
+  }
+
+  #indexOf({ indexKey }: Place): number {
+    const { isDescending } = this.#selection;
+    return countInFront(this.#places, (it) =>
+      isDescending ? it.indexKey > indexKey : it.indexKey < indexKey,
+    );
+  }
+
+  /** To be called when a row has changed, or has entered or left the window. */
+  #note(key: string, row?: LogRecord): void {
+    if (this.#unsettled) return;
+    const [wanted, sent] = [this.#wanted(key), this.#sent.get(key)];
+    if (wanted?.offset !== sent?.offset || wanted?.timestampMs !== sent?.timestampMs)
+      return void this.#due.set(key, wanted && row);
+    this.#due.delete(key);
+    if (wanted) this.#sent.set(key, wanted);
+  }
+
+  #set(map: Map<string, Place>, key: string, place: Place | undefined): void {
+    this.bytes += bytesOf(place) - bytesOf(map.get(key));
+    if (place) map.set(key, place);
+    else map.delete(key);
+  }
+}
