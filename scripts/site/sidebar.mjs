@@ -13,6 +13,7 @@ const FIRST = {
     'rooms-page',
     'rooms-hosts',
     'mutations',
+    'queries',
     'postgres',
     'postgres-mutations',
     'react',

@@ -125,6 +125,7 @@ describe('a mutation', () => {
   it('keeps writes for which no code waits', async () => {
     const { verdict } = start((tx) => ['a', 'b'].forEach((key) => void tx.delete(key)));
     expect(await verdict).toEqual({
+      tables: new Map([['', cards]]),
       changes: new Map([
         ['a', null],
         ['b', null],
@@ -138,7 +139,10 @@ describe('a mutation', () => {
     await verdict;
     void late();
     void late();
-    expect([await verdict, lateUses.length]).toEqual([{ changes: new Map() }, 1]);
+    expect([await verdict, lateUses.length]).toEqual([
+      { changes: new Map(), tables: new Map([['', cards]]) },
+      1,
+    ]);
   });
 
   it('is refused for a row that cannot be migrated, but not for one that cannot be read now', async () => {

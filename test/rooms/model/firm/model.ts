@@ -61,7 +61,7 @@ export function apply(firm: Firm, change: Change, by: Person, isPredicted = fals
   const { orders, used, audit } = firm;
   const before = orders.get(change.key);
   const isLimited = !by.isOffice && !isPredicted;
-  if (isLimited && before?.technician !== by.id) return false;
+  if (isLimited && (before?.technician !== by.id || change.type === 'delete')) return false;
   if (change.type === 'delete') orders.delete(change.key);
   else if (change.type === 'set') {
     if (isLimited && 'price' in change.value) return false;
