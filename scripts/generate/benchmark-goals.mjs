@@ -63,6 +63,16 @@ const GOALS = [
     peer: `${side}, small room`,
     atMost: 1.25,
   })),
+  ...[
+    { name: 'download of a first visit', atMost: 25 },
+    { name: "the page's heap", atMost: 5 },
+    ...['first visit', 'reload', 'commit to page, median'].map((name) => ({
+      name,
+      peer: 'zero',
+      atMost: 1,
+    })),
+    { name: "the servers' memory", peer: 'zero', atMost: 0.5 },
+  ].map((goal) => ({ ...goal, name: `50 of ${ROWS}: ${goal.name}` })),
   { name: EDGE_ROWS.loneMessage, atMost: 15 },
   { name: EDGE_ROWS.refusedStranger, atMost: 0 },
   {

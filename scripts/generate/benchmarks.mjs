@@ -80,7 +80,7 @@ const METHOD = `## Method
 needs about 60 GB of free disk space. With \`--only tools,start,memory --keep\`, it measures only the README's comparison with Kafka:
 
 \`\`\`sh
-npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durable-streams --out scripts/generate/figures/benchmarks.jsonl
+npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durable-streams,zero --out scripts/generate/figures/benchmarks.jsonl
 \`\`\`
 
 - **Rounds.** Each row of a table is one candidate: a product, a configuration or a baseline. In one round, the
@@ -197,6 +197,18 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
   - *In bulk* is measured once, until the log has all rows. Meanwhile a connection with \`lock_timeout = 50\` updates another row of
     the table, with pauses of 5 ms. Its longest write includes waits for the disk and for a core. The memory is sampled: the server's
     resident size, and the private memory of Postgres's largest connection. \`BENCH_POSTGRES_ROWS\` sets another size.
+- **50 of 1,000,000 rows** (\`--only beside-zero --peer zero\`, with Node 22 or later, \`unshare\` and \`ip\`). A page in Chromium
+  shows the 50 newest open issues of one table in Postgres, whose rows have about 300 bytes. Odradek has them all in one room.
+  Zero 1.11.3 has one sync worker, no telemetry, and otherwise its defaults. The products run one after the other on all cores,
+  each with a new database without \`fsync\`, in a network namespace that has only loopback. \`BENCH_POSTGRES_ROWS\` sets another size.
+  - A *visit* or a *reload* lasts from the navigation until the DOM has the right rows. Each first visit has a new profile.
+  - The *download* is what the WebSocket receives until a second after the page has loaded. The *heap* is read after a full
+    collection, and includes buffers. The *scripts* are all that the page has loaded. Only Odradek's page has a mutation.
+  - *Commit to page* has 100 updates of visible rows, after ten that do not count.
+  - The *servers' memory* is the summed proportional set size, without Postgres. For Zero that is \`zero-cache\` and the app's
+    server for queries. It is read once after the copy, and once after all visits and commits.
+  - *Offline*, the WebSocket is refused and the scripts are still served. After each reload Odradek's page calls its mutation.
+    The run fails unless the next reload shows it, and Postgres has all calls in the end. Zero's writes are not measured.
 - **Cursors** (\`--only rooms-cursors\`). Each of 1,000 members of one room changes its presence once a second, and a
   message is stored there every 310 ms. All members receive everything, but only 20 decode it and measure the latencies.
   These must get every message, and the last position of every cursor. The CPU time and the bytes include what the server
