@@ -1,7 +1,12 @@
 /** What identifies a row, and the statements that list and evaluate rows by it. */
 import { identifier } from '../pool.ts';
 import { hasIndexFor, type Column, type Relation } from './catalog.ts';
-import type { Expressions } from './options.ts';
+
+export interface Expressions {
+  readonly room: string;
+  readonly key: string;
+  readonly value: string;
+}
 
 export interface Identity {
   readonly table: string;

@@ -22,12 +22,6 @@ export interface TableOptions {
   readonly copy?: boolean;
 }
 
-export interface Expressions {
-  readonly room: string;
-  readonly key: string;
-  readonly value: string;
-}
-
 /** The options without the topic's code. */
 export interface PlainOptions {
   readonly topic: string;

@@ -9,10 +9,17 @@ import {
   type Relation,
 } from './catalog.ts';
 import { finderOf, routesOf, startOf } from './finders.ts';
-import { enclosed, evaluatorOf, identityOf, listerOf, meaningOf, shownRows } from './identity.ts';
+import {
+  enclosed,
+  evaluatorOf,
+  identityOf,
+  listerOf,
+  meaningOf,
+  shownRows,
+  type Expressions,
+} from './identity.ts';
 import { allNodesOf, nodesOf, parseTree, type Node } from './node-tree.ts';
 import { fieldOf, type Field } from './notes.ts';
-import type { Expressions } from './options.ts';
 import type { Plan } from './plan.ts';
 import { readingOf, relationsIn } from './scans.ts';
 

@@ -51,9 +51,9 @@ describe('defineApp', () => {
           read,
           view: { parts: (_, { value, params }) => value.name === params.id || { only: ['name'] } },
         },
-        b: { read, view: { parts: (_) => ({ except: ['price'] }) } },
+        b: { read, view: { parts: () => ({ except: ['price'] }) } },
         // @ts-expect-error -- a page could not read the row
-        c: { read, view: { parts: (_) => ({ except: ['name'] }) } },
+        c: { read, view: { parts: () => ({ except: ['name'] }) } },
       },
     });
     expect([...app.topics.keys(), ...app.tables!.keys()]).toEqual(['my-notes', 'my-notes/parts']);

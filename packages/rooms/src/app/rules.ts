@@ -66,9 +66,12 @@ export interface ViewedRow<Value, P> {
   readonly author: string | null;
 }
 
+/** Unlike `string`, it makes TypeScript keep the names that a rule without parameters returns. */
+type AnyField = '' | (string & {});
+
 /** The fields that a row may lack. */
 export type OptionalFieldOf<Row> = unknown extends Row
-  ? string
+  ? AnyField
   : Row extends unknown
     ? { [Field in keyof Row]-?: {} extends Pick<Row, Field> ? Field : never }[keyof Row] & string
     : never;
@@ -79,7 +82,10 @@ export type OptionalFieldOf<Row> = unknown extends Row
  */
 export type Visibility<Row = unknown> =
   | boolean
-  | { readonly only: readonly FieldOf<Row>[]; readonly except?: undefined }
+  | {
+      readonly only: readonly (unknown extends Row ? AnyField : FieldOf<Row>)[];
+      readonly except?: undefined;
+    }
   | { readonly except: readonly OptionalFieldOf<Row>[]; readonly only?: undefined };
 
 /** It must answer at once, and from its arguments alone. If it throws, the row is hidden. */
@@ -196,13 +202,20 @@ type ChangeRules<U, P, T extends Topics, Omitted extends 'value'> = T extends re
       >;
     };
 
-type ViewRules<U, P, T extends Topics> = T extends readonly AnyTopic[]
-  ? Readonly<Record<string, ViewRule<U, P, unknown, Unchecked>>>
-  : {
-      readonly [Name in keyof T]?: T[Name] extends Topic<Unchecked, infer In, unknown, infer Out>
-        ? ViewRule<U, P, Exclude<In, null>, Exclude<Out, null>>
-        : never;
-    };
+type RowsOf<T, Name> = T extends readonly AnyTopic[]
+  ? [unknown, Unchecked]
+  : T[Name & keyof T] extends Topic<Unchecked, infer In, unknown, infer Out>
+    ? [Exclude<In, null>, Exclude<Out, null>]
+    : never;
+
+type ViewRules<U, P, T extends Topics> = {
+  readonly [Name in (T extends readonly AnyTopic[] ? string : keyof T) & string]?: ViewRule<
+    U,
+    P,
+    RowsOf<T, Name>[0],
+    RowsOf<T, Name>[1]
+  >;
+};
 
 /** The rules of all rooms that match a pattern. What no rule allows is refused. */
 export interface RoomRules<U, P, T extends Topics> {

@@ -66,7 +66,7 @@ async function start({ servers = 1, limits = {} as LimitOptions } = {}) {
         mutations: [pay, note],
         view: {
           work: ({ id }, { value }) => value.owner === id && { except: ['price'] },
-          parts: (_) => ({ only: ['stock'] }),
+          parts: () => ({ only: ['stock'] }),
         },
       },
       plain: { read: () => true, write: { work: allow } },

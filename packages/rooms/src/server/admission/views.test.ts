@@ -22,7 +22,7 @@ function start(rule: () => unknown, value: z.ZodType = Order) {
     authenticate: () => undefined,
     rooms: { firm: { read: () => true, view: { work: rule as () => true } } },
   });
-  const warn = vi.fn();
+  const warn = vi.fn<(message: string) => void>();
   const show = (row = rowOf(), id = 'ann', table = '') =>
     viewOf({ app, warnings: { warn } as never }, { id }, 'firm', 'work', table)!(row);
   return { show, warn };
@@ -30,7 +30,7 @@ function start(rule: () => unknown, value: z.ZodType = Order) {
 
 describe('a view', () => {
   it('shows fields with their own text, and parses a record once for all users', () => {
-    const check = vi.fn(() => true);
+    const check = vi.fn<() => boolean>(() => true);
     const { show } = start(() => ({ only: ['id'] }), Order.refine(check));
     const row = rowOf('{"id":9007199254740993,"price":2}');
     const shown = show(row)!;
