@@ -30,7 +30,7 @@ const appWith = (mutations: Mutation[] = [], topics = { work, parts }): App =>
       },
       open: { read: () => true },
     },
-    limits: { user: { recordsPerSecond: 1 } },
+    limits: { user: { recordsPerSecond: 1, scannedRowsPerSecond: 20 } },
   });
 
 async function start(app = appWith(), servers = 1) {
@@ -76,6 +76,19 @@ describe('server code', () => {
     await expect(keysOf(room().query(work, { user: { id: 'eve' } }))).rejects.toThrow('NotAllowed');
     await expect(room().count(work, { user: undefined as never })).rejects.toThrow('`user` must');
     await expect(room().query(work, { index: 'other' })).rejects.toThrow('no index other');
+  });
+
+  it('scans for a user at the rate of that user', async () => {
+    const { world, room, fill } = await start();
+    await fill(600);
+    const counts: number[] = [];
+    for (const filter of [{ user: ann }, {}])
+      void room()
+        .count(work, filter)
+        .then((count) => counts.push(count));
+    await world.wait(10_000);
+    expect(counts).toEqual([600]);
+    await world.until(() => counts.includes(300));
   });
 
   it('preloads only what the user sees, in a form that is safe in HTML', async () => {

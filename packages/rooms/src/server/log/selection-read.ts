@@ -6,7 +6,7 @@ import type { ScanStep } from '../../store/state/indexes.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
 import type { StoredRow } from '../../store/state/row-format.ts';
 import { LogRecord } from './log-record.ts';
-import { KEYS_PER_STEP, ROWS_PER_STEP, isUpTo, placeIn } from './select-rows.ts';
+import { KEYS_PER_READ, KEYS_PER_STEP, ROWS_PER_STEP, isUpTo, placeIn } from './select-rows.ts';
 
 export interface ReadRequest {
   readonly room: string;
@@ -29,14 +29,16 @@ export interface Selected {
 export class SelectionRead {
   /** Of the rows that it holds. */
   bytes = 0;
-  /** How many rows it has read that the view hides. */
-  hidden = 0;
+  /** What the last step has cost, in rows. */
+  cost = 0;
   readonly close: () => void;
   readonly #store: RoomStore;
   readonly #request: ReadRequest;
   /** By index key. */
   readonly #rows = new Map<string, LogRecord>();
   #count = 0;
+  /** How many rows it has read that the view hides. */
+  #hidden = 0;
   #passed: Pick<ScanStep, 'isAll' | 'reached'> = { isAll: false, reached: undefined };
   #deletedAt: number;
 
@@ -60,6 +62,7 @@ export class SelectionRead {
       [this.#deletedAt, this.#count, this.bytes] = [deletedAt, 0, 0];
       this.#passed = { isAll: false, reached: undefined };
     }
+    this.cost = 1;
     if (!this.#isDone) this.#passed = this.#scan();
     if (!this.#isDone) return undefined;
     const keys = this.#sortedKeys().slice(0, selection.limit);
@@ -80,12 +83,14 @@ export class SelectionRead {
     if (selection.limit === 0 && view === undefined) {
       const step = this.#store.indexes.count(room, selection, { after, count: KEYS_PER_STEP });
       this.#count += step.count;
+      this.cost += step.scanned / KEYS_PER_READ;
       return step;
     }
     const wanted = selection.limit === 0 ? Infinity : selection.limit + 1 - this.#rows.size;
-    const count = Math.min(ROWS_PER_STEP, wanted + this.hidden);
+    const count = Math.min(ROWS_PER_STEP, wanted + this.#hidden);
     const step = this.#store.indexes.scan(room, selection, { after, count });
-    for (const { indexKey, row } of step.rows) if (!this.#note(indexKey, row, 1)) this.hidden++;
+    for (const { indexKey, row } of step.rows) if (!this.#note(indexKey, row, 1)) this.#hidden++;
+    this.cost += step.scanned;
     return step;
   }
 

@@ -60,21 +60,25 @@ async function readInSteps(
   partition: FollowedPartition,
   request: SelectRequest,
 ): Promise<Answer> {
-  const { room, table, rowsMax, bytesMax } = request;
+  const { room, table, user, rowsMax, bytesMax } = request;
   const selection = { ...request.selection, limit: Math.min(request.selection.limit, rowsMax) };
   await whenIndexed(partition, room, selection);
   const store = await partition.ask((it) => it);
   const view = viewFor(services, request);
   const read = new SelectionRead(store, { room, table, selection, view });
+  const account = user && services.accounts.enter(user.id);
   const isWhole = (): boolean => !partition.router.rounds.isOpen(room);
   const step = (): (Answer & { readonly isWhole: boolean }) | undefined => {
     const selected = read.step();
+    account?.allowance.take('scannedRowsPerSecond', read.cost);
     if (read.bytes > bytesMax) throw tooLarge(request, `${bytesMax} bytes`);
     return selected && { ...selected, position: positionOf(partition), isWhole: isWhole() };
   };
   const untilMs = services.clock.monotonicMs() + ROUND_SILENCE_MS_MAX;
   try {
     for (;;) {
+      const owedMs = account?.allowance.waitMs('scannedRowsPerSecond');
+      if (owedMs) await partition.changes.pause(Math.ceil(owedMs));
       const answer = await partition.ask((now) =>
         now === store ? store.step(step) : Promise.reject(retired()),
       );
@@ -88,6 +92,7 @@ async function readInSteps(
     }
   } finally {
     read.close();
+    if (account) services.accounts.leave(account);
   }
 }
 

@@ -11,13 +11,18 @@ import type { Indexes, ScanStep } from '../../../store/state/indexes.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
 import { LogRecord } from '../../log/log-record.ts';
 import { countRows, mapRows } from '../../log/room-rows.ts';
-import { KEYS_PER_STEP, ROWS_PER_STEP, isIndexed, isUpTo, placeIn } from '../../log/select-rows.ts';
+import {
+  KEYS_PER_READ,
+  KEYS_PER_STEP,
+  ROWS_PER_STEP,
+  isIndexed,
+  isUpTo,
+  placeIn,
+} from '../../log/select-rows.ts';
 import { ServerOutdated } from '../../log/writes/write.ts';
 
 const READ_BYTES_MAX = 16 * 1024 * 1024;
 const KEYS_MAX = 1_000_000;
-/** To pass over so many entries of an index takes about as long as to read a row. */
-const KEYS_PER_READ = 8;
 /** Each write of another server is compared with each range. With more, any write voids the run. */
 const RANGES_COMPARED_MAX = 32;
 
