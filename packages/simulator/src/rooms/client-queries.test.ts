@@ -143,6 +143,22 @@ describe('a query', () => {
     expect(keysOf((await ready(query(await reloadOffline(), cards)))())).toBe('k1,k2,k3,k4');
   });
 
+  it('is forgotten when 1,000 later ones are stored and unused', async () => {
+    const { world, page, room } = await start();
+    for (const group of ['a', 'b', 'c']) {
+      const all = numbers(350).map((n) => watched(query(room, cards, { key: group + n })));
+      await world.until(() => all.every((it) => it().isComplete));
+      for (const { stop } of all) stop();
+      await world.wait(3000);
+    }
+    const heads = (await page.storage.transact('read', (it) => it.list('copies'))) as {
+      topic: string;
+    }[];
+    expect(
+      ['a', 'b', 'c'].map((group) => heads.filter((it) => it.topic.includes(`"3${group}`)).length),
+    ).toEqual([300, 350, 350]);
+  });
+
   it('begins with a preloaded answer, and so does a table', async () => {
     const { world, server, page, room } = await start();
     const [user, options] = [{ id: 'ann' }, { ...FIRST, limit: 15 }];
@@ -189,7 +205,7 @@ describe('a mutation', () => {
     const { world, server } = await start();
     expect(
       await world.result(server.mutate(ownChanges, undefined, { user: { id: 'ann' } })),
-    ).toEqual(['k2', 'new', 'k3', 9]);
+    ).toMatchObject({ value: ['k2', 'new', 'k3', 9] });
   });
 
   it('takes no key of another table', async () => {

@@ -73,7 +73,7 @@ export async function expectServer(
         rows: pairsOf(await room.query(orders, asked)),
         count: await room.count(orders, asked),
       },
-      mutation: await room.mutate(ask, question, { user }),
+      mutation: (await room.mutate(ask, question, { user })).value,
       forUser: {
         rows: pairsOf(await room.query(orders, forUser)),
         count: await room.count(orders, forUser),

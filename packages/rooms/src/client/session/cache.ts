@@ -10,6 +10,11 @@ import type { StoredHead } from './stored-copy.ts';
 /** What a copy costs besides its records. It limits the number of copies. */
 const COPY_BYTES = 8 * 1024;
 
+/** Of queries that nobody uses. Each costs a `check` after each connect. */
+const SPARE_ANSWERS_MAX = 1000;
+
+const isAnswer = (key: string): boolean => key.includes('?["');
+
 const spaceOf = (head: StoredHead | undefined): number =>
   head ? COPY_BYTES + head.bytes + (head.draft?.bytes ?? 0) : 0;
 
@@ -76,6 +81,9 @@ export class Cache {
     if (this.heads.has(key)) this.spare.add(key);
     if (!this.#unsaved.has(key)) this.#open.delete(key);
     if (this.#inMemory.delete(key)) this.#host.onProblem();
+    if (isAnswer(key))
+      for (const old of [...this.spare].filter(isAnswer).slice(0, -SPARE_ANSWERS_MAX))
+        this.drop(old);
     this.#evict();
   }
 

@@ -9,8 +9,8 @@ import { Timer } from '../../timer.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
 import { Answer } from './answer.ts';
-import { coveredBy, type Known } from './coverage.ts';
-import { storedSelections } from './stored-answers.ts';
+import { coveredBy, isSameIndex, type Known } from './coverage.ts';
+import { mayHaveRowsOf, storedSelections } from './stored-answers.ts';
 
 /** Answers wait so long for each other, so that no mutation shows in part. */
 const TOGETHER_MS = 1000;
@@ -33,6 +33,8 @@ export class Answers {
   readonly #borrowed = new Map<string, () => void>();
   /** The selections for which the storage was searched, each with whether that is done. */
   #searches = new Map<string, boolean>();
+  /** The searches of one moment share it. */
+  #listing: Promise<Selection[]> | undefined;
   #isDirty = true;
   #isImpatient = false;
 
@@ -86,8 +88,12 @@ export class Answers {
     const wanted = nameOf(topic, selection);
     if (room.status().connection === 'online' || searches.has(wanted)) return;
     searches.set(wanted, false);
-    void storedSelections(this.#storage, { room: room.name, topic }, selection)
-      .then((stored) => {
+    this.#listing ??= storedSelections(this.#storage, { room: room.name, topic }).finally(
+      () => (this.#listing = undefined),
+    );
+    void this.#listing
+      .then((all) => {
+        const stored = all.filter((it) => mayHaveRowsOf(selection, it));
         for (const it of searches === this.#searches ? stored.slice(0, BORROWED_AT_ONCE_MAX) : []) {
           const name = nameOf(topic, it);
           const release = this.use(it);
@@ -117,6 +123,7 @@ export class Answers {
     const isOneBehind = answers.some((it) => it.isBehind);
     // The head is the last to arrive of each change.
     const headOffset = this.all.get(headOf(this.#topic.name))!.arrivedOffset;
+    const news: Answer[] = [];
     let isWaiting = false;
     for (const answer of answers) {
       const upTo =
@@ -125,9 +132,9 @@ export class Answers {
           : isOneBehind && answer.hasCaughtUp
             ? -Infinity
             : Infinity;
+      const before = answer.known;
       if (!answer.take(changed, this.#isImpatient ? Infinity : upTo)) isWaiting = true;
-      // A later answer may have disproved its rows.
-      if (answer.rank < Infinity) for (const key of answer.rows.keys()) changed.add(key);
+      if (answer.known !== before) news.push(answer);
     }
     this.#isImpatient = false;
     if (!isWaiting) this.#together.clear();
@@ -136,6 +143,9 @@ export class Answers {
         this.#isImpatient = true;
         this.#onChange();
       });
+    for (const { rank, rows } of answers)
+      for (const [key, row] of rank < Infinity ? rows : [])
+        if (this.#isDisproved(row, rank, news)) changed.add(key);
     answers.sort((one, other) => other.rank - one.rank);
     changed.delete(SUMMARY_KEY);
     for (const key of changed) confirm(key, this.#rowOf(answers, key));
@@ -147,12 +157,25 @@ export class Answers {
   #rowOf(answers: readonly Answer[], key: string): CopiedRecord | undefined {
     const holder = answers.find(({ rows }) => rows.has(key));
     const row = holder?.rows.get(key);
-    for (const { rank, known } of answers) {
-      if (!holder || rank <= holder.rank) break;
-      const table = this.#topic.tables?.get(known.selection.table) ?? this.#topic;
-      if (isWithin(coveredBy(known), placeIn(table, known.selection, key, row))) return undefined;
-    }
-    return row;
+    return row && !this.#isDisproved(row, holder!.rank, answers) ? row : undefined;
+  }
+
+  /** Whether an answer of a higher rank knows all that is at the row's place. */
+  #isDisproved(row: CopiedRecord, ownRank: number, answers: readonly Answer[]): boolean {
+    let placedIn: Selection | undefined;
+    let place: string | undefined;
+    return answers.some(({ rank, known }) => {
+      const { selection } = known;
+      if (rank <= ownRank) return false;
+      if (!placedIn || !isSameIndex(placedIn, selection))
+        place = placeIn(
+          this.#topic.tables?.get(selection.table) ?? this.#topic,
+          (placedIn = selection),
+          row.key!,
+          row,
+        );
+      return isWithin(coveredBy(known), place);
+    });
   }
 
   #return(name: string): void {

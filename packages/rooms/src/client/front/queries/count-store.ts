@@ -10,8 +10,7 @@ export class CountStore extends SelectionStore<never, CountSnapshot> {
     const { held, table, selection } = this;
     const { ranges } = selection;
     const index = held.indexOf(table, selection);
-    const hasAll = (): boolean => covers(held.known.values(), selection);
-    if (!own) return { count: index.scan(ranges).length, isComplete: hasAll() };
+    if (!own) return { count: index.scan(ranges).length, isComplete: this.isCovered() };
     let [count, isCertain] = [own.count ?? 0, true];
     for (const [key, [now, confirmed]] of index.pending) {
       count += +isWithin(ranges, now) - +isWithin(ranges, confirmed);
@@ -21,6 +20,6 @@ export class CountStore extends SelectionStore<never, CountSnapshot> {
         held.has(key) ||
         covers(held.known.values(), selectionOf(table, { key: keyInTable(key) }));
     }
-    return { count: Math.max(count, 0), isComplete: isCertain || hasAll() };
+    return { count: Math.max(count, 0), isComplete: isCertain || this.isCovered() };
   }
 }

@@ -10,8 +10,10 @@ export interface Known extends Summary {
   readonly loading: Loading;
 }
 
-export const indexNameOf = ({ table, fields }: Selection): string =>
-  JSON.stringify([table, fields]);
+export const isSameIndex = ({ table, fields }: Selection, other: Selection): boolean =>
+  table === other.table &&
+  fields.length === other.fields.length &&
+  fields.every((field, at) => field === other.fields[at]);
 
 /** The ranges of a selection up to an index key, in its direction. Some may be empty. */
 export const rangesUpTo = (
@@ -34,8 +36,8 @@ export function covers(answers: Iterable<Known>, selection: Selection, last?: st
   for (const answer of answers) {
     const { table, fields } = answer.selection;
     const ranges = table === selection.table ? coveredBy(answer) : [];
-    const isAll = fields.length === 0 && `${ranges}` === `,${ABOVE}`;
-    if (isAll || indexNameOf(answer.selection) === indexNameOf(selection)) held.push(...ranges);
+    const isAll = fields.length === 0 && ranges[0]?.[0] === '' && ranges[0][1] === ABOVE;
+    if (isAll || isSameIndex(answer.selection, selection)) held.push(...ranges);
   }
   held.sort(([one], [other]) => (one < other ? -1 : 1));
   return rangesUpTo(selection, last).every(

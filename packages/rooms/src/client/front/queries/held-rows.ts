@@ -15,7 +15,7 @@ import type { FrontRoom } from '../room.ts';
 import { RowsStore } from '../rows.ts';
 import type { Wanted } from '../wants.ts';
 import { Answers } from './answers.ts';
-import { covers, indexNameOf, type Known } from './coverage.ts';
+import { covers, type Known } from './coverage.ts';
 import { LocalIndex } from './local-index.ts';
 
 export interface Reader {
@@ -50,7 +50,7 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
   });
 
   indexOf(described: AnyTopic, selection: Selection): LocalIndex {
-    const name = indexNameOf(selection);
+    const name = JSON.stringify([selection.table, selection.fields]);
     const index = this.#indexes.get(name) ?? new LocalIndex(described, selection);
     this.#indexes.set(name, index);
     index.update(this.table);

@@ -7,7 +7,7 @@ import type { CopiedRecord } from '../../storage/format.ts';
 import { LazyStore } from '../lazy-store.ts';
 import { NOT_READY } from '../loading.ts';
 import { decodeOrSkip, type AnyTopic } from '../messages.ts';
-import type { Known } from './coverage.ts';
+import { covers, type Known } from './coverage.ts';
 import { heldRowsOf, type HeldRows, type Reader } from './held-rows.ts';
 
 /** Shows a part of the rows that a tab has. */
@@ -83,6 +83,14 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     for (const release of this.#releases.splice(0)) release();
     this.#releaseRows!();
     this.shown = this.#empty;
+  }
+
+  /** Whether other answers have all rows up to an index key. While the server can answer, that is not worth finding out. */
+  protected isCovered(last?: string): boolean {
+    return (
+      this.room.status().connection === 'offline' &&
+      covers(this.held.known.values(), this.selection, last)
+    );
   }
 
   protected follow(selection: Selection): void {

@@ -3,14 +3,10 @@ import { headOf, selectionIn } from '../../../queries/virtual-topic.ts';
 import { COPIES, copyKeyOf, type CopyHead } from '../../storage/format.ts';
 import type { RoomStorage } from '../../storage/storage.ts';
 import type { Lane } from '../lanes.ts';
-import { indexNameOf } from './coverage.ts';
+import { isSameIndex } from './coverage.ts';
 
-/** The selections whose stored answers may have rows of `wanted`: the whole table first, and then the last used. */
-export async function storedSelections(
-  storage: RoomStorage,
-  lane: Lane,
-  wanted: Selection,
-): Promise<Selection[]> {
+/** The selections whose answers are stored: whole tables first, and then the last used. */
+export async function storedSelections(storage: RoomStorage, lane: Lane): Promise<Selection[]> {
   const key = copyKeyOf({ kind: 'rows', ...lane });
   const heads = (await storage.transact('read', (it) =>
     Promise.all([
@@ -22,14 +18,13 @@ export async function storedSelections(
     .flatMap((it) => it ?? [])
     .sort((one, other) => other.usedAtMs - one.usedAtMs)
     .map(({ topic }) => selectionIn(topic))
-    .filter(
-      (it) =>
-        it.limit &&
-        it.table === wanted.table &&
-        (indexNameOf(it) !== indexNameOf(wanted) ||
-          it.ranges.some(([from, to]) =>
-            wanted.ranges.some(([start, end]) => from < end && start < to),
-          )),
-    )
     .sort((one, other) => +isFinite(one.limit) - +isFinite(other.limit));
 }
+
+export const mayHaveRowsOf = (wanted: Selection, stored: Selection): boolean =>
+  stored.limit > 0 &&
+  stored.table === wanted.table &&
+  (!isSameIndex(stored, wanted) ||
+    stored.ranges.some(([from, to]) =>
+      wanted.ranges.some(([start, end]) => from < end && start < to),
+    ));
