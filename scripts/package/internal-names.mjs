@@ -27,7 +27,7 @@ const NOT_BUILT = /\/(node_modules|dist)\/|\b(test|testing)\b/;
  * the renamed code against the code around it.
  */
 const NAMESAKES =
-  `abandon admit adopt assigned begin cache caughtUp checked confirmed content counts decide denial
+  `abandon admit adopt assigned cache caughtUp checked confirmed content counts decide denial
   diff drop ended failures finish flushed forget height hold interests isAwaited isNeeded isOpen
   isWaiting isWanted items late listen listeners loading mirror onLive onMessage onProblem onSent
   onUpdate opened outbox phase prepare problem refresh release released restart retry running save
