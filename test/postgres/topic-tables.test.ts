@@ -88,6 +88,11 @@ it('shows a transaction over several tables at once, also one of several batches
   expect([...seen].filter((it) => it !== '0,0,0')).toEqual(['1,1,1', '2,2,1500']);
   const stored = await broker.room(ROOM).query(audit, {});
   expect(stored.map(({ value }) => value.n)).toEqual(stored.map((_, at) => at + 1));
+  for (const end of [3, 1499])
+    expect(await broker.room(ROOM).read(audit, { last: 2, before: stored[end]!.offset })).toEqual(
+      stored.slice(end - 2, end),
+    );
+  expect(await broker.room(ROOM).read(audit, { last: 1000 })).toEqual(stored.slice(-1000));
   expect(stored[0]!.author).toBe('ann');
 });
 

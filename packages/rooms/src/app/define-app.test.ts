@@ -49,7 +49,13 @@ describe('defineApp', () => {
         all: { read },
         'a/:id': {
           read,
-          view: { parts: (_, { value, params }) => value.name === params.id || { only: ['name'] } },
+          view: {
+            parts(user, { value, params }) {
+              expectTypeOf(user).toEqualTypeOf<{ id: string }>();
+              expectTypeOf(value.price).toEqualTypeOf<number | undefined>();
+              return value.name === params.id || { only: ['name'] };
+            },
+          },
         },
         b: { read, view: { parts: () => ({ except: ['price'] }) } },
         // @ts-expect-error -- a page could not read the row

@@ -3,7 +3,7 @@ import { SchemaMismatch, type Cluster, type Topic } from '@odradek/client';
 import { lifted } from '@odradek/client/versions';
 import { messageOf } from '@odradek/ports/errors';
 import type { AnyTopic, User } from '../app/rules.ts';
-import { isEventTable, storingTopicOf, topicOrTable } from '../app/tables.ts';
+import { isEventTable, storingTopicOf, tablesOf, topicOrTable } from '../app/tables.ts';
 import type { Mutation } from '../mutations/api.ts';
 import type { Preloaded } from '../preload/format.ts';
 import { keyInTable, splitName, tableOfKey } from '../queries/tables.ts';
@@ -34,6 +34,7 @@ import {
   callMutation,
   checkAuthor,
   getRow,
+  mapTable,
   storedKeyIn,
   updateRow,
   type Place,
@@ -42,7 +43,7 @@ import { checkUser, selectRows } from './server-queries.ts';
 import { eventOfServer } from './admission/event-lookup.ts';
 import { mapRows } from './log/room-rows.ts';
 import type { LogRecord } from './log/log-record.ts';
-import { latestRows } from './readers/latest-rows.ts';
+import { latestOffsets } from './readers/latest-rows.ts';
 
 const LAST_DEFAULT = 50;
 
@@ -57,20 +58,6 @@ export function topicOf({ app }: Services, topic: { readonly name: string } | st
 function checkLast(last: number): void {
   if (!(Number.isInteger(last) && last >= 1 && last <= PAGE_RECORDS_MAX))
     throw new RangeError(`\`last\` is ${last}: use 1 to ${PAGE_RECORDS_MAX}`);
-}
-
-/** Oldest first. */
-async function lastOfTable(
-  partition: RoomLog['partition'],
-  room: string,
-  table: string,
-  count: number,
-  before: number,
-): Promise<LogRecord[]> {
-  const rows: LogRecord[] = [];
-  for await (const row of latestRows(partition, room, table, before))
-    if (rows.push(row) === count) break;
-  return rows.reverse();
 }
 
 export class TrustedRoom implements ServerRoom {
@@ -157,9 +144,18 @@ export class TrustedRoom implements ServerRoom {
     const { partition } = this.#services.logs.of(name, this.name);
     const decode = (records: readonly LogRecord[]): Promise<ServerRecord<V>[]> =>
       this.#decoded(topic, records, onUnfit);
+    if (!isEventTable(topic) && tablesOf(this.#services.app, name).length > 0)
+      return mapTable(this.#placeOf(topic), decode);
     return partition.whenSynced(async () => {
-      if (isEventTable(topic))
-        return decode(await lastOfTable(partition, this.name, table, last, before));
+      if (isEventTable(topic)) {
+        const offsets = await latestOffsets(partition, {
+          room: this.name,
+          table,
+          before,
+          count: last,
+        });
+        return decode(await partition.readAll(offsets));
+      }
       if (partition.hasRows)
         return mapRows(partition, this.name, (rows) =>
           decode(rows.filter(({ key }) => tableOfKey(key) === table)),

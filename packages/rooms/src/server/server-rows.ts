@@ -1,9 +1,10 @@
-/** The app's server code reads one row, changes its fields, adds an event to a table, or calls a mutation. */
+/** The app's server code reads rows, changes their fields, adds an event to a table, or calls a mutation. */
 import { lifted } from '@odradek/client/versions';
 import type { AnyTopic } from '../app/rules.ts';
 import { storingTopicOf } from '../app/tables.ts';
 import type { Mutation } from '../mutations/api.ts';
 import { callOf, type Call } from '../mutations/call.ts';
+import { wholeTable } from '../queries/selection.ts';
 import { splitName, storedKeyOf, tableOfKey } from '../queries/tables.ts';
 import { problemOfKey } from '../records/keys.ts';
 import { decodeRecords } from '../wire/records.ts';
@@ -12,8 +13,11 @@ import { CallRunner } from './admission/mutations/call-runner.ts';
 import type { Services } from './services.ts';
 import { admitMessage, admitUpdate, encodeUpdate } from './admission/app-writes.ts';
 import { eventKeysOf } from './admission/event-keys.ts';
+import type { LogRecord } from './log/log-record.ts';
+import { ROWS_PER_STEP } from './log/select-rows.ts';
 import { noteOf } from './log/writes/pending.ts';
 import type { Written } from './log/writes/server-writer.ts';
+import { selectOnce } from './readers/select-once.ts';
 
 /** Whom a mutation sees if the server names no user. No user's id is empty. */
 const NOBODY = { id: '' };
@@ -62,6 +66,29 @@ export async function getRow<V>(
   const { offset, timestampMs, author } = row;
   const value = (await topic.value.decode(lifted(topic, row).value!)) as V;
   return { offset, timestampMs, author, key, value };
+}
+
+/** As `mapRows`, but it passes over no row of another table. */
+export async function mapTable<Row>(
+  { services, room, topic: table }: Place,
+  convert: (records: readonly LogRecord[]) => Promise<readonly Row[]>,
+): Promise<Row[]> {
+  const [topic, name] = splitName(table.name);
+  const limits = { rowsMax: Number.MAX_SAFE_INTEGER, bytesMax: Infinity };
+  const { rows } = await selectOnce(services, {
+    room,
+    table,
+    selection: wholeTable(name),
+    user: undefined,
+    ...limits,
+  });
+  rows.sort((a, b) => a.offset - b.offset);
+  const converted: Row[] = [];
+  for (let at = 0; at < rows.length; at += ROWS_PER_STEP) {
+    if (at > 0) await services.logs.of(topic, room).partition.changes.pause(0);
+    converted.push(...(await convert(rows.slice(at, at + ROWS_PER_STEP))));
+  }
+  return converted;
 }
 
 export async function updateRow(

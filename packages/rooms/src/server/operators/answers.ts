@@ -10,7 +10,7 @@ import { splitName } from '../../queries/tables.ts';
 import type { RoomServer } from '../api.ts';
 import type { Services } from '../services.ts';
 import type { Pages } from '../connections/pages.ts';
-import { latestRows } from '../readers/latest-rows.ts';
+import { latestOffsets } from '../readers/latest-rows.ts';
 import { topicOf } from '../server-room.ts';
 import type { Fields } from './question-desk.ts';
 import { listOnline, listStored, summariesOf } from './summaries.ts';
@@ -115,14 +115,11 @@ async function lastOffsets(
   await partition.sync();
   const { nextOffset } = partition;
   const range = { after: -1, before: Math.min(before, nextOffset) };
-  const rows: number[] = [];
-  if (partition.hasRows)
-    for await (const { offset } of latestRows(partition, room, table || undefined, range.before))
-      if (rows.unshift(offset) > count) break;
+  const rows =
+    partition.hasRows &&
+    (await latestOffsets(partition, { room, table, before: range.before, count: count + 1 }));
   return partition.ask(async (store) => {
-    const found = await (partition.hasRows
-      ? rows
-      : store.events.offsets(room, range, count + 1, 'newest'));
+    const found = rows || (await store.events.offsets(room, range, count + 1, 'newest'));
     const offsets = found.slice(-count);
     const edits: (readonly [number, number])[] = [];
     for (const offset of partition.hasRows ? [] : offsets) {
