@@ -13,7 +13,7 @@ import * as product from '../../packages/rooms/src/entry.ts';
 import { offline, open } from '../rooms/devices/stage.ts';
 import { siteOf } from '../rooms/hosting/team-site.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { ADDRESS, ROWS, appOf } from './client-data/app.ts';
+import { ADDRESS, ROWS, appOf, shelfOf } from './client-data/app.ts';
 import { storedData, unpack, type StoredFiles } from './stored-data.ts';
 
 type Data = Record<'server' | 'device', StoredFiles> &
@@ -33,10 +33,10 @@ async function folderWith(files: StoredFiles): Promise<string> {
   return path;
 }
 
-async function start(name: string) {
+async function start(name: string, app = appOf(product)) {
   const data = await storedData<Data>(name);
   const dataDir = await folderWith(data.server);
-  const broker = forThisTest(await startBroker({ app: appOf(product), port: 0, dataDir }));
+  const broker = forThisTest(await startBroker({ app, port: 0, dataDir }));
   const { url } = forThisTest(await siteOf(broker));
   const dial = await dialerInNode(url, {});
   // Kept writes expire by this clock.
@@ -102,6 +102,25 @@ it('a cut load goes on, and a half-folded copy is whole without a server', async
     expect([moment, rows.size, typeof completeAtMs]).toEqual([moment, ROWS, 'number']);
     expect(frames()).not.toMatch(/loads without a copy|is reset/);
   }
+});
+
+it('stored answers show offline, and an unsent call has the params of its room', async () => {
+  const { app, books, loans, asked } = shelfOf(product);
+  const { data, connect, shop } = await start('answers-5288e509', app);
+  const room = (await connect(await storageWith(data.tables), noNetwork)).front.room('shop');
+  const lent = room.rows(loans);
+  const stores = [product.query(room, books, asked), product.count(room, books, asked), lent];
+  for (const store of stores) store.subscribe(() => {});
+  await expect
+    .poll(() => stores.map((it) => it.getSnapshot()))
+    .toMatchObject([
+      { rows: [{ key: '1' }], hasMore: true, isComplete: true },
+      { count: 2 },
+      { isReady: true },
+    ]);
+  expect(['a', 'b'].map((key) => lent.get(key)?.value)).toEqual([1, { name: 'shop' }]);
+  await (await connect(await storageWith(data.tables))).front.flush();
+  expect(await shop.count(loans)).toBe(2);
 });
 
 it('the files of a device have its users, their copies and their writes', async () => {

@@ -190,3 +190,26 @@ it('a page with preloaded records is never empty, and does not download them aga
     ]),
   );
 });
+
+it('a preloaded query hydrates, and loads more without an empty render', async () => {
+  await using broker = await startBroker({ app: teamApp(), port: 0 });
+  const room = broker.room('team/ann+bob');
+  for (const key of ['b', 'a']) await room.publish(tasks, { key, value: { owner: 'bob' } });
+  const data = JSON.stringify(
+    await room.preload(tasks, { user: { id: 'ann' }, query: { limit: 1 } }),
+  );
+  cpSync(join(import.meta.dirname, 'preloaded.jsx'), join(FOLDER, 'preloaded.jsx'));
+  const code = `import { Tasks, renders as counts } from './preloaded.jsx'; const App = () => <Tasks data={${data}} />;`;
+  const { outputFiles } = await bundle(code + PAGE, { write: false, splitting: true, outdir: '/' });
+  await using site = await siteOf(
+    broker,
+    serving(outputFiles!, '<main><button>a of 0</button></main>'),
+  );
+  await using browser = sharedChromium();
+  const page = await patientPage(browser);
+  const errors = errorsOf(page);
+  await page.goto(`http://${site.host}/`);
+  await page.click('text="a of 2"');
+  expect(await page.textContent('button:disabled')).toBe('a,b of 2');
+  expect([await page.evaluate('[...new Set(counts)]'), errors]).toEqual([['a', 'a,b'], []]);
+});

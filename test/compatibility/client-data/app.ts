@@ -5,6 +5,30 @@ export const ROWS = 600;
 /** What the stored clients take for the address of their server. */
 export const ADDRESS = 'ws://shop.test/bus';
 
+/** For the commits that have queries. */
+export function shelfOf({ defineApp, mutation, table, topic }: typeof Rooms) {
+  const books = topic('books', {
+    keep: 'latest',
+    partitions: 1,
+    indexes: { byYear: ['title', 'year'] },
+  });
+  const loans = table(books, 'loans');
+  const lend = mutation('lend', { topic: loans, run: (tx) => tx.set('b', tx.params) });
+  const app = defineApp({
+    topics: { books, loans },
+    authenticate: () => ({ id: 'ada' }),
+    rooms: {
+      ':name': {
+        read: () => true,
+        mutations: [lend],
+        view: { books: () => ({ only: ['title', 'year'] }) },
+      },
+    },
+  });
+  const asked = { index: 'byYear', where: { title: 'é !', year: { gt: -1.5 } }, limit: 1 };
+  return { app, books, loans, lend, asked };
+}
+
 export const appOf = ({ defineApp, topic }: typeof Rooms): Rooms.App =>
   defineApp({
     topics: [

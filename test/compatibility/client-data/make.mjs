@@ -103,6 +103,23 @@ const FILLERS = {
     return { device: await takeFiles(folder) };
   },
 
+  /** A window, a count and a table, with an unsent call. */
+  async answers(stage) {
+    const { query, count } = stage.product.rooms;
+    const { books, loans, lend, asked } = stage.product.shelfOf(stage.product.rooms);
+    for (const year of [-2, 1, 2])
+      await stage.room.publish(books, { key: `${year}`, value: { title: 'é !', year, price: 9 } });
+    await stage.room.publish(loans, { key: 'a', value: 1 });
+    const { front, session, dumps, room } = await startClient(stage);
+    const stores = [query(room, books, asked), count(room, books, asked), room.rows(loans)];
+    for (const store of stores) store.subscribe(() => {});
+    await until(() => stores.every((it) => it.getSnapshot().isReady));
+    await session.close();
+    await room.mutate(lend);
+    await front.close();
+    return { tables: dumps.at(-1) };
+  },
+
   'folder-address': ({ broker }) => ({ pid: process.pid, brokers: broker.brokers }),
 };
 
@@ -121,7 +138,9 @@ async function make(kind, writeProgram) {
     `)
   );
   const dataDir = await mkdtemp(join(tmpdir(), 'shop-'));
-  const broker = await product.startBroker({ app: product.appOf(product.rooms), port: 0, dataDir });
+  const app =
+    kind === 'answers' ? product.shelfOf(product.rooms).app : product.appOf(product.rooms);
+  const broker = await product.startBroker({ app, port: 0, dataDir });
   const site = createServer();
   broker.attach(site);
   await once(site.listen(0, '127.0.0.1'), 'listening');

@@ -36,12 +36,14 @@ export function preloadedQuery<In, Out, I extends Indexes>(
     preloaded.version === PRELOADED_VERSION &&
     unescaped(preloaded.topic) === nameOf(splitName(of.name)[0], selection);
   const first = (): QuerySnapshot<Out> | undefined => firstAnswer(of, selection, preloaded);
-  if (room === undefined) return { ...constant((fits && first()) || LOADING), loadMore() {} };
+  if (room === undefined)
+    return { ...constant((fits && first()) || LOADING), loadMore() {}, isPending: () => false };
   const ordinary = query<In, Out, I>(room, of, options);
   // This is no mistake: a page keeps its first answer while the user asks for others.
   if (!fits || unescaped(preloaded.room) !== room.name) return ordinary;
   return Object.assign(withBeginning(room, ordinary, preloaded, first), {
     loadMore: ordinary.loadMore,
+    isPending: ordinary.isPending,
   });
 }
 

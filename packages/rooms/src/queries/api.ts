@@ -42,7 +42,7 @@ export type Filter<V = unknown, I extends Indexes = Indexes> =
   | {
       [Name in keyof I]: {
         readonly index: Name;
-        readonly where?: Where<NonNullable<V>, I[Name]>;
+        readonly where?: Where<Exclude<V, null>, I[Name]>;
         readonly key?: never;
       };
     }[keyof I]

@@ -143,6 +143,16 @@ describe('a query', () => {
     expect(keysOf((await ready(query(await reloadOffline(), cards)))())).toBe('k1,k2,k3,k4');
   });
 
+  it('shows offline what the device has learnt since its answer was stored', async () => {
+    const { world, room, ready, reloadOffline } = await start();
+    (await ready(query(room, cards, FIRST))).stop();
+    await ready(query(room, cards, { key: 'k1' }));
+    await world.wait(3000);
+    await world.result(room.update(cards, 'k1', { n: -1 }));
+    await world.wait(30_000);
+    expect(keysOf((await ready(query(await reloadOffline(), cards, FIRST)))())).toBe('k1,k0');
+  });
+
   it('is forgotten when 1,000 later ones are stored and unused', async () => {
     const { world, page, room } = await start();
     for (const group of ['a', 'b', 'c']) {

@@ -47,6 +47,8 @@ export class Device {
   readonly allowed = new Set<string>();
   /** So many more bytes arrive before its connection is lost. */
   bytesUntilCut = Infinity;
+  /** From such a loss until it has caught up, its answers may differ in age. */
+  isCutOff = false;
 
   constructor(world: RoomsWorld, person: Person, hasAll: boolean, earlier?: EarlierClient) {
     this.page = new ClientPage(world, person.id, person.id);
@@ -89,10 +91,12 @@ export class Device {
     this.queries.push({ ...stores, question, limit: question.limit, isCurrent, close });
   }
 
-  /** The orders that it shows anywhere. */
+  /** The orders that it shows in complete answers. */
   shown(): Map<string, Order> {
     const all = this.hasAll ? [...this.room.rows(this.orders).getSnapshot().rows.values()] : [];
-    const rows = this.queries.flatMap((it) => it.rows.getSnapshot().rows);
+    const rows = this.queries
+      .map((it) => it.rows.getSnapshot())
+      .flatMap((it) => (it.isComplete ? it.rows : []));
     return new Map([...all, ...rows].map(({ id, value }) => [id, value]));
   }
 
@@ -125,7 +129,7 @@ export class Device {
           found = secrets.length;
           handler.onBytes(bytes.subarray(0, this.bytesUntilCut), false);
           if ((this.bytesUntilCut -= bytes.length) >= 0) return;
-          [isCut, this.bytesUntilCut] = [true, Infinity];
+          [isCut, this.isCutOff, this.bytesUntilCut] = [true, true, Infinity];
           connection.destroy();
         },
       });

@@ -109,7 +109,7 @@ export function watchRenders({ world, devices }: Site, device: Device): void {
   const check = (): void => {
     const [stock, events] = [stores[0].getSnapshot(), stores[1].getSnapshot()];
     const used = [...stock.rows.values()].reduce((sum, { value }) => sum + value.used, 0);
-    if (stock.completeAtMs && events.completeAtMs && used !== events.count)
+    if (!device.isCutOff && stock.completeAtMs && events.completeAtMs && used !== events.count)
       world.violate(`a render has ${used} used parts and ${events.count} events`);
   };
   for (const store of stores) store.subscribe(check);

@@ -83,5 +83,6 @@ export class Site {
       before = dials();
       await this.world.wait(QUIET_MS);
     }
+    for (const device of online) device.isCutOff = false;
   }
 }

@@ -16,6 +16,7 @@ export class Answer {
   marks = { lastOffset: -1, writer: '', ownSequence: 0 };
   /** Of two answers the one with the higher rank is right. It is Infinity while the answer is live. */
   rank = -1;
+  wasLive = false;
   users = 0;
   /** The last one that has arrived. */
   latest: CopyUpdate | undefined;
@@ -44,6 +45,7 @@ export class Answer {
       onUpdate: (update) => {
         if (update.change) [seed, this.arrivedOffset] = [undefined, update.change.lastOffset];
         this.#isLive = update.isReady && !update.failure && room.status().connection === 'online';
+        this.wasLive ||= this.#isLive;
         this.#arrived.push((this.latest = update));
         onUpdate();
       },

@@ -18,6 +18,8 @@ export interface QuerySnapshot<V> extends Completeness {
 export interface Query<V> extends LiveStore<QuerySnapshot<V>> {
   /** Raises the limit while the store is in use, by default by the first limit, and up to 10,000. */
   readonly loadMore: (count?: number) => void;
+  /** Whether a row has writes that have not come back from the server, also if they delete it. */
+  readonly isPending: (key: string) => boolean;
 }
 
 /** The answer to a count. */

@@ -1,5 +1,5 @@
 import type { Selection } from '../../../queries/selection.ts';
-import { keyInTable, splitName } from '../../../queries/tables.ts';
+import { keyInTable, splitName, storedKeyOf } from '../../../queries/tables.ts';
 import { nameOf } from '../../../queries/virtual-topic.ts';
 import type { Loading, Room, RoomMessage } from '../../api.ts';
 import type { Seed } from '../../link.ts';
@@ -23,7 +23,7 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
   protected shown: Snapshot;
   readonly #empty: Snapshot;
   readonly #messages = new WeakMap<CopiedRecord, unknown>();
-  /** Of the answers that it follows. Earlier ones stay until the last has arrived. */
+  /** Of the answers that it follows. The smaller windows stay, because a reload begins with them. */
   readonly #releases: (() => void)[] = [];
   #releaseRows: (() => void) | undefined;
   #name = '';
@@ -45,6 +45,9 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
   /** `own` is undefined until the device has the answer. The result is undefined while a schema is at work. */
   protected abstract compose(own: Known | undefined): Omit<Snapshot, keyof Loading> | undefined;
 
+  readonly isPending = (key: string): boolean =>
+    this.held.isPending(storedKeyOf(this.selection.table, key));
+
   refresh(): (() => void) | undefined {
     const { known, answers } = this.held;
     const before = this.shown;
@@ -53,8 +56,10 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     const isAnswered = completeAtMs !== undefined;
     const content = this.compose(isAnswered ? own : undefined);
     if (!content) return undefined;
-    if (isAnswered) for (const release of this.#releases.splice(1)) release();
-    else if (own && answers.all.get(this.#name)!.latest) answers.borrowFor(own.selection);
+    const { latest, wasLive } = answers.all.get(this.#name)!;
+    // Other stored answers may be later than its own.
+    if (own && (isAnswered ? isReady && !wasLive && own.selection.limit : latest))
+      answers.borrowFor(own.selection);
     const next = {
       ...content,
       ...{
@@ -62,7 +67,7 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
         progress,
         completeAtMs: completeAtMs ?? (this.#releases[1] && before.completeAtMs),
       },
-      isReady: before.isReady || (isReady && (isAnswered || !answers.isSearching)),
+      isReady: before.isReady || (isReady && (wasLive || !answers.isSearching)),
     } as Snapshot;
     for (const field in next) if (next[field] !== before[field]) this.shown = next;
     return this.shown === before ? undefined : () => this.changed();

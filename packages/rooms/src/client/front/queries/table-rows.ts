@@ -17,8 +17,6 @@ class TableRows<V> extends SelectionStore<V, RowsSnapshot<V>> implements Rows<V>
 
   readonly get = (key: string): RoomMessage<V> | undefined => this.shown.rows.get(key);
 
-  readonly isPending = (key: string): boolean => !!this.#rows.entries.get(key)?.isPending;
-
   readonly deletedAt = (): number => -1;
 
   readonly getLoading = (): Loading => {

@@ -1,0 +1,54 @@
+/** What compiles of queries, tables and views, and what does not. The type check is the test. */
+import { count, mutation, query, table, topic, type Room } from '@odradek/rooms/strict';
+import { expectTypeOf } from 'vitest';
+import { z } from 'zod';
+
+const Order = z.object({
+  kind: z.literal('order'),
+  state: z.enum(['open', 'done']),
+  due: z.number(),
+});
+const Part = z.object({ kind: z.literal('part'), left: z.number() });
+const orders = topic('orders', {
+  keep: 'latest',
+  value: Order,
+  indexes: { byState: ['state', 'due'] },
+});
+const parts = table(orders, 'parts', { value: Part, indexes: { byLeft: ['left'] } });
+const mixed = topic('mixed', {
+  keep: 'latest',
+  value: z.discriminatedUnion('kind', [Order, Part]),
+});
+const untyped = topic('untyped', { keep: 'latest', indexes: { byAge: ['age'] } });
+
+// @ts-expect-error -- an order has no such field
+topic('orders', { keep: 'latest', value: Order, indexes: { byLeft: ['left'] } });
+
+export function inPage(room: Room): void {
+  const open = query(room, orders, { index: 'byState', where: { state: 'open', due: { lt: 1 } } });
+  expectTypeOf(open.getSnapshot().rows[0]!.value).toEqualTypeOf<z.infer<typeof Order>>();
+  count(room, parts, { index: 'byLeft', where: { left: { in: [0] } } });
+  query(room, untyped, { index: 'byAge', where: { age: 3 } });
+  // @ts-expect-error -- the index is that of the table
+  query(room, orders, { index: 'byLeft' });
+  // @ts-expect-error -- there is no such state
+  query(room, orders, { index: 'byState', where: { state: 'late' } });
+  // @ts-expect-error -- the first field is missing
+  query(room, orders, { index: 'byState', where: { due: 1 } });
+  // @ts-expect-error -- events have no indexes
+  query(room, topic('messages'));
+}
+
+mutation('union', { topic: mixed, run: (tx) => tx.update('a', { state: 'done' }) });
+mutation('tables', {
+  topic: orders,
+  async run(tx) {
+    expectTypeOf(await tx.table(parts).query({ index: 'byLeft' })).toEqualTypeOf<
+      Map<string, z.infer<typeof Part>>
+    >();
+    // @ts-expect-error -- the index is that of the table
+    await tx.count({ index: 'byLeft' });
+    // @ts-expect-error -- a part has no state
+    await tx.table(parts).update('a', { state: 'done' });
+  },
+});
