@@ -4,6 +4,8 @@ import { listening } from '../rooms/hosting/team-site.ts';
 
 export class Switch implements AsyncDisposable {
   port = 0;
+  /** All that the server has sent, one character for each byte. */
+  received = '';
   readonly #sockets = new Set<Socket>();
   readonly #server: Server;
   #isOn = true;
@@ -18,6 +20,7 @@ export class Switch implements AsyncDisposable {
     this.#server = createServer((from) => {
       if (!this.#isOn) return void from.destroy();
       const to = connect(port, '127.0.0.1');
+      to.on('data', (bytes: Buffer) => (this.received += bytes.toString('latin1')));
       for (const [one, other] of [
         [from, to],
         [to, from],

@@ -12,6 +12,19 @@ export interface RoomTableOptions<Row> extends RoomTopicOptions {
   /** Removes the properties of a row that the library reserves. */
   readonly withoutMarks: (row: Row) => Row;
   readonly isSameValue: (one: unknown, other: unknown) => boolean;
+  /** By default, the store of all rows. */
+  readonly storeFor?: ((source: RoomTopic) => RowStore) | undefined;
+}
+
+export interface Messages extends Iterable<readonly [string, Message]> {
+  get(key: string): Message | undefined;
+}
+
+export interface RowStore extends Pick<
+  Rows<Decoded>,
+  'get' | 'getLoading' | 'isPending' | 'onChange'
+> {
+  getSnapshot(): { readonly rows: Messages };
 }
 
 interface Change<Row> {
@@ -31,12 +44,12 @@ export class RoomTable<Row extends object> {
   readonly #options: RoomTableOptions<Row>;
   readonly #events: LiveTableEvents<Row> & RoomTopicEvents;
   readonly #source: RoomTopic;
-  readonly #store: Rows<Decoded>;
+  readonly #store: RowStore;
   readonly #unsubscribe: () => void;
   /** So `toRow` runs, and `onInvalid` is called, once for a record and not for each query. */
   readonly #converted = new WeakMap<Message, Row | undefined>();
   /** The snapshot of which the collection was told last. */
-  #told: ReadonlyMap<string, Message> = new Map();
+  #told: Messages = new Map();
   /** Resolves when the last change was handed to the room. A schema takes longer for some, but they keep their order. */
   #turn: Promise<unknown> = Promise.resolve();
   /** By key: resolves when the store shows the last change of the row. */
@@ -50,7 +63,7 @@ export class RoomTable<Row extends object> {
     this.#options = options;
     this.#events = events;
     const source = (this.#source = new RoomTopic(options, events));
-    this.#store = source.room.rows(source.raw);
+    this.#store = options.storeFor?.(source) ?? source.room.rows(source.raw);
     this.#unsubscribe = this.#store.onChange((keys) => this.#changed(keys));
     source.onRefused(
       (write) => this.#refusedRow(write),

@@ -1,7 +1,8 @@
 /** Reduces the events that a room has in a topic. A confirmed event is reduced once, a pending one after each change. */
-import type { RoomMessage } from '@odradek/rooms/client';
+import type { ReplayChange, RoomMessage } from '@odradek/rooms/client';
 import type { RefusedChange } from '../refused-change.ts';
 import type { RoomEvent } from '../view.ts';
+import { replayTable } from './replay-table.ts';
 import { RoomTopic } from './room-topic.ts';
 import type { Decoded, RoomTopicEvents, RoomTopicOptions } from './room-topic.ts';
 
@@ -24,14 +25,17 @@ export function reduceRoom<State>(
   };
   let confirmed = options.initial;
   let shown: readonly RawMessage[] = [];
-  const unsubscribe = source.room.replay(source.raw, (change) => {
+  const take = (change: ReplayChange<Decoded | null>): void => {
     const { isFirst, added, pending } = change;
     confirmed = added.reduce(after, isFirst ? options.initial : confirmed);
     if (isFirst || added.length > 0 || pending !== shown)
       events.changed(pending.reduce(after, confirmed));
     shown = pending;
     source.tell(change);
-  });
+  };
+  const { room, raw } = source;
+  const isTable = raw.name.includes('/');
+  const unsubscribe = isTable ? replayTable(room.rows(raw), take) : room.replay(raw, take);
   source.onRefused(
     async ({ record, value: plain }) => {
       const decoded = await source.decodeWritten(record);

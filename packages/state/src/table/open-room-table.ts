@@ -1,6 +1,8 @@
 /** Loads the code for the table of a room when it is first needed, so that other pages do not download it. */
 import { isSameValue } from '@odradek/client/same-value';
+import type { LoadSubsetOptions } from '@tanstack/db';
 import { report } from '../guarded.ts';
+import type { DemandedRows } from '../room/demanded-rows.ts';
 import type { RoomTable, RoomTableOptions } from '../room/room-table.ts';
 import type { RoomBus } from '../state-bus.ts';
 import type { LiveTableEvents } from './live-table.ts';
@@ -16,20 +18,41 @@ export interface RowTable<Row> {
   /** `original` is the row that the application has edited. */
   write(key: string, row: Row, kind: 'insert' | 'update' | 'delete', original: Row): Promise<void>;
   isUnsent(key: string): boolean;
+  /** For a table that has only the rows that are needed. False if the subset was released before they came. */
+  need?(subset: LoadSubsetOptions): Promise<boolean>;
+  release?(subset: LoadSubsetOptions): void;
   close(): void;
 }
 
 export function openRoomTable<Row extends object>(
   options: Pick<RoomTableOptions<Row>, 'format' | 'room' | 'topic' | 'withoutMarks'> & {
     readonly bus: RoomBus | Promise<RoomBus>;
+    readonly getKey: (row: Row) => unknown;
+    readonly isOnDemand: boolean;
   },
   events: LiveTableEvents<Row>,
 ): RowTable<Row> {
   const codec = new RowCodec(options.topic, options.format);
   let table: RoomTable<Row> | undefined;
-  const opened = Promise.all([options.bus, import('../room/index.ts')]).then(
-    ([bus, code]) =>
-      (table = new code.RoomTable({ ...options, bus, codec, isSameValue }, { ...events, report })),
+  let demanded: DemandedRows | undefined;
+  async function onDemand(): Promise<RoomTableOptions<Row>['storeFor']> {
+    const { topic, getKey, format } = options;
+    const code = await import('../room/demanded-rows.ts');
+    const shape = await code.shapeOf(topic, getKey, !!format);
+    const warn = (reason: string): void =>
+      report(`a query loads all rows of ${topic.name}`, reason);
+    return (source) => (demanded = new code.DemandedRows(source, shape, warn));
+  }
+  const opened = Promise.all([
+    options.bus,
+    import('../room/index.ts'),
+    options.isOnDemand ? onDemand() : undefined,
+  ]).then(
+    ([bus, code, storeFor]) =>
+      (table = new code.RoomTable(
+        { ...options, bus, codec, isSameValue, storeFor },
+        { ...events, report },
+      )),
   );
   opened.catch(events.failed);
   const entries = (): (readonly [string, Row])[] => [...(table?.entries() ?? [])];
@@ -41,6 +64,8 @@ export function openRoomTable<Row extends object>(
     },
     write: async (...change) => (await opened).write(...change),
     isUnsent: (key) => table?.isUnsent(key) ?? false,
+    need: (subset) => opened.then(() => demanded!.need(subset)),
+    release: (subset) => void opened.then(() => demanded!.release(subset)).catch(() => {}),
     close: () => void opened.then((it) => it.close()).catch(() => {}),
   };
 }

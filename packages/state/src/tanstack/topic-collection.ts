@@ -43,7 +43,7 @@ export interface TopicCollectionOptions<
   readonly id?: string;
   /**
    * `eager` loads all rows into the collection. `on-demand` loads the rows that live queries need; use it for more than
-   * a few thousand rows.
+   * a few thousand rows. In a room it asks the server for them, by key or through the topic's indexes.
    *
    * @defaultValue 'eager'
    */
@@ -197,7 +197,7 @@ export function topicCollection<Row extends object, Key extends string | number,
           : {
               cleanup,
               loadSubset: (subset) => source.load(subset),
-              unloadSubset: (subset) => source.subsets.remove(subset),
+              unloadSubset: (subset) => source.unload(subset),
             };
       },
     },
@@ -211,7 +211,7 @@ type SourceOptions<Row extends object, Key extends string | number> = Omit<
 
 /** Writes the rows of a table into a collection. */
 class CollectionSource<Row extends object, Key extends string | number> {
-  readonly subsets = new Subsets<Row>();
+  readonly #subsets = new Subsets<Row>();
   readonly table: RowTable<Row>;
   readonly #options: SourceOptions<Row, Key>;
   readonly #parameters: SyncParameters<Row, Key>;
@@ -236,7 +236,7 @@ class CollectionSource<Row extends object, Key extends string | number> {
       options.onInvalid,
       `a record of ${topic.name} is not a row`,
     );
-    const { bus, version } = options;
+    const { bus, version, getKey, syncMode } = options;
     const guarded = (call: () => unknown): void =>
       callGuarded(`a subscriber of the collection of ${topic.name}`, call);
     const events: LiveTableEvents<Row> = {
@@ -265,7 +265,13 @@ class CollectionSource<Row extends object, Key extends string | number> {
     this.table =
       'room' in options
         ? openRoomTable(
-            { ...table, bus: bus as unknown as RoomBus, room: options.room as string },
+            {
+              ...table,
+              bus: bus as unknown as RoomBus,
+              room: options.room as string,
+              getKey,
+              isOnDemand: syncMode === 'on-demand',
+            },
             events,
           )
         : new LiveTable(table, events);
@@ -273,10 +279,15 @@ class CollectionSource<Row extends object, Key extends string | number> {
 
   /** Loads the rows that a query needs. */
   async load(subset: LoadSubsetOptions): Promise<void> {
-    await this.#hasRows;
-    if (subset.signal?.aborted === true) return;
-    const entries = this.subsets.add(subset, this.table.rows.sources());
+    const isNeeded = await (this.table.need?.(subset) ?? this.#hasRows);
+    if (isNeeded === false || subset.signal?.aborted === true) return;
+    const entries = this.#subsets.add(subset, this.table.rows.sources());
     await this.#write(entries.filter(([key]) => !this.#loaded.has(key)));
+  }
+
+  unload(subset: LoadSubsetOptions): void {
+    this.#subsets.remove(subset);
+    this.table.release?.(subset);
   }
 
   #write(entries: readonly (readonly [string, Row])[]): true | Promise<void> {
@@ -287,7 +298,7 @@ class CollectionSource<Row extends object, Key extends string | number> {
     const isNeeded = ({ key, after }: RowChange<Row>): boolean =>
       this.#options.syncMode !== 'on-demand' ||
       this.#loaded.has(key) ||
-      (after !== undefined && this.subsets.isNeeded(after));
+      (after !== undefined && this.#subsets.isNeeded(after));
     return this.#commit(changes.filter(isNeeded));
   }
 
