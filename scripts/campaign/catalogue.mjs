@@ -275,6 +275,12 @@ export const CAMPAIGNS = [
     rounds: 450,
   },
   {
+    name: 'field-service-kafka',
+    what: 'queries, tables and views on two gateways in front of Apache Kafka; needs Java and Maven',
+    test: 'test/rooms/field-service/apache-kafka.campaign.ts',
+    rounds: 1,
+  },
+  {
     name: 'team-chat-kafka',
     what: 'examples/team-chat on two gateways in front of Apache Kafka, while each of them is killed; needs Java and Maven',
     test: 'test/rooms/team-chat/apache-kafka.campaign.ts',
