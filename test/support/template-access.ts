@@ -4,5 +4,6 @@ export const ACCESS = {
   SECRET: 'a secret that only these tests know',
   USERS: ['ada', 'bob'].map((name) => `${name}:${passwordOf(name)}`).join(),
   INVITE_CODE: passwordOf('the team'),
+  GUEST_CODE: passwordOf('the guests'),
   PASSWORD: passwordOf('the list'),
 };

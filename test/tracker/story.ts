@@ -10,6 +10,7 @@ export interface Scene {
   /** Bob's network. */
   readonly link: Switch;
   readonly server: TrackerServer;
+  readonly inviteGuest: () => Promise<Teammate>;
   /** Called wherever a page shows something new. */
   readonly look: (who: Teammate, what: string) => Promise<void>;
 }
@@ -144,7 +145,31 @@ export async function loseSession({ ann, bob, look }: Scene): Promise<void> {
   expect(await ann.card('Kept').count()).toBe(0);
   await bob.signIn();
   await ann.card('Kept').getByText('#6').waitFor();
+}
 
+export async function haveGuest({ ann, inviteGuest, look }: Scene): Promise<void> {
+  const gil = await inviteGuest();
+  await gil.add('Backlog', 'It crashes');
+  await ann.press('It crashes', 'Shift+ArrowRight');
+  await gil.page.evaluate(`fetch('/api/auth/update-user', { method: 'POST',
+    headers: { 'content-type': 'application/json' }, body: '{ "name": "Gil", "isGuest": false }' })`);
+  await gil.page.reload();
+  await gil.isSynced();
+  await gil.open('It crashes');
+  await gil.comment('Again today');
+  await ann.page.getByRole('img', { name: 'Gil' }).waitFor();
+  await gil.isSynced();
+  await gil.close();
+  await shows(gil, [], ['#7 It crashes'], [], []);
+  expect(await gil.page.locator('.count').allTextContents()).toEqual(['0', '1', '0', '0']);
+  await look(gil, 'guest');
+  const link = await ann.card('Kept').getByRole('link').getAttribute('href');
+  await gil.page.goto(new URL(link!, gil.page.url()).href);
+  await gil.sees('This issue was not found.');
+  await look(gil, 'hidden-issue');
+}
+
+export async function signOut({ ann, bob, look }: Scene): Promise<void> {
   for (const who of [ann, bob]) {
     await who.isSynced();
     await who.click('Sign out');

@@ -12,11 +12,11 @@ export class Teammate {
     [this.page, this.name, this.panel] = [page, name, page.locator('dialog.issue')];
   }
 
-  async signUp(url: string): Promise<this> {
+  async signUp(url: string, code = ACCESS.INVITE_CODE): Promise<this> {
     await this.page.goto(url);
     await this.click('New here? Create an account');
     await this.field('Name').fill(this.name);
-    await this.field('Invite code').fill(ACCESS.INVITE_CODE);
+    await this.field('Invite code').fill(code);
     await this.signIn();
     await this.isSynced();
     await this.page.evaluate('navigator.serviceWorker.ready');

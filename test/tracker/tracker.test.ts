@@ -14,7 +14,16 @@ import { patientContext } from '../support/patient-context.ts';
 import { poolOf, startPostgres } from '../support/postgres-server.ts';
 import { ACCESS } from '../support/template-access.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { catchUp, loseSession, planTogether, shows, workOffline, type Scene } from './story.ts';
+import {
+  catchUp,
+  haveGuest,
+  loseSession,
+  planTogether,
+  shows,
+  signOut,
+  workOffline,
+  type Scene,
+} from './story.ts';
 import { Teammate } from './teammate.ts';
 import { TrackerServer } from './tracker-server.ts';
 
@@ -45,7 +54,7 @@ async function sceneOf(server: TrackerServer, colorScheme: 'light' | 'dark'): Pr
   const link = await Switch.to(server.port);
   onTestFinished(() => link[Symbol.asyncDispose]());
   const tabs = new Map<string, ConsolePage>();
-  async function join(name: string, width: number, url: string): Promise<Teammate> {
+  async function join(name: string, width: number, url: string, code?: string): Promise<Teammate> {
     const context = await patientContext(browser, {
       colorScheme,
       viewport: { width, height: 800 },
@@ -53,13 +62,14 @@ async function sceneOf(server: TrackerServer, colorScheme: 'light' | 'dark'): Pr
     const tab = new ConsolePage(await context.newPage(), url);
     tabs.set(name, tab);
     onTestFinished(() => tab[Symbol.asyncDispose]());
-    return new Teammate(tab.page, name).signUp(url);
+    return new Teammate(tab.page, name).signUp(url, code);
   }
   return {
     server,
     link,
     ann: await join('Ann', 1280, server.url),
     bob: await join('Bob', 390, `http://127.0.0.1:${link.port}`),
+    inviteGuest: () => join('Gil', 1100, server.url, ACCESS.GUEST_CODE),
     async look({ name, page }, what) {
       await page.evaluate('document.getAnimations().forEach((it) => it.finish())');
       const { width } = page.viewportSize()!;
@@ -79,7 +89,8 @@ it('two people use it with nothing but Node', async () => {
   const DATA_DIR = join(folder.path, 'alone');
   await using server = await TrackerServer.start(app, { DATA_DIR });
   const scene = await sceneOf(server, 'light');
-  for (const act of [planTogether, workOffline, catchUp, loseSession]) await act(scene);
+  for (const act of [planTogether, workOffline, catchUp, loseSession, haveGuest, signOut])
+    await act(scene);
   expect(await server.stop()).toBe(0);
   expect(existsSync(join(DATA_DIR, 'rooms/.kafka_cleanshutdown'))).toBe(true);
 });
@@ -108,7 +119,7 @@ it('two people use it on Postgres', async () => {
     await who.page.reload();
     await shows(who, [], [], ['#3 Restored', '#1 From SQL'], ['#4 Meanwhile']);
   }
-  await loseSession(scene);
+  for (const act of [loseSession, haveGuest, signOut]) await act(scene);
 
   expect(await statusOf(server, '/readyz')).toBe(200);
   await postgres.kill();

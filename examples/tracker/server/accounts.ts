@@ -5,8 +5,8 @@ import { APIError, createAuthMiddleware } from 'better-auth/api';
 import { getMigrations } from 'better-auth/db/migration';
 import { toNodeHandler } from 'better-auth/node';
 import type { RequestHandler } from 'express';
-import type { AppRequest, User } from 'odradek/app';
-import { NAME_LENGTH_MAX } from '../shared/topics.ts';
+import type { AppRequest } from 'odradek/app';
+import { NAME_LENGTH_MAX, type Member } from '../shared/topics.ts';
 import type { Database } from './database.ts';
 import type { Settings } from './settings.ts';
 
@@ -16,7 +16,7 @@ const BODY_BYTES_MAX = 16_384;
 export interface Accounts {
   /** Answers the requests below /api/auth. */
   readonly handle: RequestHandler;
-  userOf(request: AppRequest): Promise<User | undefined>;
+  userOf(request: AppRequest): Promise<Member | undefined>;
 }
 
 const isSame = (one: string, other: string): boolean =>
@@ -28,14 +28,17 @@ function checkName(name: unknown): void {
 }
 
 export async function openAccounts(
-  { ORIGIN, PORT, SECRET, INVITE_CODE, isDevelopment }: Settings,
+  { ORIGIN, PORT, SECRET, INVITE_CODE, GUEST_CODE, isDevelopment }: Settings,
   database: Database,
   onSessionEnded: (userId: string) => Promise<void>,
 ): Promise<Accounts> {
-  function checkInvitation(headers: Headers | undefined): void {
+  function checkInvitation(headers: Headers | undefined): { isGuest: boolean } {
     const code = headers?.get('x-invite-code') ?? '';
+    if (GUEST_CODE !== undefined && isSame(code, encodeURIComponent(GUEST_CODE)))
+      return { isGuest: true };
     if (INVITE_CODE !== undefined && !isSame(code, encodeURIComponent(INVITE_CODE)))
       throw new APIError('FORBIDDEN', { message: 'The invite code is wrong' });
+    return { isGuest: false };
   }
   const options = {
     database: database.accounts,
@@ -43,6 +46,7 @@ export async function openAccounts(
     baseURL: ORIGIN ?? `http://127.0.0.1:${PORT}`,
     trustedOrigins: ORIGIN ? [] : ['http://127.0.0.1:*', 'http://localhost:*'],
     emailAndPassword: { enabled: true },
+    user: { additionalFields: { isGuest: { type: 'boolean', required: false, input: false } } },
     rateLimit: { enabled: !isDevelopment },
     telemetry: { enabled: false },
     advanced: { ipAddress: { ipAddressHeaders: [ADDRESS_HEADER] } },
@@ -57,8 +61,9 @@ export async function openAccounts(
         create: {
           // This also holds for any way of signing in that you add.
           async before({ name }, context) {
-            checkInvitation(context?.headers);
+            const data = checkInvitation(context?.headers);
             checkName(name);
+            return { data };
           },
         },
         update: { before: async ({ name }) => (name === undefined ? undefined : checkName(name)) },
@@ -83,7 +88,9 @@ export async function openAccounts(
       const headers = new Headers({ cookie: request.headers.get('cookie') ?? '' });
       // A WebSocket cannot renew the cookie. The page does that.
       const session = await auth.api.getSession({ headers, query: { disableRefresh: true } });
-      return session ? { id: session.user.id, name: session.user.name } : undefined;
+      if (!session) return undefined;
+      const { id, name, isGuest } = session.user;
+      return isGuest ? { id, name, isGuest } : { id, name };
     },
   };
 }

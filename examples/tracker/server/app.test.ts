@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import type { RoomClient, RoomWrite } from 'odradek/app';
+import type { App, RoomClient, RoomWrite } from 'odradek/app';
 import { startTestBroker } from 'odradek/testing';
 import { host } from 'odradek/xstate';
 import { changeIssue, createIssue, type Change } from '../shared/mutations.ts';
@@ -8,8 +8,8 @@ import { rankBetween } from '../shared/ranks.ts';
 import { reminderIdOf, reminders } from '../shared/reminder.ts';
 import {
   BOARD,
-  asIssue,
   comments,
+  counters,
   inboxOf,
   issues,
   notices,
@@ -21,12 +21,18 @@ import { appOf } from './app.ts';
 
 const HOUR_MS = 3_600_000;
 
-const broker = await startTestBroker({ app: appOf({ authenticate: async () => undefined }) });
-const [ann, bob] = await Promise.all([
+const app: App = appOf({
+  authenticate: async () => undefined,
+  findIssue: (id) => broker.room(BOARD).get(issues, id),
+});
+const broker = await startTestBroker({ app });
+const guest = { id: 'gil', isGuest: true };
+const [ann, bob, gil] = await Promise.all([
   broker.connectAs({ id: 'ann' }),
   broker.connectAs({ id: 'bob' }),
+  broker.connectAs(guest),
 ]);
-for (const user of [ann, bob]) user.onRefused((write) => write.discard());
+for (const user of [ann, bob, gil]) user.onRefused((write) => write.discard());
 after(() => broker.stop());
 
 /** 'sent', or why the write was refused. */
@@ -39,13 +45,36 @@ const create = (user: RoomClient, id: string, rank = 'a0'): Promise<string> =>
 const change = (user: RoomClient, id: string, change: Change): Promise<string> =>
   fateOf(user.room(BOARD).mutate(changeIssue, { id, change }));
 const stored = async (id: string): Promise<Issue> =>
-  asIssue((await broker.room(BOARD).get(issues, id))?.value)!;
+  (await broker.room(BOARD).get(issues, id))!.value;
 
 test('issues get consecutive numbers, and none replaces another', async () => {
   await Promise.all([create(ann, 'one'), create(bob, 'two')]);
   assert.equal(Math.abs((await stored('one')).number! - (await stored('two')).number!), 1);
   assert.match(await create(bob, 'one'), /exists/);
   await assert.rejects(create(bob, 'three', 'z1'), /rank/);
+});
+
+test('a board without a counter goes on from its highest number', async () => {
+  await create(ann, 'last');
+  await broker.room(BOARD).publish(counters, { key: 'issues', value: null });
+  await create(ann, 'next');
+  assert.equal((await stored('next')).number, (await stored('last')).number! + 1);
+});
+
+test('a guest sees, changes and discusses only their own issues', async () => {
+  const comment = (id: string): Promise<string> =>
+    fateOf(gil.room(roomOfIssue(id)).publish(comments, { value: { text: 'hello' } }));
+  const early = comment('reported');
+  await create(ann, 'internal');
+  await create(gil, 'reported');
+  assert.equal(await early, 'sent');
+  const seen = await broker.room(BOARD).query(issues, { user: guest });
+  assert.deepEqual(
+    seen.map(({ key }) => key),
+    ['reported'],
+  );
+  assert.match(await change(gil, 'internal', { type: 'rename', title: 'x' }), /does not exist/);
+  assert.notEqual(await comment('internal'), 'sent');
 });
 
 test('ranks stay short at both ends of a large column', () => {

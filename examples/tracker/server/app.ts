@@ -1,14 +1,25 @@
-/** The rules. Everybody with an account belongs to the one team. */
+/** The rules. Everybody with an account belongs to the one team, or is its guest. */
 import { defineApp, refuse } from 'odradek/app';
-import type { App, AppRequest, Mutation, User, Verdict } from 'odradek/app';
+import type { App, AppRequest, Mutation, Verdict } from 'odradek/app';
 import { descriptions } from '../shared/descriptions.ts';
 import { changeIssue, createIssue } from '../shared/mutations.ts';
 import { ReminderEvent, reminders } from '../shared/reminder.ts';
-import { BOARD, Id, comments, issues, notices, people } from '../shared/topics.ts';
+import {
+  BOARD,
+  Id,
+  comments,
+  counters,
+  issues,
+  maySee,
+  notices,
+  people,
+} from '../shared/topics.ts';
+import type { Issue, Member } from '../shared/topics.ts';
 import { tellAssignee, tellFollowers } from './notices.ts';
 
 export interface AppParts {
-  readonly authenticate: (request: AppRequest) => Promise<User | undefined>;
+  readonly authenticate: (request: AppRequest) => Promise<Member | undefined>;
+  readonly findIssue: (id: string) => Promise<{ readonly value: Issue } | undefined>;
   /** In place of those that the page predicts with. */
   readonly mutations?: readonly Mutation[] | undefined;
   readonly origins?: readonly string[];
@@ -16,19 +27,38 @@ export interface AppParts {
 
 const isId = (text: string): boolean => Id.safeParse(text).success;
 
-const byItsAuthor = (user: User, { previous }: { previous: { author: string | null } }): Verdict =>
-  previous.author === user.id || refuse('only its author may change a comment');
+const byItsAuthor = (
+  user: Member,
+  { previous }: { previous: { author: string | null } },
+): Verdict => previous.author === user.id || refuse('only its author may change a comment');
 
-export function appOf({ mutations = [createIssue, changeIssue], ...options }: AppParts): App {
+export function appOf({
+  mutations = [createIssue, changeIssue],
+  findIssue,
+  ...options
+}: AppParts): App {
+  async function mayDiscuss(user: Member, { id }: { id: string }): Promise<boolean> {
+    // The issue need not exist yet: a page that was offline sends to all its rooms at once.
+    if (!user.isGuest || !isId(id)) return isId(id);
+    const issue = await findIssue(id);
+    // After an exception, writes wait, and the rule is asked again.
+    if (issue === undefined) throw new Error(`the issue ${id} has not arrived yet`);
+    return maySee(issue.value, user);
+  }
+
   return defineApp({
     ...options,
-    topics: { issues, people, comments, descriptions, notices },
+    topics: { issues, counters, people, comments, descriptions, notices },
     actors: [reminders],
     rooms: {
-      [BOARD]: { read: () => true, mutations, presence: true },
+      [BOARD]: {
+        read: () => true,
+        view: { issues: (user, { value }) => maySee(value, user), counters: () => false },
+        mutations,
+        presence: true,
+      },
       'issue/:id': {
-        // The issue need not exist yet: a page that was offline sends to all its rooms at once.
-        read: (_, { id }) => isId(id),
+        read: mayDiscuss,
         write: { comments: () => true, descriptions: () => true },
         edit: { comments: byItsAuthor },
         remove: { comments: byItsAuthor },

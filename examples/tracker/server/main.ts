@@ -1,10 +1,10 @@
 /** Starts the database, the broker, the reminders and the site in one process, and stops them in the opposite order. */
 import { once } from 'node:events';
-import type { AppRequest, User } from 'odradek/app';
+import type { App, AppRequest } from 'odradek/app';
 import { startBroker } from 'odradek/broker';
 import { host } from 'odradek/xstate';
 import { reminders } from '../shared/reminder.ts';
-import { BOARD, people } from '../shared/topics.ts';
+import { BOARD, issues, people, type Member } from '../shared/topics.ts';
 import { openAccounts } from './accounts.ts';
 import { appOf } from './app.ts';
 import { roomsFolderIn } from './database.ts';
@@ -21,7 +21,7 @@ const accounts = await openAccounts(settings, database, (user): Promise<void> =>
   broker.recheck({ user }),
 );
 
-async function authenticate(request: AppRequest): Promise<User | undefined> {
+async function authenticate(request: AppRequest): Promise<Member | undefined> {
   const user = await accounts.userOf(request);
   // Nothing waits for this, so that the board can still be read when the disk is full.
   if (user) introduce(user).catch((error: unknown) => log.warn('a name was not stored', { error }));
@@ -29,13 +29,19 @@ async function authenticate(request: AppRequest): Promise<User | undefined> {
 }
 
 /** The board has everybody's name, so that pages know it offline, too. */
-async function introduce({ id, name = '' }: User): Promise<void> {
+async function introduce({ id, name = '', isGuest }: Member): Promise<void> {
   const board = broker.room(BOARD);
-  if ((await board.get(people, id))?.value.name !== name)
-    await board.publish(people, { key: id, value: { name }, author: id });
+  const known = (await board.get(people, id))?.value;
+  if (known?.name !== name || known.isGuest !== isGuest)
+    await board.publish(people, { key: id, value: { name, isGuest }, author: id });
 }
 
-const app = appOf({ authenticate, mutations: database.mutations, origins: ORIGIN ? [ORIGIN] : [] });
+const app: App = appOf({
+  authenticate,
+  findIssue: (id) => broker.room(BOARD).get(issues, id),
+  mutations: database.mutations,
+  origins: ORIGIN ? [ORIGIN] : [],
+});
 const broker = await startBroker({ app, dataDir: roomsFolderIn(DATA_DIR), logger: log });
 const feed = await database.feed?.(broker);
 const bus = await broker.connect();

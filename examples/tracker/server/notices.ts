@@ -1,21 +1,13 @@
 /** Fills the inboxes. A handler may be called again for the same write, so each notice has an idempotency key. */
 import type { HandledWrite, HandlerContext } from 'odradek/app';
-import {
-  BOARD,
-  asIssue,
-  comments,
-  inboxOf,
-  issues,
-  notices,
-  roomOfIssue,
-} from '../shared/topics.ts';
+import { BOARD, comments, inboxOf, issues, notices, roomOfIssue } from '../shared/topics.ts';
 import type { Comment, Issue } from '../shared/topics.ts';
 
 export async function tellAssignee(
-  { key: issueId, value }: HandledWrite<Issue | number>,
+  { key: issueId, value }: HandledWrite<Issue>,
   { room }: HandlerContext,
 ): Promise<void> {
-  const assignment = asIssue(value)?.assignment;
+  const assignment = value?.assignment;
   if (!issueId || !assignment || assignment.to === assignment.by) return;
   await room(inboxOf(assignment.to)).publish(notices, {
     value: { kind: 'assigned', issueId, by: assignment.by },
@@ -31,7 +23,7 @@ export async function tellFollowers(
 ): Promise<void> {
   if (write.type !== 'written' || write.author === null) return;
   const issueId = write.room.slice(roomOfIssue('').length);
-  const issue = asIssue((await room(BOARD).get(issues, issueId))?.value);
+  const issue = (await room(BOARD).get(issues, issueId))?.value;
   // After an exception, the handler is called again later.
   if (issue === undefined) throw new Error(`the issue ${issueId} has not arrived yet`);
   const earlier = await room(write.room).read(comments, { before: write.offset });

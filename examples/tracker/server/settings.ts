@@ -12,6 +12,7 @@ const Variables = z.object({
   DATA_DIR: z.string().default('.odradek'),
   DATABASE_URL: z.string().optional(),
   SECRET: z.string().default('a secret that is only for development'),
+  GUEST_CODE: z.string().default('guest'),
 });
 
 const InDevelopment = Variables.refine(
@@ -24,11 +25,13 @@ const InProduction = Variables.extend({
   INVITE_CODE: z
     .string('set INVITE_CODE to at least 12 characters, which your team needs to sign up')
     .min(12),
-});
+  GUEST_CODE: z.string().min(12).optional(),
+}).refine((it) => it.GUEST_CODE !== it.INVITE_CODE, 'GUEST_CODE must differ from INVITE_CODE');
 
-export interface Settings extends z.infer<typeof Variables> {
+export interface Settings extends Omit<z.infer<typeof Variables>, 'GUEST_CODE'> {
   readonly isDevelopment: boolean;
   readonly INVITE_CODE?: string;
+  readonly GUEST_CODE?: string | undefined;
 }
 
 export function settingsOf(environment: NodeJS.ProcessEnv, isDevelopment: boolean): Settings {

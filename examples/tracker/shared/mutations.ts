@@ -2,7 +2,7 @@
 import { mutation, refuse, type Refusal } from 'odradek/app';
 import * as z from 'zod/mini';
 import { isRank } from './ranks.ts';
-import { Id, Issue, LAST_NUMBER, asIssue, issues } from './topics.ts';
+import { Id, Issue, counters, issues, maySee, type Member } from './topics.ts';
 
 const { title, status, priority } = Issue.shape;
 const rank = z.string().check(z.refine(isRank));
@@ -22,7 +22,7 @@ const Change = z.discriminatedUnion('type', [
 export type Change = z.infer<typeof Change>;
 
 export interface Cause {
-  readonly user: { readonly id: string };
+  readonly user: Member;
   readonly timestampMs: number;
 }
 
@@ -51,7 +51,7 @@ export function changed(
   change: Change,
   { user, timestampMs }: Cause,
 ): Issue | Refusal {
-  if (issue === undefined) return refuse('this issue does not exist');
+  if (issue === undefined || !maySee(issue, user)) return refuse('this issue does not exist');
   if (issue.isArchived && change.type !== 'restore') return refuse('the issue was archived');
   switch (change.type) {
     case 'move':
@@ -80,12 +80,17 @@ export const createIssue = mutation('createIssue', {
   topic: issues,
   args: Draft,
   async run(tx, draft) {
-    if (await tx.get(draft.id)) return EXISTS;
-    // A page cannot know which numbers others take meanwhile.
+    // A page cannot know which ids and numbers others have taken.
     if (!tx.isServer) return tx.set(draft.id, created(draft, null, tx));
-    const number = Number((await tx.get(LAST_NUMBER)) ?? 0) + 1;
-    await tx.set(LAST_NUMBER, number);
-    return tx.set(draft.id, created(draft, number, tx));
+    if (await tx.get(draft.id)) return EXISTS;
+    let last = await tx.table(counters).get('issues');
+    if (last === undefined) {
+      // The board may have issues that are older than the counter.
+      const [highest] = (await tx.query({ index: 'byNumber', order: 'desc', limit: 1 })).values();
+      last = highest?.number ?? 0;
+    }
+    await tx.table(counters).set('issues', last + 1);
+    return tx.set(draft.id, created(draft, last + 1, tx));
   },
 });
 
@@ -93,7 +98,7 @@ export const changeIssue = mutation('changeIssue', {
   topic: issues,
   args: z.strictObject({ id: Id, change: Change }),
   async run(tx, { id, change }) {
-    const result = changed(asIssue(await tx.get(id)), change, tx);
+    const result = changed(await tx.get(id), change, tx);
     return 'refused' in result ? result : tx.set(id, result);
   },
 });

@@ -1,5 +1,5 @@
 /** The app's data, for the page and the server. */
-import { topic } from 'odradek/app';
+import { table, topic } from 'odradek/app';
 import * as z from 'zod/mini';
 
 /** The room with `issues` and `people`. */
@@ -36,10 +36,15 @@ export type Issue = z.infer<typeof Issue>;
 export type Status = Issue['status'];
 export type Priority = Issue['priority'];
 
-/** The key of the one row that is no issue: it has the last number, and changes together with each new issue. */
-export const LAST_NUMBER = '#last';
-export const asIssue = (row: Issue | number | null | undefined): Issue | undefined =>
-  typeof row === 'number' ? undefined : (row ?? undefined);
+export interface Member {
+  readonly id: string;
+  readonly name?: string | undefined;
+  /** Only the server knows it. */
+  readonly isGuest?: boolean;
+}
+
+export const maySee = (issue: Issue, user: Member): boolean =>
+  !user.isGuest || issue.creator === user.id;
 
 const Comment = z.strictObject({ text: text(COMMENT_LENGTH_MAX) });
 export type Comment = z.infer<typeof Comment>;
@@ -51,9 +56,15 @@ const Notice = z.strictObject({
 });
 export type Notice = z.infer<typeof Notice>;
 
-export const issues = topic('issues', { value: z.union([Issue, z.int()]), keep: 'latest' });
+export const issues = topic('issues', {
+  value: Issue,
+  keep: 'latest',
+  indexes: { byColumn: ['isArchived', 'status', 'rank'], byNumber: ['number'] },
+});
+/** A table of `issues`, so that one mutation can change both. */
+export const counters = table(issues, 'counters', { value: z.int() });
 export const people = topic('people', {
-  value: z.strictObject({ name: z.string() }),
+  value: z.strictObject({ name: z.string(), isGuest: z.optional(z.boolean()) }),
   keep: 'latest',
 });
 export const comments = topic('comments', { value: Comment, keep: 'forever' });

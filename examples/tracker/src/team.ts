@@ -1,9 +1,9 @@
 /** What all components of a signed-in user read and write. */
 import type { Room, Rooms } from 'odradek/app';
-import { useRow } from 'odradek/react';
+import { useQuery, useRow } from 'odradek/react';
 import { createContext, use } from 'react';
 import { changeIssue, type Change } from '../shared/mutations.ts';
-import { asIssue, issues, people, type Issue } from '../shared/topics.ts';
+import { issues, people, type Issue } from '../shared/topics.ts';
 
 export interface Team {
   readonly rooms: Rooms;
@@ -15,7 +15,7 @@ export const TeamContext = createContext<Team | undefined>(undefined);
 export const useTeam = (): Team => use(TeamContext)!;
 
 export const useIssue = (id: string): Issue | undefined =>
-  asIssue(useRow(useTeam().board, issues, id).row?.value);
+  useQuery(useTeam().board, issues, { key: id }).rows[0]?.value;
 
 export const useName = (userId: string | null | undefined): string =>
   useRow(useTeam().board, people, userId ?? '').row?.value.name ?? 'Somebody';

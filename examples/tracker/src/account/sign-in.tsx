@@ -42,8 +42,14 @@ export function SignIn({ onDone }: { onDone?: () => void }): ReactNode {
         minLength={8}
         autoComplete={isNew ? 'new-password' : 'current-password'}
       />
-      {isNew && import.meta.env.PROD && (
-        <Field label="Invite code" name="code" autoComplete="off" />
+      {isNew && (
+        <Field
+          label="Invite code"
+          name="code"
+          autoComplete="off"
+          required={import.meta.env.PROD}
+          placeholder={import.meta.env.PROD ? undefined : 'None, or “guest”'}
+        />
       )}
       {problem && (
         <p className="error" role="alert">

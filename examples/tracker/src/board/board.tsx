@@ -1,26 +1,17 @@
 import { autoScrollForElements } from '@atlaskit/pragmatic-drag-and-drop-auto-scroll/element';
 import { Plus } from 'lucide-react';
-import {
-  useDeferredValue,
-  useEffect,
-  useRef,
-  useState,
-  useSyncExternalStore,
-  type ReactNode,
-} from 'react';
+import { useDeferredValue, useEffect, useRef, useState, type ReactNode } from 'react';
 import { STATUSES, type Status } from '../../shared/topics.ts';
 import { Toolbar } from '../shell/toolbar.tsx';
 import { Column } from './column.tsx';
-import type { Columns } from './columns.ts';
 import { useMoves } from './moves.ts';
 import './board.css';
 
-export function Board({ columns }: { columns: Columns }): ReactNode {
-  const lists = useSyncExternalStore(columns.subscribe, columns.getSnapshot);
+export function Board(): ReactNode {
   const [search, setSearch] = useState('');
-  const query = useDeferredValue(search.trim().toLowerCase());
+  const sought = useDeferredValue(search.trim().toLowerCase());
   const [addingTo, setAddingTo] = useState<Status>();
-  const { announcement, onKeyDown } = useMoves(columns);
+  const { announcement, onKeyDown } = useMoves();
   const ref = useRef<HTMLDivElement>(null);
   useEffect(() => autoScrollForElements({ element: ref.current! }), []);
 
@@ -46,14 +37,12 @@ export function Board({ columns }: { columns: Columns }): ReactNode {
           </button>
         </div>
       </Toolbar>
-      <div ref={ref} className="board" aria-busy={!columns.isReady} onKeyDown={onKeyDown}>
+      <div ref={ref} className="board" onKeyDown={onKeyDown}>
         {STATUSES.map((status) => (
           <Column
             key={status}
-            columns={columns}
             status={status}
-            entries={lists[status]}
-            query={query}
+            sought={sought}
             isAdding={status === addingTo}
             onAddTo={addTo}
           />

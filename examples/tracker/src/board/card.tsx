@@ -8,10 +8,11 @@ import { Vote } from '../issue/vote.tsx';
 import { PRIORITY_LABELS, numberOf } from '../labels.ts';
 import { Avatar } from '../shell/avatar.tsx';
 import { linkTo } from '../shell/route.ts';
-import type { Entry } from './columns.ts';
+import type { IssueRow } from './columns.ts';
 import type { Place } from './moves.ts';
 
-export const Card = memo(function Card({ id, issue, isPending }: Entry): ReactNode {
+export const Card = memo(function Card({ row }: { row: IssueRow }): ReactNode {
+  const { id, value: issue, isPending } = row;
   const { status, title, priority, assignment } = issue;
   const slot = useRef<HTMLLIElement>(null);
   const card = useRef<HTMLDivElement>(null);

@@ -2,15 +2,16 @@ import { autoScrollForElements } from '@atlaskit/pragmatic-drag-and-drop-auto-sc
 import { dropTargetForElements } from '@atlaskit/pragmatic-drag-and-drop/adapter/element-adapter';
 import { combine } from '@atlaskit/pragmatic-drag-and-drop/utils/combine';
 import { Circle, CircleCheck, CircleDashed, Contrast, Plus } from 'lucide-react';
+import { useCount, useQuery } from 'odradek/react';
 import { useEffect, useMemo, useRef, useState, type ReactNode } from 'react';
 import { createIssue } from '../../shared/mutations.ts';
-import { TITLE_LENGTH_MAX, type Status } from '../../shared/topics.ts';
+import { TITLE_LENGTH_MAX, issues, type Status } from '../../shared/topics.ts';
 import { STATUS_LABELS, numberOf } from '../labels.ts';
 import { Composer } from '../shell/composer.tsx';
 import { GrowingList } from '../shell/growing-list.tsx';
 import { useTeam } from '../team.ts';
 import { Card } from './card.tsx';
-import type { Columns, Entry } from './columns.ts';
+import { inColumn, rankAt, type IssueRow } from './columns.ts';
 import type { Place } from './moves.ts';
 
 const ICONS: Record<Status, ReactNode> = {
@@ -23,26 +24,34 @@ const ICONS: Record<Status, ReactNode> = {
 /** A page on plain http has no `crypto.randomUUID`. */
 const newId = (): string => crypto.getRandomValues(new BigUint64Array(1))[0]!.toString(36);
 
-const matches = ({ issue }: Entry, query: string): boolean =>
-  `${numberOf(issue)} ${issue.title}`.toLowerCase().includes(query);
+/** The most rows that a query can have. */
+const SEARCHED_MAX = 10_000;
+
+const matches = ({ value }: IssueRow, sought: string): boolean =>
+  `${numberOf(value)} ${value.title}`.toLowerCase().includes(sought);
 
 interface Props {
-  readonly columns: Columns;
   readonly status: Status;
-  readonly entries: readonly Entry[];
-  readonly query: string;
+  readonly sought: string;
   readonly isAdding: boolean;
   readonly onAddTo: (status: Status | undefined) => void;
 }
 
-export function Column({ columns, status, entries, query, isAdding, onAddTo }: Props): ReactNode {
+export function Column({ status, sought, isAdding, onAddTo }: Props): ReactNode {
   const { board } = useTeam();
   const ref = useRef<HTMLElement>(null);
   const plus = useRef<HTMLButtonElement>(null);
   const [isOver, setOver] = useState(false);
+  const column = useQuery(board, issues, inColumn(status));
+  const { rows, loadMore } = column;
+  const { count } = useCount(board, issues, inColumn(status));
+  // An index cannot find a part of a title, so a search loads the column.
+  useEffect(() => {
+    if (sought && column.hasMore) loadMore(SEARCHED_MAX);
+  }, [sought, column.hasMore, loadMore]);
   const shown = useMemo(
-    () => (query ? entries.filter((it) => matches(it, query)) : entries),
-    [entries, query],
+    () => (sought ? rows.filter((it) => matches(it, sought)) : rows),
+    [rows, sought],
   );
   const label = STATUS_LABELS[status];
 
@@ -70,13 +79,14 @@ export function Column({ columns, status, entries, query, isAdding, onAddTo }: P
       ref={ref}
       className="column"
       aria-label={label}
+      aria-busy={!column.isReady}
       data-status={status}
       data-over={isOver}
     >
       <header className="row">
         {ICONS[status]}
         <h2>{label}</h2>
-        <span className="count muted grow">{shown.length}</span>
+        <span className="count muted grow">{sought ? shown.length : count}</span>
         <button
           ref={plus}
           className="quiet"
@@ -99,7 +109,7 @@ export function Column({ columns, status, entries, query, isAdding, onAddTo }: P
               id: newId(),
               title,
               status,
-              rank: columns.rankAt(status, 0),
+              rank: rankAt(board, status, 0),
             })
           }
           onDismiss={() => {
@@ -108,9 +118,9 @@ export function Column({ columns, status, entries, query, isAdding, onAddTo }: P
           }}
         />
       )}
-      {shown.length === 0 && <p className="empty">{columns.isReady ? 'No issues' : 'Loading'}</p>}
-      <GrowingList className="cards" items={shown}>
-        {(entry) => <Card key={entry.id} {...entry} />}
+      {column.isComplete && shown.length === 0 && <p className="empty">No issues</p>}
+      <GrowingList className="cards" items={shown} query={column}>
+        {(row) => <Card key={row.id} row={row} />}
       </GrowingList>
     </section>
   );

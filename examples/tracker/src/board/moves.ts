@@ -7,7 +7,7 @@ import { STATUSES, type Status } from '../../shared/topics.ts';
 import { STATUS_LABELS } from '../labels.ts';
 import { report } from '../shell/problem.ts';
 import { useTeam } from '../team.ts';
-import { indexIn, type Columns } from './columns.ts';
+import { cardsIn, columnOf, rankAt } from './columns.ts';
 
 /** Above or below a card, or without one, at the top or the bottom of the column. */
 export type Place = { status: Status; side: 'above' | 'below'; beside?: string };
@@ -44,7 +44,7 @@ function nextPlace(id: string, from: Status, across: number, down: number): Plac
   return beside ? { status: from, side: down < 0 ? 'above' : 'below', beside } : undefined;
 }
 
-export function useMoves(columns: Columns): {
+export function useMoves(): {
   announcement: string;
   onKeyDown(event: KeyboardEvent): void;
 } {
@@ -55,24 +55,25 @@ export function useMoves(columns: Columns): {
   const move = useCallback(
     async (id: string, { status, side, beside }: Place): Promise<void> => {
       if (beside === id) return;
-      const list = columns.getSnapshot()[status];
-      const neighbor = columns.get(beside ?? '') ?? list.at(side === 'above' ? 0 : -1);
-      const index = neighbor ? indexIn(list, neighbor) + Number(side === 'below') : 0;
-      const rank = columns.rankAt(status, index);
+      const cards = cardsIn(board, status);
+      const neighbor = cards.findIndex(({ key }) => key === beside);
+      const [above, below] = neighbor < 0 ? [0, cards.length] : [neighbor, neighbor + 1];
+      const rank = rankAt(board, status, side === 'above' ? above : below);
       // The card moves before the call is stored, and the focus has to follow before the next key.
-      const stop = columns.subscribe(() => {
-        const moved = columns.get(id);
-        if (moved?.issue.status !== status || moved.issue.rank !== rank) return;
-        const position = indexIn(columns.getSnapshot()[status], moved) + 1;
+      const stop = columnOf(board, status).subscribe(() => {
+        const now = cardsIn(board, status);
+        const moved = now.find(({ key, value }) => key === id && value.rank === rank);
+        if (!moved) return;
+        const position = now.indexOf(moved) + 1;
         // In another column the card is a new element, which must exist before it gets the focus.
         flushSync(() =>
-          announce(`Moved ${moved.issue.title} to ${STATUS_LABELS[status]}, position ${position}`),
+          announce(`Moved ${moved.value.title} to ${STATUS_LABELS[status]}, position ${position}`),
         );
         focus(linksIn(status)[rowOf(id, status)]);
       });
       await board.mutate(changeIssue, { id, change: { type: 'move', status, rank } }).finally(stop);
     },
-    [board, columns],
+    [board],
   );
 
   useEffect(
@@ -94,7 +95,7 @@ export function useMoves(columns: Columns): {
     // A key that comes quickly starts where the one before has left the card.
     lastMove.current = lastMove.current
       .then(async () => {
-        const status = columns.get(id)?.issue.status;
+        const status = STATUSES.find((it) => cardsIn(board, it).some(({ key }) => key === id));
         if (status === undefined) return;
         if (!event.shiftKey) return focusNext(id, status, ...arrow);
         const place = nextPlace(id, status, ...arrow);

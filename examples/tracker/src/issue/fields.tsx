@@ -1,31 +1,25 @@
 import { useRows } from 'odradek/react';
 import type { ReactNode } from 'react';
 import { people, type Issue } from '../../shared/topics.ts';
-import type { Columns } from '../board/columns.ts';
+import { rankAt } from '../board/columns.ts';
 import { PRIORITY_LABELS, STATUS_LABELS } from '../labels.ts';
 import { useChange, useTeam } from '../team.ts';
 
-export function Fields({
-  id,
-  issue,
-  columns,
-}: {
-  id: string;
-  issue: Issue;
-  columns: Columns;
-}): ReactNode {
+export function Fields({ id, issue }: { id: string; issue: Issue }): ReactNode {
   const change = useChange(id);
-  const { rows } = useRows(useTeam().board, people);
-  const names = Array.from(rows, ([userId, { value }]) => [userId, value.name] as const).sort(
-    ([, one], [, other]) => one.localeCompare(other),
-  );
+  const { board } = useTeam();
+  const { rows } = useRows(board, people);
+  const names = [...rows]
+    .filter(([, { value }]) => !value.isGuest)
+    .map(([userId, { value }]) => [userId, value.name] as const)
+    .sort(([, one], [, other]) => one.localeCompare(other));
   return (
     <fieldset disabled={issue.isArchived}>
       <Choice
         label="Status"
         options={STATUS_LABELS}
         value={issue.status}
-        onChoose={(status) => change({ type: 'move', status, rank: columns.rankAt(status, 0) })}
+        onChoose={(status) => change({ type: 'move', status, rank: rankAt(board, status, 0) })}
       />
       <Choice
         label="Priority"

@@ -1,9 +1,8 @@
 import { Pencil, X } from 'lucide-react';
-import { usePresence, useRoomStatus, useRow } from 'odradek/react';
+import { usePresence, useQuery, useRoomStatus } from 'odradek/react';
 import { Suspense, lazy, useEffect, useState, type ReactNode } from 'react';
 import { mayArchive } from '../../shared/mutations.ts';
-import { TITLE_LENGTH_MAX, asIssue, issues, roomOfIssue, type Issue } from '../../shared/topics.ts';
-import type { Columns } from '../board/columns.ts';
+import { TITLE_LENGTH_MAX, issues, roomOfIssue, type Issue } from '../../shared/topics.ts';
 import { numberOf } from '../labels.ts';
 import { WhoIsHere } from '../shell/avatar.tsx';
 import { Banner, Banners } from '../shell/banners.tsx';
@@ -26,18 +25,11 @@ const missing = {
 const Description = lazy(() => import('./description.tsx').catch(() => missing));
 const Reminder = lazy(() => import('./reminder.tsx').catch(() => missing));
 
-export function IssuePanel({
-  id,
-  columns,
-  onClose,
-}: {
-  id: string;
-  columns: Columns;
-  onClose: () => void;
-}): ReactNode {
+export function IssuePanel({ id, onClose }: { id: string; onClose: () => void }): ReactNode {
   const { rooms, board, userId } = useTeam();
-  const { row, isReady } = useRow(board, issues, id);
-  const issue = asIssue(row?.value);
+  const { rows, isReady, isComplete } = useQuery(board, issues, { key: id });
+  const issue = rows[0]?.value;
+  const absence = isComplete ? 'This issue was not found.' : 'This issue is not on this device.';
   const room = rooms.room(roomOfIssue(id));
   const members = usePresence(room, {});
   const { state, reason } = useRoomStatus(room);
@@ -66,7 +58,7 @@ export function IssuePanel({
           <>
             <Heading id={id} issue={issue} />
             <div className="fields">
-              <Fields id={id} issue={issue} columns={columns} />
+              <Fields id={id} issue={issue} />
               <Suspense>
                 <Reminder issueId={id} />
               </Suspense>
@@ -94,7 +86,7 @@ export function IssuePanel({
             )}
           </>
         ) : (
-          <p className="empty">{isReady ? 'This issue was not found.' : 'Loading'}</p>
+          <p className="empty">{isReady ? absence : 'Loading'}</p>
         )}
       </div>
     </Dialog>

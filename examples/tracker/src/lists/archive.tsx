@@ -1,24 +1,27 @@
 import { ArchiveIcon } from 'lucide-react';
-import { useSyncExternalStore, type ReactNode } from 'react';
-import type { Columns } from '../board/columns.ts';
+import { useQuery } from 'odradek/react';
+import type { ReactNode } from 'react';
+import { issues } from '../../shared/topics.ts';
+import { ARCHIVED } from '../board/columns.ts';
 import { STATUS_LABELS, numberOf } from '../labels.ts';
 import { GrowingList } from '../shell/growing-list.tsx';
 import { linkTo } from '../shell/route.ts';
 import { Toolbar } from '../shell/toolbar.tsx';
+import { useTeam } from '../team.ts';
 import './lists.css';
 
-export function Archive({ columns }: { columns: Columns }): ReactNode {
-  const { archive } = useSyncExternalStore(columns.subscribe, columns.getSnapshot);
+export function Archive(): ReactNode {
+  const archive = useQuery(useTeam().board, issues, ARCHIVED);
   return (
     <>
       <Toolbar title="Archive" />
-      {columns.isReady && archive.length === 0 && (
+      {archive.isComplete && archive.rows.length === 0 && (
         <p className="empty">
           <ArchiveIcon /> Archived issues stay here, and can be restored.
         </p>
       )}
-      <GrowingList className="list" items={archive}>
-        {({ id, issue }) => (
+      <GrowingList className="list" items={archive.rows} query={archive}>
+        {({ id, value: issue }) => (
           <li key={id}>
             <a className="row" href={linkTo('archive', id)}>
               <p className="grow clipped">

@@ -1,10 +1,11 @@
 import { ArchiveIcon, InboxIcon, SquareKanban } from 'lucide-react';
+import { count, query } from 'odradek/app';
 import { usePresence, useUnread } from 'odradek/react';
-import { useEffect, useMemo, type ReactNode } from 'react';
-import { inboxOf, issues, notices } from '../../shared/topics.ts';
+import { useEffect, type ReactNode } from 'react';
+import { STATUSES, inboxOf, issues, notices } from '../../shared/topics.ts';
 import { Account } from '../account/account.tsx';
 import { Board } from '../board/board.tsx';
-import { Columns } from '../board/columns.ts';
+import { ARCHIVED, columnOf, inColumn } from '../board/columns.ts';
 import { IssuePanel } from '../issue/issue-panel.tsx';
 import { Archive } from '../lists/archive.tsx';
 import { Inbox } from '../lists/inbox.tsx';
@@ -19,10 +20,15 @@ export function Shell(): ReactNode {
   const { view, issueId } = useRoute();
   const inbox = rooms.room(inboxOf(userId));
   const unread = useUnread(inbox, notices);
-  const columns = useMemo(() => new Columns(board.rows(issues)), [board]);
-  useEffect(() => columns.follow(), [columns]);
-  // The browser copies only what is in use, and the inbox should open offline.
-  useEffect(() => inbox.timeline(notices).subscribe(() => {}), [inbox]);
+  // The browser copies only what is in use, and every view should open offline.
+  useEffect(() => {
+    const stops = [
+      ...STATUSES.flatMap((it) => [columnOf(board, it), count(board, issues, inColumn(it))]),
+      query(board, issues, ARCHIVED),
+      inbox.timeline(notices),
+    ].map((store) => store.subscribe(() => {}));
+    return () => stops.forEach((stop) => stop());
+  }, [board, inbox]);
   usePresence(board, {});
   return (
     <div className="shell">
@@ -41,16 +47,11 @@ export function Shell(): ReactNode {
       </nav>
       <main>
         {!issueId && <Banners />}
-        {view === 'board' && <Board columns={columns} />}
+        {view === 'board' && <Board />}
         {view === 'inbox' && <Inbox room={inbox} />}
-        {view === 'archive' && <Archive columns={columns} />}
+        {view === 'archive' && <Archive />}
         {issueId && (
-          <IssuePanel
-            key={issueId}
-            id={issueId}
-            columns={columns}
-            onClose={() => location.assign(linkTo(view))}
-          />
+          <IssuePanel key={issueId} id={issueId} onClose={() => location.assign(linkTo(view))} />
         )}
       </main>
     </div>
