@@ -184,7 +184,7 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
   replaced. It fails if a write is lost, repeated or out of order. The plain start has the same data, and no clients.
 - **The tracker** (\`--only tracker\`) is the template, built for production, without Postgres, in Chromium with a profile on disk.
   A column renders 20 cards, and more on scrolling. A reload, with the server stopped, lasts from the navigation to the first frame
-  in which all issues are loaded, sorted and counted. A move to another column lasts from the key until the write is in IndexedDB and
+  in which all columns are shown and counted. A move to another column lasts from the key until the write is in IndexedDB and
   the card is laid out, or until it has come back from the server. A round gives the median of 5 reloads and of 40 moves.
 - **Postgres** (\`--only postgres,postgres-writes,postgres-bulk\`) runs with \`fsync\` on, \`wal_level=logical\` and \`max_wal_size=4GB\`.
   It shares all cores with the server and the load. A room has 100 rows. The page is Odradek's client in Node, on a WebSocket.

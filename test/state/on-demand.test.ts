@@ -19,6 +19,7 @@ import { startBroker, type EmbeddedBroker } from '../../packages/node/src/entrie
 import { connect } from '../../packages/node/src/entries/index.ts';
 import { defineApp, mutation, table, topic } from '../../packages/rooms/src/entry.ts';
 import { Switch } from '../installations/switch.ts';
+import { siteOf } from '../rooms/hosting/team-site.ts';
 import { quietLogger } from '../support/broker-logs.ts';
 
 const Task = z.object({
@@ -68,7 +69,7 @@ const app = defineApp({
 
 let broker: EmbeddedBroker;
 beforeAll(async () => {
-  broker = await startBroker({ app, port: 0, logger: quietLogger('the rooms') });
+  broker = await startBroker({ app, logger: quietLogger('the rooms') });
 });
 afterAll(() => broker.stop());
 
@@ -92,12 +93,14 @@ async function pageIn(room: string, count = 0) {
       server.publish(owners, { key: `o${at}`, value: { id: `o${at}`, name: `owner ${at}` } }),
     ]).flat(),
   );
-  const link = await Switch.to(broker.port!);
+  const site = await siteOf(broker);
+  const link = await Switch.to(site.port);
   const bus = await connect({ rooms: `ws://127.0.0.1:${link.port}/bus`, closeTimeoutMs: 0 });
   const warned = vi.spyOn(console, 'error').mockImplementation(() => {});
   onTestFinished(async () => {
     await bus.close();
     await link[Symbol.asyncDispose]();
+    await site[Symbol.asyncDispose]();
     warned.mockRestore();
   });
   const options = { bus, room, getKey, syncMode: 'on-demand' } as const;
@@ -131,8 +134,7 @@ it('joins two tables in the page, and downloads only what it shows', async () =>
   await expect.poll(names).toEqual(['owner 3', 'owner 1992']);
   await joined.utils.setWindow({ offset: 3, limit: 2 });
   expect(names()).toEqual(['owner 1989', 'owner 1986']);
-  console.log('BYTES', link.received.length);
-  expect(link.received.length).toBeLessThan(20_000);
+  expect(link.received.length).toBeLessThan(10_000);
   expect(link.received).toContain('"o1989"');
   expect(link.received).not.toMatch(/"[ot]1500"/);
 
@@ -233,7 +235,7 @@ it.each(['eager', 'on-demand'] as const)(
   'writes to a table, also offline: %s',
   async (syncMode) => {
     const { server, options, link, bus } = await pageIn(syncMode, 2);
-    const onRefused = vi.fn();
+    const onRefused = vi.fn<(change: unknown) => void>();
     const owner = createCollection(
       topicCollection<{ id: string; name: string }>({
         ...options,

@@ -15,5 +15,5 @@ it('the field service works on two gateways in front of Apache Kafka', async () 
   await using second = await startGateway(options);
   await using one = await siteOf(first);
   await using other = await siteOf(second);
-  await workADay([one, other].map(({ url }) => Number(new URL(url).port)));
+  await workADay([one.port, other.port]);
 });

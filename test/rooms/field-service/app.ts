@@ -44,7 +44,7 @@ const isOffice = ({ id }: { id: string }): boolean => id === 'office';
 export const appOf = (inDatabase?: Mutation): App =>
   defineApp({
     topics: { orders, parts, audit },
-    authenticate: ({ token }) => (token ? { id: token } : undefined),
+    authenticate: (_, { token }) => (token ? { id: token } : undefined),
     rooms: {
       'firm/:firm': {
         read: () => true,

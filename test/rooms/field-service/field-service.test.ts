@@ -6,12 +6,14 @@ import { startWorkerd } from '../../edge/workerd.ts';
 import { quietLogger } from '../../support/broker-logs.ts';
 import { freePort } from '../../support/free-port.ts';
 import { poolOf, startPostgres } from '../../support/postgres-server.ts';
+import { siteOf } from '../hosting/team-site.ts';
 import { appOf, audit, complete, orders, parts } from './app.ts';
 import { ORDERS, PARTS, workADay } from './story.ts';
 
 it('the field service works on one broker', async () => {
-  await using broker = await startBroker({ app: appOf(), port: 0, logger: quietLogger('firm') });
-  await workADay([broker.port!]);
+  await using broker = await startBroker({ app: appOf(), logger: quietLogger('firm') });
+  await using site = await siteOf(broker);
+  await workADay([site.port]);
 });
 
 it('the field service works at the edge', async () => {
@@ -49,7 +51,7 @@ it('the field service works with Postgres', async () => {
   });
   await using broker = await startBroker({
     app: appOf(inSql),
-    port: 0,
+
     logger: quietLogger('firm'),
   });
   const bridge = db.bridge(broker);
@@ -57,7 +59,8 @@ it('the field service works with Postgres', async () => {
     pool.query(`insert into ${table} select * from json_populate_recordset(null::${table}, $1)`, [
       JSON.stringify(Object.entries(rows).map(([id, row]) => ({ id, ...row }))),
     ]);
-  await workADay([broker.port!], {
+  await using site = await siteOf(broker);
+  await workADay([site.port], {
     plan: () => Promise.all([insert('orders', ORDERS), insert('parts', PARTS)]),
     reassign: (_, id, technician) =>
       pool.query('update orders set technician = $2 where id = $1', [id, technician]),

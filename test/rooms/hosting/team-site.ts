@@ -42,6 +42,7 @@ export interface Site extends AsyncDisposable {
   readonly server: Server;
   /** "127.0.0.1:49152" */
   readonly host: string;
+  readonly port: number;
   readonly url: string;
   readonly detach: () => void;
 }
@@ -59,5 +60,12 @@ export async function siteOf(
   const detach = rooms.attach(server);
   const host = await listening(server);
   const close = (): Promise<void> => new Promise((resolve) => server.close(() => resolve()));
-  return { server, host, url: `ws://${host}/bus`, detach, [Symbol.asyncDispose]: close };
+  return {
+    server,
+    host,
+    port: Number(host.split(':')[1]),
+    url: `ws://${host}/bus`,
+    detach,
+    [Symbol.asyncDispose]: close,
+  };
 }

@@ -1,7 +1,6 @@
 /** The rows that the subsets of an `on-demand` collection need. Only such a collection downloads this code. */
 import type { Query, QueryOptions } from '@odradek/rooms';
 import type { Loading, RoomMessage, Rows } from '@odradek/rooms/client';
-import { pendingWrites } from '@odradek/rooms/client/pending-writes';
 import { query } from '@odradek/rooms/client/query';
 import type { LoadSubsetOptions } from '@tanstack/db';
 import type { Messages, RowStore } from './room-table.ts';
@@ -74,14 +73,8 @@ export class DemandedRows implements RowStore {
   }
 
   isPending(key: string): boolean {
-    const { room, raw } = this.#source;
-    return (
-      this.#whole?.store.isPending(key) ||
-      this.get(key)?.isPending ||
-      pendingWrites(room)
-        .getSnapshot()
-        .some((it) => it.topic === raw.name && it.key === key)
-    );
+    const parts = [...this.#demands.values()].flatMap((it) => it.parts ?? []);
+    return [this.#whole, ...parts].some((it) => it?.store.isPending(key));
   }
 
   getLoading(): Loading {
@@ -103,12 +96,10 @@ export class DemandedRows implements RowStore {
 
   /** It takes one listener, and ends with it. */
   onChange(listener: (keys: readonly string[]) => void): () => void {
-    const release = pendingWrites(this.#source.room).subscribe(() => {});
     this.#listener = listener;
     this.#invalidate();
     return () => {
       this.#listener = undefined;
-      release();
       for (const subset of this.#demands.keys()) this.release(subset);
     };
   }
