@@ -40,6 +40,7 @@ export class WirePage {
   connection!: Connection;
   isClosed = false;
   receivedBytes = 0;
+  onFrame: (message: FromServer, body: Uint8Array) => void = () => {};
   readonly #world: RoomsWorld;
   readonly #records = new Map<number, Received[]>();
   #nextNumber = 1;
@@ -162,6 +163,7 @@ export class WirePage {
   }
 
   #receive(message: FromServer, body: Uint8Array): void {
+    this.onFrame(message, body);
     if (message.type === 'ping') this.send({ type: 'pong' });
     if (message.type === 'reset') this.#records.delete(message.id);
     if (message.type !== 'records') return void this.messages.push(message);

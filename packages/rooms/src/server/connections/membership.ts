@@ -80,7 +80,6 @@ export class Membership implements RoomAccess {
     this.state = 'checking';
     this.#version++;
     this.#asker?.forget();
-    this.doubtViews();
     const { account, changes } = this.page;
     if (isAsking) return changes.notify();
     account.heldBytes += COSTS.question;

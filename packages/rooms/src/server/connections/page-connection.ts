@@ -147,10 +147,14 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
     this.output.send({ type: 'renew' });
   }
 
+  onUserChanged(): void {
+    this.#rooms?.doubtViews(undefined);
+  }
+
   /** Asks the rules again for one room. Without a room, it asks `authenticate` and the rules of all rooms. */
   recheck(room: string | undefined): void {
-    if (room === undefined) this.#login?.check();
-    this.#rooms?.recheck(room);
+    this.#askAgain(room);
+    this.#rooms?.doubtViews(room);
   }
 
   /** Undefined unless the page is welcome and idle, and has been sent everything. */
@@ -205,6 +209,12 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
     this.#login?.close();
     this.#rooms?.close();
     this.#pages.remove(this);
+  }
+
+  /** Views take a scan, so by itself this evaluates them only if the user has changed. */
+  #askAgain(room: string | undefined): void {
+    if (room === undefined) this.#login?.check();
+    this.#rooms?.recheck(room);
   }
 
   #noteEnd(bye: Bye): void {
@@ -278,10 +288,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
     const bytes = messageBytes + (message.type === 'write' ? 0 : body.length);
     const count = Number(isRequest) + Math.floor(bytes / BYTES_PER_REQUEST);
     if (count > 0) this.allowance.take('requestsPerSecond', count);
-    if (message.type === 'token') {
-      this.#login!.check(message.token);
-      return this.#rooms.doubtUser();
-    }
+    if (message.type === 'token') return this.#login!.check(message.token);
     if (message.type === 'ping') return this.output.send({ type: 'pong' });
     if (message.type === 'pong') return;
     const wasShown = this.#rooms.presence?.isShown;
@@ -383,7 +390,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
       this.output.send({ type: 'ping' });
     if (nowMs + ALARM_STEP_MS + 1 >= this.#recheckAtMs) {
       this.#recheckAtMs = nowMs + app.limits.recheckIntervalMs;
-      this.recheck(undefined);
+      this.#askAgain(undefined);
     }
     this.#beatLater(isBusy ? HEARTBEAT_MS - quietMs : HEARTBEAT_MS);
   }

@@ -4,10 +4,12 @@ import { utf8Length } from '@odradek/protocol/core';
 import type { User } from '../../app/rules.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import type { Identify, Identity } from './api.ts';
+import { hasAnyView } from '../readers/queries/query-names.ts';
 import { Asker } from '../users/asker.ts';
 import { Late, retryPauseMs, type Changes, type MaybePromise } from '../waiting.ts';
 import type { Services } from '../services.ts';
 import type { SavedLogin } from './saved-page.ts';
+import { hashOfUser } from './user-hash.ts';
 
 const ID_BYTES_MAX = 255;
 const RENEW_AHEAD_MS_MAX = 60_000;
@@ -24,6 +26,8 @@ export interface LoginHost {
   readonly identify: Identify;
   readonly changes: Changes;
   askForToken(): void;
+  /** `authenticate` has returned a user for whom a view may decide otherwise. */
+  onUserChanged(): void;
   end(bye: Bye): void;
 }
 
@@ -32,6 +36,8 @@ export class PageLogin {
   #token: string | undefined;
   #expectedId: string | undefined;
   #user: User | undefined;
+  /** As in `SavedLogin`. */
+  #userHash: string | undefined;
   #expiresAtMs: number | undefined;
   /** Set if the token has run out while the page was suspended. */
   #renewal: 'due' | 'requested' | undefined;
@@ -53,16 +59,18 @@ export class PageLogin {
 
   /** Undefined while `authenticate` is asked. */
   save(): SavedLogin | undefined {
-    return this.#isBusy ? undefined : { token: this.#token, expiresAtMs: this.#expiresAtMs };
+    return this.#isBusy
+      ? undefined
+      : { token: this.#token, expiresAtMs: this.#expiresAtMs, userHash: this.#userHash };
   }
 
   /**
    * Returns whether the token still holds. Neither `authenticate` nor the page is asked until a rule needs the user,
    * which may be any object and so is not saved.
    */
-  resume({ expiresAtMs }: SavedLogin): boolean {
+  resume({ expiresAtMs, userHash }: SavedLogin): boolean {
     const leftMs = (expiresAtMs ?? Infinity) - this.#host.services.clock.wallTimeMs();
-    this.#expiresAtMs = expiresAtMs;
+    [this.#expiresAtMs, this.#userHash] = [expiresAtMs, userHash];
     if (leftMs > 2 * LATE_RENEWAL_MS) this.#renewBefore(leftMs);
     else this.#renewal = 'due';
     return this.#renewal === undefined;
@@ -146,7 +154,15 @@ export class PageLogin {
     this.close();
     this.#renewBefore(leftMs);
     [this.#user, this.#expiresAtMs, this.#asker] = [identity.user, identity.expiresAtMs, undefined];
+    this.#noteChange(identity.user);
     changes.notify();
+  }
+
+  #noteChange(user: User): void {
+    if (!hasAnyView(this.#host.services.app)) return;
+    const before = this.#userHash;
+    this.#userHash = hashOfUser(user);
+    if (before === undefined || before !== this.#userHash) this.#host.onUserChanged();
   }
 
   #renewBefore(leftMs: number): void {

@@ -2,6 +2,7 @@
 import type { UserConnection } from '../../operator/user-report.ts';
 import { problemOfRoom } from '../../records/keys.ts';
 import type { FromPage } from '../../wire/messages.ts';
+import { hasAnyView } from '../readers/queries/query-names.ts';
 import { SmallMap } from '../small-map.ts';
 import { COSTS } from '../users/accounts.ts';
 import type { Writer } from '../log/writes/write.ts';
@@ -92,13 +93,15 @@ export class PageRooms implements MembershipOwner {
     if (room === undefined) for (const membership of this.#memberships.values()) membership.check();
     else this.#memberships.get(room)?.check();
     this.#writes?.decideAgain(room);
-    this.#doubtCopies(room);
   }
 
-  /** `authenticate` is asked about a new token. */
-  doubtUser(): void {
-    for (const membership of this.#memberships.values()) membership.doubtViews();
-    this.#doubtCopies(undefined);
+  /** Evaluates the views again, in one room or all. */
+  doubtViews(room: string | undefined): void {
+    const { app } = this.#page.services;
+    if (!hasAnyView(app) || (room !== undefined && !app.rulesOf(room)?.view?.size)) return;
+    if (room === undefined) for (const each of this.#memberships.values()) each.doubtViews();
+    else this.#memberships.get(room)?.doubtViews();
+    this.#reads.hiddenNotice.request();
   }
 
   /** The rooms that were joined last. */
@@ -156,14 +159,6 @@ export class PageRooms implements MembershipOwner {
   onDecided(membership: Membership): void {
     this.#watches?.update(membership);
     this.#presence?.update(membership);
-  }
-
-  #doubtCopies(room: string | undefined): void {
-    const { app } = this.#page.services;
-    const hasViews =
-      Object.values(app.viewed ?? {}).some((names) => names.length > 0) &&
-      (room === undefined || app.rulesOf(room)?.view?.size);
-    if (hasViews) this.#reads.hiddenNotice.request();
   }
 
   #usedPresence(): PagePresence {

@@ -21,6 +21,8 @@ export interface SavedLogin {
   readonly token: string | undefined;
   /** On the wall clock. */
   readonly expiresAtMs: number | undefined;
+  /** Of the user for whom the views were evaluated, if the app has any. */
+  readonly userHash?: string | undefined;
 }
 
 export interface SavedRoom extends SavedRight, SavedPresence {

@@ -90,7 +90,7 @@ export function asSent(mark: LogRecord): LogRecord {
   let record = sent.get(mark);
   if (record === undefined) {
     const headers = mark.headers.filter(
-      ({ key }) => key !== EVENT_AUTHOR_HEADER && key !== EVENT_ID_HEADER,
+      ({ key }) => key !== EVENT_AUTHOR_HEADER && key !== EVENT_ID_HEADER && key !== ROW_HEADER,
     );
     headers.push(textHeader(EDITED_HEADER, `${Math.floor(mark.timestampMs)}@${mark.offset}`));
     sent.set(mark, (record = mark.with({ key: null, headers })));

@@ -34,6 +34,8 @@ export interface Outlet {
   readonly maySend: boolean;
   /** As partial records. */
   send(records: readonly LogRecord[]): void;
+  /** The number of the rows in a long first load. */
+  announce?(total: number): void;
 }
 
 /** What the page has when an answer begins. Without any of these it has nothing. */
@@ -65,11 +67,11 @@ export interface Answer {
   /** Of the rows, without the summary. These two count only while it has no work. */
   readonly digest: number;
   readonly summary: Summary | undefined;
-  /** Comes before the first `work`, and again after `doubt`. */
+  /** Comes before the first `work` and `apply`, and again after `doubt`. */
   open(view: View): void;
   /** Nothing more is sent by the present view. */
   doubt(): void;
-  /** Gets at least the changes in its ranges, also while it is not open. */
+  /** Gets at least the changes in its ranges, also after `doubt`. */
   apply(change: RowChange): void;
   /** Follows soon after changes. Sends the rows that it has at hand, or lets go of them. */
   flush?(): void;

@@ -21,13 +21,13 @@ export async function checkQuery(
     return { type: 'checked', id, verdict: 'deleted' };
   if ('reason' in query) return { type: 'failed', id, ...query };
   const { selection, isViewed } = query;
+  // A head or a count has no rows to take back.
+  if (!selection?.limit) return { type: 'checked', id, verdict: 'valid' };
   const { partition } = services.logs.of(topic, room);
   const outlet: Outlet = { partition, room, isViewed, wishes: { views }, maySend: true, send() {} };
   const answer = createAnswer(outlet, selection, {});
-  if (selection) {
-    await whenIndexed(partition, room, selection);
-    answer.open(viewFor(services, await page.user(), outlet, selection));
-  }
+  await whenIndexed(partition, room, selection);
+  answer.open(viewFor(services, await page.user(), outlet, selection));
   const pace = new ScanPace(page);
   let bytes = 0;
   const step = async (scan: Scan): Promise<void> => {

@@ -5,18 +5,11 @@ import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { View } from '../../admission/views.ts';
 import { LogRecord } from '../../log/log-record.ts';
 import type { SavedAnswer } from '../saved-request.ts';
-import {
-  SHOW_ALL,
-  type Answer,
-  type Beginning,
-  type Outlet,
-  type RowChange,
-  type Tools,
-} from './answer.ts';
+import type { Answer, Beginning, Outlet, RowChange, Tools } from './answer.ts';
 import { Frontier } from './frontier.ts';
 
 /** Without a view only keys are read, and so many cost as much as a row. */
-const KEYS_PER_ROW = 10;
+export const KEYS_PER_ROW = 10;
 
 /** Counts once, and then adds the differences. */
 export class CountAnswer implements Answer {
@@ -32,7 +25,6 @@ export class CountAnswer implements Answer {
     this.#outlet = outlet;
     this.#selection = selection;
     this.#frontier = new Frontier(selection);
-    this.#view = outlet.isViewed ? undefined : SHOW_ALL;
     this.#count = saved?.count ?? 0;
     if (saved) this.#frontier.moveTo(undefined);
   }
@@ -58,9 +50,8 @@ export class CountAnswer implements Answer {
   }
 
   apply({ before, after, from, to }: RowChange): void {
-    if (this.#view === undefined) return this.doubt();
-    if (this.#frontier.covers(from) && this.#view(before!)) this.#count--;
-    if (this.#frontier.covers(to) && this.#view(after!)) this.#count++;
+    if (this.#frontier.covers(from) && this.#view!(before!)) this.#count--;
+    if (this.#frontier.covers(to) && this.#view!(after!)) this.#count++;
   }
 
   async work({ step }: Tools): Promise<void> {

@@ -1,14 +1,17 @@
 import type { User } from '../../../app/rules.ts';
 import { tableOf } from '../../../app/tables.ts';
 import type { Selection } from '../../../queries/selection.ts';
-import { EMPTY_DIGEST, toggleRow } from '../../../records/digest.ts';
+import { EMPTY_DIGEST, digestTimeOf, toggleRow } from '../../../records/digest.ts';
 import { viewOf, type View } from '../../admission/views.ts';
+import type { LogRecord } from '../../log/log-record.ts';
 import type { Services } from '../../services.ts';
 import { SHOW_ALL, viewInIndex, type Answer, type Beginning, type Outlet } from './answer.ts';
 import { CountAnswer } from './count-answer.ts';
 import { summaryRecord } from './made-records.ts';
 import { TableAnswer } from './table-answer.ts';
 import { WindowAnswer } from './window-answer.ts';
+
+const SHIFT_MS_MAX = 997;
 
 /** Of a head, and of a query that has not begun. */
 export const NO_ANSWER: Answer = {
@@ -39,12 +42,21 @@ export function createAnswer(
 export function viewFor(
   services: Services,
   user: User,
-  { partition, room }: Outlet,
+  { partition, room, wishes }: Outlet,
   selection: Selection,
 ): View {
   const { topic } = partition.client;
   const view = viewOf(services, user, room, topic, selection.table) ?? SHOW_ALL;
-  return viewInIndex(view, tableOf(services.app, topic, selection.table)!, selection);
+  const inIndex = viewInIndex(view, tableOf(services.app, topic, selection.table)!, selection);
+  return wishes.views || wishes.changes === false ? inIndex : (row) => withOwnTime(inIndex(row));
+}
+
+/** An open tab that does not know views keeps a row through a reset, unless its offset or its time differs. */
+function withOwnTime(row: LogRecord | undefined): LogRecord | undefined {
+  if (row === undefined || digestTimeOf(row) === row.timestampMs) return row;
+  return row.with({
+    timestampMs: row.timestampMs - 1 - ((digestTimeOf(row) >>> 0) % SHIFT_MS_MAX),
+  });
 }
 
 /** As a page computes it. */

@@ -47,6 +47,19 @@ export class IntervalTree<Value> {
     this.#root = without(this.#root!, interval);
   }
 
+  /** Leaves alone those that stay the same. */
+  replace(
+    old: readonly Interval<Value>[],
+    ranges: readonly IndexRange[],
+    value: Value,
+  ): readonly Interval<Value>[] {
+    const isKept = (at: number): boolean =>
+      old[at]?.from === ranges[at]?.[0] && old[at]?.to === ranges[at]?.[1];
+    if (old.length === ranges.length && old.every((_, at) => isKept(at))) return old;
+    for (const [at, interval] of old.entries()) if (!isKept(at)) this.remove(interval);
+    return ranges.map((range, at) => (isKept(at) ? old[at]! : this.add(range, value)));
+  }
+
   collect(key: string, found: Set<Value>): void {
     collect(this.#root, key, found);
   }

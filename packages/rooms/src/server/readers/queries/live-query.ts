@@ -1,115 +1,101 @@
-/** One `follow` of a query. It gives the answer its turns, its view and its memory, and speaks to the page. */
+/** One `follow` of a query. It gives the answer its turns, its view, its changes and its memory. */
 import { tableOf } from '../../../app/tables.ts';
 import type { JoinedRoom } from '../../../operator/user-report.ts';
 import { joinName } from '../../../queries/tables.ts';
-import { hashOfText } from '../../../records/digest.ts';
 import type { Position } from '../../../records/room-record.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
-import type { FromServer, MessageOf } from '../../../wire/messages.ts';
 import type { View } from '../../admission/views.ts';
-import type { FollowedPartition } from '../../log/followed-partition.ts';
-import type { LogRecord } from '../../log/log-record.ts';
+import { isIndexed } from '../../log/select-rows.ts';
+import { COSTS } from '../../users/accounts.ts';
 import { CopyComparison, type ComparedRows } from '../copy-comparison.ts';
 import { RoomRead, type Attempt, type ReadParts } from '../room-read.ts';
 import type { QueryWishes, SavedAnswer, SavedRequest } from '../saved-request.ts';
-import {
-  SHOW_ALL,
-  type Answer,
-  type Beginning,
-  type Outlet,
-  type RowChange,
-  type Scan,
-} from './answer.ts';
-import { NO_ANSWER, createAnswer, digestOfAnswer, viewFor } from './create-answer.ts';
+import { SHOW_ALL, type Answer, type Beginning, type RowChange, type Scan } from './answer.ts';
+import { NO_ANSWER, createAnswer, viewFor } from './create-answer.ts';
 import type { HiddenNotice } from './hidden-notice.ts';
 import type { Interval, IntervalTree } from './interval-tree.ts';
-import { summaryRecord } from './made-records.ts';
 import type { Member, Moment, PageQueries } from './page-queries.ts';
 import type { Query } from './query-names.ts';
+import { QuerySender, type ResetCause } from './query-sender.ts';
 import { RoomQueries, type RangeListener } from './room-queries.ts';
 import { ScanPace } from './scan-pace.ts';
 
-/** For so long the page's other queries wait for a scan of this one. */
-const HOLD_MS_MAX = 250;
 /** A wait for the partition would outlive a request that is cancelled. */
 const BUILD_POLL_MS = 100;
 
-type Reset = Pick<MessageOf<FromServer, 'reset'>, 'cause' | 'compares'>;
+/**
+ * Most changes take no step, and a server has thousands of these, so it is no actor.
+ *
+ * - starting: it has no answer yet, or no longer. Then 'scanning'.
+ * - asleep: it has a view, was resumed, and has not asked for its user. The first change leads to 'waking'.
+ * - waking: it keeps the changes until it has its view. Then 'scanning'.
+ * - doubting: it waits for the view that follows a recheck. Then 'scanning'.
+ * - scanning: the answer works. Then 'idle'.
+ * - idle: changes are passed on. One that leaves work leads to 'scanning'.
+ */
+type State =
+  | { readonly phase: 'starting'; readonly after?: number | undefined; readonly cause?: ResetCause }
+  | { readonly phase: 'waking'; readonly changes: RowChange[]; bytes: number }
+  | { readonly phase: 'scanning' | 'idle'; readonly view: View }
+  | { readonly phase: 'asleep' | 'doubting' | 'ended' };
 
 interface Start extends QueryWishes {
   readonly after?: Position | undefined;
   readonly saved?: SavedAnswer;
 }
 
-export class LiveQuery extends RoomRead implements Member, Outlet, RangeListener {
+export class LiveQuery extends RoomRead implements Member, RangeListener {
   readonly kind: Member['kind'];
-  readonly partition: FollowedPartition;
-  readonly room: string;
-  readonly wishes: QueryWishes;
-  readonly isViewed: boolean;
   readonly #query: Query;
+  readonly #sender: QuerySender;
   readonly #hiddenNotice: HiddenNotice;
+  #state: State = { phase: 'asleep' };
+  #answer: Answer = NO_ANSWER;
+  /** These two are set with the first answer. */
   #page: PageQueries | undefined;
   #tree: IntervalTree<RangeListener> | undefined;
-  #intervals: Interval<RangeListener>[] = [];
-  #answer: Answer = NO_ANSWER;
-  /** Set until the answer is made. */
-  #start: { readonly after?: number | undefined; readonly reset?: Reset } | undefined;
-  /** Undefined until the answer is open. */
-  #view: View | undefined;
+  #intervals: readonly Interval<RangeListener>[] = [];
   #comparison: CopyComparison | undefined;
-  #isWorking = false;
-  /** Whether the page's other queries advance only together with it. */
-  #isLive = false;
-  /** Set if the page is to get `live` at the next moment. */
-  #live: Pick<MessageOf<FromServer, 'live'>, 'compares' | 'isCompared'> | undefined;
-  #hasNews = false;
-  /** As in `SavedAnswer`. */
-  #told: number | undefined;
-  /** Since when the others wait for it. */
-  #heldSinceMs: number | undefined;
   #chargedBytes = 0;
 
   constructor(parts: ReadParts, query: Query, start: Start, hiddenNotice: HiddenNotice) {
     super(parts);
     const { after, saved, changes, differs, views } = start;
-    const { selection } = query;
+    const { selection, isViewed } = query;
     this.kind = selection === undefined ? 'head' : selection.limit === Infinity ? 'table' : 'range';
-    this.partition = parts.partition;
-    this.room = parts.membership.room;
-    this.wishes = { changes, differs, views };
-    this.isViewed = query.isViewed;
     this.#query = query;
+    this.#sender = new QuerySender(parts, { changes, differs, views }, isViewed, saved);
     this.#hiddenNotice = hiddenNotice;
     this.#charge(query.bytes);
-    if (saved === undefined) {
-      this.#start = { after: after?.offset };
-      this.#work();
-      return;
-    }
-    [this.#isLive, this.#told] = [true, saved.told];
-    this.partition
-      .ask((store) => this.#join(store, { saved }))
-      .catch((error: unknown) => this.giveUp(error));
+    const resume = (store: RoomStore): void => {
+      this.#join(store, { saved });
+      if (isViewed) return;
+      this.#answer.open(SHOW_ALL);
+      this.#state = { phase: 'idle', view: SHOW_ALL };
+    };
+    if (saved) parts.partition.ask(resume).catch((error: unknown) => this.giveUp(error));
+    else this.#work({ phase: 'starting', after: after?.offset });
   }
 
-  get maySend(): boolean {
-    return this.parts.membership.maySend;
+  get hasSentRows(): boolean {
+    return this.#sender.news === 'rows';
   }
 
   describe(): JoinedRoom['subscriptions'][number] {
-    const topic = joinName(this.partition.client.topic, this.#query.selection?.table ?? '');
-    return { topic, isLive: this.#isLive };
+    const topic = joinName(this.parts.partition.client.topic, this.#query.selection?.table ?? '');
+    return { topic, isLive: this.#sender.isLive };
   }
 
   override save(): SavedRequest | undefined {
-    if (!this.#isLive || this.#isWorking || !this.#page?.isIdle) return undefined;
-    const answer = { ...this.#answer.save(), told: this.#told };
-    return { ...this.place, type: 'query', name: this.#query.name, wishes: this.wishes, answer };
+    if (!this.#isAtRest || !this.#page?.isIdle) return undefined;
+    const { told, wishes } = this.#sender;
+    const answer = { ...this.#answer.save(), told };
+    return { ...this.place, type: 'query', name: this.#query.name, wishes, answer };
   }
 
   override end(): void {
-    this.#dropAnswer();
+    this.#state = { phase: 'ended' };
+    this.#setAnswer(NO_ANSWER);
     this.#charge(0);
     this.#page?.remove(this);
     this.#page = undefined;
@@ -121,86 +107,71 @@ export class LiveQuery extends RoomRead implements Member, Outlet, RangeListener
   }
 
   doubtView(): void {
-    if (!this.isViewed) return;
-    this.#view = undefined;
+    const state = this.#state;
+    if (!this.#query.isViewed || state.phase === 'ended') return;
     this.#answer.doubt();
-    this.#work();
+    if (state.phase === 'asleep') this.#wake();
+    else this.#work('view' in state ? { phase: 'doubting' } : state);
   }
 
   onChange(change: RowChange): void {
+    if (this.#state.phase === 'asleep') this.#wake();
+    const state = this.#state;
     const { before, after } = change;
-    this.#answer.apply(change);
     this.#page?.touch(this);
+    if (state.phase === 'waking') {
+      state.changes.push(change);
+      state.bytes += COSTS.text + (before?.sizeBytes ?? 0) + (after?.sizeBytes ?? 0);
+      return;
+    }
+    this.#answer.apply(change);
     // The page may have the row in other copies, too.
-    const view = this.isViewed ? this.#view : undefined;
+    const view = this.#query.isViewed && 'view' in state && state.view;
     if (before && view && !(after && view(after)) && view(before)) this.#hiddenNotice.request();
   }
 
   onDeleted(): void {
-    this.#beginAgain('deleted');
-  }
-
-  send(records: readonly LogRecord[]): void {
-    if (records.length === 0) return;
-    const { id, membership } = this.parts;
-    this.#hasNews = true;
-    this.#page?.onSent();
-    if (records.length === 1) membership.page.output.sendRecord(id, records[0]!, true);
-    else membership.page.output.sendRecords(id, records, true);
+    this.#startAgain('deleted');
   }
 
   move(): void {
-    this.#hasNews = true;
+    if (this.#sender.news === 'none') this.#sender.news = 'position';
     this.#page?.touch(this);
   }
 
   prepare(): ReturnType<Member['prepare']> {
     this.#answer.flush?.();
     this.#keepUp();
-    if (this.#answer.hasWork && !this.#isWorking) this.#work();
-    if (!this.#isWorking) return 'ready';
-    return this.#isLive && this.wishes.changes !== false ? 'working' : 'behind';
+    const state = this.#state;
+    if (state.phase === 'idle' && this.#answer.hasWork) this.#work({ ...state, phase: 'scanning' });
+    if (this.#isAtRest) return 'ready';
+    return this.#sender.isLive && this.#sender.wishes.changes !== false ? 'working' : 'behind';
   }
 
-  complete({ blank, ownSequence, deletedAt }: Moment): boolean {
-    const { id, membership } = this.parts;
-    const { output } = membership.page;
-    const { summary } = this.#answer;
-    const live = this.#live;
-    const told = summary && (summary.count ?? hashOfText(summary.last ?? ''));
-    if (summary && (live || told !== this.#told)) {
-      output.sendRecord(id, summaryRecord(summary), true);
-      [this.#told, this.#hasNews] = [told, true];
-    }
-    const last = this.wishes.changes ? blank : undefined;
-    const hasNews = this.#hasNews || live !== undefined;
-    if (live) {
-      if (last) output.sendRecord(id, last, true);
-      const digest = digestOfAnswer(this.#answer);
-      output.send({
-        type: 'live',
-        id,
-        ...live,
-        digest,
-        ...(deletedAt >= 0 && { deletedAt }),
-        ownSequence,
-      });
-    } else if (hasNews) output.complete(id, last, ownSequence);
-    this.#live = this.#heldSinceMs = undefined;
-    [this.#isLive, this.#hasNews] = [true, false];
-    return hasNews;
+  complete(moment: Moment): boolean {
+    return this.#sender.complete(this.#answer, moment);
   }
 
-  /** The digests of a page that does not know views miss a change of the fields that are shown. */
-  get #isComparable(): boolean {
-    return this.wishes.differs !== undefined && (!!this.wishes.views || !this.isViewed);
+  get #isAtRest(): boolean {
+    return this.#state.phase === 'idle' || this.#state.phase === 'asleep';
   }
 
-  #work(): void {
-    this.#isWorking = true;
+  #wake(): void {
+    this.#work({ phase: 'waking', changes: [], bytes: 0 });
+  }
+
+  #startAgain(cause: ResetCause): void {
+    this.#setAnswer(NO_ANSWER);
+    this.#sender.stop();
+    this.#work({ phase: 'starting', cause });
+  }
+
+  /** Leads from this state to 'idle'. Earlier work ends. */
+  #work(state: State): void {
+    this.#state = state;
     this.#page?.touch(this);
     this.begin(async (attempt) => {
-      if (this.#view === undefined) await this.#open(attempt);
+      const view = 'view' in state ? state.view : await this.#open(attempt, state);
       attempt.check();
       const pace = new ScanPace(this.parts.membership.page);
       await this.#answer.work({
@@ -208,138 +179,103 @@ export class LiveQuery extends RoomRead implements Member, Outlet, RangeListener
         compare: (rows) => this.#compare(attempt, rows),
       });
       attempt.check();
-      this.#isWorking = false;
+      this.#state = { phase: 'idle', view };
       this.#page!.touch(this);
     });
   }
 
-  async #open(attempt: Attempt): Promise<void> {
-    const { partition, room } = this;
-    const { page } = this.parts.membership;
-    const { selection } = this.#query;
-    const isBuilt = (): Promise<boolean> =>
-      partition.ask(({ indexes }) => !selection || indexes.isBuilt(room, selection));
-    while (!(await attempt.step(isBuilt))) await attempt.until(() => false, BUILD_POLL_MS);
-    const after = this.#start?.after;
+  async #open(attempt: Attempt, state: State): Promise<View> {
+    const { membership, partition } = this.parts;
+    const { room, page } = membership;
+    const { selection, isViewed } = this.#query;
+    while (selection && !(await attempt.step(() => isIndexed(partition, room, selection))))
+      await attempt.until(() => false, BUILD_POLL_MS);
+    const after = state.phase === 'starting' ? state.after : undefined;
     const isInLog = after === undefined || (await attempt.step(() => partition.reach(after)));
-    const view = this.isViewed
-      ? viewFor(page.services, await page.user(), this, selection!)
+    const view = isViewed
+      ? viewFor(page.services, await page.user(), this.#sender, selection!)
       : SHOW_ALL;
     const open = (store: RoomStore): void => {
-      if (this.#start) this.#begin(store, isInLog);
-      this.#answer.open((this.#view = view));
+      if (state.phase === 'starting') {
+        const isDeleted = store.rooms.get(room).deletedAt > (after ?? Infinity);
+        const beginning = this.#sender.begin(
+          after,
+          isDeleted ? 'deleted' : isInLog ? state.cause : 'changed',
+        );
+        attempt.check();
+        this.#join(store, beginning);
+      }
+      this.#answer.open(view);
+      this.#state = { phase: 'scanning', view };
+      if (state.phase === 'waking')
+        for (const change of state.changes.splice(0)) this.onChange(change);
     };
     await attempt.step(() => partition.ask(open));
-  }
-
-  /** Decides what the page's copy is good for. */
-  #begin(store: RoomStore, isInLog: boolean): void {
-    const { id, membership } = this.parts;
-    const { changes, views } = this.wishes;
-    const last = this.partition.nextOffset - 1;
-    let { after, reset } = this.#start!;
-    if (!isInLog) reset = { cause: 'changed', compares: this.#isComparable && last >= 0 };
-    else if (store.rooms.get(this.room).deletedAt > (after ?? Infinity))
-      reset = { cause: 'deleted' };
-    else if (after !== undefined && this.isViewed && !views && changes !== false)
-      reset = { cause: 'behind' };
-    if (reset) after = reset.compares ? last : undefined;
-    const differs = after !== undefined && (!!reset || this.wishes.differs);
-    this.#live = after !== undefined && !differs && this.#isComparable ? { compares: true } : {};
-    this.#start = undefined;
-    this.#join(store, { after, differs });
-    if (reset) membership.page.output.send({ type: 'reset', id, ...reset });
+    return view;
   }
 
   #join(store: RoomStore, beginning: Beginning): void {
     const { membership, partition } = this.parts;
+    const { app } = membership.page.services;
     const { selection } = this.#query;
-    const all = RoomQueries.of(partition, store, this.room);
-    const table =
-      selection && tableOf(membership.page.services.app, partition.client.topic, selection.table);
+    const all = RoomQueries.of(partition, store, membership.room);
     this.#page = all.join(membership, this);
-    this.#tree = selection && all.treeOf(table!, selection);
-    this.#answer = createAnswer(this, selection, beginning);
-    this.#listen();
+    this.#tree =
+      selection && all.treeOf(tableOf(app, partition.client.topic, selection.table)!, selection);
+    this.#setAnswer(createAnswer(this.#sender, selection, beginning));
   }
 
-  #beginAgain(cause: Reset['cause']): void {
-    this.#dropAnswer();
-    [this.#start, this.#isLive] = [{ reset: { cause } }, false];
-    this.#work();
-  }
-
-  #dropAnswer(): void {
-    [this.#answer, this.#view] = [NO_ANSWER, undefined];
+  #setAnswer(answer: Answer): void {
+    this.#answer = answer;
     this.#listen();
   }
 
   async #step(attempt: Attempt, pace: ScanPace, scan: Scan): Promise<void> {
     const run = (store: RoomStore): boolean => {
       attempt.check();
-      if (!this.maySend || !pace.tryStep(store, scan)) return false;
+      if (!this.#sender.maySend || !pace.tryStep(store, scan)) return false;
       this.#keepUp();
       return true;
     };
+    const inTurn = (): Promise<boolean> =>
+      this.parts.partition.ask((store) => store.step(() => run(store)));
     do {
       attempt.check();
       const { waitMs } = pace;
-      this.#holdOthers(waitMs);
+      if (this.#sender.fallsBehind(waitMs)) this.#page?.touch(this);
       if (waitMs > 0) await attempt.until(() => false, waitMs);
-    } while (
-      !(await attempt.step(() => this.partition.ask((store) => store.step(() => run(store)))))
-    );
+    } while (!(await attempt.step(inTurn)));
     attempt.check();
-  }
-
-  /** It goes by time, because a number of steps would tell the page how many hidden rows a range has. */
-  #holdOthers(waitMs: number): void {
-    const { id, membership } = this.parts;
-    // The others cannot go on either while the page is slow.
-    if (!this.#isLive || !this.maySend) return void (this.#heldSinceMs = undefined);
-    const nowMs = membership.page.services.clock.monotonicMs();
-    if (nowMs + waitMs - (this.#heldSinceMs ??= nowMs) <= HOLD_MS_MAX) return;
-    this.#isLive = false;
-    this.#live ??= {};
-    this.#page!.touch(this);
-    if (this.wishes.views) membership.page.output.send({ type: 'behind', id });
   }
 
   async #compare(attempt: Attempt, rows: ComparedRows): Promise<void> {
     attempt.check();
-    if (this.#isLive && this.isViewed) this.#hiddenNotice.request();
-    this.#live = { isCompared: true };
+    this.#sender.onCompare();
     this.#comparison = new CopyComparison(this.parts, attempt);
-    const isRepaired = this.#isComparable && (await this.#comparison.run(rows));
+    const isRepaired = this.#sender.isComparable && (await this.#comparison.run(rows));
     attempt.check();
     this.#comparison = undefined;
-    if (!isRepaired) this.#beginAgain('behind');
+    if (!isRepaired) this.#startAgain('behind');
     attempt.check();
   }
 
   /** To be called when the answer has changed. */
   #keepUp(): void {
-    if (this.#page === undefined) return;
+    const state = this.#state;
+    if (state.phase === 'ended') return;
     this.#listen();
-    const bytes = this.#query.bytes + this.#answer.bytes;
+    const bytes = this.#query.bytes + this.#answer.bytes + ('bytes' in state ? state.bytes : 0);
     const more = bytes - this.#chargedBytes;
     const problem = more > 0 ? this.parts.membership.page.account.whyFull(more) : undefined;
-    if (problem === undefined) this.#charge(bytes);
-    // A table needs memory only while its page is behind.
-    else
-      this.fail(this.#isLive || this.kind === 'table' ? 'Unavailable' : 'TooManyRequests', problem);
+    if (problem === undefined) return this.#charge(bytes);
+    // These may need the memory only because their page is behind.
+    const mayPass = this.#sender.isLive || this.kind === 'table';
+    this.fail(mayPass ? 'Unavailable' : 'TooManyRequests', problem);
   }
 
   #listen(): void {
-    const { ranges } = this.#answer;
-    const old = this.#intervals;
-    const isKept = (at: number): boolean =>
-      old[at]?.from === ranges[at]?.[0] && old[at]?.to === ranges[at]?.[1];
-    if (old.length === ranges.length && old.every((_, at) => isKept(at))) return;
-    for (const [at, interval] of old.entries()) if (!isKept(at)) this.#tree!.remove(interval);
-    this.#intervals = ranges.map((range, at) =>
-      isKept(at) ? old[at]! : this.#tree!.add(range, this),
-    );
+    if (this.#tree)
+      this.#intervals = this.#tree.replace(this.#intervals, this.#answer.ranges, this);
   }
 
   #charge(bytes: number): void {

@@ -18,6 +18,8 @@ export interface Moment {
 
 export interface Member {
   readonly kind: 'head' | 'table' | 'range';
+  /** Since the last moment. */
+  readonly hasSentRows: boolean;
   /** Sends what it has at hand, and begins its other work. The others wait for one that is 'working', but not 'behind'. */
   prepare(): 'ready' | 'working' | 'behind';
   /** Returns whether it had anything to tell. */
@@ -53,8 +55,6 @@ export class PageQueries {
   readonly #touched = new Set<Member>();
   #ownSequence: number | undefined | 'unknown' = 'unknown';
   #waitsForPage = false;
-  /** Whether rows were sent since the last moment. */
-  #mayOverfill = false;
 
   constructor(membership: RoomAccess, partition: FollowedPartition, room: Room) {
     this.#membership = membership;
@@ -80,10 +80,6 @@ export class PageQueries {
   touch(member: Member): void {
     this.#touched.add(member);
     this.advanceSoon();
-  }
-
-  onSent(): void {
-    this.#mayOverfill = true;
   }
 
   /** A page can follow a whole table without the head, and has to end its prediction there, too. */
@@ -117,9 +113,10 @@ export class PageQueries {
     }
     if (!isReady || touched.size === 0 || this.#room.waitsForRound(this)) return;
     // A page that is blocked by the last rows of each moment would never get the end of one.
-    const mayTell = membership.maySend || (membership.state === 'granted' && this.#mayOverfill);
+    const mayTell =
+      membership.maySend ||
+      (membership.state === 'granted' && [...touched].some((it) => it.hasSentRows));
     if (!mayTell) return this.#waitForPage();
-    this.#mayOverfill = false;
     const moment = this.#momentIn(store);
     membership.page.output.together(() => {
       let hasTold = false;

@@ -33,6 +33,9 @@ export interface NoQuery {
 
 export const topicIn = (name: string): string => name.split('?', 1)[0]!;
 
+export const hasAnyView = ({ viewed = {} }: App): boolean =>
+  Object.values(viewed).some((names) => names.length > 0);
+
 /** Whether the topic or one of its tables has a view in the room. */
 export const hasViews = (app: App, room: string, topic: string): boolean =>
   [...(app.rulesOf(room)?.view?.keys() ?? [])].some((name) => splitName(name)[0] === topic);

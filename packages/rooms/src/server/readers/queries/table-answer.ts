@@ -8,20 +8,13 @@ import type { LogRecord } from '../../log/log-record.ts';
 import { COSTS } from '../../users/accounts.ts';
 import type { Range } from '../differing-ranges.ts';
 import type { SavedAnswer } from '../saved-request.ts';
-import {
-  SHOW_ALL,
-  type Answer,
-  type Beginning,
-  type Outlet,
-  type RowChange,
-  type Tools,
-} from './answer.ts';
+import type { Answer, Beginning, Outlet, RowChange, Tools } from './answer.ts';
 import { positionOf, tombstoneOf } from './made-records.ts';
 import { TableRows } from './table-rows.ts';
 
 /** Sums up the rows that a view shows up to an offset. */
 class Tally {
-  /** After a suspension it is unknown until the user is. */
+  /** Undefined until the answer is open. */
   view: View | undefined;
   upTo: number;
   count: number;
@@ -67,8 +60,6 @@ export class TableAnswer implements Answer {
    */
   readonly #owed = new Map<string, Position>();
   #owedBytes = 0;
-  /** The changes that have come after a suspension, while the view was unknown. */
-  #early: { readonly changes: RowChange[]; bytes: number } | undefined;
   /** The stored tombstones behind this offset are sent. */
   readonly #tombstonesAfter: number;
 
@@ -77,11 +68,7 @@ export class TableAnswer implements Answer {
     this.ranges = ranges;
     this.#outlet = outlet;
     this.#rows = new TableRows(outlet, table);
-    this.#sent = new Tally(
-      isViewed ? undefined : SHOW_ALL,
-      saved ? Infinity : (after ?? -1),
-      saved,
-    );
+    this.#sent = new Tally(undefined, saved ? Infinity : (after ?? -1), saved);
     this.#tombstonesAfter = isViewed ? Infinity : (after ?? partition.nextOffset - 1);
     const needsDigest = isViewed || wishes.changes !== false;
     this.#copy = differs ? 'differs' : after !== undefined && needsDigest ? 'claimed' : 'known';
@@ -92,7 +79,7 @@ export class TableAnswer implements Answer {
   }
 
   get bytes(): number {
-    return this.#rows.bytes + this.#owedBytes + (this.#early?.bytes ?? 0);
+    return this.#rows.bytes + this.#owedBytes;
   }
 
   get digest(): number {
@@ -101,8 +88,6 @@ export class TableAnswer implements Answer {
 
   open(view: View): void {
     this.#sent.view ??= view;
-    for (const change of this.#early?.changes ?? []) this.apply(change);
-    this.#early = undefined;
     if (this.#copy !== 'known') this.#recount = new Tally(view, -1);
   }
 
@@ -115,8 +100,7 @@ export class TableAnswer implements Answer {
     const { key, before, after } = change;
     const outlet = this.#outlet;
     const sent = this.#sent;
-    if (!outlet.maySend || !sent.view) this.#stopAt(after?.offset ?? outlet.partition.nextOffset);
-    if (sent.view === undefined) return this.#keep(change);
+    if (!outlet.maySend) this.#stopAt(after?.offset ?? outlet.partition.nextOffset);
     this.#recount?.add(before, -1);
     const had = sent.add(before, -1) !== undefined || this.#settle(key);
     const row = sent.add(after, 1);
@@ -130,7 +114,10 @@ export class TableAnswer implements Answer {
   }
 
   async work(tools: Tools): Promise<void> {
-    await this.#rows.prepare((this.#recount ?? this.#sent).upTo, tools);
+    const { isViewed, wishes } = this.#outlet;
+    const wantsTotal = !isViewed && !!wishes.changes && this.#sent.upTo < 0;
+    const total = await this.#rows.prepare((this.#recount ?? this.#sent).upTo, wantsTotal, tools);
+    if (total !== undefined) await tools.step(() => (this.#outlet.announce?.(total), 0));
     while (this.#recount) await tools.step((store, count) => this.#sumUp(store, count));
     if (this.#copy === 'differs') await this.#repair(tools);
     while (this.hasWork) await tools.step((store, count) => this.#catchUp(store, count));
@@ -143,13 +130,6 @@ export class TableAnswer implements Answer {
 
   #stopAt(offset: number): void {
     if (!this.hasWork) this.#sent.upTo = offset - 1;
-  }
-
-  #keep(change: RowChange): void {
-    const early = (this.#early ??= { changes: [], bytes: 0 });
-    early.changes.push(change);
-    early.bytes += COSTS.text + (change.before?.sizeBytes ?? 0) + (change.after?.sizeBytes ?? 0);
-    this.doubt();
   }
 
   /** Returns whether the key was owed. */

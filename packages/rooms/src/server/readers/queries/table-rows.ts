@@ -8,9 +8,11 @@ import type { Between } from '../../../store/table/keys.ts';
 import { LogRecord } from '../../log/log-record.ts';
 import type { Step } from '../../log/room-rows.ts';
 import type { Outlet, Tools } from './answer.ts';
+import { KEYS_PER_ROW } from './count-answer.ts';
+import { Frontier } from './frontier.ts';
 
 /** Fewer rows are simply passed over. */
-const PASSED_ROWS_MAX = 1000;
+const PASSED_ROWS_MAX = 500;
 /** A table with more rows, or with a larger share of its room, is not listed. */
 const LISTED_MAX = 50_000;
 const LISTED_SHARE_MAX = 1 / 8;
@@ -35,26 +37,42 @@ export class TableRows {
     return 8 * this.#offsets.length;
   }
 
-  /** The store has all tables of a room in one order. So before a long read, a small table's offsets are looked up by key. */
-  async prepare(from: number, { step }: Tools): Promise<void> {
+  /**
+   * The store has all tables of a room in one order. So before a long read, a small table's offsets are looked up by key.
+   * With `wantsTotal`, it resolves with about the number of the rows if they are many.
+   */
+  async prepare(from: number, wantsTotal: boolean, { step }: Tools): Promise<number | undefined> {
     const { partition, room } = this.#outlet;
-    const end = partition.nextOffset;
-    if (end - from <= PASSED_ROWS_MAX) return;
-    this.release();
-    let after: string | undefined;
-    for (let isDone = false; !isDone;)
-      await step(({ rooms, rows, indexes }, count) => {
-        const passed = Math.min(rooms.get(room).rows, end - from);
-        const most = Math.min(LISTED_MAX, passed * LISTED_SHARE_MAX);
-        isDone =
-          passed <= PASSED_ROWS_MAX || this.#offsets.length > most || !rows.hasTableRows(room);
-        if (isDone) return 0;
-        const found = indexes.scan(room, wholeTable(this.#table), { after, count });
-        for (const { row } of found.rows) this.#offsets.push(row.record.offset);
-        [after, isDone] = [found.reached, found.isAll];
-        if (isDone) [this.#offsets, this.#listedTo] = [this.#offsets.sort((a, b) => a - b), end];
+    const [end, all] = [partition.nextOffset, wholeTable(this.#table)];
+    if (end - from <= PASSED_ROWS_MAX) return undefined;
+    const passed = Math.min(end - from, await partition.ask(({ rooms }) => rooms.get(room).rows));
+    if (passed <= PASSED_ROWS_MAX) return undefined;
+    const most = Math.min(LISTED_MAX, passed * LISTED_SHARE_MAX);
+    let total = 0;
+    for (const counted = new Frontier(all); !counted.isAll && (wantsTotal || total <= most);)
+      await step(({ indexes }, count) => {
+        const found = indexes.count(room, all, {
+          after: counted.edge,
+          count: count * KEYS_PER_ROW,
+        });
+        counted.pass(found);
+        total += found.count;
+        return found.scanned / KEYS_PER_ROW;
+      });
+    const offsets: number[] = [];
+    for (
+      const listed = new Frontier(all);
+      !listed.isAll && Math.max(total, offsets.length) <= most;
+    )
+      await step(({ indexes }, count) => {
+        const found = indexes.scan(room, all, { after: listed.edge, count });
+        listed.pass(found);
+        for (const { row } of found.rows) offsets.push(row.record.offset);
+        if (found.isAll) offsets.sort((one, other) => one - other);
+        [this.#offsets, this.#listedTo] = [offsets, found.isAll ? end : 0];
         return found.scanned;
       });
+    return wantsTotal && total > PASSED_ROWS_MAX ? total : undefined;
   }
 
   release(): void {

@@ -46,8 +46,10 @@ export class WindowAnswer implements Answer {
   readonly #places: Place[] = [];
   readonly #byKey = new Map<string, Place>();
   readonly #sent = new Map<string, Place>();
-  /** The keys in which the page differs, each with its row until the next `flush`. */
-  readonly #due = new Map<string, LogRecord | undefined>();
+  /** The keys in which the page differs. */
+  readonly #due = new Set<string>();
+  /** Their rows, as far as they have come since the last `flush`. */
+  #atHand: Map<string, LogRecord> | undefined;
   #frontier: Frontier;
   #view: View | undefined;
   /** Set until `#sent` has what the page has. */
@@ -102,18 +104,16 @@ export class WindowAnswer implements Answer {
   }
 
   flush(): void {
-    if (this.#due.size === 0) return;
-    const outlet = this.#outlet;
+    const [outlet, atHand] = [this.#outlet, this.#atHand];
+    this.#atHand = undefined;
+    if (this.#due.size === 0 || !outlet.maySend) return;
     const records: LogRecord[] = [];
     let bytes = 0;
-    for (const [key, row] of this.#due) {
-      const place = this.#wanted(key);
-      // The rest of a scan may find the row again.
-      const isGone = place === undefined && !this.#lacksRows;
-      if (!outlet.maySend || bytes >= SCAN_BYTES || !(row || isGone)) {
-        this.#due.set(key, undefined);
-        continue;
-      }
+    // The rest of a scan may find a row again that seems to have left.
+    for (const key of this.#lacksRows ? (atHand?.keys() ?? []) : this.#due) {
+      const [place, row] = [this.#wanted(key), atHand?.get(key)];
+      if (bytes >= SCAN_BYTES) break;
+      if (place && !row) continue;
       const record = row ?? tombstoneOf(key, positionOf(outlet.partition));
       records.push(record);
       bytes += record.sizeBytes;
@@ -176,7 +176,7 @@ export class WindowAnswer implements Answer {
   #readDue({ rows }: RoomStore, count: number): number {
     const { room } = this.#outlet;
     let [read, bytes] = [0, 0];
-    for (const key of [...this.#due.keys()].slice(0, count)) {
+    for (const key of [...this.#due].slice(0, count)) {
       const place = this.#wanted(key);
       if (place === undefined || bytes >= SCAN_BYTES) continue;
       const row = rows.get(room, key);
@@ -251,10 +251,13 @@ export class WindowAnswer implements Answer {
   #note(key: string, row?: LogRecord): void {
     if (this.#unsettled) return;
     const [wanted, sent] = [this.#wanted(key), this.#sent.get(key)];
-    if (wanted?.offset !== sent?.offset || wanted?.timestampMs !== sent?.timestampMs)
-      return void this.#due.set(key, wanted && row);
-    this.#due.delete(key);
-    if (wanted) this.#sent.set(key, wanted);
+    this.#atHand?.delete(key);
+    if (wanted?.offset === sent?.offset && wanted?.timestampMs === sent?.timestampMs) {
+      this.#due.delete(key);
+      return this.#set(this.#sent, key, wanted);
+    }
+    this.#due.add(key);
+    if (wanted && row) (this.#atHand ??= new Map()).set(key, row);
   }
 
   #set(map: Map<string, Place>, key: string, place: Place | undefined): void {

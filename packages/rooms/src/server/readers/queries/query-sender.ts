@@ -1,0 +1,160 @@
+/** Says to a page what concerns one of its queries, and knows what the page has been told. */
+import { hashOfText } from '../../../records/digest.ts';
+import type { FromServer, MessageOf } from '../../../wire/messages.ts';
+import type { FollowedPartition } from '../../log/followed-partition.ts';
+import type { LogRecord } from '../../log/log-record.ts';
+import type { RoomAccess } from '../recipient.ts';
+import type { ReadParts } from '../room-read.ts';
+import type { QueryWishes, SavedAnswer } from '../saved-request.ts';
+import type { Answer, Beginning, Outlet } from './answer.ts';
+import { digestOfAnswer } from './create-answer.ts';
+import { summaryRecord } from './made-records.ts';
+import type { Moment } from './page-queries.ts';
+
+/** For so long the page's other queries wait for a scan of this one. */
+const HOLD_MS_MAX = 250;
+
+export type ResetCause = MessageOf<FromServer, 'reset'>['cause'];
+
+/**
+ * Each moment leads to 'live', and from the others it sends the message `live`.
+ *
+ * - loading: the page's other queries go on without it.
+ * - resuming: the same, and only the page can tell whether its copy was right.
+ * - live: it advances together with the others.
+ * - repairing: the others wait while its copy is compared.
+ */
+type Phase = 'loading' | 'resuming' | 'live' | 'repairing';
+
+export class QuerySender implements Outlet {
+  readonly partition: FollowedPartition;
+  readonly room: string;
+  readonly wishes: QueryWishes;
+  readonly isViewed: boolean;
+  /** What the next moment has to end. */
+  news: 'none' | 'position' | 'rows' = 'none';
+  /** As in `SavedAnswer`. */
+  told: number | undefined;
+  readonly #id: number;
+  readonly #membership: RoomAccess;
+  #phase: Phase;
+  #wasCompared = false;
+  /** Since when the others wait for it. */
+  #heldSinceMs: number | undefined;
+
+  constructor(
+    { id, membership, partition }: ReadParts,
+    wishes: QueryWishes,
+    isViewed: boolean,
+    saved: SavedAnswer | undefined,
+  ) {
+    this.partition = partition;
+    this.room = membership.room;
+    this.wishes = wishes;
+    this.isViewed = isViewed;
+    this.told = saved?.told;
+    this.#id = id;
+    this.#membership = membership;
+    this.#phase = saved ? 'live' : 'loading';
+  }
+
+  get maySend(): boolean {
+    return this.#membership.maySend;
+  }
+
+  get isLive(): boolean {
+    return this.#phase === 'live' || this.#phase === 'repairing';
+  }
+
+  /** The digests of a page that does not know views can miss a change of the fields that are shown. */
+  get isComparable(): boolean {
+    return this.wishes.differs !== undefined && (!!this.wishes.views || !this.isViewed);
+  }
+
+  /** Decides what a copy with the position `after` is good for. */
+  begin(after: number | undefined, cause: ResetCause | undefined): Beginning {
+    const { changes, views, differs } = this.wishes;
+    const last = this.partition.nextOffset - 1;
+    if (after !== undefined && this.isViewed && !views && changes !== false) cause ??= 'behind';
+    this.#wasCompared = false;
+    if (cause !== undefined) {
+      const compares = cause === 'changed' && this.isComparable && last >= 0;
+      this.#tell({ type: 'reset', id: this.#id, cause, ...(compares && { compares }) });
+      return compares ? { after: last, differs: true } : {};
+    }
+    if (after === undefined) return {};
+    if (!differs && this.isComparable) this.#phase = 'resuming';
+    return { after, differs };
+  }
+
+  /** `begin` will follow. */
+  stop(): void {
+    this.#phase = 'loading';
+  }
+
+  onCompare(): void {
+    [this.#phase, this.#wasCompared] = [this.isLive ? 'repairing' : 'loading', true];
+  }
+
+  /**
+   * Before a step that is `waitMs` away. Returns true as the others stop waiting for it. That goes by time, because a number
+   * of steps would tell the page how many hidden rows a range has.
+   */
+  fallsBehind(waitMs: number): boolean {
+    // The others cannot go on either while the page is slow.
+    if (!this.isLive || !this.maySend) {
+      this.#heldSinceMs = undefined;
+      return false;
+    }
+    const nowMs = this.#membership.page.services.clock.monotonicMs();
+    if (nowMs + waitMs - (this.#heldSinceMs ??= nowMs) <= HOLD_MS_MAX) return false;
+    this.#phase = 'loading';
+    if (this.wishes.views) this.#tell({ type: 'behind', id: this.#id });
+    return true;
+  }
+
+  announce(total: number): void {
+    this.#tell({ type: 'records', id: this.#id, isPartial: true, total });
+  }
+
+  send(records: readonly LogRecord[]): void {
+    if (records.length === 0) return;
+    const { output } = this.#membership.page;
+    this.news = 'rows';
+    if (records.length === 1) output.sendRecord(this.#id, records[0]!, true);
+    else output.sendRecords(this.#id, records, true);
+  }
+
+  /** Returns whether there was anything to tell. */
+  complete(answer: Answer, { blank, ownSequence, deletedAt }: Moment): boolean {
+    const { summary } = answer;
+    const phase = this.#phase;
+    const told = summary && (summary.count ?? hashOfText(summary.last ?? ''));
+    if (summary && (phase !== 'live' || told !== this.told)) {
+      this.send([summaryRecord(summary)]);
+      this.told = told;
+    }
+    const last = this.wishes.changes ? blank : undefined;
+    const hasNews = this.news !== 'none' || phase !== 'live';
+    if (phase !== 'live') {
+      if (last) this.send([last]);
+      this.#tell({
+        ...{ type: 'live', id: this.#id, digest: digestOfAnswer(answer), ownSequence },
+        ...(phase === 'resuming' && { compares: true }),
+        ...(this.#wasCompared && { isCompared: true }),
+        ...(deletedAt >= 0 && { deletedAt }),
+      });
+    } else if (hasNews) this.#membership.page.output.complete(this.#id, last, ownSequence);
+    [this.#phase, this.news, this.#heldSinceMs, this.#wasCompared] = [
+      'live',
+      'none',
+      undefined,
+      false,
+    ];
+    return hasNews;
+  }
+
+  #tell(message: FromServer): void {
+    this.#membership.page.output.send(message);
+  }
+}

@@ -1,0 +1,64 @@
+/** Tests that an object sleeps with open queries, and that they go on afterwards. */
+import { count, query } from '@odradek/rooms/strict';
+import { expect, it } from 'vitest';
+import { Desk, ROOM, TABLES, type Row, type TableName } from '../rooms/live-queries/desk.ts';
+import { VirtualObject } from './virtual-object.ts';
+
+const NAMES = ['tickets', 'notes'] as const;
+
+it.each([60_000, 3_600_000])('keeps queries and views through sleeps of %i ms', async (sleepMs) => {
+  const desk = new Desk();
+  const object = await VirtualObject.start({ app: desk.app() });
+  async function put(of: TableName, key: string, value: Row | null): Promise<void> {
+    const { offset } = await object.result(
+      object.server.rooms.room(ROOM).publish(TABLES[of], { key, value }),
+    );
+    desk.history.push({ of, key, value, offset });
+  }
+  for (const of of NAMES)
+    for (let n = 0; n < 8; n++)
+      await put(of, `k${n}`, { n, price: n, owner: n % 2 ? 'bob' : 'ann' });
+  const room = (await object.connect('ann')).room(ROOM);
+  const stores = NAMES.map((of) => ({
+    window: query(room, TABLES[of], { index: 'n', limit: 2 }),
+    total: count(room, TABLES[of]),
+    all: room.rows(TABLES[of]),
+  }));
+  for (const store of stores.flatMap((it) => Object.values(it))) store.subscribe(() => {});
+  const byKey = (rows: Iterable<{ id: string; value: unknown }>): object =>
+    Object.fromEntries(Array.from(rows, ({ id, value }) => [id, value]));
+
+  async function expectRightAndSleep(): Promise<void> {
+    await object.wait(1000);
+    for (const [at, of] of NAMES.entries()) {
+      const { window, total, all } = stores[at]!;
+      const { rows, hasMore } = window.getSnapshot();
+      expect({ ...byKey(rows), '': hasMore }).toEqual(
+        desk.answer({ of, index: 'n', limit: 2 }, 'ann'),
+      );
+      expect({ '': total.getSnapshot().count }).toEqual(desk.answer({ of, limit: 0 }, 'ann'));
+      expect(byKey(all.getSnapshot().rows.values())).toEqual(desk.answer({ of }, 'ann'));
+    }
+    await object.wait(sleepMs);
+    expect(object.timers.size).toBe(0);
+  }
+
+  await expectRightAndSleep();
+  const changes = [
+    () => put('notes', 'k0', null),
+    () => put('tickets', 'k1', null),
+    () => put('tickets', 'k0', { n: 0, owner: 'bob' }),
+    () => put('notes', 'new', { n: -1 }),
+    () => (desk.bosses.add('ann'), object.result(object.server.rooms.recheck())),
+    () => put('tickets', 'k2', { n: 50, owner: 'ann' }),
+    () => (desk.bosses.delete('ann'), object.result(object.server.rooms.recheck())),
+    () => (desk.bosses.add('ann'), put('tickets', 'last', { n: 99 })),
+  ];
+  for (const change of changes) {
+    const { instances } = object;
+    await change();
+    expect(object.instances).toBe(instances + 1);
+    await expectRightAndSleep();
+  }
+  expect([object.links.length, object.logged]).toEqual([1, []]);
+});
