@@ -250,6 +250,9 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
   CPU times are those of all threads, and bytes those of system calls. No room has its first join twice, but \`tx.list\` reads
   the same room each time. A reconnect includes the new connection. A stall is a delay of the server's event loop. A deletion counts until
   the server has left its files alone for five seconds. A rebuild lasts from the creation of the process until all rooms are listed.
+- **Open queries** (\`--only open-queries\`). Two servers have the same room with 10,000 lists of three rows, and 100 users. Each user
+  follows the two newest rows of one list, or of 100 lists. Server code adds one row after the other, each to the next list that is
+  followed. The CPU time is that of all threads of the server, and includes storing the row.
 - **Many rooms** (\`--only million-rooms\`). Two brokers with default settings share all cores with the client. A Kafka
   producer writes ten records of 150 bytes into each of their rooms, spread over the whole log. A join is that of a
   connected client, and a round takes the median of many joins to different rooms. For \`from the disk\`, the files are

@@ -24,6 +24,7 @@ import { latency } from './latency-scenario.ts';
 import { inOwnFolder, PEERS, type Context, type Measurement, type Peer } from './measurement.ts';
 import { millionRooms } from './million-rooms-scenario.ts';
 import { millionRows } from './million-rows-scenario.ts';
+import { openQueries } from './open-queries-scenario.ts';
 import { mutations } from './mutations-scenario.ts';
 import { partitions } from './partitions-scenario.ts';
 import { postgres, postgresBulk, postgresWrites } from './postgres-scenario.ts';
@@ -101,6 +102,7 @@ const SCENARIOS: Readonly<Record<string, (context: Context) => Promise<Measureme
   'rooms-clients': roomsClients,
   'million-rooms': millionRooms,
   'million-rows': millionRows,
+  'open-queries': openQueries,
   streams,
   'streams-reads': streamsReads,
   actors,

@@ -1,4 +1,7 @@
-/** The server of the scenario `million-rows`. Its arguments are a path from which the package is found, and its data folder. */
+/**
+ * The server of the scenarios `million-rows` and `open-queries`.
+ * Its arguments are a path from which the package is found, its data folder, and the indexes as JSON.
+ */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
@@ -16,7 +19,7 @@ const UNLIMITED = { recordsPerSecond: 1e9, requestsPerSecond: 1e9 };
 const installed = createRequire(process.argv[2]!);
 const { defineApp, mutation, topic } = installed('odradek/app') as typeof Strict;
 const { startBroker } = installed('odradek/broker') as typeof Brokers;
-const issues = topic<object>(TOPIC, { keep: 'latest' });
+const issues = topic<object>(TOPIC, { keep: 'latest', indexes: JSON.parse(process.argv[4]!) });
 const list = mutation('list', {
   topic: issues,
   args: 'json',

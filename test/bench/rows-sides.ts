@@ -107,14 +107,19 @@ export class RowsServer implements RowsSide {
     this.#program = join(tools, 'rows-server.mjs');
   }
 
+  get port(): number {
+    return this.#address.port;
+  }
+
   get highestMB(): number {
     return (residentMiB(this.#process!.pid!, 'VmHWM')! * 2 ** 20) / 1e6;
   }
 
-  async start(): Promise<void> {
+  async start(indexes: object = {}): Promise<void> {
     const exit = new AbortController();
-    this.#process = fork(this.#program, [COMMAND, this.folder]).once('exit', (code) =>
-      exit.abort(`the server has exited with ${code}`),
+    this.#process = fork(this.#program, [COMMAND, this.folder, JSON.stringify(indexes)]).once(
+      'exit',
+      (code) => exit.abort(`the server has exited with ${code}`),
     );
     this.#exited = exit.signal;
     this.#address = await this.#answer();

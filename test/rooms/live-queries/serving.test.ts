@@ -350,7 +350,7 @@ describe('a view', () => {
     const older = desk.world.servers[1]!;
     older.kill();
     older.app = defineApp({
-      topics: [topic('tickets', { keep: 'latest' })],
+      topics: { tickets: topic('tickets', { keep: 'latest' }) },
       authenticate: () => ({ id: 'ann' }),
       rooms: { 'desk/:id': { read: () => true } },
     });

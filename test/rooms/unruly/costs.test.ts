@@ -16,6 +16,8 @@ const request =
   (fields: object): Send =>
   (page, room) =>
     page.request({ room, topic: 'messages', ...fields });
+const query = request({ type: 'follow', topic: 'tasks?["",[],0,50,[""]]', changes: true });
+const QUERY_BYTES = COSTS.request + COSTS.query + COSTS.range;
 const watch: Send = (page, room) => page.send({ type: 'watch', room, isOn: true });
 const show: Send = (page, room) => page.send({ type: 'presence', room, state: STATE });
 const write: Send = (page, room, sequence) =>
@@ -50,12 +52,14 @@ it('charges at least what the heap grows by', async () => {
   await measure('open', {
     room: [join, COSTS.room],
     follow: [request({ type: 'follow' }), COSTS.request],
+    query: [query, QUERY_BYTES],
     watch: [watch, COSTS.watch],
     presence: [show, COSTS.text + 2 * STATE.length],
   });
   await measure('unanswered', {
     room: [join, COSTS.room + COSTS.question],
     follow: [request({ type: 'follow', last: 10 }), COSTS.request],
+    query: [query, QUERY_BYTES],
     count: [request({ type: 'count' }), COSTS.request],
   });
   await measure('stuck', { write: [write, COSTS.write] });

@@ -18,8 +18,11 @@ export class CopyComparison {
   readonly #parts: ReadParts;
   readonly #attempt: Attempt;
   #onDigests: ((digests: readonly number[]) => void) | undefined;
+  #unanswered: number;
 
-  constructor(parts: ReadParts, attempt: Attempt) {
+  /** The page may still answer a question of the request's `earlier` comparison. */
+  constructor(parts: ReadParts, attempt: Attempt, earlier?: CopyComparison) {
+    this.#unanswered = earlier ? earlier.#unanswered : 0;
     this.#parts = parts;
     this.#attempt = attempt;
   }
@@ -46,7 +49,7 @@ export class CopyComparison {
   }
 
   takeDigests(digests: readonly number[]): void {
-    this.#onDigests?.(digests);
+    if (this.#unanswered > 0 && --this.#unanswered === 0) this.#onDigests?.(digests);
   }
 
   async #ask(all: readonly number[]): Promise<number[] | undefined> {
@@ -54,11 +57,10 @@ export class CopyComparison {
     while (digests.length < all.length) {
       const bounds = all.slice(digests.length, digests.length + BOUNDS_MAX);
       let answer: readonly number[] | undefined;
-      this.#onDigests = (given) => {
+      await this.#send('compare', bounds, (given) => {
         answer = given.length === bounds.length ? given : [];
         this.#parts.membership.page.changes.notify();
-      };
-      await this.#send('compare', bounds);
+      });
       await this.#attempt.until(() => answer !== undefined, ANSWER_MS_MAX);
       this.#onDigests = undefined;
       if (!answer?.length) return undefined;
@@ -67,9 +69,17 @@ export class CopyComparison {
     return digests;
   }
 
-  async #send(type: 'compare' | 'drop', bounds: readonly number[]): Promise<void> {
+  async #send(
+    type: 'compare' | 'drop',
+    bounds: readonly number[],
+    onDigests?: (digests: readonly number[]) => void,
+  ): Promise<void> {
     const { id, membership } = this.#parts;
     await this.#attempt.until(() => membership.maySend);
-    await this.#attempt.whenAllowed(() => membership.page.output.send({ type, id, bounds }));
+    await this.#attempt.whenAllowed(() => {
+      if (onDigests) this.#unanswered++;
+      this.#onDigests = onDigests;
+      membership.page.output.send({ type, id, bounds });
+    });
   }
 }

@@ -162,8 +162,8 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
 
   #startAgain(cause: ResetCause): void {
     this.#setAnswer(NO_ANSWER);
-    this.#sender.stop();
     this.#work({ phase: 'starting', cause });
+    this.#sender.stop();
   }
 
   /** Leads from this state to 'idle'. Earlier work ends. */
@@ -251,11 +251,11 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
   async #compare(attempt: Attempt, rows: ComparedRows): Promise<void> {
     attempt.check();
     this.#sender.onCompare();
-    this.#comparison = new CopyComparison(this.parts, attempt);
+    this.#comparison = new CopyComparison(this.parts, attempt, this.#comparison);
     const isRepaired = this.#sender.isComparable && (await this.#comparison.run(rows));
     attempt.check();
-    this.#comparison = undefined;
-    if (!isRepaired) this.#startAgain('behind');
+    if (isRepaired) this.#comparison = undefined;
+    else this.#startAgain('behind');
     attempt.check();
   }
 

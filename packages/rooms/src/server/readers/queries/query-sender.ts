@@ -87,8 +87,9 @@ export class QuerySender implements Outlet {
     return { after, differs };
   }
 
-  /** `begin` will follow. */
+  /** The others go on without it. */
   stop(): void {
+    if (this.isLive && this.wishes.views) this.#tell({ type: 'behind', id: this.#id });
     this.#phase = 'loading';
   }
 
@@ -108,8 +109,7 @@ export class QuerySender implements Outlet {
     }
     const nowMs = this.#membership.page.services.clock.monotonicMs();
     if (nowMs + waitMs - (this.#heldSinceMs ??= nowMs) <= HOLD_MS_MAX) return false;
-    this.#phase = 'loading';
-    if (this.wishes.views) this.#tell({ type: 'behind', id: this.#id });
+    this.stop();
     return true;
   }
 
