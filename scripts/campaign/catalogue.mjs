@@ -269,6 +269,12 @@ export const CAMPAIGNS = [
     rounds: 40,
   },
   {
+    name: 'query-races',
+    what: 'live queries with slow scans, slow pages, rechecks and reconnects, while writes never pause',
+    test: 'test/rooms/live-queries/races.test.ts',
+    rounds: 40,
+  },
+  {
     name: 'unruly',
     what: "floods and damaged requests of one user, in the rooms' wire format and over HTTP, against a server with a heap of 128 MB",
     test: 'test/rooms/unruly/unruly.test.ts',

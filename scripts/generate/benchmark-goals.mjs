@@ -112,6 +112,12 @@ const GOALS = [
     side,
     atMost: 0,
   })),
+  {
+    name: 'open queries: a write that touches one, CPU time',
+    side: '10,000 open',
+    peer: '100 open',
+    atMost: 2,
+  },
   { name: '10,000 actors: steps', side: 'durable', peer: 'in memory', atLeast: 0.15 },
   ...['has taken them over', 'has created them'].map((side) => ({
     name: '1,000,000 actors: highest memory of a host',
