@@ -642,6 +642,17 @@ const MAKERS = {
     };
   },
 
+  /** The client of rooms without a host, for the simulator. */
+  async 'rooms-client'() {
+    const contents = `export { RoomFront, RoomSession } from '@odradek/rooms/client';
+      export { topic } from '@odradek/client/topic';`;
+    const code = await bundled(checkout, {
+      stdin: { contents, resolveDir: checkout },
+      minify: true,
+    });
+    return { 'client.mjs': Buffer.from(code).toString('base64') };
+  },
+
   /** A page that went offline: a copy of a room, two unsent messages, an unsent row, and a topic of its own broker. */
   async 'rooms-in-page'() {
     const product = await import(

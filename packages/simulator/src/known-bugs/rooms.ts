@@ -49,9 +49,9 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
     name: 'rooms.transformedTwice',
     what: "a row that a mutation reads and writes back passes the schema's transform again",
     seed: 7630,
-    file: `${ROOMS}/mutations/draft.ts`,
-    find: 'this.#codec.encode(key, value)',
-    replace: '(PLANTED ? this.#topic.value.encode(value) : this.#codec.encode(key, value))',
+    file: `${ROOMS}/mutations/table-draft.ts`,
+    find: 'codec.encode(key, value)',
+    replace: '(PLANTED ? table.value.encode(value) : codec.encode(key, value))',
   },
   {
     name: 'rooms.idByOffset',

@@ -58,7 +58,7 @@ export const appOf = (people: readonly Person[]): App =>
     authenticate: (_, { token }) => structuredClone(people.find(({ id }) => id === token)),
     rooms: {
       'firm/:id': {
-        read: () => true,
+        read: (_) => true,
         write: { orders: (user, { previous }) => user.isOffice || previous !== undefined },
         mutations: [complete],
         view: {
@@ -67,6 +67,6 @@ export const appOf = (people: readonly Person[]): App =>
           audit: (user, { value }) => user.isOffice || value.by === user.id,
         },
       },
-      nobody: { read: () => false, mutations: [ask] },
+      nobody: { read: (_) => false, mutations: [ask] },
     },
   });

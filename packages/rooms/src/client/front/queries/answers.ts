@@ -31,10 +31,9 @@ export class Answers {
   readonly #together: Timer;
   /** The stored answers that are open only because others lack rows, each with its release. */
   readonly #borrowed = new Map<string, () => void>();
-  /** The selections for which the storage was searched, each with whether that is done. */
-  #searches = new Map<string, boolean>();
-  /** The searches of one moment share it. */
-  #listing: Promise<Selection[]> | undefined;
+  /** The selections for which the storage is being searched, and the names of all for which it was. */
+  readonly #sought: Selection[] = [];
+  readonly #searched = new Set<string>();
   #isDirty = true;
   #isImpatient = false;
 
@@ -52,7 +51,7 @@ export class Answers {
   /** Whether more is about to come from the storage. */
   get isSearching(): boolean {
     return (
-      [...this.#searches.values()].includes(false) ||
+      this.#sought.length > 0 ||
       [...this.#borrowed.keys()].some((name) => !this.known.get(name)?.loading.isReady)
     );
   }
@@ -84,34 +83,25 @@ export class Answers {
 
   /** Without a connection, it opens the stored answers that may have rows of a selection. */
   borrowFor(selection: Selection): void {
-    const [room, searches, { name: topic }] = [this.#room, this.#searches, this.#topic];
-    const wanted = nameOf(topic, selection);
-    if (room.status().connection === 'online' || searches.has(wanted)) return;
-    searches.set(wanted, false);
-    this.#listing ??= storedSelections(this.#storage, { room: room.name, topic }).finally(
-      () => (this.#listing = undefined),
-    );
-    void this.#listing
-      .then((all) => {
-        const stored = all.filter((it) => mayHaveRowsOf(selection, it));
-        for (const it of searches === this.#searches ? stored.slice(0, BORROWED_AT_ONCE_MAX) : []) {
-          const name = nameOf(topic, it);
-          const release = this.use(it);
-          this.#return(name);
-          this.#borrowed.set(name, release);
-          const [oldest] = this.#borrowed.keys();
-          if (this.#borrowed.size > BORROWED_MAX) this.#return(oldest!);
-        }
-      })
-      .catch((error: unknown) => searches === this.#searches && room.report(error))
-      .then(() => {
-        searches.set(wanted, true);
+    const [room, searched, { name: topic }] = [this.#room, this.#searched, this.#topic];
+    if (room.status().connection === 'online' || searched.has(nameOf(topic, selection))) return;
+    searched.add(nameOf(topic, selection));
+    if (this.#sought.push(selection) > 1) return;
+    void storedSelections(this.#storage, { room: room.name, topic })
+      .catch((error: unknown) => (this.all.size > 0 && room.report(error), []))
+      .then((stored) => {
+        const found = this.#sought
+          .splice(0)
+          .flatMap((wanted) =>
+            stored.filter((it) => mayHaveRowsOf(wanted, it)).slice(0, BORROWED_AT_ONCE_MAX),
+          );
+        for (const it of this.#searched.size > 0 ? new Set(found) : []) this.#borrow(it);
         this.#onChange();
       });
   }
 
   returnBorrowed(): void {
-    this.#searches = new Map();
+    this.#searched.clear();
     for (const name of this.#borrowed.keys()) this.#return(name);
   }
 
@@ -176,6 +166,14 @@ export class Answers {
         );
       return isWithin(coveredBy(known), place);
     });
+  }
+
+  #borrow(selection: Selection): void {
+    const name = nameOf(this.#topic.name, selection);
+    const release = this.use(selection);
+    this.#return(name);
+    const [oldest] = this.#borrowed.set(name, release).keys();
+    if (this.#borrowed.size > BORROWED_MAX) this.#return(oldest!);
   }
 
   #return(name: string): void {

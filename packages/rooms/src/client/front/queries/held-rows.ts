@@ -15,7 +15,7 @@ import type { FrontRoom } from '../room.ts';
 import { RowsStore } from '../rows.ts';
 import type { Wanted } from '../wants.ts';
 import { Answers } from './answers.ts';
-import { covers, type Known } from './coverage.ts';
+import { covers, isSameIndex, type Known } from './coverage.ts';
 import { LocalIndex } from './local-index.ts';
 
 export interface Reader {
@@ -28,7 +28,7 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
   readonly readers = new Set<Reader>();
   /** The answers that `table` has come from. */
   known: ReadonlyMap<string, Known> = new Map();
-  readonly #indexes = new Map<string, LocalIndex>();
+  #indexes: LocalIndex[] = [];
   #isLacking = false;
 
   constructor({ presence, front }: FrontRoom, topic: AnyTopic) {
@@ -50,9 +50,8 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
   });
 
   indexOf(described: AnyTopic, selection: Selection): LocalIndex {
-    const name = JSON.stringify([selection.table, selection.fields]);
-    const index = this.#indexes.get(name) ?? new LocalIndex(described, selection);
-    this.#indexes.set(name, index);
+    let index = this.#indexes.find((it) => isSameIndex(it.selection, selection));
+    if (!index) this.#indexes.push((index = new LocalIndex(described, selection)));
     index.update(this.table);
     return index;
   }
@@ -130,7 +129,7 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
     super.clear();
     this.answers.returnBorrowed();
     this.known = new Map();
-    this.#indexes.clear();
+    this.#indexes = [];
   }
 }
 

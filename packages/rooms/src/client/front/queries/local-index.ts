@@ -11,16 +11,21 @@ type Placed = readonly [indexKey: string, row: CopiedRecord];
 export class LocalIndex {
   /** By stored key: where the rows with pending changes are now, and where the server has them. */
   readonly pending = new Map<string, readonly [now?: string, confirmed?: string]>();
+  readonly selection: Selection;
+  /** The index keys at which the last change of the table has changed rows. */
+  touched: string[] = [];
   readonly #rows = new OrderedMap<string, Placed>();
   readonly #placeOf: (key: string, row: CopiedRecord | undefined) => string | undefined;
   #entries = new OrderedMap<string, Entry>();
 
   constructor(table: AnyTopic, selection: Selection) {
+    this.selection = selection;
     this.#placeOf = (key, row) => placeIn(table, selection, key, row);
   }
 
   update({ entries }: Table): void {
     if (entries === this.#entries) return;
+    this.touched = [];
     for (const [key, now, then] of entries.diff(this.#entries)) {
       const place = this.#placeOf(key, now?.record);
       this.#set(this.#placeOf(key, then?.record), undefined);
@@ -43,5 +48,6 @@ export class LocalIndex {
   #set(place: string | undefined, row: CopiedRecord | undefined): void {
     if (place === undefined) return;
     this.#rows.set(`${place} `, row && [place, row]);
+    this.touched.push(place);
   }
 }

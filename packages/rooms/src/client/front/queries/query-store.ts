@@ -1,4 +1,4 @@
-import { QUERY_ROWS_MAX } from '../../../queries/selection.ts';
+import { QUERY_ROWS_MAX, isWithin } from '../../../queries/selection.ts';
 import type { Loading } from '../../api.ts';
 import type { Query, QuerySnapshot } from './api.ts';
 import { covers, rangesUpTo, type Known } from './coverage.ts';
@@ -20,7 +20,8 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
     while (this.#followed < this.#limit)
       this.#followed = Math.min(2 * this.#followed, QUERY_ROWS_MAX);
     if (this.#followed > followed) this.follow({ ...this.selection, limit: this.#followed });
-    this.refresh()?.();
+    this.composedFor = null;
+    this.held.changed();
   };
 
   protected compose(own: Known | undefined): Omit<QuerySnapshot<V>, keyof Loading> | undefined {
@@ -39,6 +40,13 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
       rows?.length === shown.rows.length && rows.every((it, at) => it === shown.rows[at]);
     const isComplete = own ? covers([own], selection, reached) : this.isCovered(reached);
     return rows && { rows: isSame ? shown.rows : rows, hasMore, isComplete };
+  }
+
+  protected override isTouched(): boolean {
+    const { held, table, selection } = this;
+    return held
+      .indexOf(table, selection)
+      .touched.some((place) => isWithin(selection.ranges, place));
   }
 
   protected override deactivate(): void {

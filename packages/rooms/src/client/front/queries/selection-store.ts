@@ -21,6 +21,8 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
   protected readonly table: AnyTopic;
   protected readonly selection: Selection;
   protected shown: Snapshot;
+  /** The answer from which `shown` has come. Null if that is out of date. */
+  protected composedFor: Known | undefined | null = null;
   readonly #empty: Snapshot;
   readonly #messages = new WeakMap<CopiedRecord, unknown>();
   /** Of the answers that it follows. The smaller windows stay, because a reload begins with them. */
@@ -54,23 +56,29 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     const own = known.get(this.#name);
     const { isReady, error, completeAtMs, progress } = own?.loading ?? NOT_READY;
     const isAnswered = completeAtMs !== undefined;
+    const dependsOnOthers = isReady && !(isAnswered && before.isReady);
+    if (!this.isTouched() && !dependsOnOthers && own === this.composedFor) return undefined;
     const content = this.compose(isAnswered ? own : undefined);
+    this.composedFor = content ? own : null;
     if (!content) return undefined;
     const { latest, wasLive } = answers.all.get(this.#name)!;
     // Other stored answers may be later than its own.
     if (own && (isAnswered ? isReady && !wasLive && own.selection.limit : latest))
       answers.borrowFor(own.selection);
     const next = {
-      ...content,
-      ...{
-        error,
-        progress,
-        completeAtMs: completeAtMs ?? (this.#releases[1] && before.completeAtMs),
-      },
       isReady: before.isReady || (isReady && (wasLive || !answers.isSearching)),
+      error,
+      progress,
+      completeAtMs: completeAtMs ?? (this.#releases[1] && before.completeAtMs),
+      ...content,
     } as Snapshot;
     for (const field in next) if (next[field] !== before[field]) this.shown = next;
     return this.shown === before ? undefined : () => this.changed();
+  }
+
+  /** Whether its rows may have changed since the last `refresh`. */
+  protected isTouched(): boolean {
+    return true;
   }
 
   protected snapshot(): Snapshot {
@@ -87,7 +95,7 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     this.held.readers.delete(this);
     for (const release of this.#releases.splice(0)) release();
     this.#releaseRows!();
-    this.shown = this.#empty;
+    [this.shown, this.composedFor] = [this.#empty, null];
   }
 
   /** Whether other answers have all rows up to an index key. While the server can answer, that is not worth finding out. */
