@@ -31,7 +31,7 @@ const FILL = `
   import { rankBetween } from './shared/ranks.ts';
   import { BOARD, STATUSES } from './shared/topics.ts';
   const [, dataDir, count] = process.argv;
-  const broker = await startBroker({ app: appOf({ authenticate: async () => undefined }), dataDir });
+  const broker = await startBroker({ app: appOf({ authenticate: async () => undefined, findIssue: async () => undefined }), dataDir });
   for (let at = 0, rank; at < count; at++) {
     rank = rankBetween(rank);
     const draft = { id: 'issue-' + at, title: 'A title of a usual length, the one of issue ' + at, status: STATUSES[at % 4], rank };

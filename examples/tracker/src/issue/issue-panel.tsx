@@ -47,7 +47,7 @@ export function IssuePanel({ id, onClose }: { id: string; onClose: () => void })
         <WhoIsHere members={members} />
       </div>
       <Banners />
-      {reason && <Banner text={reason} />}
+      {issue && reason && <Banner text={reason} />}
       {issue?.isArchived && (
         <Banner text="This issue is archived.">
           <button onClick={() => change({ type: 'restore' })}>Restore</button>
