@@ -145,10 +145,10 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
     name: 'rooms.erasesSharedRows',
     what: 'an erasure deletes each row that the user has written last, whoever else has written it',
     seed: 336,
-    file: `${ROOMS}/server/erasure/erase-author.ts`,
-    find: 'policies.get(topic)',
+    file: `${ROOMS}/server/erasure/row-plan.ts`,
+    find: 'policies.get(this.row.topic)',
     replace:
-      "policies.get(topic) ?? (PLANTED ? (row) => (row.author === author ? 'erase' : 'keep') : undefined)",
+      "policies.get(this.row.topic) ?? (PLANTED ? (row) => (row.author === survey.author ? 'erase' : 'keep') : undefined)",
   },
   {
     name: 'rooms.errorsStay',

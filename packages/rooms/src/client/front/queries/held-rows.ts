@@ -116,6 +116,7 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
     return () => {
       report();
       if (
+        this.room.status().connection === 'online' &&
         !this.store.layers.size &&
         all.every(({ rank, latest }) => rank === Infinity || latest?.failure)
       )
