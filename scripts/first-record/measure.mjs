@@ -11,7 +11,7 @@ export const FIRST_RECORD_KIB = 196;
 export const FIRST_MESSAGE_KIB = { app: 52, bus: 70 };
 
 /** For all files that the bundler writes, with gzip. */
-export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 60, tables: 60 };
+export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 60 };
 
 const STORED = '/stored';
 const MESSAGE = `

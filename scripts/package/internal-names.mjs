@@ -10,7 +10,7 @@ import { root } from '../tree.mjs';
 const INSIDE = new RegExp(
   `/packages/(${[
     'rooms/src/client/(front|session|store|timer|connect|storage/(fenced|kept|memory))',
-    'rooms/src/(mutations/predict|preload/(preloaded-store|stores))',
+    'rooms/src/(mutations/(predict|known-rows)|preload/(preloaded-store|query|selections|stores))',
     'web/src/(rooms/(?!page-api)|users|tabs/election)',
     'transport/src/(http/(client-connection|fallback|requests)|websocket/(client|to-the-edge))',
   ].join('|')})`,
@@ -27,12 +27,13 @@ const NOT_BUILT = /\/(node_modules|dist)\/|\b(test|testing)\b/;
  * the renamed code against the code around it.
  */
 const NAMESAKES =
-  `abandon admit adopt assigned cache caughtUp checked confirmed content counts decide denial
-  diff drop ended failures finish flushed forget height hold interests isAwaited isNeeded isOpen
-  isWaiting isWanted items late listen listeners loading mirror onLive onMessage onProblem onSent
-  onUpdate opened outbox phase prepare problem refresh release released restart retry running save
-  seen sender server show snapshot steps store storeOf tell topicOf touched unstored until urgent
-  wanted welcome written`.split(/\s+/);
+  `abandon admit adopt assigned cache caughtUp checked confirmed content counts decide denial diff
+  disconnect drop due ended ending failures finish flushed forget hasCredentials height hold interests
+  isAwaited isFinal isNeeded isOpen isProven isWaiting isWanted items late listen listener listeners
+  loading mirror onLive onMessage onProblem onSent onUnstored onUpdate opened outbox phase prepare
+  problem rank refresh release released restart retry review running save scan seen sender server show
+  shown snapshot steps store storeOf tell topicOf touched unstored until urgent use wanted welcome
+  written`.split(/\s+/);
 const LETTERS = [...'etsironahldcufpmwvgybkxjqzETSIRONAHLDCUFPMWVGYBKXJQZ'];
 
 export const isInside = (path) => INSIDE.test(path.replaceAll('\\', '/'));
@@ -165,7 +166,8 @@ const declaredIn = (code) =>
   });
 
 /** The identifier with which a node declares, sets or reads a member. */
-function memberIn({ computed, key, property = key }) {
+function memberIn({ type, left, right, computed, key, property = key }) {
+  if (type === 'TSQualifiedName' && left.type === 'ThisExpression') return right;
   return !computed && property?.type === 'Identifier' ? property : undefined;
 }
 

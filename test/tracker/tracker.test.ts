@@ -14,6 +14,7 @@ import { patientContext } from '../support/patient-context.ts';
 import { poolOf, startPostgres } from '../support/postgres-server.ts';
 import { ACCESS } from '../support/template-access.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
+import { until } from '../support/until.ts';
 import {
   catchUp,
   haveGuest,
@@ -119,7 +120,19 @@ it('two people use it on Postgres', async () => {
     await who.page.reload();
     await shows(who, [], [], ['#3 Restored', '#1 From SQL'], ['#4 Meanwhile']);
   }
-  for (const act of [loseSession, haveGuest, signOut]) await act(scene);
+  for (const act of [loseSession, haveGuest]) await act(scene);
+
+  // A column has more issues than the page has asked for.
+  await pool.query(`insert into issues (title, creator, rank)
+    select 'Bulk ' || n, 'sql', 'z' || lpad(n::text, 26, '0') from generate_series(1, 130) n`);
+  await scene.ann.column('Backlog').getByText('131', { exact: true }).waitFor();
+  await until(async () => {
+    await scene.ann.page.evaluate("document.querySelector('.cards').scrollTop = 1e6");
+    return scene.ann.card('Bulk 130').isVisible();
+  });
+  await scene.bob.page.getByRole('searchbox').fill('bulk 129');
+  await scene.bob.card('Bulk 129').waitFor();
+  await signOut(scene);
 
   expect(await statusOf(server, '/readyz')).toBe(200);
   await postgres.kill();
