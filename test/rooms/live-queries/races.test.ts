@@ -51,10 +51,9 @@ it.each([...next, ...failed])('shows only states of the log, with seed %i', asyn
         live.map((it) => desk.answer(it.question!, user, offset, isBoss));
       const shown = live.map((it) => it.shown);
       checks.push(() => {
-        if (user !== 'ann' || !isDeepStrictEqual(shown, answers(true)))
-          expect(shown, JSON.stringify([user, offset, live.map((it) => it.question)])).toEqual(
-            answers(false),
-          );
+        const isBoss = user === 'ann' && isDeepStrictEqual(shown, answers(true));
+        const about = JSON.stringify([user, offset, live.map((it) => it.question)]);
+        expect([about, shown]).toEqual([about, answers(isBoss)]);
       });
     };
   for (let count = 0; count < 2 * KEYS; count++) write();

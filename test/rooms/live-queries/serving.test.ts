@@ -1,10 +1,11 @@
 /** Tests what the server sends for live queries, and what they cost. */
 import { Admin } from '@odradek/client';
 import { partitionOfRoom } from '@odradek/rooms/records';
+import { DamagedStore } from '@odradek/rooms/store';
 import type { FromServer } from '@odradek/rooms/wire';
 import { WirePage, backUp, startClient } from '@odradek/simulator/testing/rooms';
 import { defineApp, topic } from '@odradek/rooms/strict';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { Desk, HEAD, ROOM, nameFor, tickets, type Question } from './desk.ts';
 import { StrictPage, digestOf } from './strict-page.ts';
 
@@ -70,10 +71,10 @@ it('refuses names that are malformed, and lets a page wait for what a newer serv
   };
   for (const [errorName, topics] of Object.entries(names))
     for (const name of topics)
-      expect(
-        await ask(desk, wire, { type: 'follow', room: ROOM, topic: name }),
+      expect([
         name,
-      ).toMatchObject({ errorName });
+        await ask(desk, wire, { type: 'follow', room: ROOM, topic: name }),
+      ]).toMatchObject([name, { errorName }]);
 });
 
 describe('a live query', () => {
@@ -199,6 +200,21 @@ describe('a live query', () => {
       expect(new Set((await page.expectRight()).keys)).toEqual(new Set(['k0']));
     },
   );
+
+  it('goes on after it has met a damaged store', async () => {
+    const desk = await start({}, { stores: { memoryBytes: 1024 } });
+    const page = await StrictPage.open(desk, 'ann', ...ALL);
+    for (const [name, table] of desk.world.servers[0]!.store.tables)
+      if (name.startsWith('tickets-'))
+        vi.spyOn(table, 'scan').mockImplementationOnce(() => {
+          throw new DamagedStore('a wrong checksum');
+        });
+    await desk.put('tickets', 'k0', null);
+    await desk.world.until(() => page.wire.isClosed);
+    page.faults.length = 0;
+    await page.connect();
+    await page.expectRight();
+  });
 
   it('skips for a slow page what has changed again meanwhile', async () => {
     const desk = await start();
@@ -424,6 +440,21 @@ describe('the limits', () => {
       ]);
       wire.send({ type: 'cancel', id: Reflect.get(first, 'id') });
     }
+  });
+
+  it('end the table of a slow page before its changed keys outgrow the account', async () => {
+    const desk = await Desk.start({ user: { memoryBytes: 50_000 } });
+    await desk.fill('tickets', 300);
+    const page = await StrictPage.open(desk, 'boss', TABLE);
+    page.wire.connection.pause();
+    await desk.fill('tickets', 10, () => ({ pad: 'x'.repeat(100_000) }));
+    await desk.fill('tickets', 300);
+    page.wire.connection.resume();
+    await desk.world.until(() => page.faults.length > 0);
+    expect(page.faults.splice(0)).toEqual([expect.stringContaining('Unavailable')]);
+    page.disconnect();
+    await page.connect();
+    await page.expectRight();
   });
 
   it('let a write reach only the queries that it touches, and count nothing again', async () => {

@@ -91,7 +91,7 @@ export class StrictPage {
     }
     expect([this.faults, world.violation]).toEqual([[], undefined]);
     for (const { question, shown } of this.copies.slice(1))
-      expect(shown, JSON.stringify(question)).toEqual(this.#desk.answer(question!, this.user));
+      expect([question, shown]).toEqual([question, this.#desk.answer(question!, this.user)]);
     return { types: this.frames.splice(0).map(({ type }) => type), keys: this.keys.splice(0) };
   }
 

@@ -3,7 +3,7 @@ import { expect, it, vi } from 'vitest';
 import { Output, Outputs } from './output.ts';
 
 it('ends a full message, unless its frames belong together', () => {
-  const send = vi.fn(() => true);
+  const send = vi.fn<() => boolean>(() => true);
   const output = new Output(
     { send } as Partial<Connection> as Connection,
     new Outputs({ monotonicMs: () => 0 } as Clock),

@@ -17,6 +17,7 @@ export function hashOfUser(user: User): string | undefined {
 function asData(this: Record<string, unknown>, name: string): unknown {
   const value = this[name];
   if (value instanceof Set || value instanceof Map) return [...value];
+  // oxlint-disable-next-line no-restricted-globals -- it reads no clock
   if (value instanceof Date) return value.getTime();
   if (value !== Object(value)) return `${typeof value} ${String(value)}`;
   if (PLAIN.includes(Object.getPrototypeOf(value))) return value;
