@@ -19,25 +19,30 @@ const BLOCK_AT = `${SELECT} blocks where first <= ? order by first desc limit 1`
 const BLOCK_BEFORE = `${SELECT} blocks where first < ? order by first desc limit 1`;
 const PART = `${SELECT} parts where id = ?`;
 
+/** To read rows by their keys goes back and forth between the keys and the values. */
+const KEPT_MAX = 4;
+
 const covers = ({ entries, next }: Block, key: Buffer): boolean =>
   entries.compare(key, 0) >= 0 && compare(key, next) < 0;
 
 export class BlockReader {
   readonly #connection: () => Connection;
   readonly #crc32c: Crc32c;
-  #lastGot: Block | undefined;
+  /** The latest first. */
+  readonly #kept: Block[] = [];
 
   constructor(connection: () => Connection, crc32c: Crc32c) {
     this.#connection = connection;
     this.#crc32c = crc32c;
   }
 
-  /** Keeps the block for the next call, so the table must not change while this reader is in use. */
+  /** Keeps blocks for later calls, so the table must not change while this reader is in use. */
   get(text: string): Uint8Array | undefined {
     const key = encodeKey(text);
-    if (this.#lastGot === undefined || !covers(this.#lastGot, key))
-      this.#lastGot = this.blockAt(key);
-    const { entries } = this.#lastGot;
+    const at = this.#kept.findIndex((block) => covers(block, key));
+    if (at !== 0) this.#kept.unshift(at < 0 ? this.blockAt(key) : this.#kept.splice(at, 1)[0]!);
+    if (this.#kept.length > KEPT_MAX) this.#kept.pop();
+    const { entries } = this.#kept[0]!;
     const index = entries.countBelow(key);
     return entries.compare(key, index) === 0 ? this.#whole(entries.value(index)) : undefined;
   }
