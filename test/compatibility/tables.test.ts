@@ -36,7 +36,8 @@ it.each(['store', 'log'])('tables and indexes are read from the %s', async (sour
   await using folder = await temporaryFolder();
   await unpack(await storedData<StoredFiles>('tables-4c98d366'), folder.path);
   if (source === 'log') await rm(join(folder.path, '~derived/rooms'), { recursive: true });
-  const logger = { ...silentLogger, warn: vi.fn(), error: vi.fn() };
+  const complain = vi.fn<() => void>();
+  const logger = { ...silentLogger, warn: complain, error: complain };
   await using broker = await startBroker({ app, port: 0, dataDir: folder.path, logger });
   const room = broker.room('firm');
   expect((await room.query(work, { index: 'by' })).map(({ value }) => value.of)).toEqual(VALUES);
@@ -49,5 +50,5 @@ it.each(['store', 'log'])('tables and indexes are read from the %s', async (sour
     { key: 'bolt', value: { left: 7 } },
   ]);
   expect((await room.query(audit)).map(({ value }) => value)).toEqual(['first', 'second', 'third']);
-  expect([...logger.warn.mock.calls, ...logger.error.mock.calls]).toEqual([]);
+  expect(complain.mock.calls).toEqual([]);
 });

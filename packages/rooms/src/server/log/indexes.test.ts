@@ -121,7 +121,7 @@ describe('indexes', () => {
     const partition = await reopen(new Partition(true), []);
     await partition.addMany(1000, { value: json({ a: 1 }), writer: 'ada|w' });
     await partition.store.write();
-    const lift = vi.fn((value: unknown) => value);
+    const lift = vi.fn<(value: unknown) => unknown>((value) => value);
     const tables = [rowsOf('t', { version: 2, migrate: { 2: lift } })];
     await reopen(partition, tables);
     await partition.store.write();

@@ -25,6 +25,7 @@ export const NOTHING: LogRecord = new LogRecord({
 });
 
 /** The engine needs no time, so all work in the background has ended by then. */
+// oxlint-disable-next-line no-restricted-globals
 export const idle = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 0));
 export const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
