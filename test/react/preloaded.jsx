@@ -33,7 +33,10 @@ function FirstTasks({ data }) {
   const shown = rows.map(({ key }) => key).join();
   renders.push(shown);
   return (
-    <button disabled={!hasMore} onClick={loadMore}>{`${shown} of ${useCount(room, tasks).count}`}</button>
+    <button
+      disabled={!hasMore}
+      onClick={loadMore}
+    >{`${shown} of ${useCount(room, tasks).count}`}</button>
   );
 }
 
