@@ -11,6 +11,7 @@ import {
   topic,
 } from '@odradek/rooms/strict';
 import { describe, expect, it } from 'vitest';
+import { backUp } from '../testing/backups.ts';
 import { ClientPage, watched } from '../testing/client-page.ts';
 import { numbers } from '../testing/test-app.ts';
 import { startBoard } from '../testing/test-board.ts';
@@ -46,13 +47,14 @@ const ownChanges = mutation('ownChanges', {
     return [...(await tx.query({ ...low, limit: 3 })).keys(), await tx.count(low)];
   },
 });
+let mayRead = true;
 const app = defineApp({
   topics: { cards, totals, secrets },
   authenticate: (_, { token }) => ({ id: token! }),
   rooms: {
     'team/:id': {
-      read: () => true,
-      write: { cards: () => true },
+      read: () => mayRead,
+      write: { cards: () => true, totals: () => true },
       view: { secrets: () => false },
       mutations: [raise, dropFirst, total, guess, ownChanges],
     },
@@ -64,6 +66,7 @@ const keysOf = ({ rows }: { rows: readonly { id: string }[] }): string =>
   rows.map(({ id }) => id).join();
 
 async function start() {
+  mayRead = true;
   const world = await startBoard(app);
   const server = world.servers[0]!.server!.room(name);
   await world.result(
@@ -153,6 +156,88 @@ describe('a query', () => {
     expect(keysOf((await ready(query(await reloadOffline(), cards, FIRST)))())).toBe('k1,k0');
   });
 
+  it('shows each write of a loop and of a listener at once, and so does a table', async () => {
+    const { world, room, ready } = await start();
+    const [rows, one] = [room.rows(cards), query(room, cards, { key: 'k0' })];
+    const [, told] = [await ready(rows), await ready(one)];
+    const add = () => void room.update(cards, 'k0', { n: rows.get('k0')!.value.n + 1 });
+    const stop = rows.subscribe(() => [stop(), add(), add()]);
+    for (const _ of numbers(30)) add();
+    expect(told().rows[0]!.value.n).toBe(32);
+    await world.wait(0);
+    expect(told.all.at(-1)!.rows[0]!.value.n).toBe(32);
+  });
+
+  it('is ready offline beside an answer whose first load was cut', async () => {
+    const { world, server, page, room, ready, reloadOffline, predicted } = await start();
+    const value = { n: 99, text: 'x'.repeat(1000) };
+    await world.result(
+      Promise.all(numbers(900).map((n) => server.publish(cards, { key: `l${n}`, value }))),
+    );
+    await ready(query(room, cards, FIRST));
+    const all = keepOffline(room, cards);
+    all.subscribe(() => all.getSnapshot().progress && page.setOffline(true));
+    await world.wait(3000);
+    expect(all.getSnapshot().isReady).toBe(false);
+    const again = await reloadOffline();
+    expect(keysOf((await ready(query(again, cards, FIRST)))())).toBe('k0,k1');
+    expect(await predicted(again.mutate(raise, 'k0'))).toMatchObject({ state: 'accepted' });
+  });
+
+  it('keeps nothing after a denial', async () => {
+    const { world, room, ready } = await start();
+    const [first, all] = [await ready(query(room, cards, FIRST)), await ready(count(room, cards))];
+    query(room, cards, FIRST).loadMore();
+    await world.until(() => first().isComplete);
+    mayRead = false;
+    await world.result(world.servers[0]!.server!.recheck());
+    await world.until(() => !!first().error);
+    expect(first()).toMatchObject({ rows: [], hasMore: false, completeAtMs: undefined });
+    expect(all().count).toBe(0);
+  });
+
+  it('follows a change of the leading tab, a restore and a deletion', async () => {
+    const { world, server, page, room, ready } = await start();
+    const [first, all] = [await ready(query(room, cards, FIRST)), await ready(count(room, cards))];
+    const rows = await ready(room.rows(cards));
+    await world.result(room.mutate(raise, 'k0'));
+    page.crash();
+    await page.lead();
+    await world.result(room.update(totals, 'all', { n: 1 }));
+    await world.wait(30_000);
+    expect([...new Set(rows.all.map((it) => it.rows.get('k0')?.value.n))]).toEqual([0, 100]);
+    const restore = await backUp(world);
+    const now = () => world.servers[0]!.server!.room(server.name);
+    await world.result(now().publish(cards, { key: 'k1', value: null }));
+    await world.until(() => keysOf(first()) === 'k2,k3');
+    await restore();
+    await world.until(() => keysOf(first()) === 'k1,k2' && all().count === 20);
+    await world.result(now().delete());
+    await world.wait(3000);
+    expect(first()).toMatchObject({ rows: [], hasMore: false, isComplete: true });
+    expect([all().count, rows().rows.size, page.errors]).toEqual([0, 0, []]);
+  });
+
+  it('can be opened by a listener that hears of leaving', async () => {
+    const { world, room, ready } = await start();
+    const [store, other] = [query(room, cards, FIRST), query(room, cards, { key: 'k5' })];
+    await ready(store);
+    store.subscribe(() => void watched(other));
+    room.leave();
+    await world.until(() => keysOf(other.getSnapshot()) === 'k5');
+  });
+
+  it('shows at once what it has behind its window when the connection is lost', async () => {
+    const { world, server, page, room, ready } = await start();
+    await ready(query(room, cards, { key: 'k9' }));
+    await world.result(server.publish(cards, { key: 'k19', value: null }));
+    const first = await ready(query(room, cards, FIRST));
+    page.setOffline(true);
+    await world.until(() => room.getSnapshot().state === 'offline');
+    void room.publish(cards, { key: 'k0', value: null });
+    expect(keysOf(first())).toBe('k1,k9');
+  });
+
   it('is forgotten when 1,000 later ones are stored and unused', async () => {
     const { world, page, room } = await start();
     for (const group of ['a', 'b', 'c']) {
@@ -198,6 +283,18 @@ describe('a prediction', () => {
     expect(page.errors).toEqual([]);
   });
 
+  it('does not take a row that has left a later answer for deleted', async () => {
+    const { world, server, room, ready, reloadOffline, predicted } = await start();
+    (await ready(query(room, cards, { key: 'k0' }))).stop();
+    await ready(query(room, cards, FIRST));
+    await world.wait(3000);
+    await world.result(server.publish(cards, { key: 'k0', value: { n: 50 } }));
+    await world.wait(3000);
+    const again = await reloadOffline();
+    expect(await predicted(again.mutate(raise, 'k0'))).toMatchObject({ state: 'unknown' });
+    expect((await ready(query(again, cards, { key: 'k0' })))().isComplete).toBe(false);
+  });
+
   it('can query as far as a window reaches', async () => {
     const { world, page, room, ready, predicted } = await start();
     const first = await ready(query(room, cards, FIRST));
@@ -223,4 +320,10 @@ describe('a mutation', () => {
     const call = await world.result(room.mutate(raise, '\u001fsecrets\u001fa'));
     expect(await world.result(call.settled())).toMatchObject({ errorName: 'InvalidRecord' });
   });
+});
+
+it('a direct write takes no key of another table', async () => {
+  const { world, room } = await start();
+  const write = room.publish(cards, { key: '\u001ftotals\u001fall', value: null });
+  await expect(world.result(write)).rejects.toThrow(RangeError);
 });

@@ -17,7 +17,7 @@ import type { OrderedMap } from '../store/ordered-map.ts';
 import type { Below, Layer, Records } from '../store/overlay.ts';
 import type { RoomContext } from './lazy-store.ts';
 import type { Selection } from '../../queries/selection.ts';
-import { keyInTable, splitName, storedKeyOf } from '../../queries/tables.ts';
+import { keyInTable, splitName, storedKeyOf, tableOfKey } from '../../queries/tables.ts';
 
 export interface AnyTopic extends Topic<string, unknown, unknown, unknown> {
   /** Set by collections and views, which encode values themselves. Each field of an `update` is then JSON text. */
@@ -138,8 +138,10 @@ export function encodeChange(message: Changed, nowMs: number, edit?: Encoded): E
 /** Returns the stored key. */
 function checkedKey(topic: AnyTopic, key: string): string {
   const problem = problemOfKey(typeof key === 'string' ? key : '');
-  if (problem !== undefined) throw new RangeError(problem);
-  return storedKeyOf(splitName(topic.name)[1], key);
+  const [, table] = splitName(topic.name);
+  if (problem || (!table && tableOfKey(key)))
+    throw new RangeError(problem ?? 'the key is that of a table');
+  return storedKeyOf(table, key);
 }
 
 /** Fails if the value does not fit the topic. A pending record has the offset -1. */

@@ -81,10 +81,12 @@ export class Answer {
       const summary = rows.get(SUMMARY_KEY)?.value;
       const rank = this.#isLive ? Infinity : lastOffset;
       if (rank !== this.rank) for (const key of rows.keys()) changed.add(key);
+      const lacksRow = rank === this.rank && this.known.lacksRow;
       this.rank = rank;
       this.marks = { lastOffset, writer, ownSequence };
       this.known = {
         ...(summary && (serdes.json.deserialize(summary) as Summary)),
+        lacksRow,
         selection: this.known.selection,
         loading: loadingAfter(this.known.loading, update, this.#room, !change),
       };

@@ -9,7 +9,7 @@ import { Timer } from '../../timer.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
 import { Answer } from './answer.ts';
-import { coveredBy, isSameIndex, type Known } from './coverage.ts';
+import { coveredBy, isSameIndex, isSettled, type Known } from './coverage.ts';
 import { mayHaveRowsOf, storedSelections } from './stored-answers.ts';
 
 /** Answers wait so long for each other, so that no mutation shows in part. */
@@ -52,7 +52,7 @@ export class Answers {
   get isSearching(): boolean {
     return (
       this.#sought.length > 0 ||
-      [...this.#borrowed.keys()].some((name) => !this.known.get(name)?.loading.isReady)
+      [...this.#borrowed.keys()].some((name) => !isSettled(this.known.get(name)))
     );
   }
 
@@ -147,7 +147,9 @@ export class Answers {
   #rowOf(answers: readonly Answer[], key: string): CopiedRecord | undefined {
     const holder = answers.find(({ rows }) => rows.has(key));
     const row = holder?.rows.get(key);
-    return row && !this.#isDisproved(row, holder!.rank, answers) ? row : undefined;
+    if (!row || !this.#isDisproved(row, holder!.rank, answers)) return row;
+    for (const it of answers) if (it.rows.has(key)) it.known = { ...it.known, lacksRow: true };
+    return undefined;
   }
 
   /** Whether an answer of a higher rank knows all that is at the row's place. */

@@ -8,7 +8,15 @@ import type { Loading } from '../../api.ts';
 export interface Known extends Summary {
   readonly selection: Selection;
   readonly loading: Loading;
+  /** A later answer says that one of its rows has changed, but not how. */
+  readonly lacksRow?: boolean | undefined;
 }
+
+/** Whether it is not worth waiting for. A first load may take long, and is not ready even offline. */
+export const isSettled = (answer: Known | undefined): boolean => {
+  const { isReady, completeAtMs, progress } = answer?.loading ?? {};
+  return isReady || (!completeAtMs && !!progress);
+};
 
 export const isSameIndex = ({ table, fields }: Selection, other: Selection): boolean =>
   table === other.table &&
@@ -35,7 +43,7 @@ export function covers(answers: Iterable<Known>, selection: Selection, last?: st
   const held: IndexRange[] = [];
   for (const answer of answers) {
     const { table, fields } = answer.selection;
-    const ranges = table === selection.table ? coveredBy(answer) : [];
+    const ranges = table === selection.table && !answer.lacksRow ? coveredBy(answer) : [];
     const isAll = fields.length === 0 && ranges[0]?.[0] === '' && ranges[0][1] === ABOVE;
     if (isAll || isSameIndex(answer.selection, selection)) held.push(...ranges);
   }

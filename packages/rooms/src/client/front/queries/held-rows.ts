@@ -15,7 +15,7 @@ import type { FrontRoom } from '../room.ts';
 import { RowsStore } from '../rows.ts';
 import type { Wanted } from '../wants.ts';
 import { Answers } from './answers.ts';
-import { covers, isSameIndex, type Known } from './coverage.ts';
+import { covers, isSameIndex, isSettled, type Known } from './coverage.ts';
 import { LocalIndex } from './local-index.ts';
 
 export interface Reader {
@@ -30,6 +30,8 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
   known: ReadonlyMap<string, Known> = new Map();
   #indexes: LocalIndex[] = [];
   #isLacking = false;
+  #refreshedFor: unknown;
+  readonly #untold = new Map<Reader, () => void>();
 
   constructor({ presence, front }: FrontRoom, topic: AnyTopic) {
     super(presence.room, topic);
@@ -44,7 +46,7 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
   override readonly getLoading = (): Loading => ({
     isReady:
       !this.answers.isSearching &&
-      [...this.answers.all.keys()].every((name) => this.known.get(name)?.loading.isReady),
+      [...this.answers.all.keys()].every((name) => isSettled(this.known.get(name))),
     error: undefined,
     completeAtMs: 1,
   });
@@ -77,9 +79,28 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
     return record as never;
   }
 
+  /** Listeners hear late of the writes of a loop or of a listener, but a snapshot has them at once. */
+  refreshReaders(): void {
+    if (this.#refreshedFor === this.shown) return;
+    this.#refreshedFor = this.shown;
+    for (const reader of this.readers) {
+      const tell = reader.refresh();
+      if (tell) this.#untold.set(reader, tell);
+    }
+  }
+
   override changed(): void {
-    for (const tell of Array.from(this.readers, (reader) => reader.refresh())) tell?.();
+    this.#refreshedFor = undefined;
+    this.refreshReaders();
+    const untold = [...this.#untold.values()];
+    this.#untold.clear();
+    for (const tell of untold) tell();
     super.changed();
+  }
+
+  /** At `leave` the last reader ends it, because a listener may open another meanwhile. */
+  override end(): void {
+    if (this.readers.size === 0) super.end();
   }
 
   protected override tableOf(key: string): AnyTopic | undefined {
@@ -131,6 +152,8 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
     this.answers.returnBorrowed();
     this.known = new Map();
     this.#indexes = [];
+    this.#refreshedFor = undefined;
+    this.#untold.clear();
   }
 }
 

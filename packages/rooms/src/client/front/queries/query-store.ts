@@ -8,8 +8,6 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
   /** The rows that it shows, and those that it follows. */
   #limit = this.selection.limit;
   #followed = this.#limit;
-  /** The last answer that it has had. */
-  #answer: Known | undefined;
 
   /** A larger window is another answer, which the server sends whole. So the windows double. It also takes a click's event. */
   readonly loadMore = (count?: number): void => {
@@ -27,7 +25,7 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
   protected compose(own: Known | undefined): Omit<QuerySnapshot<V>, keyof Loading> | undefined {
     const { held, selection, shown } = this;
     const limit = this.#limit;
-    const { last } = (this.#answer = own ?? this.#answer) ?? {};
+    const { last } = this.largestAnswer() ?? {};
     // The server is about to fill the window, and a row from behind a gap would only flash up.
     const end = this.room.status().connection === 'online' ? last : undefined;
     const found = held
@@ -52,6 +50,5 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
   protected override deactivate(): void {
     super.deactivate();
     this.#limit = this.#followed = this.selection.limit;
-    this.#answer = undefined;
   }
 }

@@ -28,7 +28,9 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
   /** Of the answers that it follows. The smaller windows stay, because a reload begins with them. */
   readonly #releases: (() => void)[] = [];
   #releaseRows: (() => void) | undefined;
-  #name = '';
+  /** Of the same answers, the largest first. */
+  #names: string[] = [];
+  readonly #status: Room;
 
   constructor(
     room: Room,
@@ -38,6 +40,7 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
   ) {
     const held = heldRowsOf(room, table);
     super(held.room);
+    this.#status = room;
     this.held = held;
     this.table = table;
     this.selection = selection;
@@ -53,7 +56,7 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
   refresh(): (() => void) | undefined {
     const { known, answers } = this.held;
     const before = this.shown;
-    const own = known.get(this.#name);
+    const own = known.get(this.#names[0]!);
     const { isReady, error, completeAtMs, progress } = own?.loading ?? NOT_READY;
     const isAnswered = completeAtMs !== undefined;
     const dependsOnOthers = isReady && !(isAnswered && before.isReady);
@@ -61,7 +64,7 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     const content = this.compose(isAnswered ? own : undefined);
     this.composedFor = content ? own : null;
     if (!content) return undefined;
-    const { latest, wasLive } = answers.all.get(this.#name)!;
+    const { latest, wasLive } = answers.all.get(this.#names[0]!)!;
     // Other stored answers may be later than its own.
     if (own && (isAnswered ? isReady && !wasLive && own.selection.limit : latest))
       answers.borrowFor(own.selection);
@@ -69,7 +72,7 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
       isReady: before.isReady || (isReady && (wasLive || !answers.isSearching)),
       error,
       progress,
-      completeAtMs: completeAtMs ?? (this.#releases[1] && before.completeAtMs),
+      completeAtMs: this.largestAnswer()?.loading.completeAtMs,
       ...content,
     } as Snapshot;
     for (const field in next) if (next[field] !== before[field]) this.shown = next;
@@ -82,7 +85,15 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
   }
 
   protected snapshot(): Snapshot {
+    this.held.refreshReaders();
     return this.shown;
+  }
+
+  /** Of those that the device has. */
+  protected largestAnswer(): Known | undefined {
+    return this.#names
+      .map((name) => this.held.known.get(name))
+      .find((it) => it?.loading.completeAtMs !== undefined);
   }
 
   protected activate(): void {
@@ -95,7 +106,8 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     this.held.readers.delete(this);
     for (const release of this.#releases.splice(0)) release();
     this.#releaseRows!();
-    [this.shown, this.composedFor] = [this.#empty, null];
+    [this.shown, this.composedFor, this.#names] = [this.#empty, null, []];
+    if (this.#status.getSnapshot().state === 'left') this.held.end();
   }
 
   /** Whether other answers have all rows up to an index key. While the server can answer, that is not worth finding out. */
@@ -107,7 +119,7 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
   }
 
   protected follow(selection: Selection): void {
-    this.#name = nameOf(splitName(this.table.name)[0], selection);
+    this.#names.unshift(nameOf(splitName(this.table.name)[0], selection));
     this.#releases.unshift(this.held.answers.use(selection, this.seed));
     this.seed = undefined;
   }

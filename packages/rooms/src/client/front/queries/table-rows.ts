@@ -15,7 +15,7 @@ class TableRows<V> extends SelectionStore<V, RowsSnapshot<V>> implements Rows<V>
   #rows = new Table<V>();
   #loading = NOT_READY;
 
-  readonly get = (key: string): RoomMessage<V> | undefined => this.shown.rows.get(key);
+  readonly get = (key: string): RoomMessage<V> | undefined => this.snapshot().rows.get(key);
 
   readonly deletedAt = (): number => -1;
 
