@@ -10,6 +10,7 @@ import {
   table,
   topic,
 } from '@odradek/rooms/strict';
+import { FrameReader, frameHead } from '@odradek/rooms/wire';
 import { describe, expect, it } from 'vitest';
 import { backUp } from '../testing/backups.ts';
 import { ClientPage, watched } from '../testing/client-page.ts';
@@ -238,6 +239,62 @@ describe('a query', () => {
     expect(keysOf(first())).toBe('k1,k9');
   });
 
+  it('does not delay the rows of a topic at a server that knows no head', async () => {
+    const { world, server, page, room, ready } = await start();
+    page.crash();
+    page.onConnection = (connection) => {
+      const frames = new FrameReader({ messageBytes: Infinity, bodyBytes: Infinity });
+      const send = connection.send.bind(connection);
+      connection.send = (chunks) => {
+        const sent: Uint8Array[] = [];
+        for (const chunk of chunks) frames.add(chunk, false);
+        for (let frame; (frame = frames.next());) {
+          const text = JSON.stringify(frame.message).replace('cards?', 'unknown');
+          sent.push(frameHead(JSON.parse(text), frame.body.length), frame.body);
+        }
+        return send(sent);
+      };
+    };
+    await page.lead();
+    const rows = await ready(room.rows(cards));
+    await world.result(server.publish(cards, { key: 'k0', value: null }));
+    await world.wait(300);
+    expect(rows().rows.size).toBe(19);
+  });
+
+  it('works with an asynchronous schema', async () => {
+    const { world, room, ready } = await start();
+    const decode = async (bytes: Uint8Array) => cards.value.decode(bytes);
+    const slow = { ...cards, value: { ...cards.value, decode } };
+    const [first, rows] = [await ready(query(room, slow, FIRST)), await ready(room.rows(slow))];
+    await world.result(Promise.all([room.mutate(raise, 'k0'), room.update(slow, 'k5', { n: 0 })]));
+    await world.wait(3000);
+    expect([keysOf(first()), rows().rows.get('k0')?.value.n]).toEqual(['k5,k1', 100]);
+  });
+
+  it('does not show a sent write after its room was deleted', async () => {
+    const { world, server, page, room, ready, reloadOffline } = await start();
+    (await ready(query(room, cards, FIRST))).stop();
+    await world.wait(5000);
+    await world.result(room.publish(cards, { key: 'new', value: { n: -1 } }));
+    await world.wait(30_000);
+    await reloadOffline();
+    await world.result(server.delete());
+    page.setOffline(false);
+    await world.wait(60_000);
+    expect(keysOf((await ready(query(await reloadOffline(), cards, FIRST)))())).toBe('');
+  });
+
+  it('keeps a sent write on a stored answer while another table is kept offline', async () => {
+    const { world, room, ready, reloadOffline } = await start();
+    (await ready(query(room, cards, FIRST))).stop();
+    await ready(keepOffline(room, totals));
+    await world.wait(5000);
+    await world.result(room.update(cards, 'k1', { n: -1 }));
+    await world.wait(30_000);
+    expect(keysOf((await ready(query(await reloadOffline(), cards, FIRST)))())).toBe('k1,k0');
+  });
+
   it('is forgotten when 1,000 later ones are stored and unused', async () => {
     const { world, page, room } = await start();
     for (const group of ['a', 'b', 'c']) {
@@ -293,6 +350,25 @@ describe('a prediction', () => {
     const again = await reloadOffline();
     expect(await predicted(again.mutate(raise, 'k0'))).toMatchObject({ state: 'unknown' });
     expect((await ready(query(again, cards, { key: 'k0' })))().isComplete).toBe(false);
+  });
+
+  it('finds stored rows when the connection is lost after the call', async () => {
+    const { world, page, room, ready } = await start();
+    (await ready(query(room, cards, { key: 'k9' }))).stop();
+    const high = await ready(query(room, cards, { ...FIRST, order: 'desc' }));
+    await world.wait(3000);
+    void room.mutate(raise, 'k9');
+    page.setOffline(true);
+    await world.until(() => keysOf(high()) === 'k9,k19');
+  });
+
+  it('can query any index once a window has the whole table', async () => {
+    const { world, server, page, room, ready, predicted } = await start();
+    const all = await ready(query(room, cards, { limit: 19 }));
+    await world.result(server.publish(cards, { key: 'k9', value: null }));
+    await world.until(() => !all().hasMore);
+    page.setOffline(true);
+    expect(await predicted(room.mutate(dropFirst))).toMatchObject({ value: 'k0' });
   });
 
   it('can query as far as a window reaches', async () => {

@@ -111,8 +111,9 @@ export class Answers {
     this.#isDirty = false;
     const [answers, changed] = [[...this.all.values()], this.#changed];
     const isOneBehind = answers.some((it) => it.isBehind);
-    // The head is the last to arrive of each change.
-    const headOffset = this.all.get(headOf(this.#topic.name))!.arrivedOffset;
+    // The head is the last to arrive of each change. An earlier server has none.
+    const head = this.all.get(headOf(this.#topic.name))!;
+    const headOffset = head.latest?.failure ? Infinity : head.arrivedOffset;
     const news: Answer[] = [];
     let isWaiting = false;
     for (const answer of answers) {

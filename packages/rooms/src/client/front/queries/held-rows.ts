@@ -30,6 +30,7 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
   known: ReadonlyMap<string, Known> = new Map();
   #indexes: LocalIndex[] = [];
   #isLacking = false;
+  #wasOnline = false;
   #refreshedFor: unknown;
   readonly #untold = new Map<Reader, () => void>();
 
@@ -126,9 +127,13 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
         ...all.map(({ marks }) => (marks.writer === writer ? marks.ownSequence : 0)),
       ),
     };
+    const isOnline = this.room.status().connection === 'online';
+    // Only without a connection does a prediction look into the storage.
+    const isCut = this.#wasOnline && !isOnline;
+    this.#wasOnline = isOnline;
     if (
       this.#isLacking &&
-      [...known].some(([name, it]) => it.loading !== before.get(name)?.loading)
+      (isCut || [...known].some(([name, it]) => it.loading !== before.get(name)?.loading))
     ) {
       this.#isLacking = false;
       this.reruns++;
