@@ -12,6 +12,8 @@ import { emptyReport, type Progress } from './progress.ts';
 import { relay } from './relay.ts';
 
 const IDS_FIRST = 200;
+/** Larger steps need more memory, which the process keeps afterwards. They pay only if every step is slow. */
+const IDS_USUAL = 1000;
 const IDS_MAX = 4000;
 /** No change is collected during a step. */
 const STEP_MS_WANTED = 250;
@@ -130,7 +132,7 @@ export class Reconciler {
     const { run, report } = progress;
     if (this.#sweep?.run !== run) {
       await log.sync(report.topic);
-      this.#sweep = { run, rows: log.rows(report.topic, IDS_MAX) };
+      this.#sweep = { run, rows: log.rows(report.topic, idsMaxOf(progress.leastMs)) };
       return { progress: { ...progress, report: { ...report, foreign: 0, duplicates: 0 } } };
     }
     const sweep = this.#sweep;
@@ -236,6 +238,8 @@ export class Reconciler {
 
 const isRow = ([, , value, , problem]: Wanted): boolean => value !== null || problem !== null;
 
+const idsMaxOf = (leastMs = 0): number => (2 * leastMs > STEP_MS_WANTED ? IDS_MAX : IDS_USUAL);
+
 function paceAfter(
   { idsAtOnce, after, leastMs = Infinity }: Progress,
   wanted: readonly Wanted[],
@@ -247,7 +251,7 @@ function paceAfter(
   const wantedMs = Math.max(STEP_MS_WANTED, 2 * least);
   const inTime = Math.max(IDS_FIRST / idsAtOnce, wantedMs / Math.max(1, ms));
   const factor = Math.min(CHARACTERS_WANTED / characters, inTime);
-  return { idsAtOnce: Math.min(IDS_MAX, Math.ceil(idsAtOnce * factor)), leastMs: least };
+  return { idsAtOnce: Math.min(idsMaxOf(least), Math.ceil(idsAtOnce * factor)), leastMs: least };
 }
 
 function nextWalk(
