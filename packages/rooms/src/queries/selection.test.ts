@@ -91,7 +91,7 @@ describe('a selection', () => {
     [{ index: 'both', where: { a: [] } }, 'takes gt'],
     [{ where: { a: 1 } }, 'use `index`'],
     [{ key: undefined }, 'key cannot be compared'],
-    [{ key: 7 }, 'the number 7'],
+    [{ key: 7 }, '7, of the type number'],
     [{ limit: 10_001 }, '`limit`'],
     [{ orderBy: 'a' }, 'its options are'],
   ])('refuses %j', (options, message) => {

@@ -78,7 +78,7 @@ export function selectionOf(of: Indexed, options: QueryOptions = {}, usualLimit 
       const part = isByKey
         ? typeof value === 'string' && partOfKey(value)
         : partOf(isDate(value) ? (value.toJSON() ?? NaN) : value);
-      check(part, `${name} cannot be compared with the ${typeof value} ${String(value)}`);
+      check(part, `${name} cannot be compared with ${String(value)}, of the type ${typeof value}`);
       return [start + part, start + part + ABOVE];
     };
     const condition = conditions[name];

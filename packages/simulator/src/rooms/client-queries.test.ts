@@ -295,6 +295,47 @@ describe('a query', () => {
     expect(keysOf((await ready(query(await reloadOffline(), cards, FIRST)))())).toBe('k1,k0');
   });
 
+  it('keeps accepted writes while the server is late with it', async () => {
+    const limits = { connection: { scannedRowsPerSecond: 2 } };
+    const slow = defineApp({
+      topics: { cards },
+      authenticate: () => ({ id: 'ann' }),
+      rooms: {
+        'team/:id': { read: () => true, write: { cards: () => true }, view: { cards: () => true } },
+      },
+      limits,
+    });
+    const world = await startBoard(slow);
+    const server = world.servers[0]!.server!.room(name);
+    await world.result(
+      Promise.all(numbers(20).map((_, n) => server.publish(cards, { key: `k${n}`, value: { n } }))),
+    );
+    const page = new ClientPage(world, 'ann');
+    const room = page.front().room(name);
+    await page.lead();
+    const [all, counted] = [
+      watched(query(room, cards, { ...FIRST, limit: 30 })),
+      watched(count(room, cards)),
+    ];
+    const isComplete = (): boolean => all().isComplete && counted().isComplete;
+    await world.until(isComplete, 200_000);
+    page.setOffline(true);
+    void room.publish(cards, { key: 'new', value: { n: -1 } });
+    void room.publish(cards, { key: 'k0', value: null });
+    const last = await world.result(room.publish(cards, { key: 'k1', value: null }));
+    const keys = keysOf(all());
+    for (const it of [all, counted]) it.all.length = 0;
+    page.setOffline(false);
+    await world.result(last.settled());
+    await world.wait(3000);
+    expect([all().isComplete, counted().isComplete]).toEqual([false, false]);
+    await world.until(isComplete, 200_000);
+    expect(new Set([...all.all.map(keysOf), ...counted.all.map((it) => it.count)])).toEqual(
+      new Set([keys, 19]),
+    );
+    expect(all().rows[0]).toMatchObject({ key: 'new', isPending: false });
+  });
+
   it('is forgotten when 1,000 later ones are stored and unused', async () => {
     const { world, page, room } = await start();
     for (const group of ['a', 'b', 'c']) {

@@ -3,6 +3,7 @@ import type { Selection } from '../../../queries/selection.ts';
 import { SUMMARY_KEY, type Summary } from '../../../queries/virtual-topic.ts';
 import type { CopyUpdate, Seed } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
+import type { Records } from '../../store/overlay.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import { NOT_READY, loadingAfter } from '../loading.ts';
 import type { Wanted } from '../wants.ts';
@@ -23,6 +24,9 @@ export class Answer {
   arrivedOffset = -1;
   readonly #room: RoomContext;
   readonly #arrived: CopyUpdate[] = [];
+  /** What the session has in place of the rows that `patch` has changed, and what that has added to a count. */
+  readonly #patched: Records = new Map();
+  #added = 0;
   #isLive = false;
 
   constructor(
@@ -62,35 +66,62 @@ export class Answer {
     return this.known.loading.completeAtMs !== undefined && this.#isLive && this.rank < Infinity;
   }
 
+  /** Keeps the prediction of an accepted write in an answer that is not live, until the server has brought that up to date. */
+  patch(key: string, row: CopiedRecord | undefined, wasIn: boolean, isIn: boolean): void {
+    const { rows, known } = this;
+    if (known.selection.limit === 0) {
+      this.#added += +isIn - +wasIn;
+      this.known = { ...known, count: known.count! + +isIn - +wasIn };
+    } else if (isIn || rows.has(key)) {
+      if (!this.#patched.has(key)) this.#patched.set(key, rows.get(key));
+      this.#set(key, row);
+    }
+  }
+
   /** Takes the updates up to an offset, and adds the keys of the rows that change. Returns whether those were all. */
   take(changed: Set<string>, upTo: number): boolean {
     const { rows } = this;
     for (let update; (update = this.#arrived[0]); this.#arrived.shift()) {
       const { change } = update;
       if ((change?.lastOffset ?? -1) > upTo) return false;
+      if (this.#isLive || change?.isFirst) {
+        for (const [key, row] of this.#patched) {
+          changed.add(key);
+          this.#set(key, row);
+        }
+        this.#patched.clear();
+        this.#added = 0;
+      }
       if (change?.isFirst) {
         for (const key of rows.keys()) changed.add(key);
         rows.clear();
       }
       for (const row of change?.records ?? []) {
         changed.add(row.key!);
-        if (row.value) rows.set(row.key!, row);
-        else rows.delete(row.key!);
+        this.#patched.delete(row.key!);
+        this.#set(row.key!, row);
       }
       const { lastOffset, writer, ownSequence } = change ?? this.marks;
       const summary = rows.get(SUMMARY_KEY)?.value;
+      const { count = 0, last } = summary ? (serdes.json.deserialize(summary) as Summary) : {};
       const rank = this.#isLive ? Infinity : lastOffset;
       if (rank !== this.rank) for (const key of rows.keys()) changed.add(key);
       const lacksRow = rank === this.rank && this.known.lacksRow;
       this.rank = rank;
       this.marks = { lastOffset, writer, ownSequence };
       this.known = {
-        ...(summary && (serdes.json.deserialize(summary) as Summary)),
+        count: count + this.#added,
+        last,
         lacksRow,
         selection: this.known.selection,
         loading: loadingAfter(this.known.loading, update, this.#room, !change),
       };
     }
     return true;
+  }
+
+  #set(key: string, row: CopiedRecord | undefined): void {
+    if (row?.value) this.rows.set(key, row);
+    else this.rows.delete(key);
   }
 }

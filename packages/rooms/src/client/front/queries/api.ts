@@ -2,7 +2,7 @@ import type { LiveStore, Loading, RoomMessage } from '../../api.ts';
 
 /** What the stores of `query` and `count` tell. */
 export interface Completeness extends Loading {
-  /** Whether the device has all that the answer depends on, as of `completeAtMs`. If not, the answer is from what it has. */
+  /** Whether the device has all that the answer depends on, as of `completeAtMs`. If not, or while the server is late with it, the answer is from what it has. */
   readonly isComplete: boolean;
 }
 

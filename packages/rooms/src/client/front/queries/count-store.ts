@@ -11,7 +11,7 @@ export class CountStore extends SelectionStore<never, CountSnapshot> {
     const { ranges } = selection;
     const index = held.indexOf(table, selection);
     if (!own) return { count: index.scan(ranges).length, isComplete: this.isCovered() };
-    let [count, isCertain] = [own.count ?? 0, true];
+    let [count, isCertain] = [own.count ?? 0, !own.isLate];
     for (const [key, [now, confirmed]] of index.pending) {
       count += +isWithin(ranges, now) - +isWithin(ranges, confirmed);
       // The server may have counted a row that this page takes for new.

@@ -8,6 +8,8 @@ import type { Loading } from '../../api.ts';
 export interface Known extends Summary {
   readonly selection: Selection;
   readonly loading: Loading;
+  /** The other answers have gone on without it, because the server needs long for this one. */
+  readonly isLate?: boolean;
   /** A later answer says that one of its rows has changed, but not how. */
   readonly lacksRow?: boolean | undefined;
 }

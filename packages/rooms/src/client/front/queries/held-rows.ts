@@ -17,6 +17,7 @@ import type { Wanted } from '../wants.ts';
 import { Answers } from './answers.ts';
 import { covers, isSameIndex, isSettled, type Known } from './coverage.ts';
 import { LocalIndex } from './local-index.ts';
+import { StoredAnswers } from './stored-answers.ts';
 
 export interface Reader {
   /** Takes the present rows. It returns a function that tells its listeners, if its snapshot has changed. */
@@ -25,6 +26,7 @@ export interface Reader {
 
 export class HeldRows extends RowsStore<unknown> implements Holdings {
   readonly answers: Answers;
+  readonly storedAnswers: StoredAnswers;
   readonly readers = new Set<Reader>();
   /** The answers that `table` has come from. */
   known: ReadonlyMap<string, Known> = new Map();
@@ -36,7 +38,8 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
 
   constructor({ presence, front }: FrontRoom, topic: AnyTopic) {
     super(presence.room, topic);
-    this.answers = new Answers(this.room, front.storage, topic, () => this.invalidate());
+    this.answers = new Answers(this.room, topic, () => this.invalidate());
+    this.storedAnswers = new StoredAnswers(this.room, front.storage, topic.name, this.answers);
   }
 
   get table(): Table {
@@ -46,7 +49,7 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
   /** For `predicted`. A prediction tells by itself what it lacks. */
   override readonly getLoading = (): Loading => ({
     isReady:
-      !this.answers.isSearching &&
+      !this.storedAnswers.isSearching &&
       [...this.answers.all.keys()].every((name) => isSettled(this.known.get(name))),
     error: undefined,
     completeAtMs: 1,
@@ -66,7 +69,7 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
   need(selection: Selection, last?: string): boolean {
     if (covers(this.answers.known.values(), selection, last)) return true;
     this.#isLacking = true;
-    this.answers.borrowFor(selection);
+    this.storedAnswers.borrowFor(selection);
     return false;
   }
 
@@ -115,18 +118,10 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
   protected override prepare(): () => boolean {
     const { answers } = this;
     const before = answers.known;
-    answers.merge((key, row) => this.store.confirm(key, row));
+    answers.merge(this.store);
     const { known } = answers;
     const all = [...answers.all.values()];
-    const { writer = '' } = this.room.mirror;
-    // By the latest answer, so that no write is applied twice.
-    this.marks = {
-      writer,
-      lastOffset: Math.max(...all.map(({ marks }) => marks.lastOffset)),
-      ownSequence: Math.max(
-        ...all.map(({ marks }) => (marks.writer === writer ? marks.ownSequence : 0)),
-      ),
-    };
+    this.marks = answers.marks;
     const isOnline = this.room.status().connection === 'online';
     // Only without a connection does a prediction look into the storage.
     const isCut = this.#wasOnline && !isOnline;
@@ -146,7 +141,7 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
         !this.store.layers.size &&
         all.every(({ rank, latest }) => rank === Infinity || latest?.failure)
       )
-        answers.returnBorrowed();
+        this.storedAnswers.returnBorrowed();
       this.known = known;
       return true;
     };
@@ -154,7 +149,7 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
 
   protected override clear(): void {
     super.clear();
-    this.answers.returnBorrowed();
+    this.storedAnswers.returnBorrowed();
     this.known = new Map();
     this.#indexes = [];
     this.#refreshedFor = undefined;

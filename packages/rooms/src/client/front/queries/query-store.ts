@@ -36,7 +36,9 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
     const reached = found[limit - 1]?.[0];
     const isSame =
       rows?.length === shown.rows.length && rows.every((it, at) => it === shown.rows[at]);
-    const isComplete = own ? covers([own], selection, reached) : this.isCovered(reached);
+    const isComplete = own
+      ? !own.isLate && covers([own], selection, reached)
+      : this.isCovered(reached);
     return rows && { rows: isSame ? shown.rows : rows, hasMore, isComplete };
   }
 

@@ -54,7 +54,7 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     this.held.isPending(storedKeyOf(this.selection.table, key));
 
   refresh(): (() => void) | undefined {
-    const { known, answers } = this.held;
+    const { known, answers, storedAnswers } = this.held;
     const before = this.shown;
     const own = known.get(this.#names[0]!);
     const { isReady, error, completeAtMs, progress } = own?.loading ?? NOT_READY;
@@ -67,9 +67,9 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     const { latest, wasLive } = answers.all.get(this.#names[0]!)!;
     // Other stored answers may be later than its own.
     if (own && (isAnswered ? isReady && !wasLive && own.selection.limit : latest))
-      answers.borrowFor(own.selection);
+      storedAnswers.borrowFor(own.selection);
     const next = {
-      isReady: before.isReady || (isReady && (wasLive || !answers.isSearching)),
+      isReady: before.isReady || (isReady && (wasLive || !storedAnswers.isSearching)),
       error,
       progress,
       completeAtMs: this.largestAnswer()?.loading.completeAtMs,
