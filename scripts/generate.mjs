@@ -12,7 +12,7 @@ import { edgeFigures } from './generate/edge-figures.mjs';
 import { importTable } from './generate/import-table.mjs';
 import { machineOf } from './generate/lifecycle.mjs';
 import { machineComments } from './generate/machine-comments.mjs';
-import { betweenMarks, withFigures } from './generate/readme-figures.mjs';
+import { betweenMarks, queriesTable, withFigures } from './generate/readme-figures.mjs';
 import { loadSources } from './generate/load.mjs';
 import { sizing } from './generate/sizing.mjs';
 import { statechart } from './generate/statechart.mjs';
@@ -56,6 +56,7 @@ async function makePages() {
   made.set('docs/reference/benchmarks.md', benchmarks(measurements, edge['billed rows']));
   made.set('README.md', withFigures(readFileSync(join(root, 'README.md'), 'utf8'), measurements));
   const inPlace = {
+    'docs/start/comparison.md': queriesTable(measurements),
     'docs/operating/production.md': sizing(measurements),
     'docs/reference/edge.md': edgeFigures(edge),
     'docs/internals/architecture.md': importTable(),

@@ -1,4 +1,4 @@
-// Creates the tables in README.md that compare Odradek with Socket.IO, Centrifugo and Apache Kafka on the same machine.
+// Creates the tables in README.md that compare Odradek with Socket.IO, Centrifugo, Zero and Apache Kafka on the same machine.
 // They show the most important figures from figures/benchmarks.jsonl. The rest of README.md stays as it is.
 import { machineOf } from './benchmarks.mjs';
 import { table } from './markdown.mjs';
@@ -54,20 +54,61 @@ export const ROOM_FIGURES = [
   { name: `${ROOMS}: memory under load`, what: 'memory under load' },
 ];
 
+const QUERY = '50 of 1,000,000 rows';
+const SYNC_SERVERS = { odradek: 'Odradek', zero: 'Zero' };
+
+/** The comparison with Zero. The README has the figures with a short title. */
+const QUERY_FIGURES = [
+  ['download of a first visit', 'download'],
+  ['download of a reload'],
+  ["the page's heap", 'heap'],
+  ['scripts in gzip', 'scripts, gzip'],
+  ['first visit', 'first visit'],
+  ['reload', 'reload'],
+  ['offline reload'],
+  ['commit to page, median', 'commit to page'],
+  ['commit to page, p95'],
+  ["the servers' memory", "servers' memory"],
+  ['start and first copy', 'first copy'],
+].map(([what, short]) => ({ name: `${QUERY}: ${what}`, what, short }));
+
 const resultOf = (measurements, name, side) => {
   const found = measurements.find((result) => result.name === name && result.side === side);
   if (found === undefined) throw new Error(`the benchmark has no result "${name}" of ${side}`);
   return found;
 };
 
-export const roomsTable = (measurements) => {
-  const results = ROOM_FIGURES.map(({ name }) =>
-    Object.keys(ROOM_SERVERS).map((side) => resultOf(measurements, name, side)),
+/** For each figure, the result of each product. */
+const resultsOf = (measurements, figures, products) => {
+  const results = figures.map(({ name }) =>
+    Object.keys(products).map((side) => resultOf(measurements, name, side)),
   );
   if (!results.every((row) => row.every(({ run }) => run === row[0].run)))
     throw new Error("each row of the README's figures must come from one run");
-  const rows = results.map((row, at) => [ROOM_FIGURES[at].what, ...row.map(formatted)]);
-  return `${table([ROOMS, ...Object.values(ROOM_SERVERS)], rows)}\n\n${methodOf(results.flat())}`;
+  return results;
+};
+
+const sideBySide = (measurements, title, figures, products) => {
+  const results = resultsOf(measurements, figures, products);
+  const rows = results.map((row, at) => [figures[at].what, ...row.map(formatted)]);
+  return `${table([title, ...Object.values(products)], rows)}\n\n${methodOf(results.flat())}`;
+};
+
+export const roomsTable = (measurements) =>
+  sideBySide(measurements, ROOMS, ROOM_FIGURES, ROOM_SERVERS);
+
+export const queriesTable = (measurements) =>
+  sideBySide(measurements, QUERY, QUERY_FIGURES, SYNC_SERVERS);
+
+const shortQueriesTable = (measurements) => {
+  const figures = QUERY_FIGURES.filter(({ short }) => short);
+  const results = resultsOf(measurements, figures, SYNC_SERVERS);
+  const rows = Object.values(SYNC_SERVERS).map((product, at) => [
+    product,
+    ...results.map((row) => medianOf(row[at])),
+  ]);
+  const head = [`a page with ${QUERY} in Postgres`, ...figures.map(({ short }) => short)];
+  return `${table(head, rows)}\n\n${methodOf(results.flat(), 'Medians')}`;
 };
 
 export const figuresTable = (measurements) => {
@@ -87,13 +128,16 @@ export const figuresTable = (measurements) => {
   return `${table(head, rows)}\n\n${methodOf(pairs.flat())}`;
 };
 
-const methodOf = (results) => {
+const methodOf = (results, what = 'Medians, with the lowest and highest round') => {
   const distinct = (of) => [...new Set(results.map(of))].join(', ');
-  return `Medians, with the lowest and highest round. Measured at ${distinct(({ commit }) => commit)}, on ${distinct(machineOf)}.`;
+  return `${what}. Measured at ${distinct(({ commit }) => commit)}, on ${distinct(machineOf)}.`;
 };
 
 export const withFigures = (readme, measurements) =>
-  betweenMarks(readme, `${roomsTable(measurements)}\n\n${figuresTable(measurements)}`);
+  betweenMarks(
+    readme,
+    [roomsTable, shortQueriesTable, figuresTable].map((of) => of(measurements)).join('\n\n'),
+  );
 
 /** Replaces the figures in a page that is otherwise written by hand. */
 export const betweenMarks = (page, figures) => {
@@ -114,5 +158,9 @@ const rounded = (value, unit) =>
     notation: value < 10_000 || unit === 'ms' ? 'standard' : 'compact',
   });
 
-const formatted = ({ median, low, high, unit }) =>
-  `**${rounded(median, unit)}** ${unit} (${rounded(low, unit)} to ${rounded(high, unit)})`;
+const medianOf = ({ median, unit }) => `**${rounded(median, unit)}** ${unit}`;
+
+const formatted = (result) => {
+  const [low, high] = [result.low, result.high].map((it) => rounded(it, result.unit));
+  return low === high ? medianOf(result) : `${medianOf(result)} (${low} to ${high})`;
+};
