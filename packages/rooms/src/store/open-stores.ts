@@ -45,7 +45,7 @@ export function openStores(options: StoresOptions): Stores {
   const { engine, clock, random, logger, memoryBytes = MEMORY_BYTES } = options;
   if (!(memoryBytes > 0)) throw new RangeError(`memoryBytes is ${memoryBytes}: use more than 0`);
   const writeBehind = new WriteBehind(clock, logger, memoryBytes);
-  const parts = { clock, random, writeBehind, slices: new WorkSlices(clock) };
+  const parts = { clock, logger, random, writeBehind, slices: new WorkSlices(clock) };
   const stores = new Map<string, Promise<PartitionStore>>();
   const old =
     options.oldIndexes && new OldIndexes(options.oldIndexes, logger, engine.isVolatile === true);

@@ -1,5 +1,5 @@
 /** Keeps the state of one partition in its table: how far it has come, when it is tidied, and how it begins anew. */
-import type { Clock, Random, WorkSlices } from '@odradek/ports';
+import type { Clock, Logger, Random, WorkSlices } from '@odradek/ports';
 import { DamagedStore, type Table } from './engine/port.ts';
 import type { IndexedTable } from './state/index-entries.ts';
 import { Hashes, type HashKey } from './state/keyed-hash.ts';
@@ -22,6 +22,7 @@ const EXPIRY_RECORDS_MIN = 10_000;
 
 export interface StoreParts {
   readonly clock: Clock;
+  readonly logger: Logger;
   readonly random: Random;
   readonly slices: WorkSlices;
   readonly writeBehind: WriteBehind;
@@ -261,8 +262,19 @@ export class PartitionStore implements Buffered {
 
   async #buildIndexes(): Promise<void> {
     const { indexEntries } = (this.#indexed = this.state);
-    if (!indexEntries.needsBuild) return;
+    const { clock, logger } = this.#parts;
+    const indexes = indexEntries.unbuilt.map(
+      ({ table, fields }) => `${table}(${fields.join(', ')})`,
+    );
+    if (indexes.length === 0) return;
+    const [details, startMs] = [
+      { store: this.name, indexes: indexes.join(' ') },
+      clock.monotonicMs(),
+    ];
+    logger.info('indexes are being built: their queries wait', details);
     await this.#inBackground(indexEntries.build(() => this.onBuildStep()));
+    if (indexEntries.unbuilt.length > 0) return;
+    logger.info('indexes are built', { ...details, ms: Math.round(clock.monotonicMs() - startMs) });
     // If this fails, the next write says why.
     await this.#writeNow().catch(() => {});
   }

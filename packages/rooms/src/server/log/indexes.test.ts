@@ -114,7 +114,7 @@ describe('indexes', () => {
         );
       }
     }
-    expect(partition.logged).toEqual([]);
+    expect(partition.logged.filter((line) => !line.startsWith('indexes are'))).toEqual([]);
   });
 
   it('go on with a build after a kill, and serve a new room meanwhile', async () => {
@@ -154,6 +154,42 @@ describe('indexes', () => {
       await idle();
       expect(scanned(partition, BY_A)).toEqual(offsets);
       expect(partition.state.indexes.lacksNewerRows('r', BY_A)).toBe(false);
+    }
+  });
+
+  it('outlast a migration of other fields, and then take the rows that were too new', async () => {
+    const partition = await reopen(new Partition(true), [OWN]);
+    const migrate = { 2: { add: { c: 0 } }, 3: { rename: { c: 'd' } }, 4: { remove: ['a'] } };
+    const deploy = async (version: number): Promise<void> => {
+      await partition.store.write();
+      await reopen(partition, [rowsOf('t', { version, migrate })]);
+    };
+    await partition.addMany(2000, { value: json({ a: 1 }) });
+    await deploy(2);
+    expect(scanned(partition, BY_A)).toHaveLength(2000);
+    expect(partition.logged).toEqual([]);
+
+    await partition.addMany(400, { value: json({ a: 2 }), headers: withVersion([], 3) });
+    expect(scanned(partition, BY_A)).toHaveLength(1600);
+    await deploy(3);
+    const onStep = vi.spyOn(partition.store, 'onBuildStep');
+    for (const key of ['k399', 'k1999']) partition.add({ key, value: null });
+    await idle();
+    expect(onStep.mock.calls.length).toBeLessThan(6);
+    expect(scanned(partition, BY_A)).toHaveLength(1998);
+    expect(partition.state.indexes.lacksNewerRows('r', BY_A)).toBe(false);
+    expect(partition.logged).toEqual([
+      'indexes are being built: their queries wait',
+      'indexes are built',
+    ]);
+
+    for (const [version, count] of [
+      [2, 1599],
+      [4, 0],
+    ] as const) {
+      await deploy(version);
+      await idle();
+      expect(scanned(partition, BY_A)).toHaveLength(count);
     }
   });
 

@@ -3,17 +3,18 @@ import { versionOf, type Versioned } from '@odradek/client/versions';
 import { indexKeyOf, jsonOf, partOfKey } from '../../queries/index-key.ts';
 import type { Indexed, Selection } from '../../queries/selection.ts';
 import { keyInTable, splitName, tableOfKey } from '../../queries/tables.ts';
-import { hashOfText } from '../../records/digest.ts';
 import type { RoomRecord } from '../../records/room-record.ts';
 import { BYTES, integersCodec, jsonCodec, type Codec } from '../table/codecs.ts';
 import { endOfNumber, keysUnder, numberKey, textKey } from '../table/keys.ts';
 import type { Steps } from '../table/lists.ts';
+import { carriedOver, firstVersionOf, hashOfMigrations } from './index-versions.ts';
 import {
   FORMAT_VERSION,
   FORMAT_WITH_INDEXES,
   OF_INDEX,
   OF_ROOM,
   SPACES,
+  type IndexBuild,
   type Shared,
   type StoredIndex,
 } from './layout.ts';
@@ -40,10 +41,9 @@ const isSameIndex = (one: IndexName, other: IndexName): boolean =>
   one.fields.length === other.fields.length &&
   one.fields.every((field, at) => field === other.fields[at]);
 
-const hashOfMigrations = ({ migrate = {} }: Versioned): number =>
-  hashOfText(
-    JSON.stringify(migrate, (_, it: unknown) => (typeof it === 'object' ? it : String(it))),
-  );
+/** Whether the row has the fields of the index as it is stored. */
+const isPlain = (index: StoredIndex, row: RoomRecord): boolean =>
+  versionOf(row) >= firstVersionOf(index) && versionOf(row) <= index.version;
 
 export class IndexEntries {
   readonly #shared: Shared;
@@ -66,14 +66,12 @@ export class IndexEntries {
         if (fields.length === 0 || indexes.some((it) => isSameIndex(it, name))) continue;
         this.#tables.set(name.table, described);
         const { version = 1 } = described;
-        const fits = (it: StoredIndex): boolean =>
-          isSameIndex(it, name) &&
-          it.version === version &&
-          (it.migrations === undefined || it.migrations === hashOfMigrations(described));
+        const known = stored.find((it) => isSameIndex(it, name));
+        const kept = known && carriedOver(known, described, header.end);
         const build = header.end > 0 ? { from: OF_ROOM.rows, end: header.end } : undefined;
-        indexes.push(stored.find(fits) ?? { ...name, id: ++lastId, version, build });
+        indexes.push(kept ?? { ...name, id: ++lastId, version, build });
       }
-    const unused = stored.filter((it) => !indexes.includes(it)).map(({ id }) => id);
+    const unused = stored.map(({ id }) => id).filter((id) => !indexes.some((it) => it.id === id));
     // Their entries are not kept current, so an erasure has to wait until they are gone.
     if (unused.length > 0) header.hasGarbage = header.needsErasure = true;
     this.#note(indexes, [...dropped, ...unused]);
@@ -83,8 +81,8 @@ export class IndexEntries {
     return this.#all.find((it) => isSameIndex(it, name));
   }
 
-  get needsBuild(): boolean {
-    return this.#all.some(({ build }) => build !== undefined);
+  get unbuilt(): StoredIndex[] {
+    return this.#all.filter(({ build }) => build !== undefined);
   }
 
   isBuiltFor({ build }: StoredIndex, { id, key }: Room): boolean {
@@ -108,18 +106,26 @@ export class IndexEntries {
     const [name, key] = [tableOfKey(storedKey), keyInTable(storedKey)];
     if (key === '') return;
     const described = this.#tables.get(name)!;
-    const isCurrent = (row: RoomRecord): boolean => versionOf(row) === (described.version ?? 1);
-    const earlierJson = before && isCurrent(before) ? jsonOf(described, before) : undefined;
-    const json = after && jsonOf(described, after);
+    const [earlierJson, json] = [before, after].map(
+      (row) => row && jsonOf({ name, value: {}, version: versionOf(row) }, row),
+    );
+    let migrated: object | undefined;
     for (const index of indexes) {
       if (index.table !== name) continue;
       const prefix = prefixOf(index.id, roomKey);
+      if (index.build?.start !== undefined)
+        table.delete(prefix + OF_INDEX.newer + numberKey((before ?? after)!.offset));
       const earlier =
-        before && !isCurrent(before)
+        before && !isPlain(index, before)
           ? this.#takeNote(index, prefix, before)
           : indexKeyOf(index.fields, key, earlierJson);
-      const now = indexKeyOf(index.fields, key, json);
-      if (after && !isCurrent(after)) this.#putNote(index, prefix, after, now);
+      const needsNote = after !== undefined && !isPlain(index, after);
+      const now = indexKeyOf(
+        index.fields,
+        key,
+        needsNote ? (migrated ??= jsonOf(described, after)) : json,
+      );
+      if (needsNote) this.#putNote(index, prefix, after, now);
       if (earlier === now && index.build === undefined) continue;
       if (earlier !== undefined) table.delete(prefix + OF_INDEX.entries + textKey(earlier));
       if (now === undefined) continue;
@@ -130,11 +136,11 @@ export class IndexEntries {
 
   /** Enters the rows that are older than their index, room by room. */
   *build(onStep: () => void): Steps {
-    for (; this.needsBuild; yield) {
-      const { from, end } = this.#all.find((it) => it.build)!.build!;
-      const indexes = this.#all.filter(({ build }) => build?.from === from && build.end === end);
-      const next = this.#buildFrom(from, end, indexes);
-      const build = next === undefined ? undefined : { from: next, end };
+    for (; this.unbuilt.length > 0; yield) {
+      const first = this.unbuilt[0]!.build!;
+      const indexes = this.#all.filter((it) => JSON.stringify(it.build) === JSON.stringify(first));
+      const from = this.#buildFrom(first, indexes);
+      const build = from === undefined ? undefined : { ...first, from };
       for (const { id } of indexes) this.#update(id, { build });
       onStep();
     }
@@ -156,12 +162,16 @@ export class IndexEntries {
   }
 
   /** Returns where the next step begins. */
-  #buildFrom(from: string, end: number, indexes: readonly StoredIndex[]): string | undefined {
+  #buildFrom(
+    { from, start = 0, end }: IndexBuild,
+    indexes: readonly StoredIndex[],
+  ): string | undefined {
     const range = { from, to: OF_ROOM.rows + numberKey(end + 1) };
     const { entries, rest } = this.#shared.table.page(range, BYTES, ROWS_PER_STEP);
     for (const [key, bytes] of entries) {
       const { record } = decodeRow(bytes);
       const roomKey = key.slice(1, endOfNumber(key, 1));
+      if (record.offset < start) return OF_ROOM.rows + roomKey + numberKey(start);
       if (record.offset >= end) return keysUnder(OF_ROOM.rows + roomKey).to;
       if (this.covers(record.key!)) this.change(roomKey, undefined, record, indexes);
     }
@@ -172,11 +182,16 @@ export class IndexEntries {
   #putNote(index: StoredIndex, prefix: string, row: RoomRecord, indexKey?: string): void {
     const { table } = this.#shared;
     const at = numberKey(row.offset);
-    if (versionOf(row) > index.version)
+    if (versionOf(row) > index.version) {
+      const { newerFrom = Infinity } = this.find(index)!;
+      if (row.offset < newerFrom) this.#update(index.id, { newerFrom: row.offset });
       return table.put(prefix + OF_INDEX.newer + at, PRESENT, BYTES);
+    }
     if (indexKey) table.put(prefix + OF_INDEX.migrated + at, indexKey, TEXT, indexKey.length);
     if (index.migrations === undefined)
-      this.#update(index.id, { migrations: hashOfMigrations(this.#tables.get(index.table)!) });
+      this.#update(index.id, {
+        migrations: hashOfMigrations(this.#tables.get(index.table)!, index),
+      });
   }
 
   /** Returns the index key under which the row was entered. */

@@ -60,16 +60,26 @@ export const OF_INDEX = {
   newer: 'n',
 } as const;
 
+/** The rows from the key `from` on are not entered yet, if their offsets are from `start` to below `end`. */
+export interface IndexBuild {
+  readonly from: string;
+  readonly start?: number;
+  readonly end: number;
+}
+
 export interface StoredIndex {
   readonly id: number;
   readonly table: string;
   readonly fields: readonly string[];
   /** Of the table. */
   readonly version: number;
+  /** Set if it was built for an earlier one. */
+  readonly firstVersion?: number | undefined;
+  /** No row of a later version has a lower offset. */
+  readonly newerFrom?: number | undefined;
   /** A hash of their code, once they have run for a row. */
   readonly migrations?: number | undefined;
-  /** The rows from this key on are not entered yet, if their offsets are below `end`. */
-  readonly build?: { readonly from: string; readonly end: number } | undefined;
+  readonly build?: IndexBuild | undefined;
 }
 
 /** What was imported from the index of an earlier version (upgrade/). */
