@@ -3,9 +3,10 @@ import { Admin } from '@odradek/client';
 import { partitionOfRoom } from '@odradek/rooms/records';
 import { DamagedStore } from '@odradek/rooms/store';
 import type { FromServer } from '@odradek/rooms/wire';
-import { WirePage, backUp, startClient } from '@odradek/simulator/testing/rooms';
+import { WirePage, backUp, startBoard, startClient } from '@odradek/simulator/testing/rooms';
 import { defineApp, topic } from '@odradek/rooms/strict';
 import { describe, expect, it, vi } from 'vitest';
+import { z } from 'zod';
 import { Desk, HEAD, ROOM, nameFor, tickets, type Question } from './desk.ts';
 import { StrictPage, digestOf } from './strict-page.ts';
 
@@ -466,4 +467,12 @@ describe('the limits', () => {
     await desk.put('tickets', 'new', { n: 180 });
     expect([desk.viewCalls, (await page.expectRight()).keys]).toEqual([1, []]);
   });
+});
+
+it('warns of an index over a field that the schema lacks', async () => {
+  const value = z.object({ name: z.string().optional() });
+  const indexes = { right: ['name'], wrong: ['nmae'] } as never;
+  const topics = [topic('people', { keep: 'latest', value, indexes })];
+  const world = await startBoard(defineApp({ topics, authenticate: () => undefined, rooms: { all: { read: () => true } } }));
+  expect(world.servers[0]!.warnings).toEqual([expect.stringContaining('an index')]);
 });

@@ -9,6 +9,10 @@ type Rooms = Record<'add' | 'remove', (interest: Interest) => void>;
 /** The joined rooms come first. */
 const FIRST_MS = 1_000;
 const PAUSE_MS = 100;
+/** Then the next copy has its turn, because it may have rows that a view hides by now. */
+const SLOW_MS = 1_000;
+/** Each joins a room. */
+const CATCHING_UP_MAX = 8;
 const RETRY_MS = 30_000;
 /** So many events stay of a copy that is too far behind to catch up. */
 const EVENTS_KEPT = 50;
@@ -23,7 +27,8 @@ export class Checker {
   /** What an interrupted round has left comes first in the next one. */
   readonly #due = new Set<string>();
   readonly #rooms: Rooms;
-  #catchingUp: Interest | undefined;
+  /** With whether each is done. */
+  readonly #catchingUp = new Map<Interest, boolean>();
 
   constructor(context: CheckerContext, rooms: Rooms) {
     this.#rooms = rooms;
@@ -33,39 +38,47 @@ export class Checker {
 
   start(): void {
     for (const key of this.#context.cache.spare) this.#due.add(key);
-    if (this.#due.size > 0 && !this.#timer.isSet) this.#timer.set(FIRST_MS, () => this.#next());
+    if (this.#due.size > 0 && !this.#timer.isSet) this.#after(FIRST_MS);
   }
 
-  stop(): void {
+  stop(onlyDone?: boolean): void {
     this.#timer.clear();
-    if (this.#catchingUp) this.#rooms.remove(this.#catchingUp);
-    this.#catchingUp = undefined;
+    for (const [interest, isDone] of this.#catchingUp)
+      if (isDone || !onlyDone) {
+        this.#rooms.remove(interest);
+        this.#catchingUp.delete(interest);
+      }
+  }
+
+  #after(delayMs: number): void {
+    this.#timer.set(delayMs, () => this.#next());
   }
 
   #catchUp({ kind, room, topic }: CopyName): void {
-    this.#catchingUp = {
+    const interest = {
       want: { kind, room, topic, seenOffset: -1, count: 0, keep: EVENTS_KEPT, isHidden: true },
       front: { add() {} },
       tell: ({ isReady }: CopyUpdate) => {
-        if (isReady && !this.#timer.isSet) this.#timer.set(PAUSE_MS, () => this.#next());
+        if (!isReady || this.#catchingUp.get(interest)) return;
+        this.#catchingUp.set(interest, true);
+        this.#after(PAUSE_MS);
       },
     } as Interest;
-    this.#rooms.add(this.#catchingUp);
+    this.#catchingUp.set(interest, false);
+    this.#rooms.add(interest);
   }
 
   #next(): void {
-    this.stop();
+    this.stop(true);
     const { server, cache, outbox } = this.#context;
     for (const key of this.#due) {
+      this.#due.delete(key);
       const head = cache.heads.get(key);
       const after = head?.position ?? head?.draft?.load?.position;
-      if (!head || !after || !cache.spare.has(key)) {
-        this.#due.delete(key);
-        continue;
-      }
+      if (!head || !after || !cache.spare.has(key)) continue;
+      if (this.#catchingUp.size < CATCHING_UP_MAX) this.#after(SLOW_MS);
       const { room, topic } = head;
       return void server.request({ type: 'check', room, topic, after, views: true }, (answer) => {
-        this.#due.delete(key);
         const isLater = answer.type === 'failed' && answer.errorName === 'Unavailable';
         if (isLater) this.#due.add(key);
         const isUnchanged = cache.spare.has(key) && cache.heads.get(key) === head;
@@ -80,7 +93,7 @@ export class Checker {
             return this.#catchUp(head);
         }
         const pauseMs = isLater ? Math.max(FIRST_MS, RETRY_MS / this.#due.size) : PAUSE_MS;
-        if (this.#due.size > 0) this.#timer.set(pauseMs, () => this.#next());
+        if (this.#due.size > 0) this.#after(pauseMs);
       });
     }
   }

@@ -263,7 +263,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.tell(records);
   }
 
-  #reset({ cause, compares }: MessageOf<FromServer, 'reset'>): void {
+  #reset({ cause, compares, hides }: MessageOf<FromServer, 'reset'>): void {
     const { room, topic } = this.#lane;
     this.stored.draft = undefined;
     this.context.outbox.onTakenBack(this.#lane);
@@ -272,8 +272,8 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       this.context.outbox.strip((write) => write.room === room && write.topic === topic);
     this.deletedAt = cause === 'deleted' ? (this.position?.offset ?? -1) + 1 : -1;
     if (!compares) this.discard();
-    if (cause !== 'deleted') return;
-    this.context.onGone(room);
+    if (cause === 'deleted') this.context.onGone(room);
+    else if (!hides) return;
     this.phase = 'behind';
     this.tell();
   }

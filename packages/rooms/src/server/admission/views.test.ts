@@ -64,6 +64,28 @@ describe('a view', () => {
     expect(warn.mock.calls[0]![0]).toContain(warning);
   });
 
+  it.each([
+    ['a schema', Order],
+    ['a strict schema', Order.strict()],
+    ['a schema that lists no fields', { '~standard': { ...Order['~standard'], jsonSchema: undefined } } as never],
+  ])('tells a misspelt field from a missing one by %s', (_, schema) => {
+    const { show, warn } = start(() => ({ except: ['prices'] }), schema);
+    expect(show()).toBeUndefined();
+    expect(warn.mock.calls[0]![0]).toContain('names a field');
+    expect(start(() => ({ except: ['price'] }), schema).show(rowOf('{"id":1}'))).toBeDefined();
+  });
+
+  it('may name a field of another member of a union', () => {
+    const schema = z.union([Order, z.object({ note: z.string().optional() })]);
+    expect(start(() => ({ except: ['note'] }), schema).show()).toBeDefined();
+  });
+
+  it('hides the row for a path into a field, also without a schema', () => {
+    const { show } = start(() => ({ except: ['home.phone'] }), 'json' as never);
+    expect(show(rowOf('{"home":{"phone":1}}'))).toBeUndefined();
+    expect(utf8Decode(show(rowOf('{"home.phone":1}'))!.value!)).toBe('{}');
+  });
+
   it('hides what it cannot read', () => {
     const { show, warn } = start(() => true);
     expect(show()).toBeDefined();

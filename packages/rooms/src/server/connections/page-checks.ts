@@ -9,6 +9,7 @@ import { COSTS } from '../users/accounts.ts';
 import { Asker, RuleLate } from '../users/asker.ts';
 import type { Membership } from './membership.ts';
 import type { Page } from './page.ts';
+import type { PageReads } from './page-reads.ts';
 import { failRequest } from '../readers/fail-request.ts';
 import { checkQuery } from '../readers/queries/check-query.ts';
 import { hasViews, queryIn, topicIn } from '../readers/queries/query-names.ts';
@@ -27,11 +28,13 @@ type Review = MessageOf<FromPage, 'review'>;
 
 export class PageChecks {
   readonly #page: Page;
+  readonly #reads: PageReads;
   /** One for each open check. Undefined while there is none. */
   #askers: Set<Asker> | undefined;
   #isReviewing = false;
 
-  constructor(page: Page) {
+  constructor(page: Page, reads: PageReads) {
+    this.#reads = reads;
     this.#page = page;
   }
 
@@ -145,7 +148,9 @@ export class PageChecks {
     const verdict = isOutdated ? 'deleted' : 'valid';
     const query = queryIn(services, check);
     if (query)
-      return isOutdated ? { type: 'checked', id, verdict } : checkQuery(this.#page, check, query);
+      return isOutdated
+        ? { type: 'checked', id, verdict }
+        : checkQuery(this.#page, check, query, this.#reads.hiddenNotice.doubtedMs(room));
     // The version that has the topic may have a view of it.
     if (partition.hasRows && !services.app.topics.has(topic))
       return { type: 'checked', id, verdict };

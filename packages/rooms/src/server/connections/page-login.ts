@@ -9,7 +9,7 @@ import { Asker } from '../users/asker.ts';
 import { Late, retryPauseMs, type Changes, type MaybePromise } from '../waiting.ts';
 import type { Services } from '../services.ts';
 import type { SavedLogin } from './saved-page.ts';
-import { hashOfUser } from './user-hash.ts';
+import { hashOfUser } from '../users/user-hash.ts';
 
 const ID_BYTES_MAX = 255;
 const RENEW_AHEAD_MS_MAX = 60_000;

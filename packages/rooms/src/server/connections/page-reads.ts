@@ -15,6 +15,7 @@ import type { SavedRequest } from '../readers/saved-request.ts';
 import { HiddenNotice } from '../readers/queries/hidden-notice.ts';
 import { LiveQuery } from '../readers/queries/live-query.ts';
 import { queryIn, topicIn } from '../readers/queries/query-names.ts';
+import { NO_STAMP, isStamped, isSuspect, stampOf } from '../readers/queries/user-stamp.ts';
 
 const REQUESTS_PER_ROOM_MAX = 128;
 /** A list may have a query for each of its lines. */
@@ -44,7 +45,10 @@ export class PageReads implements ReadOwner {
     const { id, room } = message;
     const { services, account } = this.#page;
     const topic = message.type === 'follow' ? topicIn(message.topic) : message.topic;
-    const fail = failRequest.bind(null, this.#page, { id, room, topic });
+    const fail = (errorName: Parameters<typeof failRequest>[2], reason: string): void => {
+      if (message.type === 'follow') this.#takeBackIfSuspect(message);
+      failRequest(this.#page, { id, room, topic }, errorName, reason);
+    };
     this.cancel(id);
     if (!membership?.acceptsRequests) return fail('NotJoined', 'the room is not joined');
     if (!services.app.topics.has(topic)) return void failUnknown(this.#page, { id, room, topic });
@@ -104,6 +108,16 @@ export class PageReads implements ReadOwner {
     this.#page.account.heldBytes -= COSTS.request;
     this.#requests.delete(id);
     membership.requests.delete(id);
+  }
+
+  #takeBackIfSuspect({ id, room, after }: MessageOf<FromPage, 'follow'>): void {
+    if (!after || !isStamped(after)) return;
+    const user = this.#page.user();
+    // It rejects only when the connection closes.
+    if (user instanceof Promise) user.catch(() => {});
+    const stamp = user instanceof Promise ? NO_STAMP : stampOf(user);
+    if (isSuspect(after, stamp, this.hiddenNotice.doubtedMs(room)))
+      this.#page.output.send({ type: 'reset', id, cause: 'behind', hides: true });
   }
 
   #add(

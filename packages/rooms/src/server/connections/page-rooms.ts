@@ -73,7 +73,10 @@ export class PageRooms implements MembershipOwner {
       case 'check':
       case 'review':
       case 'verify':
-        return void (this.#checks ??= new PageChecks(this.#page)).serve(message, membership);
+        return void (this.#checks ??= new PageChecks(this.#page, this.#reads)).serve(
+          message,
+          membership,
+        );
       case 'write':
         this.#writes ??= new PageWrites(this.#page, this.#writer, this.#memberships);
         return this.#writes.add(message, body);
@@ -101,7 +104,7 @@ export class PageRooms implements MembershipOwner {
     if (!hasAnyView(app) || (room !== undefined && !app.rulesOf(room)?.view?.size)) return;
     if (room === undefined) for (const each of this.#memberships.values()) each.doubtViews();
     else this.#memberships.get(room)?.doubtViews();
-    this.#reads.hiddenNotice.request();
+    this.#reads.hiddenNotice.onDoubt(room);
   }
 
   /** The rooms that were joined last. */

@@ -14,6 +14,7 @@ import { shownTo } from './actor-records.ts';
 import { kindOfTopic } from '../admission/actor-version.ts';
 import type { Services } from '../services.ts';
 import { blankRecord, summaryRecord } from './queries/made-records.ts';
+import { stampOf, stamped } from './queries/user-stamp.ts';
 import { checkRight, selectOnce } from './select-once.ts';
 import { RowSnapshot } from '../log/room-rows.ts';
 
@@ -87,7 +88,9 @@ async function packSelection(
   const name = nameOf(topic, selection);
   records.sort((one, other) => one.offset - other.offset);
   if (selection.limit < Infinity) records.push(summaryRecord(last === undefined ? {} : { last }));
-  if (name !== topic && position.offset >= 0) records.push(blankRecord(position));
+  const isViewed = services.app.rulesOf(room)?.view?.has(table.name);
+  if ((isViewed || name !== topic) && position.offset >= 0)
+    records.push(blankRecord(isViewed ? stamped(position, stampOf(user)) : position));
   return {
     kind: 'rows',
     // The name has the values of the query, which can come from a visitor.

@@ -35,6 +35,7 @@ export interface SavedAnswer {
   readonly plainDigest?: number;
   /** The summary that the page has: its count, or a hash. */
   readonly told?: number | undefined;
+  readonly stamp?: number;
   readonly edge?: string | undefined;
 }
 

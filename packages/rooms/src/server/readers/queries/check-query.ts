@@ -1,18 +1,22 @@
 /** Answers `check` for a query. The page learns the digest of what it would get now, and nothing else. */
 import type { FromPage, FromServer, MessageOf } from '../../../wire/messages.ts';
 import { assert } from '../../invariants.ts';
-import { whenIndexed } from '../../log/select-rows.ts';
+import { isIndexed, whenIndexed } from '../../log/select-rows.ts';
+import { Late } from '../../waiting.ts';
 import type { Recipient } from '../recipient.ts';
 import type { Outlet, Scan } from './answer.ts';
 import { createAnswer, digestOfAnswer, viewFor } from './create-answer.ts';
 import { hasViews, topicIn, type NoQuery, type Query } from './query-names.ts';
+import { HOLD_MS_MAX } from './query-sender.ts';
 import { ScanPace } from './scan-pace.ts';
+import { isSuspect, stampOf } from './user-stamp.ts';
 
 /** A change during the scan can make the digest wrong. Then the page follows the query for a moment. */
 export async function checkQuery(
   page: Recipient,
-  { id, room, topic: name, views }: MessageOf<FromPage, 'check'>,
+  { id, room, topic: name, views, after }: MessageOf<FromPage, 'check'>,
   query: Query | NoQuery,
+  doubtedMs: number,
 ): Promise<FromServer> {
   const { services, account, changes } = page;
   const topic = topicIn(name);
@@ -21,11 +25,16 @@ export async function checkQuery(
     return { type: 'checked', id, verdict: 'deleted' };
   if ('reason' in query) return { type: 'failed', id, ...query };
   const { selection, isViewed } = query;
+  const isUrgent = isViewed && isSuspect(after, stampOf(await page.user()), doubtedMs);
+  const untilMs = services.clock.monotonicMs() + (isUrgent ? HOLD_MS_MAX : Infinity);
   // A head or a count has no rows to take back.
-  if (!selection?.limit) return { type: 'checked', id, verdict: 'valid' };
+  if (!selection || (selection.limit === 0 && !isUrgent))
+    return { type: 'checked', id, verdict: 'valid' };
   const { partition } = services.logs.of(topic, room);
   const outlet: Outlet = { partition, room, isViewed, wishes: { views }, maySend: true, send() {} };
   const answer = createAnswer(outlet, selection, {});
+  if (isUrgent && !(await isIndexed(partition, room, selection)))
+    return { type: 'checked', id, verdict: 'deleted' };
   await whenIndexed(partition, room, selection);
   answer.open(viewFor(services, await page.user(), outlet, selection));
   const pace = new ScanPace(page);
@@ -33,8 +42,10 @@ export async function checkQuery(
   const step = async (scan: Scan): Promise<void> => {
     const run = (): Promise<boolean> =>
       partition.ask((store) => store.step(() => pace.tryStep(store, scan)));
-    do await changes.until(() => pace.waitMs === 0, pace.waitMs);
-    while (!(await account.readsOf(true).run(page, run)));
+    do {
+      if (services.clock.monotonicMs() + pace.waitMs > untilMs) throw new Late();
+      await changes.until(() => pace.waitMs === 0, pace.waitMs);
+    } while (!(await account.readsOf(true).run(page, run)));
     const more = query.bytes + answer.bytes - bytes;
     const problem = account.whyFull(more);
     if (problem !== undefined) throw new RangeError(problem);
@@ -47,6 +58,9 @@ export async function checkQuery(
       compare: async () => assert(false, 'a new answer compares nothing'),
     });
     return { type: 'checked', id, verdict: 'valid', digest: digestOfAnswer(answer) };
+  } catch (error) {
+    if (isUrgent) return { type: 'checked', id, verdict: 'deleted' };
+    throw error;
   } finally {
     account.heldBytes -= bytes;
   }

@@ -8,9 +8,21 @@ export class HiddenNotice {
   isDue = false;
   readonly #page: Recipient;
   #sentMs = -Infinity;
+  /** The last recheck or change of the user. After those of several rooms it counts for all. */
+  #doubt: { readonly room: string | undefined; readonly atMs: number } | undefined;
 
   constructor(page: Recipient) {
     this.#page = page;
+  }
+
+  doubtedMs(room: string): number {
+    return this.#doubt && (this.#doubt.room ?? room) === room ? this.#doubt.atMs : -Infinity;
+  }
+
+  onDoubt(room: string | undefined): void {
+    if (this.#doubt && this.#doubt.room !== room) room = undefined;
+    this.#doubt = { room, atMs: this.#page.services.clock.wallTimeMs() };
+    this.request();
   }
 
   request(): void {

@@ -1,4 +1,5 @@
 /** One `follow` of a query. It gives the answer its turns, its view, its changes and its memory. */
+import type { TimerHandle } from '@odradek/ports';
 import { tableOf } from '../../../app/tables.ts';
 import type { JoinedRoom } from '../../../operator/user-report.ts';
 import { joinName } from '../../../queries/tables.ts';
@@ -16,9 +17,10 @@ import type { HiddenNotice } from './hidden-notice.ts';
 import type { Interval, IntervalTree } from './interval-tree.ts';
 import type { Member, Moment, PageQueries } from './page-queries.ts';
 import type { Query } from './query-names.ts';
-import { QuerySender, type ResetCause } from './query-sender.ts';
+import { HOLD_MS_MAX, QuerySender, type ResetCause } from './query-sender.ts';
 import { RoomQueries, type RangeListener } from './room-queries.ts';
 import { ScanPace } from './scan-pace.ts';
+import { isSuspect, stampOf } from './user-stamp.ts';
 
 /** A wait for the partition would outlive a request that is cancelled. */
 const BUILD_POLL_MS = 100;
@@ -57,6 +59,10 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
   #intervals: readonly Interval<RangeListener>[] = [];
   #comparison: CopyComparison | undefined;
   #chargedBytes = 0;
+  /** The position of the page's copy, until the user is known. */
+  #unjudged: Position | undefined;
+  /** Set while the page has a suspect copy. */
+  #deadline: TimerHandle | undefined;
 
   constructor(parts: ReadParts, query: Query, start: Start, hiddenNotice: HiddenNotice) {
     super(parts);
@@ -66,6 +72,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
     this.#query = query;
     this.#sender = new QuerySender(parts, { changes, differs, views }, isViewed, saved);
     this.#hiddenNotice = hiddenNotice;
+    this.#unjudged = after;
     this.#charge(query.bytes);
     const resume = (store: RoomStore): void => {
       this.#join(store, { saved });
@@ -88,13 +95,14 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
 
   override save(): SavedRequest | undefined {
     if (!this.#isAtRest || !this.#page?.isIdle) return undefined;
-    const { told, wishes } = this.#sender;
-    const answer = { ...this.#answer.save(), told };
+    const { told, wishes, stamp } = this.#sender;
+    const answer = { ...this.#answer.save(), told, ...(this.#query.isViewed && { stamp }) };
     return { ...this.place, type: 'query', name: this.#query.name, wishes, answer };
   }
 
   override end(): void {
     this.#state = { phase: 'ended' };
+    this.#clearDeadline();
     this.#setAnswer(NO_ANSWER);
     this.#charge(0);
     this.#page?.remove(this);
@@ -110,6 +118,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
     const state = this.#state;
     if (!this.#query.isViewed || state.phase === 'ended') return;
     this.#answer.doubt();
+    this.#suspect();
     if (state.phase === 'asleep') this.#wake();
     else this.#work('view' in state ? { phase: 'doubting' } : state);
   }
@@ -149,7 +158,54 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
   }
 
   complete(moment: Moment): boolean {
+    this.#clearDeadline();
     return this.#sender.complete(this.#answer, moment);
+  }
+
+  protected override fail(errorName: 'Unavailable' | 'TooManyRequests', reason: string): void {
+    if (this.#sender.isSuspect) this.#sender.takeBack();
+    super.fail(errorName, reason);
+  }
+
+  /** A loop has no copy. */
+  #suspect(): void {
+    this.#sender.isSuspect = this.#sender.wishes.changes !== false;
+  }
+
+  /** The time that `authenticate` and the `read` rule take does not count. */
+  async #judgeCopy(attempt: Attempt): Promise<void> {
+    const { membership } = this.parts;
+    const stamp = stampOf(await membership.page.user());
+    await attempt.until(() => membership.state === 'granted');
+    attempt.check();
+    const doubtedMs = this.#hiddenNotice.doubtedMs(membership.room);
+    if (this.#unjudged && isSuspect(this.#unjudged, stamp, doubtedMs)) this.#suspect();
+    [this.#unjudged, this.#sender.stamp] = [undefined, stamp];
+    if (!this.#sender.isSuspect) return;
+    const { clock } = membership.page.services;
+    this.#deadline ??= clock.setTimeout(() => {
+      // It is ready, and is about to stop waiting for a slow one.
+      if (this.#isAtRest) this.#deadline = clock.setTimeout(() => this.#takeBack(), HOLD_MS_MAX);
+      else this.#takeBack();
+    }, HOLD_MS_MAX);
+  }
+
+  #takeBack(): void {
+    const state = this.#state;
+    this.#clearDeadline();
+    // A session that does not know views shows its rows through a reset, but not through a failure after it.
+    if (!this.#sender.wishes.views)
+      return this.fail('Unavailable', 'the rows are read again for this user');
+    this.#sender.takeBack();
+    this.#setAnswer(NO_ANSWER);
+    // The old position has yet to tell whether the room was deleted.
+    this.#work(state.phase === 'starting' ? { cause: 'behind', ...state } : { phase: 'starting' });
+  }
+
+  #clearDeadline(): void {
+    if (this.#deadline !== undefined)
+      this.parts.membership.page.services.clock.clearTimeout(this.#deadline);
+    this.#deadline = undefined;
   }
 
   get #isAtRest(): boolean {
@@ -188,6 +244,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
     const { membership, partition } = this.parts;
     const { room, page } = membership;
     const { selection, isViewed } = this.#query;
+    if (isViewed) await this.#judgeCopy(attempt);
     while (selection && !(await attempt.step(() => isIndexed(partition, room, selection))))
       await attempt.until(() => false, BUILD_POLL_MS);
     const after = state.phase === 'starting' ? state.after : undefined;

@@ -8,11 +8,12 @@ import type { ReadParts } from '../room-read.ts';
 import type { QueryWishes, SavedAnswer } from '../saved-request.ts';
 import type { Answer, Beginning, Outlet } from './answer.ts';
 import { digestOfAnswer } from './create-answer.ts';
-import { summaryRecord } from './made-records.ts';
+import { blankRecord, positionOf, summaryRecord } from './made-records.ts';
 import type { Moment } from './page-queries.ts';
+import { NO_STAMP, stamped } from './user-stamp.ts';
 
-/** For so long the page's other queries wait for a scan of this one. */
-const HOLD_MS_MAX = 250;
+/** For so long the page's other queries wait for a scan of this one, and a page keeps a suspect copy. */
+export const HOLD_MS_MAX = 250;
 
 export type ResetCause = MessageOf<FromServer, 'reset'>['cause'];
 
@@ -35,6 +36,13 @@ export class QuerySender implements Outlet {
   news: 'none' | 'position' | 'rows' = 'none';
   /** As in `SavedAnswer`. */
   told: number | undefined;
+  /** Whether the page's copy may have what the view hides by now. */
+  isSuspect = false;
+  /** Of the user whose view is applied. */
+  stamp: number;
+  #toldStamp: number;
+  /** The offset of the page's position. */
+  #reached = -1;
   readonly #id: number;
   readonly #membership: RoomAccess;
   #phase: Phase;
@@ -53,6 +61,8 @@ export class QuerySender implements Outlet {
     this.wishes = wishes;
     this.isViewed = isViewed;
     this.told = saved?.told;
+    this.stamp = this.#toldStamp = saved?.stamp ?? NO_STAMP;
+    if (saved) this.#reached = partition.nextOffset - 1;
     this.#id = id;
     this.#membership = membership;
     this.#phase = saved ? 'live' : 'loading';
@@ -77,6 +87,7 @@ export class QuerySender implements Outlet {
     const last = this.partition.nextOffset - 1;
     if (after !== undefined && this.isViewed && !views && changes !== false) cause ??= 'behind';
     this.#wasCompared = false;
+    this.#reached = cause === undefined ? (after ?? -1) : -1;
     if (cause !== undefined) {
       const compares = cause === 'changed' && this.isComparable && last >= 0;
       this.#tell({ type: 'reset', id: this.#id, cause, ...(compares && { compares }) });
@@ -91,6 +102,12 @@ export class QuerySender implements Outlet {
   stop(): void {
     if (this.isLive && this.wishes.views) this.#tell({ type: 'behind', id: this.#id });
     this.#phase = 'loading';
+  }
+
+  /** The page drops its copy, and shows nothing in its place. */
+  takeBack(): void {
+    this.#tell({ type: 'reset', id: this.#id, cause: 'behind', hides: true });
+    [this.#phase, this.isSuspect] = ['loading', false];
   }
 
   onCompare(): void {
@@ -121,6 +138,8 @@ export class QuerySender implements Outlet {
     if (records.length === 0) return;
     const { output } = this.#membership.page;
     this.news = 'rows';
+    if (this.isViewed && this.wishes.views && this.wishes.changes)
+      records = this.#withStamp(records);
     if (records.length === 1) output.sendRecord(this.#id, records[0]!, true);
     else output.sendRecords(this.#id, records, true);
   }
@@ -134,17 +153,24 @@ export class QuerySender implements Outlet {
       this.send([summaryRecord(summary)]);
       this.told = told;
     }
-    const last = this.wishes.changes ? blank : undefined;
-    const hasNews = this.news !== 'none' || phase !== 'live';
+    const plain = this.wishes.changes ? blank : undefined;
+    const last = plain && this.isViewed ? blankRecord(stamped(plain, this.stamp)) : plain;
+    const hasNews = this.news !== 'none' || phase !== 'live' || this.stamp !== this.#toldStamp;
+    const { output } = this.#membership.page;
     if (phase !== 'live') {
-      if (last) this.send([last]);
+      // A page whose copy differs cancels at `live`, and so does not get the new stamp.
+      const isUnproven = this.isSuspect && phase === 'resuming';
+      if (last) output.sendRecord(this.#id, isUnproven ? plain! : last, true);
       this.#tell({
         ...{ type: 'live', id: this.#id, digest: digestOfAnswer(answer), ownSequence },
         ...(phase === 'resuming' && { compares: true }),
         ...(this.#wasCompared && { isCompared: true }),
         ...(deletedAt >= 0 && { deletedAt }),
       });
-    } else if (hasNews) this.#membership.page.output.complete(this.#id, last, ownSequence);
+      if (isUnproven) output.complete(this.#id, last, ownSequence);
+    } else if (hasNews) output.complete(this.#id, last, ownSequence);
+    if (hasNews && last) this.#reached = last.offset;
+    [this.isSuspect, this.#toldStamp] = [false, this.stamp];
     [this.#phase, this.news, this.#heldSinceMs, this.#wasCompared] = [
       'live',
       'none',
@@ -152,6 +178,18 @@ export class QuerySender implements Outlet {
       false,
     ];
     return hasNews;
+  }
+
+  /** A row would become the position of a load that is cut. */
+  #withStamp(records: readonly LogRecord[]): readonly LogRecord[] {
+    const offset = records.reduce((highest, it) => Math.max(highest, it.offset), -1);
+    if (offset <= this.#reached) return records;
+    this.#reached = offset;
+    if (this.isSuspect || this.isLive) return records;
+    return [
+      ...records,
+      blankRecord(stamped({ ...positionOf(this.partition), offset }, this.stamp)),
+    ];
   }
 
   #tell(message: FromServer): void {

@@ -1,0 +1,36 @@
+/**
+ * The time in the position of a viewed copy says for which user it was made. The second lies in front of that, because a page
+ * compares the times of its copy and of a preloaded answer.
+ */
+import type { User } from '../../../app/rules.ts';
+import type { Position } from '../../../records/room-record.ts';
+import { hashOfUser } from '../../users/user-hash.ts';
+
+const DIGITS = 5;
+const STAMPS = 16 ** DIGITS;
+/** Later than the time of any record. */
+const STAMPED_MIN = 2 ** 48;
+
+/** Equals no user's. */
+export const NO_STAMP = 0;
+
+export function stampOf(user: User): number {
+  const hash = hashOfUser(user);
+  return hash === undefined ? NO_STAMP : Number.parseInt(hash.slice(0, DIGITS), 16) || 1;
+}
+
+const secondOf = (timeMs: number): number => STAMPED_MIN + Math.floor(timeMs / 1000) * STAMPS;
+
+export const stamped = ({ offset, timestampMs }: Position, stamp: number): Position => ({
+  offset,
+  timestampMs: secondOf(timestampMs) + stamp,
+});
+
+export const isStamped = ({ timestampMs }: Position): boolean => timestampMs >= STAMPED_MIN;
+
+/** Whether a copy may have what its view hides by now. */
+export const isSuspect = (after: Position, stamp: number, doubtedMs: number): boolean =>
+  !isStamped(after) ||
+  stamp === NO_STAMP ||
+  after.timestampMs % STAMPS !== stamp ||
+  after.timestampMs - stamp <= secondOf(doubtedMs);

@@ -1,0 +1,84 @@
+/** Tests that a page loses what a view hides by now, also while the new answer takes long. */
+import { count, query } from '@odradek/rooms/strict';
+import { describe, expect, it } from 'vitest';
+import { COPIES, type CopyHead } from '../../../packages/rooms/src/client/storage/format.ts';
+import { ClientPage, watched } from '../../../packages/simulator/src/testing/client-page.ts';
+import { Desk, ROOM, notes, tickets } from './desk.ts';
+
+const ROWS = 1500;
+const SLOW = { scannedRowsPerSecond: 50 };
+
+/** Ann is a boss so far, and owns only the last ticket. */
+async function start() {
+  const desk = await Desk.start({ user: SLOW, connection: SLOW });
+  const { world } = desk;
+  desk.bosses.add('ann');
+  await desk.fill('tickets', ROWS, (n) => ({ owner: n === ROWS - 1 ? 'ann' : 'bob' }));
+  const page = new ClientPage(world, 'ann');
+  const room = page.front().room(ROOM);
+  await page.lead();
+  const first = watched(query(room, tickets, { index: 'n', limit: 3 }));
+  const total = watched(count(room, tickets));
+  const all = watched(room.rows(tickets));
+  await world.wait(200_000);
+  const shown = () => [first().rows.length, total().count, all().rows.size];
+  expect(shown()).toEqual([3, ROWS, ROWS]);
+  const stored = async (): Promise<string[]> => {
+    const heads = await world.result(page.storage.transact('read', (all) => all.list(COPIES, 99)));
+    return (heads as (CopyHead & { bytes: number })[]).flatMap((it) => (it.bytes ? it.topic : []));
+  };
+  const reload = async (): Promise<void> => {
+    page.crash();
+    await page.lead();
+  };
+  const recheck = () => world.result(desk.server.recheck());
+  return { desk, world, page, room, first, total, all, shown, stored, reload, recheck };
+}
+
+describe('while answers are slow', () => {
+  it.each(['recheck', 'reload'] as const)('a demoted user loses them at a %s', async (cause) => {
+    const { desk, world, first, total, shown, stored, ...causes } = await start();
+    desk.bosses.delete('ann');
+    await causes[cause]();
+    await world.wait(900);
+    expect([shown(), first().isComplete, total().isComplete]).toEqual([[0, 0, 0], false, false]);
+    expect(await stored()).toEqual([]);
+    await world.wait(200_000);
+    expect([shown(), first().isComplete, total().isComplete]).toEqual([[1, 1, 1], true, true]);
+  });
+
+  it('the same user keeps them through a reload', async () => {
+    const { world, shown, reload } = await start();
+    await reload();
+    await world.wait(3000);
+    expect(shown()).toEqual([3, ROWS, ROWS]);
+  });
+
+  it('a load that was cut goes on for the same user', async () => {
+    const { world, page, shown, reload, recheck } = await start();
+    page.receivedRecords = 0;
+    await recheck();
+    for (let second = 0; second < 200 && page.receivedRecords < ROWS / 2; second++) await world.wait(1000);
+expect(shown()[2]).toBe(0);
+    await reload();
+    page.receivedRecords = 0;
+    await world.wait(200_000);
+    expect(shown()).toEqual([3, ROWS, ROWS]);
+    expect(page.receivedRecords).toBeLessThan(ROWS * 0.75);
+  });
+
+  it('unused copies go, also behind the slow check of another', async () => {
+    const { desk, world, room, first, total, all, stored, recheck } = await start();
+    await desk.fill('notes', ROWS);
+    for (const store of [watched(room.rows(notes)), first, total, all]) {
+      await world.wait(100_000);
+      store.stop();
+    }
+    await world.wait(100_000);
+    expect(await stored()).toHaveLength(4);
+    desk.bosses.delete('ann');
+    await recheck();
+    await world.wait(4000);
+    expect(await stored()).toEqual([expect.stringContaining('notes')]);
+  });
+});
