@@ -1,8 +1,10 @@
 /** Tests that a page loses what a view hides by now, also while the new answer takes long. */
-import { count, query } from '@odradek/rooms/strict';
+import { count, preloadedRows, query } from '@odradek/rooms/strict';
 import { describe, expect, it } from 'vitest';
 import { COPIES, type CopyHead } from '../../../packages/rooms/src/client/storage/format.ts';
 import { ClientPage, watched } from '../../../packages/simulator/src/testing/client-page.ts';
+import { storedData, type StoredFiles } from '../../compatibility/stored-data.ts';
+import type { EarlierClient } from '../model/firm/device.ts';
 import { Desk, ROOM, notes, tickets } from './desk.ts';
 
 const ROWS = 1500;
@@ -47,6 +49,41 @@ describe('while answers are slow', () => {
     expect([shown(), first().isComplete, total().isComplete]).toEqual([[1, 1, 1], true, true]);
   });
 
+  it('a page of c8019ccf loses them, too', async () => {
+    const { desk, world, recheck } = await start();
+    const files = await storedData<StoredFiles>('rooms-client-c8019ccf');
+    const client = (await import(
+      `data:text/javascript;base64,${files['client.mjs']}`
+    )) as EarlierClient;
+    const page = Object.assign(new ClientPage(world, 'ann'), { client });
+    const all = watched(
+      page
+        .front()
+        .room(ROOM)
+        .rows(client.topic('tickets', { keep: 'latest' })),
+    );
+    await page.lead();
+    await world.wait(200_000);
+    expect(all().rows.size).toBe(ROWS);
+    desk.bosses.delete('ann');
+    await recheck();
+    await world.wait(900);
+    expect(all().rows.size).toBe(0);
+    await world.wait(200_000);
+    expect([all().rows.size, all().error]).toEqual([1, undefined]);
+  });
+
+  it('the same user keeps preloaded rows', async () => {
+    const { desk, world } = await start();
+    const user = { id: 'ann', name: 'Boss' };
+    const preloaded = await world.result(desk.server.room(ROOM).preload(tickets, { user }));
+    const page = new ClientPage(world, 'ann');
+    const all = watched(preloadedRows(page.front().room(ROOM), tickets, preloaded));
+    await page.lead();
+    await world.wait(3000);
+    expect(all().rows.size).toBe(ROWS);
+  });
+
   it('the same user keeps them through a reload', async () => {
     const { world, shown, reload } = await start();
     await reload();
@@ -58,8 +95,9 @@ describe('while answers are slow', () => {
     const { world, page, shown, reload, recheck } = await start();
     page.receivedRecords = 0;
     await recheck();
-    for (let second = 0; second < 200 && page.receivedRecords < ROWS / 2; second++) await world.wait(1000);
-expect(shown()[2]).toBe(0);
+    for (let second = 0; second < 200 && page.receivedRecords < ROWS / 2; second++)
+      await world.wait(1000);
+    expect(shown()[2]).toBe(0);
     await reload();
     page.receivedRecords = 0;
     await world.wait(200_000);

@@ -472,7 +472,14 @@ describe('the limits', () => {
 it('warns of an index over a field that the schema lacks', async () => {
   const value = z.object({ name: z.string().optional() });
   const indexes = { right: ['name'], wrong: ['nmae'] } as never;
-  const topics = [topic('people', { keep: 'latest', value, indexes })];
-  const world = await startBoard(defineApp({ topics, authenticate: () => undefined, rooms: { all: { read: () => true } } }));
-  expect(world.servers[0]!.warnings).toEqual([expect.stringContaining('an index')]);
+  const topics = { people: topic('people', { keep: 'latest', value, indexes }) };
+  const world = await startBoard(
+    defineApp({ topics, authenticate: () => undefined, rooms: { all: { read: () => true } } }),
+  );
+  const lines = world.trace
+    .lastLines(world.servers[0]!.machine, 500)
+    .map((it) => JSON.stringify(it));
+  expect(lines.filter((it) => it.includes('an index has'))).toEqual([
+    expect.stringContaining('nmae'),
+  ]);
 });

@@ -1,6 +1,7 @@
 /** Creates what the pages and the streams of a room server share. */
 import { storingTopicOf } from '../app/tables.ts';
 import { tablesOf } from '../app/tables.ts';
+import { warnOfEmptyIndexes } from './admission/schema-fields.ts';
 import type { RecheckOptions, RoomServerOptions } from './api.ts';
 import { controlTopicOf } from './log/create-topics.ts';
 import { LeaderWatch } from './log/leader-watch.ts';
@@ -38,6 +39,7 @@ export function createServices(
 ): { readonly services: Services; readonly channel: ControlChannel } {
   const { app, cluster, localBroker, stores, logger, budgets, isAlone = false } = options;
   const { clock, random } = cluster.host;
+  warnOfEmptyIndexes(app, logger);
   const warnings = new RareWarnings(logger, clock);
   const counters = new Counters(app.topics.keys(), clock);
   const brokers = { leaders: new LeaderWatch(cluster), localBroker };

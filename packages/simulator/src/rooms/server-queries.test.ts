@@ -105,7 +105,7 @@ describe('server code', () => {
     });
     const keysIn = async (preloaded: Promise<Preloaded>) =>
       (await world.result(preloaded)).records.map((record) => record[3]);
-    expect(await keysIn(room().preload(work, { user: ann }))).toEqual(['o0', 'o2', 'o4']);
+    expect(await keysIn(room().preload(work, { user: ann }))).toEqual(['o0', 'o2', 'o4', null]);
     expect(await keysIn(room().preload(parts, { user: ann }))).toEqual(['%1fparts%1fbolt', null]);
     expect(await keysIn(room(0, 'open').preload(work, { user: ann }))).toEqual([]);
   });

@@ -67,7 +67,10 @@ describe('a view', () => {
   it.each([
     ['a schema', Order],
     ['a strict schema', Order.strict()],
-    ['a schema that lists no fields', { '~standard': { ...Order['~standard'], jsonSchema: undefined } } as never],
+    [
+      'a schema that lists no fields',
+      { '~standard': { ...Order['~standard'], jsonSchema: undefined } } as never,
+    ],
   ])('tells a misspelt field from a missing one by %s', (_, schema) => {
     const { show, warn } = start(() => ({ except: ['prices'] }), schema);
     expect(show()).toBeUndefined();

@@ -9,12 +9,14 @@ import { VIEW_HEADER } from '../../records/keys.ts';
 import { fieldsOf, joinFields } from '../../records/patch.ts';
 import { textHeader, type LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
+import { lacksField } from './schema-fields.ts';
 
 /** How many different parts of one record are kept for further users. */
 const PARTS_MAX = 8;
 
 const UNFIT = 'a row is hidden from all users, because its view cannot read it';
 const FAILED = 'a view has failed, so the row is hidden';
+const UNKNOWN = 'a view names a field that rows cannot have, so the whole row is hidden';
 const REQUIRED =
   'a view hides a field that the schema requires, so the whole row is hidden: make the field optional';
 
@@ -77,6 +79,8 @@ export function sightOf(
       const verdict = rule(user, { room, params, key, value: parsed.value, author: row.author });
       if (typeof verdict === 'boolean') return verdict ? { shown: row } : undefined;
       const hides = hiddenBy(atOnce(verdict, 'a view'), parsed);
+      problem = UNKNOWN;
+      for (const field of verdict.except ?? []) checkField(described!, parsed, field);
       problem = REQUIRED;
       const shown = partOf(described!, row, parsed, hides);
       return verdict.except?.length === 0 ? { shown } : { shown, hides };
@@ -124,6 +128,13 @@ function hiddenBy(verdict: unknown, parsed: Parsed): NonNullable<Sight['hides']>
   const mayBeRenamed = names.some((name) => output[name] !== undefined && !stored.includes(name));
   const hidden = mayBeRenamed ? [...names, ...stored.filter((name) => !(name in output))] : names;
   return (field) => hidden.includes(field);
+}
+
+function checkField(topic: AnyTopic, { bytes, value, fields }: Parsed, name: string): void {
+  if (name in Object(value)) return;
+  const stored = fields!.map(([field]) => field);
+  if (!stored.includes(name) && lacksField(topic, name, bytes, stored))
+    throw new RangeError(`${name} is no top-level field of ${topic.name}`);
 }
 
 function partOf(

@@ -1,4 +1,5 @@
 /** Reads what a page of a user would get first, for the app's server code to send along with the page. */
+import { utf8Encode } from '@odradek/protocol/core';
 import type { AnyTopic, User } from '../../app/rules.ts';
 import { RoomError } from '../../client/errors.ts';
 import { PRELOADED_VERSION, escaped, packed } from '../../preload/format.ts';
@@ -89,8 +90,11 @@ async function packSelection(
   records.sort((one, other) => one.offset - other.offset);
   if (selection.limit < Infinity) records.push(summaryRecord(last === undefined ? {} : { last }));
   const isViewed = services.app.rulesOf(room)?.view?.has(table.name);
-  if ((isViewed || name !== topic) && position.offset >= 0)
-    records.push(blankRecord(isViewed ? stamped(position, stampOf(user)) : position));
+  if ((isViewed || name !== topic) && position.offset >= 0) {
+    const blank = blankRecord(isViewed ? stamped(position, stampOf(user)) : position);
+    // A page that does not know views would show it as a row, but skips one that is no JSON.
+    records.push(name === topic ? Object.assign(blank, { value: utf8Encode('-') }) : blank);
+  }
   return {
     kind: 'rows',
     // The name has the values of the query, which can come from a visitor.
