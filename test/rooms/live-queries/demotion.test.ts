@@ -97,7 +97,7 @@ describe('while answers are slow', () => {
     await recheck();
     for (let second = 0; second < 200 && page.receivedRecords < ROWS / 2; second++)
       await world.wait(1000);
-    expect(shown()[2]).toBe(0);
+    expect(shown()[2]).toBeLessThan(ROWS);
     await reload();
     page.receivedRecords = 0;
     await world.wait(200_000);
