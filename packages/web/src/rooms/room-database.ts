@@ -68,31 +68,35 @@ export class RoomDatabase implements RoomStorage {
     };
     const committed = commitOf(transaction);
     this.#aborts.add(abort);
+    const working = work({
+      get: (table, key) => resultOf(store.get([table, key])),
+      list: async (table, count = Infinity, { after, before, isReversed } = {}) => {
+        if (count < 1 || after! >= before!) return [];
+        const limit = count < 2 ** 31 ? count : undefined;
+        if (isReversed && limit) {
+          // `getAll` reads only upwards, so a cursor finds the key below the last `count`.
+          const cursor = store.openKeyCursor(rangeOf(table, after, before), 'prev');
+          if (!(await resultOf(cursor))) return [];
+          cursor.result!.advance(limit);
+          after = ((await resultOf(cursor))?.key as string[] | undefined)?.[1] ?? after;
+        }
+        const values = await resultOf(store.getAll(rangeOf(table, after, before), limit));
+        return isReversed ? values.toReversed() : values;
+      },
+      // A request that fails aborts the transaction, which then has the error.
+      put: (table, key, value) => store.put(value, [table, key]),
+      delete: (table, key) => store.delete([table, key]),
+      clear: (table) => store.delete(rangeOf(table)),
+    }).catch((error: unknown) => {
+      abort(error);
+      throw error;
+    });
+    // A read has nothing to commit, and the news of its end would take another round trip.
+    const ended =
+      mode === 'read' ? Promise.race([committed, working.catch(() => committed)]) : committed;
     const [result, commit] = await Promise.allSettled([
-      work({
-        get: (table, key) => resultOf(store.get([table, key])),
-        list: async (table, count = Infinity, { after, before, isReversed } = {}) => {
-          if (count < 1 || after! >= before!) return [];
-          const limit = count < 2 ** 31 ? count : undefined;
-          if (isReversed && limit) {
-            // `getAll` reads only upwards, so a cursor finds the key below the last `count`.
-            const cursor = store.openKeyCursor(rangeOf(table, after, before), 'prev');
-            if (!(await resultOf(cursor))) return [];
-            cursor.result!.advance(limit);
-            after = ((await resultOf(cursor))?.key as string[] | undefined)?.[1] ?? after;
-          }
-          const values = await resultOf(store.getAll(rangeOf(table, after, before), limit));
-          return isReversed ? values.toReversed() : values;
-        },
-        // A request that fails aborts the transaction, which then has the error.
-        put: (table, key, value) => store.put(value, [table, key]),
-        delete: (table, key) => store.delete([table, key]),
-        clear: (table) => store.delete(rangeOf(table)),
-      }).catch((error: unknown) => {
-        abort(error);
-        throw error;
-      }),
-      within(ANSWER_MS, committed, () => (abort(new Error(NO_ANSWER)), committed)),
+      working,
+      within(ANSWER_MS, ended, () => (abort(new Error(NO_ANSWER)), committed)),
     ]);
     this.#aborts.delete(abort);
     if (mode !== 'read') {

@@ -19,11 +19,14 @@ export class FencedStorage {
   #isClosed = false;
 
   static open(storage: RoomStorage, random: Random): Promise<Opened> {
-    return storage.transact('strict', async (transaction) => {
-      const before = (await readHead(transaction)) ?? newHead(random);
-      const writes = (await transaction.list(WRITES)) as StoredWrite[];
-      const copies = (await transaction.list(COPIES)) as CopyHead[];
-      const lanes = (await transaction.list(KEPT_LANES)) as KeptLane[];
+    // A power failure ends all sessions, so the epoch need not survive it. Each write stores the head again.
+    return storage.transact('relaxed', async (transaction) => {
+      const [before = newHead(random), writes, copies, lanes] = await Promise.all([
+        readHead(transaction),
+        transaction.list(WRITES) as Promise<StoredWrite[]>,
+        transaction.list(COPIES) as Promise<CopyHead[]>,
+        transaction.list(KEPT_LANES) as Promise<KeptLane[]>,
+      ]);
       const head = { ...before, epoch: before.epoch + 1 };
       writeHead(transaction, head);
       return { storage: new FencedStorage(storage, head), head, writes, copies, lanes };
