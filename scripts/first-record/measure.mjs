@@ -22,7 +22,7 @@ const MESSAGE = `
   await (await room.publish(messages, { value: 'hello' })).settled();
   await shown;`;
 const QUERIES = `
-  const room = (await openRooms({ name: 'first', user: 'ann', mutations })).room('team/first');
+  const room = (await openRooms({ name: 'first', user: 'ann' })).room('team/first');
   query(room, issues, { index: 'byTime', order: 'desc', limit: 50 }).subscribe(console.log);
   count(room, issues).subscribe(console.log);`;
 const ISSUES = "const issues = topic('issues', { keep: 'latest', indexes: { byTime: ['time'] } });";
@@ -37,13 +37,13 @@ const PAGES = {
   ],
   queries: [
     "import { count, openRooms, query, topic } from 'odradek/app';",
-    `${ISSUES} const mutations = []; ${QUERIES}`,
+    `${ISSUES} ${QUERIES}`,
   ],
   tables: [
     "import { count, mutation, openRooms, query, table, topic } from 'odradek/app';",
     `${ISSUES} const labels = table(issues, 'labels');
-    const mutations = [mutation('drop', { topic: labels, run: (tx, key) => tx.delete(key) })];
-    ${QUERIES} await room.mutate(mutations[0], 'old');`,
+    const drop = mutation('drop', { topic: labels, args: 'json', run: (tx, key) => tx.delete(key) });
+    ${QUERIES} await room.mutate(drop, 'old');`,
   ],
   bus: [
     "import { openBus, topic } from 'odradek/bus';",

@@ -115,7 +115,7 @@ export class PageReads implements ReadOwner {
     const user = this.#page.user();
     // It rejects only when the connection closes.
     if (user instanceof Promise) user.catch(() => {});
-    const stamp = user instanceof Promise ? NO_STAMP : stampOf(user);
+    const stamp = user instanceof Promise ? NO_STAMP : stampOf(this.#page.services, user);
     if (isSuspect(after, stamp, this.hiddenNotice.doubtedMs(room)))
       this.#page.output.send({ type: 'reset', id, cause: 'behind', hides: true });
   }

@@ -91,7 +91,7 @@ async function packSelection(
   if (selection.limit < Infinity) records.push(summaryRecord(last === undefined ? {} : { last }));
   const isViewed = services.app.rulesOf(room)?.view?.has(table.name);
   if ((isViewed || name !== topic) && position.offset >= 0) {
-    const blank = blankRecord(isViewed ? stamped(position, stampOf(user)) : position);
+    const blank = blankRecord(isViewed ? stamped(position, stampOf(services, user)) : position);
     // A page that does not know views would show it as a row, but skips one that is no JSON.
     records.push(name === topic ? Object.assign(blank, { value: utf8Encode('-') }) : blank);
   }

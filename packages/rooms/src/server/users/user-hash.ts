@@ -6,9 +6,9 @@ import type { User } from '../../app/rules.ts';
 const PLAIN: readonly unknown[] = [null, Object.prototype, Array.prototype];
 
 /** Equal for users with equal data. Undefined for one with functions, or with classes that may hide a part of it. */
-export function hashOfUser(user: User): string | undefined {
+export function hashOfUser(user: User, secret = ''): string | undefined {
   try {
-    return bytesToHex(sha256(utf8Encode(JSON.stringify(user, asData))));
+    return bytesToHex(sha256(utf8Encode(secret + JSON.stringify(user, asData))));
   } catch {
     return undefined;
   }

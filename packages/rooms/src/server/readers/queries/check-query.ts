@@ -25,7 +25,7 @@ export async function checkQuery(
     return { type: 'checked', id, verdict: 'deleted' };
   if ('reason' in query) return { type: 'failed', id, ...query };
   const { selection, isViewed } = query;
-  const isUrgent = isViewed && isSuspect(after, stampOf(await page.user()), doubtedMs);
+  const isUrgent = isViewed && isSuspect(after, stampOf(services, await page.user()), doubtedMs);
   const untilMs = services.clock.monotonicMs() + (isUrgent ? HOLD_MS_MAX : Infinity);
   // A head or a count has no rows to take back.
   if (!selection || (selection.limit === 0 && !isUrgent))

@@ -175,7 +175,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
   /** The time that `authenticate` and the `read` rule take does not count. */
   async #judgeCopy(attempt: Attempt): Promise<void> {
     const { membership } = this.parts;
-    const stamp = stampOf(await membership.page.user());
+    const stamp = stampOf(membership.page.services, await membership.page.user());
     await attempt.until(() => membership.state === 'granted');
     attempt.check();
     const doubtedMs = this.#hiddenNotice.doubtedMs(membership.room);

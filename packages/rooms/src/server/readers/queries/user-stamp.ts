@@ -5,6 +5,7 @@
 import type { User } from '../../../app/rules.ts';
 import type { Position } from '../../../records/room-record.ts';
 import { hashOfUser } from '../../users/user-hash.ts';
+import type { Services } from '../../services.ts';
 
 const DIGITS = 5;
 const STAMPS = 16 ** DIGITS;
@@ -14,8 +15,9 @@ const STAMPED_MIN = 2 ** 48;
 /** Equals no user's. */
 export const NO_STAMP = 0;
 
-export function stampOf(user: User): number {
-  const hash = hashOfUser(user);
+/** With the servers' secret, so that a page cannot test guesses of what the app knows about its user. */
+export function stampOf({ logs }: Services, user: User): number {
+  const hash = hashOfUser(user, logs.secret);
   return hash === undefined ? NO_STAMP : Number.parseInt(hash.slice(0, DIGITS), 16) || 1;
 }
 
