@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { postgres, type Postgres } from '@odradek/postgres';
 import { mutation, refuse, type Mutation } from '@odradek/rooms';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { watching } from '../../packages/postgres/src/bridge/watch.ts';
 import { blocksOf } from '../readme/blocks.ts';
 import { runBlock } from '../readme/run-block.ts';
 import { freePort } from '../support/free-port.ts';
@@ -33,6 +34,21 @@ const PUBLISH = "select odradek.publish('sql/1', $1, $2, $3)";
 const issue = (votes: number) => ({ number: 1, place: 1, votes });
 
 describe('from the database', () => {
+  it('ends a watch at its time or at a change, but not at another commit', async () => {
+    const { pool } = await start();
+    await pool.query('select odradek.collect(false)');
+    await pool.query(watching("'log', '{}'", 5));
+    const watch = pool.query(`${watching("'log', '{}'", 600_000)}; table odradek.changes`);
+    const sleeping =
+      "select from pg_stat_activity where wait_event = 'PgSleep' and query like 'do%600000%'";
+    for (const name of ['one', 'two', 'three']) {
+      await until(async () => (await pool.query(sleeping)).rowCount === 1);
+      await pool.query(`create table ${name} ()`);
+    }
+    await pool.query(PUBLISH, ['news', null, 1]);
+    expect(await watch).toMatchObject([{}, { rowCount: 1 }]);
+  });
+
   it('brings what commits, in the order of the commits, and sets aside what does not fit', async () => {
     const { pool, bridge, read } = await start();
     const [early, late] = [await pool.connect(), await pool.connect()];

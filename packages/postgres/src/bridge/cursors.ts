@@ -4,6 +4,7 @@ import { literal } from '../pool.ts';
 import type { Reconciliation } from './api.ts';
 import { bookkeeping, json, texts, type ReservedConnection } from './connection.ts';
 import type { Progress } from './progress.ts';
+import { watching } from './watch.ts';
 
 /** The topic of rechecks. */
 export const RECHECKS = '';
@@ -120,8 +121,10 @@ export class Cursors {
       and generation >= requests + (select generation from odradek.topics where topic = ${literal(topic)})`;
   }
 
-  async poll(): Promise<Polled> {
-    const [polled] = await this.sql.run<[Polled]>(bookkeeping(this.polling));
+  /** Waits up to `waitMs` for something to collect. */
+  async poll(waitMs = 0): Promise<Polled> {
+    const first = waitMs > 0 ? [watching(this.args, waitMs)] : [];
+    const [polled] = await this.sql.run<[Polled]>(bookkeeping(...first, this.polling));
     return this.verified(polled);
   }
 

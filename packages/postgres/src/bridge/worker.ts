@@ -9,11 +9,12 @@ import { Cursors, isDue, type Polled } from './cursors.ts';
 import { Reconciliations } from './reconciliations.ts';
 import { relay } from './relay.ts';
 import { BridgeMetrics } from './status.ts';
+import { WATCH_MS_MAX } from './watch.ts';
 
 const STANDBY_POLL_MS = 500;
 /** A bridge takes the turn when the same work has waited for this long. */
 const STALL_MS = 2000;
-/** After so long without a change, a server without readers polls as rarely as a standby. */
+/** After so long without a change, a bridge stops watching, and without readers it polls as rarely as a standby. */
 const QUIET_MS = 10_000;
 /** A table that has been locked for this long holds up the others no more. */
 const LOCKED_MS_MAX = 3000;
@@ -114,17 +115,21 @@ export class Worker {
     let busyMs = this.#nowMs();
     /** A snapshot in which there was nothing to do.  */
     let idle: string | undefined;
+    let isWatching = false;
     while (!signal.aborted) {
       const wakeups = this.#wakeups;
-      const snapshot = await this.sql.snapshot();
-      if (snapshot !== idle || cursors.hasLogRestarted) {
-        const polled = await cursors.poll();
+      const snapshot = isWatching ? undefined : await this.sql.snapshot();
+      if (isWatching || snapshot !== idle || cursors.hasLogRestarted) {
+        const polled = await cursors.poll(isWatching ? this.#pollMs : 0);
         if (!this.#hasTurn(polled)) return;
-        if (workOf(polled) === '') idle = snapshot;
+        const isIdle = workOf(polled) === '';
+        if (isIdle) idle = snapshot;
         else busyMs = this.#nowMs();
         const hasMore = await this.step((skipsLocked) => this.#work(cursors, polled, skipsLocked));
         onHealthy();
-        if (hasMore) continue;
+        // After work comes the usual pause, in which the commits of a busy database gather for one round.
+        isWatching = isIdle && this.#mayWatch(busyMs);
+        if (hasMore || isWatching) continue;
       }
       const isQuiet = this.#nowMs() - busyMs > QUIET_MS && !this.#port.mayHaveReaders();
       await this.#changes.until(
@@ -159,6 +164,11 @@ export class Worker {
     const due = polled.cursors.filter(isDue);
     for (const cursor of due) await this.#reconciliations!.step(cursor, skipsLocked);
     return due.length > 0 || (isBehind && polled.note !== null);
+  }
+
+  #mayWatch(busyMs: number): boolean {
+    const isRecent = this.#nowMs() - busyMs <= QUIET_MS;
+    return isRecent && this.#pollMs <= WATCH_MS_MAX && this.#port.mayHaveReaders();
   }
 
   #hasTurn({ cursors }: Polled): boolean {
