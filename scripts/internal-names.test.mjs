@@ -22,7 +22,7 @@ it('shortens a member wherever it is declared, set or read, but no variable', ()
 });
 
 it('drops the declaration of a field only if it does nothing', () => {
-  const rest = 'a; #b; c = 1; override d; }';
+  const rest = 'a; #b; c = 1; override d; e!: 1; }';
   expect(withShortNames(`class A { ${rest}`, new Map())).toBe(`class A { declare ${rest}`);
 });
 

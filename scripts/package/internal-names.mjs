@@ -96,7 +96,7 @@ export function withShortNames(code, names) {
     if (
       name &&
       node.type === 'PropertyDefinition' &&
-      !(node.value || node.override || node.declare)
+      !(node.value || node.override || node.declare || node.definite)
     )
       edits.push([node.start, node.start, 'declare ']);
     if (names.has(name))
