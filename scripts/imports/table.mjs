@@ -56,7 +56,7 @@ export const PACKAGES = {
 
 /** The folders and files of a room server, from the top down. None imports from an earlier row. */
 const ROOM_SERVER = [
-  'index|room-server|create-services|suspension',
+  'index|room-server|create-services|suspension|sharing',
   'operators',
   'api|room-api|server-room|server-rows',
   'connections|streams|handlers|bridges',
@@ -65,6 +65,8 @@ const ROOM_SERVER = [
   'services',
   'peers',
   'users',
+  'shares',
+  'link',
   'log',
   'monitoring',
 ];

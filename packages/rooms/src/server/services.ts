@@ -9,6 +9,7 @@ import type { Refusals } from './monitoring/refusals.ts';
 import type { Presence } from './peers/presence.ts';
 import type { Rechecks } from './peers/rechecks.ts';
 import type { RareWarnings } from './rare-warnings.ts';
+import type { Shares } from './shares/api.ts';
 import type { Accounts } from './users/accounts.ts';
 import type { Quotas } from './users/quotas.ts';
 import type { RuleCalls } from './users/rule-calls.ts';
@@ -27,6 +28,8 @@ export interface Services {
   readonly counters: Counters;
   readonly refusals: Refusals;
   readonly logs: RoomLogs;
+  /** Undefined if the server has no peers, and so follows all partitions. */
+  readonly shares?: Shares | undefined;
   readonly otherTopics: OtherTopics;
   readonly presence: Presence;
   readonly rechecks: Rechecks;

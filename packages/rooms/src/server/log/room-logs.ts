@@ -124,6 +124,16 @@ export class RoomLogs {
     return this.#topics.get(topic)!;
   }
 
+  /** Including those that this server does not follow. */
+  partitionCountOf(topic: string): number {
+    return this.partitionsOf(topic).length;
+  }
+
+  /** Undefined if this server does not follow it. */
+  at(topic: string, partition: number): RoomLog | undefined {
+    return this.partitionsOf(topic)[partition];
+  }
+
   of(topic: string, room: string): RoomLog {
     const logs = this.partitionsOf(topic);
     return logs[partitionOfRoom(room, logs.length)]!;
