@@ -59,6 +59,7 @@ const ROOM_SERVER = [
   'index|room-server|create-services|suspension|sharing',
   'operators',
   'api|room-api|server-room|server-rows',
+  'relay',
   'connections|streams|handlers|bridges',
   'readers|erasure',
   'admission',

@@ -107,9 +107,10 @@ export class HttpPages {
     if (this.count >= waitingMax)
       throw unavailable(`${waitingMax} connections are open, which is the limit`);
     const secret = this.#prefix + textOf(this.#random.bytes(SECRET_BYTES));
-    const identify = identifyBy(packRequest(call), identification);
+    const request = packRequest(call);
+    const identify = identifyBy(request, identification);
     const page = this.#add(secret, call.address ?? 'unknown');
-    this.#server.accept(page.link, this.#admitting(page, identify));
+    this.#server.accept(page.link, this.#admitting(page, identify), request);
     return secret;
   }
 

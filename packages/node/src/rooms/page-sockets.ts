@@ -69,8 +69,9 @@ export function acceptingPages(options: PageSocketsOptions): PageAcceptorOptions
       const running = server();
       if (running === undefined) return connection.destroy();
       strangers.add(request.socket);
-      const identify = identifyBy(packRequest(headOf(request)), identification);
-      running.accept(connection, admitting(request.socket, identify));
+      const packed = packRequest(headOf(request));
+      const identify = identifyBy(packed, identification);
+      running.accept(connection, admitting(request.socket, identify), packed);
     },
     onRejected: (remoteAddress, reason) =>
       logRefusal(`a page's WebSocket was refused: ${reason}`, { remoteAddress }),

@@ -71,8 +71,11 @@ export interface RoomServer {
   readonly ready: Promise<void>;
   /** Comes before `ready`: the topics exist and fit the app, so `recheck` works. Rejects as `ready` does. */
   readonly hasTopics: Promise<unknown>;
-  /** Serves a page. The host has checked its origin. Pages that come before `ready` wait. */
-  accept(connection: Connection, identify: Identify): void;
+  /**
+   * Serves a page. The host has checked its origin. Pages that come before `ready` wait. From `request`,
+   * `peers.identify` makes the same `identify` on other servers.
+   */
+  accept(connection: Connection, identify: Identify, request?: string): void;
   /** Disconnects these pages because their entrance closes, and spreads their return. */
   sendAway(isLeaving: (connection: Connection) => boolean): void;
   /** The rooms as streams, for the handler of HTTP. */

@@ -46,7 +46,8 @@ export function createServices(
   const control = new PartitionClient(brokers, controlTopicOf(app.name), 0);
   const channel = new ControlChannel(serverId, control, warnings);
   const rechecks = isAlone ? localRechecks(recheck) : new LeasedRechecks(channel, clock, recheck);
-  const presence = new Presence(channel, { clock, warnings, rechecks });
+  const isSharing = options.peers !== undefined;
+  const presence = new Presence(channel, { clock, warnings, rechecks, isSharing });
   const logs: RoomLogs = new RoomLogs({
     ...{ brokers, stores, budgets, logger, warnings, writerOf },
     counters,

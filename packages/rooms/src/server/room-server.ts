@@ -112,7 +112,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     ready,
     hasTopics: topicsExist,
     streams,
-    accept: (connection, identify) => void pages.accept(connection, identify),
+    accept: (connection, identify, request) => void pages.accept(connection, identify, request),
     sendAway: (isLeaving) => pages.sendAway(isLeaving),
     suspension: suspensionOf(pages, handlers, channel.changes),
     room: (name) => new TrustedRoom(name, services, cluster, ready),

@@ -5,7 +5,7 @@
 import { utf8Decode, utf8Length, utf8Write } from '@odradek/protocol/utf8';
 import type { FromPage, FromServer } from './messages.ts';
 
-const LENGTHS_BYTES = 8;
+export const LENGTHS_BYTES = 8;
 
 export interface Frame {
   /** Parsed JSON, not checked. */
@@ -106,5 +106,5 @@ function writeLength(bytes: Uint8Array, at: number, length: number): void {
   for (let index = 0; index < 4; index++) bytes[at + index] = length >>> (24 - 8 * index);
 }
 
-const readLength = (bytes: Uint8Array, at: number): number =>
+export const readLength = (bytes: Uint8Array, at: number): number =>
   bytes[at]! * 2 ** 24 + ((bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!);

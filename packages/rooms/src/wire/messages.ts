@@ -329,10 +329,11 @@ export type FromServer =
       position?: Position;
       hasMore?: boolean;
     }
-  /** A request has ended. Only after `Unavailable` is it worth repeating. */
+  /** A request has ended. Only after `Unavailable` is it worth repeating, and with `isMoved` at once. */
   | {
       type: 'failed';
       id: number;
+      isMoved?: boolean;
       errorName:
         | 'UnknownTopic'
         | 'NotJoined'

@@ -221,6 +221,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       this.save();
       if (this.#progress()) this.tell();
     } else if (answer.type === 'reset') this.#reset(answer);
+    else if (answer.type === 'failed' && answer.isMoved) this.restart();
     else if (answer.type === 'failed') this.fail(answer);
     else if (answer.type === 'behind') {
       this.phase = 'behind';

@@ -1,6 +1,7 @@
 /** What a host tells a room server about a connection. */
 import type { Connection } from '@odradek/ports';
 import type { User } from '../../app/rules.ts';
+import type { Doubt } from '../readers/queries/hidden-notice.ts';
 import type { SavedPage } from './saved-page.ts';
 
 export interface Identity {
@@ -14,6 +15,15 @@ export interface Identity {
  * known now. The server checks the result, limits the time, and asks again on `recheck`.
  */
 export type Identify = (token: string | undefined) => Promise<Identity | undefined>;
+
+/** What the server that has a page's socket knows of it. */
+export interface Relayed {
+  readonly member: string;
+  readonly doubt: Doubt | undefined;
+}
+
+/** A text is the request of a page whose socket is here, as `RoomServer.accept` has got it. */
+export type Origin = string | Relayed;
 
 export interface SuspendedPage {
   readonly connection: Connection;

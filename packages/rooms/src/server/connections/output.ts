@@ -18,6 +18,8 @@ interface Piece {
   next: Piece | undefined;
 }
 
+type Outlet = Pick<Connection, 'send' | 'sendBorrowed'>;
+
 /** What the outputs of a server share. */
 export class Outputs {
   readonly clock: Clock;
@@ -59,7 +61,7 @@ export class Output {
   /** The key of the page's writer. */
   writer: string | undefined;
   sentMs = -Infinity;
-  readonly #connection: Connection;
+  readonly #connection: Outlet;
   readonly #shared: Outputs;
   #first: Piece | undefined;
   #last: Piece | undefined;
@@ -67,7 +69,7 @@ export class Output {
   #isMoreExpected = false;
   #isTogether = false;
 
-  constructor(connection: Connection, shared: Outputs) {
+  constructor(connection: Outlet, shared: Outputs) {
     this.#connection = connection;
     this.#shared = shared;
   }

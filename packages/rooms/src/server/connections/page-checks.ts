@@ -16,10 +16,10 @@ import { hasViews, queryIn, topicIn } from '../readers/queries/query-names.ts';
 import { ViewedReview } from '../readers/queries/viewed-review.ts';
 import { noSuchTopic } from '../admission/validate-form.ts';
 
-const CHECKS_MAX = 64;
+export const CHECKS_MAX = 64;
 /** So many receipts cost as much as a request, and each needs so much memory. */
 const RECEIPTS_PER_REQUEST = 10;
-const RECEIPT_BYTES = 100;
+export const RECEIPT_BYTES = 100;
 /** The same for the records that a review reads. */
 const RECORDS_PER_REQUEST = 100;
 

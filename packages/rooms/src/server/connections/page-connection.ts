@@ -10,7 +10,7 @@ import {
   type MessageOf,
   type PublicUser,
 } from '../../wire/messages.ts';
-import type { Identify } from './api.ts';
+import type { Identify, Origin } from './api.ts';
 import type { AppIdentity } from '../../wire/messages.ts';
 import { identityOf } from '../log/lineage.ts';
 import { writerKeyOf } from '../log/log-record.ts';
@@ -22,7 +22,7 @@ import { ALARM_STEP_MS, type Alarms, type Sleeper } from './alarms.ts';
 import { checkMessage } from './check-message.ts';
 import { Output, type Outputs } from './output.ts';
 import { PageLogin, type Bye, type LoginHost } from './page-login.ts';
-import { PageRooms } from './page-rooms.ts';
+import type { ServedRooms } from './page-rooms.ts';
 import type { PageWrites } from './page-writes.ts';
 import type { Page } from './page.ts';
 import type { Services } from '../services.ts';
@@ -64,6 +64,7 @@ export interface PageList {
     userId: string,
     writer: Writer,
   ): { memberId: string; account: Account } | undefined;
+  roomsOf(page: PageConnection, writer: Writer): ServedRooms;
   remove(page: PageConnection): void;
 }
 
@@ -72,6 +73,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
   readonly services: Services;
   readonly connection: Connection;
   readonly identify: Identify;
+  readonly origin: Origin;
   readonly output: Output;
   readonly changes: Changes;
   /** Undefined until the page is admitted. So are the next four, which only its rooms use. */
@@ -83,22 +85,36 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
   readonly #pages: PageList;
   readonly #frames = new FrameReader(HELLO_LIMITS);
   #login: PageLogin | undefined;
-  #rooms: PageRooms | undefined;
+  #rooms: ServedRooms | undefined;
   readonly #connectedMs: number;
   #isPaused = false;
   #heardMs: number;
   #recheckAtMs = Infinity;
 
-  constructor(pages: PageList, connection: Connection, identify: Identify) {
+  constructor(pages: PageList, connection: Connection, identify: Identify, origin: Origin) {
     const { clock } = (this.services = pages.services);
     this.#pages = pages;
     this.connection = connection;
     this.identify = identify;
+    this.origin = origin;
     this.output = new Output(connection, pages.outputs);
     this.changes = new Changes(clock);
     this.#heardMs = clock.monotonicMs();
     this.#connectedMs = clock.wallTimeMs();
     pages.alarms.set(this, HELLO_TIMEOUT_MS);
+  }
+
+  /** Whether another server has the page's socket, and so its heartbeat. */
+  get isRelayed(): boolean {
+    return typeof this.origin !== 'string';
+  }
+
+  get token(): string | undefined {
+    return this.#login?.token;
+  }
+
+  get rooms(): ServedRooms | undefined {
+    return this.#rooms;
   }
 
   /** Undefined until the page has written. */
@@ -135,7 +151,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
   }
 
   onClose(): void {
-    if (!this.changes.isClosed) this.services.counters.endings.add('Closed');
+    if (!this.changes.isClosed && !this.isRelayed) this.services.counters.endings.add('Closed');
     this.release();
   }
 
@@ -161,7 +177,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
   save(): SavedPage | undefined {
     this.output.flush();
     if (this.#isPaused || this.output.isBlocked || !this.#frames.isEmpty) return undefined;
-    const [login, rooms] = [this.#login?.save(), this.#rooms?.save()];
+    const [login, rooms] = [this.#login?.save(), this.#rooms?.save?.()];
     if (login === undefined || rooms === undefined) return undefined;
     const { publicUser: user, memberId: member, services } = this;
     const recheckAtMs =
@@ -176,13 +192,13 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
     const login = (this.#login = new PageLogin(this, saved.login.token, saved.user.id));
     const leftMs = saved.recheckAtMs - clock.wallTimeMs();
     const isOld = !login.resume(saved.login) || leftMs <= 0;
-    this.#admit(saved.writer, saved.user, saved.member)?.resume(saved, isOld);
+    this.#admit(saved.writer, saved.user, saved.member)?.resume!(saved, isOld);
     this.#recheckAtMs = clock.monotonicMs() + (isOld ? app.limits.recheckIntervalMs : leftMs);
     this.#beatLater();
   }
 
   resumeWatches(saved: SavedPage): void {
-    if (!this.changes.isClosed) this.#rooms!.resumeWatches(saved.rooms);
+    if (!this.changes.isClosed) this.#rooms!.resumeWatches!(saved.rooms);
   }
 
   onAlarm(): void {
@@ -192,13 +208,27 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
 
   end(bye: Bye): void {
     if (this.changes.isClosed) return;
-    if (bye.app === undefined) this.#noteEnd(bye);
+    if (bye.app === undefined && !this.isRelayed) this.#noteEnd(bye);
     this.release();
     this.output.send({ type: 'bye', ...bye });
     this.output.flush();
     // A page that does not read would keep the connection and its buffers for ever.
     if (this.output.isBlocked) this.connection.destroy();
     else this.connection.close();
+  }
+
+  fail(error: unknown): void {
+    const isOfPage = error instanceof InvalidFrame || error instanceof MalformedFrame;
+    const { remoteAddress } = this.connection;
+    this.services.warnings.warn('a message of a page cannot be served', {
+      remoteAddress,
+      error,
+    });
+    this.end(
+      isOfPage
+        ? { errorName: 'InvalidMessage', reason: error.message }
+        : { errorName: 'Unavailable', reason: 'the server has failed' },
+    );
   }
 
   /** Stops serving the page, and leaves its connection as it is. */
@@ -242,17 +272,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
         this.#handle(frame);
       }
     } catch (error) {
-      const isOfPage = error instanceof InvalidFrame || error instanceof MalformedFrame;
-      const { remoteAddress } = this.connection;
-      this.services.warnings.warn('a message of a page cannot be served', {
-        remoteAddress,
-        error,
-      });
-      this.end(
-        isOfPage
-          ? { errorName: 'InvalidMessage', reason: error.message }
-          : { errorName: 'Unavailable', reason: 'the server has failed' },
-      );
+      this.fail(error);
     }
   }
 
@@ -288,7 +308,10 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
     const bytes = messageBytes + (message.type === 'write' ? 0 : body.length);
     const count = Number(isRequest) + Math.floor(bytes / BYTES_PER_REQUEST);
     if (count > 0) this.allowance.take('requestsPerSecond', count);
-    if (message.type === 'token') return this.#login!.check(message.token);
+    if (message.type === 'token') {
+      this.#login!.check(message.token);
+      return this.#rooms.onToken?.();
+    }
     if (message.type === 'ping') return this.output.send({ type: 'pong' });
     if (message.type === 'pong') return;
     const wasShown = this.#rooms.presence?.isShown;
@@ -318,7 +341,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
   }
 
   /** Ends the connection if its user has too many. */
-  #admit(writerId: string, publicUser: PublicUser, member?: string): PageRooms | undefined {
+  #admit(writerId: string, publicUser: PublicUser, member?: string): ServedRooms | undefined {
     const { app, clock } = this.services;
     const key = writerKeyOf(publicUser.id, writerId);
     const writer = { id: writerId, key, mayBeRepeated: member !== undefined };
@@ -334,12 +357,13 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
     this.publicUser = publicUser;
     this.output.writer = key;
     this.#frames.limits = this.#pages.frameLimits;
-    return (this.#rooms = new PageRooms(this, writer));
+    return (this.#rooms = this.#pages.roomsOf(this, writer));
   }
 
   #welcome(writerId: string, user: PublicUser): void {
     const { app, clock, random, pageLimits } = this.services;
-    if (this.#admit(writerId, user) === undefined) return;
+    const member = typeof this.origin === 'string' ? undefined : this.origin.member;
+    if (this.#admit(writerId, user, member) === undefined) return;
     // Pages that have connected together are not checked or pinged together.
     const share = 1 - fraction(random) / 2;
     this.#recheckAtMs = clock.monotonicMs() + app.limits.recheckIntervalMs * share;
@@ -375,7 +399,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
   #beat(): void {
     const { app, clock } = this.services;
     const nowMs = clock.monotonicMs();
-    const silentMs = nowMs - this.#heardMs;
+    const silentMs = this.isRelayed ? 0 : nowMs - this.#heardMs;
     if (silentMs > SILENCE_MS_MAX) {
       this.services.counters.endings.add('Silent');
       this.release();
@@ -386,8 +410,9 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
     // Messages in both directions have the effect of a ping and its answer.
     const quietMs = Math.max(silentMs, nowMs - this.output.sentMs);
     const isBusy = quietMs < HEARTBEAT_MS / 2 && !presence?.isShown;
-    if (!isBusy && this.#rooms !== undefined && !this.output.isBlocked)
+    if (!isBusy && !this.isRelayed && this.#rooms !== undefined && !this.output.isBlocked)
       this.output.send({ type: 'ping' });
+    this.#rooms?.onBeat?.();
     if (nowMs + ALARM_STEP_MS + 1 >= this.#recheckAtMs) {
       this.#recheckAtMs = nowMs + app.limits.recheckIntervalMs;
       this.#askAgain(undefined);

@@ -57,6 +57,10 @@ export class PageLogin {
     return this.#expectedId;
   }
 
+  get token(): string | undefined {
+    return this.#token;
+  }
+
   /** Undefined while `authenticate` is asked. */
   save(): SavedLogin | undefined {
     return this.#isBusy

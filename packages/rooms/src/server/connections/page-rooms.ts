@@ -1,7 +1,9 @@
 /** The rooms of a page that has been welcomed. Passes each of its messages to the part that serves it. */
+import type { App } from '../../app/rules.ts';
 import type { UserConnection } from '../../operator/user-report.ts';
 import { problemOfRoom } from '../../records/keys.ts';
 import type { FromPage } from '../../wire/messages.ts';
+import type { HiddenNotice } from '../readers/queries/hidden-notice.ts';
 import { hasAnyView } from '../readers/queries/query-names.ts';
 import { SmallMap } from '../small-map.ts';
 import { COSTS } from '../users/accounts.ts';
@@ -19,6 +21,41 @@ import type { SavedPage, SavedRoom } from './saved-page.ts';
 const DESCRIBED_ROOMS_MAX = 50;
 
 export type RoomMessage = Exclude<FromPage, { type: 'hello' | 'token' | 'ping' | 'pong' }>;
+
+type Always =
+  | 'writes'
+  | 'hasTooManyWrites'
+  | 'handle'
+  | 'recheck'
+  | 'doubtViews'
+  | 'describe'
+  | 'close';
+
+/** What a connection needs of its rooms. Those that other servers serve cannot be saved. */
+export interface ServedRooms
+  extends Pick<PageRooms, Always>, Partial<Pick<PageRooms, 'save' | 'resume' | 'resumeWatches'>> {
+  readonly presence: Pick<PagePresence, 'isShown' | 'isHidden' | 'setHidden'> | undefined;
+  onToken?(): void;
+  onBeat?(): void;
+}
+
+/** Whether the room has a view, or without a room whether any has. */
+export const mayHide = (app: App, room: string | undefined): boolean =>
+  hasAnyView(app) && (room === undefined || !!app.rulesOf(room)?.view?.size);
+
+export function denialOfJoin(
+  app: App,
+  { allowance, account }: Pick<Page, 'allowance' | 'account'>,
+  room: string,
+): Parameters<typeof deny>[1] | undefined {
+  const problem = problemOfRoom(room);
+  if (problem !== undefined) return { room, errorName: 'InvalidRoom', reason: problem };
+  const { connection, user } = app.limits;
+  const reason = allowance.mayJoin
+    ? account.whyFull(COSTS.room)
+    : `a connection may join ${connection.rooms} rooms, and a user ${user.rooms}: leave some`;
+  return reason === undefined ? undefined : { room, errorName: 'TooManyRooms', reason };
+}
 
 /** A part is created when the page first needs it. */
 export class PageRooms implements MembershipOwner {
@@ -100,8 +137,7 @@ export class PageRooms implements MembershipOwner {
 
   /** Evaluates the views again, in one room or all. */
   doubtViews(room: string | undefined): void {
-    const { app } = this.#page.services;
-    if (!hasAnyView(app) || (room !== undefined && !app.rulesOf(room)?.view?.size)) return;
+    if (!mayHide(this.#page.services.app, room)) return;
     if (room === undefined) for (const each of this.#memberships.values()) each.doubtViews();
     else this.#memberships.get(room)?.doubtViews();
     this.#reads.hiddenNotice.onDoubt(room);
@@ -164,6 +200,15 @@ export class PageRooms implements MembershipOwner {
     this.#presence?.update(membership);
   }
 
+  protected get hiddenNotice(): HiddenNotice {
+    return this.#reads.hiddenNotice;
+  }
+
+  protected uses(isMeant: (room: string) => boolean): boolean {
+    const isJoined = this.#memberships.values().some(({ room }) => isMeant(room));
+    return isJoined || this.#writes?.uses(isMeant) === true;
+  }
+
   #usedPresence(): PagePresence {
     return (this.#presence ??= new PagePresence(this.#page));
   }
@@ -173,15 +218,8 @@ export class PageRooms implements MembershipOwner {
   }
 
   #join(room: string): void {
-    const { allowance, account, services } = this.#page;
-    const problem = problemOfRoom(room);
-    if (problem !== undefined)
-      return deny(this.#page, { room, errorName: 'InvalidRoom', reason: problem });
-    const { connection, user } = services.app.limits;
-    const reason = allowance.mayJoin
-      ? account.whyFull(COSTS.room)
-      : `a connection may join ${connection.rooms} rooms, and a user ${user.rooms}: leave some`;
-    if (reason !== undefined) return deny(this.#page, { room, errorName: 'TooManyRooms', reason });
+    const denial = denialOfJoin(this.#page.services.app, this.#page, room);
+    if (denial !== undefined) return deny(this.#page, denial);
     this.#add(room).check();
   }
 

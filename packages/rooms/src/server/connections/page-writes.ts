@@ -27,12 +27,12 @@ import {
 } from '../admission/validate-form.ts';
 
 /** What a header, or the name of a removed field, needs in memory besides its text. */
-const NAME_BYTES = 160;
+export const NAME_BYTES = 160;
 const DESCRIBED_WRITES_MAX = 10;
 /** A backlog passes the rate in groups, each saved up for at most this long. One by one, each costs its page several transactions. */
-const GROUP_MS_MAX = 500;
+export const GROUP_MS_MAX = 500;
 
-const REASONS: Readonly<Record<DelayName, string>> = {
+export const REASONS: Readonly<Record<DelayName, string>> = {
   RateLimited: 'you write more records a second than the app allows: they are written more slowly',
   RuleFailed: 'a rule of the app has failed or is slow: the server tries again',
   ClusterUnavailable: 'the server cannot store records now: it tries again',
@@ -99,6 +99,10 @@ export class PageWrites implements WriteOwner {
 
   isUnanswered(sequence: number): boolean {
     return this.#unanswered.get(sequence) !== undefined;
+  }
+
+  uses(isMeant: (room: string) => boolean): boolean {
+    return this.#unanswered.values().some(({ write }) => isMeant(write.room));
   }
 
   /** The oldest writes that wait. */

@@ -1,11 +1,12 @@
 /** All pages that are connected to a server, by user and by writer. */
 import type { Connection } from '@odradek/ports';
-import type { Identify, SuspendedPage } from './api.ts';
+import type { Identify, Origin, SuspendedPage } from './api.ts';
 import type { RecheckOptions } from '../peers/api.ts';
 import type { Account } from '../users/accounts.ts';
 import type { Writer } from '../log/writes/write.ts';
 import { Alarms } from './alarms.ts';
 import { PageConnection, frameLimitsOf, type PageList } from './page-connection.ts';
+import { PageRooms } from './page-rooms.ts';
 import type { Services } from '../services.ts';
 import type { SavedPage } from './saved-page.ts';
 import { Outputs } from './output.ts';
@@ -22,6 +23,8 @@ export class Pages implements PageList {
   readonly frameLimits: PageList['frameLimits'];
   readonly rowTopics: readonly string[];
   usedMs = -Infinity;
+  /** A server that shares the partitions replaces it. */
+  roomsOf: PageList['roomsOf'] = (page, writer) => new PageRooms(page, writer);
   readonly #serverId: string;
   /** Those whose user is not known yet. All others are in both maps. */
   readonly #strangers = new Set<PageConnection>();
@@ -63,8 +66,8 @@ export class Pages implements PageList {
     return this.#byUser.get(userId) ?? [];
   }
 
-  accept(connection: Connection, identify: Identify): PageConnection {
-    const page = new PageConnection(this, connection, identify);
+  accept(connection: Connection, identify: Identify, origin: Origin = ''): PageConnection {
+    const page = new PageConnection(this, connection, identify, origin);
     this.#strangers.add(page);
     connection.start(page);
     if (this.#isClosed) page.end({ errorName: 'Unavailable', reason: 'the server is stopping' });

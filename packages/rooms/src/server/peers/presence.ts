@@ -1,6 +1,6 @@
 /**
  * Who is in which room, on all servers, and the signals between them. A server that knows of no other server writes
- * none of this to the control topic.
+ * none of this to the control topic. Nor do servers that all share the partitions: a room's members are at its owner.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import type { MemberState } from '../../wire/messages.ts';
@@ -13,6 +13,8 @@ import type { Rechecks } from './rechecks.ts';
 const HEARTBEAT_MS = 2000;
 /** The members of a server end after it has been silent for this long. */
 const SILENCE_MS_MAX = 6000;
+/** By then all servers have given up a silent one. */
+const FORGOTTEN_BEATS = 2;
 /** Of the JSON of the signals that wait. */
 const CHARACTERS_MAX = 96 * 1024;
 const SIGNAL_AGE_MS_MAX = 5000;
@@ -25,6 +27,7 @@ export interface PresenceServices {
   readonly clock: Clock;
   readonly warnings: RareWarnings;
   readonly rechecks: Rechecks;
+  readonly isSharing: boolean;
 }
 
 type Change = readonly [room: string, id: string, member: MemberState | null];
@@ -36,9 +39,11 @@ interface Fields {
   readonly resend?: readonly string[];
   /** The sender has not told of its changes for a while. It sends all its members, and the earlier ones are void. */
   readonly wasAlone?: boolean;
+  readonly isSharing?: boolean;
 }
 
 interface Peer {
+  readonly isSharing: boolean;
   number: number;
   heardMs: number;
   readonly members: Map<string, Change>;
@@ -59,14 +64,20 @@ export class Presence {
   readonly #resend = new Set<string>();
   #signals: { readonly signal: Signal; readonly atMs: number; readonly size: number }[] = [];
   #signalCharacters = 0;
+  readonly #isSharing: boolean;
+  /** Whether any peer needs this server's members and signals. */
+  #hasListeners = false;
+  /** A member keeps its id when its room moves. So listeners drop it together with the former owner, and need it again. */
+  #beatsUntilResend = 0;
   #wasAlone = false;
   #timer: TimerHandle | undefined;
 
-  constructor(channel: ControlChannel, { clock, warnings, rechecks }: PresenceServices) {
+  constructor(channel: ControlChannel, { clock, warnings, rechecks, isSharing }: PresenceServices) {
     const budget = { freeBytes: GATHERED_BYTES_MAX };
     this.#ofAudiences = { clock, rechecks, budget, onEmpty: (room) => this.#rooms.delete(room) };
     this.#warnings = warnings;
     this.#channel = channel;
+    this.#isSharing = isSharing;
     this.#clock = clock;
     channel.add<Fields>({
       collect: (charactersMax) => this.#collect(charactersMax),
@@ -101,14 +112,14 @@ export class Presence {
     const change: Change = [room, id, member];
     if (this.#own.get(keyOf(change))?.[2]?.state === member?.state) return;
     this.#apply(change, this.#own);
-    if (!this.hasPeers) return;
+    if (!this.#hasListeners) return;
     this.#unsent.set(keyOf(change), change);
     this.#channel.send();
   }
 
   signal(signal: Signal): void {
     this.#pass(signal);
-    if (!this.hasPeers) return;
+    if (!this.#hasListeners) return;
     const size = JSON.stringify(signal).length;
     this.#signals.push({ signal, atMs: this.#clock.monotonicMs(), size });
     this.#signalCharacters += size;
@@ -164,6 +175,7 @@ export class Presence {
       ...(signals.length > 0 && { signals }),
       ...(resend.length > 0 && { resend }),
       ...(wasAlone && { wasAlone }),
+      ...(this.#isSharing && { isSharing: true }),
     };
   }
 
@@ -182,26 +194,40 @@ export class Presence {
     signals = [],
     resend = [],
     wasAlone,
+    isSharing = false,
   }: Fields & Sender): void {
     if (server === this.#channel.serverId) return;
     let peer = this.#peers.get(server);
     if (peer !== undefined && number <= peer.number) return;
+    const isListener = !(isSharing && this.#isSharing);
     if (peer?.number !== number - 1) {
-      if (!this.hasPeers) this.#wasAlone = true;
+      if (!this.#hasListeners && isListener) this.#wasAlone = true;
       this.#forget(server);
-      this.#peers.set(server, (peer = { number, heardMs: 0, members: new Map() }));
-      this.peerIds = [...this.#peers.keys()];
-      this.#resend.add(server);
+      this.#peers.set(server, (peer = { isSharing, number, heardMs: 0, members: new Map() }));
+      this.#countPeers();
+      if (isListener) this.#resend.add(server);
       this.#channel.send();
       this.#beatLater();
     }
     [peer.number, peer.heardMs] = [number, this.#clock.monotonicMs()];
+    if (!isListener) return this.#correct(members, wasAlone);
     if (wasAlone) this.#removeMembers(peer.members);
     for (const change of members) this.#apply(change, peer.members);
     for (const signal of signals) this.#pass(signal);
     if (!resend.includes(this.#channel.serverId)) return;
     this.#sendAllMembers();
     this.#channel.send();
+  }
+
+  /** Says again what a former owner has just contradicted. */
+  #correct(changes: readonly Change[], wasAlone: boolean | undefined): void {
+    if (wasAlone || changes.some((change) => this.#own.has(keyOf(change))))
+      this.#beatsUntilResend ||= 1;
+  }
+
+  #countPeers(): void {
+    this.peerIds = [...this.#peers.keys()];
+    this.#hasListeners = [...this.#peers.values()].some((it) => !(it.isSharing && this.#isSharing));
   }
 
   #sendAllMembers(): void {
@@ -212,6 +238,8 @@ export class Presence {
     if (this.#channel.changes.isClosed) return;
     this.#timer ??= this.#clock.setTimeout(() => {
       this.#timer = undefined;
+      if (this.#beatsUntilResend > 0 && --this.#beatsUntilResend === 0 && this.#hasListeners)
+        this.#sendAllMembers();
       for (const [server, { heardMs }] of this.#peers)
         if (this.#clock.monotonicMs() - heardMs > SILENCE_MS_MAX) this.#forget(server);
       this.#channel.send();
@@ -222,7 +250,8 @@ export class Presence {
   #forget(server: string): void {
     const peer = this.#peers.get(server);
     if (peer !== undefined) this.#removeMembers(peer.members);
-    if (this.#peers.delete(server)) this.peerIds = [...this.#peers.keys()];
+    if (peer?.isSharing && this.#isSharing) this.#beatsUntilResend = FORGOTTEN_BEATS;
+    if (this.#peers.delete(server)) this.#countPeers();
   }
 
   #removeMembers(ofServer: Map<string, Change>): void {

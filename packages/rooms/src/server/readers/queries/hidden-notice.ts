@@ -3,25 +3,30 @@ import type { Recipient } from '../recipient.ts';
 /** Longer than a page waits before it begins its checks. */
 const INTERVAL_MS = 5000;
 
+/** The last recheck or change of the user. After those of several rooms it counts for all. */
+export interface Doubt {
+  readonly room: string | undefined;
+  readonly atMs: number;
+}
+
 /** Sends a page `hidden`, but not often, because each makes it check all its stored copies. */
 export class HiddenNotice {
   isDue = false;
+  doubt: Doubt | undefined;
   readonly #page: Recipient;
   #sentMs = -Infinity;
-  /** The last recheck or change of the user. After those of several rooms it counts for all. */
-  #doubt: { readonly room: string | undefined; readonly atMs: number } | undefined;
 
   constructor(page: Recipient) {
     this.#page = page;
   }
 
   doubtedMs(room: string): number {
-    return this.#doubt && (this.#doubt.room ?? room) === room ? this.#doubt.atMs : -Infinity;
+    return this.doubt && (this.doubt.room ?? room) === room ? this.doubt.atMs : -Infinity;
   }
 
   onDoubt(room: string | undefined): void {
-    if (this.#doubt && this.#doubt.room !== room) room = undefined;
-    this.#doubt = { room, atMs: this.#page.services.clock.wallTimeMs() };
+    if (this.doubt && this.doubt.room !== room) room = undefined;
+    this.doubt = { room, atMs: this.#page.services.clock.wallTimeMs() };
     this.request();
   }
 
