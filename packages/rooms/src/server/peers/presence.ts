@@ -1,6 +1,7 @@
 /**
  * Who is in which room, on all servers, and the signals between them. A server that knows of no other server writes
- * none of this to the control topic. Nor do servers that all share the partitions: a room's members are at its owner.
+ * none of this to the control topic. If all servers share the partitions, a room's pages are at its owner. Then signals stay
+ * there, and a new state, which only server code may want elsewhere, waits for the next heartbeat.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import type { MemberState } from '../../wire/messages.ts';
@@ -13,7 +14,7 @@ import type { Rechecks } from './rechecks.ts';
 const HEARTBEAT_MS = 2000;
 /** The members of a server end after it has been silent for this long. */
 const SILENCE_MS_MAX = 6000;
-/** By then all servers have given up a silent one. */
+/** By then the others have given up a silent server, too. */
 const FORGOTTEN_BEATS = 2;
 /** Of the JSON of the signals that wait. */
 const CHARACTERS_MAX = 96 * 1024;
@@ -65,10 +66,10 @@ export class Presence {
   #signals: { readonly signal: Signal; readonly atMs: number; readonly size: number }[] = [];
   #signalCharacters = 0;
   readonly #isSharing: boolean;
-  /** Whether any peer needs this server's members and signals. */
+  /** Whether another server may have pages in the rooms of this one. */
   #hasListeners = false;
-  /** A member keeps its id when its room moves. So listeners drop it together with the former owner, and need it again. */
-  #beatsUntilResend = 0;
+  /** The keys of the own members that are sent again, each after so many heartbeats. */
+  readonly #later = new Map<string, number>();
   #wasAlone = false;
   #timer: TimerHandle | undefined;
 
@@ -110,9 +111,11 @@ export class Presence {
   /** Shows, changes or removes a member of this server. */
   set(room: string, id: string, member: MemberState | null): void {
     const change: Change = [room, id, member];
-    if (this.#own.get(keyOf(change))?.[2]?.state === member?.state) return;
+    const before = this.#own.get(keyOf(change))?.[2];
+    if (before?.state === member?.state) return;
     this.#apply(change, this.#own);
-    if (!this.#hasListeners) return;
+    if (!this.hasPeers) return;
+    if (before && member && !this.#hasListeners) return void this.#later.set(keyOf(change), 1);
     this.#unsent.set(keyOf(change), change);
     this.#channel.send();
   }
@@ -199,18 +202,16 @@ export class Presence {
     if (server === this.#channel.serverId) return;
     let peer = this.#peers.get(server);
     if (peer !== undefined && number <= peer.number) return;
-    const isListener = !(isSharing && this.#isSharing);
     if (peer?.number !== number - 1) {
-      if (!this.#hasListeners && isListener) this.#wasAlone = true;
+      if (!this.hasPeers) this.#wasAlone = true;
       this.#forget(server);
       this.#peers.set(server, (peer = { isSharing, number, heardMs: 0, members: new Map() }));
       this.#countPeers();
-      if (isListener) this.#resend.add(server);
+      this.#resend.add(server);
       this.#channel.send();
       this.#beatLater();
     }
     [peer.number, peer.heardMs] = [number, this.#clock.monotonicMs()];
-    if (!isListener) return this.#correct(members, wasAlone);
     if (wasAlone) this.#removeMembers(peer.members);
     for (const change of members) this.#apply(change, peer.members);
     for (const signal of signals) this.#pass(signal);
@@ -219,15 +220,16 @@ export class Presence {
     this.#channel.send();
   }
 
-  /** Says again what a former owner has just contradicted. */
-  #correct(changes: readonly Change[], wasAlone: boolean | undefined): void {
-    if (wasAlone || changes.some((change) => this.#own.has(keyOf(change))))
-      this.#beatsUntilResend ||= 1;
-  }
-
   #countPeers(): void {
     this.peerIds = [...this.#peers.keys()];
     this.#hasListeners = [...this.#peers.values()].some((it) => !(it.isSharing && this.#isSharing));
+  }
+
+  #sendDueMembers(): void {
+    for (const [key, beats] of this.#later)
+      if (beats > 1) this.#later.set(key, beats - 1);
+      else if (this.#later.delete(key) && this.#own.has(key))
+        this.#unsent.set(key, this.#own.get(key)!);
   }
 
   #sendAllMembers(): void {
@@ -238,8 +240,7 @@ export class Presence {
     if (this.#channel.changes.isClosed) return;
     this.#timer ??= this.#clock.setTimeout(() => {
       this.#timer = undefined;
-      if (this.#beatsUntilResend > 0 && --this.#beatsUntilResend === 0 && this.#hasListeners)
-        this.#sendAllMembers();
+      this.#sendDueMembers();
       for (const [server, { heardMs }] of this.#peers)
         if (this.#clock.monotonicMs() - heardMs > SILENCE_MS_MAX) this.#forget(server);
       this.#channel.send();
@@ -250,7 +251,6 @@ export class Presence {
   #forget(server: string): void {
     const peer = this.#peers.get(server);
     if (peer !== undefined) this.#removeMembers(peer.members);
-    if (peer?.isSharing && this.#isSharing) this.#beatsUntilResend = FORGOTTEN_BEATS;
     if (this.#peers.delete(server)) this.#countPeers();
   }
 
@@ -258,11 +258,21 @@ export class Presence {
     for (const [room, id] of ofServer.values()) this.#apply([room, id, null], ofServer);
   }
 
+  /** A member keeps its id when its room moves, so for a while two servers may have it. */
   #apply(change: Change, ofServer: Map<string, Change>): void {
     const [room, id, member] = change;
-    if (member === null) ofServer.delete(keyOf(change));
-    else ofServer.set(keyOf(change), change);
-    this.audienceOf(room).set(id, member ?? undefined);
+    const key = keyOf(change);
+    if (member === null) ofServer.delete(key);
+    else ofServer.set(key, change);
+    // The others have got the former owner's word last.
+    if (ofServer !== this.#own && this.#own.has(key)) this.#later.set(key, FORGOTTEN_BEATS);
+    else this.audienceOf(room).set(id, member ?? this.#atAnyPeer(key));
+  }
+
+  #atAnyPeer(key: string): MemberState | undefined {
+    for (const { members } of this.#peers.values())
+      if (members.has(key)) return members.get(key)![2]!;
+    return undefined;
   }
 
   #pass(signal: Signal): void {
