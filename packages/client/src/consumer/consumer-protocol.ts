@@ -84,10 +84,13 @@ export function decodeSubscription(encoded: Uint8Array): Subscription {
   }
 }
 
-export const encodeAssignment = (partitions: readonly TopicPartition[]): Uint8Array =>
+export const encodeAssignment = (
+  partitions: readonly TopicPartition[],
+  userData: Uint8Array | null = null,
+): Uint8Array =>
   joined([
     ...encode(versionMessage, 0, { version: ASSIGNMENT_VERSION }),
-    ...encode(assignmentMessage, 0, { assignedPartitions: toTopics(partitions) }),
+    ...encode(assignmentMessage, 0, { assignedPartitions: toTopics(partitions), userData }),
   ]);
 
 /** An empty message means no partitions. */
@@ -97,6 +100,9 @@ export function decodeAssignment(encoded: Uint8Array): readonly TopicPartition[]
     decode(assignmentMessage, 0, encoded.subarray(VERSION_BYTES)).assignedPartitions,
   );
 }
+
+export const userDataOfAssignment = (encoded: Uint8Array): Uint8Array | null =>
+  decode(assignmentMessage, 0, encoded.subarray(VERSION_BYTES)).userData;
 
 const versionOf = (encoded: Uint8Array): number =>
   Math.max(0, decode(versionMessage, 0, encoded.subarray(0, VERSION_BYTES)).version);

@@ -33,6 +33,8 @@ export interface MembershipOptions {
   readonly sessionTimeoutMs: number;
   readonly rebalanceTimeoutMs: number;
   readonly heartbeatIntervalMs: number;
+  /** Gets each assignment as the group's leader has encoded it. If it throws, the membership fails. */
+  readonly onAssignment?: (assignment: Uint8Array) => void;
 }
 
 /** The part of the consumer that holds the partitions. */
@@ -190,6 +192,7 @@ export class Membership implements GroupMembership {
     );
     this.#check(answer.errorCode, 'SyncGroup');
     this.#assigned = decodeAssignment(answer.assignment);
+    this.#options.onAssignment?.(answer.assignment);
   }
 
   async #adopt(signal: AbortSignalLike): Promise<boolean> {

@@ -8,6 +8,7 @@ import type { BridgePort } from './bridges/api.ts';
 import type { SavedPage } from './connections/saved-page.ts';
 import type { AuthorErasure, EraseOptions } from './erasure/api.ts';
 import type { ServerRoom } from './room-api.ts';
+import type { ServerShares, SharesParts } from './shares/server-shares.ts';
 import type { RoomStreams } from './streams/api.ts';
 import type { SavedDebts } from './users/accounts.ts';
 import type { RoomBudgets } from './log/budgets.ts';
@@ -42,6 +43,13 @@ export interface RoomServerOptions {
   /** The bytes of one page's writes that may wait. At least four of the largest records always may. Default: 4 MiB. */
   readonly unansweredBytes?: number;
   readonly budgets?: RoomBudgets | undefined;
+  /** From `sharingWith`. Without it, the server follows all partitions. */
+  readonly peers?: Sharing | undefined;
+}
+
+/** Creates the parts that only a server with peers has. */
+export interface Sharing {
+  createShares(parts: SharesParts): ServerShares;
 }
 
 /** For a host that stops its server while nothing happens, and keeps the pages' connections. All of it needs `ready`. */
@@ -76,6 +84,8 @@ export interface RoomServer {
    * `peers.identify` makes the same `identify` on other servers.
    */
   accept(connection: Connection, identify: Identify, request?: string): void;
+  /** Serves a connection to the address in `peers`. The other end has to prove the secret. */
+  acceptPeer(connection: Connection): void;
   /** Disconnects these pages because their entrance closes, and spreads their return. */
   sendAway(isLeaving: (connection: Connection) => boolean): void;
   /** The rooms as streams, for the handler of HTTP. */

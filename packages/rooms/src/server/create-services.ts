@@ -12,6 +12,7 @@ import { Counters } from './monitoring/counters.ts';
 import { Refusals } from './monitoring/refusals.ts';
 import { pageLimitsOf } from './connections/page-writes.ts';
 import type { Services } from './services.ts';
+import type { ServerShares } from './shares/server-shares.ts';
 import { ControlChannel } from './log/control-channel.ts';
 import { Presence } from './peers/presence.ts';
 import { LeasedRechecks, localRechecks } from './peers/rechecks.ts';
@@ -36,7 +37,11 @@ export function createServices(
   options: RoomServerOptions,
   serverId: string,
   { whyClosed, hasReaders, writerOf, recheck, onGap }: Entrances,
-): { readonly services: Services; readonly channel: ControlChannel } {
+): {
+  readonly services: Services;
+  readonly channel: ControlChannel;
+  readonly shares: ServerShares | undefined;
+} {
   const { app, cluster, localBroker, stores, logger, budgets, isAlone = false } = options;
   const { clock, random } = cluster.host;
   warnOfEmptyIndexes(app, logger);
@@ -51,6 +56,7 @@ export function createServices(
   const logs: RoomLogs = new RoomLogs({
     ...{ brokers, stores, budgets, logger, warnings, writerOf },
     counters,
+    isShared: options.peers !== undefined,
     tablesOf: (name) =>
       app.topics.has(name) ? [app.topics.get(name)!, ...tablesOf(app, name)] : [],
     beforeDelivery: () => (hasReaders() ? rechecks.beforeDelivery() : undefined),
@@ -62,10 +68,12 @@ export function createServices(
     onSized: hasQuotas(app) ? (record, hasRows) => quotas!.applied(record, hasRows) : undefined,
     rightOfWay: new RightOfWay(channel, clock, () => presence.peerIds),
   });
+  const shares = options.peers?.createShares({ serverId, cluster, logs, logger, warnings });
   const quotas = hasQuotas(app) ? new Quotas(app, logs, clock) : undefined;
   const services: Services = {
     ...{ app, clock, random, warnings, logs, presence, rechecks, quotas, whyClosed },
     handledTopics: new Set(app.handlers?.map(({ topic }) => storingTopicOf(topic).name)),
+    shares,
     otherTopics: new OtherTopics(app, cluster, logs),
     counters,
     refusals: new Refusals(counters, clock, logger),
@@ -75,5 +83,5 @@ export function createServices(
     accounts: new Accounts(app.limits, clock),
     ruleCalls: new RuleCalls(app.limits, clock, counters),
   };
-  return { services, channel };
+  return { services, channel, shares };
 }

@@ -8,5 +8,6 @@ export type { LogPort } from './log/log-port.ts';
 export type { SavedPage } from './connections/saved-page.ts';
 export { checkUser } from './connections/page-login.ts';
 export { startRoomServer } from './room-server.ts';
+export { PEER_SECRET_LENGTH_MIN, sharingWith } from './sharing.ts';
 export * from './streams/api.ts';
 export type { SavedDebts } from './users/accounts.ts';

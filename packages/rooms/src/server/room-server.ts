@@ -12,6 +12,7 @@ import {
   RoomsConfigError,
   createControlTopic,
   createTopics,
+  sharesTopicOf,
   stateTopicOf,
   type TopicFacts,
 } from './log/create-topics.ts';
@@ -41,7 +42,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
   const { random } = cluster.host;
   const serverId = uuidToBase64(uuidFromBytes(random.bytes(16))).slice(0, SERVER_ID_LENGTH);
   const hasReaders = (): boolean => pages.hasReaders || streams.hasReaders;
-  const { services, channel } = createServices(options, serverId, {
+  const { services, channel, shares } = createServices(options, serverId, {
     hasReaders,
     writerOf: (key) => pages.writerOf(key),
     whyClosed: (topic, room) => streams.whyClosed(topic, room),
@@ -73,6 +74,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
       topics.filter(({ name }) => app.topics.has(name)),
       serverWriter,
     );
+    if (shares) await shares.open(topics.find(({ name }) => name === sharesTopicOf(app.name))!);
     await handlers.open();
     await channel.changes.until(() => channel.confirmed.number >= first);
     desk.isReady = true;
@@ -83,7 +85,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
   const streams: Streams = new Streams(services, serverId, ready, options.budgets);
 
   const isStandalone = isAlone || options.localBroker?.isStandalone === true;
-  const readiness = new Readiness(cluster, logs, isStandalone ? undefined : channel);
+  const readiness = new Readiness(cluster, logs, isStandalone ? undefined : channel, shares);
 
   const recheck = async (selection: RecheckOptions, isOfBridge = true): Promise<void> => {
     const checked = checkedSelection(selection);
@@ -93,11 +95,13 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
   const bridges = bridgesOf(services, { logger, ready, recheck, hasReaders });
 
   const close = async (): Promise<void> => {
+    if (shares) await shares.handOver();
     pages.close();
     streams.close();
     const lastCalls = handlers.close();
     if (lastCalls !== undefined) await lastCalls;
     if (presence.hasPeers) await sayFarewell(channel);
+    shares?.close();
     channel.close();
     presence.close();
     serverWriter.close();
@@ -113,6 +117,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     hasTopics: topicsExist,
     streams,
     accept: (connection, identify, request) => void pages.accept(connection, identify, request),
+    acceptPeer: (connection) => (shares ? shares.links.accept(connection) : connection.destroy()),
     sendAway: (isLeaving) => pages.sendAway(isLeaving),
     suspension: suspensionOf(pages, handlers, channel.changes),
     room: (name) => new TrustedRoom(name, services, cluster, ready),
@@ -130,9 +135,15 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     },
     failures: (handler) => handlers.failuresOf(handler),
     bridgePort: () => bridges.port,
-    metrics: () => [...roomMetrics(pages), ...handlers.metrics(), ...bridges.metrics()],
+    metrics: () => [
+      ...roomMetrics(pages),
+      ...handlers.metrics(),
+      ...bridges.metrics(),
+      ...(shares?.metrics() ?? []),
+    ],
     async writeProblems() {
       if (closing !== undefined) return ['the rooms are stopping'];
+      if (shares?.failure !== undefined) return [shares.failure];
       return desk.isReady ? readiness.problems() : ['the rooms are starting'];
     },
     close: () => (closing ??= close()),
@@ -146,13 +157,13 @@ function sayFarewell(channel: ControlChannel): Promise<boolean> {
 }
 
 async function whenTopicsExist(
-  { app, cluster, replicationFactor, logger }: RoomServerOptions,
+  { app, cluster, replicationFactor, logger, peers }: RoomServerOptions,
   changes: Changes,
   warnings: RareWarnings,
 ): Promise<readonly TopicFacts[]> {
   for (let failures = 1; ; failures++) {
     try {
-      return await createTopics(app, cluster, replicationFactor, logger);
+      return await createTopics(app, cluster, replicationFactor, logger, peers !== undefined);
     } catch (error) {
       if (error instanceof RoomsConfigError || error instanceof AuthenticationFailed) throw error;
       await changes.pause(retryPauseMs(cluster.host.random, failures, START_RETRY_MS_MAX));

@@ -84,7 +84,11 @@ export function openStores(options: StoresOptions): Stores {
       assertFileName(name);
       if (name.includes('/')) throw new RangeError(`the name of the store ${name} contains "/"`);
       if (!stores.has(name)) stores.set(name, load(name, { hasRows, hasQuotas, tables }));
-      return stores.get(name)!;
+      return stores.get(name)!.catch((error: unknown) => {
+        // So that it can be tried again.
+        stores.delete(name);
+        throw error;
+      });
     },
     upgrade: async (store, isValid) => old?.importInto(store, isValid),
     async keepOnly(names) {

@@ -1,7 +1,7 @@
 /** A cluster with room servers in it or in front of it, in virtual time. */
 import type { App } from '@odradek/rooms/app';
 import { ClusterWorld, type ClusterWorldOptions } from '../cluster-world.ts';
-import { ServerNode, type StoreOptions } from './server-node.ts';
+import { ServerNode, type SharingOptions, type StoreOptions } from './server-node.ts';
 
 export interface RoomsWorldOptions extends ClusterWorldOptions {
   readonly app: App;
@@ -10,6 +10,8 @@ export interface RoomsWorldOptions extends ClusterWorldOptions {
   /** Whether each broker runs one, too. */
   readonly inBrokers?: boolean;
   readonly stores?: StoreOptions;
+  /** Whether the servers are peers. */
+  readonly sharesPartitions?: boolean | SharingOptions;
 }
 
 export class RoomsWorld extends ClusterWorld {
@@ -17,7 +19,14 @@ export class RoomsWorld extends ClusterWorld {
   readonly servers: readonly ServerNode[];
   readonly gateways: readonly ServerNode[];
 
-  constructor({ app, servers, inBrokers = false, stores, ...options }: RoomsWorldOptions) {
+  constructor({
+    app,
+    servers,
+    inBrokers = false,
+    stores,
+    sharesPartitions = false,
+    ...options
+  }: RoomsWorldOptions) {
     super(options);
     const nodeOn = (machine: string): ServerNode =>
       new ServerNode(this.environment, machine, app, (message) => this.violate(message), stores);
@@ -30,6 +39,9 @@ export class RoomsWorld extends ClusterWorld {
       nodeOn(`${options.beside?.prefix ?? ''}s${index + 1}`),
     );
     this.servers = [...own, ...this.gateways];
+    if (sharesPartitions)
+      for (const node of this.servers)
+        node.sharing = sharesPartitions === true ? {} : sharesPartitions;
   }
 
   /** Starts brokers and servers at the same moment. */

@@ -3,7 +3,7 @@ import type { Broker } from '@odradek/broker';
 import { localBrokerOf } from '@odradek/broker/local-broker';
 import type { LocalBroker } from '@odradek/ports';
 import type { App, AppRequest } from '@odradek/rooms/app';
-import { startRoomServer, type RoomServer } from '@odradek/rooms/server';
+import { sharingWith, startRoomServer, type RoomServer } from '@odradek/rooms/server';
 import { openStores } from '@odradek/rooms/store';
 import { traceLogger } from '../nodes/broker-node.ts';
 import { SeededRandom } from '../seeded-random.ts';
@@ -12,6 +12,7 @@ import { clientIn, type ClientEnvironment, type SimulatedClient } from '../workl
 import { VirtualStore, type NewStorage } from './virtual-store.ts';
 
 export const ROOMS_PORT = 9100;
+export const PEERS_PORT = 9101;
 /** So little that a short run writes its stores. */
 const MEMORY_BYTES = 16 * 1024;
 
@@ -20,11 +21,18 @@ export interface StoreOptions {
   readonly memoryBytes?: number;
 }
 
+export interface SharingOptions {
+  readonly standbys?: number;
+  readonly secret?: string;
+}
+
 export class ServerNode implements SimulatedClient {
   readonly machine: string;
   readonly store: VirtualStore;
   /** For its next start. */
   app: App;
+  /** For its next start. Undefined if it has no peers. */
+  sharing: SharingOptions | undefined;
   /** Why the server could not start. */
   failure: unknown;
   /** How often it has begun to use a partition of its own broker directly. */
@@ -85,6 +93,13 @@ export class ServerNode implements SimulatedClient {
     });
   }
 
+  /** Hands over its rooms first. */
+  async stop(): Promise<void> {
+    const run = this.#run;
+    await this.server?.close();
+    if (this.#run === run) this.kill();
+  }
+
   kill(): void {
     this.process?.end();
     this.#run = undefined;
@@ -111,7 +126,19 @@ export class ServerNode implements SimulatedClient {
       stores,
       logger,
       replicationFactor: Math.min(3, bootstrap.length),
+      peers:
+        this.sharing &&
+        sharingWith({
+          address: machine,
+          secret: 'the secret of the simulated servers',
+          dial: (host) => cluster.host.dial({ host, port: PEERS_PORT }),
+          ...this.sharing,
+        }),
     });
+    if (this.sharing)
+      network.listen(process, { host: machine, port: PEERS_PORT }, (connection) =>
+        server.acceptPeer(connection),
+      );
     const run = { process, server, isReady: false };
     this.#run = run;
     server.ready.then(

@@ -38,6 +38,8 @@ export interface TopicFacts {
 export { controlTopicOf };
 /** Keeps read markers, and the number of partitions with which each topic has begun. */
 export const stateTopicOf = (appName: string): string => `odradek.rooms.${appName}.state`;
+/** Has no records. Each of its partitions stands for a share of the rooms. */
+export const sharesTopicOf = (appName: string): string => `odradek.rooms.${appName}.shares`;
 
 interface Wanted extends TopicSettings {
   readonly name: string;
@@ -50,6 +52,7 @@ export async function createTopics(
   cluster: Cluster,
   replicationFactor: number | undefined,
   logger: Logger,
+  hasPeers = false,
 ): Promise<readonly TopicFacts[]> {
   const batchBytes = batchBytesOf(app);
   const wanted: Wanted[] = [
@@ -65,6 +68,7 @@ export async function createTopics(
     })),
     { name: stateTopicOf(app.name), keep: 'latest', partitions: 1, configs: {} },
     controlTopic(app),
+    ...(hasPeers ? [{ name: sharesTopicOf(app.name), keep: { ms: DAY_MS }, configs: {} }] : []),
   ];
   const admin = new Admin(cluster);
   const { topics } = await cluster.metadata({ topics: wanted.map(({ name }) => name) });
@@ -74,7 +78,9 @@ export async function createTopics(
     const events = app.actors?.find((kind) => kind.topics.state.name === name)?.topics.events;
     // An actor has the same partition in both of its topics.
     const partitions = facts.find((each) => each.name === events?.name)?.partitionCount;
-    const topic = events ? { ...declared, partitions, configs: ACTOR_STATES } : declared;
+    let topic = events ? { ...declared, partitions, configs: ACTOR_STATES } : declared;
+    if (name === sharesTopicOf(app.name))
+      topic = { ...declared, partitions: Math.max(...facts.map((each) => each.partitionCount)) };
     const code = topics.find((each) => each.name === name)?.errorCode;
     try {
       const isNew = code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;

@@ -268,7 +268,7 @@ export class FollowedPartition {
         const isOld = this.#nowMs() - this.#verifiedMs > METADATA_AGE_MS_MAX;
         if (failures > 0 || isOld || this.#fault || !this.client.isStillConnected)
           await this.#verify();
-        await this.#fetch();
+        if (!this.changes.isClosed) await this.#fetch();
         failures = 0;
       } catch (error) {
         if (error instanceof BrokenInvariantError) this.doubt(error);

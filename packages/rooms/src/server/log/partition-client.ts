@@ -92,6 +92,12 @@ export class PartitionClient implements LogPort, Place {
     this.#direct?.close();
   }
 
+  /** Closes the partition's own connections, while the cluster stays in use. */
+  disconnect(): void {
+    this.#kafka.stopFollowing();
+    this.#kafka.reconnect();
+  }
+
   #port(): LogPort {
     if (this.#direct?.isOpen && this.#direct.leader.epoch >= this.#describedEpoch)
       return this.#direct;

@@ -9,6 +9,7 @@ import { RoomsConfigError, type TopicFacts } from './create-topics.ts';
 import { FollowedPartition, type FollowOptions } from './followed-partition.ts';
 import { PartitionClient, type Brokers } from './partition-client.ts';
 import { noteLineage, type Lineage } from './lineage.ts';
+import { NotOwner } from './not-owner.ts';
 import { readRows } from './room-rows.ts';
 
 /** A room of the state topic that no page can name. Its rows are the numbers of partitions, by `TOPIC/ID`. */
@@ -28,28 +29,42 @@ export type RoomLogsOptions = Pick<
   AppenderOptions & {
     readonly brokers: Brokers;
     readonly stores: Stores;
+    /** Whether only the state topic is followed until `followOnly` is called. */
+    readonly isShared?: boolean;
     /** The topic and its tables, as far as the app has them. */
     readonly tablesOf: (topic: string) => readonly IndexedTable[];
   };
 
+type PartitionTest = (partition: number, partitionCount: number) => boolean;
+
+interface Topic extends Pick<FollowOptions, 'firstId' | 'checkPartitions'> {
+  readonly facts: TopicFacts;
+  /** By partition. Undefined if it is not followed. */
+  readonly logs: (RoomLog | undefined)[];
+}
+
 export class RoomLogs {
   readonly #options: RoomLogsOptions;
-  readonly #topics = new Map<string, RoomLog[]>();
-  readonly #running: Promise<void>[] = [];
+  readonly #topics = new Map<string, Topic>();
+  readonly #running = new Map<RoomLog, Promise<void>>();
   /** The topics of other versions that are followed. */
   readonly #others = new Set<string>();
   #writer: ServerWriter | undefined;
   #lineage: Lineage | undefined;
   #stateTopic = '';
   #isClosed = false;
+  #isWanted: PartitionTest;
+  /** Stores are opened and removed in turns, because a removal would take one that is being opened. */
+  #turn: Promise<unknown> = Promise.resolve();
 
   constructor(options: RoomLogsOptions) {
     this.#options = options;
+    this.#isWanted = () => !options.isShared;
   }
 
   /** The partition of the state topic. */
   get state(): RoomLog {
-    return this.#topics.get(this.#stateTopic)![0]!;
+    return this.at(this.#stateTopic, 0)!;
   }
 
   get lineage(): Lineage {
@@ -73,10 +88,20 @@ export class RoomLogs {
     await this.state.partition.whenCurrent();
     this.#lineage = await noteLineage(writer, this.state, topics);
     for (const topic of topics) await this.#followRooms(topic);
-    await this.#removeUnusedStores();
-    await Promise.all(
-      [...this.#topics.values()].flat().map(({ partition }) => partition.whenCurrent()),
-    );
+    if (!this.#options.isShared) await this.#inTurn(() => this.#removeUnusedStores());
+    await Promise.all(this.all().map(({ partition }) => partition.whenCurrent()));
+  }
+
+  /** Leaves the other partitions at once. Resolves when their stores are gone, and the wanted ones are being read. */
+  followOnly(isWanted: PartitionTest): Promise<void> {
+    this.#isWanted = isWanted;
+    for (const topic of this.#topics.values())
+      for (const at of topic.logs.keys())
+        if (!this.#wants(topic, at)) this.#leavePartition(topic, at);
+    return this.#inTurn(async () => {
+      for (const topic of this.#topics.values()) await this.#openWanted(topic);
+      await this.#removeUnusedStores();
+    });
   }
 
   /** Resolves when everything that was acknowledged before the call has reached the listeners. */
@@ -101,7 +126,7 @@ export class RoomLogs {
   ): Promise<void> {
     const left = [...this.#others].filter((name) => !names.includes(name));
     for (const name of left) this.#leave(name);
-    if (left.length > 0) await this.#removeUnusedStores();
+    if (left.length > 0) await this.#inTurn(() => this.#removeUnusedStores());
     for (const name of names) {
       this.#others.add(name);
       try {
@@ -117,26 +142,37 @@ export class RoomLogs {
 
   /** Without the topics of other versions. */
   all(): RoomLog[] {
-    return [...this.#topics].flatMap(([name, logs]) => (this.#others.has(name) ? [] : logs));
+    return [...this.#topics.keys()].flatMap((name) =>
+      this.#others.has(name) ? [] : this.partitionsOf(name),
+    );
   }
 
+  /** Only those that this server follows. */
   partitionsOf(topic: string): readonly RoomLog[] {
-    return this.#topics.get(topic)!;
+    return this.#topics.get(topic)!.logs.filter((log) => log !== undefined);
   }
 
   /** Including those that this server does not follow. */
   partitionCountOf(topic: string): number {
-    return this.partitionsOf(topic).length;
+    return this.#topics.get(topic)!.logs.length;
+  }
+
+  /** Whether the topic keeps the latest value of each key. */
+  hasRows(topic: string): boolean {
+    return this.#topics.get(topic)!.facts.hasRows;
   }
 
   /** Undefined if this server does not follow it. */
   at(topic: string, partition: number): RoomLog | undefined {
-    return this.partitionsOf(topic)[partition];
+    return this.#topics.get(topic)!.logs[partition];
   }
 
+  /** Throws `NotOwner` if this server does not follow the room's partition. */
   of(topic: string, room: string): RoomLog {
-    const logs = this.partitionsOf(topic);
-    return logs[partitionOfRoom(room, logs.length)]!;
+    const { logs } = this.#topics.get(topic)!;
+    const log = logs[partitionOfRoom(room, logs.length)];
+    if (log === undefined) throw new NotOwner('the room');
+    return log;
   }
 
   /** When the servers first saw the topic since it was last created. Undefined if the state topic has lost that. */
@@ -148,19 +184,49 @@ export class RoomLogs {
   /** Resolves when nothing is added to the stores any more. The caller closes the cluster meanwhile. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    for (const log of [...this.#topics.values()].flat()) stop(log);
-    await Promise.all(this.#running);
+    for (const log of this.#running.keys()) stop(log);
+    await Promise.all([...this.#running.values(), this.#turn]);
+  }
+
+  #inTurn(work: () => Promise<void>): Promise<void> {
+    const done = this.#turn.then(work);
+    this.#turn = done.catch(() => {});
+    return done;
+  }
+
+  #wants({ facts, logs }: Topic, partition: number): boolean {
+    return facts.name === this.#stateTopic || this.#isWanted(partition, logs.length);
+  }
+
+  /** Resolves when the partitions that were left do not use their stores any more. */
+  async #whenLeft(): Promise<void> {
+    for (const [{ partition }, running] of this.#running)
+      if (partition.changes.isClosed) await running;
   }
 
   /** No erasure would reach their rows. */
-  #removeUnusedStores(): Promise<void> {
-    return this.#options.stores.keepOnly(
-      [...this.#topics].flatMap(([topic, logs]) => logs.map((_, at) => storeNameOf(topic, at))),
+  async #removeUnusedStores(): Promise<void> {
+    await this.#whenLeft();
+    if (this.#isClosed) return;
+    await this.#options.stores.keepOnly(
+      Array.from(this.#running.keys(), ({ partition: { client } }) =>
+        storeNameOf(client.topic, client.partition),
+      ),
     );
   }
 
+  #leavePartition({ logs }: Topic, partition: number): void {
+    const log = logs[partition];
+    if (log === undefined) return;
+    logs[partition] = undefined;
+    this.#writer!.leave(log);
+    stop(log);
+    log.partition.client.disconnect();
+  }
+
   #leave(other: string): void {
-    for (const log of this.#topics.get(other) ?? []) stop(log);
+    const topic = this.#topics.get(other);
+    for (const at of topic?.logs.keys() ?? []) this.#leavePartition(topic!, at);
     for (const all of [this.#others, this.#topics]) all.delete(other);
   }
 
@@ -205,23 +271,34 @@ export class RoomLogs {
     );
   }
 
-  async #follow(
-    { name, id, hasRows, tombstonesMs }: TopicFacts,
+  #follow(
+    facts: TopicFacts,
     firstId: string,
     partitionCount: number,
     checkPartitions: FollowOptions['checkPartitions'],
   ): Promise<void> {
-    const logs: RoomLog[] = [];
-    this.#topics.set(name, logs);
+    const logs = Array.from<RoomLog | undefined>({ length: partitionCount });
+    const topic = { facts, firstId, checkPartitions, logs };
+    this.#topics.set(facts.name, topic);
+    return this.#inTurn(() => this.#openWanted(topic));
+  }
+
+  async #openWanted(topic: Topic): Promise<void> {
+    const { facts, firstId, checkPartitions, logs } = topic;
+    const { name, id, hasRows, tombstonesMs } = facts;
+    const partitionCount = logs.length;
     const hasQuotas = name !== this.#stateTopic && !this.#others.has(name);
     const onSized = hasQuotas ? this.#options.onSized : undefined;
     for (let number = 0; number < partitionCount; number++) {
+      if (logs[number] !== undefined || !this.#wants(topic, number)) continue;
+      await this.#whenLeft();
       const store = await this.#options.stores.open(
         storeNameOf(name, number),
         hasRows,
         onSized !== undefined,
         hasRows ? this.#options.tablesOf(name) : [],
       );
+      if (this.#topics.get(name) !== topic || !this.#wants(topic, number)) continue;
       const client = new PartitionClient(this.#options.brokers, name, number);
       const options = { ...this.#options, client, store, hasRows, partitionCount, tombstonesMs };
       const partition = new FollowedPartition({
@@ -231,9 +308,12 @@ export class RoomLogs {
         checkPartitions,
         onSized,
       });
-      logs.push({ partition, appender: new Appender(partition, this.#options) });
+      const log = (logs[number] = { partition, appender: new Appender(partition, this.#options) });
       if (this.#isClosed) partition.changes.close();
-      this.#running.push(partition.run());
+      this.#running.set(
+        log,
+        partition.run().then(() => void this.#running.delete(log)),
+      );
     }
   }
 }

@@ -6,6 +6,7 @@ import { ErrorCode } from '@odradek/protocol/core';
 import type { DescribedTopic } from '../log/leader-watch.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
 import type { ControlChannel } from '../log/control-channel.ts';
+import type { Shares } from '../shares/api.ts';
 import { inTime } from '../waiting.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
 
@@ -24,13 +25,20 @@ export class Readiness {
   readonly #clock: Clock;
   readonly #logs: RoomLogs;
   readonly #probed: ControlChannel | undefined;
+  readonly #shares: Shares | undefined;
   #check: { readonly problems: Promise<readonly string[]>; usedUntilMs: number } | undefined;
 
   /**
    * @param probed - gets a test record, because a broker that has lost its cluster still describes it as it was. A
    * standalone broker in this process needs none.
    */
-  constructor(cluster: Cluster, logs: RoomLogs, probed: ControlChannel | undefined) {
+  constructor(
+    cluster: Cluster,
+    logs: RoomLogs,
+    probed: ControlChannel | undefined,
+    shares?: Shares,
+  ) {
+    this.#shares = shares;
     this.#cluster = cluster;
     this.#clock = cluster.host.clock;
     this.#logs = logs;
@@ -52,7 +60,7 @@ export class Readiness {
   }
 
   async #find(): Promise<readonly string[]> {
-    const logs = this.#logs.all();
+    const logs = this.#logs.all().filter((log) => this.#isServed(log));
     const names = new Set(logs.map(({ partition }) => partition.client.topic));
     const { topics } = await this.#cluster.metadata({ topics: [...names] });
     const described = await Promise.all(topics.map((topic) => this.#problemsOf(topic)));
@@ -71,12 +79,17 @@ export class Readiness {
     return [];
   }
 
+  /** A standby that is catching up holds up no write. */
+  #isServed(log: RoomLog): boolean {
+    if (this.#shares === undefined || log === this.#logs.state) return true;
+    const { topic, partition } = log.partition.client;
+    return this.#shares.ownerOfPartition(topic, partition) === 'self';
+  }
+
   async #problemsOf({ name, errorCode, partitions }: DescribedTopic): Promise<string[]> {
     const topic = name ?? '';
     if (errorCode !== ErrorCode.NONE) return [new BrokerError(errorCode, { topic }).message];
-    const used = partitions.filter(
-      (it) => it.partitionIndex < this.#logs.partitionsOf(topic).length,
-    );
+    const used = partitions.filter((it) => it.partitionIndex < this.#logs.partitionCountOf(topic));
     const isShort = used.some((it) => it.isrNodes.length < it.replicaNodes.length);
     const [setting] = isShort
       ? await new Admin(this.#cluster).describeConfig({ topic }, [MIN_IN_SYNC])

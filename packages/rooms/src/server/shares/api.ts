@@ -13,6 +13,8 @@ export interface PeerOptions {
   readonly dial: (address: string) => Promise<Connection>;
   /** How many servers follow a share besides its owner. Default: 1. */
   readonly standbys?: number | undefined;
+  /** Runs `work` at the end of this turn of the event loop. By default a link writes after the present code. */
+  readonly afterTurn?: ((work: () => void) => void) | undefined;
 }
 
 export type Owner = Peer | 'self';

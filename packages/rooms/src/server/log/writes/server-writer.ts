@@ -5,6 +5,7 @@ import { messageOf } from '@odradek/ports/errors';
 import { RoomError } from '../../../client/errors.ts';
 import { problemOfKey } from '../../../records/keys.ts';
 import { SERVER_WRITER, keyedWriterOf, type LogRecord } from '../log-record.ts';
+import { NotOwner } from '../not-owner.ts';
 import type { RoomLog } from './appender.ts';
 import type { Pending } from './pending.ts';
 import { LateInLine, type Accepted, type Refused, type Write, type Writer } from './write.ts';
@@ -52,7 +53,7 @@ export class ServerWriter {
   readonly #clock: Clock;
   readonly #writer: Writer;
   /** Each function gives a write up. */
-  readonly #waiting = new Set<(error: Error) => void>();
+  readonly #waiting = new Map<(error: Error) => void, RoomLog>();
   /** The last call of `inOrder` for each name. */
   readonly #preparing = new Map<string, Promise<unknown>>();
   /** The unanswered writes with an idempotency key. */
@@ -106,8 +107,18 @@ export class ServerWriter {
 
   close(): void {
     this.#isClosed = true;
-    for (const giveUp of this.#waiting)
+    for (const giveUp of this.#waiting.keys())
       giveUp(new ClientClosed('the room server has closed: the record may be written or not'));
+  }
+
+  /** Gives up the writes to a partition that the server is about to leave. */
+  leave(left: RoomLog): void {
+    const cause = new NotOwner('the room');
+    for (const [giveUp, log] of this.#waiting)
+      if (log === left)
+        giveUp(
+          new OutcomeUnknown('the room has moved: the record may be written or not', { cause }),
+        );
   }
 
   /** Rejects with a `RoomError` if `decide` refuses. With an idempotency key, the first outcome stays. */
@@ -142,6 +153,7 @@ export class ServerWriter {
     isRepeated: boolean,
   ): Promise<Written> {
     if (this.#isClosed) return Promise.reject(new ClientClosed('the room server is closed'));
+    if (log.partition.changes.isClosed) return Promise.reject(new NotOwner('the room'));
     if (this.#waiting.size >= WAITING_MAX || this.#waitingBytes > this.#waitingBytesMax)
       return Promise.reject(new BufferFull('too many records wait for the cluster: await publish'));
     return new Promise((resolve, reject) => {
@@ -165,7 +177,7 @@ export class ServerWriter {
           ),
         TIMEOUT_MS,
       );
-      this.#waiting.add(giveUp);
+      this.#waiting.set(giveUp, log);
       this.#waitingBytes += bytes;
       const own = { writer, sequence, hasEnded: () => !this.#waiting.has(giveUp) };
       const submission: Write = {

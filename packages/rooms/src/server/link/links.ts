@@ -1,0 +1,102 @@
+/** All links of a server: it dials a peer when a channel needs that, and accepts those who dial. */
+import type { Connection, Random } from '@odradek/ports';
+import { messageOf } from '@odradek/ports/errors';
+import { Changes } from '../waiting.ts';
+import type { Peer, Service } from './api.ts';
+import { Handshake } from './handshake.ts';
+import { Link, type LinkContext, type LinkCounts } from './link.ts';
+import type { PeerKey } from './peer-key.ts';
+
+/** Connections that have not proved the secret yet. A new one pushes out the oldest. */
+export const STRANGERS_MAX = 256;
+const REDIAL_MS = 100;
+
+export interface LinksOptions extends Pick<LinkContext, 'clock' | 'warnings'> {
+  readonly serverId: string;
+  readonly random: Random;
+  readonly dial: (address: string) => Promise<Connection>;
+  readonly afterTurn?: LinkContext['afterTurn'] | undefined;
+}
+
+export interface LinkedPeer extends Peer {
+  /** Ends its channels, also those that are opened later. */
+  drop(): void;
+}
+
+export class Links {
+  readonly counts: LinkCounts = { sentBytes: 0, receivedBytes: 0, failures: 0 };
+  readonly services = new Map<string, Service>();
+  /** Set before any peer can know this server. */
+  key: PeerKey | undefined;
+  readonly #options: LinksOptions;
+  readonly #context: LinkContext;
+  readonly #links = new Set<Link>();
+  readonly #changes: Changes;
+
+  constructor(options: LinksOptions) {
+    const { clock, warnings, afterTurn = (work) => void Promise.resolve().then(work) } = options;
+    this.#options = options;
+    this.#changes = new Changes(clock);
+    this.#context = {
+      ...{ clock, warnings, afterTurn, counts: this.counts, services: this.services },
+      onEnd: (link) => void this.#links.delete(link),
+    };
+  }
+
+  get channelCount(): number {
+    return [...this.#links].reduce((sum, link) => sum + link.channelCount, 0);
+  }
+
+  accept(connection: Connection): void {
+    if (this.key === undefined || this.#changes.isClosed) return connection.destroy();
+    const strangers = [...this.#links].filter(
+      ({ handshake }) => handshake.role === 'callee' && !handshake.isDone,
+    );
+    if (strangers.length >= STRANGERS_MAX) strangers[0]!.fail('too many connections wait');
+    const { random, serverId } = this.#options;
+    const handshake = new Handshake(this.key, random, 'callee', serverId);
+    this.#add(connection.remoteAddress, handshake).attach(connection);
+  }
+
+  peerAt(serverId: string, address: string): LinkedPeer {
+    let link: Link | undefined;
+    let isDropped = false;
+    const drop = (): void => {
+      isDropped = true;
+      link?.close('one of the two servers has left');
+    };
+    const open: Peer['open'] = (service, header) => {
+      if (link === undefined || link.hasEnded) {
+        const isRepeated = link !== undefined;
+        link = this.#add(
+          address,
+          new Handshake(this.key!, this.#options.random, 'caller', serverId),
+        );
+        if (isDropped || this.#changes.isClosed) drop();
+        else void this.#dial(link, isRepeated);
+      }
+      return link.open(service, header);
+    };
+    return { serverId, address, open, drop };
+  }
+
+  close(): void {
+    for (const link of this.#links) link.close('this server stops');
+    this.#changes.close();
+  }
+
+  #add(address: string, handshake: Handshake): Link {
+    const link = new Link(this.#context, address, handshake);
+    this.#links.add(link);
+    return link;
+  }
+
+  async #dial(link: Link, isRepeated: boolean): Promise<void> {
+    try {
+      if (isRepeated) await this.#changes.pause(REDIAL_MS);
+      link.attach(await this.#options.dial(link.remoteAddress));
+    } catch (error) {
+      link.fail(messageOf(error));
+    }
+  }
+}

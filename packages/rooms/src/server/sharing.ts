@@ -1,0 +1,18 @@
+/** Brings the code that only servers with peers need, so that other hosts can leave it out of their bundles. */
+import type { Sharing } from './api.ts';
+import type { PeerOptions } from './shares/api.ts';
+import { ServerShares } from './shares/server-shares.ts';
+
+export const PEER_SECRET_LENGTH_MIN = 32;
+
+/** Makes the option `peers`. Throws RangeError for an invalid option. */
+export function sharingWith(options: PeerOptions): Sharing {
+  const { secret, standbys = 0 } = options;
+  if (typeof secret !== 'string' || secret.length < PEER_SECRET_LENGTH_MIN)
+    throw new RangeError(`peers need a secret of at least ${PEER_SECRET_LENGTH_MIN} characters`);
+  if (!Number.isInteger(standbys) || standbys < 0)
+    throw new RangeError(`standbys is ${standbys}: use a whole number from 0 on`);
+  return {
+    createShares: (parts) => new ServerShares(options, parts),
+  };
+}

@@ -1,0 +1,137 @@
+/** Tests which server follows which partitions, while servers join, leave, freeze and die. */
+import { topic } from '@odradek/client';
+import { defineApp } from '@odradek/rooms/app';
+import { describe, expect, it } from 'vitest';
+import { hostJobs } from '../testing/host-jobs.ts';
+import { RoomsWorld, type RoomsWorldOptions } from './rooms-world.ts';
+import type { ServerNode } from './server-node.ts';
+
+const SHARES = 6;
+const notes = topic<string>('notes', { partitions: SHARES, keep: 'forever' });
+const app = defineApp({
+  topics: [notes],
+  authenticate: (_, { token }) => ({ id: token! }),
+  rooms: { 'team/:id': { read: () => true } },
+});
+
+const worldOf = (options: Partial<RoomsWorldOptions> = {}): RoomsWorld =>
+  new RoomsWorld({
+    seed: 1,
+    jobs: hostJobs(),
+    brokers: 1,
+    servers: 3,
+    app,
+    sharesPartitions: true,
+    ...options,
+  });
+
+function figureOf({ server }: ServerNode, name: string): number {
+  const family = server?.metrics().find((it) => it.name === `odradek_rooms_${name}`);
+  return (family?.samples[0] as { value: number } | undefined)?.value ?? 0;
+}
+
+const storesOf = ({ store }: ServerNode): string[] =>
+  [...store.tables.keys()].filter((name) => name.startsWith('notes-')).sort();
+
+/** Until these servers own equal parts, and each partition has so many stores on them. */
+async function settle(
+  world: RoomsWorld,
+  nodes: readonly ServerNode[],
+  copies: number,
+): Promise<void> {
+  const isEven = (node: ServerNode): boolean =>
+    node.isReady &&
+    figureOf(node, 'servers') === nodes.length &&
+    figureOf(node, 'shares') === SHARES / nodes.length &&
+    figureOf(node, 'shares_behind') === 0;
+  await world.until(
+    () => nodes.flatMap(storesOf).length === copies * SHARES && nodes.every(isEven),
+  );
+  expect(new Set(nodes.flatMap(storesOf)).size).toBe(SHARES);
+  expect(world.violation).toBeUndefined();
+}
+
+async function startWorld(standbys: number): Promise<RoomsWorld> {
+  const world = worldOf({ sharesPartitions: { standbys } });
+  await world.start();
+  await settle(world, world.servers, standbys + 1);
+  return world;
+}
+
+describe.each([0, 1])('servers with %i standbys', (standbys) => {
+  it('take over from one that stops, and give it back what it had', async () => {
+    const world = await startWorld(standbys);
+    const [first, ...others] = world.servers as [ServerNode, ...ServerNode[]];
+    const [stores, startMs] = [storesOf(first), world.scheduler.nowMs];
+    await world.result(first.stop());
+    await world.wait(50);
+    expect(others.reduce((sum, it) => sum + figureOf(it, 'shares'), 0)).toBe(SHARES);
+    expect(world.scheduler.nowMs - startMs).toBeLessThan(2000);
+    await settle(world, others, standbys + 1);
+    first.start();
+    await settle(world, world.servers, standbys + 1);
+    expect(storesOf(first).filter((it) => stores.includes(it)).length).toBeGreaterThanOrEqual(2);
+  });
+
+  it('take over from one that dies when its session ends', async () => {
+    const world = await startWorld(standbys);
+    const startMs = world.scheduler.nowMs;
+    world.servers[0]!.kill();
+    await settle(world, world.servers.slice(1), standbys + 1);
+    expect(world.scheduler.nowMs - startMs).toBeLessThan(8000);
+  });
+
+  it('go on without one that is frozen, and take it back', async () => {
+    const world = await startWorld(standbys);
+    const frozen = world.servers[0]!.process!;
+    world.scheduler.pause(frozen);
+    await settle(world, world.servers.slice(1), standbys + 1);
+    world.scheduler.resume(frozen);
+    await settle(world, world.servers, standbys + 1);
+    for (const { server } of world.servers)
+      expect(await world.result(server!.writeProblems())).toEqual([]);
+  });
+});
+
+describe('the group of the servers', () => {
+  it('is quiet while nothing changes, and keeps its map without the coordinator', async () => {
+    const world = await startWorld(1);
+    const state = (): unknown =>
+      world.servers.map((it) => [
+        storesOf(it),
+        figureOf(it, 'shares'),
+        figureOf(it, 'rebalances_total'),
+      ]);
+    const before = state();
+    await world.wait(10_000);
+    world.brokers[0]!.pause();
+    await world.wait(30_000);
+    expect(state()).toEqual(before);
+    world.brokers[0]!.resume();
+    await world.wait(15_000);
+    await settle(world, world.servers, 2);
+  });
+
+  it('lets all stop at once without waiting for each other', async () => {
+    const world = await startWorld(0);
+    const startMs = world.scheduler.nowMs;
+    await world.result(Promise.all(world.servers.map((it) => it.stop())));
+    expect(world.scheduler.nowMs - startMs).toBeLessThan(2000);
+  });
+
+  it('gives no rooms to a server with another secret, which follows all by itself', async () => {
+    const world = worldOf({ sharesPartitions: { standbys: 0 } });
+    world.servers[0]!.sharing = { secret: 'another secret that is long enough' };
+    await world.start();
+    await settle(world, world.servers.slice(1), 1);
+    await settle(world, world.servers.slice(0, 1), 1);
+  });
+
+  it('fails the start of a server that it refuses', async () => {
+    const world = worldOf({ servers: 1, settings: { 'group.min.session.timeout.ms': '20000' } });
+    for (const node of [...world.brokers, ...world.servers]) node.start();
+    await expect(world.result(world.servers[0]!.server!.ready)).rejects.toThrow(
+      /cannot join the group odradek\.rooms\.app\.shares\..*group\.min\.session/,
+    );
+  });
+});
