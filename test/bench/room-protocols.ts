@@ -9,6 +9,7 @@ import {
   FrameReader,
   PROTOCOL_VERSION,
   SUBPROTOCOL,
+  type EarlyMessage,
   type FromPage,
   type FromServer,
   type MemberState,
@@ -63,20 +64,17 @@ function raw(member: Member): Protocol {
 }
 
 const FRAME_LIMITS = { messageBytes: 2 ** 20, bodyBytes: 2 ** 24 };
+const OF_TIMELINE = { last: 50, changes: true, views: true };
 
 function odradek(member: Member): Protocol {
   const { room, user } = member;
   const writer = user.padEnd(21, '_');
   let frames: FrameReader;
   let after: { offset: number; timestampMs: number } | undefined;
+  let early: EarlyMessage[];
   let [id, sequence] = [0, 0];
   const send = (message: FromPage, body: Uint8Array = Buffer.alloc(0)): void =>
     member.send(Buffer.concat([frameHead(message, body.length), body]));
-  const join = (): void => {
-    const from = after ? { after } : { last: 1 };
-    const follow = frameHead({ type: 'follow', room, topic: TOPIC, ...from, id: ++id });
-    member.send(Buffer.concat([frameHead({ type: 'join', room }), follow]));
-  };
   const handle = (message: FromServer, body: Uint8Array): void => {
     switch (message.type) {
       case 'records':
@@ -93,7 +91,8 @@ function odradek(member: Member): Protocol {
       case 'ping':
         return send({ type: 'pong' });
       case 'welcome':
-        return join();
+        if (!message.takesEarly) member.send(Buffer.concat(early.map((it) => frameHead(it))));
+        return;
       case 'joined':
       case 'delayed':
         return;
@@ -107,12 +106,17 @@ function odradek(member: Member): Protocol {
     target: () => ({ subprotocol: SUBPROTOCOL }),
     opened() {
       frames = new FrameReader(FRAME_LIMITS);
+      early = [
+        { type: 'join', room },
+        { type: 'follow', room, topic: TOPIC, after, ...OF_TIMELINE, id: ++id },
+      ];
       send({
         type: 'hello',
         version: PROTOCOL_VERSION,
         token: user,
         writer,
-        ...(id > 0 && { user }),
+        ...(id > 1 && { user }),
+early,
       });
     },
     read(bytes) {

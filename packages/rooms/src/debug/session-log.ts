@@ -83,6 +83,11 @@ function readerOf(
 ): (chunk: Uint8Array) => void {
   let frames: FrameReader | undefined = new FrameReader(FRAME_LIMITS);
   const show = (message: FromPage | FromServer, body: Uint8Array): void => {
+    if (message.type === 'hello' && message.early) {
+      const { early, ...hello } = message;
+      for (const each of [hello, ...early]) show(each, body);
+      return;
+    }
     const { type, ...fields } = message;
     const of = 'id' in message ? subjects.get(message.id) : undefined;
     log.frame(`${arrow} ${type}`, () => ({ of, ...fields, ...contentOf(type, body) }));

@@ -8,6 +8,8 @@ import type { Position } from '../records/room-record.ts';
 export const PROTOCOL_VERSION = 1;
 /** The subprotocol of the WebSocket. A server accepts no connection without it. */
 export const SUBPROTOCOL = 'odradek-rooms';
+/** The longest `hello`, in JSON. */
+export const HELLO_BYTES_MAX = 16_384;
 /** The most records that `follow` and `older` may ask for. */
 export const PAGE_RECORDS_MAX = 1000;
 /** The most writes that one `verify` may name. */
@@ -50,28 +52,10 @@ export type Receipt = readonly [sequence: number, offset: number, acceptedMs: nu
 /** Why something waits. The server goes on trying. */
 export type DelayName = 'RateLimited' | 'RuleFailed' | 'ClusterUnavailable' | 'ServerOutdated';
 
-export type FromPage =
-  /**
-   * `writer` identifies an outbox (1 to 40 characters of `A-Za-z0-9_-`, random), which has one connection at a time: a
-   * new one ends the earlier one. If `user` is set and is not who the server finds, it says `bye` with `OtherUser`.
-   * With `asksApp` nobody logs in, and the server says `bye` with `app`.
-   */
-  | {
-      type: 'hello';
-      version: number;
-      writer: string;
-      user?: string;
-      token?: string;
-      asksApp?: boolean;
-    }
-  /** Answers `renew`. */
-  | { type: 'token'; token: string }
-  | { type: 'ping' }
-  | { type: 'pong' }
+/** These change nothing, so a page may send them before it knows who answers. */
+export type EarlyMessage =
   /** Answered by `joined` or `denied`. Requests for the room may follow at once. */
   | { type: 'join'; room: string }
-  /** Also ends the room's requests and this page's presence there. */
-  | { type: 'leave'; room: string }
   /**
    * Subscribes to a topic in a joined room. The page chooses `id`, and never uses it again on this connection. The
    * server sends `records`, then `live`, then more `records`.
@@ -99,7 +83,32 @@ export type FromPage =
       changes?: boolean;
       differs?: boolean;
       views?: boolean;
+    };
+
+export type FromPage =
+  /**
+   * `writer` identifies an outbox (1 to 40 characters of `A-Za-z0-9_-`, random), which has one connection at a time: a
+   * new one ends the earlier one. If `user` is set and is not who the server finds, it says `bye` with `OtherUser`.
+   * With `asksApp` nobody logs in, and the server says `bye` with `app`.
+   *
+   * A server whose `welcome` has `takesEarly` serves `early` as if it had come right behind the `welcome`. Others ignore it.
+   */
+  | {
+      type: 'hello';
+      version: number;
+      writer: string;
+      user?: string;
+      token?: string;
+      asksApp?: boolean;
+      early?: readonly EarlyMessage[];
     }
+  /** Answers `renew`. */
+  | { type: 'token'; token: string }
+  | { type: 'ping' }
+  | { type: 'pong' }
+  | EarlyMessage
+  /** Also ends the room's requests and this page's presence there. */
+  | { type: 'leave'; room: string }
   /** Answers `compare`. */
   | { type: 'digests'; id: number; digests: readonly number[] }
   /** Asks for the `count` events in front of the offset `before`. Answered by `records`, oldest first, and `done`. */
@@ -200,6 +209,7 @@ export type FromServer =
       verifies?: boolean;
       withdraws?: boolean;
       reviews?: boolean;
+      takesEarly?: boolean;
       app?: AppIdentity;
       /** All topics of the app. */
       topics?: readonly string[];

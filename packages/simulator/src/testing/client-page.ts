@@ -2,7 +2,7 @@
 import type { Clock, Connection } from '@odradek/ports';
 import { MemoryStorage, RoomFront, RoomSession } from '@odradek/rooms/client';
 import type { FrontOptions, RoomStorage, SessionOptions, Store } from '@odradek/rooms/client';
-import { FrameReader, decodeRecords, frameHead, type FromPage } from '@odradek/rooms/wire';
+import { FrameReader, decodeRecords, frameHead, type Frame, type FromPage } from '@odradek/rooms/wire';
 import type { RoomsWorld } from '../rooms/rooms-world.ts';
 import { ROOMS_PORT } from '../rooms/server-node.ts';
 import type { Process } from '../time/process.ts';
@@ -129,7 +129,7 @@ export class ClientPage {
     const send = connection.send.bind(connection);
     connection.send = (chunks) => {
       for (const chunk of chunks) frames.add(chunk, false);
-      for (let frame; (frame = frames.next());) this.sent.push(frame.message as FromPage);
+      for (let frame; (frame = frames.next());) this.sent.push(...messagesIn(frame));
       return send(chunks);
     };
     countRecords(connection, (count) => (this.receivedRecords += count));
@@ -146,6 +146,11 @@ const ahead = (clock: Clock, aheadMs: number): Clock =>
     get: (_, name: keyof Clock) =>
       name === 'wallTimeMs' ? () => clock.wallTimeMs() + aheadMs : clock[name]?.bind(clock),
   });
+
+function messagesIn(frame: Frame): FromPage[] {
+  const message = frame.message as FromPage;
+  return [message, ...((message.type === 'hello' && message.early) || [])];
+}
 
 function countRecords(connection: Connection, add: (count: number) => void): void {
   const frames = new FrameReader({ messageBytes: Infinity, bodyBytes: Infinity });
@@ -169,7 +174,7 @@ function withoutChanges(connection: Connection): void {
     const sent: Uint8Array[] = [];
     for (const chunk of chunks) frames.add(chunk, false);
     for (let frame; (frame = frames.next());) {
-      Reflect.deleteProperty(frame.message as object, 'changes');
+      for (const message of messagesIn(frame)) Reflect.deleteProperty(message, 'changes');
       sent.push(frameHead(frame.message as never, frame.body.length), frame.body);
     }
     return send(sent);

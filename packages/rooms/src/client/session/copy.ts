@@ -8,6 +8,7 @@ import type { CopyUpdate, Want } from '../link.ts';
 import { copyKeyOf } from '../storage/format.ts';
 import type { CopiedRecord, CopyName } from '../storage/format.ts';
 import { OrderedMap } from '../store/ordered-map.ts';
+import type { Follow } from './early-requests.ts';
 import { Part, failureOf, recordsOf } from './part.ts';
 import type { Context, Interest, RoomState } from './part.ts';
 import type { Answer, OpenRequest } from './server-link.ts';
@@ -161,9 +162,25 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.restart();
   }
 
+  override nextFollow(differs = false): Follow | undefined {
+    const { kind, room, topic } = this.name;
+    // A seed can move the position, but not before the user is known.
+    if (this.phase === 'reading' || [...this.interests].some(({ want }) => want.seed)) return undefined;
+    return {
+        type: 'follow',
+        room,
+        topic,
+        after: this.stored.draft?.load.position ?? this.position,
+        last: this.last(),
+        changes: true,
+        views: true,
+        differs: kind === 'rows' ? differs : undefined,
+      };
+  }
+
   protected follow(differs = false): void {
     const { server } = this.context;
-    const { kind, room, topic } = this.name;
+    const { kind, topic } = this.name;
     if (kind === 'events' && server.welcome!.rows.includes(topic)) {
       this.failure = { errorName: 'InvalidRequest', reason: `${topic} has rows: use \`rows\`` };
       return;
@@ -174,17 +191,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       for (const interest of this.interests) this.stale.add(interest);
     }
     this.#following = server.request(
-      {
-        type: 'follow',
-        room,
-        topic,
-        after: this.stored.draft?.load.position ?? this.position,
-        last: this.last(),
-        changes: true,
-        views: true,
-        differs: kind === 'rows' ? differs : undefined,
-      },
-      (answer, body) => this.receive(answer, body),
+this.nextFollow(differs)!,      (answer, body) => this.receive(answer, body),
     );
   }
 

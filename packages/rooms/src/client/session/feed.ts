@@ -1,3 +1,4 @@
+import type { Follow } from './early-requests.ts';
 import type { Interest } from './part.ts';
 import { Part, failureOf, recordsOf } from './part.ts';
 import type { Answer, OpenRequest } from './server-link.ts';
@@ -14,8 +15,12 @@ export class Feed extends Part<'feed'> {
     this.restart();
   }
 
-  restart(): void {
+  override nextFollow(): Follow {
     const { room, topic, after, last } = this.#interest.want;
+    return { type: 'follow', room, topic, after, last, changes: false };
+  }
+
+  restart(): void {
     const { denial, isOpen } = this.room;
     if (denial !== undefined) {
       this.close();
@@ -23,7 +28,7 @@ export class Feed extends Part<'feed'> {
     } else if (this.#request !== undefined) this.#interrupt();
     else if (isOpen)
       this.#request = this.context.server.request(
-        { type: 'follow', room, topic, after, last, changes: false },
+this.nextFollow(),
         (answer, body) => this.#receive(answer, body),
       );
   }

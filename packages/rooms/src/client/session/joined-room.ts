@@ -4,6 +4,7 @@ import type { RoomStatus } from '../api.ts';
 import type { Failure } from '../errors.ts';
 import type { Kind, Want } from '../link.ts';
 import type { Copy } from './copy.ts';
+import type { Guess } from './early-requests.ts';
 import { EventCopy } from './event-copy.ts';
 import { Feed } from './feed.ts';
 import { Part, failureOf } from './part.ts';
@@ -69,6 +70,12 @@ export class JoinedRoom implements RoomState {
     if (part.interests.size > 0) return part.released();
     this.#parts.delete(key);
     part.close();
+  }
+
+  /** What `connectionChanged` would ask of a server now. */
+  guesses(): Guess[] {
+    const parts = this.denial ? [] : [...this.#parts.values()];
+    return [{ type: 'join', room: this.name }, ...parts.flatMap((part) => part.nextFollow?.() ?? [])];
   }
 
   connectionChanged(): void {

@@ -5,6 +5,7 @@ import type { Failure } from '../errors.ts';
 import type { Kind, ToFront, Update, Want } from '../link.ts';
 import type { CopiedRecord } from '../storage/format.ts';
 import { Timer, retryMs } from '../timer.ts';
+import type { Follow } from './early-requests.ts';
 import type { Outbox } from './outbox.ts';
 import type { Sender } from './sender.ts';
 import type { ServerLink } from './server-link.ts';
@@ -62,6 +63,9 @@ export abstract class Part<K extends Kind = Kind> {
 
   /** The last interest has gone, or the session ends. */
   abstract close(): void;
+
+  /** What `restart` would ask in an open room, if that is known. */
+  nextFollow?(): Follow | undefined;
 
   /** An interest has gone, and others are left. */
   released(): void {}

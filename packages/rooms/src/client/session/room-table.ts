@@ -5,6 +5,7 @@ import type { StoredWrite } from '../storage/format.ts';
 import { Timer } from '../timer.ts';
 import type { Copy } from './copy.ts';
 import type { Delays } from './delays.ts';
+import type { Guess } from './early-requests.ts';
 import { JoinedRoom } from './joined-room.ts';
 import type { RoomHost } from './joined-room.ts';
 import type { Context, Interest } from './part.ts';
@@ -71,6 +72,10 @@ export class RoomTable {
     if (next === undefined) return;
     this.#crowdedOut.delete(next);
     server.send({ type: 'join', room: next.name });
+  }
+
+  guesses(): Guess[] {
+    return [...this.#rooms.values()].flatMap((room) => room.guesses());
   }
 
   connectionChanged(): void {

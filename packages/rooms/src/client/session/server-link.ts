@@ -11,6 +11,8 @@ import { newWriter } from '../storage/format.ts';
 import { Timer, retryMs } from '../timer.ts';
 import { connectionMachine } from './connection.machine.ts';
 import type { ConnectionState } from './connection.machine.ts';
+import { EarlyRequests } from './early-requests.ts';
+import type { Guess } from './early-requests.ts';
 import { Liveness } from './liveness.ts';
 
 export type Welcome = MessageOf<FromServer, 'welcome'>;
@@ -32,6 +34,8 @@ export interface ServerLinkOptions {
   readonly writer: string;
   /** The id of the user whose outbox this is, if it is known. Called before each attempt, which fails if it rejects. */
   readonly owner: () => Promise<string | undefined>;
+  /** What would be asked if the link were online now. */
+  readonly guesses: () => Guess[];
   /** The link is online when this has resolved. */
   readonly admit: (welcome: Welcome) => Promise<void>;
   readonly onOtherUser: (user: PublicUser) => void;
@@ -48,6 +52,9 @@ interface Attempt {
   /** What is sent at the end of this turn, in one message. */
   unsent: Uint8Array[];
   unsentBytes: number;
+  /** Until the link is online: what the `hello` has asked, and the answers. */
+  earlyRequests: EarlyRequests | undefined;
+  readonly earlyAnswers: [FromServer, Uint8Array][];
   liveness?: Liveness;
   onlineAtMs?: number;
   /** A problem that has not ended the connection. */
@@ -125,7 +132,7 @@ export class ServerLink {
 
   /** Does nothing while the link is not online. */
   send(message: FromPage, body?: Uint8Array): void {
-    if (this.welcome !== undefined) this.#send(message, body);
+    if (this.welcome && !this.#attempt!.earlyRequests?.claim(message)) this.#send(message, body);
   }
 
   /** Only while the link is online. The request ends with the connection, without an answer. */
@@ -133,9 +140,10 @@ export class ServerLink {
     request: WithoutId<Request>,
     onAnswer: (answer: Answer, body: Uint8Array) => void,
   ): OpenRequest {
-    const id = ++this.#lastId;
+    const early = this.#attempt?.earlyRequests?.claim(request);
+    const id = early?.id ?? ++this.#lastId;
     this.#requests.set(id, onAnswer);
-    this.send({ ...request, id });
+    if (!early) this.send({ ...request, id });
     return {
       id,
       cancel: () => {
@@ -154,10 +162,11 @@ export class ServerLink {
   }
 
   async #connect(): Promise<void> {
-    const { dial, credentials, random, writer, owner } = this.#options;
+    const { dial, credentials, random, writer, owner, guesses } = this.#options;
     this.#end('destroy');
     const startedAtMs = this.#options.clock.monotonicMs();
-    const attempt: Attempt = (this.#attempt = { startedAtMs, unsent: [], unsentBytes: 0 });
+    const earlyRequests = new EarlyRequests();
+    const attempt: Attempt = (this.#attempt = { startedAtMs, earlyRequests, earlyAnswers: [], unsent: [], unsentBytes: 0 });
     this.#timer.limit(WELCOME_MS, () => this.#fail(attempt, 'the server has not answered in time'));
     try {
       attempt.owner = await owner();
@@ -166,10 +175,12 @@ export class ServerLink {
       const connection = await dial();
       if (attempt !== this.#attempt) return connection.destroy();
       this.#listen(attempt, connection);
-      const who = this.#isIn('identifying')
-        ? { writer: newWriter(random) }
-        : { writer, user: attempt.owner };
-      this.#send({ type: 'hello', version: PROTOCOL_VERSION, token, ...who });
+      const hello = { type: 'hello', version: PROTOCOL_VERSION, writer, token } as const;
+      this.#send(
+        this.#isIn('identifying')
+          ? { ...hello, writer: newWriter(random) }
+          : earlyRequests.addTo({ ...hello, user: attempt.owner }, guesses(), () => ++this.#lastId),
+      );
     } catch (error) {
       const isRejected = (error as Error | undefined)?.name === 'AuthenticationFailed';
       this.#fail(
@@ -236,7 +247,7 @@ export class ServerLink {
       case 'renew':
         return void this.#renew(attempt);
     }
-    if (this.welcome === undefined) return;
+    if (this.welcome === undefined) return void attempt.earlyAnswers.push([message, body]);
     if (!('id' in message)) return this.#options.onMessage(message);
     const onAnswer = this.#requests.get(message.id);
     if (LAST_ANSWERS.has(message.type)) this.#requests.delete(message.id);
@@ -253,13 +264,22 @@ export class ServerLink {
       }
       if (this.#isIn('identifying')) return this.#fail(attempt, 'the user has changed');
       await admit(welcome);
+      if (attempt === this.#attempt) this.#goOnline(attempt, welcome);
     } catch (error) {
-      return this.#fail(attempt, messageOf(error));
+      this.#fail(attempt, messageOf(error));
     }
-    if (attempt !== this.#attempt) return;
+  }
+
+  #goOnline(attempt: Attempt, welcome: Welcome): void {
+    if (!welcome.takesEarly) attempt.earlyRequests = undefined;
     const { transport = 'websocket' } = attempt.connection!;
     this.welcome = welcome;
     this.#state.send('user.welcomed', { ...FIRST_STATUS, connection: 'online', transport });
+    // These go first, because the others may need their places in the server's limits.
+    attempt.unsent.unshift(...(attempt.earlyRequests?.retractions() ?? []));
+    attempt.earlyRequests = undefined;
+    flush(attempt);
+    for (const answer of attempt.earlyAnswers.splice(0)) this.#receive(attempt, ...answer);
   }
 
   #serve(): void {
@@ -331,7 +351,8 @@ export class ServerLink {
     if (body !== undefined) attempt.unsent.push(body);
     attempt.unsentBytes += bytes;
     // Whoever looks at `bufferedBytes` next must see a large upload.
-    if (attempt.unsentBytes >= UNSENT_BYTES_MAX || message.type === 'ping') flush(attempt);
+    const isLarge = attempt.unsentBytes >= UNSENT_BYTES_MAX && !attempt.earlyRequests;
+    if (isLarge || message.type === 'ping') flush(attempt);
     attempt.liveness?.sent(bytes, ANSWERED.has(message.type));
   }
 

@@ -95,6 +95,7 @@ export class RoomSession {
     const server = (this.#server = new ServerLink({
       ...{ clock, random, dial, credentials, writer: opened.head.writer },
       owner: () => this.#owner(),
+      guesses: () => this.#rooms.guesses(),
       admit: async ({ user, app, patterns }): Promise<void> => {
         await this.#admit(user, JSON.stringify(patterns));
         if (app) await admitApp(context, this.#storage, app, options.address);

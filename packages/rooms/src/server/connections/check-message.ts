@@ -33,6 +33,8 @@ const position: Check = (value) =>
 const receipt: Check = (value) => Array.isArray(value) && value.length === 3 && value.every(number);
 const topicOrQuery: Check = (value) =>
   text(NAME_BYTES_MAX)(value) && name((value as string).split('?', 1)[0]);
+const mayBeEarly: Check = (value) =>
+  isObject(value) && (value.type === 'join' || value.type === 'follow');
 const request = { id: number, room: name, topic: name };
 
 const FIELDS: {
@@ -44,6 +46,7 @@ const FIELDS: {
     user: optional(name),
     token: optional(anyText),
     asksApp: optional(boolean),
+    early: optional((value) => Array.isArray(value) && value.every(mayBeEarly)),
   },
   token: { token: anyText },
   ping: {},
@@ -118,6 +121,7 @@ export function checkMessage(message: unknown): FromPage {
   const known = unknownCount === 0 ? message : only(message, checks);
   if (isObject(known.after))
     known.after = { offset: known.after.offset, timestampMs: known.after.timestampMs };
+  if (Array.isArray(known.early)) known.early = known.early.map(checkMessage);
   return known as FromPage;
 }
 

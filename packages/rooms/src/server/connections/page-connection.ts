@@ -5,7 +5,9 @@ import type { User } from '../../app/rules.ts';
 import type { UserConnection } from '../../operator/user-report.ts';
 import { FrameReader, InvalidFrame, type Frame } from '../../wire/frames.ts';
 import {
+  HELLO_BYTES_MAX,
   PROTOCOL_VERSION,
+  type EarlyMessage,
   type FromPage,
   type MessageOf,
   type PublicUser,
@@ -28,7 +30,8 @@ import type { Page } from './page.ts';
 import type { Services } from '../services.ts';
 import type { SavedPage } from './saved-page.ts';
 
-const HELLO_LIMITS = { messageBytes: 16 * 1024, bodyBytes: 0 };
+const HELLO_LIMITS = { messageBytes: HELLO_BYTES_MAX, bodyBytes: 0 };
+const NO_BODY = /* @__PURE__ */ new Uint8Array(0);
 const MESSAGE_BYTES_MAX = 128 * 1024;
 /** A record that is somewhat too large gets a refusal, and does not end the connection. */
 const BODY_TOLERANCE_BYTES = 64 * 1024;
@@ -84,6 +87,8 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
   publicUser!: PublicUser;
   readonly #pages: PageList;
   readonly #frames = new FrameReader(HELLO_LIMITS);
+  /** From the welcome on: what is left of the messages in the `hello`. */
+  #early: EarlyMessage[] | undefined;
   #login: PageLogin | undefined;
   #rooms: ServedRooms | undefined;
   readonly #connectedMs: number;
@@ -267,13 +272,20 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
       while (!this.changes.isClosed) {
         const waitMs = this.#rooms === undefined ? 0 : this.allowance.waitMs('requestsPerSecond');
         if (waitMs > 0 || this.#isBehind) return this.#pause(waitMs);
-        const frame = this.#frames.next();
+        const frame = this.#nextFrame();
         if (frame === undefined) return;
         this.#handle(frame);
       }
     } catch (error) {
       this.fail(error);
     }
+  }
+
+  #nextFrame(): Frame | undefined {
+    const message = this.#early?.shift();
+    if (message !== undefined) return { message, messageBytes: 0, body: NO_BODY };
+    this.#early = undefined;
+    return this.#frames.next();
   }
 
   /** Whether the page does not read the answers, or too many writes of its user wait. */
@@ -319,7 +331,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
     if (!wasShown && this.#rooms.presence?.isShown) this.#beatLater();
   }
 
-  #hello({ version, writer, user, token, asksApp }: MessageOf<FromPage, 'hello'>): void {
+  #hello({ version, writer, user, token, asksApp, early }: MessageOf<FromPage, 'hello'>): void {
     if (version !== PROTOCOL_VERSION)
       throw new InvalidFrame(
         `the page speaks version ${version}, and the server ${PROTOCOL_VERSION}`,
@@ -336,6 +348,10 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
         const { id, name } = await login.user();
         if (this.changes.isClosed) return;
         this.#welcome(writer, name == null ? { id } : { id, name: name.slice(0, NAME_LENGTH_MAX) });
+        if (!early?.length) return;
+        this.#early = [...early];
+        this.output.expectMore();
+        if (!this.#isPaused) this.#readFrames();
       })
       .catch(() => this.end({ errorName: 'Unavailable', reason: 'the server is not ready' }));
   }
@@ -378,6 +394,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
       verifies: true,
       withdraws: true,
       reviews: true,
+      takesEarly: true,
       app: this.#app(),
       topics: [...app.topics.keys()],
       patterns: app.mutatedTopics?.size ? app.viewed : undefined,
