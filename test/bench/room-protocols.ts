@@ -116,7 +116,7 @@ function odradek(member: Member): Protocol {
         token: user,
         writer,
         ...(id > 1 && { user }),
-early,
+        early,
       });
     },
     read(bytes) {

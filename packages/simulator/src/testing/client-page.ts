@@ -2,7 +2,13 @@
 import type { Clock, Connection } from '@odradek/ports';
 import { MemoryStorage, RoomFront, RoomSession } from '@odradek/rooms/client';
 import type { FrontOptions, RoomStorage, SessionOptions, Store } from '@odradek/rooms/client';
-import { FrameReader, decodeRecords, frameHead, type Frame, type FromPage } from '@odradek/rooms/wire';
+import {
+  FrameReader,
+  decodeRecords,
+  frameHead,
+  type Frame,
+  type FromPage,
+} from '@odradek/rooms/wire';
 import type { RoomsWorld } from '../rooms/rooms-world.ts';
 import { ROOMS_PORT } from '../rooms/server-node.ts';
 import type { Process } from '../time/process.ts';

@@ -165,17 +165,18 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   override nextFollow(differs = false): Follow | undefined {
     const { kind, room, topic } = this.name;
     // A seed can move the position, but not before the user is known.
-    if (this.phase === 'reading' || [...this.interests].some(({ want }) => want.seed)) return undefined;
+    if (this.phase === 'reading' || [...this.interests].some(({ want }) => want.seed))
+      return undefined;
     return {
-        type: 'follow',
-        room,
-        topic,
-        after: this.stored.draft?.load.position ?? this.position,
-        last: this.last(),
-        changes: true,
-        views: true,
-        differs: kind === 'rows' ? differs : undefined,
-      };
+      type: 'follow',
+      room,
+      topic,
+      after: this.stored.draft?.load.position ?? this.position,
+      last: this.last(),
+      changes: true,
+      views: true,
+      differs: kind === 'rows' ? differs : undefined,
+    };
   }
 
   protected follow(differs = false): void {
@@ -190,8 +191,8 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       this.phase = 'replacing';
       for (const interest of this.interests) this.stale.add(interest);
     }
-    this.#following = server.request(
-this.nextFollow(differs)!,      (answer, body) => this.receive(answer, body),
+    this.#following = server.request(this.nextFollow(differs)!, (answer, body) =>
+      this.receive(answer, body),
     );
   }
 

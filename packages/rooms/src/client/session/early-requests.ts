@@ -35,7 +35,9 @@ export class EarlyRequests {
   /** The frames that end what nobody has claimed. */
   retractions(): Uint8Array[] {
     return [...this.#unclaimed.values()].map((it) =>
-      frameHead(it.type === 'join' ? { type: 'leave', room: it.room } : { type: 'cancel', id: it.id }),
+      frameHead(
+        it.type === 'join' ? { type: 'leave', room: it.room } : { type: 'cancel', id: it.id },
+      ),
     );
   }
 }

@@ -27,9 +27,8 @@ export class Feed extends Part<'feed'> {
       this.#interest.tell({ type: 'failed', failure: denial });
     } else if (this.#request !== undefined) this.#interrupt();
     else if (isOpen)
-      this.#request = this.context.server.request(
-this.nextFollow(),
-        (answer, body) => this.#receive(answer, body),
+      this.#request = this.context.server.request(this.nextFollow(), (answer, body) =>
+        this.#receive(answer, body),
       );
   }
 

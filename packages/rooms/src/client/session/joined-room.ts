@@ -75,7 +75,10 @@ export class JoinedRoom implements RoomState {
   /** What `connectionChanged` would ask of a server now. */
   guesses(): Guess[] {
     const parts = this.denial ? [] : [...this.#parts.values()];
-    return [{ type: 'join', room: this.name }, ...parts.flatMap((part) => part.nextFollow?.() ?? [])];
+    return [
+      { type: 'join', room: this.name },
+      ...parts.flatMap((part) => part.nextFollow?.() ?? []),
+    ];
   }
 
   connectionChanged(): void {

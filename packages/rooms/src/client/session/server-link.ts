@@ -166,7 +166,13 @@ export class ServerLink {
     this.#end('destroy');
     const startedAtMs = this.#options.clock.monotonicMs();
     const earlyRequests = new EarlyRequests();
-    const attempt: Attempt = (this.#attempt = { startedAtMs, earlyRequests, earlyAnswers: [], unsent: [], unsentBytes: 0 });
+    const attempt: Attempt = (this.#attempt = {
+      startedAtMs,
+      earlyRequests,
+      earlyAnswers: [],
+      unsent: [],
+      unsentBytes: 0,
+    });
     this.#timer.limit(WELCOME_MS, () => this.#fail(attempt, 'the server has not answered in time'));
     try {
       attempt.owner = await owner();

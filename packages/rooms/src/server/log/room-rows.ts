@@ -1,7 +1,7 @@
 /** Reads the rows of a room as they were at one moment, in steps, while writes go on. */
 import { retired } from '../../store/table/buffered-table.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
-import type { Room } from '../../store/state/rooms.ts';
+import { hasNoRowBehind, type Room } from '../../store/state/rooms.ts';
 import { readCurrent } from './current-events.ts';
 import type { FollowedPartition } from './followed-partition.ts';
 import { LogRecord } from './log-record.ts';
@@ -66,7 +66,7 @@ export class RowSnapshot {
       this.#chargedOffsets++;
       account?.addOffsets(1);
     });
-    if (this.room.id === 0) this.after = this.#end - 1;
+    if (marks.length === 0 && hasNoRowBehind(this.room, after)) this.after = this.#end - 1;
   }
 
   get isDone(): boolean {

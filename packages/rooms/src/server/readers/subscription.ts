@@ -6,6 +6,7 @@
 import type { JoinedRoom } from '../../operator/user-report.ts';
 import { tableOfKey } from '../../queries/tables.ts';
 import type { Position } from '../../records/room-record.ts';
+import type { RoomStore } from '../../store/state/room-store.ts';
 import { PAGE_RECORDS_MAX, type FromServer, type MessageOf } from '../../wire/messages.ts';
 import { assert } from '../invariants.ts';
 import { asSent, changeIn } from '../log/change-marks.ts';
@@ -22,6 +23,8 @@ const HELD_MAX = 256;
 const HELD_BYTES_MAX = 256 * 1024;
 /** So often a page that loads rows waits for a moment between two rounds. */
 const ROUND_WAITS_MAX = 3;
+/** So many missed events are looked up at once. */
+const FEW_EVENTS = 32;
 const SHORT_LOAD_ROWS = 500;
 const SHORT_LOAD_BYTES = 2 ** 20;
 
@@ -71,6 +74,8 @@ export class Subscription extends RoomRead implements RoomListener {
     if (after === 'live') [this.#isLive, this.#after] = [true, parts.partition.nextOffset - 1];
     else if (after !== undefined && differs !== undefined && parts.partition.hasRows)
       this.begin((attempt) => this.#resumeRows(attempt, after, differs));
+    else if (after !== undefined && !parts.partition.hasRows)
+      this.begin((attempt) => this.#resumeEvents(attempt, after));
     else this.begin((attempt) => this.#start(attempt, after, undefined));
   }
 
@@ -216,6 +221,20 @@ export class Subscription extends RoomRead implements RoomListener {
     await this.#catchUp(attempt, isResumed && !hasOlder ? {} : { hasOlder });
   }
 
+  /** Most pages that return have missed little or nothing. One look at the end of the room tells. */
+  async #resumeEvents(attempt: Attempt, after: Position): Promise<void> {
+    const { membership, partition } = this.parts;
+    const most = Math.min(FEW_EVENTS, this.#last ?? Infinity);
+    const lookUp = ({ events }: RoomStore): Missed | undefined => {
+      const offsets = events.addedSince(membership.room, after, most + 1);
+      if (offsets === undefined || offsets.length > most || this.#isInRound) return undefined;
+      [this.#after, this.#held] = [after.offset, { records: [], bytes: 0 }];
+      return { offsets, reached: partition.nextOffset - 1, isAll: true };
+    };
+    const missed = await attempt.lookUp(() => partition.ask(lookUp));
+    await (missed ? this.#catchUp(attempt, {}, missed) : this.#start(attempt, after, undefined));
+  }
+
   /** For a page that can compare its rows with the server's. */
   async #resumeRows(attempt: Attempt, after: Position, differs: boolean): Promise<void> {
     const { id, membership } = this.parts;
@@ -255,15 +274,18 @@ export class Subscription extends RoomRead implements RoomListener {
   async #catchUp(
     attempt: Attempt,
     live: Pick<MessageOf<FromServer, 'live'>, 'hasOlder' | 'compares' | 'isCompared'> | undefined,
+    known?: Missed,
   ): Promise<void> {
     const { id, membership, partition } = this.parts;
     const { output } = membership.page;
-    for (let isDone = false, waits = 0; !isDone;) {
+    for (let isDone = false, waits = 0; !isDone; known = undefined) {
       let wasInRound = false;
-      const missed = await attempt.lookUp(() => {
-        wasInRound = this.#isInRound;
-        return this.#missed();
-      });
+      const missed =
+        known ??
+        (await attempt.lookUp(() => {
+          wasInRound = this.#isInRound;
+          return this.#missed();
+        }));
       const { ownSequence } = missed;
       // Only the latest record of each row is sent, so any part of them may have half a mutation or round.
       const showsRounds = partition.router.rounds.hasSource && (this.#after >= 0 || !live);

@@ -4,8 +4,10 @@ import { SmallMap } from '../small-map.ts';
 interface Holder {
   used: number;
   /** Oldest first. */
-  readonly waiting: Set<() => void>;
+  waiting: Set<() => void> | undefined;
 }
+
+const tooLate = (): boolean => false;
 
 export class Turns {
   readonly #share: number;
@@ -33,13 +35,16 @@ export class Turns {
    * function that leaves the line, and tells whether that was still possible.
    */
   take(who: unknown, onTurn: () => void): () => boolean {
-    const holder = this.#holders.get(who) ?? { used: 0, waiting: new Set() };
-    this.#holders.set(who, holder);
-    holder.waiting.add(onTurn);
+    if (this.#takeIfFree(who)) {
+      onTurn();
+      return tooLate;
+    }
+    const holder = this.#holderOf(who);
+    const waiting = (holder.waiting ??= new Set()).add(onTurn);
     this.#waitingCount++;
     this.#changed(who, holder);
     return () => {
-      if (!holder.waiting.delete(onTurn)) return false;
+      if (!waiting.delete(onTurn)) return false;
       this.#waitingCount--;
       this.#changed(who, holder);
       return true;
@@ -59,10 +64,13 @@ export class Turns {
     work: () => Promise<T>,
     onWaiting?: (leave: (error: Error) => void) => void,
   ): Promise<T> {
-    await new Promise<void>((resolve, reject) => {
-      const leave = this.take(who, resolve);
-      onWaiting?.((error) => (leave() ? reject(error) : undefined));
-    });
+    // The work never begins inside the caller.
+    if (this.#takeIfFree(who)) await undefined;
+    else
+      await new Promise<void>((resolve, reject) => {
+        const leave = this.take(who, resolve);
+        onWaiting?.((error) => (leave() ? reject(error) : undefined));
+      });
     try {
       return await work();
     } finally {
@@ -70,13 +78,26 @@ export class Turns {
     }
   }
 
+  #holderOf(who: unknown): Holder {
+    const holder = this.#holders.get(who) ?? { used: 0, waiting: undefined };
+    this.#holders.set(who, holder);
+    return holder;
+  }
+
+  #takeIfFree(who: unknown): boolean {
+    if (this.#inLine !== undefined || !this.isFreeFor(who)) return false;
+    this.#holderOf(who).used++;
+    this.#free--;
+    return true;
+  }
+
   #changed(who: unknown, holder: Holder): void {
     this.#place(holder);
-    if (holder.used + holder.waiting.size === 0) this.#holders.delete(who);
+    if (holder.used === 0 && !holder.waiting?.size) this.#holders.delete(who);
     while (this.#free > 0 && this.#inLine !== undefined) {
       const next = this.#inLine.values().next().value!;
-      const onTurn = next.waiting.values().next().value!;
-      next.waiting.delete(onTurn);
+      const onTurn = next.waiting!.values().next().value!;
+      next.waiting!.delete(onTurn);
       next.used++;
       this.#free--;
       this.#waitingCount--;
@@ -88,7 +109,7 @@ export class Turns {
 
   #place(holder: Holder): void {
     const inLine = this.#inLine;
-    if (holder.waiting.size > 0 && holder.used < this.#share)
+    if (holder.waiting?.size && holder.used < this.#share)
       this.#inLine = (inLine ?? new Set<Holder>()).add(holder);
     else if (inLine !== undefined) {
       inLine.delete(holder);

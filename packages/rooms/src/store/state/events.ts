@@ -135,6 +135,14 @@ export class Events {
     return item !== undefined && item[1] >>> 0 === timestampMs >>> 0;
   }
 
+  /** The offsets of the next `count` events. Undefined unless the room has the position, and only events behind it. */
+  addedSince(room: string, { offset, timestampMs }: Position, count: number): number[] | undefined {
+    const { key, deletedAt, changedAt } = this.#rooms.get(room);
+    if (Math.max(deletedAt, changedAt) > offset || !this.has(room, offset, timestampMs))
+      return undefined;
+    return this.#events.read(key, { after: offset, before: Infinity }, count).map((it) => it[0]);
+  }
+
   /** The oldest `count` offsets of edits, removals and erasures, in ascending order. */
   changes(room: string, range: Between, count: number): number[] {
     const { key, changedAt } = this.#rooms.get(room);

@@ -26,7 +26,13 @@ export interface Room extends LastMarks {
   readonly rows: number;
   readonly digest: number;
   readonly rowBytes: number;
+  /** The offset of the last row or tombstone. -1 also if a version that does not note it has written the room last. */
+  readonly lastRowAt: number;
 }
+
+/** False if in doubt. */
+export const hasNoRowBehind = ({ id, lastRowAt }: Room, offset: number): boolean =>
+  id === 0 || (lastRowAt >= 0 && lastRowAt <= offset);
 
 const EMPTY: Room = {
   id: 0,
@@ -37,15 +43,28 @@ const EMPTY: Room = {
   rows: 0,
   digest: EMPTY_DIGEST,
   rowBytes: 0,
+  lastRowAt: -1,
 };
 
-const FIELDS = integersCodec<[number, number, number, number, number, number, number]>(7);
+const FIELDS =
+  integersCodec<[number, number, number, number, number, number, number, ...number[]]>(8);
 const ROOM: Codec<Room> = {
-  encode: ({ id, deletedAt, changedAt, erasedAt, rows, digest, rowBytes }) =>
-    FIELDS.encode([id, deletedAt, changedAt, erasedAt, rows, digest, rowBytes]),
+  encode: ({ id, deletedAt, changedAt, erasedAt, rows, digest, rowBytes, lastRowAt }) =>
+    FIELDS.encode([id, deletedAt, changedAt, erasedAt, rows, digest, rowBytes, lastRowAt]),
   decode(bytes) {
-    const [id, deletedAt, changedAt, erasedAt, rows, digest, rowBytes] = FIELDS.decode(bytes);
-    return { id, key: numberKey(id), deletedAt, changedAt, erasedAt, rows, digest, rowBytes };
+    const [id, deletedAt, changedAt, erasedAt, rows, digest, rowBytes, lastRowAt = -1] =
+      FIELDS.decode(bytes);
+    return {
+      id,
+      key: numberKey(id),
+      deletedAt,
+      changedAt,
+      erasedAt,
+      rows,
+      digest,
+      rowBytes,
+      lastRowAt,
+    };
   },
 };
 

@@ -112,7 +112,7 @@ export class Rows {
     ];
     table.put(placeKey, place, PLACE);
     table.insert(recordKeyOf(room.key, place), encodeRow(row));
-    this.#rooms.put(name, this.#counted(room, place, 1));
+    this.#rooms.put(name, { ...this.#counted(room, place, 1), lastRowAt: offset });
     if (isFollowed) this.#changed(name, room.key, before, row);
   }
 
