@@ -58,7 +58,7 @@ export const PACKAGES = {
 const ROOM_SERVER = [
   'index|room-server|create-services|suspension|sharing',
   'operators',
-  'api|room-api|server-room|server-rows',
+  'api|room-api|server-room|server-rows|room-owner|owner-reads|owner-writes',
   'relay',
   'connections|streams|handlers|bridges',
   'readers|erasure',
@@ -66,6 +66,7 @@ const ROOM_SERVER = [
   'services',
   'peers',
   'users',
+  'calls',
   'shares',
   'link',
   'log',

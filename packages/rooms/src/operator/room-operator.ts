@@ -13,7 +13,7 @@ import {
   type RoomSummary,
 } from './questions.ts';
 import { follow, readAt, type StoredRecord } from './stored-records.ts';
-import type { UserReport } from './user-report.ts';
+import { withRelayed, type UserReport } from './user-report.ts';
 
 const USER_ID_LENGTH_MAX = 255;
 
@@ -77,11 +77,13 @@ export class RoomOperator {
       throw new RangeError(`the id of a user has 1 to ${USER_ID_LENGTH_MAX} characters`);
     const { answers, silent } = await this.#questioner.askAll('user', { user });
     const all = [...answers.values()];
+    const relayed = all.flatMap((it) => it.relayed ?? []);
     return {
       user,
       connectionCount: all.reduce((sum, { connectionCount }) => sum + connectionCount, 0),
       connections: all
         .flatMap((it) => it.connections)
+        .map((it) => withRelayed(it, relayed))
         .sort((a, b) => a.connectedMs - b.connectedMs),
       refusals: [...answers]
         .flatMap(([server, { refusals }]) => refusals.map((it) => ({ ...it, server })))

@@ -62,10 +62,12 @@ export interface UserOnServer {
   /** More than `connections` has if they do not fit into an answer. */
   readonly connectionCount: number;
   readonly connections: readonly UserConnection[];
+  /** What this server does for connections of its peers. */
+  readonly relayed?: readonly UserConnection[];
   readonly refusals: readonly Refusal[];
 }
 
-export interface UserReport extends UserOnServer {
+export interface UserReport extends Omit<UserOnServer, 'relayed'> {
   readonly user: string;
   /** Newest first. */
   readonly refusals: readonly (Refusal & { readonly server: string })[];
@@ -73,4 +75,22 @@ export interface UserReport extends UserOnServer {
   readonly servers: readonly string[];
   /** These have just stopped, are cut off, or have an older version. What they know is missing. */
   readonly silentServers: readonly string[];
+}
+
+/** Adds to a connection what the owners of its rooms know. */
+export function withRelayed(
+  own: UserConnection,
+  relayed: readonly UserConnection[],
+): UserConnection {
+  const all = [own, ...relayed.filter(({ id }) => id === own.id)];
+  const sum = (name: 'writtenCount' | 'roomCount' | 'waitingCount'): number =>
+    all.reduce((total, it) => total + it[name], 0);
+  return {
+    ...own,
+    writtenCount: sum('writtenCount'),
+    roomCount: sum('roomCount'),
+    waitingCount: sum('waitingCount'),
+    rooms: all.flatMap((it) => it.rooms),
+    waitingWrites: all.flatMap((it) => it.waitingWrites).sort((a, b) => b.waitedMs - a.waitedMs),
+  };
 }

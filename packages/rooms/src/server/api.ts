@@ -16,6 +16,10 @@ import type { RecheckOptions } from './peers/api.ts';
 import type { ListedRoom } from './readers/api.ts';
 import type { HandlerFailures } from './handlers/api.ts';
 import type { Identify, SuspendedPage } from './connections/api.ts';
+import type { sharedLog } from './bridges/shared-log.ts';
+import type { Calls } from './calls/api.ts';
+import type { PeerCallsOptions } from './calls/peer-calls.ts';
+import type { forwardVisits } from './streams/forwarded-visit.ts';
 
 export type { Identity, Identify, SuspendedPage } from './connections/api.ts';
 export type { FailedWrite, HandlerFailures } from './handlers/api.ts';
@@ -49,6 +53,9 @@ export interface RoomServerOptions {
 
 /** Creates the parts that only a server with peers has. */
 export interface Sharing {
+  createCalls(parts: PeerCallsOptions): Calls;
+  readonly forwardVisits: typeof forwardVisits;
+  readonly sharedLog: typeof sharedLog;
   createShares(parts: SharesParts): ServerShares;
 }
 

@@ -69,12 +69,17 @@ export function createServices(
     rightOfWay: new RightOfWay(channel, clock, () => presence.peerIds),
   });
   const shares = options.peers?.createShares({ serverId, cluster, logs, logger, warnings });
-  const quotas = hasQuotas(app) ? new Quotas(app, logs, clock) : undefined;
+  const otherTopics = new OtherTopics(app, cluster, logs);
+  const calls =
+    shares &&
+    options.peers!.createCalls({ app, clock, random, warnings, shares, logs, otherTopics });
+  const quotas = hasQuotas(app) ? new Quotas({ app, logs, shares, calls }, clock) : undefined;
   const services: Services = {
     ...{ app, clock, random, warnings, logs, presence, rechecks, quotas, whyClosed },
     handledTopics: new Set(app.handlers?.map(({ topic }) => storingTopicOf(topic).name)),
     shares,
-    otherTopics: new OtherTopics(app, cluster, logs),
+    calls,
+    otherTopics,
     counters,
     refusals: new Refusals(counters, clock, logger),
     explainUnmatched: options.explainUnmatched,

@@ -5,9 +5,9 @@ import { limitsOf } from '../app/limits.ts';
 import type { RecheckOptions, RoomServer, RoomServerOptions } from './api.ts';
 import { bridgesOf } from './bridges/bridge-port.ts';
 import { createServices } from './create-services.ts';
-import { eraseAuthor } from './erasure/erase-author.ts';
+import { authorEraser } from './erasure/erase-author.ts';
 import { Handlers } from './handlers/handlers.ts';
-import { listRooms } from './readers/list-rooms.ts';
+import { roomLister } from './readers/list-rooms.ts';
 import {
   RoomsConfigError,
   createControlTopic,
@@ -27,6 +27,9 @@ import { TrustedRoom, topicOf } from './server-room.ts';
 import { Streams } from './streams/streams.ts';
 import { suspensionOf } from './suspension.ts';
 import { retryPauseMs, type Changes } from './waiting.ts';
+import { storeEraser } from './erasure/stores.ts';
+import { roomOwner } from './room-owner.ts';
+import { lookupsOf } from './operators/lookups.ts';
 
 const SERVER_ID_LENGTH = 11;
 const START_RETRY_MS_MAX = 1000;
@@ -56,7 +59,11 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     },
   });
   const { logs, presence, rechecks, serverWriter, warnings } = services;
-  const desk = new QuestionDesk(channel, services, (question) => answer(pages, server, question));
+  const listRooms = roomLister(services);
+  const lookups = lookupsOf(services, listRooms);
+  const desk = new QuestionDesk(channel, services, (question) =>
+    answer(pages, lookups, server, question),
+  );
   const handlers: Handlers = new Handlers(options, services, {
     serverId,
     room: (name) => server.room(name),
@@ -78,21 +85,35 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     await handlers.open();
     await channel.changes.until(() => channel.confirmed.number >= first);
     desk.isReady = true;
+    services.calls?.open();
   });
   // The host decides what a failed start means.
   ready.catch(() => {});
   const pages: Pages = new Pages(services, serverId, ready);
-  const streams: Streams = new Streams(services, serverId, ready, options.budgets);
+  const streams: Streams = new Streams(
+    services,
+    serverId,
+    ready,
+    options.budgets,
+    options.peers?.forwardVisits,
+  );
 
   const isStandalone = isAlone || options.localBroker?.isStandalone === true;
   const readiness = new Readiness(cluster, logs, isStandalone ? undefined : channel, shares);
 
+  const eraseStores = storeEraser(services);
+  const eraseAuthor = authorEraser(services, cluster, eraseStores);
+  const owner = roomOwner(services, cluster, eraseStores);
   const recheck = async (selection: RecheckOptions, isOfBridge = true): Promise<void> => {
     const checked = checkedSelection(selection);
     await topicsExist;
     await rechecks.announce(checked, isOfBridge);
   };
-  const bridges = bridgesOf(services, { logger, ready, recheck, hasReaders });
+  const bridges = bridgesOf(
+    services,
+    { logger, ready, recheck, hasReaders },
+    options.peers?.sharedLog,
+  );
 
   const close = async (): Promise<void> => {
     if (shares) await shares.handOver();
@@ -100,6 +121,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     streams.close();
     const lastCalls = handlers.close();
     if (lastCalls !== undefined) await lastCalls;
+    services.calls?.close();
     if (presence.hasPeers) await sayFarewell(channel);
     shares?.close();
     channel.close();
@@ -120,18 +142,18 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     acceptPeer: (connection) => (shares ? shares.links.accept(connection) : connection.destroy()),
     sendAway: (isLeaving) => pages.sendAway(isLeaving),
     suspension: suspensionOf(pages, handlers, channel.changes),
-    room: (name) => new TrustedRoom(name, services, cluster, ready),
+    room: (name) => new TrustedRoom(name, services, owner, ready),
     recheck: (selection = {}) => recheck(selection, false),
     async listRooms(topic, { after, count = LISTED_ROOMS_DEFAULT } = {}) {
       const { name } = topicOf(services, topic);
       if (!app.topics.has(name))
         throw new RangeError(`${name} is a table: list the rooms of its topic`);
       await ready;
-      return listRooms(logs.partitionsOf(name), after, count);
+      return listRooms(name, after, count);
     },
     async eraseAuthor(author, chosen = {}) {
       await ready;
-      return eraseAuthor(services, cluster, author, chosen);
+      return eraseAuthor(author, chosen);
     },
     failures: (handler) => handlers.failuresOf(handler),
     bridgePort: () => bridges.port,

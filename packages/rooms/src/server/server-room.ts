@@ -1,12 +1,12 @@
 /** A room as the app's own server code uses it. */
-import { SchemaMismatch, type Cluster, type Topic } from '@odradek/client';
+import { SchemaMismatch, type Topic } from '@odradek/client';
 import { lifted } from '@odradek/client/versions';
 import { messageOf } from '@odradek/ports/errors';
 import type { AnyTopic, User } from '../app/rules.ts';
-import { isEventTable, storingTopicOf, tablesOf, topicOrTable } from '../app/tables.ts';
+import { isEventTable, storingTopicOf, topicOrTable } from '../app/tables.ts';
 import type { Mutation } from '../mutations/api.ts';
 import type { Preloaded } from '../preload/format.ts';
-import { keyInTable, splitName, tableOfKey } from '../queries/tables.ts';
+import { keyInTable } from '../queries/tables.ts';
 import { editOf } from '../records/changes.ts';
 import { problemOfRoom } from '../records/keys.ts';
 import { PAGE_RECORDS_MAX } from '../wire/messages.ts';
@@ -20,30 +20,23 @@ import type {
   ServerRoom,
   UpdateOptions,
 } from './api.ts';
-import { changeMark } from './log/change-marks.ts';
-import { eventsAt } from './log/current-events.ts';
 import type { Services } from './services.ts';
 import { admitMessage, valueIn } from './admission/app-writes.ts';
-import { preload } from './readers/preload.ts';
-import { deleteRoom } from './erasure/delete-room.ts';
-import { eraseEvent } from './erasure/erase-event.ts';
-import { purgedAt } from './log/erased-events.ts';
-import type { RoomLog } from './log/writes/appender.ts';
 import {
   appendEvent,
   callMutation,
   checkAuthor,
   getRow,
-  mapTable,
   storedKeyIn,
   updateRow,
   type Place,
 } from './server-rows.ts';
 import { checkUser, selectRows } from './server-queries.ts';
-import { eventOfServer } from './admission/event-lookup.ts';
-import { mapRows } from './log/room-rows.ts';
-import type { LogRecord } from './log/log-record.ts';
-import { latestOffsets } from './readers/latest-rows.ts';
+import type { RoomRecord } from '../records/room-record.ts';
+import { shapeOf } from './calls/same-topic.ts';
+import type { Accepted } from './log/writes/write.ts';
+import { convertInSteps, readRoom } from './owner-reads.ts';
+import type { NamedEvent, RoomOwner } from './room-owner.ts';
 
 const LAST_DEFAULT = 50;
 
@@ -60,19 +53,25 @@ function checkLast(last: number): void {
     throw new RangeError(`\`last\` is ${last}: use 1 to ${PAGE_RECORDS_MAX}`);
 }
 
+/** Listeners may get and keep this very value, and the app may reuse its own. */
+const copyOf = ({ value, headers }: Accepted): Accepted => ({
+  value: value && new Uint8Array(value),
+  headers,
+});
+
 export class TrustedRoom implements ServerRoom {
   readonly name: string;
   readonly #services: Services;
-  readonly #cluster: Cluster;
+  readonly #owner: RoomOwner;
   readonly #ready: Promise<void>;
 
-  constructor(name: string, services: Services, cluster: Cluster, ready: Promise<void>) {
+  constructor(name: string, services: Services, owner: RoomOwner, ready: Promise<void>) {
     const problem =
       typeof name === 'string' ? problemOfRoom(name) : 'the name of a room must be a string';
     if (problem !== undefined) throw new RangeError(problem);
     this.name = name;
     this.#services = services;
-    this.#cluster = cluster;
+    this.#owner = owner;
     this.#ready = ready;
   }
 
@@ -80,7 +79,7 @@ export class TrustedRoom implements ServerRoom {
     to: Topic<string, V, unknown, unknown> | string,
     message: ServerMessage<NoInfer<V>>,
   ): Promise<{ readonly offset: number }> {
-    const { logs, serverWriter, rechecks } = this.#services;
+    const { serverWriter } = this.#services;
     const topic = topicOf(this.#services, to);
     if (isEventTable(topic) && valueIn(message.value) != null)
       return { offset: (await appendEvent(this.#placeOf(topic), message)).offset };
@@ -93,10 +92,16 @@ export class TrustedRoom implements ServerRoom {
     );
     checkAuthor(author);
     await this.#ready;
-    rechecks.expectRecord();
-    const log = logs.of(name, this.name);
-    const write = { room: this.name, key, author, idempotencyKey };
-    return { offset: await serverWriter.append(log, write, content) };
+    const { offset } = await this.#owner.write({
+      room: this.name,
+      topic: name,
+      key,
+      author,
+      idempotencyKey,
+      bytes: content.value?.length ?? 0,
+      change: { type: 'record', content: copyOf(content) },
+    });
+    return { offset };
   }
 
   async get<V>(
@@ -140,39 +145,17 @@ export class TrustedRoom implements ServerRoom {
     if (before === null || Number.isNaN(Number(before)))
       throw new RangeError('`before` must be the offset of a record');
     await this.#ready;
-    const [name, table] = splitName(topic.name);
-    const { partition } = this.#services.logs.of(name, this.name);
-    const decode = (records: readonly LogRecord[]): Promise<ServerRecord<V>[]> =>
+    const decode = (records: readonly RoomRecord[]): Promise<ServerRecord<V>[]> =>
       this.#decoded(topic, records, onUnfit);
-    if (!isEventTable(topic) && tablesOf(this.#services.app, name).length > 0)
-      return mapTable(this.#placeOf(topic), decode);
-    return partition.whenSynced(async () => {
-      if (isEventTable(topic)) {
-        const offsets = await latestOffsets(partition, {
-          room: this.name,
-          table,
-          before,
-          count: last,
-        });
-        return decode(await partition.readAll(offsets));
-      }
-      if (partition.hasRows)
-        return mapRows(partition, this.name, (rows) =>
-          decode(rows.filter(({ key }) => tableOfKey(key) === table)),
-        );
-      const offsets = await partition.ask(({ events }) =>
-        events.offsets(this.name, { after: -1, before }, last, 'newest'),
-      );
-      const events: ServerRecord<V>[] = [];
-      for await (const step of eventsAt(partition, this.name, offsets))
-        events.push(...(await decode(step)));
-      return events;
-    });
+    const request = { room: this.name, topic: topic.name, last, before };
+    return this.#services.calls === undefined
+      ? readRoom(this.#services, request, decode)
+      : convertInSteps(this.#services, await this.#owner.read(request), decode);
   }
 
   async #decoded<V>(
     topic: ReturnType<typeof topicOf>,
-    records: readonly LogRecord[],
+    records: readonly RoomRecord[],
     onUnfit: RoomReadOptions['onUnfit'],
   ): Promise<ServerRecord<V>[]> {
     const results = await Promise.allSettled(
@@ -217,7 +200,8 @@ export class TrustedRoom implements ServerRoom {
     const { user, query, last = LAST_DEFAULT } = options;
     checkLast(last);
     await this.#ready;
-    return preload(this.#services, { room: this.name, from, user, last, query });
+    const place = { room: this.name, topic: from.name, shape: shapeOf(from) };
+    return this.#owner.preload({ ...place, user, last, query });
   }
 
   async edit<V>(
@@ -242,37 +226,34 @@ export class TrustedRoom implements ServerRoom {
     of: Topic<never, never, unknown, unknown> | string,
     event: { readonly offset: number },
   ): Promise<{ readonly isFound: boolean; readonly isErased: boolean }> {
-    const log = await this.#logOfEvent(topicOf(this.#services, of), event);
-    return eraseEvent(this.#services, log, this.name, event);
+    return this.#owner.erase(await this.#named(topicOf(this.#services, of), event));
   }
 
   async #change(
     topic: AnyTopic,
     named: { readonly offset: number },
-    content: Parameters<typeof changeMark>[1],
+    content: Accepted,
   ): Promise<boolean> {
-    const [room, log] = [this.name, await this.#logOfEvent(topic, named)];
-    const event = await eventOfServer(log.partition, room, named);
-    if (event === undefined) return false;
-    // The app may reuse its bytes.
-    const value = content.value && new Uint8Array(content.value);
-    const mark = changeMark(event, { ...content, value });
-    const { offset } = await this.#services.serverWriter.submit(log, value?.length ?? 0, {
-      ...{ room, key: null, author: null, needsPrevious: false },
-      // An edit behind the erasure of its event would stay in the files.
-      decide: () =>
-        log.partition.ask((store) =>
-          purgedAt(store, room, event.offset) === undefined ? mark : { offset: -1 },
-        ),
+    const event = await this.#named(topic, named);
+    const mark = await this.#owner.markFor({ ...event, content: copyOf(content) });
+    if (mark === undefined) return false;
+    const { offset } = await this.#owner.write({
+      ...{ room: this.name, topic: topic.name, key: null, author: null },
+      bytes: content.value?.length ?? 0,
+      change: { type: 'mark', ...mark },
     });
     return offset >= 0;
   }
 
-  async #logOfEvent(topic: AnyTopic, named: { readonly offset: number }): Promise<RoomLog> {
+  async #named(
+    topic: AnyTopic,
+    named: { readonly offset: number; readonly timestampMs?: unknown },
+  ): Promise<NamedEvent> {
     if (topic.keep === 'latest') throw new RangeError(`${topic.name} has rows, not events`);
     if (!Number.isSafeInteger(named.offset)) throw new RangeError('an event needs its `offset`');
     await this.#ready;
-    return this.#services.logs.of(topic.name, this.name);
+    const timestampMs = typeof named.timestampMs === 'number' ? named.timestampMs : undefined;
+    return { room: this.name, topic: topic.name, offset: named.offset, timestampMs };
   }
 
   members(): OnlineMember[] {
@@ -282,11 +263,17 @@ export class TrustedRoom implements ServerRoom {
 
   async delete(): Promise<{ readonly isErased: boolean }> {
     await this.#ready;
-    return deleteRoom(this.#services, this.#cluster, this.name);
+    return this.#owner.delete({ room: this.name });
   }
 
   #placeOf(topic: { readonly name: string } | string): Place {
     const services = this.#services;
-    return { services, room: this.name, topic: topicOf(services, topic), ready: this.#ready };
+    return {
+      services,
+      owner: this.#owner,
+      room: this.name,
+      topic: topicOf(services, topic),
+      ready: this.#ready,
+    };
   }
 }

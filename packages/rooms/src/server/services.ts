@@ -15,6 +15,7 @@ import type { Quotas } from './users/quotas.ts';
 import type { RuleCalls } from './users/rule-calls.ts';
 import type { ServerWriter } from './log/writes/server-writer.ts';
 import type { Refused } from './log/writes/write.ts';
+import type { Calls } from './calls/api.ts';
 
 export interface Services {
   readonly app: App;
@@ -30,6 +31,8 @@ export interface Services {
   readonly logs: RoomLogs;
   /** Undefined if the server has no peers, and so follows all partitions. */
   readonly shares?: Shares | undefined;
+  /** Set together with `shares`. */
+  readonly calls?: Calls | undefined;
   readonly otherTopics: OtherTopics;
   readonly presence: Presence;
   readonly rechecks: Rechecks;

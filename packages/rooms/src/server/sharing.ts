@@ -2,6 +2,10 @@
 import type { Sharing } from './api.ts';
 import type { PeerOptions } from './shares/api.ts';
 import { ServerShares } from './shares/server-shares.ts';
+import { sharedLog } from './bridges/shared-log.ts';
+import { PeerCalls } from './calls/peer-calls.ts';
+import { StreamError } from './streams/api.ts';
+import { forwardVisits } from './streams/forwarded-visit.ts';
 
 export const PEER_SECRET_LENGTH_MIN = 32;
 
@@ -13,6 +17,9 @@ export function sharingWith(options: PeerOptions): Sharing {
   if (!Number.isInteger(standbys) || standbys < 0)
     throw new RangeError(`standbys is ${standbys}: use a whole number from 0 on`);
   return {
+    createCalls: (parts) => new PeerCalls(parts, { StreamError }),
+    forwardVisits,
+    sharedLog,
     createShares: (parts) => new ServerShares(options, parts),
   };
 }

@@ -7,6 +7,7 @@ import { ChangeWriter } from './change-writer.ts';
 import { sourceOf, type Source } from './chunks.ts';
 import { effectsOf, rowsOf } from './stored-rows.ts';
 import { validateChange } from './validate-change.ts';
+import type { sharedLog } from './shared-log.ts';
 
 interface Host extends Pick<BridgePort, 'logger' | 'recheck'> {
   readonly ready: Promise<void>;
@@ -18,18 +19,24 @@ export interface Bridges {
   metrics(): MetricFamily[];
 }
 
-export function bridgesOf(services: Services, host: Host): Bridges {
+export function bridgesOf(services: Services, host: Host, share?: typeof sharedLog): Bridges {
   const { app, clock, random, logs, presence } = services;
   const { logger, recheck, ready } = host;
   const writer = new ChangeWriter(services);
+  const shared = share?.(services, writer, ready);
   const readers = new Set<() => readonly MetricFamily[]>();
   return {
     metrics: () => merged([...readers].flatMap((read) => read())),
     port: {
       ...{ app, clock, random, logger, recheck },
-      logOf: (source) => logOf(services, writer, ready, sourceOf(source)),
+      logOf(source) {
+        const local = logOf(services, writer, ready, sourceOf(source));
+        return shared?.logOf(source, local.id) ?? local;
+      },
       validate: (room, topic, change) => validateChange(services, room, topic, change),
-      restarts: () => logs.all().reduce((sum, { partition }) => sum + partition.restarts, 0),
+      restarts: () =>
+        shared?.restarts() ??
+        logs.all().reduce((sum, { partition }) => sum + partition.restarts, 0),
       mayHaveReaders: () => host.hasReaders() || presence.hasPeers,
       addMetrics(read) {
         readers.add(read);

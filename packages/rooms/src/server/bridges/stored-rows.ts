@@ -13,16 +13,20 @@ export async function* rowsOf(
   partition: FollowedPartition,
   { tag }: Source,
   count: number,
+  {
+    afterRoom,
+    before = partition.nextOffset,
+  }: { afterRoom?: string | undefined; before?: number } = {},
 ): AsyncGenerator<StoredRow[], void> {
-  const { restarts, nextOffset } = partition;
+  const { restarts } = partition;
   const rows: StoredRow[] = [];
-  const names = await partition.ask(({ rooms }) => rooms.names());
+  const names = await partition.ask(({ rooms }) => rooms.names(afterRoom));
   const nextRoom = (): Promise<string | undefined> =>
     partition.ask((store) => store.step(() => names.next().value));
   for (let room = await nextRoom(); room !== undefined; room = await nextRoom())
     for await (const records of rowsIn(partition, room)) {
       for (const { key, offset, group } of records)
-        if (offset < nextOffset) rows.push({ room, key: key!, isOfTable: group?.table === tag });
+        if (offset < before) rows.push({ room, key: key!, isOfTable: group?.table === tag });
       while (rows.length >= count) yield rows.splice(0, count);
     }
   if (partition.restarts !== restarts)

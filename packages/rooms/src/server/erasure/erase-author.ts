@@ -9,15 +9,22 @@ import { ownerOf } from '../log/change-marks.ts';
 import { topicOfFailure, type StoredFailure } from '../log/handler-rows.ts';
 import type { Services } from '../services.ts';
 import type { AuthorErasure, EraseOptions } from './api.ts';
-import { eraseFromFiles, erasureMarks } from './files.ts';
-import { RowPlan, type RowPolicy } from './row-plan.ts';
+import { eraseFromFiles } from './files.ts';
+import {
+  erasePartition,
+  type ErasedPartition,
+  type Findings,
+  type PartitionErasure,
+} from './partition-erasure.ts';
+import { judgeRow, type RowPolicy } from './row-judge.ts';
+import type { EraseStores } from './stores.ts';
+import { atPartition, type Call, type InPartition } from '../calls/api.ts';
+import { allPartitionsOf, isInPartition, logAt } from '../calls/partitions.ts';
 import { inSteps } from './steps.ts';
 import { eraseErrors } from './stored-errors.ts';
-import { surveyOf, type Survey } from './survey.ts';
 import { noteErasure } from '../log/history.ts';
 
 const OPTIONS = ['except', 'rows', 'dryRun'];
-const SMALL_WRITES_PER_STEP = 500;
 const DOUBTS = {
   sets: 'is part of a shared document',
   shared: 'was also written by others',
@@ -25,28 +32,65 @@ const DOUBTS = {
   compacted: 'may have lost its first versions to compaction',
 };
 
-interface TopicPlan {
-  readonly topic: string;
-  readonly surveys: readonly Survey[];
-  readonly rows: readonly RowPlan[];
-  readonly records: number;
+interface Parts {
+  readonly services: Services;
+  readonly cluster: Cluster;
+  readonly eraseStores: EraseStores;
+  readonly erase: Call<PartitionErasure, ErasedPartition | undefined>;
+  readonly whenErased: Call<InPartition, void>;
+  readonly writeAt: Call<
+    InPartition & { readonly offset: number },
+    { readonly owner: string | null; readonly key: string | null } | undefined
+  >;
+}
+
+/** Its owner waits for `decide`. Only the first decision counts. */
+interface Plan extends Findings, InPartition {
+  decide(isApproved: boolean): void;
+  readonly done: Promise<ErasedPartition | undefined>;
 }
 
 type Remaining = AuthorErasure['remaining'][number];
 
-export async function eraseAuthor(
+export function authorEraser(
   services: Services,
   cluster: Cluster,
+  eraseStores: EraseStores,
+): (author: string, options: EraseOptions) => Promise<AuthorErasure> {
+  const { logs } = services;
+  const parts: Parts = {
+    ...{ services, cluster, eraseStores },
+    erase: atPartition(services, 'erase author', (it) => erasePartition(services, it)),
+    whenErased: atPartition(services, 'erase store', (it) =>
+      logAt(logs, it).partition.whenErased(),
+    ),
+    writeAt: atPartition(services, 'write at', async (it) => {
+      const [record] = await logAt(logs, it).partition.readAll([it.offset]);
+      return record && { owner: ownerOf(record), key: record.key };
+    }),
+  };
+  return (author, options) => {
+    const plans: Plan[] = [];
+    return eraseAuthor(parts, plans, author, options).finally(() => {
+      for (const plan of plans) plan.decide(false);
+    });
+  };
+}
+
+async function eraseAuthor(
+  parts: Parts,
+  plans: Plan[],
   author: string,
   options: EraseOptions,
 ): Promise<AuthorErasure> {
+  const { services, cluster } = parts;
   if (typeof author !== 'string' || author === '')
     throw new RangeError('eraseAuthor takes the id of a user, as a string');
   const topics = await services.otherTopics.followAll();
   const { spared, policies } = checkedOptions(services, topics, options);
-  const plans: TopicPlan[] = [];
-  for (const topic of topics)
-    if (!spared.includes(topic)) plans.push(await planOf(services, topic, author, policies));
+  const chosen = topics.filter((topic) => !spared.includes(topic));
+  for (const place of chosen.flatMap((topic) => allPartitionsOf(services.logs, topic)))
+    plans.push(await planOf(parts, place, author, policies));
   checkTables(services, plans, policies);
   const records = plans.reduce((sum, plan) => sum + plan.records, 0);
   if (options.dryRun) {
@@ -54,20 +98,21 @@ export async function eraseAuthor(
     return { isErased: false, records, remaining: [], rows };
   }
   rejectUnclear(plans);
-  await inSteps(plans, ({ topic }) =>
+  await inSteps(chosen, (topic) =>
     noteErasure(services.logs, services.serverWriter, topic, author),
   );
 
   const remaining: Remaining[] = [];
-  for (const plan of plans) remaining.push(...(await carryOut(services, cluster, plan)));
+  for (const topic of chosen) remaining.push(...(await carryOut(parts, topic, plans)));
   const errors = await eraseErrors(
     services,
     (failure) =>
-      !spared.includes(topicOfFailure(failure)) && mayQuote(services, plans, author, failure),
+      !spared.includes(topicOfFailure(failure)) && mayQuote(parts, plans, author, failure),
   );
   const { topic } = services.logs.state.partition.client;
   const until = errors > 0 ? await eraseFromFiles(cluster, topic, true) : undefined;
   if (until !== undefined) remaining.push({ topic, records: errors, until });
+  await parts.eraseStores({});
   return { isErased: remaining.length === 0, records, remaining };
 }
 
@@ -97,7 +142,7 @@ function checkedOptions(
       throw invalid(`the app has no topic ${name}: use ${topics.join(', ')}`);
   for (const [name, policy] of policies) {
     const [topic] = splitName(name);
-    if (spared.includes(topic) || !logs.partitionsOf(topic)[0]!.partition.hasRows)
+    if (spared.includes(topic) || !logs.hasRows(topic))
       throw invalid(`rows.${name} must name a topic of rows that is not in \`except\``);
     if (policy !== 'keep' && policy !== 'erase' && typeof policy !== 'function')
       throw invalid(`rows.${name} must be 'keep', 'erase' or a function`);
@@ -110,7 +155,7 @@ function checkedOptions(
 /** Only its rows tell the table of another version from a misspelt name. */
 function checkTables(
   { app }: Services,
-  plans: readonly TopicPlan[],
+  plans: readonly Plan[],
   policies: ReadonlyMap<string, RowPolicy>,
 ): void {
   for (const name of policies.keys()) {
@@ -120,26 +165,33 @@ function checkTables(
   }
 }
 
-async function planOf(
-  services: Services,
-  topic: string,
+function planOf(
+  { services, erase }: Parts,
+  place: InPartition,
   author: string,
   policies: ReadonlyMap<string, RowPolicy>,
-): Promise<TopicPlan> {
-  const surveys: Survey[] = [];
-  for (const log of services.logs.partitionsOf(topic))
-    surveys.push(await surveyOf(services, log, author));
-  const rows: RowPlan[] = [];
-  for (const survey of surveys)
-    for (const [room, found] of survey.rooms)
-      for (const key of found.rows.keys())
-        rows.push(new RowPlan(services, survey, room, key, policies));
-  await inSteps(rows, (row) => row.decide());
-  return { topic, surveys, rows, records: surveys.reduce((sum, { records }) => sum + records, 0) };
+): Promise<Plan> {
+  let decide: Plan['decide'];
+  const decided = new Promise<boolean>((resolve) => (decide = resolve));
+  return new Promise((resolve, reject) => {
+    const done = erase({
+      ...place,
+      author,
+      policies: new Map(
+        Array.from(policies, ([name, it]) => [name, typeof it === 'function' ? 'judge' : it]),
+      ),
+      judge: (it) => judgeRow(services, policies.get(it.row.topic)!, it),
+      approve(findings) {
+        resolve({ ...place, ...findings, decide, done });
+        return decided;
+      },
+    });
+    done.catch(reject);
+  });
 }
 
-function rejectUnclear(plans: readonly TopicPlan[]): void {
-  const examples: RowPlan['row'][] = [];
+function rejectUnclear(plans: readonly Plan[]): void {
+  const examples: Plan['rows'][number]['row'][] = [];
   for (const { action, row } of plans.flatMap(({ rows }) => rows))
     if (action === 'unclear' && !examples.some(({ topic }) => topic === row.topic))
       examples.push(row);
@@ -158,53 +210,41 @@ function rejectUnclear(plans: readonly TopicPlan[]): void {
 }
 
 async function carryOut(
-  { serverWriter }: Services,
-  cluster: Cluster,
-  { topic, surveys, rows, records }: TopicPlan,
+  { cluster, whenErased }: Parts,
+  topic: string,
+  all: readonly Plan[],
 ): Promise<Remaining[]> {
-  if (surveys.every(({ rooms }) => rooms.size === 0)) return [];
-  // Their marks would take the evidence by which the next call finds the row.
-  const unsettledRooms = new Set<string>();
-  const step = rows.every(({ action }) => action === 'erase') ? SMALL_WRITES_PER_STEP : undefined;
-  await inSteps(
-    rows,
-    async (plan) => (await plan.apply()) || unsettledRooms.add(plan.row.room),
-    step,
-  );
-  let needsRows = surveys.some(({ hasResults }) => hasResults);
-  for (const { log, author, end, rooms } of surveys) {
-    // A later row has no tombstone, so it has to stay in the files.
-    const before = log.partition.hasRows ? end : undefined;
-    const settled = [...rooms].filter(([room]) => !unsettledRooms.has(room));
-    needsRows ||= settled.some(([, { purged }]) => purged.size > 0);
-    await inSteps(
-      settled,
-      async ([room, { purged }]) => {
-        for (const mark of erasureMarks(before, purged))
-          await serverWriter.append(log, { room, key: null, author }, mark);
-      },
-      SMALL_WRITES_PER_STEP,
-    );
+  const plans = all.filter((plan) => plan.topic === topic && plan.keys.size > 0);
+  if (plans.length === 0) return [];
+  let [records, needsRows, isSettled] = [0, false, true];
+  for (const plan of plans) {
+    plan.decide(true);
+    const erased = (await plan.done)!;
+    records += plan.records;
+    needsRows ||= plan.hasResults || erased.hasPurgedRows;
+    isSettled &&= erased.isSettled;
   }
   const until = await eraseFromFiles(cluster, topic, needsRows);
-  await inSteps(surveys, async ({ log, rooms }) => rooms.size > 0 && log.partition.whenErased());
-  if (unsettledRooms.size > 0)
+  await inSteps(plans, ({ partition }) => whenErased({ topic, partition }));
+  if (!isSettled)
     return [{ topic, records, until: 'you erase again, because others have just changed a row' }];
   return until === undefined ? [] : [{ topic, records, until }];
 }
 
 async function mayQuote(
-  { logs }: Services,
-  plans: readonly TopicPlan[],
+  { services: { logs }, writeAt }: Parts,
+  plans: readonly Plan[],
   author: string,
   failure: StoredFailure,
 ): Promise<boolean> {
   const { room, offset, authors } = failure;
-  const plan = plans.find(({ topic }) => topic === topicOfFailure(failure));
+  const plan = plans.find(
+    (it) => it.topic === topicOfFailure(failure) && isInPartition(logs, room, it),
+  );
   const isAuthored = (key: string | null | undefined): boolean =>
-    plan?.surveys.some(({ rooms }) => rooms.get(room)?.keys.has(key ?? '')) === true;
+    plan?.keys.get(room)?.has(key ?? '') === true;
   if (authors !== undefined) return authors.includes(author) || isAuthored(failure.key);
-  const [record] = plan ? await logs.of(plan.topic, room).partition.readAll([offset]) : [];
+  const record = plan && (await writeAt({ topic: plan.topic, partition: plan.partition, offset }));
   // Nobody knows any more whose write it was.
-  return record === undefined || ownerOf(record) === author || isAuthored(record.key);
+  return record === undefined || record.owner === author || isAuthored(record.key);
 }

@@ -1,24 +1,24 @@
 /** Decides what becomes of one row of an erased author, and later writes that. */
-import { VERSION_HEADER, lifted, versionOf, withVersion } from '@odradek/client/versions';
-import { tableOfRecord } from '../../app/tables.ts';
-import { RowCodec } from '../../mutations/row-codec.ts';
+import { VERSION_HEADER } from '@odradek/client/versions';
 import { joinName, keyInTable, tableOfKey } from '../../queries/tables.ts';
 import { RESERVED_HEADERS, RESTORED_HEADER } from '../../records/keys.ts';
-import { admitEncoded } from '../admission/app-writes.ts';
-import { withNumbersOf } from '../admission/exact-numbers.ts';
-import { isJson } from '../admission/validate-form.ts';
 import { rewriteHeader } from '../log/change-marks.ts';
 import { textHeader, type LogRecord } from '../log/log-record.ts';
 import type { Accepted } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
-import type { AuthoredRow, EraseOptions } from './api.ts';
+import type { AuthoredRow } from './api.ts';
 import { applyVersion, type RoomSurvey, type RowHistory, type Survey } from './survey.ts';
+import type { RowCase, RowVerdict } from './row-judge.ts';
 
 /** How often a row is decided while others keep changing it. */
 const ROUNDS_MAX = 10;
 const NO_WRITE = { offset: -1 };
 
-export type RowPolicy = NonNullable<EraseOptions['rows']>[string];
+export interface Policies {
+  /** By topic or table. */
+  readonly policies: ReadonlyMap<string, 'erase' | 'keep' | 'judge'>;
+  readonly judge: (row: RowCase) => Promise<RowVerdict>;
+}
 
 export class RowPlan {
   action: 'erase' | 'keep' | 'replace' | 'unclear' = 'unclear';
@@ -28,22 +28,16 @@ export class RowPlan {
   readonly #place: Pick<AuthoredRow, 'topic' | 'room' | 'key'>;
   readonly #room: RoomSurvey;
   readonly #history: RowHistory;
-  readonly #policy: RowPolicy | undefined;
+  readonly #policies: Policies;
   #replacement: Accepted | undefined;
 
-  constructor(
-    services: Services,
-    survey: Survey,
-    room: string,
-    key: string,
-    policies: ReadonlyMap<string, RowPolicy>,
-  ) {
+  constructor(services: Services, survey: Survey, room: string, key: string, policies: Policies) {
     this.#services = services;
     this.#survey = survey;
     this.#place = { topic: survey.log.partition.client.topic, room, key };
     this.#room = survey.rooms.get(room)!;
     this.#history = this.#room.rows.get(key)!;
-    this.#policy = policies.get(this.row.topic);
+    this.#policies = policies;
   }
 
   get row(): Omit<AuthoredRow, 'value'> {
@@ -55,24 +49,19 @@ export class RowPlan {
 
   /** Changes nothing. */
   async decide(): Promise<void> {
-    const policy = this.#policy;
-    if (typeof policy !== 'function') {
+    const policy = this.#policies.policies.get(this.row.topic);
+    if (policy !== 'judge') {
       this.action = policy ?? (this.#history.doubt === undefined ? 'erase' : 'unclear');
       return;
     }
-    const topic = tableOfRecord(this.#services.app, this.#place.topic, this.#place.key);
-    // As in a mutation, what the function passes back unchanged is not converted again.
-    const codec = topic && new RowCodec(topic.value);
-    const [row] = await this.#survey.log.partition.readAll([this.#history.offset]);
-    const value = await this.#valueOf(row, codec);
-    const answer = await policy({ ...this.row, value });
-    const readable = value === undefined ? undefined : row;
-    if (answer === 'erase' || answer === 'keep') this.action = answer;
-    else
-      [this.#replacement, this.action] = [
-        await this.#encoded(answer?.value, readable, codec),
-        'replace',
-      ];
+    const [record] = await this.#survey.log.partition.readAll([this.#history.offset]);
+    const verdict = await this.#policies.judge({
+      row: this.row,
+      storedKey: this.#place.key,
+      record,
+    });
+    if (typeof verdict === 'string') this.action = verdict;
+    else [this.#replacement, this.action] = [verdict, 'replace'];
   }
 
   /** A row that has changed since `decide` is decided again. Resolves with false if that leaves it unclear. */
@@ -119,34 +108,5 @@ export class RowPlan {
     if (action === 'keep') own.push(textHeader(RESTORED_HEADER, String(row.acceptedMs)));
     const offset = this.#history.authors.get(this.#survey.author)!;
     return { value, headers: [...own, rewriteHeader({ action, offset })] };
-  }
-
-  async #valueOf(row: LogRecord | undefined, codec: RowCodec | undefined): Promise<unknown> {
-    const topic = tableOfRecord(this.#services.app, this.#place.topic, this.#place.key);
-    if (!topic || !row || versionOf(row) > (topic.version ?? 1)) return undefined;
-    try {
-      return await codec!.decode(this.#place.key, lifted(topic, row).value!);
-    } catch {
-      // A row that does not fit its topic must be erasable, too.
-      return undefined;
-    }
-  }
-
-  async #encoded(
-    given: unknown,
-    row: LogRecord | undefined,
-    codec: RowCodec | undefined,
-  ): Promise<Accepted> {
-    const { app } = this.#services;
-    const { topic: name, room, key } = this.#place;
-    const topic = tableOfRecord(app, name, key);
-    if (given === undefined || given === null || topic === undefined)
-      throw new RangeError(
-        `rows.${this.row.topic} must return 'keep', 'erase' or, for a topic of this app, { value }`,
-      );
-    const bytes = await codec!.encode(key, given);
-    const value = row?.value && isJson(topic) ? withNumbersOf(row.value, bytes) : bytes;
-    const headers = withVersion([], topic.version ?? 1);
-    return admitEncoded(this.#services, { topic: name, room, key, value, headers });
   }
 }

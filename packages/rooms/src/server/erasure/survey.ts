@@ -11,6 +11,7 @@ import type { Services } from '../services.ts';
 import type { AuthoredRow } from './api.ts';
 import { visitAt } from './steps.ts';
 import { visitUnlisted } from './unlisted.ts';
+import { isInPartition } from '../calls/partitions.ts';
 
 const LAG_KEY = 'min.compaction.lag.ms';
 /** How far a call's records are looked for in front of a gap. */
@@ -66,7 +67,7 @@ export async function surveyOf(
   await visitUnlisted(partition, survey.end, (record) => {
     if (ownerOf(record) !== author || record.room === '') return;
     // No server would see a write to a room in another partition than its own.
-    if (logs.of(partition.client.topic, record.room) === log) offsets.add(record.offset);
+    if (isInPartition(logs, record.room, partition.client)) offsets.add(record.offset);
   });
   await visitAt(partition, offsets, (record) => {
     const { room, key, value, mark } = record;

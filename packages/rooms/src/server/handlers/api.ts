@@ -15,8 +15,8 @@ export interface HandlerFailures {
   /** Oldest first. */
   list(): Promise<FailedWrite[]>;
   /**
-   * Calls the handler once more, on this server, with the present value. A write that is gone needs no call. If the handler
-   * throws, this rejects, and the failure stays. False if there is none.
+   * Calls the handler once more, with the present value: on this server, or on the peer that has the room. A write that
+   * is gone needs no call. If the handler throws, this rejects, and the failure stays. False if there is none.
    */
   retry(id: string): Promise<boolean>;
   /** False if there is no such failure. */

@@ -19,6 +19,7 @@ import type { Services } from '../services.ts';
 import type { Failure, HandlerCalls } from './handler-calls.ts';
 import { isWithdrawn } from './present-state.ts';
 import { countRows, readRows } from '../log/room-rows.ts';
+import { atRoom, type Call } from '../calls/api.ts';
 
 const FAILURES_MAX = 10_000;
 const ERROR_LENGTH_MAX = 500;
@@ -31,6 +32,7 @@ export class FailedWrites implements HandlerFailures {
   readonly #ready: () => Promise<void>;
   /** Of the state topic. No page can name it. */
   readonly #room: string;
+  readonly #deliver: Call<StoredFailure, void>;
   #counting: 'idle' | 'running' | 'outdated' = 'idle';
 
   constructor(services: Services, calls: HandlerCalls, ready: () => Promise<void>) {
@@ -38,6 +40,12 @@ export class FailedWrites implements HandlerFailures {
     this.#calls = calls;
     this.#ready = ready;
     this.#room = FAILURES_ROOM + calls.handler.name;
+    // An owner with another version of the topic does not know this name.
+    this.#deliver = atRoom(
+      services,
+      `retry ${calls.handler.name} ${calls.topic} ${calls.version}`,
+      (it) => this.#deliverHere(it),
+    );
   }
 
   open(): Promise<void> {
@@ -90,14 +98,17 @@ export class FailedWrites implements HandlerFailures {
   async retry(id: string): Promise<boolean> {
     const row = await (await this.#state()).row(this.#room, id);
     if (row === undefined) return false;
-    const stored = parseFailure(row.value!);
+    await this.#deliver(parseFailure(row.value!));
+    await this.discard(id);
+    return true;
+  }
+
+  async #deliverHere(stored: StoredFailure): Promise<void> {
     const { partition } = this.#services.logs.of(this.#calls.topic, stored.room);
     const record = await recordOf(partition, stored);
     const attempt = { partition, number: 1, isPresent: true, overtakenUntil: Infinity };
-    const failure = record && (await this.#calls.deliver(record, attempt, id));
+    const failure = record && (await this.#calls.deliver(record, attempt, stored.id));
     if (failure !== undefined) throw failure.error;
-    await this.discard(id);
-    return true;
   }
 
   async discard(id: string): Promise<boolean> {

@@ -2,17 +2,18 @@
 import type { Logger } from '@odradek/ports';
 import { storingTopicOf } from '../../app/tables.ts';
 import { deleteIn } from '../erasure/delete-room.ts';
-import type { FollowedPartition } from '../log/followed-partition.ts';
 import { FAILURES_ROOM, PROGRESS_ROOM } from '../log/handler-rows.ts';
 import type { Services } from '../services.ts';
 import { ProgressRow, backlogOf, type Progress } from './progress.ts';
 import { countRows, readRows } from '../log/room-rows.ts';
+import { endsOf, type LogEnds } from './log-ends.ts';
 
 interface Left {
   readonly topic: string;
+  readonly number: number;
   readonly row: ProgressRow;
   /** Undefined if the app has dropped the topic, too. */
-  readonly partition: FollowedPartition | undefined;
+  readonly partition: LogEnds | undefined;
 }
 
 /** It must come before the handlers open. Resolves with the number of records and failures that nobody handles. */
@@ -57,22 +58,33 @@ export async function settleFormerHandlers(services: Services, logger: Logger): 
 
 async function leftProgress(services: Services): Promise<ReadonlyMap<string, readonly Left[]>> {
   const { app, logs } = services;
+  const ends = new Map<string, LogEnds[]>();
   const byName = new Map<string, Left[]>();
   for (const { key } of await readRows(logs.state.partition, PROGRESS_ROOM)) {
     const [name = '', topic = '', number] = key!.split('/');
     if (app.handlers?.some((it) => it.name === name && storingTopicOf(it.topic).name === topic))
       continue;
     const row = new ProgressRow(services, name, { topic, partition: Number(number) });
-    const log = app.topics.has(topic) ? logs.partitionsOf(topic)[Number(number)] : undefined;
-    byName.set(name, [...(byName.get(name) ?? []), { topic, row, partition: log?.partition }]);
+    if (app.topics.has(topic) && !ends.has(topic)) ends.set(topic, await endsOf(logs, topic));
+    const left = {
+      topic,
+      number: Number(number),
+      row,
+      partition: ends.get(topic)?.[Number(number)],
+    };
+    byName.set(name, [...(byName.get(name) ?? []), left]);
   }
   return byName;
 }
 
-async function handOver(services: Services, { row, partition }: Left, heir: string): Promise<void> {
+async function handOver(
+  services: Services,
+  { row, topic, number, partition }: Left,
+  heir: string,
+): Promise<void> {
   const former = await row.read();
   if (former === undefined || partition === undefined) return;
-  await new ProgressRow(services, heir, partition.client).change((own) =>
+  await new ProgressRow(services, heir, { topic, partition: number }).change((own) =>
     own === undefined ? { ...former, start: 0 } : merged(former, own),
   );
 }

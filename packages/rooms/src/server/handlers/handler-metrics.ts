@@ -1,4 +1,4 @@
-/** Names the metrics of handlers. The gauges come from the state topic, so all servers report about the same. */
+/** Names the metrics of handlers. The gauges come from the state topic, so servers without peers report about the same. */
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import { counter, gauge } from '@odradek/ports/metrics';
 import type { HandlerParts } from './open-writes.ts';

@@ -12,6 +12,10 @@ import { HandlerCalls } from './handler-calls.ts';
 import { handlerMetrics } from './handler-metrics.ts';
 import type { HandlerParts } from './open-writes.ts';
 import { GRACE_MS, PartitionHandler } from './partition-handler.ts';
+import { allPartitionsOf } from '../calls/partitions.ts';
+import type { FollowedPartition } from '../log/followed-partition.ts';
+import { endsOf, type LogEnds } from './log-ends.ts';
+import { ProgressRow, firstProgress } from './progress.ts';
 
 /** How long a server that stops tries to store the progress. */
 const LAST_SAVE_MS = 1000;
@@ -27,14 +31,20 @@ export interface HandlersHost extends Pick<HandlerContext, 'room'> {
   ready(): Promise<void>;
 }
 
+interface Job {
+  readonly parts: HandlerParts;
+  readonly partition: FollowedPartition;
+}
+
 export class Handlers {
   readonly #services: Services;
   readonly #logger: Logger;
   readonly #parts: readonly HandlerParts[];
   readonly #holder: string;
   readonly #changes: Changes;
-  readonly #running = new Set<PartitionHandler>();
+  readonly #running = new Map<PartitionHandler, Job>();
   #abandoned = 0;
+  #isStopping = false;
 
   constructor(
     { logger, localBroker, isAlone }: HandlersOptions,
@@ -54,28 +64,71 @@ export class Handlers {
   }
 
   get areIdle(): boolean {
-    return [...this.#running].every(({ isIdle }) => isIdle);
+    return [...this.#running.keys()].every(({ isIdle }) => isIdle);
   }
 
   /** The logs must be open. */
   async open(): Promise<void> {
     this.#abandoned = await settleFormerHandlers(this.#services, this.#logger);
     for (const { failures } of this.#parts) await failures.open();
-    for (const parts of this.#parts)
-      for (const { partition } of parts.services.logs.partitionsOf(parts.calls.topic)) {
-        const handler = new PartitionHandler(parts, partition, this.#holder);
-        await handler.open();
-        if (this.#changes.isClosed) return;
-        this.#running.add(handler);
-        void handler.run().then(() => {
-          this.#running.delete(handler);
-          this.#changes.notify();
-        });
+    for (const parts of this.#parts) await this.#fixPlaces(parts);
+    this.#services.shares?.onChange(() => this.#runOwn());
+    this.#runOwn();
+  }
+
+  /** Also in the partitions of others, whose version of the app may lack the handler while this server takes writes. */
+  async #fixPlaces(parts: HandlerParts): Promise<void> {
+    const { logs } = this.#services;
+    const { topic, handler } = parts.calls;
+    let ends: readonly LogEnds[] | undefined;
+    for (const place of allPartitionsOf(logs, topic)) {
+      const partition = logs.at(topic, place.partition)?.partition;
+      try {
+        if (partition !== undefined)
+          await new PartitionHandler(parts, partition, this.#holder).open();
+      } catch (error) {
+        if (logs.at(topic, place.partition)?.partition === partition) throw error;
       }
+      const row = new ProgressRow(this.#services, handler.name, place);
+      if ((await row.read()) !== undefined) continue;
+      ends ??= await endsOf(logs, topic);
+      await row.replace(undefined, firstProgress(handler, ends[place.partition]!));
+    }
+  }
+
+  /** One that stops gives its claim back, and only then can it start here again. */
+  #runOwn(): void {
+    if (this.#isStopping) return;
+    for (const [handler, { partition }] of this.#running)
+      if (!this.#owns(partition)) handler.stop();
+    for (const parts of this.#parts) {
+      const jobs = [...this.#running.values()].filter((job) => job.parts === parts);
+      const taken = new Set(jobs.map(({ partition }) => partition.client.partition));
+      for (const { partition } of this.#services.logs.partitionsOf(parts.calls.topic))
+        if (this.#owns(partition) && !taken.has(partition.client.partition))
+          void this.#run({ parts, partition });
+    }
+  }
+
+  #owns({ client, changes }: FollowedPartition): boolean {
+    const { shares } = this.#services;
+    return (
+      !changes.isClosed &&
+      (shares === undefined || shares.ownerOfPartition(client.topic, client.partition) === 'self')
+    );
+  }
+
+  async #run(job: Job): Promise<void> {
+    const handler = new PartitionHandler(job.parts, job.partition, this.#holder);
+    this.#running.set(handler, job);
+    await handler.run();
+    this.#running.delete(handler);
+    this.#changes.notify();
+    this.#runOwn();
   }
 
   metrics(): MetricFamily[] {
-    return handlerMetrics(this.#parts, [...this.#running], this.#abandoned);
+    return handlerMetrics(this.#parts, [...this.#running.keys()], this.#abandoned);
   }
 
   failuresOf(name: string): HandlerFailures {
@@ -91,8 +144,9 @@ export class Handlers {
 
   /** Undefined if there is nothing to wait for. */
   close(): Promise<void> | undefined {
+    this.#isStopping = true;
     if (this.#running.size === 0) return void this.#changes.close();
-    for (const handler of this.#running) handler.stop();
+    for (const handler of this.#running.keys()) handler.stop();
     return this.#changes
       .until(() => this.#running.size === 0, GRACE_MS + LAST_SAVE_MS)
       .then(() => this.#changes.close());

@@ -9,7 +9,7 @@ import { readOnward } from '../log/read-onward.ts';
 import { Changes, retryPauseMs } from '../waiting.ts';
 import { OpenWrites, type HandlerParts } from './open-writes.ts';
 import { isErasure } from './present-state.ts';
-import { ProgressRow, backlogOf, isHandled, type Progress } from './progress.ts';
+import { ProgressRow, backlogOf, firstProgress, isHandled, type Progress } from './progress.ts';
 
 const LEASE_MS = 5000;
 /** How often a holder writes the progress if that has changed, and otherwise. */
@@ -81,11 +81,10 @@ export class PartitionHandler {
 
   async #progress(): Promise<Progress> {
     for (;;) {
-      const { topicId, nextOffset } = this.#partition;
-      const next = this.#parts.calls.handler.from === 'earliest' ? 0 : nextOffset;
-      const progress =
-        (await this.#row.read()) ??
-        (await this.#row.replace(undefined, { topicId, next, open: [], start: next }));
+      // A partition that this server has just taken may not be read to its end.
+      await this.#partition.whenCurrent();
+      const first = firstProgress(this.#parts.calls.handler, this.#partition);
+      const progress = (await this.#row.read()) ?? (await this.#row.replace(undefined, first));
       if (progress !== undefined) return progress;
     }
   }

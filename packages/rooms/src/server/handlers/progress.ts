@@ -1,9 +1,10 @@
 /** How far a handler has come in one partition, and who works on it. It is a row of the state topic. */
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
-import type { FollowedPartition } from '../log/followed-partition.ts';
 import { PROGRESS_ROOM } from '../log/handler-rows.ts';
 import type { Place } from '../log/log-port.ts';
 import type { Services } from '../services.ts';
+import type { LogEnds } from './log-ends.ts';
+import type { CheckedHandler } from '../../app/rules.ts';
 
 /** A server with a newer version of the app writes here to ask a holder for its claim. The keys are those of the progress. */
 const REQUESTS_ROOM = '\u0000handovers';
@@ -35,11 +36,16 @@ export interface Progress {
   readonly revision: number;
 }
 
+export function firstProgress(
+  { from }: CheckedHandler,
+  { topicId, nextOffset }: LogEnds,
+): Omit<Progress, 'revision'> {
+  const next = from === 'earliest' ? 0 : nextOffset;
+  return { topicId, next, open: [], start: next };
+}
+
 /** Counts offsets, so it includes the servers' marks. */
-export function backlogOf(
-  progress: Progress | undefined,
-  partition: FollowedPartition | undefined,
-): number {
+export function backlogOf(progress: Progress | undefined, partition: LogEnds | undefined): number {
   if (progress === undefined) return 0;
   const { nextOffset = 0, logStart = 0 } = partition ?? {};
   return progress.open.length + Math.max(0, nextOffset - Math.max(progress.next, logStart));

@@ -43,6 +43,9 @@ export const isOfPage = (writerKey: string): boolean => writerKey.includes('|');
 export const keyedWriterOf = (key: string): string =>
   `${SERVER_WRITER}|=${encodeURIComponent(key)}`;
 
+/** The writers of servers with peers begin with this. The store remembers their writes, which another owner may repeat. */
+export const CALLER_WRITER: string = `${SERVER_WRITER}|~`;
+
 /** The writer of a bridge, by the id of its database. */
 export const sourceWriterOf = (id: string): string => `${SERVER_WRITER}|@${id}`;
 

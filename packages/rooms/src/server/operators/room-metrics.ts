@@ -7,9 +7,9 @@ export function roomMetrics(pages: Pages): readonly MetricFamily[] {
   const { counters } = pages.services;
   const rules = Object.entries(counters.rules);
   let [open, slow, waiting, longestWaitMs] = [0, 0, 0, 0];
-  for (const { output, writes } of pages.welcomed()) {
-    open++;
-    if (output.isBlocked) slow++;
+  for (const { output, writes, isRelayed } of pages.welcomed()) {
+    if (!isRelayed) open++;
+    if (output.isBlocked && !isRelayed) slow++;
     if (writes === undefined || writes.isEmpty) continue;
     waiting += writes.waitingCount;
     longestWaitMs = Math.max(longestWaitMs, writes.longestWaitMs);

@@ -1,9 +1,9 @@
 /** Lists rooms for an operator, with what each has in the app's topics. */
 import type { Exchanges, RoomSummary, TopicUse } from '../../operator/questions.ts';
 import { problemOfRoom } from '../../records/keys.ts';
-import { listRooms } from '../readers/list-rooms.ts';
+import { partitionOfRoom } from '../../records/partition.ts';
 import type { Summary } from '../../store/state/room-store.ts';
-import type { Services } from '../services.ts';
+import type { Lookups } from './lookups.ts';
 
 /** Of rooms times topics in one answer, which limits its size and its work. */
 const USES_MAX = 2000;
@@ -15,7 +15,7 @@ const fitting = (count: number, topics: readonly string[]): number =>
 
 /** Goes through the topics in turn, and lists a room with the first that has it. `after` is `TOPIC/PLACE`. */
 export async function listStored(
-  services: Services,
+  lookups: Lookups,
   topics: readonly string[],
   after: string | undefined,
   count: number,
@@ -25,18 +25,17 @@ export async function listStored(
   const at = Number(number);
   const topic = topics[at];
   if (topic === undefined) throw new RangeError('`after` must be the `next` of an earlier list');
-  const logs = services.logs.partitionsOf(topic);
   const earlier = topics.slice(0, at);
   const wanted = fitting(count, topics);
-  const listed = await listRooms(logs, place || undefined, wanted);
+  const listed = await lookups.listRooms(topic, place || undefined, wanted);
   // A Kafka program can write keys that name no room.
   let names = listed.rooms.map(({ room }) => room).filter((it) => problemOfRoom(it) === undefined);
   for (const other of earlier) {
-    const found = await lookUp(services, names, other);
+    const found = await lookUp(lookups, names, other);
     names = names.filter((room) => !found.has(room));
   }
   const uses = new Map(listed.rooms.map(({ room, ...use }) => [room, { topic, ...use }]));
-  const rooms = (await summariesOf(services, names, topics.slice(at + 1))).map((summary) => ({
+  const rooms = (await summariesOf(lookups, names, topics.slice(at + 1))).map((summary) => ({
     ...summary,
     topics: [uses.get(summary.room)!, ...summary.topics],
   }));
@@ -46,45 +45,46 @@ export async function listStored(
 
 /** `after` is the name of a room. */
 export async function listOnline(
-  services: Services,
+  lookups: Lookups,
   topics: readonly string[],
   after: string | undefined,
   count: number,
 ): Promise<Listing> {
-  const all = services.presence.occupiedRooms().filter((room) => room > (after ?? ''));
+  const all = lookups.services.presence.occupiedRooms().filter((room) => room > (after ?? ''));
   const names = all.sort().slice(0, fitting(count, topics));
-  const rooms = await summariesOf(services, names, topics);
+  const rooms = await summariesOf(lookups, names, topics);
   return { rooms, next: all.length > names.length ? names.at(-1) : undefined };
 }
 
 export async function summariesOf(
-  services: Services,
+  lookups: Lookups,
   names: readonly string[],
   topics: readonly string[],
 ): Promise<RoomSummary[]> {
   const uses = new Map(names.map((room) => [room, [] as TopicUse[]]));
   for (const topic of topics)
-    for (const [room, summary] of await lookUp(services, names, topic))
+    for (const [room, summary] of await lookUp(lookups, names, topic))
       uses.get(room)!.push({ topic, ...summary });
   return Array.from(uses, ([room, used]) => ({
     room,
     topics: used,
-    online: services.presence.membersOf(room).length,
+    online: lookups.services.presence.membersOf(room).length,
   }));
 }
 
 /** Only the rooms that have records. */
 async function lookUp(
-  { logs }: Services,
+  { services, summaries }: Lookups,
   names: readonly string[],
   topic: string,
 ): Promise<Map<string, Summary>> {
-  const partitions = names.map((room) => logs.of(topic, room).partition);
-  for (const partition of new Set(partitions)) await partition.sync();
+  const count = services.logs.partitionCountOf(topic);
+  const partitions = names.map((room) => partitionOfRoom(room, count));
   const found = new Map<string, Summary>();
-  for (const [at, room] of names.entries()) {
-    const summary = await partitions[at]!.ask((store) => store.summary(room));
-    if (summary.count > 0) found.set(room, summary);
+  for (const partition of new Set(partitions)) {
+    const rooms = names.filter((_, at) => partitions[at] === partition);
+    for (const [at, summary] of (await summaries({ topic, partition, rooms })).entries())
+      if (summary.count > 0) found.set(rooms[at]!, summary);
   }
   return found;
 }

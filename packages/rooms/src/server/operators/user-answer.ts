@@ -7,13 +7,18 @@ const CHARACTERS_MAX = 128 * 1024;
 
 export function describeUser(pages: Pages, user: string): UserOnServer {
   const all = pages.ofUser(user);
-  const connections: UserConnection[] = [];
+  const [connections, relayed]: [UserConnection[], UserConnection[]] = [[], []];
   let characters = 0;
   for (const page of all) {
     const connection = page.describe();
     characters += JSON.stringify(connection).length;
     if (characters > CHARACTERS_MAX) break;
-    connections.push(connection);
+    (page.isRelayed ? relayed : connections).push(connection);
   }
-  return { connectionCount: all.length, connections, refusals: pages.services.refusals.of(user) };
+  return {
+    connectionCount: all.filter((it) => !it.isRelayed).length,
+    connections,
+    ...(relayed.length > 0 && { relayed }),
+    refusals: pages.services.refusals.of(user),
+  };
 }

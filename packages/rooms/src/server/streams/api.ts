@@ -58,7 +58,7 @@ export interface ForkRequest {
 export interface CreateRequest extends StreamExpiry {
   readonly contentType: string | undefined;
   /** Gets the stream's content type, which the request need not name. */
-  messages(contentType: string): readonly Uint8Array[];
+  messages(contentType: string): readonly Uint8Array[] | Promise<readonly Uint8Array[]>;
   readonly closes: boolean;
   readonly fork?: ForkRequest | undefined;
 }

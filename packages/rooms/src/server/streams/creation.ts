@@ -5,7 +5,6 @@ import { problemOfRoom } from '../../records/keys.ts';
 import { StreamError, isJsonType, mediaTypeOf, type CreateRequest } from './api.ts';
 import { creating, writes } from './changes.ts';
 import type { FollowedStream } from './followed-stream.ts';
-import { heritageOf } from './forks.ts';
 import type { VisitParts } from './parts.ts';
 import type { Rights } from './rights.ts';
 import { expiryOf, isEmpty, type Defaults, type Note, type StreamState } from './stream-state.ts';
@@ -53,7 +52,7 @@ async function createPlain(visit: Visit, request: CreateRequest): Promise<boolea
   const { stream, defaults } = visit;
   const { contentType = defaults.contentType, ttlSeconds, expiresAtMs } = request;
   const settings = { contentType, ttlSeconds, expiresAtMs };
-  const messages = request.messages(contentType);
+  const messages = await request.messages(contentType);
   // Such a request only appends, or asks whether the stream is there, as clients do first.
   const isImplied =
     defaults.exists && isAsWanted(stream.state, defaults, { ...request, closes: false });
@@ -76,36 +75,33 @@ async function createFork(visit: Visit, request: CreateRequest): Promise<boolean
     sourceRoom === room ? 'a stream cannot be its own source' : problemOfRoom(sourceRoom);
   if (problem !== undefined) throw new StreamError('Invalid', problem);
   const defaults = visit.defaultsOf(await rights.toRead(sourceRoom));
-  return parts.streams.use(topic, sourceRoom, async (source) => {
-    await source.partition.sync();
-    await parts.lifetimes.expire(source);
-    const { settings, inherits, prefix, claim } = await heritageOf(
-      parts.reader,
-      source,
-      defaults,
-      request,
-      visit,
-    );
-    // After the fork's end is fixed, so that it inherits nothing that was written when the right was gone.
-    await rights.toRead(sourceRoom);
-    await rights.to('fork', sourceRoom);
-    await mayCreate(visit, settings);
-    const messages = [...prefix, ...request.messages(settings.contentType)];
-    await visit.mayWrite(messages, request.closes);
-    const id = uuidToBase64(uuidFromBytes(parts.services.random.bytes(16)));
-    const fork = { ...request.fork!, id, inherits, since: stream.partition.nextOffset };
-    await parts.lifetimes.addReference(topic, fork, room);
-    let mayExist = true;
-    try {
-      await source.writer.change(claim);
-      return (mayExist = await write(visit, { ...settings, fork }, messages, request.closes));
-    } catch (error) {
-      mayExist = !(error instanceof StreamError) || error.problem === 'Unavailable';
-      throw error;
-    } finally {
-      if (!mayExist) await parts.lifetimes.removeReference(topic, fork);
-    }
+  const source = { topic, room: sourceRoom, defaults };
+  const { messages: ownMessages, ...wanted } = request;
+  const { settings, inherits, prefix, deletedAt } = await parts.sources.heritageOf({
+    ...source,
+    request: wanted,
+    version: visit.version,
+    writtenVersion: visit.writtenVersion,
   });
+  // After the fork's end is fixed, so that it inherits nothing that was written when the right was gone.
+  await rights.toRead(sourceRoom);
+  await rights.to('fork', sourceRoom);
+  await mayCreate(visit, settings);
+  const messages = [...prefix, ...(await ownMessages(settings.contentType))];
+  await visit.mayWrite(messages, request.closes);
+  const id = uuidToBase64(uuidFromBytes(parts.services.random.bytes(16)));
+  const fork = { ...request.fork!, id, inherits, since: stream.partition.nextOffset };
+  await parts.lifetimes.addReference(topic, fork, room);
+  let mayExist = true;
+  try {
+    await parts.sources.claim({ ...source, deletedAt });
+    return (mayExist = await write(visit, { ...settings, fork }, messages, request.closes));
+  } catch (error) {
+    mayExist = !(error instanceof StreamError) || error.problem === 'Unavailable';
+    throw error;
+  } finally {
+    if (!mayExist) await parts.lifetimes.removeReference(topic, fork);
+  }
 }
 
 async function mayCreate({ stream, rights, parts }: Visit, settings: Note): Promise<void> {

@@ -1,22 +1,25 @@
 /** The streams whose state a server has in memory: those in use, and some that were used last. */
-import type { RoomLogs } from '../log/room-logs.ts';
 import type { Writer } from '../log/writes/write.ts';
 import { FollowedStream } from './followed-stream.ts';
 import { streamWriterOf } from './stream-state.ts';
+import { atRoom, type Call } from '../calls/api.ts';
+import { ownTopic, type InTopic } from '../calls/same-topic.ts';
+import type { Services } from '../services.ts';
 
 const UNUSED_MAX = 1024;
 
 export class FollowedStreams {
-  readonly #logs: RoomLogs;
+  readonly #services: Services;
   readonly #writer: Writer;
   readonly #all = new Map<string, FollowedStream>();
   /** Oldest first. */
   readonly #unused = new Set<FollowedStream>();
   #sequence = 0;
 
-  constructor(logs: RoomLogs, serverId: string) {
+  constructor(services: Services, serverId: string) {
     const id = streamWriterOf(serverId);
-    this.#logs = logs;
+    this.#services = services;
+    services.shares?.onRelease((isReleased) => this.forget(isReleased));
     this.#writer = { id, key: id, mayBeRepeated: false };
   }
 
@@ -25,7 +28,7 @@ export class FollowedStreams {
     const name = `${topic}|${room}`;
     let stream = this.#all.get(name);
     if (stream === undefined || stream.failure !== undefined) {
-      const log = this.#logs.of(topic, room);
+      const log = this.#services.logs.of(topic, room);
       stream = new FollowedStream(log, room, this.#writer, () => this.#sequence++);
       this.#all.set(name, stream);
     }
@@ -59,10 +62,23 @@ export class FollowedStreams {
     }
   }
 
-  /** What waits for any of the streams fails. */
-  forget(): void {
-    for (const stream of this.#all.values()) stream.end();
-    this.#all.clear();
-    this.#unused.clear();
+  /** Makes a call that uses a stream on the server that has its room. */
+  atOwner<Request extends InTopic, Answer>(
+    name: string,
+    work: (stream: FollowedStream, request: Request) => Promise<Answer>,
+  ): Call<Request, Answer> {
+    return atRoom(this.#services, name, (request: Request) =>
+      this.use(ownTopic(this.#services.app, request).name, request.room, (it) => work(it, request)),
+    );
+  }
+
+  /** What waits for any of these streams fails. */
+  forget(isMeant: (room: string) => boolean = () => true): void {
+    for (const [name, stream] of this.#all) {
+      if (!isMeant(stream.room)) continue;
+      stream.end();
+      this.#all.delete(name);
+      this.#unused.delete(stream);
+    }
   }
 }

@@ -11,6 +11,10 @@ import {
   type Part,
   type StreamState,
 } from './stream-state.ts';
+import type { Call } from '../calls/api.ts';
+import type { InTopic } from '../calls/same-topic.ts';
+import type { FollowedStreams } from './followed-streams.ts';
+import type { Lifetimes } from './lifetimes.ts';
 
 const DEPTH_MAX = 32;
 
@@ -20,8 +24,48 @@ export interface Heritage {
   readonly inherits: readonly Part[];
   /** The fork's first own message, if it begins within one of the source. */
   readonly prefix: readonly Uint8Array[];
+  /** The last deletion of the source's room. */
+  readonly deletedAt: number;
+}
+
+interface Source extends InTopic {
+  readonly defaults: Defaults;
+}
+
+interface Wish extends Source {
+  readonly request: Omit<CreateRequest, 'messages'>;
+  readonly version: number;
+  readonly writtenVersion: number;
+}
+
+/** These run on the server that has the source. */
+export interface Sources {
+  readonly heritageOf: Call<Wish, Heritage>;
   /** Notes in the source that it is forked. */
-  readonly claim: Change;
+  readonly claim: Call<Source & Pick<Heritage, 'deletedAt'>, void>;
+}
+
+export function sourcesOf(
+  streams: FollowedStreams,
+  reader: StreamReader,
+  lifetimes: Lifetimes,
+): Sources {
+  return {
+    heritageOf: streams.atOwner('heritage', async (source, wish: Wish) => {
+      await source.partition.sync();
+      await lifetimes.expire(source);
+      return heritageOf(reader, source, wish);
+    }),
+    claim: streams.atOwner('claim source', async (source, { defaults, deletedAt }) => {
+      const decide: Change['decide'] = (now) => {
+        if (now.deletedAt !== deletedAt)
+          throw new StreamError('Conflict', 'the source was deleted');
+        const note = sourceSettings(now, defaults);
+        return note.isForked ? NOTHING : noted(now, { ...note, isForked: true });
+      };
+      await source.writer.change({ author: null, decide });
+    }),
+  };
 }
 
 const beyondEnd = (): StreamError => new StreamError('Invalid', 'the source has no such offset');
@@ -32,12 +76,10 @@ function sourceSettings(state: StreamState, defaults: Defaults): Note {
 }
 
 /** Finds out what a fork of the source's present state inherits. */
-export async function heritageOf(
+async function heritageOf(
   reader: StreamReader,
   source: FollowedStream,
-  defaults: Defaults,
-  request: CreateRequest,
-  { version, writtenVersion }: { readonly version: number; readonly writtenVersion: number },
+  { defaults, request, version, writtenVersion }: Wish,
 ): Promise<Heritage> {
   const { offset, subOffset } = request.fork!;
   const { state } = source;
@@ -78,16 +120,10 @@ export async function heritageOf(
   inherits.push({ ...inherits.pop()!, until: from.offset });
   const { ttlSeconds, expiresAtMs } =
     (request.ttlSeconds ?? request.expiresAtMs) === undefined ? original : request;
-  const decide: Change['decide'] = (now) => {
-    if (now.deletedAt !== state.deletedAt)
-      throw new StreamError('Conflict', 'the source was deleted');
-    const note = sourceSettings(now, defaults);
-    return note.isForked ? NOTHING : noted(now, { ...note, isForked: true });
-  };
   return {
     settings: { contentType, ttlSeconds, expiresAtMs },
     inherits,
     prefix,
-    claim: { author: null, decide },
+    deletedAt: state.deletedAt,
   };
 }

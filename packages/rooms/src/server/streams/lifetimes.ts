@@ -22,6 +22,8 @@ import {
   type StreamState,
 } from './stream-state.ts';
 import { rowsIn } from '../log/room-rows.ts';
+import type { Call } from '../calls/api.ts';
+import type { InTopic } from '../calls/same-topic.ts';
 
 /** A reference without a fork counts for so long, because the fork may be about to be created. */
 const CREATION_MS_MAX = 5 * 60_000;
@@ -36,16 +38,20 @@ const referencesOf = (topic: string, source: string): string => `\u0000forks/${t
 export class Lifetimes {
   readonly queues: ExpiryQueues;
   readonly #services: Services;
-  readonly #streams: FollowedStreams;
+  readonly #collectSource: Call<InTopic, void>;
+  readonly #forkIdOf: Call<InTopic, string | undefined>;
   /** The topics for which this server has asked. The setting holds for all later deletions. */
   readonly #erasing = new Set<string>();
 
   constructor(services: Services, streams: FollowedStreams) {
     this.#services = services;
-    this.#streams = streams;
-    this.queues = new ExpiryQueues(services, (topic, room) =>
-      streams.use(topic, room, (stream) => this.#inspect(stream)),
-    );
+    this.#collectSource = streams.atOwner('collect source', (source) => this.#collect(source));
+    this.#forkIdOf = streams.atOwner('id of fork', async (fork) => {
+      await fork.partition.sync();
+      return fork.state.note?.fork?.id;
+    });
+    const inspect = streams.atOwner('inspect stream', (stream) => this.#inspect(stream));
+    this.queues = new ExpiryQueues(services, (topic, room) => inspect({ topic, room }));
   }
 
   /** Deletes the stream if its time is over. Undefined at once if it is not. */
@@ -78,7 +84,7 @@ export class Lifetimes {
 
   async removeReference(topic: string, reference: Reference): Promise<void> {
     await this.#removeRow(topic, reference);
-    await this.#streams.use(topic, reference.room, (source) => this.#collect(source));
+    await this.#collectSource({ topic, room: reference.room });
   }
 
   async #removeRow(topic: string, { room, id }: Reference): Promise<void> {
@@ -145,12 +151,8 @@ export class Lifetimes {
     await partition.sync();
     for await (const rows of rowsIn(partition, referencesOf(topic, room)))
       for (const { key, value, timestampMs } of rows) {
-        const exists = async (fork: FollowedStream): Promise<boolean> => {
-          await fork.partition.sync();
-          return fork.state.note?.fork?.id === key;
-        };
         if (this.#nowMs() - timestampMs < CREATION_MS_MAX) return true;
-        if (await this.#streams.use(topic, utf8Decode(value!), exists)) return true;
+        if ((await this.#forkIdOf({ topic, room: utf8Decode(value!) })) === key) return true;
         await this.#removeRow(topic, { room, id: key! });
       }
     return false;

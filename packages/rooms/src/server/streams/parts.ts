@@ -3,6 +3,7 @@ import type { Services } from '../services.ts';
 import type { FollowedStreams } from './followed-streams.ts';
 import type { Lifetimes } from './lifetimes.ts';
 import type { StreamReader } from './stream-reader.ts';
+import type { Sources } from './forks.ts';
 
 /** What all visits of a server share. */
 export interface VisitParts {
@@ -10,6 +11,7 @@ export interface VisitParts {
   readonly streams: FollowedStreams;
   readonly reader: StreamReader;
   readonly lifetimes: Lifetimes;
+  readonly sources: Sources;
   readonly visits: Set<{ recheck(selection: RecheckOptions): void; end(): void }>;
   /** How many of them get records. */
   readers: number;

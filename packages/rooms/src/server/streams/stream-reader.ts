@@ -4,8 +4,6 @@ import { messageOf } from '@odradek/ports/errors';
 import { utf8Decode } from '@odradek/protocol/core';
 import { problemOfJson } from '../../records/json.ts';
 import { withNumbersOf } from '../admission/exact-numbers.ts';
-import type { FollowedPartition } from '../log/followed-partition.ts';
-import type { LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
 import { Turns } from '../users/turns.ts';
 import { StreamError } from './api.ts';
@@ -19,6 +17,7 @@ import {
   type StreamPosition,
 } from './position.ts';
 import { isOfStream, type Part, type StreamState } from './stream-state.ts';
+import { partReads, type PartReads, type PartRecord } from './part-reads.ts';
 
 /** A chunk ends with the read of the log that brings it to this size. */
 const CHUNK_BYTES = 256 * 1024;
@@ -88,9 +87,11 @@ export class StreamReader {
   readonly #services: Services;
   readonly #turns = new Turns(TURNS);
   readonly #cache: ChunkCache;
+  readonly #parts: PartReads;
 
   constructor(services: Services, cachedBytes: number | undefined) {
     this.#services = services;
+    this.#parts = partReads(services);
     this.#cache = new ChunkCache(cachedBytes);
   }
 
@@ -104,20 +105,11 @@ export class StreamReader {
     };
     if (countMax !== undefined) return read();
     const revisions = partsOf(stream.room, state).map(({ room }) =>
-      this.#revisionOf(stream.topic, room),
+      this.#parts.revision({ topic: stream.topic, room }),
     );
     // A new stream in the same room has another tail.
     const key = `${stream.id} ${state.tail.offset} ${isJson} ${wanted.version} ${from.depth} ${from.offset} ${from.stamp}`;
     return Promise.all(revisions).then((all) => this.#cache.get(`${key} ${all.join()}`, read));
-  }
-
-  /** Changes whenever an event leaves the room. */
-  #revisionOf(topic: string, room: string): Promise<string> {
-    const { partition } = this.#services.logs.of(topic, room);
-    return partition.ask(({ rooms }) => {
-      const { deletedAt, changedAt } = rooms.get(room);
-      return `${partition.logStart} ${deletedAt} ${changedAt}`;
-    });
   }
 
   /** Whether the stream has had this position, and retention has removed nothing behind it. */
@@ -127,16 +119,10 @@ export class StreamReader {
     position: StreamPosition,
   ): Promise<boolean> {
     if (isSamePosition(position, START) || isSamePosition(position, state.tail)) return true;
-    const { depth, offset, stamp } = position;
+    const { depth, offset } = position;
     const part = partsOf(stream.room, state)[depth];
     if (part === undefined || offset <= part.deletedAt) return false;
-    const { partition } = this.#services.logs.of(stream.topic, part.room);
-    if (offset >= partition.nextOffset && !(await partition.reach(offset))) return false;
-    if (offset > part.until) return false;
-    if (await partition.ask((store) => store.events.has(part.room, offset, stamp))) return true;
-    // The position of a stream that was created empty is a mark.
-    const [record] = (await partition.read(part.room, [offset])).records;
-    return record !== undefined && record.timestampMs >>> 0 === stamp;
+    return this.#parts.has({ topic: stream.topic, ...part, ...position });
   }
 
   async #read(stream: FollowedStream, wanted: Wanted): Promise<Chunk> {
@@ -145,17 +131,17 @@ export class StreamReader {
     let [next, left, count, bytes] = [from, countMax, 0, 0];
     for (const [depth, part] of partsOf(stream.room, state).entries()) {
       if (depth < from.depth) continue;
-      const { partition } = this.#services.logs.of(stream.topic, part.room);
+      const place = { topic: stream.topic, ...part };
       const after = depth === next.depth ? next.offset : part.since - 1;
-      const offsets = await this.#offsets(partition, part, after, left + 1);
+      const { offsets, logStart } = await this.#parts.offsets({ ...place, after, count: left + 1 });
       // A reader from the start gets what retention has left.
       const mayLose = (): boolean => next.offset < 0;
-      if (after + 1 < partition.logStart && after < part.until && !mayLose()) throw gone();
+      if (after + 1 < logStart && after < part.until && !mayLose()) throw gone();
       for (let at = 0; at < offsets.length;) {
         if (left === 0 || bytes >= CHUNK_BYTES)
           return { body: bodyOf(pieces, isJson), count, next };
         const some = offsets.slice(at, at + left);
-        const read = await partition.read(part.room, some);
+        const read = await this.#parts.read({ ...place, offsets: some });
         if (read.records.length < read.count && !mayLose()) throw gone();
         const newer = read.records.find(
           (record) => record.value !== null && versionOf(record) > wanted.version,
@@ -181,26 +167,7 @@ export class StreamReader {
     return { body: bodyOf(pieces, isJson), count, next: state.tail };
   }
 
-  async #offsets(
-    partition: FollowedPartition,
-    { room, until, deletedAt }: Part,
-    after: number,
-    count: number,
-  ): Promise<number[]> {
-    if (until >= partition.nextOffset) await partition.sync();
-    const [offsets, deletedNowAt] = await partition.ask(
-      async ({ events, rooms }) =>
-        [
-          await events.offsets(room, { after, before: until + 1 }, count, 'oldest'),
-          rooms.get(room).deletedAt,
-        ] as const,
-    );
-    if (deletedNowAt > deletedAt)
-      throw new StreamError('Gone', 'the stream, or the source of this fork, was deleted');
-    return offsets;
-  }
-
-  #tooNew({ topic }: FollowedStream, record: LogRecord, depth: number): StreamError {
+  #tooNew({ topic }: FollowedStream, record: PartRecord, depth: number): StreamError {
     const version = versionOf(record);
     const subject = `the next message has version ${version}`;
     if (version <= (this.#services.app.topics.get(topic)!.version ?? 1))
@@ -215,7 +182,7 @@ export class StreamReader {
   /** Null leaves the record out. */
   #messageIn(
     stream: FollowedStream,
-    record: LogRecord,
+    record: PartRecord,
     { isJson, version }: Wanted,
   ): Uint8Array | null {
     const value = isJson ? this.#jsonOf(stream, record) : record.value;
@@ -239,7 +206,7 @@ export class StreamReader {
   }
 
   /** One record that is no JSON would spoil the whole response, and could pose as several messages. */
-  #jsonOf({ topic, room }: FollowedStream, record: LogRecord): Uint8Array | null {
+  #jsonOf({ topic, room }: FollowedStream, record: PartRecord): Uint8Array | null {
     const { value, offset } = record;
     if (value === null) return JSON_NULL;
     const problem =

@@ -14,7 +14,7 @@ const TTL_SLACK = 0.1;
 
 export const streamWriterOf = (serverId: string): string =>
   SERVER_WRITER + serverId + STREAM_WRITER;
-export const isOfStream = ({ writer }: LogRecord): boolean =>
+export const isOfStream = ({ writer }: Pick<LogRecord, 'writer'>): boolean =>
   writer?.endsWith(STREAM_WRITER) ?? false;
 
 /** The events of a room that belong to a stream. */

@@ -12,6 +12,8 @@ import { Lifetimes } from './lifetimes.ts';
 import type { VisitParts } from './parts.ts';
 import { StreamReader } from './stream-reader.ts';
 import { Visit, hasStreams } from './visit.ts';
+import { sourcesOf } from './forks.ts';
+import type { LocalVisits, forwardVisits } from './forwarded-visit.ts';
 
 const START_WAIT_MS = 10_000;
 const CLOSED: Refused = { errorName: 'NotAllowed', reason: 'the stream of this room is closed' };
@@ -22,6 +24,7 @@ const isClosed = ({ state: { note } }: FollowedStream): boolean =>
 export class Streams implements RoomStreams {
   readonly #parts: VisitParts;
   readonly #started: Promise<void>;
+  readonly #visit: (options: VisitOptions) => Promise<StreamVisit>;
   #state: 'starting' | 'running' | 'closed' = 'starting';
 
   constructor(
@@ -29,11 +32,18 @@ export class Streams implements RoomStreams {
     serverId: string,
     ready: Promise<void>,
     budgets: RoomBudgets = {},
+    forward?: typeof forwardVisits,
   ) {
-    const streams = new FollowedStreams(services.logs, serverId);
+    const streams = new FollowedStreams(services, serverId);
     const lifetimes = new Lifetimes(services, streams);
     const reader = new StreamReader(services, budgets.chunkBytes);
-    this.#parts = { services, streams, lifetimes, reader, visits: new Set(), readers: 0 };
+    const sources = sourcesOf(streams, reader, lifetimes);
+    this.#parts = { services, sources, streams, lifetimes, reader, visits: new Set(), readers: 0 };
+    const local: LocalVisits = {
+      start: (options) => this.#visitHere(options),
+      isClosed: () => this.#state === 'closed',
+    };
+    this.#visit = forward?.(services, local) ?? local.start;
     const start = (): void => {
       if (this.#state === 'closed') return;
       this.#state = 'running';
@@ -53,6 +63,10 @@ export class Streams implements RoomStreams {
       await inTime(this.#parts.services.clock, START_WAIT_MS, this.#started).catch(() => {});
     if (this.#state !== 'running')
       throw new StreamError('Unavailable', 'the server is starting or stopping');
+    return this.#visit(options);
+  }
+
+  async #visitHere(options: VisitOptions): Promise<Visit> {
     const visit = new Visit(this.#parts, options);
     await visit.start();
     return visit;

@@ -39,6 +39,12 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
 const rateLimited = (limit: string, retryAfterMs: number): StreamError =>
   new StreamError('RateLimited', `you are above the app's limit of ${limit}`, { retryAfterMs });
 
+export function takeOrRefuse({ allowance }: Account, rate: RateName, count = 1): void {
+  const retryAfterMs = allowance.waitMs(rate);
+  if (retryAfterMs === 0) return allowance.take(rate, count);
+  throw rateLimited(rate === 'work' ? 'recordsPerSecond' : rate, retryAfterMs);
+}
+
 export class Visit implements StreamVisit {
   readonly parts: VisitParts;
   readonly rights: Rights;
@@ -119,14 +125,14 @@ export class Visit implements StreamVisit {
   }
 
   receive(bodyBytes: number): void {
-    this.#take('work', bodyBytes / BYTES_PER_RECORD);
+    takeOrRefuse(this.#account!, 'work', bodyBytes / BYTES_PER_RECORD);
   }
 
   create(request: CreateRequest): Promise<StreamInfo & { isNew: boolean }> {
     return this.#run(async () => {
       await this.#catchUp();
-      const messages = (contentType: string): readonly Uint8Array[] =>
-        this.#checked(request.messages(contentType), contentType);
+      const messages = async (contentType: string): Promise<readonly Uint8Array[]> =>
+        this.#checked(await request.messages(contentType), contentType);
       const isNew = await create(this, { ...request, messages });
       return { ...infoOf(this.stream.state, this.defaults), isNew };
     });
@@ -154,7 +160,7 @@ export class Visit implements StreamVisit {
 
   delete(): Promise<void> {
     return this.#run(async () => {
-      this.#take('recordsPerSecond');
+      takeOrRefuse(this.#account!, 'recordsPerSecond');
       await this.rights.to('delete', this.stream.room);
       await this.#catchUp();
       await this.parts.lifetimes.delete(this.stream, this.rights.userId, this.defaults);
@@ -230,16 +236,9 @@ export class Visit implements StreamVisit {
     const { connections } = app.limits.user;
     const waits = this.#options.purpose === 'wait';
     if (waits) account.waiting++;
-    this.#take('requestsPerSecond');
+    takeOrRefuse(this.#account!, 'requestsPerSecond');
     if (waits && account.waiting > connections)
       throw new StreamError('RateLimited', `a user may have ${connections} reads that wait`);
-  }
-
-  #take(rate: RateName, count = 1): void {
-    const { allowance } = this.#account!;
-    const retryAfterMs = allowance.waitMs(rate);
-    if (retryAfterMs === 0) return allowance.take(rate, count);
-    throw rateLimited(rate === 'work' ? 'recordsPerSecond' : rate, retryAfterMs);
   }
 
   /** A stream of JSON may be in a topic of bytes. */

@@ -9,10 +9,13 @@ import type { RoomLogs } from '../log/room-logs.ts';
 import { storedBytesOf } from '../log/sizes.ts';
 import type { Refused } from '../log/writes/write.ts';
 import type { Allowance } from './allowance.ts';
+import { usageCounter, type Usage, type UsageOptions } from './stored-bytes.ts';
 
 const TALLIES_MAX = 10_000;
 /** Retention, and what others write, free space without a tally's knowledge. */
 const COUNT_AGE_MS_MAX = 10_000;
+/** For how long a server with peers trusts the count of a user, who may also write to their rooms. */
+const SHARED_AGE_MS_MAX = 2000;
 /** So many items of the store cost as much work as a write. */
 const ITEMS_PER_WORK = 4096;
 
@@ -26,6 +29,7 @@ interface Tally {
   reservedBytes: number;
   /** Infinity before the first count. */
   countedMs: number;
+  countedBytes: number;
   mayHaveShrunk: boolean;
   counting: Promise<void> | undefined;
 }
@@ -47,10 +51,19 @@ export class Quotas {
   readonly #app: App;
   readonly #logs: RoomLogs;
   readonly #clock: Clock;
+  readonly #shares: UsageOptions['shares'];
+  readonly #usageOf: (userId: string) => Promise<Usage[]>;
   /** By owner. The one that was used last comes last. */
   readonly #tallies = new Map<string, Tally>();
 
-  constructor(app: App, logs: RoomLogs, clock: Clock) {
+  constructor(options: UsageOptions, clock: Clock) {
+    const { app, logs, shares } = options;
+    this.#shares = shares;
+    this.#usageOf = usageCounter(options);
+    // A room's tally misses what is written while the room is elsewhere.
+    shares?.onRelease(() => {
+      for (const tally of this.#tallies.values()) tally.countedMs = Infinity;
+    });
     this.#app = app;
     this.#logs = logs;
     this.#clock = clock;
@@ -91,7 +104,12 @@ export class Quotas {
         const tally = this.#tallyOf(each.owner);
         const isOver = (): boolean => tally.bytes + tally.reservedBytes + bytes > each.quota;
         const ageMs = this.#clock.monotonicMs() - tally.countedMs;
-        if (ageMs === -Infinity || (isOver() && (tally.mayHaveShrunk || ageMs > COUNT_AGE_MS_MAX)))
+        const isDoubtful = isOver() && (tally.mayHaveShrunk || ageMs > COUNT_AGE_MS_MAX);
+        if (
+          ageMs === -Infinity ||
+          isDoubtful ||
+          (each.room === undefined && this.#needsPeers(tally, bytes, ageMs))
+        )
           await (tally.counting ??= this.#count(tally, each.room, userId, allowance));
         if (isOver()) {
           release();
@@ -108,9 +126,19 @@ export class Quotas {
     return release;
   }
 
+  /** Between two counts, each server may use only its part of what the user had left. */
+  #needsPeers(tally: Tally, bytes: number, ageMs: number): boolean {
+    if (this.#shares === undefined) return false;
+    const leftBytes = this.#app.limits.user.storedBytes - tally.countedBytes;
+    const usedBytes = tally.bytes + tally.reservedBytes + bytes - tally.countedBytes;
+    return (
+      ageMs > SHARED_AGE_MS_MAX || usedBytes > leftBytes / (2 * (this.#shares.peers().length + 1))
+    );
+  }
+
   #tallyOf(owner: string): Tally {
     const tally = this.#tallies.get(owner) ?? {
-      ...{ bytes: 0, reservedBytes: 0, countedMs: Infinity },
+      ...{ bytes: 0, reservedBytes: 0, countedMs: Infinity, countedBytes: 0 },
       ...{ mayHaveShrunk: false, counting: undefined },
     };
     this.#tallies.delete(owner);
@@ -122,6 +150,13 @@ export class Quotas {
     return tally;
   }
 
+  async #usageIn(room: string): Promise<Usage[]> {
+    const logs = [...this.#app.topics.keys()].map((topic) => this.#logs.of(topic, room));
+    return Promise.all(
+      logs.map(({ partition }) => partition.ask(({ usage }) => usage.ofRoom(room))),
+    );
+  }
+
   /** Without `room` it counts the user's bytes. */
   async #count(
     tally: Tally,
@@ -129,22 +164,14 @@ export class Quotas {
     userId: string,
     allowance: Allowance,
   ): Promise<void> {
-    const partitions = [...this.#app.topics.keys()]
-      .flatMap((topic) =>
-        room === undefined ? this.#logs.partitionsOf(topic) : this.#logs.of(topic, room),
-      )
-      .map(({ partition }) => partition);
     const before = tally.bytes;
     tally.mayHaveShrunk = false;
     try {
-      const counts = await Promise.all(
-        partitions.map((it) =>
-          it.ask(({ usage }) => (room === undefined ? usage.ofUser(userId) : usage.ofRoom(room))),
-        ),
-      );
+      const counts = await (room === undefined ? this.#usageOf(userId) : this.#usageIn(room));
       allowance.take('work', counts.reduce((sum, { items }) => sum + items, 0) / ITEMS_PER_WORK);
       const bytes = counts.reduce((sum, each) => sum + each.bytes, 0);
       tally.bytes += bytes - before;
+      tally.countedBytes = bytes;
       tally.countedMs = this.#clock.monotonicMs();
     } finally {
       tally.counting = undefined;

@@ -14,7 +14,7 @@ import { assert } from '../../invariants.ts';
 import type { FollowedPartition } from '../followed-partition.ts';
 import { isTooLarge } from '../log-port.ts';
 import { changeIn } from '../change-marks.ts';
-import { claimOfEvent, parseProof, type LogRecord } from '../log-record.ts';
+import { CALLER_WRITER, claimOfEvent, parseProof, type LogRecord } from '../log-record.ts';
 import type { RightOfWay, Traffic } from './right-of-way.ts';
 import type { RareWarnings } from '../../rare-warnings.ts';
 import { SmallMap } from '../../small-map.ts';
@@ -154,7 +154,7 @@ export class Appender {
     if (writer !== undefined) {
       writer.mayBeRepeated = true;
       lane?.decideAgain();
-    }
+    } else if (writerKey.startsWith(CALLER_WRITER)) lane?.decideAgain();
     return false;
   }
 

@@ -4,7 +4,7 @@ import type { Clock } from '@odradek/ports';
 import { messageOf } from '@odradek/ports/errors';
 import { RoomError } from '../../../client/errors.ts';
 import { problemOfKey } from '../../../records/keys.ts';
-import { SERVER_WRITER, keyedWriterOf, type LogRecord } from '../log-record.ts';
+import { CALLER_WRITER, SERVER_WRITER, keyedWriterOf, type LogRecord } from '../log-record.ts';
 import { NotOwner } from '../not-owner.ts';
 import type { RoomLog } from './appender.ts';
 import type { Pending } from './pending.ts';
@@ -36,6 +36,12 @@ export interface DecidedWrite
   ): ReturnType<Write['decide']>;
 }
 
+/** Names a write that several servers may get. */
+export interface Ticket {
+  readonly writer: string;
+  readonly sequence: number;
+}
+
 export interface Written {
   readonly offset: number;
   /** What a mutation has returned. */
@@ -52,11 +58,12 @@ const blocksOthers = ({ partition }: RoomLog, { lane, write }: Pending, error: u
 export class ServerWriter {
   readonly #clock: Clock;
   readonly #writer: Writer;
+  readonly #serverId: string;
   /** Each function gives a write up. */
   readonly #waiting = new Map<(error: Error) => void, RoomLog>();
   /** The last call of `inOrder` for each name. */
   readonly #preparing = new Map<string, Promise<unknown>>();
-  /** The unanswered writes with an idempotency key. */
+  /** The unanswered writes with an idempotency key or a ticket. */
   readonly #keyed = new Map<string, Promise<Written>>();
   readonly #waitingBytesMax: number;
   #waitingBytes = 0;
@@ -66,6 +73,7 @@ export class ServerWriter {
   constructor(serverId: string, clock: Clock, waitingBytesMax: number = WAITING_BYTES_MAX) {
     const id = SERVER_WRITER + serverId;
     this.#writer = { id, key: id, mayBeRepeated: false };
+    this.#serverId = serverId;
     this.#clock = clock;
     this.#waitingBytesMax = waitingBytesMax;
   }
@@ -123,18 +131,53 @@ export class ServerWriter {
 
   /** Rejects with a `RoomError` if `decide` refuses. With an idempotency key, the first outcome stays. */
   submit(log: RoomLog, bytes: number, write: DecidedWrite): Promise<Written> {
-    const { idempotencyKey: key, room } = write;
+    const { idempotencyKey: key } = write;
     if (key === undefined) return this.#submit(log, bytes, write, write.as ?? this.#next(), false);
     const problem = problemOfKey(typeof key === 'string' ? key : '');
     if (problem !== undefined)
       return Promise.reject(new RangeError(`\`idempotencyKey\`: ${problem}`));
     const id = keyedWriterOf(key);
-    const name = `${log.partition.client.topic}|${room}|${id}`;
+    const as = { writer: { id, key: id, mayBeRepeated: false }, sequence: 0 };
+    return this.#submitNamed(log, bytes, write, as, true);
+  }
+
+  nextTicket(): Ticket {
+    return { writer: CALLER_WRITER + this.#serverId, sequence: this.#sequence++ };
+  }
+
+  /** As `submit`. The tickets of a writer must come in their order, within a room and topic. */
+  async submitOnce(
+    log: RoomLog,
+    bytes: number,
+    write: DecidedWrite,
+    { writer: id, sequence }: Ticket,
+    isRepeated: boolean,
+  ): Promise<Written> {
+    const as = { writer: { id, key: id, mayBeRepeated: false }, sequence };
+    try {
+      return await (write.idempotencyKey === undefined
+        ? this.#submitNamed(log, bytes, write, as, isRepeated)
+        : this.submit(log, bytes, write));
+    } catch (cause) {
+      if (!isRepeated || !(cause instanceof BufferFull)) throw cause;
+      throw new OutcomeUnknown('the new owner of the room is too busy to repeat the write', {
+        cause,
+      });
+    }
+  }
+
+  #submitNamed(
+    log: RoomLog,
+    bytes: number,
+    write: DecidedWrite,
+    as: Identity,
+    isRepeated: boolean,
+  ): Promise<Written> {
+    const name = `${log.partition.client.topic}|${write.room}|${as.writer.id}|${as.sequence}`;
     // Both would be decided before either is in the log.
     const running = this.#keyed.get(name);
     if (running !== undefined) return running;
-    const as = { writer: { id, key: id, mayBeRepeated: false }, sequence: 0 };
-    const written = this.#submit(log, bytes, write, as, true).finally(() =>
+    const written = this.#submit(log, bytes, write, as, isRepeated).finally(() =>
       this.#keyed.delete(name),
     );
     this.#keyed.set(name, written);
@@ -191,6 +234,8 @@ export class ServerWriter {
         writer,
         sequence,
         isRepeated,
+        // A frozen owner may get the first attempt after the second has landed.
+        needsOwnId: writer.id.startsWith(CALLER_WRITER),
         decide: (previous) => write.decide(previous, own),
         onDelay(errorName, error) {
           cause = error;

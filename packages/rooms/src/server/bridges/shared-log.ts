@@ -1,0 +1,168 @@
+/**
+ * The log for a bridge whose server has peers. A bridge has to notice that a partition was read anew. So each answer
+ * names the *reading* that it comes from, and another reading, also that of a new owner, counts as a restart.
+ */
+import { partitionOfRoom } from '../../records/partition.ts';
+import { routed, type Call, type InPartition } from '../calls/api.ts';
+import { allPartitionsOf, logAt } from '../calls/partitions.ts';
+import type { InTopic } from '../calls/same-topic.ts';
+import type { FollowedPartition } from '../log/followed-partition.ts';
+import type { Services } from '../services.ts';
+import type { OutsideChange, SourceLog, StoredRow } from './api.ts';
+import type { ChangeWriter } from './change-writer.ts';
+import { sourceOf } from './chunks.ts';
+import { effectsOf, rowsOf } from './stored-rows.ts';
+
+/** How often an idle bridge asks the owners. */
+const WATCH_MS = 10_000;
+
+interface OfSource {
+  readonly source: string;
+}
+
+interface WithChanges extends InTopic {
+  readonly changes: readonly OutsideChange[];
+}
+
+interface RowsRequest extends InPartition, OfSource {
+  readonly count: number;
+  readonly afterRoom: string | undefined;
+  readonly before: number;
+}
+
+export interface SharedLog {
+  restarts(): number;
+  logOf(source: string, id: SourceLog['id']): SourceLog;
+}
+
+class Readings {
+  changeCount = 0;
+  readonly #services: Services;
+  readonly #names = new WeakMap<FollowedPartition, number>();
+  /** By `TOPIC/PARTITION`. */
+  readonly #last = new Map<string, string>();
+
+  constructor(services: Services) {
+    this.#services = services;
+  }
+
+  /** With `isOrdered`, the calls for a room and topic keep their order. */
+  call<Request extends InPartition & { readonly room?: string }, Answer>(
+    name: string,
+    work: (request: Request, partition: FollowedPartition) => Promise<Answer>,
+    isOrdered = false,
+  ): Call<Request, Answer> {
+    const { logs, random } = this.#services;
+    const call = routed(
+      this.#services,
+      name,
+      async (request: Request) => {
+        const { partition } = logAt(logs, request);
+        if (!this.#names.has(partition)) this.#names.set(partition, random.uint32());
+        const answer = await work(request, partition);
+        return { answer, reading: `${this.#names.get(partition)}:${partition.restarts}` };
+      },
+      ({ topic, partition, room }) => ({
+        to: { topic, partition },
+        queue: isOrdered ? `${name}|${topic}|${room}` : undefined,
+      }),
+    );
+    return async (request) => {
+      const { answer, reading } = await call(request);
+      const key = `${request.topic}/${request.partition}`;
+      if ((this.#last.get(key) ?? reading) !== reading) this.changeCount++;
+      this.#last.set(key, reading);
+      return answer;
+    };
+  }
+}
+
+export function sharedLog(
+  services: Services,
+  writer: ChangeWriter,
+  ready: Promise<void>,
+): SharedLog {
+  const { app, logs, clock, warnings } = services;
+  const readings = new Readings(services);
+  const write = readings.call(
+    'bridge write',
+    ({ source, room, topic, changes }: InPartition & OfSource & WithChanges) =>
+      writer.write(sourceOf(source), room, topic, changes),
+    true,
+  );
+  const touch = readings.call('bridge reading', () => Promise.resolve());
+  const sync = readings.call('bridge sync', (_, it) => it.whenSynced(async () => it.nextOffset));
+  // The owner may not be the one that has answered `sync`.
+  const position = readings.call(
+    'bridge position',
+    ({ source, room }: InPartition & OfSource & InTopic, it) =>
+      it.whenSynced(() => it.ask(({ writes }) => writes.last(room, sourceOf(source).writer))),
+  );
+  const effects = readings.call(
+    'bridge effects',
+    ({ room, changes }: InPartition & WithChanges, it) =>
+      it.whenSynced(() => effectsOf(it, room, changes)),
+  );
+  const someRows = readings.call('bridge rows', rowsOfSomeRooms);
+  const placeOf = async (room: string, topic: string): Promise<InPartition & InTopic> => {
+    await ready;
+    return { room, topic, partition: partitionOfRoom(room, logs.partitionCountOf(topic)) };
+  };
+  let watchedMs = -Infinity;
+  const watch = (): void => {
+    if (clock.monotonicMs() - watchedMs < WATCH_MS) return;
+    watchedMs = Infinity;
+    void Promise.all([...app.topics.keys()].flatMap((it) => allPartitionsOf(logs, it).map(touch)))
+      .catch((error: unknown) => {
+        if (!logs.state.partition.changes.isClosed)
+          warnings.warn('a bridge cannot reach the owner of a partition', { error });
+      })
+      .then(() => (watchedMs = clock.monotonicMs()));
+  };
+  return {
+    restarts: () => logs.state.partition.restarts + readings.changeCount,
+    logOf: (source, id) => ({
+      // A bridge that runs asks for it every second.
+      id: (outdated) => id(outdated).then((found) => (watch(), found)),
+      write: async (room, topic, changes) =>
+        write({ ...(await placeOf(room, topic)), source, changes }),
+      async sync(topic) {
+        await ready;
+        await Promise.all(allPartitionsOf(logs, topic).map(sync));
+      },
+      positionOf: async (room, topic) => position({ ...(await placeOf(room, topic)), source }),
+      effectsOf: async (room, topic, changes) =>
+        effects({ ...(await placeOf(room, topic)), changes }),
+      async *rows(topic, count) {
+        await ready;
+        for (const place of allPartitionsOf(logs, topic)) {
+          const request = { ...place, source, count, before: await sync(place) };
+          const { changeCount } = readings;
+          let afterRoom: string | undefined;
+          do {
+            const rows = await someRows({ ...request, afterRoom });
+            if (readings.changeCount !== changeCount)
+              throw new Error(
+                `a log was replaced, or has moved, while the rows of ${topic} were read`,
+              );
+            afterRoom = rows.length < count ? undefined : rows.at(-1)!.room;
+            for (let at = 0; at < rows.length; at += count) yield rows.slice(at, at + count);
+          } while (afterRoom !== undefined);
+        }
+      },
+    }),
+  };
+}
+
+/** Whole rooms, until they have `count` rows. */
+async function rowsOfSomeRooms(
+  request: RowsRequest,
+  partition: FollowedPartition,
+): Promise<StoredRow[]> {
+  const rows: StoredRow[] = [];
+  for await (const [row] of rowsOf(partition, sourceOf(request.source), 1, request)) {
+    if (rows.length >= request.count && row!.room !== rows.at(-1)!.room) break;
+    rows.push(row!);
+  }
+  return rows;
+}

@@ -1,0 +1,76 @@
+/** The part of `eraseAuthor` that runs where a partition is. A new owner plans it again, and finds what is left. */
+import type { InPartition } from '../calls/api.ts';
+import { logAt } from '../calls/partitions.ts';
+import type { Services } from '../services.ts';
+import { erasureMarks } from './files.ts';
+import { RowPlan, type Policies } from './row-plan.ts';
+import { inSteps } from './steps.ts';
+import { surveyOf, type Survey } from './survey.ts';
+
+const SMALL_WRITES_PER_STEP = 500;
+
+export interface Findings extends Pick<Survey, 'records' | 'hasResults'> {
+  readonly rows: readonly Pick<RowPlan, 'row' | 'action'>[];
+  /** For each room with records of the author, the keys of all rows that the author has written. */
+  readonly keys: ReadonlyMap<string, ReadonlySet<string>>;
+}
+
+export interface PartitionErasure extends InPartition, Policies {
+  readonly author: string;
+  /** Nothing is changed unless it resolves with true. */
+  readonly approve: (findings: Findings) => Promise<boolean>;
+}
+
+export interface ErasedPartition {
+  readonly isSettled: boolean;
+  readonly hasPurgedRows: boolean;
+}
+
+export async function erasePartition(
+  services: Services,
+  request: PartitionErasure,
+): Promise<ErasedPartition | undefined> {
+  const survey = await surveyOf(services, logAt(services.logs, request), request.author);
+  const rows: RowPlan[] = [];
+  for (const [room, found] of survey.rooms)
+    for (const key of found.rows.keys())
+      rows.push(new RowPlan(services, survey, room, key, request));
+  await inSteps(rows, (row) => row.decide());
+  const isApproved = await request.approve({
+    records: survey.records,
+    hasResults: survey.hasResults,
+    rows: rows.map(({ row, action }) => ({ row, action })),
+    keys: new Map(Array.from(survey.rooms, ([room, { keys }]) => [room, keys])),
+  });
+  return isApproved ? carryOut(services, survey, rows) : undefined;
+}
+
+async function carryOut(
+  { serverWriter }: Services,
+  { log, author, end, rooms }: Survey,
+  rows: readonly RowPlan[],
+): Promise<ErasedPartition> {
+  // Their marks would take the evidence by which the next call finds the row.
+  const unsettledRooms = new Set<string>();
+  const step = rows.every(({ action }) => action === 'erase') ? SMALL_WRITES_PER_STEP : undefined;
+  await inSteps(
+    rows,
+    async (plan) => (await plan.apply()) || unsettledRooms.add(plan.row.room),
+    step,
+  );
+  // A later row has no tombstone, so it has to stay in the files.
+  const before = log.partition.hasRows ? end : undefined;
+  const settled = [...rooms].filter(([room]) => !unsettledRooms.has(room));
+  await inSteps(
+    settled,
+    async ([room, { purged }]) => {
+      for (const mark of erasureMarks(before, purged))
+        await serverWriter.append(log, { room, key: null, author }, mark);
+    },
+    SMALL_WRITES_PER_STEP,
+  );
+  return {
+    isSettled: unsettledRooms.size === 0,
+    hasPurgedRows: settled.some(([, { purged }]) => purged.size > 0),
+  };
+}

@@ -1,0 +1,19 @@
+import { Admin } from '@odradek/client';
+import { allPartitionsOf } from '../calls/partitions.ts';
+import type { FollowedPartition } from '../log/followed-partition.ts';
+import type { RoomLogs } from '../log/room-logs.ts';
+
+export type LogEnds = Pick<FollowedPartition, 'topicId' | 'logStart' | 'nextOffset'>;
+
+/** By partition. For those of other servers it asks the cluster, because their owners may be starting, too. */
+export async function endsOf(logs: RoomLogs, topic: string): Promise<LogEnds[]> {
+  const own = allPartitionsOf(logs, topic).map((it) => logs.at(topic, it.partition)?.partition);
+  if (own.every((it) => it !== undefined)) return own;
+  const admin = new Admin(logs.state.partition.client.cluster);
+  const starts = await admin.listOffsets(topic, 'earliest');
+  const ends = await admin.listOffsets(topic, 'latest');
+  const topicId = logs.lineage.topics.findLast(({ name }) => name === topic)!.firstId;
+  return own.map(
+    (it, at) => it ?? { topicId, logStart: starts[at]!.offset, nextOffset: ends[at]!.offset },
+  );
+}
