@@ -269,6 +269,20 @@ export const CAMPAIGNS = [
     rounds: 40,
   },
   {
+    name: 'room-model-shared',
+    what: 'the model of a room, with presence, on gateways that share the partitions and join, leave, freeze and die',
+    test: 'test/rooms/model/model.test.ts',
+    variables: { TEST_SHARED: '1' },
+    rounds: 20,
+  },
+  {
+    name: 'query-model-shared',
+    what: 'the model of queries and views on such gateways, with rechecks while an owner is frozen',
+    test: 'test/rooms/model/firm/firm.test.ts',
+    variables: { TEST_SHARED: '1' },
+    rounds: 15,
+  },
+  {
     name: 'query-races',
     what: 'live queries with slow scans, slow pages, rechecks and reconnects, while writes never pause',
     test: 'test/rooms/live-queries/races.test.ts',
@@ -285,6 +299,12 @@ export const CAMPAIGNS = [
     what: 'queries, tables and views on two gateways in front of Apache Kafka; needs Java and Maven',
     test: 'test/rooms/field-service/apache-kafka.campaign.ts',
     rounds: 1,
+  },
+  {
+    name: 'bank-kafka',
+    what: 'transfers between accounts on gateways that share the partitions of Apache Kafka and are killed, also beside a gateway of c8019ccf; needs Java and Maven',
+    test: 'test/rooms/bank/apache-kafka.campaign.ts',
+    rounds: 4,
   },
   {
     name: 'team-chat-kafka',

@@ -44,12 +44,17 @@ function toCents(euros: unknown): number {
   return euros * 100;
 }
 
-export function topicsOf(version: Version, schema: z.ZodType): Topics {
+export function topicsOf(version: Version, schema: z.ZodType, isShared = false): Topics {
   const migrate = { 2: { convert: { price: toCents } } };
-  const options = { value: schema, partitions: 1, ...(version === 2 && { version, migrate }) };
+  const options = { value: schema, ...(version === 2 && { version, migrate }) };
   return {
-    messages: topic('messages', { keep: 'forever', ...options }),
-    tasks: topic('tasks', { keep: 'latest', indexes: { byWrite: ['write'] }, ...options }),
+    messages: topic('messages', { keep: 'forever', partitions: isShared ? 6 : 1, ...options }),
+    tasks: topic('tasks', {
+      keep: 'latest',
+      partitions: isShared ? 3 : 1,
+      indexes: { byWrite: ['write'] },
+      ...options,
+    }),
   } as Topics;
 }
 
@@ -105,8 +110,8 @@ export interface Database {
   unindex(topic: TopicName, erasure: HandledErasure): void;
 }
 
-export function appOf(version: Version, database: Database): App {
-  const topics = topicsOf(version, SERVER_SCHEMA);
+export function appOf(version: Version, database: Database, isShared: boolean): App {
+  const topics = topicsOf(version, SERVER_SCHEMA, isShared);
   const write = (_: unknown, { value }: { readonly value: Value | null }): boolean => {
     if (value?.text === POISON + MARK) throw new TypeError('a slip in a rule');
     return true;
@@ -129,6 +134,7 @@ export function appOf(version: Version, database: Database): App {
         remove: { messages: () => true },
         mutations: [mutationOf(topics, version)],
         streams: true,
+        presence: true,
       },
     },
     handlers: { messages: handlerOf('messages'), tasks: handlerOf('tasks') },

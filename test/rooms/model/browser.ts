@@ -17,6 +17,8 @@ export class Browser {
   /** So many more frames pass, in either direction. The next one is lost with its connection. */
   framesUntilCut = Infinity;
   cuts = 0;
+  /** With the version of its code as the state. */
+  showsPresence = false;
   /** Of its rows, after comparisons with a server's. Loading all rows would hide a wrong repair. */
   readonly repairs: { readonly room: string; isRight: boolean }[] = [];
 
@@ -45,6 +47,9 @@ export class Browser {
         pendingWrites(room),
       ])
         store.subscribe(() => {});
+      if (!this.showsPresence) continue;
+      room.presence.subscribe(() => {});
+      room.presence.set(version);
     }
   }
 

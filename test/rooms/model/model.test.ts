@@ -3,10 +3,11 @@ import type { TraceLine } from '@odradek/simulator';
 import { describe, expect, it } from 'vitest';
 import { campaign } from '../../support/campaign.ts';
 import { ENGINES } from './engines.ts';
-import { ENTRIES, runSeed } from './run.ts';
+import { ENTRIES, SHARED_ENTRIES, runSeed } from './run.ts';
 import { STORE_ENTRIES } from './store-faults.ts';
 
-const { seeds, rounds, report } = campaign('room-model', 1);
+const IS_SHARED = process.env['TEST_SHARED'] === '1';
+const { seeds, rounds, report } = campaign(IS_SHARED ? 'room-model-shared' : 'room-model', 1);
 const only = process.env['TEST_STEPS']?.split(',').map(Number);
 /** The seeds after the first have failed before, each by itself. */
 const [first, ...failed] = seeds;
@@ -14,6 +15,7 @@ const [first, ...failed] = seeds;
 const FIRST_COVERING = 1120;
 /** A short run with each fault of the stores. */
 const WITH_ALL_FAULTS = 35_829;
+const FIRST_SHARED = 1;
 const COVERING_MAX = 200;
 
 /** The turns of a campaign have consecutive seeds, and must not share their rounds. */
@@ -27,9 +29,22 @@ const print =
 
 type Counts = Map<string, number>;
 
-async function check(seed: number, counts: Counts, name?: string): Promise<void> {
+async function check(
+  seed: number,
+  counts: Counts,
+  name?: string,
+  isShared = IS_SHARED,
+): Promise<void> {
   const engine = name === undefined ? undefined : { name, newStorage: await ENGINES[name]!() };
-  const failure = await runSeed({ seed, engine, only, counts, print, shrinks: only === undefined });
+  const failure = await runSeed({
+    seed,
+    isShared,
+    engine,
+    only,
+    counts,
+    print,
+    shrinks: only === undefined,
+  });
   if (failure !== undefined) expect.unreachable(failure.report);
 }
 
@@ -38,10 +53,11 @@ async function cover(
   from: number,
   counts: Counts,
   engine?: string,
+  isShared?: boolean,
 ): Promise<void> {
   const missing = (): string[] => entries.filter((entry) => !counts.has(entry));
   for (let seed = from; missing().length > 0 && seed <= from + COVERING_MAX; seed++)
-    await check(seed, counts, engine);
+    await check(seed, counts, engine, isShared);
   expect(missing()).toEqual([]);
 }
 
@@ -55,6 +71,13 @@ describe('every reader agrees with the model of a room', () => {
   const next = Array.from({ length: only ? 1 : rounds }, (_, round) => first! + round * STRIDE);
   it.each([...next, ...failed])('with seed %i', (seed) => check(seed, counts, engineOf(seed)));
   if (only !== undefined) return;
+
+  it('until servers that share the partitions have had each trouble', async () => {
+    const entries = [...SHARED_ENTRIES, 'lost right'];
+    await cover(entries, FIRST_SHARED, IS_SHARED ? counts : new Map(), undefined, true);
+    if (IS_SHARED) report({ runs: rounds, operations: counts.get('operations')! });
+  });
+  if (IS_SHARED) return;
 
   it('until each entry of the tables has run', async () => {
     await cover(ENTRIES, FIRST_COVERING, counts);

@@ -243,6 +243,23 @@ export const READERS: Readonly<Record<string, Reader>> = {
   },
 };
 
+/** For servers that share the partitions. */
+export const SHARED_READERS: Readonly<Record<string, Reader>> = {
+  *presence({ model, site, room }) {
+    const users = USERS.filter(
+      (it) => model.pages.get(it)!.isOnline && model.seat(it, room).hasRight,
+    );
+    const expected = users.map((user) => `${user} ${model.pages.get(user)!.version}`).sort();
+    for (const [of, members] of [
+      ...users.map((it) => [it, site.browser(it).room(room).presence.getSnapshot()] as const),
+      ...site.world.servers.map((it) => [it.machine, it.server!.room(room).members()] as const),
+    ]) {
+      const product = members.map(({ user, state }) => `${user.id} ${String(state)}`);
+      yield { of, product: product.sort(), model: expected };
+    }
+  },
+};
+
 /** Its schema quotes each value, so `room check` lists all that it takes for the content of a room. */
 const REFUSING_APP = defineApp({
   topics: topicsOf(

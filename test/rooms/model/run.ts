@@ -4,10 +4,11 @@ import { SeededRandom, type NewStorage } from '@odradek/simulator/testing/rooms'
 import fc from 'fast-check';
 import { EVENTS } from './events.ts';
 import { Model, ROOMS, USERS } from './model.ts';
-import { READERS, type Reading } from './readers.ts';
+import { READERS, SHARED_READERS, type Reading } from './readers.ts';
 import { LAYOUTS, Site, type SiteOptions } from './site.ts';
-import { settle, type Operation, type Pair } from './step.ts';
+import { settle, type Operation, type Pair, type Step } from './step.ts';
 import { BUFFER_BYTES, failWrites, killAServer } from './store-faults.ts';
+import { SHARED_LAYOUTS, TROUBLES, beginTrouble } from './troubles.ts';
 import { CHANGES, FLAWS, WRITERS, writeWith } from './writers.ts';
 
 const OPERATIONS_MAX = 70;
@@ -17,6 +18,9 @@ const FACTORS = [0, 0, 0, 1, 1, 1, 4];
 /** Reading costs more than writing, and reading after each operation would keep all caches warm. */
 const COMPARED_SHARE = 0.3;
 const KILLED_SHARE = 0.15;
+const TROUBLED_SHARE = 0.3;
+/** Besides the writers. The other operations need all servers, or stop some themselves. */
+const TROUBLED = ['lost right', 'regained right', 'cancel in a race', 'online', 'reload'];
 /** Before each attempt to read. A reader may be late, as a handler is after a kill. */
 const WAITS_MS = [200, 2000, 20_000];
 /** They end every run, so that all that waits arrives and is compared. */
@@ -40,8 +44,16 @@ export const ENTRIES: readonly string[] = [
   'lost frame',
 ];
 
+/** What `counts` can have with `isShared` only. */
+export const SHARED_ENTRIES: readonly string[] = [
+  ...[SHARED_LAYOUTS, TROUBLES].flatMap((table) => Object.keys(table)),
+  ...Object.keys(SHARED_READERS).map((name) => `reader ${name}`),
+];
+
 export interface RunOptions extends Pick<SiteOptions, 'seed' | 'print'> {
   readonly shrinks: boolean;
+  /** Whether the servers share the partitions, and have troubles. */
+  readonly isShared?: boolean;
   /** With it the stores have faults. Without `newStorage` they are in memory. */
   readonly engine?: { readonly name: string; readonly newStorage?: NewStorage } | undefined;
   /** Runs only the operations with these numbers. */
@@ -65,9 +77,11 @@ export interface Failure {
 
 /** Resolves with undefined if the product agrees with the model. */
 export async function runSeed(options: RunOptions): Promise<Failure | undefined> {
-  const { seed, shrinks, engine, only, counts, print } = options;
+  const { seed, shrinks, isShared, engine, only, counts, print } = options;
   const random = new SeededRandom(seed, 'model');
-  const layout = random.pick(Object.keys(LAYOUTS)) as keyof typeof LAYOUTS;
+  const layout = random.pick(
+    Object.keys(isShared ? SHARED_LAYOUTS : LAYOUTS),
+  ) as SiteOptions['layout'];
   const version = random.pick([1, 2] as const);
   const stores = engine
     ? { newStorage: engine.newStorage, memoryBytes: random.pick(BUFFER_BYTES) }
@@ -103,7 +117,7 @@ export async function runSeed(options: RunOptions): Promise<Failure | undefined>
         `Seed ${seed}, with ${layout}, version ${version} and a backup of the empty rooms:`,
         ...run.lines,
         error instanceof Difference ? error.message : ((error as Error).stack ?? messageOf(error)),
-        `Replay: ${engine ? `TEST_ENGINE=${engine.name} ` : ''}TEST_SEED=${seed} TEST_STEPS=${run.ids.join()} npx vitest run --project system rooms/model/model`,
+        `Replay: ${isShared ? 'TEST_SHARED=1 ' : ''}${engine ? `TEST_ENGINE=${engine.name} ` : ''}TEST_SEED=${seed} TEST_STEPS=${run.ids.join()} npx vitest run --project system rooms/model/model`,
       ].join('\n');
       failure = { seed, steps: run.ids, report };
       throw error;
@@ -158,7 +172,10 @@ async function perform(run: Run, name: string, id: number, seed: number): Promis
   // An erasure would rightly report that it could not write.
   const endFailures =
     faults && (name in WRITERS || name === 'kill') ? failWrites(run, faults) : undefined;
-  await OPERATIONS[name]!.run(step);
+  const troubles = new SeededRandom(seed, `troubles ${id}`);
+  const mayBeTroubled = site.isShared && id > 0 && (name in WRITERS || TROUBLED.includes(name));
+  if (mayBeTroubled && troubles.happens(TROUBLED_SHARE)) await runInTrouble(name, step, troubles);
+  else await OPERATIONS[name]!.run(step);
   if (lines.length === at) return endFailures?.();
   run.count(name);
   run.count('operations');
@@ -169,6 +186,20 @@ async function perform(run: Run, name: string, id: number, seed: number): Promis
     await settle(run);
   }
   if (isCompared) await expectAgreement(run);
+}
+
+async function runInTrouble(name: string, step: Step, random: SeededRandom): Promise<void> {
+  const { site, say, count } = step;
+  const pages = Array.from(site.browsers.values(), ({ page }) => page);
+  site.index.mayRepeat = true;
+  const trouble = await beginTrouble(site.world, pages, random);
+  site.serverIndex = trouble.spared;
+  say(`(while ${trouble.machine} ${trouble.name})`);
+  await OPERATIONS[name]!.run(step);
+  await settle(step);
+  await trouble.end();
+  site.index.mayRepeat = false;
+  count(trouble.name);
 }
 
 class Difference extends Error {}
@@ -198,7 +229,10 @@ async function expectAgreement(pair: Pair): Promise<void> {
 async function differencesIn(readings: readonly Reading[]): Promise<string[]> {
   const differences = new Map<string, string>();
   for (const reading of readings)
-    for (const [name, read] of Object.entries(READERS))
+    for (const [name, read] of Object.entries({
+      ...READERS,
+      ...(reading.site.isShared && SHARED_READERS),
+    }))
       for await (const { of, product, model } of read(reading)) {
         const [got, expected] = [product, model].map((lines) => lines.join('; ') || 'nothing');
         if (got === expected && !['nothing', '0'].includes(got!)) reading.count(`reader ${name}`);

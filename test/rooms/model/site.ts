@@ -17,6 +17,7 @@ import { Browser } from './browser.ts';
 import { ROOMS, USERS, type Outcome } from './model.ts';
 import type { Version } from './room.ts';
 import { SearchIndex } from './search-index.ts';
+import { SHARED_LAYOUTS } from './troubles.ts';
 import type { Seen } from './values.ts';
 
 export const LAYOUTS = {
@@ -27,7 +28,7 @@ export const LAYOUTS = {
 
 export interface SiteOptions {
   readonly seed: number;
-  readonly layout: keyof typeof LAYOUTS;
+  readonly layout: keyof typeof LAYOUTS | keyof typeof SHARED_LAYOUTS;
   readonly version: Version;
   readonly stores: StoreOptions;
   readonly print?: ((line: TraceLine) => void) | undefined;
@@ -61,6 +62,8 @@ export class Site {
   /** The ids of the writes with the headers of others. */
   readonly derived = new Set<number>();
   isCompacted = false;
+  /** Which server runs the app's own code. */
+  serverIndex = 0;
   restore: (() => Promise<void>) | undefined;
   readonly #options: SiteOptions;
   readonly #worlds: RoomsWorld[] = [];
@@ -73,6 +76,7 @@ export class Site {
     this.bus = this.clientOf(this.world);
     this.browsers = new Map([...USERS, GUEST].map((user) => [user, new Browser(this.world, user)]));
     this.browser('bob').page.server = this.world.servers.length - 1;
+    for (const user of USERS) this.browser(user).showsPresence = this.isShared;
   }
 
   async start(): Promise<void> {
@@ -85,7 +89,11 @@ export class Site {
   readonly fail = (error: unknown): void => this.world.violate(String(error));
 
   get server(): RoomServer {
-    return this.world.servers[0]!.server!;
+    return this.world.servers[this.serverIndex]!.server!;
+  }
+
+  get isShared(): boolean {
+    return this.#options.layout in SHARED_LAYOUTS;
   }
 
   browser(user: string): Browser {
@@ -101,7 +109,7 @@ export class Site {
   newCluster(beside?: RoomsWorld): RoomsWorld {
     const { seed, layout, stores, print } = this.#options;
     const world = new RoomsWorld({
-      ...LAYOUTS[layout],
+      ...{ ...LAYOUTS, ...SHARED_LAYOUTS }[layout],
       seed,
       stores,
       print,
@@ -191,11 +199,15 @@ export class Site {
   }
 
   #appOf(version: Version): App {
-    return appOf(version, {
-      hasRight: (user, room) => !this.banned.has(`${user} ${room}`),
-      index: (...call) => this.index.handle(...call),
-      unindex: (...call) => this.index.erase(...call),
-    });
+    return appOf(
+      version,
+      {
+        hasRight: (user, room) => !this.banned.has(`${user} ${room}`),
+        index: (...call) => this.index.handle(...call),
+        unindex: (...call) => this.index.erase(...call),
+      },
+      this.isShared,
+    );
   }
 }
 

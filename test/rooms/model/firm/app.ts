@@ -61,6 +61,7 @@ export const appOf = (people: readonly Person[]): App =>
         read: (_) => true,
         write: { orders: (user, { previous }) => user.isOffice || previous !== undefined },
         mutations: [complete],
+        presence: true,
         view: {
           orders: (user, { value }) =>
             user.isOffice || (value.technician === user.id && { except: ['price'] }),

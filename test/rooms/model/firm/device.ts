@@ -40,6 +40,7 @@ export class Device {
   room!: Room;
   queries: OpenQuery[] = [];
   isOnline = true;
+  showsPresence = false;
   /** What it saw when it was last online. */
   copy = emptyFirm();
   readonly outbox: { readonly id: number; readonly change: Change }[] = [];
@@ -71,6 +72,10 @@ export class Device {
     const room = (this.room = this.front.room(ROOM));
     this.front.onRefused(() => {});
     if (this.hasAll) room.rows(this.orders).subscribe(() => {});
+    if (this.showsPresence) {
+      room.presence.subscribe(() => {});
+      room.presence.set('here');
+    }
     if (this.isEarlier) return;
     for (const store of [room.rows(parts), this.lastEvents(), count(room, audit)])
       store.subscribe(() => {});

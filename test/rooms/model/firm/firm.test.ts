@@ -6,17 +6,15 @@ import { campaign } from '../../../support/campaign.ts';
 import { ENGINES } from '../engines.ts';
 import { BUFFER_BYTES } from '../store-faults.ts';
 import type { EarlierClient } from './device.ts';
-import { OPERATIONS, questionOf } from './operations.ts';
-import { expectPage, expectServer, watchRenders } from './readers.ts';
+import { OPERATIONS, SHARED_OPERATIONS, questionOf } from './operations.ts';
+import { expectPage, expectPresence, expectServer, watchRenders } from './readers.ts';
 import { Site } from './site.ts';
 
-const { seeds, rounds, report } = campaign('query-model', 3);
+const IS_SHARED = process.env['TEST_SHARED'] === '1';
+const { seeds, rounds, report } = campaign(IS_SHARED ? 'query-model-shared' : 'query-model', 3);
 const [first, ...failed] = seeds;
 const STRIDE = 100_003;
 const STEPS = 90;
-const NAMES = Object.entries(OPERATIONS).flatMap(([name, [weight]]) =>
-  Array.from({ length: weight }, () => name),
-);
 
 const counts: Record<string, number> = {};
 const add = (name: string, count = 1): unknown => (counts[name] = (counts[name] ?? 0) + count);
@@ -28,7 +26,11 @@ beforeAll(async () => {
   earlier = (await import(`data:text/javascript;base64,${files['client.mjs']}`)) as EarlierClient;
 });
 
-async function run(seed: number): Promise<void> {
+async function run(seed: number, isShared = IS_SHARED): Promise<void> {
+  const operations = isShared ? SHARED_OPERATIONS : OPERATIONS;
+  const names = Object.entries(operations).flatMap(([name, [weight]]) =>
+    Array.from({ length: weight }, () => name),
+  );
   const random = new SeededRandom(seed, 'firm');
   const newStorage = await random.pick(Object.values(ENGINES))();
   const site = new Site(
@@ -36,6 +38,7 @@ async function run(seed: number): Promise<void> {
     random,
     { newStorage, memoryBytes: random.pick(BUFFER_BYTES) },
     earlier,
+    isShared,
   );
   const { world, devices, outcomes } = site;
   const lines: string[] = [];
@@ -46,9 +49,9 @@ async function run(seed: number): Promise<void> {
     await site.settle();
     for (let id = 1; id <= STEPS + devices.length; id++) {
       const device = devices[id - STEPS - 1] ?? random.pick(devices);
-      const name = id > STEPS ? 'online' : random.pick(NAMES);
+      const name = id > STEPS ? 'online' : random.pick(names);
       lines.push(`#${id} ${name}, ${device.person.id}`);
-      const done = await OPERATIONS[name]![1]({ site, device, random, id });
+      const done = await operations[name]![1]({ site, device, random, id });
       const line = lines.pop();
       if (done === undefined) continue;
       lines.push(`${line}: ${JSON.stringify(done)}`);
@@ -58,11 +61,12 @@ async function run(seed: number): Promise<void> {
       expect(outcomes.product).toEqual(outcomes.model);
       for (const each of devices)
         add(each.outbox.length > 0 ? 'predicted answers' : 'answers', expectPage(each));
+      if (isShared) await expectPresence(site);
       if (random.happens(0.2))
         await world.result(expectServer(site, questionOf(random), device.person));
     }
   } catch (error) {
-    const replay = `TEST_SEED=${seed} TEST_ROUNDS=1 npx vitest run --project system model/firm`;
+    const replay = `${isShared ? 'TEST_SHARED=1 ' : ''}TEST_SEED=${seed} TEST_ROUNDS=1 npx vitest run --project system model/firm`;
     (error as Error).message = [...lines, (error as Error).message, `Replay: ${replay}`].join('\n');
     throw error;
   } finally {
@@ -72,13 +76,21 @@ async function run(seed: number): Promise<void> {
 
 describe('queries, tables and views agree with their model', () => {
   const next = Array.from({ length: rounds }, (_, round) => first! + round * STRIDE);
-  it.each([...next, ...failed])('with seed %i', run);
+  it.each([...next, ...failed])('with seed %i', (seed) => run(seed));
 
-  it('until each operation has run, and answers were compared', async () => {
-    const missing = (): string[] =>
-      [...Object.keys(OPERATIONS), 'answers', 'predicted answers'].filter((name) => !counts[name]);
-    for (let seed = 1; seed <= 20 && missing().length > 0; seed++) await run(seed);
-    expect(missing()).toEqual([]);
-    report(counts);
-  });
+  it.each([
+    ['alone', OPERATIONS, false],
+    ['shared', SHARED_OPERATIONS, true],
+  ])(
+    'until each operation has run, and answers were compared: %s',
+    async (_, operations, isShared) => {
+      const missing = (): string[] =>
+        [...Object.keys(operations), 'answers', 'predicted answers'].filter(
+          (name) => !counts[name],
+        );
+      for (let seed = 1; seed <= 20 && missing().length > 0; seed++) await run(seed, isShared);
+      expect(missing()).toEqual([]);
+      if (isShared) report(counts);
+    },
+  );
 });

@@ -1,6 +1,7 @@
 /** The table of what happens in a firm. Each entry returns what it has done, or undefined if it has found nothing to do. */
 import type { RoomWrite } from '@odradek/rooms';
 import type { SeededRandom } from '@odradek/simulator/testing/rooms';
+import { TROUBLES, beginTrouble } from '../troubles.ts';
 import { complete, orders } from './app.ts';
 import type { Device } from './device.ts';
 import { keyOf, noteOf, priceOf, type Change, type Order, type Question } from './model.ts';
@@ -93,6 +94,15 @@ function setOnline({ site, device }: Step, isOnline: boolean): true | undefined 
   return true;
 }
 
+async function changeRole(site: Site, device: Device): Promise<Device['person'] | undefined> {
+  const { person } = device;
+  if (device === site.devices[0]) return undefined;
+  person.isOffice = !person.isOffice;
+  site.show();
+  await site.world.result(site.server.recheck({ user: person.id }));
+  return person;
+}
+
 type Operation = readonly [weight: number, run: (step: Step) => unknown];
 
 export const OPERATIONS: Readonly<Record<string, Operation>> = {
@@ -154,12 +164,8 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
   'other role': [
     3,
     async ({ site, device }) => {
-      const { person } = device;
-      if (device === site.devices[0]) return undefined;
-      person.isOffice = !person.isOffice;
-      site.show();
-      await site.world.result(site.world.servers[0]!.server!.recheck({ user: person.id }));
-      if (device.isOnline) await expectCleanStorage(site, device);
+      const person = await changeRole(site, device);
+      if (person && device.isOnline) await expectCleanStorage(site, device);
       return person;
     },
   ],
@@ -178,3 +184,32 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     },
   ],
 };
+
+/** No frame may have what is written after a recheck and hidden by it, even if the room's owner has slept through it. */
+async function inTrouble(step: Step, name: string): Promise<unknown> {
+  const { site, device, random } = step;
+  // Queries that move to another server catch up one by one, as after a lost connection.
+  for (const each of site.devices) each.isCutOff = true;
+  const trouble = await beginTrouble(
+    site.world,
+    site.devices.map(({ page }) => page),
+    random,
+    name,
+  );
+  site.serverIndex = trouble.spared;
+  const done = random.happens(0.5)
+    ? await OPERATIONS['write of a page']![1](step)
+    : [await changeRole(site, device), await burst(step)];
+  await trouble.end();
+  if (device.isOnline) await expectCleanStorage(site, device);
+  return [trouble.machine, done];
+}
+
+/** For servers that share the partitions. Here a server that dies takes the place of one that is killed. */
+export const SHARED_OPERATIONS: Readonly<Record<string, Operation>> = Object.fromEntries([
+  ...Object.entries(OPERATIONS).filter(([name]) => name !== 'kill'),
+  ...Object.keys(TROUBLES).map((name): [string, Operation] => [
+    `a server ${name}`,
+    [2, (step) => inTrouble(step, name)],
+  ]),
+]);

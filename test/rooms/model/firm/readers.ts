@@ -9,6 +9,9 @@ import type { Site } from './site.ts';
 /** By then a page has asked about the copies that it does not use. */
 const CHECKED_MS = 8000;
 
+/** By then the members of a dead server are gone. */
+const GONE_MS = 15_000;
+
 const pairsOf = <V>(rows: Iterable<Pick<RoomMessage<V>, 'key' | 'value'>>): [string, V][] =>
   Array.from(rows, ({ key, value }) => [key!, value]);
 
@@ -87,6 +90,26 @@ export async function expectServer(
     forUser: { rows: seen.slice(0, question.limit), count: seen.length },
     preload: { rows: seen.slice(0, question.limit), hasMore: seen.length > question.limit },
   });
+}
+
+export async function expectPresence({ world, devices }: Site): Promise<void> {
+  const online = devices.filter(({ isOnline }) => isOnline);
+  const expected = online
+    .map(({ person }) => person.id)
+    .sort()
+    .join();
+  const differing = (): string[] =>
+    online
+      .map(({ room }) =>
+        room.presence
+          .getSnapshot()
+          .map(({ user }) => user.id)
+          .sort()
+          .join(),
+      )
+      .filter((it) => it !== expected);
+  await world.scheduler.run(world.scheduler.nowMs + GONE_MS, () => differing().length === 0);
+  expect(differing(), `beside ${expected}`).toEqual([]);
 }
 
 export async function expectCleanStorage(site: Site, device: Device): Promise<true> {

@@ -1,8 +1,10 @@
 /** The product and the model of a firm side by side. */
 import type { ServerRoom } from '@odradek/rooms';
+import type { RoomServer } from '@odradek/rooms/server';
 import { hostJobs } from '@odradek/simulator/testing';
 import { RoomsWorld, type SeededRandom, type StoreOptions } from '@odradek/simulator/testing/rooms';
 import { LAYOUTS } from '../site.ts';
+import { SHARED_LAYOUTS } from '../troubles.ts';
 import { ROOM, appOf } from './app.ts';
 import { Device, type EarlierClient } from './device.ts';
 import { apply, emptyFirm, secretsOf, seenBy, type Change, type Person } from './model.ts';
@@ -15,12 +17,22 @@ export class Site {
   readonly world: RoomsWorld;
   readonly devices: readonly Device[];
   firm = emptyFirm();
+  /** Which server runs the app's own code. */
+  serverIndex = 0;
   /** Whether each write of a page is accepted, by its step. */
   readonly outcomes = { model: new Map<number, boolean>(), product: new Map<number, boolean>() };
 
-  constructor(seed: number, random: SeededRandom, stores: StoreOptions, earlier: EarlierClient) {
+  constructor(
+    seed: number,
+    random: SeededRandom,
+    stores: StoreOptions,
+    earlier: EarlierClient,
+    isShared: boolean,
+  ) {
     const people = NAMES.map((id, at) => ({ id, isOffice: at === 0 }));
-    const layout = random.pick(Object.values(LAYOUTS));
+    const layout = random.pick<{ servers: number }>(
+      Object.values(isShared ? SHARED_LAYOUTS : LAYOUTS),
+    );
     this.world = new RoomsWorld({
       ...layout,
       seed,
@@ -38,12 +50,17 @@ export class Site {
         isLast ? earlier : undefined,
       );
       device.page.server = at % this.world.servers.length;
+      device.showsPresence = isShared;
       return device;
     });
   }
 
+  get server(): RoomServer {
+    return this.world.servers[this.serverIndex]!.server!;
+  }
+
   get room(): ServerRoom {
-    return this.world.servers[0]!.server!.room(ROOM);
+    return this.server.room(ROOM);
   }
 
   /** In the model. */
