@@ -5,6 +5,8 @@ import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { App } from '../app/rules.ts';
 import type { Stores } from '../store/open-stores.ts';
 import type { BridgePort } from './bridges/api.ts';
+import type { Pages } from './connections/pages.ts';
+import type { ControlChannel } from './log/control-channel.ts';
 import type { SavedPage } from './connections/saved-page.ts';
 import type { AuthorErasure, EraseOptions } from './erasure/api.ts';
 import type { ServerRoom } from './room-api.ts';
@@ -57,6 +59,7 @@ export interface Sharing {
   readonly forwardVisits: typeof forwardVisits;
   readonly sharedLog: typeof sharedLog;
   createShares(parts: SharesParts): ServerShares;
+  startRelay(pages: Pages, channel: ControlChannel): void;
 }
 
 /** For a host that stops its server while nothing happens, and keeps the pages' connections. All of it needs `ready`. */

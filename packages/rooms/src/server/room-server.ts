@@ -97,6 +97,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     options.budgets,
     options.peers?.forwardVisits,
   );
+  options.peers?.startRelay(pages, channel);
 
   const isStandalone = isAlone || options.localBroker?.isStandalone === true;
   const readiness = new Readiness(cluster, logs, isStandalone ? undefined : channel, shares);

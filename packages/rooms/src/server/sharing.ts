@@ -1,5 +1,6 @@
 /** Brings the code that only servers with peers need, so that other hosts can leave it out of their bundles. */
-import type { Sharing } from './api.ts';
+import type { Identify, Sharing } from './api.ts';
+import { startRelay } from './relay/relay.ts';
 import type { PeerOptions } from './shares/api.ts';
 import { ServerShares } from './shares/server-shares.ts';
 import { sharedLog } from './bridges/shared-log.ts';
@@ -9,8 +10,13 @@ import { forwardVisits } from './streams/forwarded-visit.ts';
 
 export const PEER_SECRET_LENGTH_MIN = 32;
 
+export interface SharingOptions extends PeerOptions {
+  /** For a page of another server. `request` is what that server's `accept` has got. */
+  readonly identify: (request: string) => Identify;
+}
+
 /** Makes the option `peers`. Throws RangeError for an invalid option. */
-export function sharingWith(options: PeerOptions): Sharing {
+export function sharingWith(options: SharingOptions): Sharing {
   const { secret, standbys = 0 } = options;
   if (typeof secret !== 'string' || secret.length < PEER_SECRET_LENGTH_MIN)
     throw new RangeError(`peers need a secret of at least ${PEER_SECRET_LENGTH_MIN} characters`);
@@ -21,5 +27,6 @@ export function sharingWith(options: PeerOptions): Sharing {
     forwardVisits,
     sharedLog,
     createShares: (parts) => new ServerShares(options, parts),
+    startRelay: (pages, channel) => startRelay(pages, channel, options.identify),
   };
 }

@@ -1,7 +1,7 @@
 /** Pages on servers that share the partitions. */
-import type { LimitOptions } from '@odradek/rooms/app';
+import { defineApp, type LimitOptions } from '@odradek/rooms/app';
 import { describe, expect, it } from 'vitest';
-import { numbers, startTestWorld } from '../testing/test-app.ts';
+import { messages, numbers, startTestWorld } from '../testing/test-app.ts';
 import { WirePage } from '../testing/wire-page.ts';
 
 const ROOMS = numbers(6).map((it) => `team/${it}`);
@@ -82,6 +82,27 @@ describe('writes', () => {
 });
 
 describe('rights', () => {
+  it('last at all owners for as long as the page renews its token', async () => {
+    const app = defineApp({
+      topics: [messages],
+      authenticate: () => ({ id: 'ann' }),
+      rooms: { 'team/:id': { read: () => true } },
+    });
+    const { world, bus } = await startTestWorld({ app, servers: 2, sharesPartitions: true });
+    for (const node of world.servers) node.expiryOf = Number;
+    await world.wait(20_000);
+    const token = (): string => `${bus.cluster.host.clock.wallTimeMs() + 20_000}`;
+    const page = await WirePage.open(world, token());
+    page.onFrame = ({ type }) => type === 'renew' && page.send({ type: 'token', token: token() });
+    for (const room of ROOMS) await page.follow(room, 'messages');
+    await world.wait(65_000);
+    expect(page.all('renew')).toHaveLength(6);
+    expect([...page.all('bye'), ...page.all('failed')]).toEqual([]);
+    page.onFrame = () => {};
+    await world.until(() => page.isClosed);
+    expect(page.all('bye')).toMatchObject([{ errorName: 'Unauthenticated' }]);
+  });
+
   it.each([0, 1])('end with a recheck while server %i is frozen', async (frozen) => {
     const { world, rules, page, far, freeze, thaw } = await start();
     const id = await page.follow(far, 'messages');

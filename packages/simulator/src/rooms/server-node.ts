@@ -3,7 +3,12 @@ import type { Broker } from '@odradek/broker';
 import { localBrokerOf } from '@odradek/broker/local-broker';
 import type { LocalBroker } from '@odradek/ports';
 import type { App, AppRequest } from '@odradek/rooms/app';
-import { sharingWith, startRoomServer, type RoomServer } from '@odradek/rooms/server';
+import {
+  sharingWith,
+  startRoomServer,
+  type Identify,
+  type RoomServer,
+} from '@odradek/rooms/server';
 import { openStores } from '@odradek/rooms/store';
 import { traceLogger } from '../nodes/broker-node.ts';
 import { SeededRandom } from '../seeded-random.ts';
@@ -33,6 +38,8 @@ export class ServerNode implements SimulatedClient {
   app: App;
   /** For its next start. Undefined if it has no peers. */
   sharing: SharingOptions | undefined;
+  /** When a token ends, on the wall clock. */
+  expiryOf: (token: string | undefined) => number | undefined = () => undefined;
   /** Why the server could not start. */
   failure: unknown;
   /** How often it has begun to use a partition of its own broker directly. */
@@ -119,6 +126,10 @@ export class ServerNode implements SimulatedClient {
       logger,
       memoryBytes: this.#memoryBytes,
     });
+    const identify: Identify = async (token) => {
+      const user = await app.authenticate({} as AppRequest, { token, claims: undefined });
+      return user ? { user, expiresAtMs: this.expiryOf(token) } : undefined;
+    };
     const server = startRoomServer({
       app,
       cluster,
@@ -132,6 +143,7 @@ export class ServerNode implements SimulatedClient {
           address: machine,
           secret: 'the secret of the simulated servers',
           dial: (host) => cluster.host.dial({ host, port: PEERS_PORT }),
+          identify: () => identify,
           ...this.sharing,
         }),
     });
@@ -146,10 +158,7 @@ export class ServerNode implements SimulatedClient {
       (error: unknown) => (this.failure = error),
     );
     network.listen(process, { host: machine, port: ROOMS_PORT }, (connection) =>
-      server.accept(connection, async (token) => {
-        const user = await app.authenticate({} as AppRequest, { token, claims: undefined });
-        return user ? { user } : undefined;
-      }),
+      server.accept(connection, identify),
     );
   }
 }
