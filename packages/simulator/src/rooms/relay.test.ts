@@ -15,8 +15,11 @@ async function start(limits: LimitOptions = {}) {
   const thaw = (at: number): void => scheduler.resume(servers[at]!.process!);
   const scout = await WirePage.open(world, 'scout');
   freeze(1);
-  for (const room of ROOMS) scout.send({ type: 'join', room });
-  await world.wait(200);
+  for (const room of ROOMS) {
+    scout.send({ type: 'join', room });
+    await world.wait(30);
+    scout.send({ type: 'leave', room });
+  }
   const own = scout.all('joined').map(({ room }) => room);
   thaw(1);
   scout.connection.close();
