@@ -58,7 +58,7 @@ export const PACKAGES = {
 const ROOM_SERVER = [
   'index|room-server|create-services|suspension|sharing',
   'operators',
-  'api|room-api|server-room|server-rows|room-owner|owner-reads|owner-writes',
+  'api|room-api|server-room|server-rows|server-code|room-owner|owner-reads|owner-writes',
   'relay',
   'connections|streams|handlers|bridges',
   'readers|erasure',

@@ -22,6 +22,7 @@ import type { sharedLog } from './bridges/shared-log.ts';
 import type { Calls } from './calls/api.ts';
 import type { PeerCallsOptions } from './calls/peer-calls.ts';
 import type { forwardVisits } from './streams/forwarded-visit.ts';
+import type { StandIns } from './handlers/stand-ins.ts';
 
 export type { Identity, Identify, SuspendedPage } from './connections/api.ts';
 export type { FailedWrite, HandlerFailures } from './handlers/api.ts';
@@ -58,6 +59,7 @@ export interface Sharing {
   createCalls(parts: PeerCallsOptions): Calls;
   readonly forwardVisits: typeof forwardVisits;
   readonly sharedLog: typeof sharedLog;
+  readonly StandIns: typeof StandIns;
   createShares(parts: SharesParts): ServerShares;
   startRelay(pages: Pages, channel: ControlChannel): void;
 }

@@ -5,7 +5,6 @@ import { limitsOf } from '../app/limits.ts';
 import type { RecheckOptions, RoomServer, RoomServerOptions } from './api.ts';
 import { bridgesOf } from './bridges/bridge-port.ts';
 import { createServices } from './create-services.ts';
-import { authorEraser } from './erasure/erase-author.ts';
 import { Handlers } from './handlers/handlers.ts';
 import { roomLister } from './readers/list-rooms.ts';
 import {
@@ -23,25 +22,22 @@ import { QuestionDesk } from './operators/question-desk.ts';
 import { Pages } from './connections/pages.ts';
 import type { ControlChannel } from './log/control-channel.ts';
 import type { RareWarnings } from './rare-warnings.ts';
-import { TrustedRoom, topicOf } from './server-room.ts';
 import { Streams } from './streams/streams.ts';
 import { suspensionOf } from './suspension.ts';
 import { retryPauseMs, type Changes } from './waiting.ts';
-import { storeEraser } from './erasure/stores.ts';
-import { roomOwner } from './room-owner.ts';
 import { lookupsOf } from './operators/lookups.ts';
+import { serverCodeOf } from './server-code.ts';
 
 const SERVER_ID_LENGTH = 11;
 const START_RETRY_MS_MAX = 1000;
 const FAILURES_BEFORE_WARNING = 8;
 /** How long a server that stops tries to tell the others that its members are gone. */
 const FAREWELL_MS = 500;
-const LISTED_ROOMS_DEFAULT = 100;
 
 export function startRoomServer(given: RoomServerOptions): RoomServer {
   // An app that an earlier version of this package has defined lacks the newer limits.
   const options = { ...given, app: { ...given.app, limits: limitsOf(given.app.limits) } };
-  const { app, cluster, stores, logger, isAlone = false } = options;
+  const { app, cluster, stores, logger, peers, isAlone = false } = options;
   const { random } = cluster.host;
   const serverId = uuidToBase64(uuidFromBytes(random.bytes(16))).slice(0, SERVER_ID_LENGTH);
   const hasReaders = (): boolean => pages.hasReaders || streams.hasReaders;
@@ -59,8 +55,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     },
   });
   const { logs, presence, rechecks, serverWriter, warnings } = services;
-  const listRooms = roomLister(services);
-  const lookups = lookupsOf(services, listRooms);
+  const lookups = lookupsOf(services, roomLister(services));
   const desk = new QuestionDesk(channel, services, (question) =>
     answer(pages, lookups, server, question),
   );
@@ -90,31 +85,18 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
   // The host decides what a failed start means.
   ready.catch(() => {});
   const pages: Pages = new Pages(services, serverId, ready);
-  const streams: Streams = new Streams(
-    services,
-    serverId,
-    ready,
-    options.budgets,
-    options.peers?.forwardVisits,
-  );
-  options.peers?.startRelay(pages, channel);
+  const streams = new Streams(services, serverId, ready, options.budgets, peers?.forwardVisits);
+  peers?.startRelay(pages, channel);
 
   const isStandalone = isAlone || options.localBroker?.isStandalone === true;
   const readiness = new Readiness(cluster, logs, isStandalone ? undefined : channel, shares);
 
-  const eraseStores = storeEraser(services);
-  const eraseAuthor = authorEraser(services, cluster, eraseStores);
-  const owner = roomOwner(services, cluster, eraseStores);
   const recheck = async (selection: RecheckOptions, isOfBridge = true): Promise<void> => {
     const checked = checkedSelection(selection);
     await topicsExist;
     await rechecks.announce(checked, isOfBridge);
   };
-  const bridges = bridgesOf(
-    services,
-    { logger, ready, recheck, hasReaders },
-    options.peers?.sharedLog,
-  );
+  const bridges = bridgesOf(services, { logger, ready, recheck, hasReaders }, peers?.sharedLog);
 
   const close = async (): Promise<void> => {
     if (shares) await shares.handOver();
@@ -143,19 +125,8 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     acceptPeer: (connection) => (shares ? shares.links.accept(connection) : connection.destroy()),
     sendAway: (isLeaving) => pages.sendAway(isLeaving),
     suspension: suspensionOf(pages, handlers, channel.changes),
-    room: (name) => new TrustedRoom(name, services, owner, ready),
+    ...serverCodeOf(services, cluster, ready, lookups.listRooms),
     recheck: (selection = {}) => recheck(selection, false),
-    async listRooms(topic, { after, count = LISTED_ROOMS_DEFAULT } = {}) {
-      const { name } = topicOf(services, topic);
-      if (!app.topics.has(name))
-        throw new RangeError(`${name} is a table: list the rooms of its topic`);
-      await ready;
-      return listRooms(name, after, count);
-    },
-    async eraseAuthor(author, chosen = {}) {
-      await ready;
-      return eraseAuthor(author, chosen);
-    },
     failures: (handler) => handlers.failuresOf(handler),
     bridgePort: () => bridges.port,
     metrics: () => [

@@ -7,6 +7,7 @@ import { sharedLog } from './bridges/shared-log.ts';
 import { PeerCalls } from './calls/peer-calls.ts';
 import { StreamError } from './streams/api.ts';
 import { forwardVisits } from './streams/forwarded-visit.ts';
+import { StandIns } from './handlers/stand-ins.ts';
 
 export const PEER_SECRET_LENGTH_MIN = 32;
 
@@ -26,6 +27,7 @@ export function sharingWith(options: SharingOptions): Sharing {
     createCalls: (parts) => new PeerCalls(parts, { StreamError }),
     forwardVisits,
     sharedLog,
+    StandIns,
     createShares: (parts) => new ServerShares(options, parts),
     startRelay: (pages, channel) => startRelay(pages, channel, options.identify),
   };

@@ -2,7 +2,7 @@
 import { ClientClosed, OutcomeUnknown } from '@odradek/client';
 import type { Clock, Random, TimerHandle } from '@odradek/ports';
 import type { RareWarnings } from '../rare-warnings.ts';
-import type { Owner, Shares } from '../shares/api.ts';
+import { NotOwner, type Owner, type Shares } from '../shares/api.ts';
 import { Changes, retryPauseMs } from '../waiting.ts';
 import { OnlyAtCaller, type Route } from './api.ts';
 import type { Callback, Question, Subject } from './callee.ts';
@@ -122,7 +122,12 @@ export class Errand {
     warnings.warn('a call cannot go to the owner of its room', { room, reason: reason.message });
     const asked = this.#asked;
     this.#asked = undefined;
-    await shares.visit(room, () => this.#attempt('self'));
+    await shares
+      .visit(room, () => this.#attempt('self'))
+      .catch((error: unknown) => {
+        // It is still catching up.
+        if (!(error instanceof NotOwner)) throw error;
+      });
     this.#asked = asked;
   }
 

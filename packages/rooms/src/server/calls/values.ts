@@ -6,6 +6,8 @@ import { OnlyAtCaller } from './api.ts';
 const DEPTH_MAX = 200;
 const CAUSES_MAX = 8;
 const LENGTH_BYTES = 4;
+// oxlint-disable-next-line no-restricted-globals -- it copies the dates in an app's users, and reads no clock
+const DATE = Date;
 
 /** By a name that all versions agree on. A class comes before those that it extends. */
 export type ErrorClasses = Readonly<Record<string, abstract new (...args: never[]) => Error>>;
@@ -63,7 +65,7 @@ class Packer {
     if (prototype === Array.prototype) return ['list', ...Array.from(value as [], inner)];
     if (prototype === Set.prototype) return ['set', ...Array.from(value as [], inner)];
     if (prototype === Map.prototype) return ['map', ...Array.from(value as [], inner)];
-    if (prototype === Date.prototype) return ['date', inner(Number(value))];
+    if (prototype === DATE.prototype) return ['date', inner(Number(value))];
     if ((prototype !== Object.prototype && prototype !== null) || !hasOnlyData(value))
       throw new OnlyAtCaller('a value has a function, or is an instance of a class');
     const fields = mapFields(value as Record<string, unknown>, inner);
@@ -125,7 +127,7 @@ export function decodeValue(bytes: Uint8Array, errors: ErrorClasses): unknown {
       case 'map':
         return new Map(parts as [unknown, unknown][]);
       case 'date':
-        return new Date(first as number);
+        return new DATE(first as number);
       case 'bare':
         return Object.setPrototypeOf(first, null);
       case 'error':

@@ -16,6 +16,7 @@ import { allPartitionsOf } from '../calls/partitions.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { endsOf, type LogEnds } from './log-ends.ts';
 import { ProgressRow, firstProgress } from './progress.ts';
+import type { StandIns } from './stand-ins.ts';
 
 /** How long a server that stops tries to store the progress. */
 const LAST_SAVE_MS = 1000;
@@ -23,6 +24,7 @@ const LAST_SAVE_MS = 1000;
 interface HandlersOptions {
   readonly logger: Logger;
   readonly localBroker?: { readonly nodeId: number } | undefined;
+  readonly peers?: { readonly StandIns: typeof StandIns } | undefined;
   readonly isAlone?: boolean | undefined;
 }
 
@@ -43,11 +45,12 @@ export class Handlers {
   readonly #holder: string;
   readonly #changes: Changes;
   readonly #running = new Map<PartitionHandler, Job>();
+  readonly #standIns: StandIns | undefined;
   #abandoned = 0;
   #isStopping = false;
 
   constructor(
-    { logger, localBroker, isAlone }: HandlersOptions,
+    { logger, localBroker, isAlone, peers }: HandlersOptions,
     services: Services,
     host: HandlersHost,
   ) {
@@ -61,6 +64,8 @@ export class Handlers {
       const failures = new FailedWrites(services, calls, host.ready);
       return { services, logger, calls, failures, turns: new Turns(handler.concurrency) };
     });
+    const all = this.#parts.map(({ calls }) => calls);
+    this.#standIns = peers && new peers.StandIns(services, all, () => this.#runOwn());
   }
 
   get areIdle(): boolean {
@@ -72,6 +77,7 @@ export class Handlers {
     this.#abandoned = await settleFormerHandlers(this.#services, this.#logger);
     for (const { failures } of this.#parts) await failures.open();
     for (const parts of this.#parts) await this.#fixPlaces(parts);
+    void this.#standIns?.run();
     this.#services.shares?.onChange(() => this.#runOwn());
     this.#runOwn();
   }
@@ -99,22 +105,23 @@ export class Handlers {
   /** One that stops gives its claim back, and only then can it start here again. */
   #runOwn(): void {
     if (this.#isStopping) return;
-    for (const [handler, { partition }] of this.#running)
-      if (!this.#owns(partition)) handler.stop();
+    for (const [handler, job] of this.#running) if (!this.#owns(job)) handler.stop();
     for (const parts of this.#parts) {
       const jobs = [...this.#running.values()].filter((job) => job.parts === parts);
       const taken = new Set(jobs.map(({ partition }) => partition.client.partition));
       for (const { partition } of this.#services.logs.partitionsOf(parts.calls.topic))
-        if (this.#owns(partition) && !taken.has(partition.client.partition))
+        if (this.#owns({ parts, partition }) && !taken.has(partition.client.partition))
           void this.#run({ parts, partition });
     }
   }
 
-  #owns({ client, changes }: FollowedPartition): boolean {
+  #owns({ parts, partition: { client, changes } }: Job): boolean {
     const { shares } = this.#services;
     return (
       !changes.isClosed &&
-      (shares === undefined || shares.ownerOfPartition(client.topic, client.partition) === 'self')
+      (shares === undefined ||
+        shares.ownerOfPartition(client.topic, client.partition) === 'self' ||
+        this.#standIns!.has(parts.calls.handler.name, client.partition))
     );
   }
 
@@ -145,6 +152,7 @@ export class Handlers {
   /** Undefined if there is nothing to wait for. */
   close(): Promise<void> | undefined {
     this.#isStopping = true;
+    this.#standIns?.close();
     if (this.#running.size === 0) return void this.#changes.close();
     for (const handler of this.#running.keys()) handler.stop();
     return this.#changes
