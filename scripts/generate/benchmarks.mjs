@@ -216,7 +216,9 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
   does after the window to catch up, so an overloaded server shows more than 100 %.
 - **Gateways on Apache Kafka** (\`--only rooms-gateways --peer kafka\`). 2,000 clients in 500 rooms publish 400 messages a
   second. Each client is on a gateway that a hash chooses, whatever its room. The gateways run as \`startGateway\` and share
-  one core. Kafka shares the other with the generator, and its CPU time is not counted.
+  one core. Kafka shares the other with the generator, and its CPU time is not counted. Gateways that share have eight
+  partitions, and with the same load on each, four get half of the clients and messages. Stored bytes are those of the data folders
+  after a stop. All bytes from Kafka include the control topic, heartbeats and the headers of responses.
 - **The edge's rows** in the table of goals are counted in workerd, by the [command for the edge's figures](edge.md). A
   lone message comes from a connected page, wakes the object, and counts until the object sleeps again. The stranger sends a
   request without a token to a sleeping object.

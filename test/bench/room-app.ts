@@ -42,13 +42,18 @@ function writeApp({ folder }: Context, rules: string): string {
 /** Runs an app's own server with `startBroker`, or with `startGateway` if there are `brokers`. `ready` is its address. */
 export function startAppServer(
   context: Context,
-  { rules = RULES, brokers }: { readonly rules?: string; readonly brokers?: string } = {},
+  {
+    rules = RULES,
+    brokers,
+    config = {},
+  }: { readonly rules?: string } & Partial<Pick<AppServerTask, 'brokers' | 'config'>> = {},
 ): Promise<Child<string>> {
   const task: AppServerTask = {
     packages: COMMAND,
     appFile: writeApp(context, rules),
     dataDir: mkdtempSync(join(context.folder, 'data-')),
     brokers,
+    config,
   };
   const args = [join(context.tools, 'room-app-server.mjs'), JSON.stringify(task)];
   return start(context.serverCore, process.execPath, args, { readyFrom: (line) => line });

@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../support/until.ts';
+import { bytesFromPort, fetchedBytes, storedBytesAtStop } from './gateway-probe.ts';
 import { watchHeapAt } from './heap-probe.ts';
 import { LightMember } from './light-member.ts';
 import { cpuMs, residentMiB, untilResting } from './processes.ts';
@@ -20,6 +21,7 @@ export interface RoomLoadResults {
   > &
     Partial<Figures<'allocatedKB' | 'oldKB' | 'liveMB'>>;
   readonly writes: Figures<'writeCpuMicros' | 'p99Ms'>;
+  readonly bytes: Figures<'fetchedBytes' | 'storedBytes' | 'receivedBytes'>;
   readonly rate: Figures<'perSecond' | 'generatorPercent'>;
   readonly idle: Figures<'cpuPercent'>;
   readonly reconnect: Figures<'totalMs' | 'clientCpuMs'>;
@@ -115,6 +117,26 @@ async function writes(): Promise<RoomLoadResults['writes']> {
   };
 }
 
+/** For a write, summed over the gateways. */
+async function bytes(): Promise<RoomLoadResults['bytes']> {
+  const [warmup, burst] = [
+    burstOf(task.perSecond, task.warmupMs),
+    burstOf(task.perSecond, task.windowMs),
+  ];
+  await traffic.delaysOf(warmup);
+  const [fetched, received] = [await fetchedBytes(servers), bytesFromPort(task.kafkaPort!)];
+  await traffic.delaysOf(burst);
+  const read = {
+    receivedBytes: (bytesFromPort(task.kafkaPort!) - received) / burst.count,
+    fetchedBytes: ((await fetchedBytes(servers)) - fetched) / burst.count,
+  };
+  for (const member of members.splice(0)) member.disconnect();
+  return {
+    ...read,
+    storedBytes: (await storedBytesAtStop(servers)) / (warmup.count + burst.count),
+  };
+}
+
 /** Undefined if the p99 is too high at this rate. */
 async function tryRate(perSecond: number): Promise<RoomLoadResults['rate'] | undefined> {
   const burst = burstOf(perSecond, task.windowMs);
@@ -195,6 +217,6 @@ async function reconnect(): Promise<RoomLoadResults['reconnect']> {
 
 const empty = { cpuMs: cpuMs(task.pid), mib: residentMiB(task.pid)! };
 const members = await inGroups(task.clients, (client) => joinAs(client, client % task.rooms));
-const result = await { steady, writes, rate, idle, reconnect }[task.kind]();
+const result = await { steady, writes, bytes, rate, idle, reconnect }[task.kind]();
 for (const member of members) member.disconnect();
 process.stdout.write(`${JSON.stringify(result)}\n`, () => process.exit(0));

@@ -1,7 +1,10 @@
 /** Starts the servers that the benchmarks of rooms compare. */
+import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { until } from '../support/until.ts';
 import { startKafka } from './apache-kafka.ts';
+import { metricOfEach } from './gateway-probe.ts';
 import type { Context } from './measurement.ts';
 import { installWithGo, installWithNpm } from './peer-install.ts';
 import { freePort, spawnPinned, untilOpen, type Child } from './processes.ts';
@@ -18,6 +21,7 @@ export interface RoomServerAddress {
   readonly hasHeapProbe?: boolean;
   /** All servers, if the clients are spread over several. */
   readonly gateways?: readonly { readonly url: string; readonly pid: number }[];
+  readonly kafkaPort?: number;
 }
 
 const HOST = '127.0.0.1';
@@ -71,25 +75,50 @@ export const odradekWithPresence: StartServer = async (context) => {
   return { ...server, ready: { product: 'odradek', url: server.ready } };
 };
 
-/** The gateways share the servers' core. A new Apache Kafka shares the other with the clients. */
+const SHARES = 8;
+
+async function untilEven(gateways: readonly { readonly url: string }[]): Promise<void> {
+  const owned = (): Promise<number[]> =>
+    metricOfEach(gateways, 'odradek_rooms_shares{role="owner"}');
+  await until(async () => (await owned()).every((count) => count === SHARES / gateways.length));
+}
+
+/** With `sharing` they are peers. The gateways share the servers' core. A new Apache Kafka shares the other with the clients. */
 export const gatewaysOnKafka =
-  (count: number): StartServer =>
+  (count: number, sharing?: { readonly standbys?: number }): StartServer =>
   async (context) => {
-    const kafka = await startKafka({ ...context, serverCore: 1 });
+    const kafka = await startKafka(
+      { ...context, serverCore: 1 },
+      undefined,
+      sharing && { 'num.partitions': String(SHARES) },
+    );
+    const config = {
+      ...(sharing && {
+        'odradek.rooms.peers.port': 0,
+        'odradek.rooms.peers.secret': randomBytes(32).toString('hex'),
+      }),
+      ...(sharing?.standbys !== undefined && { 'odradek.rooms.peers.standbys': sharing.standbys }),
+    };
     const brokers = `${kafka.target.host}:${kafka.target.port}`;
     const servers: Child<string>[] = [];
     const stop = async (): Promise<void> => {
       await Promise.all([...servers, kafka].map((it) => it.stop()));
     };
     try {
-      while (servers.length < count) servers.push(await startAppServer(context, { brokers }));
+      while (servers.length < count)
+        servers.push(await startAppServer(context, { brokers, config }));
+      if (sharing) await untilEven(servers.map(({ ready }) => ({ url: ready })));
     } catch (error) {
       await stop();
       throw error;
     }
     const gateways = servers.map((it) => ({ url: it.ready, pid: it.process.pid! }));
     const { process, ready: url } = servers[0]!;
-    return { process, stop, ready: { product: 'odradek', url, gateways } };
+    return {
+      process,
+      stop,
+      ready: { product: 'odradek', url, gateways, kafkaPort: kafka.target.port },
+    };
   };
 
 const socketIo: StartServer = async (context, recovers) => {

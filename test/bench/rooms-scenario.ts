@@ -199,18 +199,60 @@ export async function roomsGateways(context: Context): Promise<Measurement[]> {
     context.progress('   skipped: it needs --peer kafka');
     return [];
   }
-  // Each gateway compiles its hot code by itself, and gets only a part of the load.
-  const shape = { clients: 2000, rooms: 500, perSecond: 400, warmupMs: 2 * context.windowMs };
-  return compareServers<RoomLoadResults['writes']>(context, {
+  return [
+    ...(await sharedBytes(context)),
+    ...(await sharedWrites(context)),
+    ...(await unsharedWrites(context)),
+  ];
+}
+
+/** The load for eight gateways, or a part of it. Each compiles its hot code by itself, so the warm-up is long. */
+const gatewayLoad = ({ windowMs }: Context, part = 1): Partial<RoomLoadTask> => ({
+  clients: 2000 * part,
+  rooms: 500 * part,
+  perSecond: 400 * part,
+  warmupMs: 2 * windowMs,
+});
+
+const WRITE_TABLES: Plan<RoomLoadResults['writes']>['tables'] = [
+  ['writeCpuMicros', 'summed CPU time for a write', 'µs'],
+  ['p99Ms', 'latency p99', 'ms'],
+];
+
+const unsharedWrites = (context: Context): Promise<Measurement[]> =>
+  compareServers<RoomLoadResults['writes']>(context, {
     name: 'gateways on Apache Kafka',
     servers: new Map([
       ['one gateway', gatewaysOnKafka(1)],
       ['four gateways', gatewaysOnKafka(4)],
     ]),
-    tables: [
-      ['writeCpuMicros', 'summed CPU time for a write', 'µs'],
-      ['p99Ms', 'latency p99', 'ms'],
-    ],
-    measure: (server) => generate(context, 'writes', server, shape),
+    tables: WRITE_TABLES,
+    measure: (server) => generate(context, 'writes', server, gatewayLoad(context)),
   });
-}
+
+const sharedWrites = (context: Context): Promise<Measurement[]> =>
+  compareServers<RoomLoadResults['writes']>(context, {
+    name: 'gateways that share, with the same load on each',
+    servers: new Map([
+      ['four gateways', gatewaysOnKafka(4, {})],
+      ['eight gateways', gatewaysOnKafka(8, {})],
+    ]),
+    tables: WRITE_TABLES,
+    measure: (server) =>
+      generate(context, 'writes', server, gatewayLoad(context, server.gateways!.length / 8)),
+  });
+
+const sharedBytes = (context: Context): Promise<Measurement[]> =>
+  compareServers<RoomLoadResults['bytes']>(context, {
+    name: 'gateways that share, without standbys',
+    servers: new Map([
+      ['one gateway', gatewaysOnKafka(1, { standbys: 0 })],
+      ['eight gateways', gatewaysOnKafka(8, { standbys: 0 })],
+    ]),
+    tables: [
+      ['fetchedBytes', 'records fetched for a write', 'B'],
+      ['storedBytes', 'stored for a write', 'B'],
+      ['receivedBytes', 'all bytes from Kafka for a write', 'B'],
+    ],
+    measure: (server) => generate(context, 'bytes', server, gatewayLoad(context)),
+  });

@@ -35,6 +35,9 @@ beforeAll(async () => {
       'transaction.state.log.num.partitions': '1',
       'share.coordinator.state.topic.num.partitions': '1',
       'offsets.topic.num.partitions': '1',
+      'odradek.rooms.peers.port': 0,
+      'odradek.rooms.peers.secret': randomBytes(16).toString('hex'),
+      'group.initial.rebalance.delay.ms': 0,
       'quota.window.num': '2',
     },
   });

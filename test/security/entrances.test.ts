@@ -13,7 +13,10 @@ import { ADMIN, startServers, type Servers } from './entrances/servers.ts';
 const rows = (Object.keys(ENTRANCES) as EntranceName[]).flatMap((name) =>
   ENTRANCES[name].servers.map((server) => ({ name, server, ...ENTRANCES[name] })),
 );
-const guarded = rows.filter(({ right, identity }) => right !== 'none' && identity !== 'key');
+// test/rooms/peers.test.ts has the entrance with a secret, which knows no users.
+const guarded = rows.filter(
+  ({ right, identity }) => right !== 'none' && identity !== 'key' && identity !== 'secret',
+);
 const CLIENTS = ['nobody', 'stranger', 'withdrawn', 'expired', 'expiring', 'super'] as const;
 const TOKEN_S = 4;
 const nowS = (): number => Math.floor(Date.now() / 1000);

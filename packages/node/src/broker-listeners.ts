@@ -95,7 +95,8 @@ const advertisedAs = (
     ? { name, host: advertised.host, port: advertised.port }
     : { name, host: isWildcard(host) ? 'localhost' : host, port: address.port };
 
-const isWildcard = (host: string): boolean => host === '' || host === '0.0.0.0' || host === '::';
+export const isWildcard = (host: string): boolean =>
+  host === '' || host === '0.0.0.0' || host === '::';
 
 /** Loads Node's TLS only if a listener needs it, so that other brokers start faster. */
 export const readCertificates = async (

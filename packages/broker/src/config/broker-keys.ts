@@ -8,6 +8,7 @@ import { clusterKeys } from './keys/cluster.ts';
 import { identityKeys } from './keys/identity.ts';
 import { logKeys } from './keys/log.ts';
 import { networkKeys } from './keys/network.ts';
+import { roomsKeys } from './keys/rooms.ts';
 import { tlsKeys } from './keys/tls.ts';
 import { topicDefaultKeys } from './keys/topics.ts';
 import { keysWithoutEffect } from './keys/without-effect.ts';
@@ -29,6 +30,7 @@ export const brokerKeys = {
   ...networkKeys,
   ...amqpKeys,
   ...zookeeperKeys,
+  ...roomsKeys,
   ...tlsKeys,
   ...saslKeys,
   ...authorizationKeys,

@@ -44,6 +44,7 @@ export function entrancesOf(parsed: ServerConfig, server: ServerKind): readonly 
     streams: at(hasApp ? forPages : []),
     roomsOverHttp: at(hasApp ? forPages : []),
     backend: at(hasApp ? forPages : []),
+    roomPeers: at(hasApp ? [roomPeersListenerOf(parsed)] : []),
     amqp:
       server === 'amqpGateway' ? at(tcp) : at([named(tcp, config['amqp.listener.name'])], amqpPort),
     amqpOverWebSocket: at(amqpPort === null ? [] : forAll),
@@ -62,6 +63,15 @@ export function entrancesOf(parsed: ServerConfig, server: ServerKind): readonly 
 }
 
 export const ruleOf = ({ name }: Pick<Entrance, 'name'>): EntranceRule => ENTRANCES[name];
+
+/** The listener to which the app's other servers connect. It is not among `listeners`, so no client learns of it. */
+export function roomPeersListenerOf({ config }: ParsedBrokerConfig): ListenerConfig | undefined {
+  const [host, port] = [config['odradek.rooms.peers.host'], config['odradek.rooms.peers.port']];
+  const protocol = config['odradek.rooms.peers.tls'] ? 'SSL' : 'PLAINTEXT';
+  return port === null
+    ? undefined
+    : { name: 'ROOMS_PEERS', host, port, protocol, advertised: undefined };
+}
 
 /** The listener to which other brokers connect. Undefined for a standalone broker. */
 export function findPeerListener(parsed: ParsedBrokerConfig): ListenerConfig | undefined {
@@ -90,7 +100,7 @@ export function admitsAnonymous(entrance: Entrance, parsed: ParsedBrokerConfig):
   const { name, protocol } = entrance.listener;
   const { isEncrypted, isSasl } = LISTENER_PROTOCOLS[protocol];
   const { identity } = ruleOf(entrance);
-  if (identity === 'namedByBroker' || identity === 'app' || identity === 'key') return false;
+  if (['namedByBroker', 'app', 'key', 'secret'].includes(identity)) return false;
   if (identity === 'broker') return !isEncrypted;
   const own = configOfListener(parsed.config, parsed.listenerEntries, name);
   if (isEncrypted && own['ssl.client.auth'] === 'required') return false;

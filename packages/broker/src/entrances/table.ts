@@ -26,6 +26,7 @@ export interface EntranceRule {
    * - `namedByBroker`: the user that a broker names. The broker has a certificate, or confirms it at its own address.
    * - `app`: the user that the app's `authenticate` returns, whatever login the listener demands.
    * - `key`: a program that has one of the app's `backendKeys`. It may write every room, and read none.
+   * - `secret`: another server of the app, which proves `odradek.rooms.peers.secret`. It may read and write every room.
    * - `unknown`: nobody is asked.
    */
   readonly identity:
@@ -35,6 +36,7 @@ export interface EntranceRule {
     | 'namedByBroker'
     | 'app'
     | 'key'
+    | 'secret'
     | 'unknown';
   /**
    * - `ofEachRequest`: the rights of the access table (security/access/table.ts).
@@ -97,6 +99,14 @@ export const ENTRANCES = {
     paths: ['/bus/backend/'],
     servers: WITH_APP,
     identity: 'key',
+    right: 'ofTheApp',
+  },
+  roomPeers: {
+    title: "the app's servers",
+    transport: 'port',
+    paths: [],
+    servers: ['broker', 'gateway'],
+    identity: 'secret',
     right: 'ofTheApp',
   },
   amqp: {

@@ -30,7 +30,9 @@ export function unhonouredInDurableObject(parsed: ParsedBrokerConfig): readonly 
 
 /** Settings that seem to demand a login or a certificate, although no listener asks for one. */
 export function unusedSecurity(parsed: ServerConfig): readonly string[] {
-  const traits = parsed.listeners.map(({ protocol }) => LISTENER_PROTOCOLS[protocol]);
+  const forPeers = parsed.hasApp ? roomPeersListenerOf(parsed) : undefined;
+  const listeners = parsed.listeners.concat(forPeers ?? []);
+  const traits = listeners.map(({ protocol }) => LISTENER_PROTOCOLS[protocol]);
   const given = givenKeys(parsed);
   const login = given.find(
     (key) => LOGIN_KEYS.includes(key) && !(parsed.hasApp && key === TOKEN_KEYS),
@@ -45,7 +47,10 @@ export function unusedSecurity(parsed: ServerConfig): readonly string[] {
     problems.push(
       'ssl.client.auth is set, but no listener asks for a certificate: use a protocol such as SSL in listeners',
     );
-  const names = new Set(parsed.listeners.map(({ name }) => name.toLowerCase()));
+  const ofPeers = given.find((key) => key.startsWith('odradek.rooms.peers.'));
+  if (ofPeers !== undefined && forPeers === undefined)
+    problems.push(`${ofPeers} is set, but sharing rooms needs an app and odradek.rooms.peers.port`);
+  const names = new Set(listeners.map(({ name }) => name.toLowerCase()));
   for (const name of parsed.config['controller.listener.names']) names.add(name.toLowerCase());
   for (const key of parsed.listenerEntries.keys())
     if (!names.has(key.split('.')[2]!))

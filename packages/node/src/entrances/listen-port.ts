@@ -1,4 +1,4 @@
-/** Opens the TCP port of an entrance: for Kafka's protocol, AMQP or ZooKeeper. */
+/** Opens the TCP port of an entrance: for Kafka's protocol, AMQP, ZooKeeper or an app's servers. */
 import type { Entrance } from '@odradek/broker/entrances';
 import type { Listener, Logger } from '@odradek/ports';
 import { listenTcp, type ListenTcpOptions } from '@odradek/transport/tcp';

@@ -186,7 +186,7 @@ export interface GatewayOptions {
   readonly sasl?: SaslOptions;
   /** Connects to the cluster over TLS, as with `connect`. */
   readonly tls?: boolean | ClientTls;
-  /** A broker's keys for tokens (`sasl.oauthbearer.*`), `max.connections` and `default.replication.factor`. */
+  /** A broker's keys for tokens (`sasl.oauthbearer.*`) and peers (`odradek.rooms.peers.*`), `max.connections` and `default.replication.factor`. */
   readonly config?: Readonly<Record<string, string | number | boolean>>;
   /** The log. Without it, warnings and errors go to standard error. */
   readonly logger?: Logger;
@@ -202,7 +202,7 @@ export interface EmbeddedGateway extends HostedRooms, Monitored {
 }
 
 /**
- * Runs the rooms of an app in front of Apache Kafka or of Odradek's brokers. It starts no broker and opens no port:
+ * Runs the rooms of an app in front of Apache Kafka or of Odradek's brokers. It starts no broker and opens no port, except for peers:
  * pages come through `attach` or `fetch`. Resolves when the app's topics exist. It reads them in the background, for which
  * `recheck` does not wait.
  *

@@ -78,6 +78,22 @@ export function acceptingPages(options: PageSocketsOptions): PageAcceptorOptions
   };
 }
 
+/** For the pages that other servers relay. */
+export function identifyingRelayed({
+  app,
+  config,
+  clock,
+  logger,
+}: PageSocketsOptions): (request: string) => Identify {
+  const logRefusal = createRefusalLog(logger, clock);
+  const identification = {
+    app,
+    verify: verifierOf(config, logger, { readFile: readKeyFile }),
+    onInvalidToken: (reason: string) => logRefusal(`a relayed page's token is invalid: ${reason}`),
+  };
+  return (request) => identifyBy(request, identification);
+}
+
 export const httpHandlerAt = (
   path: string,
   server: RoomServer,

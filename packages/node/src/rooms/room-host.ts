@@ -3,7 +3,12 @@ import { hostname } from 'node:os';
 import type { Server } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { configOfListener, type BrokerConfig, type ParsedBrokerConfig } from '@odradek/broker';
-import { ENTRANCES, waysAroundRules, type ServerKind } from '@odradek/broker/entrances';
+import {
+  ENTRANCES,
+  entrancesOf,
+  waysAroundRules,
+  type ServerKind,
+} from '@odradek/broker/entrances';
 import { localBrokerOf } from '@odradek/broker/local-broker';
 import type { Cluster } from '@odradek/client';
 import type { HttpHandler } from '@odradek/http';
@@ -11,7 +16,12 @@ import type { LocalBroker, Logger } from '@odradek/ports';
 import { messageOf } from '@odradek/ports/errors';
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import { isApp, type App } from '@odradek/rooms/app';
-import { startRoomServer, type RoomServer } from '@odradek/rooms/server';
+import {
+  sharingWith,
+  startRoomServer,
+  type RoomServerOptions,
+  type RoomServer,
+} from '@odradek/rooms/server';
 import { openStores } from '@odradek/rooms/store';
 import { createOriginCheck } from '@odradek/transport/websocket';
 import { attachTo, checkPath } from '../entrances/attach.ts';
@@ -34,8 +44,10 @@ import {
   acceptingPages,
   acceptingRequests,
   httpHandlerAt,
+  identifyingRelayed,
   type PageSocketsOptions,
 } from './page-sockets.ts';
+import { openPeerPort, type PeerPort } from './peer-port.ts';
 import { unmatchedRoomsOf } from './unmatched-rooms.ts';
 
 export const ROOMS_CLIENT_ID = 'odradek-rooms';
@@ -66,6 +78,7 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
   #isStandalone = false;
   #localUsers: LocalUsers | undefined;
   #folder: StoreFolder | undefined;
+  #peerPort: PeerPort | undefined;
   #closing: Promise<void> | undefined;
 
   /** @throws BrokerConfigError when the app is invalid */
@@ -211,6 +224,7 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
     const { app, logger } = this.#options;
     try {
       this.#folder = await openStoreFolder(place, this.#handover, logger);
+      const peers = await this.#openPeers();
       const stores = openStores({
         engine: this.#folder.engine,
         oldIndexes: { volume: this.#folder.volume, crc32c: createNodeCrc32c() },
@@ -225,6 +239,7 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
         stores,
         logger,
         replicationFactor,
+        peers,
         explainUnmatched: unmatchedRoomsOf(app, logger),
       });
     } catch (error) {
@@ -242,7 +257,20 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
     this.ready.catch(() => {});
   }
 
-  #optionsOf(listener?: WebListener): PageSocketsOptions {
+  async #openPeers(): Promise<RoomServerOptions['peers']> {
+    const { parsed, server, logger } = this.#options;
+    this.#peerPort = await openPeerPort(parsed, this.#clock, logger, (connection) =>
+      this.#server ? this.#server.acceptPeer(connection) : connection.destroy(),
+    );
+    if (this.#peerPort === undefined) return undefined;
+    const forPages =
+      server &&
+      entrancesOf({ ...parsed, hasApp: true }, server).find(({ name }) => name === 'rooms');
+    const identify = identifyingRelayed(this.#optionsOf(forPages && { config: forPages.listener }));
+    return sharingWith({ ...this.#peerPort.options, identify });
+  }
+
+  #optionsOf(listener?: Pick<WebListener, 'config'>): PageSocketsOptions {
     const { parsed } = this.#options;
     const config: BrokerConfig = listener
       ? configOfListener(parsed.config, parsed.listenerEntries, listener.config.name, 'OAUTHBEARER')
@@ -264,6 +292,7 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
       await this.#server?.close();
     } finally {
       for (const detach of this.#detachers) detach();
+      await this.#peerPort?.close();
       await this.#folder?.close();
     }
   }

@@ -8,6 +8,7 @@ export type { LogPort } from './log/log-port.ts';
 export type { SavedPage } from './connections/saved-page.ts';
 export { checkUser } from './connections/page-login.ts';
 export { startRoomServer } from './room-server.ts';
+export type { PeerOptions } from './shares/api.ts';
 export { PEER_SECRET_LENGTH_MIN, sharingWith } from './sharing.ts';
 export * from './streams/api.ts';
 export type { SavedDebts } from './users/accounts.ts';

@@ -17,6 +17,8 @@ a broker (docs/reference/configuration.md).
 
 With --app, pages reach only the app's rooms at /bus. To offer Kafka's protocol over WebSocket too, add
 --set odradek.websocket.rooms.only=false (docs/guides/rooms-servers.md).
+Gateways of one app share its partitions if they have odradek.rooms.peers.port and the same
+ODRADEK_ROOMS_PEERS_SECRET.
 
 Examples:
   odradek gateway --brokers kafka-1:9092,kafka-2:9092

@@ -424,8 +424,8 @@ export class FollowedPartition {
   }
 
   #advance(logBytes: number): Promise<void> | undefined {
-    const { store, warnings } = this.#options;
-
+    const { store, warnings, counters } = this.#options;
+    counters.followedBytes += logBytes;
     if (this.#hasCaughtUp && store.isExpiryDue(this.#checkpoint.wallTimeMs)) {
       this.isExpiring = true;
       store

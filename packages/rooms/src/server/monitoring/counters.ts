@@ -36,6 +36,7 @@ const ruleCounters = (): RuleCounters => ({
 });
 
 export class Counters {
+  followedBytes = 0;
   readonly writeDurations: Durations = new Durations();
   readonly deliveries: Durations = new Durations();
   readonly delays: Tally<DelayName> = new Tally<DelayName>([

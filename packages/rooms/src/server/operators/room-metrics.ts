@@ -66,6 +66,11 @@ export function roomMetrics(pages: Pages): readonly MetricFamily[] {
       'Time from when any server appends a record until this one passes it to its readers',
       [counters.deliveries.sample()],
     ),
+    counter(
+      'odradek_rooms_followed_bytes_total',
+      'Bytes of the log that this server has read into its stores',
+      counters.followedBytes,
+    ),
     gauge('odradek_rooms_slow_pages', 'Pages that do not read as fast as they are sent to', slow),
     counter(
       'odradek_rooms_fallen_behind_total',

@@ -1,0 +1,25 @@
+/** The settings with which the servers of an app share its rooms. Apache Kafka does not have these settings. */
+import { between, boolean, int, password, string } from '../key.ts';
+
+export const roomsKeys = {
+  'odradek.rooms.peers.port': int(null, {
+    valid: between(0, 65_535),
+    doc: "Port for the app's other servers. Servers that have one share the partitions, instead of each reading all. Port 0 selects a free port.",
+  }),
+  'odradek.rooms.peers.secret': password({
+    doc: 'Required with odradek.rooms.peers.port: at least 32 characters, the same on all servers. It gives access to all rooms.',
+  }),
+  'odradek.rooms.peers.host': string('127.0.0.1', {
+    doc: 'Address on which odradek.rooms.peers.port listens.',
+  }),
+  'odradek.rooms.peers.advertised.address': string(null, {
+    doc: 'HOST or HOST:PORT at which the other servers reach this one. The default is where it listens.',
+  }),
+  'odradek.rooms.peers.tls': boolean(false, {
+    doc: 'Whether the servers use TLS with each other. The keys ssl.* apply, also with the prefix listener.name.rooms_peers.',
+  }),
+  'odradek.rooms.peers.standbys': int(1, {
+    valid: between(0, 8),
+    doc: "Number of servers that follow a partition besides its owner, to take over without reading it first. The highest of the servers' values applies.",
+  }),
+} as const;
