@@ -43,7 +43,8 @@ it.each([false, true])(
     await until(async () => (await figureOf(gateway, 'shares{role="owner"}')) > 0);
     for (const room of ROOMS) await gateway.room(room).publish('messages', { value: 'server' });
     const ann = await gateway.connectAs({ id: 'ann' });
-    for (const room of ROOMS) await ann.room(room).publish('messages', { value: 'page' }).written;
+    for (const room of ROOMS)
+      await (await ann.room(room).publish('messages', { value: 'page' })).settled();
     expect(await figureOf(gateway, 'peer_bytes_total{direction="sent"}')).toBeGreaterThan(0);
     await gateway.stop();
     for (const room of ROOMS)

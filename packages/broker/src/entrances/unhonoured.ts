@@ -1,7 +1,7 @@
 /** A setting about security is honoured or refused. This module finds those that a server could not honour. */
 import { LISTENER_PROTOCOLS, formatListener, keyBehind } from '../config/index.ts';
 import type { ParsedBrokerConfig } from '../config/index.ts';
-import { ROOMS_ONLY, type ServerConfig } from './plan.ts';
+import { ROOMS_ONLY, roomPeersListenerOf, type ServerConfig } from './plan.ts';
 
 const NOT_IN_DURABLE_OBJECT: readonly (readonly [prefix: string, reason: string])[] = [
   ['ssl.', 'Cloudflare ends TLS before the request arrives'],

@@ -50,7 +50,7 @@ export interface HostedRooms {
   fetch(request: Request, options?: FetchOptions): Promise<Response>;
   /**
    * Connects a client within this process, to test the app's rules. They get `user` as if `authenticate` had returned
-   * it. Stopping the broker closes the client.
+   * it. Stopping the broker closes the client. Peers get a structured clone of `user`.
    */
   connectAs<U extends User>(user: U): Promise<RoomClient>;
   /** Reads, writes and deletes a room. No rule applies. Throws RangeError for an invalid name. */

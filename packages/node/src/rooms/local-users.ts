@@ -1,21 +1,34 @@
 /** Clients of a room server in the same process, whose users the program names. */
+import { deserialize, serialize } from 'node:v8';
 import type { Logger } from '@odradek/ports';
 import type { User } from '@odradek/rooms/app';
 import { connectToRooms, type RoomClient } from '@odradek/rooms/client';
-import type { RoomServer } from '@odradek/rooms/server';
+import type { Identify, RoomServer } from '@odradek/rooms/server';
 import { createNodeClock, createNodeRandom } from '../host.ts';
 import { localConnection } from '../local-connection.ts';
 
 /** A write whose rule keeps failing must not hold up the end of a test for long. */
 const CLOSE_TIMEOUT_MS = 2_000;
+/** The request of a real page is packed as an array in JSON, so it never begins with this. */
+const PACKED_USER = 'user ';
+
+/** Undefined unless another server relays a client of `connectAs`. */
+export function identifyLocalUser(request: string): Identify | undefined {
+  if (!request.startsWith(PACKED_USER)) return undefined;
+  return async () => ({
+    user: deserialize(Buffer.from(request.slice(PACKED_USER.length), 'base64')) as User,
+  });
+}
 
 export class LocalUsers {
   readonly #server: RoomServer;
   readonly #logger: Logger;
+  readonly #hasPeers: boolean;
   readonly #open = new Set<RoomClient>();
   #isClosed = false;
 
-  constructor(server: RoomServer, logger: Logger) {
+  constructor(server: RoomServer, logger: Logger, hasPeers: boolean) {
+    this.#hasPeers = hasPeers;
     this.#server = server;
     this.#logger = logger;
   }
@@ -23,6 +36,7 @@ export class LocalUsers {
   async connect(user: User): Promise<RoomClient> {
     if (typeof user?.id !== 'string')
       throw new TypeError("connectAs takes a user such as { id: 'ann' }");
+    const request = this.#hasPeers ? PACKED_USER + serialize(user).toString('base64') : '';
     await this.#server.ready;
     const client = await connectToRooms({
       address: 'this process',
@@ -31,7 +45,7 @@ export class LocalUsers {
       closeTimeoutMs: CLOSE_TIMEOUT_MS,
       dial: async () => {
         const [near, own] = localConnection('127.0.0.1');
-        this.#server.accept(own, async () => ({ user }));
+        this.#server.accept(own, async () => ({ user }), request);
         return near;
       },
       onError: (error) => this.#logger.warn('a client of connectAs reports', { error }),

@@ -103,7 +103,7 @@ function dialWith(tls: ServerTls | undefined): PeerOptions['dial'] {
   const plain = createTcpDial();
   return (address) => {
     // The certificate may have been renewed since the last time.
-    const dial = tls === undefined ? plain : createTcpDial({ tls: tls.material });
+    const dial = tls === undefined ? plain : createTcpDial({ tls: true, tlsOptions: tls.material });
     const { host, port } = parseListener(address)!;
     return dial({ host, port });
   };

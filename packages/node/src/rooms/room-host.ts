@@ -39,7 +39,7 @@ import { connectToOwnCluster, type OwnCluster } from '../own-cluster/connect.ts'
 import { BrokerConfigError } from '../running-broker.ts';
 import type { HostedRooms } from './api.ts';
 import { openStoreFolder, type StoreFolder, type StorePlace } from './store-folder.ts';
-import { LocalUsers } from './local-users.ts';
+import { LocalUsers, identifyLocalUser } from './local-users.ts';
 import {
   acceptingPages,
   acceptingRequests,
@@ -187,7 +187,9 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
 
   readonly connectAs: HostedRooms['connectAs'] = async (user) => {
     if (this.#closing !== undefined) throw new Error('the rooms have stopped');
-    return (this.#localUsers ??= new LocalUsers(this.#server, this.#options.logger)).connect(user);
+    const hasPeers = this.#peerPort !== undefined;
+    this.#localUsers ??= new LocalUsers(this.#server, this.#options.logger, hasPeers);
+    return this.#localUsers.connect(user);
   };
 
   readonly room: HostedRooms['room'] = (name) => this.#server.room(name);
@@ -267,7 +269,10 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
       server &&
       entrancesOf({ ...parsed, hasApp: true }, server).find(({ name }) => name === 'rooms');
     const identify = identifyingRelayed(this.#optionsOf(forPages && { config: forPages.listener }));
-    return sharingWith({ ...this.#peerPort.options, identify });
+    return sharingWith({
+      ...this.#peerPort.options,
+      identify: (request) => identifyLocalUser(request) ?? identify(request),
+    });
   }
 
   #optionsOf(listener?: Pick<WebListener, 'config'>): PageSocketsOptions {

@@ -7,7 +7,7 @@ import { RoomsWorld, type RoomsWorldOptions } from './rooms-world.ts';
 import type { ServerNode } from './server-node.ts';
 
 const SHARES = 6;
-const notes = topic<string>('notes', { partitions: SHARES, keep: 'forever' });
+const notes = topic('notes', { partitions: SHARES, keep: 'forever' });
 const app = defineApp({
   topics: [notes],
   authenticate: (_, { token }) => ({ id: token! }),

@@ -57,6 +57,13 @@ class Loads {
     return server;
   }
 
+  /** Passes one on if a candidate has at least two less. Returns who has it then. */
+  relieve(server: Claim, candidates: readonly Claim[]): Claim {
+    this.#counts.set(server, this.#of(server) - 1);
+    if (this.#of(server) >= this.#even) this.#spare++;
+    return this.give([server, ...candidates])!;
+  }
+
   #of(server: Claim): number {
     return this.#counts.get(server) ?? 0;
   }
@@ -94,8 +101,18 @@ function chooseStandbys(heirs: readonly Claim[], servers: readonly Claim[]): Cla
       }
     }
   };
-  fill((server, share) => loads.hasRoom(server) && server.followed.includes(share));
+  fill((server, share) => server.followed.includes(share));
   fill(() => true);
+  // Each exchange makes the loads more even, so this ends.
+  for (let hasChanged = true; hasChanged;) {
+    hasChanged = false;
+    for (const [share, standbys] of chosen.entries())
+      for (const [at, standby] of standbys.entries()) {
+        const free = servers.filter((it) => it !== heirs[share] && !standbys.includes(it));
+        standbys[at] = loads.relieve(standby, free);
+        hasChanged ||= standbys[at] !== standby;
+      }
+  }
   return chosen;
 }
 
