@@ -125,14 +125,14 @@ export function sharedLog(
       // A bridge that runs asks for it every second.
       id: (outdated) => id(outdated).then((found) => (watch(), found)),
       write: async (room, topic, changes) =>
-        write({ ...(await placeOf(room, topic)), source, changes }),
+        write({ ...(await placeOf(room, topic)), source, changes: changes.map(declaredFields) }),
       async sync(topic) {
         await ready;
         await Promise.all(allPartitionsOf(logs, topic).map(sync));
       },
       positionOf: async (room, topic) => position({ ...(await placeOf(room, topic)), source }),
       effectsOf: async (room, topic, changes) =>
-        effects({ ...(await placeOf(room, topic)), changes }),
+        effects({ ...(await placeOf(room, topic)), changes: changes.map(declaredFields) }),
       async *rows(topic, count) {
         await ready;
         for (const place of allPartitionsOf(logs, topic)) {
@@ -151,6 +151,16 @@ export function sharedLog(
         }
       },
     }),
+  };
+}
+
+/** A bridge may keep more in its changes. */
+function declaredFields(change: OutsideChange): OutsideChange {
+  const { position, transaction, key, value, version, author, isOfTable, hasMore, call } = change;
+  return {
+    ...{ position, transaction, key, value, version, author, isOfTable, hasMore },
+    ...(change.isVoid && { isVoid: true }),
+    ...(call && { call: { writer: call.writer, sequence: call.sequence, result: call.result } }),
   };
 }
 
