@@ -201,6 +201,9 @@ async function inTrouble(step: Step, name: string): Promise<unknown> {
     ? await OPERATIONS['write of a page']![1](step)
     : [await changeRole(site, device), await burst(step)];
   await trouble.end();
+  // A page is told of a long wait.
+  for (const { errors } of site.devices.map(({ page }) => page))
+    errors.push(...errors.splice(0).filter(({ errorName }) => errorName !== 'ClusterUnavailable'));
   if (device.isOnline) await expectCleanStorage(site, device);
   return [trouble.machine, done];
 }
