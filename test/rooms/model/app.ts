@@ -9,6 +9,9 @@ export const TOPICS = ['messages', 'tasks'] as const;
 export type TopicName = (typeof TOPICS)[number];
 export type Topics = Readonly<Record<TopicName, Topic<string, unknown, string, Value>>>;
 
+/** If the servers share them. Two shares then have the same partition of the tasks. */
+export const SHARED_PARTITIONS = { messages: 6, tasks: 3 };
+
 /** The task that was written last. */
 export const LATEST = { index: 'byWrite', order: 'desc', limit: 1 } as const;
 
@@ -48,10 +51,14 @@ export function topicsOf(version: Version, schema: z.ZodType, isShared = false):
   const migrate = { 2: { convert: { price: toCents } } };
   const options = { value: schema, ...(version === 2 && { version, migrate }) };
   return {
-    messages: topic('messages', { keep: 'forever', partitions: isShared ? 6 : 1, ...options }),
+    messages: topic('messages', {
+      keep: 'forever',
+      partitions: isShared ? SHARED_PARTITIONS.messages : 1,
+      ...options,
+    }),
     tasks: topic('tasks', {
       keep: 'latest',
-      partitions: isShared ? 3 : 1,
+      partitions: isShared ? SHARED_PARTITIONS.tasks : 1,
       indexes: { byWrite: ['write'] },
       ...options,
     }),

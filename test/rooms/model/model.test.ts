@@ -15,7 +15,8 @@ const [first, ...failed] = seeds;
 const FIRST_COVERING = 1120;
 /** A short run with each fault of the stores. */
 const WITH_ALL_FAULTS = 35_829;
-const FIRST_SHARED = 1;
+/** Two short runs with all troubles of servers that share the partitions. */
+const FIRST_SHARED = 3;
 const COVERING_MAX = 200;
 
 /** The turns of a campaign have consecutive seeds, and must not share their rounds. */

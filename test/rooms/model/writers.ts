@@ -1,7 +1,13 @@
 /** The tables of who writes, what a write changes, and what can be wrong with it. Every fitting combination is generated. */
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
-import { AUTHOR_HEADER, MARK_HEADER, keyOfRoom, type RoomWrite } from '@odradek/rooms';
-import { BACKEND_KEY, BURST, POISON, RECORD_BYTES, inVersion } from './app.ts';
+import {
+  AUTHOR_HEADER,
+  MARK_HEADER,
+  keyOfRoom,
+  partitionOfRoom,
+  type RoomWrite,
+} from '@odradek/rooms';
+import { BACKEND_KEY, BURST, POISON, RECORD_BYTES, SHARED_PARTITIONS, inVersion } from './app.ts';
 import type { Call, TopicName } from './app.ts';
 import { recordsOf } from './cluster-work.ts';
 import { eventsOf, isReadable } from './room.ts';
@@ -383,6 +389,7 @@ type Headers = readonly { readonly key: string; readonly value: Uint8Array | nul
 function produce({ site }: Step, write: Write, headers: Headers): Promise<unknown> {
   const { topic, key, value } = contentOf(write, {});
   return site.bus.producer.send(topic, {
+    partition: site.isShared ? partitionOfRoom(write.room, SHARED_PARTITIONS[topic]) : undefined,
     key: utf8Encode(keyOfRoom(write.room, key.key)),
     value: value && utf8Encode(JSON.stringify(value)),
     headers,

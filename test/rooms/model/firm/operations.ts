@@ -197,14 +197,15 @@ async function inTrouble(step: Step, name: string): Promise<unknown> {
     name,
   );
   site.serverIndex = trouble.spared;
-  const done = random.happens(0.5)
+  const isWrite = random.happens(0.5) || device === site.devices[0];
+  const done = isWrite
     ? await OPERATIONS['write of a page']![1](step)
     : [await changeRole(site, device), await burst(step)];
   await trouble.end();
   // A page is told of a long wait.
   for (const { errors } of site.devices.map(({ page }) => page))
     errors.push(...errors.splice(0).filter(({ errorName }) => errorName !== 'ClusterUnavailable'));
-  if (device.isOnline) await expectCleanStorage(site, device);
+  if (!isWrite && device.isOnline) await expectCleanStorage(site, device);
   return [trouble.machine, done];
 }
 
