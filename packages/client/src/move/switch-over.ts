@@ -17,6 +17,8 @@ import { isReading, logEnds, setPaused } from './paused-topics.ts';
 import { finishTopic } from './target-topic.ts';
 
 const REPORT_AFTER_MS = 5000;
+/** An app's servers keep its partitions until they stop. It has no records, so they have nothing to commit. */
+const SHARES_TOPIC = /^odradek\.rooms\.[a-z0-9-]+\.shares$/;
 
 export interface SwitchOptions {
   readonly source: Cluster;
@@ -76,7 +78,7 @@ async function copyRest(options: SwitchOptions): Promise<void> {
 /** Waits until the groups have given their partitions back. Before a member does so, it commits how far it has read. */
 async function awaitReaders(options: SwitchOptions): Promise<void> {
   const { source, topics, groups, signal } = options;
-  const wanted = new Set(topics);
+  const wanted = new Set(topics.filter((topic) => !SHARES_TOPIC.test(topic)));
   for (const group of await groups.list()) {
     const report = reporter(
       options,
