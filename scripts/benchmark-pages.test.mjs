@@ -71,13 +71,16 @@ describe("the README's table", () => {
     expect(() => figuresTable(whole({ windowMs: 1_000 }))).toThrow('10 s');
   });
 
-  it('compares rooms only within one run', () => {
+  it('compares rooms only within one run, and marks a single round', () => {
     const rooms = (changeOfPeer) =>
       ROOM_FIGURES.flatMap(({ name }) => [
         row(name, 'odradek', 3),
         row(name, 'socket.io', 2),
         row(name, 'centrifugo', 1, changeOfPeer),
+        row(name, 'durable ws', 4),
       ]);
+    expect(roomsTable(rooms({}))).not.toContain('one round');
+    expect(roomsTable(rooms({}).map((it) => ({ ...it, rounds: 1 })))).toContain('(one round)');
     expect(roomsTable(rooms({}))).toMatch(/\| \*\*3\*\*.*\| \*\*2\*\*.*\| \*\*1\*\*/);
     expect(() => roomsTable(rooms({ run: 'second' }))).toThrow('one run');
   });

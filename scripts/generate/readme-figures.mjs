@@ -40,7 +40,12 @@ export const FIGURES = [
 ];
 
 const ROOMS = '10,000 clients in 2,500 rooms';
-const ROOM_SERVERS = { odradek: 'Odradek', 'socket.io': 'Socket.IO', centrifugo: 'Centrifugo' };
+const ROOM_SERVERS = {
+  odradek: 'Odradek',
+  'socket.io': 'Socket.IO',
+  centrifugo: 'Centrifugo',
+  'durable ws': 'durable ws',
+};
 
 /** The rows of the comparison of rooms. */
 export const ROOM_FIGURES = [
@@ -88,9 +93,12 @@ const resultsOf = (measurements, figures, products) => {
   return results;
 };
 
+/** A single round has no median, and its row says so. */
+const titleOf = (what, { rounds }) => (rounds === 1 ? `${what} (one round)` : what);
+
 const sideBySide = (measurements, title, figures, products) => {
   const results = resultsOf(measurements, figures, products);
-  const rows = results.map((row, at) => [figures[at].what, ...row.map(formatted)]);
+  const rows = results.map((row, at) => [titleOf(figures[at].what, row[0]), ...row.map(formatted)]);
   return `${table([title, ...Object.values(products)], rows)}\n\n${methodOf(results.flat())}`;
 };
 
@@ -107,7 +115,10 @@ const shortQueriesTable = (measurements) => {
     product,
     ...results.map((row) => medianOf(row[at])),
   ]);
-  const head = [`a page with ${QUERY} in Postgres`, ...figures.map(({ short }) => short)];
+  const head = [
+    `a page with ${QUERY} in Postgres`,
+    ...figures.map(({ short }, at) => titleOf(short, results[at][0])),
+  ];
   return `${table(head, rows)}\n\n${methodOf(results.flat(), 'Medians')}`;
 };
 
@@ -120,7 +131,7 @@ export const figuresTable = (measurements) => {
   if (![pairs.slice(0, -IDLE_ROWS), pairs.slice(-IDLE_ROWS)].every((it) => isOfOneRun(it.flat())))
     throw new Error("the README's figures must come from one run with windows of at least 10 s");
   const rows = pairs.map(([ours, theirs], at) => [
-    FIGURES[at].what,
+    titleOf(FIGURES[at].what, ours),
     formatted(ours),
     formatted(theirs),
   ]);
