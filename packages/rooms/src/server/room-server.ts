@@ -115,6 +115,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     await ready.catch(() => {});
     await Promise.all([stores.close(), stopped]);
   };
+  const measured = [handlers, bridges, shares];
   let closing: Promise<void> | undefined;
   const server: RoomServer = {
     app,
@@ -129,12 +130,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     recheck: (selection = {}) => recheck(selection, false),
     failures: (handler) => handlers.failuresOf(handler),
     bridgePort: () => bridges.port,
-    metrics: () => [
-      ...roomMetrics(pages),
-      ...handlers.metrics(),
-      ...bridges.metrics(),
-      ...(shares?.metrics() ?? []),
-    ],
+    metrics: () => roomMetrics(pages).concat(measured.flatMap((it) => it?.metrics() ?? [])),
     async writeProblems() {
       if (closing !== undefined) return ['the rooms are stopping'];
       if (shares?.failure !== undefined) return [shares.failure];
