@@ -9,7 +9,7 @@ export const inlinedNumbers = (read) => ({
   name: 'inlined-numbers',
   setup({ onResolve, onLoad }) {
     onLoad(
-      { filter: /\/packages\/(client|protocol|rooms|storage|transport|web)\/src\/.*\.ts$/ },
+      { filter: /\/packages\/(client|ports|protocol|rooms|storage|transport|web)\/src\/.*\.ts$/ },
       ({ path }) => {
         const code = read(path);
         return { contents: CONSTANT.test(code) ? withImports(path, code) : code, loader: 'ts' };

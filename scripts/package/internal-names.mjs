@@ -29,7 +29,7 @@ const NOT_BUILT = /\/(node_modules|dist)\/|\b(test|testing)\b/;
 const NAMESAKES =
   `abandon admit adopt assigned cache caughtUp checked confirmed content counts decide denial diff
   disconnect drop due ended ending failures finish flushed forget hasCredentials height hold interests
-  isAwaited isFinal isNeeded isOpen isProven isWaiting isWanted items late listen listener listeners
+  isAwaited isFinal isNeeded isOpen isProven isShared isWaiting isWanted items late listen listener listeners
   loading mirror onLive onMessage onProblem onSent onUnstored onUpdate opened outbox phase prepare
   problem rank refresh release released restart retry review running save scan seen sender server show
   shown snapshot steps store storeOf tell topicOf touched unstored until urgent use wanted welcome
@@ -177,7 +177,7 @@ function programOf(code) {
   return program;
 }
 
-function visit(node, see, parent) {
+export function visit(node, see, parent) {
   if (typeof node !== 'object' || node === null) return;
   if (node.type) see(node, parent);
   for (const name in node) visit(node[name], see, node.type ? node : parent);

@@ -43,15 +43,38 @@ export async function library({ entries, platform, conditions = [], external, pl
     )
     .map(([path]) => basename(path));
   const unused = `import"./${helpers}";`;
+  const sources = new Map(
+    Object.entries(metafile.outputs).map(([path, { inputs }]) => [
+      basename(path),
+      Object.keys(inputs).findLast((it) => it.startsWith('packages/')) ?? '',
+    ]),
+  );
   const modules = outputFiles
     .filter((file) => !isMap(file))
     .flatMap(({ path, text }) =>
       withMap(
         basename(path),
-        ...minifiedAgain(text.replace(unused, ' '.repeat(unused.length)), maps.get(basename(path))),
+        ...minifiedAgain(
+          withSortedImports(text, sources).replace(unused, ' '.repeat(unused.length)),
+          maps.get(basename(path)),
+        ),
       ),
     );
   return { modules, inputs: Object.keys(metafile.inputs) };
+}
+
+const IMPORT_OF_CHUNK = /import(?:\{[^}]*\}from)?"\.\/(part-\w+\.js)";/gy;
+
+/**
+ * An application's bundler writes the chunks in the order of their imports. Sorted by the paths of their sources, similar
+ * code lies together and compresses better. Each chunk imports what it needs itself. The code behind the imports keeps its columns.
+ */
+function withSortedImports(code, sources) {
+  const imports = [...code.matchAll(IMPORT_OF_CHUNK)]
+    .sort(([, one], [, other]) => sources.get(other).localeCompare(sources.get(one), 'en'))
+    .map(([statement]) => statement)
+    .join('');
+  return imports + code.slice(imports.length);
 }
 
 const isMap = ({ path }) => extname(path) === '.map';

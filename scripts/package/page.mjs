@@ -18,6 +18,7 @@ import {
 } from './internal-names.mjs';
 import { library } from './library.mjs';
 import { pageGroups } from './page-groups.mjs';
+import { uniform } from './uniform-code.mjs';
 import { workerPieces } from './worker-pieces.mjs';
 
 const WORKER_OF_BUNDLERS =
@@ -29,7 +30,7 @@ export async function pageLibrary(types = []) {
   const names = shortNamesOf(sources);
   const read = (path) => {
     const code = readFileSync(path, 'utf8');
-    return isInside(path) ? withShortNames(code, names) : code;
+    return uniform(isInside(path) ? withShortNames(code, names) : code);
   };
   const program = await workerPieces();
   const cluster = await clusterProgram();

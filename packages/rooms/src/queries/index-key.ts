@@ -13,7 +13,8 @@ export const ABOVE = '~';
 /** Of a longer text only the beginning has an order. Two hashes stand for the rest. */
 const TEXT_LENGTH_MAX = 256;
 
-const bits = /*@__PURE__*/ new DataView(/*@__PURE__*/ new ArrayBuffer(8));
+/** Made at its first use, so that a page without queries does not have it. */
+let scratch: DataView | undefined;
 
 /** A space ends it, so a space and all that is lower follow a `!`. */
 export const partOfKey = (text: string): string =>
@@ -30,6 +31,7 @@ export function partOf(value: unknown): string | undefined {
         : value,
     );
   if (typeof value !== 'number' || Number.isNaN(value)) return undefined;
+  const bits = (scratch ??= new DataView(new ArrayBuffer(8)));
   bits.setFloat64(0, value + 0);
   const wordAt = (at: number, flipped: number): string =>
     ((bits.getInt32(at) ^ (value < 0 ? -1 : flipped)) >>> 0).toString(16).padStart(8, '0');
