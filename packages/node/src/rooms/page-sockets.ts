@@ -1,5 +1,6 @@
 /** Decides which WebSockets and requests reach the room server. The same rules apply on a listener and in the app's own server. */
 import type { Socket } from 'node:net';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { BrokerConfig } from '@odradek/broker';
 import {
   createHttpHandler,
@@ -43,9 +44,12 @@ export function acceptingPages(options: PageSocketsOptions): PageAcceptorOptions
     verify: verifierOf(config, logger, { readFile: readKeyFile }),
     onInvalidToken: (reason: string) => logRefusal(`a page's token is invalid: ${reason}`),
   };
+  // Pages that say hello in one turn of the event loop take each further step together, and share their reads of the log.
+  let endOfTurn: Promise<void> | undefined;
   const admitting =
     (socket: Socket, identify: Identify): Identify =>
     async (token) => {
+      await (endOfTurn ??= nextTurn().then(() => (endOfTurn = undefined)));
       const identity = await identify(token);
       if (identity !== undefined) strangers.remove(socket);
       return identity;

@@ -7,6 +7,7 @@ import {
   decodeRecords,
   encodeContent,
   frameHead,
+  type EarlyMessage,
   type FromPage,
   type FromServer,
   type MessageOf,
@@ -54,7 +55,7 @@ export class WirePage {
   static async open(
     world: RoomsWorld,
     user: string,
-    { server = 0, writer = '' } = {},
+    { server = 0, writer = '', early = undefined as EarlyMessage[] | undefined } = {},
   ): Promise<WirePage> {
     const page = new WirePage(world);
     const dial = world.network.dialFrom(world.scheduler.startProcess(page.machine, page.machine));
@@ -77,6 +78,7 @@ export class WirePage {
       version: PROTOCOL_VERSION,
       writer: writer || page.machine,
       token: user,
+      early,
     });
     await world.until(() => page.messages.length > 0);
     return page;

@@ -4,15 +4,15 @@ import { Lifecycle } from '@odradek/client/lifecycle';
 import type { Clock, Connection, Random } from '@odradek/ports';
 import { joined } from '@odradek/ports/joined';
 import { FrameReader, frameHead } from '../../wire/frames.ts';
-import { PROTOCOL_VERSION } from '../../wire/messages.ts';
+import { HELLO_BYTES_MAX, PROTOCOL_VERSION } from '../../wire/messages.ts';
 import type { FromPage, FromServer, MessageOf, PublicUser } from '../../wire/messages.ts';
 import type { ConnectionStatus } from '../api.ts';
 import { newWriter } from '../storage/format.ts';
 import { Timer, retryMs } from '../timer.ts';
 import { connectionMachine } from './connection.machine.ts';
 import type { ConnectionState } from './connection.machine.ts';
-import { EarlyRequests } from './early-requests.ts';
-import type { Guess } from './early-requests.ts';
+import { claimEarly, retractionOf } from './early-requests.ts';
+import type { EarlyRequests, Guess } from './early-requests.ts';
 import { Liveness } from './liveness.ts';
 
 export type Welcome = MessageOf<FromServer, 'welcome'>;
@@ -52,8 +52,7 @@ interface Attempt {
   /** What is sent at the end of this turn, in one message. */
   unsent: Uint8Array[];
   unsentBytes: number;
-  /** Until the link is online: what the `hello` has asked, and the answers. */
-  earlyRequests: EarlyRequests | undefined;
+  /** What has come before the user and the app were admitted. */
   readonly earlyAnswers: [FromServer, Uint8Array][];
   liveness?: Liveness;
   onlineAtMs?: number;
@@ -79,6 +78,8 @@ const FRESH_MS = 1_000;
 /** How long a page expects the successor of a server that has stopped. */
 const HANDOVER_MS = 30_000;
 const UNSENT_BYTES_MAX = 4096;
+/** With more, the page stops reading until it is online. */
+const EARLY_ANSWERS_MAX = 100;
 const PATIENCE_MAX = 16;
 const ANSWERED = new Set(['write', 'join', 'follow', 'older', 'count', 'read', 'check', 'verify']);
 const LAST_ANSWERS = new Set(['done', 'checked', 'verified', 'reviewed', 'failed']);
@@ -100,6 +101,8 @@ export class ServerLink {
     hangUp: () => this.#end('close'),
   });
   #attempt: Attempt | undefined;
+  /** From a `hello` until the link is online. */
+  #early: EarlyRequests | undefined;
   #lastId = 0;
   #failures = 0;
   #patience = 1;
@@ -132,7 +135,7 @@ export class ServerLink {
 
   /** Does nothing while the link is not online. */
   send(message: FromPage, body?: Uint8Array): void {
-    if (this.welcome && !this.#attempt!.earlyRequests?.claim(message)) this.#send(message, body);
+    if (this.welcome && !claimEarly(this.#early, message)) this.#send(message, body);
   }
 
   /** Only while the link is online. The request ends with the connection, without an answer. */
@@ -140,7 +143,7 @@ export class ServerLink {
     request: WithoutId<Request>,
     onAnswer: (answer: Answer, body: Uint8Array) => void,
   ): OpenRequest {
-    const early = this.#attempt?.earlyRequests?.claim(request);
+    const early = claimEarly(this.#early, request);
     const id = early?.id ?? ++this.#lastId;
     this.#requests.set(id, onAnswer);
     if (!early) this.send({ ...request, id });
@@ -162,13 +165,11 @@ export class ServerLink {
   }
 
   async #connect(): Promise<void> {
-    const { dial, credentials, random, writer, owner, guesses } = this.#options;
+    const { dial, credentials, random, writer, owner } = this.#options;
     this.#end('destroy');
     const startedAtMs = this.#options.clock.monotonicMs();
-    const earlyRequests = new EarlyRequests();
     const attempt: Attempt = (this.#attempt = {
       startedAtMs,
-      earlyRequests,
       earlyAnswers: [],
       unsent: [],
       unsentBytes: 0,
@@ -182,11 +183,8 @@ export class ServerLink {
       if (attempt !== this.#attempt) return connection.destroy();
       this.#listen(attempt, connection);
       const hello = { type: 'hello', version: PROTOCOL_VERSION, writer, token } as const;
-      this.#send(
-        this.#isIn('identifying')
-          ? { ...hello, writer: newWriter(random) }
-          : earlyRequests.addTo({ ...hello, user: attempt.owner }, guesses(), () => ++this.#lastId),
-      );
+      if (this.#isIn('identifying')) this.#send({ ...hello, writer: newWriter(random) });
+      else this.#sendWithGuesses({ ...hello, user: attempt.owner, early: [] });
     } catch (error) {
       const isRejected = (error as Error | undefined)?.name === 'AuthenticationFailed';
       this.#fail(
@@ -195,6 +193,18 @@ export class ServerLink {
         isRejected ? { unauthenticated: messageOf(error) } : {},
       );
     }
+  }
+
+  /** Those that do not fit are asked after the welcome. */
+  #sendWithGuesses(hello: MessageOf<FromPage, 'hello'>): void {
+    let bytes = frameHead(hello).length;
+    this.#early = new Map();
+    for (const guess of this.#options.guesses()) {
+      const message = guess.type === 'join' ? guess : { ...guess, id: ++this.#lastId };
+      bytes += frameHead(message).length;
+      if (bytes < HELLO_BYTES_MAX) this.#early.set(JSON.stringify(guess), message);
+    }
+    this.#send({ ...hello, early: [...this.#early.values()] });
   }
 
   async #firstToken(attempt: Attempt): Promise<string | undefined> {
@@ -253,7 +263,11 @@ export class ServerLink {
       case 'renew':
         return void this.#renew(attempt);
     }
-    if (this.welcome === undefined) return void attempt.earlyAnswers.push([message, body]);
+    if (this.welcome === undefined) {
+      if (attempt.earlyAnswers.push([message, body]) > EARLY_ANSWERS_MAX)
+        attempt.connection!.pause();
+      return;
+    }
     if (!('id' in message)) return this.#options.onMessage(message);
     const onAnswer = this.#requests.get(message.id);
     if (LAST_ANSWERS.has(message.type)) this.#requests.delete(message.id);
@@ -277,14 +291,15 @@ export class ServerLink {
   }
 
   #goOnline(attempt: Attempt, welcome: Welcome): void {
-    if (!welcome.takesEarly) attempt.earlyRequests = undefined;
+    if (!welcome.takesEarly) this.#early!.clear();
     const { transport = 'websocket' } = attempt.connection!;
     this.welcome = welcome;
     this.#state.send('user.welcomed', { ...FIRST_STATUS, connection: 'online', transport });
     // These go first, because the others may need their places in the server's limits.
-    attempt.unsent.unshift(...(attempt.earlyRequests?.retractions() ?? []));
-    attempt.earlyRequests = undefined;
+    attempt.unsent.unshift(...[...this.#early!.values()].map(retractionOf));
+    this.#early = undefined;
     flush(attempt);
+    attempt.connection!.resume();
     for (const answer of attempt.earlyAnswers.splice(0)) this.#receive(attempt, ...answer);
   }
 
@@ -357,7 +372,7 @@ export class ServerLink {
     if (body !== undefined) attempt.unsent.push(body);
     attempt.unsentBytes += bytes;
     // Whoever looks at `bufferedBytes` next must see a large upload.
-    const isLarge = attempt.unsentBytes >= UNSENT_BYTES_MAX && !attempt.earlyRequests;
+    const isLarge = attempt.unsentBytes >= UNSENT_BYTES_MAX && !this.#early;
     if (isLarge || message.type === 'ping') flush(attempt);
     attempt.liveness?.sent(bytes, ANSWERED.has(message.type));
   }

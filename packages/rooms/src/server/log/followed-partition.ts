@@ -105,7 +105,12 @@ export class FollowedPartition {
     this.topicId = options.firstId;
     this.#checkedTopicId = options.topicId;
     this.changes = new Changes(options.client.cluster.host.clock);
-    this.#reader = new RecordReader(options.client, this, options.budgets);
+    this.#reader = new RecordReader(
+      options.client,
+      this,
+      options.budgets,
+      () => this.router.roomCount,
+    );
     this.router = new RecordRouter(options.client, options, this.changes);
     options.client.handler.onCommitted = (batch, logStart) => this.#takeHeld(batch, logStart);
     this.#end = new LogEnd(options.client, this.changes);

@@ -10,11 +10,11 @@ const RECORDS = 2100;
 /** Compaction has removed these. */
 const isGone = (at: number): boolean => at % 7 === 3;
 
-function start(batchOffsets: number) {
+function start(batchOffsets: number, { roomCount = 0, valueBytes = 200 } = {}) {
   const batches = Array.from({ length: RECORDS / batchOffsets }, (_, index) => {
     const base = index * batchOffsets;
     const records = Array.from({ length: batchOffsets }, (__, offsetDelta) => ({
-      ...{ key: utf8Encode(`room/${base + offsetDelta}`), value: new Uint8Array(200) },
+      ...{ key: utf8Encode(`room/${base + offsetDelta}`), value: new Uint8Array(valueBytes) },
       ...{ offsetDelta, timestampMs: 1 },
     })).filter(({ offsetDelta }) => !isGone(base + offsetDelta));
     return buildBatch({ records, baseOffset: offset(base), crc32c: crc32cJs });
@@ -31,10 +31,15 @@ function start(batchOffsets: number) {
       return { records: joined(rest.slice(0, count)).slice() };
     },
   };
-  const reader = new RecordReader(client as unknown as PartitionClient, {
-    hasRows: false,
-    seals: new TopicSeals('t'),
-  });
+  const reader = new RecordReader(
+    client as unknown as PartitionClient,
+    {
+      hasRows: false,
+      seals: new TopicSeals('t'),
+    },
+    {},
+    () => roomCount,
+  );
   const roomsAt = async (...offsets: number[]): Promise<string[]> =>
     (await reader.readAll(offsets)).map(({ room }) => room);
   return { log, reader, roomsAt };
@@ -58,6 +63,22 @@ it('serves rooms whose records alternate in the log with the same fetches', asyn
     rooms.map((offsets) => offsets.filter((at) => !isGone(at)).map((at) => `room/${at}`)),
   );
   expect(log.fetches).toBeLessThan(5);
+});
+
+it('fetches a large batch once for readers that lie far apart in it', async () => {
+  const { log, roomsAt } = start(700);
+  await roomsAt(0);
+  await Promise.all([1, 100, 300, 650].map((at) => roomsAt(at)));
+  expect(log.fetches).toBe(2);
+});
+
+it.each([
+  [0, 600],
+  [1000, 300],
+])('keeps more records for more rooms: %i', async (roomCount, fetches) => {
+  const { log, roomsAt } = start(7, { roomCount, valueBytes: 5000 });
+  for (let at = 0; at < 2 * RECORDS; at += 7) await roomsAt(at % RECORDS);
+  expect(log.fetches).toBe(fetches);
 });
 
 it('forgets what it has read when it is told to, also during the fetch', async () => {

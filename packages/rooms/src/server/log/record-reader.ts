@@ -6,6 +6,9 @@ import type { PartitionClient } from './partition-client.ts';
 import { GAP_MAX, SharedFetches, type Read } from './shared-fetches.ts';
 
 const RECENT_BYTES_MAX = 2 * 1024 * 1024;
+/** On top for each room with listeners, so that its pages find what the first of them has missed. */
+const RECENT_BYTES_OF_ROOM = 2048;
+const RECENT_GROWTH_MAX = 8;
 /** What the objects of a record need in memory, roughly. */
 const RECORD_OVERHEAD_BYTES = 400;
 /** One call reads about this much. */
@@ -31,18 +34,24 @@ export class RecordReader {
   /** The fetches whose bytes the recent records refer to, oldest first. */
   #fetches: { readonly records: readonly LogRecord[]; readonly bytes: number }[] = [];
 
-  readonly #recentBytesMax: number;
+  readonly #budgetBytes: number;
+  readonly #roomCount: () => number;
   readonly #shared = new SharedFetches((offsets) => this.#fetchRun(offsets));
   #recentBytes = 0;
   /** Counts the calls of `forget`. */
   #era = 0;
   #usualRecordBytes = 256;
 
-  constructor(client: PartitionClient, format: TopicFormat, budgets: RoomBudgets = {}) {
+  constructor(
+    client: PartitionClient,
+    format: TopicFormat,
+    budgets: RoomBudgets = {},
+    roomCount: () => number = () => 0,
+  ) {
     this.#client = client;
     this.#format = format;
-
-    this.#recentBytesMax = budgets.recentBytes ?? RECENT_BYTES_MAX;
+    this.#roomCount = budgets.recentBytes === undefined ? roomCount : () => 0;
+    this.#budgetBytes = budgets.recentBytes ?? RECENT_BYTES_MAX;
   }
 
   remember(records: readonly LogRecord[], fetchedBytes: number): void {
@@ -50,10 +59,14 @@ export class RecordReader {
       (sum, { value }) => sum + RECORD_OVERHEAD_BYTES + (value?.length ?? 0),
       fetchedBytes,
     );
-    if (records.length === 0 || bytes > this.#recentBytesMax) return;
+    if (records.length === 0 || bytes > this.#budgetBytes) return;
+    const bytesMax = Math.min(
+      this.#budgetBytes + RECENT_BYTES_OF_ROOM * this.#roomCount(),
+      RECENT_GROWTH_MAX * this.#budgetBytes,
+    );
     for (const record of records) this.#recent.set(record.offset, record);
     this.#fetches.push({ records, bytes });
-    for (this.#recentBytes += bytes; this.#recentBytes > this.#recentBytesMax;) {
+    for (this.#recentBytes += bytes; this.#recentBytes > bytesMax;) {
       const oldest = this.#fetches.shift()!;
       for (const { offset } of oldest.records) this.#recent.delete(offset);
       this.#recentBytes -= oldest.bytes;
@@ -116,7 +129,7 @@ export class RecordReader {
     const isKept = offsets.length <= KEPT_RECORDS_MAX;
     const records: LogRecord[] = [];
     let end = data === undefined ? await client.offsetAt('start') : 0;
-    let bytes = 0;
+    let [bytes, batchSpan] = [0, 0];
     for (const batch of batchesIn(data?.records ?? new Uint8Array(0))) {
       if (batch.baseOffset > offsets.at(-1)! || bytes >= READ_BYTES_MAX) {
         end = batch.baseOffset;
@@ -125,6 +138,7 @@ export class RecordReader {
       if (!isCrcValid(batch, crc32c)) throw client.error(ErrorCode.CORRUPT_MESSAGE);
       end = batch.nextOffset;
       this.#usualRecordBytes = batch.sizeBytes / (batch.lastOffsetDelta + 1);
+      batchSpan = Math.max(batchSpan, batch.lastOffsetDelta + 1);
       const views = recordsIn(
         batch,
         (...all) => compression.decompress(...all),
@@ -142,6 +156,7 @@ export class RecordReader {
         if (view.offset >= offsets.at(-1)!) break;
       }
     }
+    this.#shared.batchSpan = batchSpan;
     const count = offsets.filter((offset) => offset < end).length;
     // A new leader may not serve these records yet. That must not pass for their absence.
     if (count === 0) throw client.error(ErrorCode.OFFSET_NOT_AVAILABLE);

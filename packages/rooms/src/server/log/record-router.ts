@@ -50,6 +50,11 @@ export class RecordRouter {
     });
   }
 
+  /** The rooms that have listeners. */
+  get roomCount(): number {
+    return this.#listeners.size;
+  }
+
   add(room: string, listener: RoomListener): void {
     const listeners = this.#listeners.get(room) ?? new Set();
     this.#listeners.set(room, listeners.add(listener));

@@ -23,6 +23,8 @@ interface Run {
 }
 
 export class SharedFetches {
+  /** The offsets of the largest batch in the last fetch. A fetch brings whole batches, however few of their records it needs. */
+  batchSpan = 0;
   readonly #fetch: (offsets: readonly number[]) => Promise<Read>;
   readonly #start = new Later(() => this.#startAll());
   #waiting: Run[] = [];
@@ -40,10 +42,12 @@ export class SharedFetches {
 
   #startAll(): void {
     const groups: Run[][] = [];
+    const gapMax = Math.max(GAP_MAX, this.batchSpan);
+    const spanMax = Math.max(SPAN_MAX, this.batchSpan);
     let [start, last] = [-Infinity, -Infinity];
     for (const run of this.#waiting.sort((a, b) => a.offsets[0]! - b.offsets[0]!)) {
       const first = run.offsets[0]!;
-      if (first - last > GAP_MAX || first - start > SPAN_MAX) {
+      if (first - last > gapMax || first - start > spanMax) {
         groups.push([]);
         start = last = first;
       }

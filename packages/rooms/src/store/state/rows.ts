@@ -82,6 +82,8 @@ export class Rows {
   readonly #history: History;
   readonly #watchers = new Map<string, Set<(offset: number, isTombstone: boolean) => void>>();
   readonly #changeWatchers = new Map<string, Set<ChangeWatcher>>();
+  /** Each `follow` asks. A new row makes a new `Room`, which is not in here. */
+  readonly #withoutTables = new WeakSet<Room>();
   readonly #indexes: IndexEntries;
 
   constructor(shared: Shared, rooms: Rooms, history: History, indexes: IndexEntries) {
@@ -140,9 +142,12 @@ export class Rows {
 
   /** Whether the room has a row or a tombstone of any table. True if in doubt. */
   hasTableRows(name: string): boolean {
+    const room = this.#rooms.get(name);
+    if (room.id === 0 || this.#withoutTables.has(room)) return false;
     let others = 0;
     for (const [key] of this.keys(name, { from: TABLE_MARK, to: ' ' }, 1))
       if (tableOfKey(key) !== '' || ++others === ROWS_PER_STEP) return true;
+    this.#withoutTables.add(room);
     return false;
   }
 
