@@ -106,8 +106,9 @@ export class Browser {
   #watchRepairs(): (message: FromPage | FromServer) => void {
     const rooms = new Map<number, string>();
     const repairs = new Map<string, Browser['repairs'][number]>();
-    return (message) => {
-      if (message.type === 'follow' && message.topic === 'tasks') {
+    const see = (message: FromPage | FromServer): void => {
+      if (message.type === 'hello') message.early?.forEach(see);
+      else if (message.type === 'follow' && message.topic === 'tasks') {
         rooms.set(message.id, message.room);
         const repair = repairs.get(message.room);
         if (repair && message.after === undefined) repair.isRight = false;
@@ -117,6 +118,7 @@ export class Browser {
         this.repairs.push(repair);
       } else if (message.type === 'denied' || message.type === 'reset') repairs.clear();
     };
+    return see;
   }
 
   #countFrames(connection: Connection): void {
