@@ -40,6 +40,18 @@ const GOALS = [
     peer: 'one gateway',
     atMost: 1.5,
   },
+  ...['records fetched', 'stored', 'all bytes from Kafka'].map((what) => ({
+    name: `gateways that share, without standbys: ${what} for a write`,
+    side: 'eight gateways',
+    peer: 'one gateway',
+    atMost: 1.3,
+  })),
+  {
+    name: 'gateways that share, with the same load on each: summed CPU time for a write',
+    side: 'eight gateways',
+    peer: 'four gateways',
+    atMost: 1.15,
+  },
   ...[
     { name: 'first join of 200, read', peer: 'their values', atMost: 5 },
     { name: 'first join of 200, CPU time', peer: 'bare SQLite', atMost: 6 },
