@@ -48,7 +48,10 @@ export async function openTeller({
     headers: { cookie: name },
     transport,
     closeTimeoutMs: 0,
-    onError: (error) => problems.push(error),
+    onError(error) {
+      const isWait = (error as { errorName?: string }).errorName === 'ClusterUnavailable';
+      if (!isWait) problems.push(error);
+    },
   });
   const rooms = BRANCHES.map((branch) => client.room(branch));
   const shownIn = (room: Room): Books[string] =>

@@ -140,11 +140,14 @@ export class Entrance implements ServedRooms, Routing, RouteUser {
     this.#repeat((room) => room.route === route);
   }
 
-  onLost(route: Route, isLate: boolean): void {
-    const { output, changes } = this.page;
-    changes.notify();
-    if (route.roomCount === 0) return this.#routes.remove(route);
-    if (!isLate || output.isBlocked) return;
+  onLost(route: Route): void {
+    this.page.changes.notify();
+    if (route.roomCount === 0) this.#routes.remove(route);
+  }
+
+  onLate(route: Route): void {
+    const { output } = this.page;
+    if (output.isBlocked) return;
     for (const room of this.#routes.rooms())
       if (room.route === route && room.isJoined) output.send(delayOf(room.name));
     this.#writes?.tellDelay((room) => room.route === route);

@@ -24,7 +24,8 @@ export interface RouteUser extends Pick<LineUser, 'page' | 'doubt'> {
   onAnswer(message: FromServer): void;
   /** The owner listens, and knows nothing of the page's rooms. */
   onOpen(route: Route): void;
-  onLost(route: Route, isLate: boolean): void;
+  onLost(route: Route): void;
+  onLate(route: Route): void;
 }
 
 export class Route implements LineUser, FrameObserver {
@@ -92,6 +93,7 @@ export class Route implements LineUser, FrameObserver {
     switch (message.type) {
       case 'welcome':
         this.isOpen = true;
+        this.#clearTimer();
         this.passNewToken();
         this.#user.onOpen(this);
         return false;
@@ -108,7 +110,7 @@ export class Route implements LineUser, FrameObserver {
   }
 
   onLost(cause?: Error): void {
-    const { clock, random, warnings } = this.page.services;
+    const { clock, random } = this.page.services;
     const nowMs = clock.monotonicMs();
     this.close();
     if (this.#trouble === undefined || nowMs - this.#trouble.lastMs > STABLE_MS)
@@ -116,15 +118,14 @@ export class Route implements LineUser, FrameObserver {
     this.#trouble.lastMs = nowMs;
     const pauseMs = retryPauseMs(random, ++this.#trouble.failures, RETRY_MS_MAX);
     this.#timer = clock.setTimeout(() => this.#connectAgain(), pauseMs);
-    const isLate = nowMs - this.#trouble.firstMs >= NOTICE_AFTER_MS;
-    if (isLate) warnings.warn('pages wait for the server of their rooms', { error: cause });
-    this.#user.onLost(this, isLate);
+    if (nowMs - this.#trouble.firstMs >= NOTICE_AFTER_MS) this.#tellLate(cause?.message);
+    this.#user.onLost(this);
   }
 
   close(): void {
-    if (this.#timer !== undefined) this.page.services.clock.clearTimeout(this.#timer);
+    this.#clearTimer();
     this.#line?.close();
-    this.#line = this.#timer = this.#bye = undefined;
+    this.#line = this.#bye = undefined;
     this.isOpen = false;
   }
 
@@ -133,6 +134,19 @@ export class Route implements LineUser, FrameObserver {
     this.isOpen = owner === 'self';
     this.#line =
       owner === 'self' ? new LocalLine(this, this.#user.outputs) : new RemoteLine(this, owner);
+    if (this.isOpen) return;
+    const tell = (): void => this.#tellLate('it has not welcomed the page');
+    this.#timer = this.page.services.clock.setTimeout(tell, NOTICE_AFTER_MS);
+  }
+
+  #clearTimer(): void {
+    if (this.#timer !== undefined) this.page.services.clock.clearTimeout(this.#timer);
+    this.#timer = undefined;
+  }
+
+  #tellLate(reason: string | undefined): void {
+    this.page.services.warnings.warn('pages wait for the server of their rooms', { reason });
+    this.#user.onLate(this);
   }
 
   #connectAgain(): void {
