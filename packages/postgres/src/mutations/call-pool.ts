@@ -44,10 +44,10 @@ export class CallPool {
 
   #inTurn(call: Call, work: Work): Promise<Answer> {
     const { clock, timeoutMs, user } = call;
-    let leaveLine: (error: Error) => void;
+    let leaveLine: ((error: Error) => void) | undefined;
     const timer = clock.setTimeout(
       () =>
-        leaveLine(
+        leaveLine?.(
           new Error('other calls hold all the connections that calls may use: half of the pool'),
         ),
       timeoutMs,

@@ -58,7 +58,7 @@ export class Turns {
     this.#changed(who, holder);
   }
 
-  /** `onWaiting` gets a function that leaves the line, whereupon the result rejects with the given error. */
+  /** If it has to wait, `onWaiting` gets a function that leaves the line, whereupon the result rejects with the given error. */
   async run<T>(
     who: unknown,
     work: () => Promise<T>,
