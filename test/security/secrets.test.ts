@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { brokerKeys, type ConfigKey } from '@odradek/broker';
 import { ConfigResourceTypes, Kafka, logLevel } from 'kafkajs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { bundleApp } from '../streams/servers.ts';
 import { killOnExit } from '../support/broker-process.ts';
 import { createAuthority, type TestAuthority } from '../support/certificates.ts';
 import { startInProcess } from '../support/in-process-broker.ts';
@@ -72,6 +73,7 @@ it('a running broker does not reveal the passwords and keys of its configuration
     'zookeeper.super.digest': `super:${SUPER_HASH}`,
     'odradek.schema.registry.token': 'registry-secret',
     'odradek.schema.registry.url': `http://127.0.0.1:${await freePort()}/address-secret`,
+    'odradek.rooms.peers.secret': 'peers-secret'.repeat(3),
   };
   // If you add a configuration key of the type `password`, add a value for it here.
   expect(Object.keys(values).sort()).toEqual([...passwordKeys].sort());
@@ -84,6 +86,8 @@ it('a running broker does not reveal the passwords and keys of its configuration
     'listener.name.store.ssl.truststore.location': at('ca.p12'),
     'log.dirs': at('data'),
     'zookeeper.port': '0',
+    'odradek.rooms.peers.port': '0',
+    'odradek.websocket.rooms.only': 'false',
   };
   for (const [name, value] of Object.entries(values))
     config[
@@ -91,7 +95,12 @@ it('a running broker does not reveal the passwords and keys of its configuration
     ] = value;
   await writeFile(at('server.properties'), properties(config));
   const args = ['up', '--json', '--config', at('server.properties'), '--log-level', 'debug'];
-  const child = spawn(process.execPath, [COMMAND, ...args]);
+  const child = spawn(process.execPath, [
+    COMMAND,
+    ...args,
+    '--app',
+    await bundleApp(authority.folder),
+  ]);
   killOnExit(child);
   let [out, log] = ['', ''];
   child.stdout.on('data', (chunk) => (out += String(chunk)));
@@ -134,7 +143,7 @@ it('a running broker does not reveal the passwords and keys of its configuration
   expect(metrics).toContain('kafka_requests_total');
   const secrets = [
     ...['own-secret', 'alice-secret', 'bob-secret', 'store-secret', 'trust-secret', SUPER_HASH],
-    ...['registry-secret', 'address-secret'],
+    ...['registry-secret', 'address-secret', 'peers-secret'],
     ...[keyText!, chain!, ca!].map(lineOf),
   ];
   const leaks = Object.entries(places).flatMap(([place, text]) =>

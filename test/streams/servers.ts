@@ -15,7 +15,7 @@ import { describeConformance, type ConformanceTarget } from './conformance.ts';
 type Used = <Resource extends AsyncDisposable>(resource: Resource) => Resource;
 
 /** Returns a file for `--app`. The oldest supported Node cannot load TypeScript. */
-async function bundleApp(folder: string): Promise<string> {
+export async function bundleApp(folder: string): Promise<string> {
   const outfile = join(folder, 'app.mjs');
   const entryPoints = [join(import.meta.dirname, 'conformance-app.ts')];
   await build({ entryPoints, outfile, bundle: true, format: 'esm', platform: 'node' });
