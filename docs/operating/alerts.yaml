@@ -60,6 +60,11 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations: { summary: 'records reach pages late' }
+      - alert: OdradekPeersApart
+        expr: max by (job) (odradek_rooms_servers_apart) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations: { summary: 'room servers form several groups, probably with different secrets' }
       - alert: OdradekHandlerBehind
         expr: max by (job, handler) (odradek_rooms_handler_lag_seconds) > 300
         for: 5m

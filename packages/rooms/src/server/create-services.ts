@@ -53,6 +53,7 @@ export function createServices(
   const rechecks = isAlone ? localRechecks(recheck) : new LeasedRechecks(channel, clock, recheck);
   const isSharing = options.peers !== undefined;
   const presence = new Presence(channel, { clock, warnings, rechecks, isSharing });
+  const heardIds = (): readonly string[] => presence.peerIds;
   const logs: RoomLogs = new RoomLogs({
     ...{ brokers, stores, budgets, logger, warnings, writerOf },
     counters,
@@ -66,9 +67,17 @@ export function createServices(
       onGap();
     },
     onSized: hasQuotas(app) ? (record, hasRows) => quotas!.applied(record, hasRows) : undefined,
-    rightOfWay: new RightOfWay(channel, clock, () => presence.peerIds),
+    rightOfWay: new RightOfWay(channel, clock, heardIds),
   });
-  const shares = options.peers?.createShares({ serverId, cluster, logs, logger, warnings });
+  const shares = options.peers?.createShares({
+    serverId,
+    cluster,
+    logs,
+    logger,
+    warnings,
+    channel,
+    heardIds,
+  });
   const otherTopics = new OtherTopics(app, cluster, logs);
   const calls =
     shares &&

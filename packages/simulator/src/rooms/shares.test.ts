@@ -127,6 +127,32 @@ describe('the group of the servers', () => {
     await settle(world, world.servers.slice(0, 1), 1);
   });
 
+  it('is known to be split until all servers have the new secret', async () => {
+    const world = worldOf({ servers: 4, sharesPartitions: { standbys: 0 } });
+    world.servers[3]!.sharing = undefined;
+    await world.start();
+    const sharing = world.servers.slice(0, 3);
+    const apart = (): string => sharing.map((it) => figureOf(it, 'servers_apart')).join();
+    const warnings = (): string[] =>
+      world.trace.sources
+        .flatMap((source) => world.trace.lastLines(source).map(({ text }) => text))
+        .filter((text) => text.includes('another group'));
+    await world.wait(10_000);
+    expect([apart(), warnings()]).toEqual(['0,0,0', []]);
+    for (const [at, expected] of ['2,1,1', '1,1,2', '0,0,0'].entries()) {
+      const node = sharing[at]!;
+      await world.result(node.stop());
+      node.sharing = { standbys: 0, secret: 'another secret that is long enough' };
+      node.start();
+      await world.wait(15_000);
+      expect(apart()).toBe(expected);
+      if (at > 0) continue;
+      expect(warnings()).toEqual(
+        Array.from({ length: 4 }, () => expect.stringContaining('odradek.rooms.peers.secret')),
+      );
+    }
+  });
+
   it('fails the start of a server that it refuses', async () => {
     const world = worldOf({ servers: 1, settings: { 'group.min.session.timeout.ms': '20000' } });
     for (const node of [...world.brokers, ...world.servers]) node.start();

@@ -1,7 +1,6 @@
 /** Joins the group of the servers, acts on each map, and answers who has a room. */
 import { bytesToHex } from '@noble/hashes/utils.js';
 import type { Cluster } from '@odradek/client';
-import type { Logger } from '@odradek/ports';
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import { utf8Encode } from '@odradek/protocol/utf8';
 import { partitionOfRoom } from '../../records/partition.ts';
@@ -20,6 +19,7 @@ import {
   type Shares,
 } from './api.ts';
 import { Holdings } from './holdings.ts';
+import { OtherGroups, type OtherGroupsParts } from './other-groups.ts';
 import { ServerGroup } from './server-group.ts';
 import { NO_ROLES, rolesIn, type Claim, type ShareMap } from './share-map.ts';
 import { shareMetrics } from './share-metrics.ts';
@@ -34,11 +34,10 @@ const CATCH_UP_MS = 30_000;
 const HANDOVER_MS = 5000;
 const WARN_AFTER_MS = 15_000;
 
-export interface SharesParts {
+export interface SharesParts extends OtherGroupsParts {
   readonly serverId: string;
   readonly cluster: Cluster;
   readonly logs: RoomLogs;
-  readonly logger: Logger;
   readonly warnings: RareWarnings;
 }
 
@@ -47,6 +46,7 @@ export class ServerShares implements Shares {
   readonly #options: PeerOptions;
   readonly #parts: SharesParts;
   readonly #changes: Changes;
+  readonly #otherGroups: OtherGroups;
   readonly #changeListeners = new Set<() => void>();
   readonly #releaseListeners = new Set<(isReleased: (room: string) => boolean) => void>();
   #count = 1;
@@ -68,6 +68,7 @@ export class ServerShares implements Shares {
     this.#options = options;
     this.#parts = parts;
     this.#changes = new Changes(clock);
+    this.#otherGroups = new OtherGroups(parts);
     this.links = new Links({ ...options, ...parts, clock, random });
   }
 
@@ -82,9 +83,12 @@ export class ServerShares implements Shares {
     const { cluster, logs, warnings, logger } = this.#parts;
     const key = (this.links.key = new PeerKey(this.#options.secret, logs.secret));
     // Servers that could not work together form separate groups. So each of these can change in a rolling deploy.
-    const suffix = key.sign('group', utf8Encode(`${PROTOCOL_VERSION} ${shareCount}`));
-    const groupId = `${topic}.${bytesToHex(suffix.subarray(0, GROUP_SUFFIX_BYTES))}`;
+    const signature = key.sign('group', utf8Encode(`${PROTOCOL_VERSION} ${shareCount}`));
+    const suffix = bytesToHex(signature.subarray(0, GROUP_SUFFIX_BYTES));
+    const groupId = `${topic}.${suffix}`;
+    this.#otherGroups.own = [suffix, PROTOCOL_VERSION, shareCount];
     logger.info('the room server joins its peers', {
+      server: this.#parts.serverId,
       group: groupId,
       address: this.#options.address,
     });
@@ -174,8 +178,9 @@ export class ServerShares implements Shares {
 
   metrics(): readonly MetricFamily[] {
     const servers = this.#map?.servers.length ?? 0;
+    const serversApart = this.#otherGroups.serverCount;
     return shareMetrics(
-      { ...this.#counts, servers, roles: this.#roles, holds: this.#holds },
+      { ...this.#counts, servers, serversApart, roles: this.#roles, holds: this.#holds },
       this.links,
     );
   }

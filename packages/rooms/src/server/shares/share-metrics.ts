@@ -6,6 +6,7 @@ import type { Roles } from './share-map.ts';
 
 interface Figures {
   readonly servers: number;
+  readonly serversApart: number;
   readonly maps: number;
   readonly visits: number;
   readonly roles: Roles;
@@ -13,11 +14,16 @@ interface Figures {
 }
 
 export function shareMetrics(
-  { servers, maps, visits, roles: { owned, followed }, holds }: Figures,
+  { servers, serversApart, maps, visits, roles: { owned, followed }, holds }: Figures,
   { counts, channelCount }: Links,
 ): readonly MetricFamily[] {
   return [
     gauge('odradek_rooms_servers', 'Servers that share the rooms, including this one', servers),
+    gauge(
+      'odradek_rooms_servers_apart',
+      'Servers of the app that have peers, but are in another group',
+      serversApart,
+    ),
     gauge('odradek_rooms_shares', 'Shares of the rooms that this server follows, by its role', [
       { labels: { role: 'owner' }, value: owned.length },
       { labels: { role: 'standby' }, value: followed.length - owned.length },
