@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { silentLogger, type Connection } from '@odradek/ports';
 import { ManualClock } from '@odradek/ports/testing';
 import { dialTcp, listenTcp } from '@odradek/transport/tcp';
-import { expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { createNodeRandom } from '../../packages/node/src/host.ts';
 import { WINDOW_BYTES } from '../../packages/rooms/src/server/link/channel.ts';
 import { Kind, encodeFrames } from '../../packages/rooms/src/server/link/frames.ts';
@@ -28,8 +28,14 @@ class Reader {
   }
 }
 
-/** The options are what the caller believes. */
-async function startPair({ secret = 'secret', app = 'app', calleeId = 'callee' } = {}) {
+/** The first three options are what the caller believes. */
+async function startPair({
+  secret = 'secret',
+  app = 'app',
+  calleeId = 'callee',
+  callerBytesMax = Infinity,
+  calleeBytesMax = Infinity,
+} = {}) {
   const clock = new ManualClock();
   const sockets: Connection[] = [];
   const dial = async (): Promise<Connection> =>
@@ -40,8 +46,8 @@ async function startPair({ secret = 'secret', app = 'app', calleeId = 'callee' }
     random: createNodeRandom(),
     warnings: new RareWarnings(silentLogger, clock),
   };
-  const caller = new Links({ ...parts, serverId: 'caller' });
-  const callee = new Links({ ...parts, serverId: 'callee' });
+  const caller = new Links({ ...parts, serverId: 'caller', linkBytesMax: callerBytesMax });
+  const callee = new Links({ ...parts, serverId: 'callee', linkBytesMax: calleeBytesMax });
   [caller.key, callee.key] = [new PeerKey(secret, app), new PeerKey('secret', 'app')];
   const served: { channel: Connection; header: unknown }[] = [];
   callee.services.set('keep', (channel, header) => void served.push({ channel, header }));
@@ -140,6 +146,69 @@ it('holds back only a channel that is not read, and sends all before it closes',
   slow.close();
   expect([await reader.closed, await sender.closed]).toEqual([undefined, undefined]);
   expect([served[0]!.header, reader.messages.length]).toEqual([{ page: 1 }, 2000]);
+});
+
+describe('a link whose channels hold too much', () => {
+  const KIB = 1024;
+  const TOO_MUCH = /may hold \d+ bytes, and this one held most/;
+
+  it('fails the one with most unsent bytes, at both ends', async () => {
+    const { peer, served, sockets, caller } = await startPair({ callerBytesMax: 4000 * KIB });
+    const channels = [1000, 2000, 1100].map((size) => {
+      const channel = peer.open('keep', null);
+      channel.send([new Uint8Array(size * KIB)]);
+      return new Reader(channel);
+    });
+    expect(caller.channelCount).toBe(2);
+    expect((await channels[1]!.closed)?.message).toMatch(TOO_MUCH);
+    await until(() => served.length === 3);
+    const [first, largest, last] = served.map(({ channel }) => new Reader(channel));
+    expect((await largest!.closed)?.message).toMatch(TOO_MUCH);
+    await until(() => first!.messages.length + last!.messages.length === 2);
+    expect([sockets.length, caller.counts.failures]).toEqual([1, 0]);
+  });
+
+  it.each(['open', 'closed'])('fails the %s one with most unread bytes', async (state) => {
+    const { peer, served, echoed } = await startPair({ calleeBytesMax: 400 * KIB });
+    for (const size of [150, 200, 100]) {
+      const channel = peer.open('keep', null);
+      channel.send([new Uint8Array(size * KIB)]);
+      if (state === 'closed') channel.close();
+      await echoed(randomBytes(1));
+    }
+    const readers = served.map(({ channel }) => new Reader(channel));
+    await echoed(randomBytes(1));
+    expect(readers.map(({ messages }) => messages.length)).toEqual([1, 0, 1]);
+    expect((await readers[1]!.closed)?.message).toMatch(TOO_MUCH);
+  });
+
+  it('counts the pieces of a message', async () => {
+    const { peer, served, callee, echoed } = await startPair({ calleeBytesMax: 150 * KIB });
+    const channel = peer.open('keep', null);
+    await until(() => served.length === 1);
+    const reader = new Reader(served[0]!.channel);
+    channel.send([new Uint8Array(1000 * KIB)]);
+    expect((await reader.closed)?.message).toMatch(TOO_MUCH);
+    expect(callee.counts.failures).toBe(0);
+    expect(await echoed(randomBytes(1))).toBe(true);
+  });
+
+  it('gets back the bytes of channels, however they end', async () => {
+    const { peer, served, echoed } = await startPair({
+      callerBytesMax: 600 * KIB,
+      calleeBytesMax: 600 * KIB,
+    });
+    for (const end of ['close', 'destroy'] as const)
+      for (const isAtCaller of [true, false]) {
+        const channel = peer.open('keep', null);
+        channel.send([new Uint8Array(400 * KIB)]);
+        await echoed(randomBytes(1));
+        const far = served.at(-1)!.channel;
+        (isAtCaller ? channel : far)[end]();
+        await Promise.all([channel, far].map((it) => new Reader(it).closed));
+        expect(await echoed(randomBytes(500 * KIB))).toBe(true);
+      }
+  });
 });
 
 it('keeps an idle link, and closes the channels of a silent peer', async () => {

@@ -29,6 +29,7 @@ export interface StoreOptions {
 export interface SharingOptions {
   readonly standbys?: number;
   readonly secret?: string;
+  readonly linkBytesMax?: number;
 }
 
 export class ServerNode implements SimulatedClient {

@@ -50,8 +50,11 @@ function figureOf({ server }: ServerNode, name: string): number {
   return (family.samples[0] as { value: number }).value;
 }
 
-async function start(settings: Settings = {}, standbys = 0) {
-  const world = await startBoard(appOf(settings), { servers: 3, sharesPartitions: { standbys } });
+async function start(settings: Settings = {}, standbys = 0, linkBytesMax = Infinity) {
+  const world = await startBoard(appOf(settings), {
+    servers: 3,
+    sharesPartitions: { standbys, linkBytesMax },
+  });
   const [own, other] = world.servers as [ServerNode, ServerNode];
   const storesOf = ({ store }: ServerNode) =>
     [...store.tables.keys()].filter((it) => it.startsWith('events-'));
@@ -142,6 +145,17 @@ describe('server code', () => {
       });
     },
   );
+
+  it('writes once and in order though its links have no room for all', async () => {
+    const { world, own, room, run, inAll, valuesIn } = await start({}, 0, 700_000);
+    const values = numbers(2).map((number) => `${number}`.repeat(300_000));
+    await inAll(async (name) => {
+      for (const value of values) await room(name).publish(events, { value });
+    });
+    expect(JSON.stringify(world.trace.lastLines(own.machine))).toContain('this one held most');
+    expect(figureOf(own, 'peer_failures_total')).toBe(0);
+    for (const name of ROOMS) expect(await run(valuesIn(name))).toEqual(values);
+  });
 
   it('does itself what it cannot send, in the same order', async () => {
     const { own, room, inAll } = await start();

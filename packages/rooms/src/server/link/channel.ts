@@ -5,6 +5,7 @@ import { joined } from '@odradek/ports/joined';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
 import { MESSAGE_BYTES_MAX } from './api.ts';
 import { Kind, NO_BODY, type Frame } from './frames.ts';
+import type { Holder, LinkMemory } from './link-memory.ts';
 
 const PIECE_BYTES = 64 * 1024;
 const CREDIT_BYTES = 64 * 1024;
@@ -20,6 +21,7 @@ const costOf = ({ body }: Frame): number => body.length + BYTES_PER_PIECE;
 /** The link, as its channels see it. */
 export interface Carrier {
   readonly remoteAddress: string;
+  readonly memory: LinkMemory;
   /** If not, it calls `sendQueued` when it has. */
   hasRoomFor(channel: Channel): boolean;
   write(frame: Frame): void;
@@ -28,13 +30,17 @@ export interface Carrier {
   report(error: unknown): void;
 }
 
-export class Channel implements Connection {
+export class Channel implements Connection, Holder {
   readonly id: number;
   bufferedBytes = 0;
+  heldBytes = 0;
   readonly #carrier: Carrier;
   #handler: ConnectionHandler | undefined;
   #unsent: Frame[] = [];
+  /** Of the first unsent message. Its last piece keeps all of it in memory. */
+  #writtenBytes = 0;
   #unread: Frame[] = [];
+  #unreadBytes = 0;
   /** Of the message that is being received. */
   #pieces: Uint8Array[] = [];
   #piecesBytes = 0;
@@ -76,6 +82,7 @@ export class Channel implements Connection {
       this.#queue(Kind.piece, rest.subarray(0, PIECE_BYTES));
     this.#queue(Kind.lastPiece, rest);
     this.#write();
+    if (this.#phase !== 'open') return false;
     this.#owesDrain ||= this.bufferedBytes > PIECE_BYTES;
     return !this.#owesDrain;
   }
@@ -105,12 +112,20 @@ export class Channel implements Connection {
     this.#abort(reason, new TransportError(reason));
   }
 
+  evict(reason: string): void {
+    // Its reader must not take the end for a clean one.
+    if (this.#phase === 'ended') this.#cause ??= new TransportError(reason);
+    this.fail(reason);
+  }
+
   /** Without a word to the other end. A failure does not wait for a reader that has paused. */
   end(cause: Error | undefined): void {
     if (!this.#isOnLink) return;
     [this.#phase, this.#cause, this.#unsent, this.bufferedBytes] = ['ended', cause, [], 0];
+    this.#writtenBytes = 0;
+    if (cause !== undefined) this.#dropUnread();
+    this.#account();
     this.#carrier.forget(this);
-    if (cause !== undefined) this.#unread = [];
     this.#deliverSoon();
   }
 
@@ -128,7 +143,9 @@ export class Channel implements Connection {
     // If both ends close with bytes left to send, each needs the other's credit.
     if (this.#phase === 'closing') return this.#credit(frame);
     this.#unread.push(frame);
+    this.#unreadBytes += costOf(frame);
     this.#deliver();
+    this.#account();
   }
 
   sendQueued(): void {
@@ -152,6 +169,14 @@ export class Channel implements Connection {
     return this.#phase === 'open' || this.#phase === 'closing';
   }
 
+  /** It may evict this channel. */
+  #account(): void {
+    const before = this.heldBytes;
+    this.heldBytes =
+      this.bufferedBytes + this.#writtenBytes + this.#unreadBytes + this.#piecesBytes;
+    if (this.heldBytes !== before) this.#carrier.memory.add(this, this.heldBytes - before);
+  }
+
   #queue(kind: Kind, body: Uint8Array): void {
     const frame = { kind, channel: this.id, body };
     this.#unsent.push(frame);
@@ -163,8 +188,10 @@ export class Channel implements Connection {
       const frame = this.#unsent.shift()!;
       this.#ownCredit -= costOf(frame);
       this.bufferedBytes -= costOf(frame);
+      this.#writtenBytes = frame.kind === Kind.piece ? this.#writtenBytes + costOf(frame) : 0;
       this.#carrier.write(frame);
     }
+    this.#account();
     if (this.#phase !== 'closing' || this.#unsent.length > 0) return;
     this.#tell(Kind.close);
     this.end(undefined);
@@ -182,6 +209,8 @@ export class Channel implements Connection {
 
   #dropUnread(): void {
     for (const frame of this.#unread.splice(0)) this.#credit(frame);
+    [this.#unreadBytes, this.#pieces, this.#piecesBytes] = [0, [], 0];
+    this.#account();
     this.#deliverSoon();
   }
 
@@ -206,16 +235,18 @@ export class Channel implements Connection {
     try {
       while (!this.#isPaused && this.#unread.length > 0) this.#read(this.#unread.shift()!, handler);
       if (this.#phase !== 'ended' || this.#unread.length > 0) return;
-      [this.#phase, this.#pieces] = ['closed', []];
+      [this.#phase, this.#pieces, this.#piecesBytes] = ['closed', [], 0];
       handler.onClose(this.#cause);
     } catch (error) {
       this.blame(error);
     } finally {
       this.#isDelivering = false;
+      this.#account();
     }
   }
 
   #read(frame: Frame, handler: ConnectionHandler): void {
+    this.#unreadBytes -= costOf(frame);
     this.#credit(frame);
     const isLast = frame.kind === Kind.lastPiece;
     if (isLast && this.#pieces.length === 0) return handler.onBytes(frame.body, true);

@@ -17,6 +17,7 @@ import {
   type Frame,
 } from './frames.ts';
 import { HANDSHAKE_BYTES, type Handshake } from './handshake.ts';
+import { LinkMemory } from './link-memory.ts';
 
 const TICK_MS = 1000;
 /** Ticks are counted instead of time, so a server that was frozen itself first reads what has arrived. */
@@ -38,6 +39,7 @@ export interface LinkContext {
   readonly clock: Clock;
   readonly warnings: RareWarnings;
   readonly counts: LinkCounts;
+  readonly linkBytesMax: number;
   readonly services: ReadonlyMap<string, Service>;
   readonly afterTurn: (work: () => void) => void;
   readonly onEnd: (link: Link) => void;
@@ -46,6 +48,7 @@ export interface LinkContext {
 export class Link implements Carrier {
   readonly remoteAddress: string;
   readonly handshake: Handshake;
+  readonly memory: LinkMemory;
   readonly #context: LinkContext;
   readonly #channels = new Map<number, Channel>();
   /** Those that wait for room, the longest first. */
@@ -67,6 +70,7 @@ export class Link implements Carrier {
     this.#context = context;
     this.remoteAddress = remoteAddress;
     this.handshake = handshake;
+    this.memory = new LinkMemory(context.linkBytesMax, this.#channels, (it) => this.report(it));
     this.#timer = context.clock.setTimeout(this.#tick, TICK_MS);
   }
 
@@ -132,6 +136,7 @@ export class Link implements Carrier {
   forget(channel: Channel): void {
     this.#channels.delete(channel.id);
     this.#waiting.delete(channel);
+    this.memory.onEnded(channel);
   }
 
   report(error: unknown): void {

@@ -4,6 +4,7 @@ import { messageOf } from '@odradek/ports/errors';
 import { Changes } from '../waiting.ts';
 import type { Peer, Service } from './api.ts';
 import { Handshake } from './handshake.ts';
+import { LINK_BYTES_DEFAULT } from './link-memory.ts';
 import { Link, type LinkContext, type LinkCounts } from './link.ts';
 import type { PeerKey } from './peer-key.ts';
 
@@ -16,6 +17,7 @@ export interface LinksOptions extends Pick<LinkContext, 'clock' | 'warnings'> {
   readonly random: Random;
   readonly dial: (address: string) => Promise<Connection>;
   readonly afterTurn?: LinkContext['afterTurn'] | undefined;
+  readonly linkBytesMax?: number | undefined;
 }
 
 export interface LinkedPeer extends Peer {
@@ -39,6 +41,7 @@ export class Links {
     this.#changes = new Changes(clock);
     this.#context = {
       ...{ clock, warnings, afterTurn, counts: this.counts, services: this.services },
+      linkBytesMax: options.linkBytesMax ?? LINK_BYTES_DEFAULT,
       onEnd: (link) => void this.#links.delete(link),
     };
   }

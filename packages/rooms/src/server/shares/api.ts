@@ -13,6 +13,8 @@ export interface PeerOptions {
   readonly dial: (address: string) => Promise<Connection>;
   /** How many servers follow a share besides its owner. Default: 1. */
   readonly standbys?: number | undefined;
+  /** What the channels of one link may hold together. It must exceed the largest message. Default: 256 MiB. */
+  readonly linkBytesMax?: number | undefined;
   /** Runs `work` at the end of this turn of the event loop. By default a link writes after the present code. */
   readonly afterTurn?: ((work: () => void) => void) | undefined;
 }
