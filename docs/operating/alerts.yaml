@@ -21,6 +21,12 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations: { summary: 'writes wait for a rule, a rate or the cluster' }
+      - alert: OdradekPeerUnreachable
+        expr: odradek_rooms_servers_unreachable > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          { summary: 'pages get nothing from the rooms of another server; the log has its address' }
       - alert: OdradekUnderReplicated
         expr: kafka_partitions_under_replicated > 0
         for: 5m
@@ -64,7 +70,8 @@ groups:
         expr: max by (job) (odradek_rooms_servers_apart) > 0
         for: 30m
         labels: { severity: warning }
-        annotations: { summary: 'room servers form several groups, probably with different secrets' }
+        annotations:
+          { summary: 'room servers form several groups, probably with different secrets' }
       - alert: OdradekHandlerBehind
         expr: max by (job, handler) (odradek_rooms_handler_lag_seconds) > 300
         for: 5m

@@ -134,7 +134,8 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     async writeProblems() {
       if (closing !== undefined) return ['the rooms are stopping'];
       if (shares?.failure !== undefined) return [shares.failure];
-      return desk.isReady ? readiness.problems() : ['the rooms are starting'];
+      if (!desk.isReady) return ['the rooms are starting'];
+      return [...(shares?.checkReach() ?? []), ...(await readiness.problems())];
     },
     close: () => (closing ??= close()),
   };

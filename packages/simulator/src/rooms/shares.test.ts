@@ -93,6 +93,56 @@ describe.each([0, 1])('servers with %i standbys', (standbys) => {
   });
 });
 
+describe('the readiness of a server', () => {
+  /** Asks each second, as a load balancer does. Returns the problems of each round, by server. */
+  async function probe(
+    world: RoomsWorld,
+    nodes: readonly ServerNode[],
+    seconds: number,
+  ): Promise<string[][]> {
+    const rounds: string[][] = [];
+    while (rounds.length < seconds) {
+      const answers = await world.result(
+        Promise.all(nodes.map((it) => it.server!.writeProblems())),
+      );
+      rounds.push(answers.map((problems) => problems.join()));
+      await world.wait(1000);
+    }
+    return rounds;
+  }
+
+  it('names the owners that it cannot reach, while the others stay ready', async () => {
+    const world = await startWorld(0);
+    const unreachable = (): number[] =>
+      world.servers.map((it) => figureOf(it, 'servers_unreachable'));
+    const mend = world.network.cut([
+      ['s1', 's2'],
+      ['s1', 's3'],
+    ]);
+    expect((await probe(world, world.servers, 25)).at(-1)).toEqual([
+      expect.stringMatching(/cannot reach its peer s2: .*cannot reach its peer s3: /),
+      '',
+      '',
+    ]);
+    expect(unreachable()).toEqual([2, 1, 1]);
+    mend();
+    expect((await probe(world, world.servers, 8)).at(-1)).toEqual(['', '', '']);
+    expect(unreachable()).toEqual([0, 0, 0]);
+  });
+
+  it.each(['dies', 'freezes'])('lasts while its only peer %s', async (fault) => {
+    const world = worldOf({ servers: 2 });
+    await world.start();
+    await settle(world, world.servers, 2);
+    const [own, other] = world.servers as [ServerNode, ServerNode];
+    await probe(world, [own], 20);
+    if (fault === 'dies') other.kill();
+    else world.scheduler.pause(other.process!);
+    expect(new Set((await probe(world, [own], 25)).flat())).toEqual(new Set(['']));
+    expect(figureOf(own, 'servers')).toBe(1);
+  });
+});
+
 describe('the group of the servers', () => {
   it('is quiet while nothing changes, and keeps its map without the coordinator', async () => {
     const world = await startWorld(1);

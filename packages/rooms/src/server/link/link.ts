@@ -78,6 +78,11 @@ export class Link implements Carrier {
     return this.#cause !== undefined;
   }
 
+  /** Why it has ended. */
+  get cause(): Error | undefined {
+    return this.#cause;
+  }
+
   get channelCount(): number {
     return this.#channels.size;
   }

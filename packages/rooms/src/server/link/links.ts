@@ -2,10 +2,11 @@
 import type { Connection, Random } from '@odradek/ports';
 import { messageOf } from '@odradek/ports/errors';
 import { Changes } from '../waiting.ts';
-import type { Peer, Service } from './api.ts';
+import type { Service } from './api.ts';
 import { Handshake } from './handshake.ts';
 import { LINK_BYTES_DEFAULT } from './link-memory.ts';
 import { Link, type LinkContext, type LinkCounts } from './link.ts';
+import { HAS_LEFT, LinkedPeer } from './linked-peer.ts';
 import type { PeerKey } from './peer-key.ts';
 
 /** Connections that have not proved the secret yet. A new one pushes out the oldest. */
@@ -18,11 +19,6 @@ export interface LinksOptions extends Pick<LinkContext, 'clock' | 'warnings'> {
   readonly dial: (address: string) => Promise<Connection>;
   readonly afterTurn?: LinkContext['afterTurn'] | undefined;
   readonly linkBytesMax?: number | undefined;
-}
-
-export interface LinkedPeer extends Peer {
-  /** Ends its channels, also those that are opened later. */
-  drop(): void;
 }
 
 export class Links {
@@ -62,25 +58,16 @@ export class Links {
   }
 
   peerAt(serverId: string, address: string): LinkedPeer {
-    let link: Link | undefined;
-    let isDropped = false;
-    const drop = (): void => {
-      isDropped = true;
-      link?.close('one of the two servers has left');
-    };
-    const open: Peer['open'] = (service, header) => {
-      if (link === undefined || link.hasEnded) {
-        const isRepeated = link !== undefined;
-        link = this.#add(
-          address,
-          new Handshake(this.key!, this.#options.random, 'caller', serverId),
-        );
-        if (isDropped || this.#changes.isClosed) drop();
+    const { clock, random } = this.#options;
+    return new LinkedPeer(serverId, address, {
+      clock,
+      connect: ({ isRepeated, isDropped }) => {
+        const link = this.#add(address, new Handshake(this.key!, random, 'caller', serverId));
+        if (isDropped || this.#changes.isClosed) link.close(HAS_LEFT);
         else void this.#dial(link, isRepeated);
-      }
-      return link.open(service, header);
-    };
-    return { serverId, address, open, drop };
+        return link;
+      },
+    });
   }
 
   close(): void {

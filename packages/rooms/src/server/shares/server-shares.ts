@@ -4,7 +4,8 @@ import type { Cluster } from '@odradek/client';
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import { utf8Encode } from '@odradek/protocol/utf8';
 import { partitionOfRoom } from '../../records/partition.ts';
-import { Links, type LinkedPeer } from '../link/links.ts';
+import type { LinkedPeer } from '../link/linked-peer.ts';
+import { Links } from '../link/links.ts';
 import { PeerKey } from '../link/peer-key.ts';
 import { RoomsConfigError, type TopicFacts } from '../log/create-topics.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
@@ -20,6 +21,7 @@ import {
 } from './api.ts';
 import { Holdings } from './holdings.ts';
 import { OtherGroups, type OtherGroupsParts } from './other-groups.ts';
+import { checkReach, unreachableAmong } from './reach.ts';
 import { ServerGroup } from './server-group.ts';
 import { NO_ROLES, rolesIn, type Claim, type ShareMap } from './share-map.ts';
 import { shareMetrics } from './share-metrics.ts';
@@ -56,7 +58,7 @@ export class ServerShares implements Shares {
   #roles = NO_ROLES;
   #peers = new Map<string, LinkedPeer>();
   /** By share. */
-  #owners: readonly Owner[] = [];
+  #owners: readonly (LinkedPeer | 'self')[] = [];
   /** What the last claim has called held. */
   #toldHeld: readonly number[] = [];
   #endNeed: (() => void) | undefined;
@@ -176,11 +178,24 @@ export class ServerShares implements Shares {
     this.links.services.set(name, service);
   }
 
+  /** Why pages should go to another server. */
+  checkReach(): readonly string[] {
+    return checkReach(this.#owners);
+  }
+
   metrics(): readonly MetricFamily[] {
     const servers = this.#map?.servers.length ?? 0;
     const serversApart = this.#otherGroups.serverCount;
+    const unreachable = unreachableAmong(this.#owners).length;
     return shareMetrics(
-      { ...this.#counts, servers, serversApart, roles: this.#roles, holds: this.#holds },
+      {
+        ...this.#counts,
+        servers,
+        serversApart,
+        unreachable,
+        roles: this.#roles,
+        holds: this.#holds,
+      },
       this.links,
     );
   }

@@ -7,6 +7,7 @@ import type { Roles } from './share-map.ts';
 interface Figures {
   readonly servers: number;
   readonly serversApart: number;
+  readonly unreachable: number;
   readonly maps: number;
   readonly visits: number;
   readonly roles: Roles;
@@ -14,7 +15,7 @@ interface Figures {
 }
 
 export function shareMetrics(
-  { servers, serversApart, maps, visits, roles: { owned, followed }, holds }: Figures,
+  { servers, serversApart, unreachable, maps, visits, roles: { owned, followed }, holds }: Figures,
   { counts, channelCount }: Links,
 ): readonly MetricFamily[] {
   return [
@@ -23,6 +24,11 @@ export function shareMetrics(
       'odradek_rooms_servers_apart',
       'Servers of the app that have peers, but are in another group',
       serversApart,
+    ),
+    gauge(
+      'odradek_rooms_servers_unreachable',
+      'Owners of shares that this server has not reached for 15 seconds',
+      unreachable,
     ),
     gauge('odradek_rooms_shares', 'Shares of the rooms that this server follows, by its role', [
       { labels: { role: 'owner' }, value: owned.length },
