@@ -138,7 +138,8 @@ export interface AppendFile {
    * file.
    *
    * `mayJournal` says that a sync follows at once, and that the file was durable when it was opened, or has been synced
-   * since. A volume may then make the bytes durable in a journal that its files share.
+   * since. A volume may then make the bytes durable in a journal that its files share. Until that sync has succeeded, they
+   * may be lost even if only the process is killed.
    */
   append(chunks: readonly Uint8Array[], mayJournal?: boolean): Promise<void>;
   /**

@@ -1,4 +1,14 @@
 /** What the journal (journal.ts) needs from a disk, in addition to the methods of `Volume`. */
+import type { AppendFile, Volume } from '@odradek/ports';
+
+export interface BlockFile extends AppendFile {
+  /** Appends bytes that fit into the file's last block. An append behind it that finds no space cannot make it fail. */
+  appendInBlock(bytes: Uint8Array): Promise<void>;
+}
+
+export interface BlockVolume extends Volume {
+  open(name: string): Promise<BlockFile>;
+}
 
 /** Bytes that a file of the volume has at a position. */
 export interface Piece {
@@ -12,6 +22,8 @@ export interface JournalFiles {
   readonly location: string;
   /** Every write begins and ends at a multiple of this size, so that a torn write cannot damage an earlier one. */
   readonly pageBytes: number;
+  /** Files get their space in blocks of this size, and keep it. 0 if that is not known, or if each write needs new space. */
+  readonly allocationBytes: number;
   readonly checksum: (bytes: Uint8Array, seed: number) => number;
   /** Returns memory for `write`. */
   allocate(sizeBytes: number): Uint8Array;
@@ -39,6 +51,8 @@ export interface JournalDisk {
   /** Like `Volume.replace`, but after a crash the file may have any content, until it is flushed. */
   replaceWithoutFlush(name: string, bytes: Uint8Array): Promise<void>;
 }
+
+export type FlushDisk = Omit<JournalDisk, 'replaceWithoutFlush'>;
 
 /** What a replay needs. It runs before the volume is opened. */
 export interface ReplayDisk {

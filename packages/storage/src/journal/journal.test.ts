@@ -1,5 +1,6 @@
 import type { Volume } from '@odradek/ports';
 import { describe, expect, it } from 'vitest';
+import { SECTOR_BYTES } from '../memory/memory-file-state.ts';
 import { MEMORY_JOURNAL } from './index.ts';
 import { Machine, QUIET_MS, bytesOf, commit, settled, textOf } from './machine.testing.ts';
 
@@ -114,6 +115,59 @@ describe('the journal', () => {
   );
 });
 
+describe('a file that lags behind the journal', () => {
+  const lagging = async () => {
+    const machine = new Machine();
+    const volume = await machine.serve();
+    const file = await withRecord(volume, 'log', 'a');
+    await commit(file, 'b');
+    expect(machine.disk.files.get('log')!.sizeBytes).toBe(1);
+    return { machine, volume, file };
+  };
+
+  it('is written twice for each block, however small the commits are', async () => {
+    const { machine, file } = await lagging();
+    const before = machine.disk.counters.appends;
+    for (let i = 0; i < 4 * (SECTOR_BYTES / 16); i++) await commit(file, 'x'.repeat(16));
+    expect(machine.disk.counters.appends - before).toBe(2 * 4);
+  });
+
+  it('has its bytes for every reader', async () => {
+    const { volume, file } = await lagging();
+    expect(file.sizeBytes).toBe(2);
+    expect(await volume.list('log')).toEqual([{ name: 'log', sizeBytes: 2 }]);
+    expect(textOf(await volume.readSmall('log'))).toBe('ab');
+    await commit(file, 'c');
+    const reading = file.read(1, 2);
+    await file.close();
+    expect(textOf(await reading)).toBe('bc');
+  });
+
+  it('has its bytes after a kill', async () => {
+    const { machine } = await lagging();
+    machine.disk.kill();
+    expect(textOf(await (await machine.start()).readSmall('log'))).toBe('ab');
+  });
+
+  it('catches up before the journal goes away', async () => {
+    const { machine } = await lagging();
+    machine.clock.advance(2 * QUIET_MS);
+    await settled();
+    expect(machine.journal.files.size).toBe(0);
+    expect(await afterPowerLoss(machine, 'log')).toEqual(['ab']);
+  });
+
+  it('ends the journal, and keeps it, if the disk refuses its bytes', async () => {
+    const { machine, volume, file } = await lagging();
+    machine.disk.failNext('append', 'failed');
+    await expect(commit(file, 'x'.repeat(SECTOR_BYTES))).rejects.toMatchObject({ kind: 'failed' });
+    expect(machine.failures).toMatchObject([{ kind: 'failed', file: 'log' }]);
+    await expect(file.read(0, 2)).rejects.toBe(machine.failures[0]);
+    await expect(volume.close()).rejects.toBe(machine.failures[0]);
+    expect(await afterPowerLoss(machine, 'log')).toEqual(['ab']);
+  });
+});
+
 describe('a failure', () => {
   it.each(['full', 'failed'] as const)(
     'of a write to the journal (%s) is made up for by a flush of the file',
@@ -140,12 +194,15 @@ describe('a failure', () => {
       await withRecord(volume, 'old', 'x'),
     ];
     machine.disk.capacityBytes = machine.disk.usedBytes;
-    await expect(file.append([bytesOf('b')], true)).rejects.toMatchObject({ kind: 'full' });
+    await commit(file, ' in its block');
+    await expect(file.append([new Uint8Array(SECTOR_BYTES)], true)).rejects.toMatchObject({
+      kind: 'full',
+    });
     await expect(file.sync()).rejects.toMatchObject({ kind: 'full' });
     await old.close();
     await volume.remove('old');
     expect(machine.failures).toEqual([]);
-    expect(await afterPowerLoss(machine, 'log')).toEqual(['a']);
+    expect(await afterPowerLoss(machine, 'log')).toEqual(['a in its block']);
   });
 
   it('of a replace leaves the old bytes, also after a replay', async () => {

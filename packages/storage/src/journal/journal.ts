@@ -5,9 +5,10 @@
  *
  * Two rules make a replay safe:
  *
- * 1. An entry says that a file has certain bytes, and this stays true for as long as the journal's files exist. Before
- *    a file with entries is truncated, replaced or removed, the journal is *drained*: all files are flushed, and the
- *    journal's files are removed. So an old entry does no harm, and erased bytes do not stay in the journal.
+ * 1. An entry says that a file has certain bytes, or is about to get them (lagging-end.ts). This stays true for as long
+ *    as the journal's files exist. Before a file with entries is truncated, replaced or removed, the journal is
+ *    *drained*: all files are flushed, and the journal's files are removed. So an old entry does no harm, and erased
+ *    bytes do not stay in the journal.
  * 2. A lap overwrites the last but one only after the files of that lap were flushed.
  *
  * The journal begins when flushes become frequent, and is drained when they have ceased.
@@ -15,7 +16,7 @@
 import type { Clock, Logger, Random, TimerHandle, VolumeError } from '@odradek/ports';
 import { BlockWriter, type Commit } from './block-writer.ts';
 import { BLOCK_BYTES_MAX, WHOLE } from './format.ts';
-import type { JournalDisk } from './journal-disk.ts';
+import type { FlushDisk } from './journal-disk.ts';
 import { UnflushedFiles } from './unflushed-files.ts';
 
 export interface JournalLimits {
@@ -65,7 +66,7 @@ type State =
   | { readonly is: 'draining'; readonly writer: BlockWriter; done: Promise<void> | undefined };
 
 export class Journal {
-  readonly #disk: JournalDisk;
+  readonly #disk: FlushDisk;
   readonly #options: JournalOptions;
   readonly #limits: JournalLimits;
   readonly #unflushed: UnflushedFiles;
@@ -82,7 +83,7 @@ export class Journal {
   #timer: TimerHandle | undefined;
   #isQuiet = false;
 
-  constructor(disk: JournalDisk, options: JournalOptions) {
+  constructor(disk: FlushDisk, options: JournalOptions) {
     this.#disk = disk;
     this.#options = options;
     this.#limits = { ...LIMITS, ...options.limits };
@@ -110,6 +111,21 @@ export class Journal {
     this.#names.set(name, 'appended');
     this.#unflushed.appended(name, position, chunks, length);
     return commit;
+  }
+
+  /** As `appended`, for bytes that the file gets before its next flush. They do not make the journal begin. */
+  appendedIfOpen(
+    name: string,
+    position: number,
+    chunks: readonly Uint8Array[],
+    length: number,
+  ): Commit | undefined {
+    return this.#state.is === 'open' ? this.appended(name, position, chunks, length) : undefined;
+  }
+
+  /** A file has refused bytes that have entries. Returns the error with which the journal has ended. */
+  fail(name: string, cause: unknown): VolumeError {
+    return this.#unflushed.fail(name, cause);
   }
 
   /**

@@ -3,17 +3,24 @@ import type { AppendFile } from '@odradek/ports';
 import { closedError, countError, growthError } from '../volume-errors.ts';
 import type { Commit } from './block-writer.ts';
 import { Changes } from './changes.ts';
+import type { BlockFile } from './journal-disk.ts';
 import type { Journal } from './journal.ts';
+import { LaggingEnd } from './lagging-end.ts';
+
+const APPENDED = Promise.resolve();
 
 /** What the file needs from its volume. */
 export interface FileHost {
   readonly journal: Journal;
   readonly removals: Changes;
+  /** As `JournalFiles.allocationBytes`. 0 while no file may lag behind the journal. */
+  blockBytes(): number;
   closed(name: string): void;
 }
 
 export class JournaledFile implements AppendFile {
   readonly name: string;
+  readonly end: LaggingEnd;
   readonly #file: AppendFile;
   readonly #host: FileHost;
   /** Appends without an entry, and failures, which the next sync has to report. */
@@ -29,18 +36,20 @@ export class JournaledFile implements AppendFile {
    * size becomes undefined, and they fail until the next truncation.
    */
   #held: { sizeBytes: number | undefined; last: Promise<unknown> } | undefined;
-  #syncs = 0;
-  #whenSynced: (() => void) | undefined;
+  /** The syncs and reads that may still call the file. */
+  #calls = 0;
+  #whenIdle: (() => void) | undefined;
   #closing: Promise<void> | undefined;
 
-  constructor(file: AppendFile, host: FileHost) {
+  constructor(file: BlockFile, host: FileHost) {
     this.name = file.name;
+    this.end = new LaggingEnd(file, (cause) => host.journal.fail(file.name, cause));
     this.#file = file;
     this.#host = host;
   }
 
   get sizeBytes(): number {
-    return this.#held?.sizeBytes ?? this.#file.sizeBytes;
+    return this.#held?.sizeBytes ?? this.#file.sizeBytes + this.end.length;
   }
 
   append(chunks: readonly Uint8Array[], mayJournal = false): Promise<void> {
@@ -53,7 +62,8 @@ export class JournaledFile implements AppendFile {
 
   read(position: number, length: number): Promise<Uint8Array> {
     if (this.#closing !== undefined) return Promise.reject(closedError(this.name, this.name));
-    return this.#file.read(position, length);
+    const writing = this.end.write();
+    return writing ? this.#readEnd(writing, position, length) : this.#file.read(position, length);
   }
 
   truncate(sizeBytes: number): Promise<void> {
@@ -67,6 +77,7 @@ export class JournaledFile implements AppendFile {
     const { journal } = this.#host;
     // From now on, an append in progress gets no entry.
     this.#truncations.add();
+    this.end.reachedBytes = 0;
     if (this.#held === undefined && journal.entriesOf(name) === undefined)
       return this.#file.truncate(sizeBytes);
     if (this.#held?.sizeBytes === undefined) this.#held = { sizeBytes, last: journal.drain() };
@@ -87,6 +98,8 @@ export class JournaledFile implements AppendFile {
   }
 
   #append(chunks: readonly Uint8Array[], mayJournal: boolean): Promise<void> {
+    if (mayJournal && this.#appendToJournalOnly(chunks)) return APPENDED;
+    void this.end.write();
     if (!mayJournal || this.#truncations.areUnsynced) {
       this.#bypasses.add();
       return this.#file.append(chunks);
@@ -115,18 +128,48 @@ export class JournaledFile implements AppendFile {
     return (this.#appending = appending);
   }
 
+  /** Returns false if the bytes cannot lag, or the journal refuses them. */
+  #appendToJournalOnly(chunks: readonly Uint8Array[]): boolean {
+    if (this.#appending !== undefined || !this.#isInJournal) return false;
+    const blockBytes = this.#host.blockBytes();
+    let length = 0;
+    for (const chunk of chunks) length += chunk.length;
+    if (length === 0 || length > this.end.roomIn(blockBytes)) return false;
+    const position = this.#file.sizeBytes + this.end.length;
+    const commit = this.#host.journal.appendedIfOpen(this.name, position, chunks, length);
+    if (commit === undefined) return false;
+    this.#commit = commit;
+    this.end.add(chunks, blockBytes);
+    return true;
+  }
+
+  /** Whether the journal has all changes that have ended and are not durable. */
+  get #isInJournal(): boolean {
+    return (
+      !this.#bypasses.areUnsynced &&
+      !this.#truncations.areUnsynced &&
+      !this.#host.removals.areUnsynced
+    );
+  }
+
+  async #readEnd(writing: Promise<void>, position: number, length: number): Promise<Uint8Array> {
+    this.#calls += 1;
+    try {
+      await writing;
+      return await this.#file.read(position, length);
+    } finally {
+      if (--this.#calls === 0) this.#whenIdle?.();
+    }
+  }
+
   async #sync(): Promise<void> {
-    this.#syncs += 1;
+    this.#calls += 1;
     try {
       if (this.#appending !== undefined) await this.#appending;
-      const isInJournal =
-        !this.#bypasses.areUnsynced &&
-        !this.#truncations.areUnsynced &&
-        !this.#host.removals.areUnsynced;
-      if (!isInJournal || this.#commit === undefined || !(await this.#commit.durable()))
+      if (!this.#isInJournal || this.#commit === undefined || !(await this.#commit.durable()))
         await this.#flush();
     } finally {
-      if (--this.#syncs === 0) this.#whenSynced?.();
+      if (--this.#calls === 0) this.#whenIdle?.();
     }
   }
 
@@ -136,6 +179,7 @@ export class JournaledFile implements AppendFile {
     const bypasses = this.#bypasses.add();
     const truncations = this.#held === undefined ? this.#truncations.count : 0;
     const removed = removals.count;
+    void this.end.write();
     await this.#file.sync();
     this.#bypasses.synced(bypasses);
     this.#truncations.synced(truncations);
@@ -163,8 +207,9 @@ export class JournaledFile implements AppendFile {
   async #close(): Promise<void> {
     if (this.#held !== undefined || this.#appending !== undefined)
       await Promise.allSettled([this.#held?.last, this.#appending]);
-    if (this.#syncs > 0) await new Promise<void>((resolve) => (this.#whenSynced = resolve));
+    if (this.#calls > 0) await new Promise<void>((resolve) => (this.#whenIdle = resolve));
     try {
+      if (!this.end.isWritten) await this.end.write();
       await this.#host.journal.closing(this.name);
     } finally {
       await this.#file.close().finally(() => this.#host.closed(this.name));

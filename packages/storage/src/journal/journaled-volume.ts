@@ -4,7 +4,7 @@ import type { AppendFile, FileEntry, Volume, VolumeSpace, VolumeTraits } from '@
 import { TaskQueues } from '../task-queues.ts';
 import { alreadyOpenError, closedError } from '../volume-errors.ts';
 import { Changes } from './changes.ts';
-import type { JournalDisk } from './journal-disk.ts';
+import type { BlockVolume, JournalDisk } from './journal-disk.ts';
 import { Journal, type JournalOptions } from './journal.ts';
 import { JournaledFile, type FileHost } from './journaled-file.ts';
 
@@ -13,7 +13,7 @@ export class JournaledVolume implements Volume {
   readonly readEnd?: (name: string, length: number) => Promise<Uint8Array | undefined>;
   readonly space?: () => Promise<VolumeSpace>;
   readonly overwrite: Volume['overwrite'];
-  readonly #volume: Volume;
+  readonly #volume: BlockVolume;
   readonly #disk: JournalDisk;
   readonly #journal: Journal;
   /**
@@ -25,17 +25,27 @@ export class JournaledVolume implements Volume {
   readonly #tasks = new TaskQueues();
   /** Open files by name. Undefined while a file is being opened. */
   readonly #files = new Map<string, JournaledFile | undefined>();
+  /** No file lags while this is above 0. */
+  #lagBans = 0;
   #closing: Promise<void> | undefined;
 
   /** An earlier journal must have been replayed. */
-  constructor(volume: Volume, disk: JournalDisk, options: JournalOptions) {
+  constructor(volume: BlockVolume, disk: JournalDisk, options: JournalOptions) {
     this.traits = volume.traits;
     this.#volume = volume;
     this.#disk = disk;
-    this.#journal = new Journal(disk, options);
+    this.#journal = new Journal(
+      {
+        files: disk.files,
+        flush: (name) => this.#afterLag(name, () => disk.flush(name)),
+        readPart: (name, position, length) => disk.readPart(name, position, length),
+      },
+      options,
+    );
     this.#host = {
       journal: this.#journal,
       removals: this.#removals,
+      blockBytes: () => (this.#lagBans === 0 ? disk.files.allocationBytes : 0),
       closed: (name) => this.#files.delete(name),
     };
     // An earlier owner may have been killed after a removal.
@@ -72,7 +82,10 @@ export class JournaledVolume implements Volume {
 
   async list(prefix: string): Promise<readonly FileEntry[]> {
     this.#assertOpen();
-    return this.#volume.list(prefix);
+    return (await this.#volume.list(prefix)).map((entry) => {
+      const sizeBytes = this.#files.get(entry.name)?.end.reachedBytes ?? 0;
+      return sizeBytes > entry.sizeBytes ? { ...entry, sizeBytes } : entry;
+    });
   }
 
   async remove(name: string): Promise<void> {
@@ -106,6 +119,26 @@ export class JournaledVolume implements Volume {
     return (this.#closing ??= this.#closeAll());
   }
 
+  /** Whether the journal has bytes that this file lacks. */
+  isLagging(name: string): boolean {
+    return this.#files.get(name)?.end.isWritten === false;
+  }
+
+  /** Runs `work` while the files have the bytes of all successful appends, for a reader that does not use the volume. */
+  async withoutLag<T>(work: () => Promise<T>): Promise<T> {
+    this.#lagBans += 1;
+    try {
+      await Promise.all(Array.from(this.#files.values(), (file) => file?.end.write()));
+      return await work();
+    } finally {
+      this.#lagBans -= 1;
+    }
+  }
+
+  #afterLag<T>(name: string, call: () => Promise<T>): Promise<T> {
+    return this.#files.get(name)?.end.write()?.then(call) ?? call();
+  }
+
   /** The entry comes first, because only a replay can repair a file that a crash has left half written. */
   async #replaceWithJournal(name: string, bytes: Uint8Array): Promise<void> {
     let written!: (isWritten: boolean) => void;
@@ -137,7 +170,9 @@ export class JournaledVolume implements Volume {
 
   #read<T>(name: string, read: () => Promise<T>): Promise<T> {
     if (this.#closing !== undefined) return Promise.reject(closedError(this.traits.location));
-    return this.#tasks.isBusy(name) ? this.#tasks.run(name, read) : read();
+    return this.#tasks.isBusy(name) || this.isLagging(name)
+      ? this.#tasks.run(name, () => this.#afterLag(name, read))
+      : read();
   }
 
   async #closeAll(): Promise<void> {

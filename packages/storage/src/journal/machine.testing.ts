@@ -68,7 +68,12 @@ export function journalingAll(volume: Volume): Volume {
   volume.open = async (name) => {
     const file = await open.call(volume, name);
     const { append } = file;
-    file.append = (chunks) => append.call(file, chunks, true);
+    let count = 0;
+    file.append = (chunks) => {
+      const appended = append.call(file, chunks, true);
+      // An append that lags ends at once, so an endless loop of them would keep the event loop from turning.
+      return ++count % 10_000 === 0 ? appended.then(settled) : appended;
+    };
     return file;
   };
   return volume;

@@ -19,7 +19,10 @@ export const MEMORY_JOURNAL = '~journal';
 /** Keep it for as long as its disk. */
 export class MemoryJournal {
   readonly files = new Map<string, Uint8Array>();
+  /** For the volumes that are opened from now on. With 0, no file lags behind the journal. */
+  allocationBytes = SECTOR_BYTES;
   readonly #checksum: Crc32c;
+  #volume: JournaledVolume | undefined;
 
   constructor(checksum: Crc32c) {
     this.#checksum = checksum;
@@ -32,7 +35,8 @@ export class MemoryJournal {
         for (const { name, position, bytes } of entriesIn(block)) {
           if (position === WHOLE) continue;
           const found = files.get(name)?.read(position, bytes.length);
-          if (bytes.some((byte, at) => byte !== found?.[at])) return name;
+          const due = this.#volume?.isLagging(name) ? bytes.subarray(0, found?.length) : bytes;
+          if (due.some((byte, at) => byte !== found?.[at])) return name;
         }
     return undefined;
   }
@@ -40,9 +44,10 @@ export class MemoryJournal {
   /** Replays the journal. Without options, the volume then uses none. */
   async open(volume: MemoryVolume, options: JournalOptions | undefined): Promise<Volume> {
     if (!(volume instanceof MemoryMount)) throw new TypeError('this is no volume of a MemoryDisk');
-    const disk = new MountedJournal(volume, this.files, this.#checksum);
+    const disk = new MountedJournal(volume, this.files, this.#checksum, this.allocationBytes);
     if (this.files.size > 0) await replayJournal(disk);
-    return options === undefined ? volume : new JournaledVolume(volume, disk, options);
+    this.#volume = options && new JournaledVolume(volume, disk, options);
+    return this.#volume ?? volume;
   }
 }
 
@@ -52,11 +57,18 @@ class MountedJournal implements JournalDisk, ReplayDisk, JournalFiles {
   readonly files: JournalFiles = this;
   readonly location = MEMORY_JOURNAL;
   readonly pageBytes = SECTOR_BYTES;
+  readonly allocationBytes: number;
   readonly checksum: Crc32c;
   readonly #mount: Mount;
   readonly #stored: Map<string, Uint8Array>;
 
-  constructor(mount: Mount, stored: Map<string, Uint8Array>, checksum: Crc32c) {
+  constructor(
+    mount: Mount,
+    stored: Map<string, Uint8Array>,
+    checksum: Crc32c,
+    allocationBytes: number,
+  ) {
+    this.allocationBytes = allocationBytes;
     this.#mount = mount;
     this.#stored = stored;
     this.checksum = checksum;

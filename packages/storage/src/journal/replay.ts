@@ -79,6 +79,6 @@ async function restore(disk: ReplayDisk, name: string, pieces: readonly Piece[])
 const damageError = ({ location }: JournalFiles, file: string, position: number): VolumeError =>
   new VolumeError(
     'failed',
-    `the journal ${location}/${file} is damaged at byte ${position}. If the machine has not stopped and no flush has failed since the folder was last used, ` +
-      `the other files have all records: run sync, and remove ${location}. Otherwise its removal may lose the latest acknowledged records`,
+    `the journal ${location}/${file} is damaged at byte ${position}. The other files may lack the latest acknowledged records. ` +
+      `Restore a backup, or accept their loss: run sync, and remove ${location}`,
   );

@@ -6,7 +6,7 @@
  */
 import { VolumeError } from '@odradek/ports';
 import { inParallel } from './in-parallel.ts';
-import type { JournalDisk } from './journal-disk.ts';
+import type { FlushDisk } from './journal-disk.ts';
 
 /** A file with more new bytes is flushed before it is closed. */
 const CHECKED_BYTES_MAX = 64 * 1024;
@@ -26,13 +26,13 @@ interface Unflushed {
 }
 
 export class UnflushedFiles {
-  readonly #disk: JournalDisk;
+  readonly #disk: FlushDisk;
   readonly #onFailed: (error: VolumeError) => void;
   readonly #files = new Map<string, Unflushed>();
   /** A failed flush is never repeated, because the kernel may have dropped the data, and may then report success. */
   #failure: VolumeError | undefined;
 
-  constructor(disk: JournalDisk, onFailed: (error: VolumeError) => void) {
+  constructor(disk: FlushDisk, onFailed: (error: VolumeError) => void) {
     this.#disk = disk;
     this.#onFailed = onFailed;
   }
@@ -105,14 +105,15 @@ export class UnflushedFiles {
           throw new Error('it does not have the bytes that were written');
       }
     } catch (error) {
-      throw error instanceof VolumeError && error.kind === 'full' ? error : this.#fail(name, error);
+      throw error instanceof VolumeError && error.kind === 'full' ? error : this.fail(name, error);
     }
     // Of two flushes at the same time, the kernel may tell only one about an error.
     this.assertNoFailure();
     if (file.changes === changes && this.#files.get(name) === file) this.#files.delete(name);
   }
 
-  #fail(name: string, cause: unknown): VolumeError {
+  /** Only the first failure is reported. */
+  fail(name: string, cause: unknown): VolumeError {
     if (this.#failure !== undefined) return this.#failure;
     const reason = cause instanceof Error ? cause.message : String(cause);
     this.#failure = new VolumeError(

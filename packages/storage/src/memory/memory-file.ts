@@ -61,7 +61,16 @@ export class MemoryFile implements AppendFile {
    * If an append fails, all later calls of `append` and `sync` fail until the file is truncated. This prevents a gap in
    * the file, even if the caller does not wait for each append to finish.
    */
-  async append(chunks: readonly Uint8Array[]): Promise<void> {
+  append(chunks: readonly Uint8Array[]): Promise<void> {
+    return this.#append(chunks, true);
+  }
+
+  /** See `BlockFile`. */
+  appendInBlock(bytes: Uint8Array): Promise<void> {
+    return this.#append([bytes], false);
+  }
+
+  async #append(chunks: readonly Uint8Array[], needsRoom: boolean): Promise<void> {
     this.#assertOpen();
     this.#assertWritable(this.#epoch);
     const epoch = this.#epoch;
@@ -74,7 +83,7 @@ export class MemoryFile implements AppendFile {
       try {
         await this.#host.begin('append', this.name);
         this.#host.assertMounted();
-        storage.assertRoomFor(length, this.name);
+        if (needsRoom) storage.assertRoomFor(length, this.name);
       } catch (error) {
         this.#failEpoch(error, epoch, position);
         this.#writeTornAppend(error, chunks, length);

@@ -6,7 +6,6 @@
 import {
   SMALL_FILE_BYTES_MAX,
   assertFileName,
-  type AppendFile,
   type FileEntry,
   type Volume,
   type VolumeTraits,
@@ -54,7 +53,7 @@ export class MemoryMount<AnyDisk extends Disk> implements Volume, FileHost {
     return this.disk.traits;
   }
 
-  async open(name: string): Promise<AppendFile> {
+  async open(name: string): Promise<MemoryFile> {
     this.#assertNotInUse(name);
     if (this.failedSyncs.has(name)) throw syncFailedError(name);
     const { openFilesMax } = this.traits;

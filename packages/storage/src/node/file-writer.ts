@@ -42,6 +42,8 @@ interface QueuedAppend {
   readonly chunks: readonly Uint8Array[];
   readonly position: number;
   readonly length: number;
+  /** No later append shares its write. */
+  readonly endsWrite: boolean;
   resolve(): void;
   reject(error: VolumeError): void;
 }
@@ -119,7 +121,7 @@ export class FileWriter {
    * After a failed append, all later appends and syncs fail until the file is truncated. So a caller can start several
    * appends at once, and the file never gets a gap.
    */
-  append(chunks: readonly Uint8Array[]): Promise<void> {
+  append(chunks: readonly Uint8Array[], endsWrite = false): Promise<void> {
     let length = 0;
     for (const chunk of chunks) length += chunk.length;
     const position = this.#sizeBytes;
@@ -132,6 +134,7 @@ export class FileWriter {
         chunks,
         position,
         length,
+        endsWrite,
         resolve,
         reject,
       });
@@ -213,6 +216,7 @@ export class FileWriter {
       chunks += entry.chunks.length;
       if (count > 0 && (bytes > WRITE_BYTES_MAX || chunks > WRITE_CHUNKS_MAX)) break;
       count++;
+      if (entry.endsWrite) break;
     }
     return (count === 1 ? [this.#queue.shift()] : this.#queue.splice(0, count)) as QueuedAppend[];
   }

@@ -145,7 +145,7 @@ export function readFully(
 
 /** Writes all chunks. After a short write it continues with the rest. */
 export function writeFully(
-  fs: NodeFs,
+  fs: Pick<NodeFs, 'writev'>,
   fd: number,
   chunks: readonly Uint8Array[],
   position: number,

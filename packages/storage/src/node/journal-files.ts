@@ -5,12 +5,16 @@ import { crc32 } from 'node:zlib';
 import type { JournalFiles } from '../journal/journal-disk.ts';
 import { createFolderDurably, syncFolder } from './create-folder.ts';
 import { volumeError } from './errors.ts';
-import { isErrorOf, writeFully, type Io } from './io.ts';
+import { IdleWrites, blockingWrites } from './idle-writes.ts';
+import { isErrorOf, writeFully, type Io, type NodeFs } from './io.ts';
 import { FILE_MODE, JOURNAL_FOLDER } from './small-files.ts';
 
 const WASM_PAGE_BYTES = 64 * 1024;
 /** A write that makes a file grow costs twice as much. So it adds these zeros, which the next writes replace. */
 const AHEAD_BYTES = 256 * 1024;
+
+/** The types of `statfs` for ext4, XFS and tmpfs. Btrfs, ZFS and APFS need new space for each write. */
+const OVERWRITING_FILE_SYSTEMS = [0xef53, 0x5846_5342, 0x0102_1994];
 
 interface OpenFile {
   readonly fd: number;
@@ -22,18 +26,22 @@ interface OpenFile {
 export class NodeJournalFiles implements JournalFiles {
   readonly location: string;
   readonly pageBytes = 4096;
+  allocationBytes = 0;
   readonly checksum = (bytes: Uint8Array, seed: number): number => crc32(bytes, seed);
   readonly #io: Io;
+  readonly #blocking: Pick<NodeFs, 'writev'>;
   readonly #root: string;
   readonly #confirmOwner: () => Promise<void> | undefined;
   readonly #open = new Map<string, OpenFile>();
   /** Elsewhere O_DSYNC is missing, or does not empty the disk's cache. */
   #mayBeDirect = process.platform === 'linux';
+  readonly #idleWrites = new IdleWrites();
   #zeros: Uint8Array | undefined;
 
-  /** `io` must make no synchronous calls, because a write waits for the disk. */
+  /** `io` must not choose synchronous calls by their size, because a write waits for the disk. */
   constructor(io: Io, root: string, confirmOwner: () => Promise<void> | undefined) {
     this.#io = io;
+    this.#blocking = blockingWrites(io.fs);
     this.#root = root;
     this.#confirmOwner = confirmOwner;
     this.location = join(root, JOURNAL_FOLDER);
@@ -83,10 +91,14 @@ export class NodeJournalFiles implements JournalFiles {
     const isInFile = open !== undefined && position + bytes.length <= open.sizeBytes;
     if (!isInFile || !open.isDirect || this.#confirmOwner() !== undefined)
       return this.#writeCarefully(file, position, bytes);
+    const { fs } = this.#io;
+    const mayBlock = this.#idleWrites.begin();
     return new Promise((resolve, reject) =>
-      writeFully(this.#io.fs, open.fd, [bytes], position, (error) =>
-        error === null ? resolve() : reject(this.#writeError(error, file)),
-      ),
+      writeFully(mayBlock ? this.#blocking : fs, open.fd, [bytes], position, (error) => {
+        this.#idleWrites.end();
+        if (error === null) resolve();
+        else reject(this.#writeError(error, file));
+      }),
     );
   }
 
@@ -140,7 +152,15 @@ export class NodeJournalFiles implements JournalFiles {
     const open = { fd, isDirect, sizeBytes: 0 };
     this.#open.set(file, open);
     await syncFolder(this.#io, this.location);
+    this.allocationBytes = await this.#findAllocationBytes();
     return open;
+  }
+
+  async #findAllocationBytes(): Promise<number> {
+    const found = await this.#io.statfs(this.#root).catch(() => undefined);
+    const overwrites =
+      process.platform === 'linux' && OVERWRITING_FILE_SYSTEMS.includes(found?.type ?? 0);
+    return overwrites ? Math.min(found!.bsize, this.pageBytes) : 0;
   }
 
   async #close(file: string): Promise<void> {

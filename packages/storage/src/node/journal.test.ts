@@ -12,6 +12,7 @@ import { refusingFs } from './refusing-fs.testing.ts';
 import { JOURNAL_FOLDER } from './small-files.ts';
 
 const { cpSync, existsSync, mkdtempSync, readFileSync, readdirSync, rmSync } = nodeFs;
+const PAGE_BYTES = 4096;
 const newFolder = (): string => mkdtempSync(join(tmpdir(), 'odradek-journal-'));
 const remove = (path: string): void => rmSync(path, { recursive: true, force: true });
 const read = (...path: string[]): string => readFileSync(join(...path), 'latin1');
@@ -127,7 +128,8 @@ it('a backup of a folder in use has what is in its journal', async () => {
   const [directory, backup] = [folderOfTest(), folderOfTest()];
   const volume = await open(directory);
   await volume.replace('a/id', bytesOf('id'), true);
-  await commit(await volume.open('a/log'), 'one');
+  const file = await volume.open('a/log');
+  for (const text of ['o', 'n', 'e']) await commit(file, text);
   const { manifest } = await createBackup(directory, backup);
   expect(existsSync(join(directory, JOURNAL_FOLDER))).toBe(true);
   await volume.close();
@@ -144,10 +146,47 @@ it('a file is flushed for the journal after an append to it has failed', async (
   const file = await volume.open('log');
   await commit(file, 'one');
   refuseNext('writev', 'ENOSPC');
-  await expect(commit(file, 'two')).rejects.toMatchObject({ kind: 'full' });
+  await expect(commit(file, 'x'.repeat(PAGE_BYTES))).rejects.toMatchObject({ kind: 'full' });
   counts.clear();
   await volume.close();
   expect([counts.get('fdatasync'), readdirSync(directory)]).toEqual([1, ['log']]);
+});
+
+/** The real file system, which passes for one of this type. */
+function fsOfType(type: number) {
+  const refusing = refusingFs();
+  const statfs = (_: string, done: (error: null, found: object) => void): void =>
+    done(null, { type, bsize: PAGE_BYTES });
+  return { ...refusing, fs: { ...refusing.fs, statfs } as unknown as NodeFs };
+}
+const [EXT4, BTRFS] = [0xef53, 0x9123_683e];
+
+it.each([
+  ['ext4', EXT4, process.platform === 'linux' ? 'a' : 'abc'],
+  ['Btrfs', BTRFS, 'abc'],
+])('a file lags only where its last block needs no new space: %s', async (_, type, content) => {
+  const directory = folderOfTest();
+  const volume = await open(directory, fsOfType(type).fs);
+  const file = await volume.open('log');
+  for (const text of 'abc') await commit(file, text);
+  const whileOpen = read(directory, 'log');
+  await volume.close();
+  expect([whileOpen, read(directory, 'log')]).toEqual([content, 'abc']);
+});
+
+it('an append that finds no space does not take the bytes that lag with it', async () => {
+  const directory = folderOfTest();
+  const { fs } = fsOfType(EXT4);
+  const writev = (fd: number, chunks: Uint8Array[], at: number, done: (error: unknown) => void) =>
+    chunks.some((chunk) => chunk[0] === 'x'.charCodeAt(0) && chunk.length === PAGE_BYTES + 1)
+      ? done(Object.assign(new Error('ENOSPC'), { code: 'ENOSPC' }))
+      : nodeFs.writev(fd, chunks, at, done);
+  const volume = await open(directory, { ...fs, writev } as unknown as NodeFs);
+  const file = await volume.open('log');
+  for (const text of 'ab') await commit(file, text);
+  await expect(commit(file, 'x'.repeat(PAGE_BYTES + 1))).rejects.toMatchObject({ kind: 'full' });
+  await volume.close();
+  expect([read(directory, 'log'), readdirSync(directory)]).toEqual(['ab', ['log']]);
 });
 
 it('grows its file ahead, so that most writes replace blocks', async () => {

@@ -2,7 +2,8 @@
  * Implements `AppendFile`, the interface for a broker's open files, on Node's file system. Small appends are combined
  * into larger writes (`FileWriter`), and concurrent calls to `sync` share one flush to disk (`GroupSync`).
  */
-import { VolumeError, type AppendFile, type BufferPool } from '@odradek/ports';
+import { VolumeError, type BufferPool } from '@odradek/ports';
+import type { BlockFile } from '../journal/journal-disk.ts';
 import { closedError, countError, growthError, syncFailedError } from '../volume-errors.ts';
 import { volumeError } from './errors.ts';
 import { FileWriter } from './file-writer.ts';
@@ -29,7 +30,7 @@ export interface FileHost {
   closed(file: NodeFile): void;
 }
 
-export class NodeFile implements AppendFile {
+export class NodeFile implements BlockFile {
   readonly name: string;
   readonly #host: FileHost;
   readonly #fd: number;
@@ -76,9 +77,18 @@ export class NodeFile implements AppendFile {
   }
 
   append(chunks: readonly Uint8Array[]): Promise<void> {
+    return this.#append(chunks, false);
+  }
+
+  /** The kernel may refuse a write as a whole if only its end finds no space. */
+  appendInBlock(bytes: Uint8Array): Promise<void> {
+    return this.#append([bytes], true);
+  }
+
+  #append(chunks: readonly Uint8Array[], endsWrite: boolean): Promise<void> {
     const error = this.#closedError() ?? this.#writer.writeError();
     if (error !== undefined) return Promise.reject(error);
-    return this.#writer.append(chunks);
+    return this.#writer.append(chunks, endsWrite);
   }
 
   read(position: number, length: number): Promise<Uint8Array> {

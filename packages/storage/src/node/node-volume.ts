@@ -10,7 +10,6 @@ import {
   SMALL_FILE_BYTES_MAX,
   VolumeError,
   assertFileName,
-  type AppendFile,
   type BufferPool,
   type FileEntry,
   type FilePatch,
@@ -59,7 +58,7 @@ export interface OpenFolderOptions {
   readonly openFilesMax: number;
   readonly buffers: BufferPool | undefined;
   readonly snapshotWarning?: string | undefined;
-  /** `io` is for the journal's files, and must make no synchronous calls. */
+  /** `io` is for the journal's files, and must make no synchronous calls of its own accord. */
   readonly journal?: { readonly io: Io; readonly options: JournalOptions } | undefined;
 }
 
@@ -95,6 +94,7 @@ export async function openFolder({
     throw volumeError(error, `open of ${location}`);
   }
   const files = journal && new NodeJournalFiles(journal.io, location, () => lock.confirm());
+  const snapshots = new SnapshotKeeper(location, lockFile, snapshotWarning);
   const volume = new NodeVolume(
     io,
     {
@@ -107,7 +107,7 @@ export async function openFolder({
     lock,
     spellings,
     buffers,
-    new SnapshotKeeper(location, lockFile, snapshotWarning),
+    snapshots,
     files,
   );
   if (journal === undefined || files === undefined) return volume;
@@ -118,7 +118,9 @@ export async function openFolder({
       volume.readPart(name, position, length),
     replaceWithoutFlush: (name: string, bytes: Uint8Array) => volume.write(name, bytes, false),
   };
-  return new JournaledVolume(volume, disk, journal.options);
+  const journaled = new JournaledVolume(volume, disk, journal.options);
+  snapshots.whileComplete = (take) => journaled.withoutLag(take);
+  return journaled;
 }
 
 class NodeVolume implements Volume {
@@ -174,7 +176,7 @@ class NodeVolume implements Volume {
     };
   }
 
-  async open(name: string): Promise<AppendFile> {
+  async open(name: string): Promise<NodeFile> {
     this.#assertNotInUse(name);
     const { openFilesMax } = this.traits;
     if (this.#files.size >= openFilesMax) throw tooManyFilesError(name, openFilesMax);

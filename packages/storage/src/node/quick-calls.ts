@@ -1,7 +1,7 @@
 /**
  * Runs short file system calls synchronously instead of in Node's thread pool: small reads and writes, and calls such
  * as open, stat and rename. The kernel serves these from its caches in a few microseconds, whereas a round trip to the
- * thread pool takes ten times as long. Flushes always use the thread pool.
+ * thread pool takes ten times as long. Flushes of files use the thread pool.
  *
  * If the kernel has to wait for the disk, a synchronous call blocks the event loop. So after a slow call, all calls use
  * the thread pool for a while.

@@ -32,6 +32,8 @@ interface Snapshot {
 }
 
 export class SnapshotKeeper {
+  /** Calls `take` while the files have the bytes of all successful appends. A snapshot has no journal. */
+  whileComplete = (take: () => Promise<Answer>): Promise<Answer> => take();
   readonly #location: string;
   readonly #lockFile: string;
   readonly #warning: string | undefined;
@@ -100,20 +102,24 @@ export class SnapshotKeeper {
   async #answer(token: string, touchedMs: number): Promise<void> {
     const folder = join(this.#location, snapshotFolder(token));
     const snapshot: Snapshot = { token, folder, links: new Map(), touchedMs, silentSeconds: 0 };
-    const waiting: (() => void)[] = [];
-    if (this.#truncations > 0) await new Promise<void>((open) => (this.#gate = { waiting, open }));
-    let answer: Answer;
-    try {
-      this.#snapshot = snapshot;
-      answer = this.#take(snapshot);
-    } catch (error) {
-      answer = { error: messageOf(error) };
-    }
-    this.#gate = undefined;
-    for (const truncate of waiting) truncate();
+    const answer = await this.whileComplete(() => this.#takeBetweenTruncations(snapshot)).catch(
+      (error: unknown): Answer => ({ error: messageOf(error) }),
+    );
     const draft = join(folder, `${ANSWER}.draft`);
     await writeFile(draft, JSON.stringify(answer), { mode: FILE_MODE });
     await rename(draft, join(folder, ANSWER));
+  }
+
+  async #takeBetweenTruncations(snapshot: Snapshot): Promise<Answer> {
+    const waiting: (() => void)[] = [];
+    if (this.#truncations > 0) await new Promise<void>((open) => (this.#gate = { waiting, open }));
+    try {
+      this.#snapshot = snapshot;
+      return this.#take(snapshot);
+    } finally {
+      this.#gate = undefined;
+      for (const truncate of waiting) truncate();
+    }
   }
 
   #take({ folder, links }: Snapshot): Answer {
