@@ -23,14 +23,20 @@ export function writeSmall(socket: Duplex, chunks: readonly Uint8Array[]): void 
   writeNow(socket, bytes, 0, size);
 }
 
-/** Whether `writeNow` can spare the copy. */
-export const mayWriteNow = (socket: Duplex): boolean =>
-  socket.writableLength === 0 && descriptorOf(socket) >= 0;
+/** The descriptor to which bytes can be written at this moment, or -1 if they have to go through the stream. */
+export const freeDescriptorOf = (socket: Duplex): number =>
+  socket.writableLength === 0 ? descriptorOf(socket) : -1;
 
 /** The memory is free afterwards: the socket gets a copy of what the kernel does not take at once. */
-export function writeNow(socket: Duplex, bytes: Uint8Array, start: number, end: number): void {
+export function writeNow(
+  socket: Duplex,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  descriptor: number = freeDescriptorOf(socket),
+): void {
   try {
-    if (mayWriteNow(socket)) start += writeSync(descriptorOf(socket), bytes, start, end - start);
+    if (descriptor >= 0) start += writeSync(descriptor, bytes, start, end - start);
   } catch {
     // The socket is full or broken. The stream finds that out, too, and waits or reports it.
   }

@@ -136,6 +136,30 @@ it('serves nothing until `authenticate` and the rule have allowed it', async () 
   ]);
 });
 
+it('serves a page that has missed little once, unless it may not read', async () => {
+  const { world, rules } = await startTestWorld();
+  const room = world.servers[0]!.server!.room(ROOM);
+  const first = await WirePage.open(world, 'ann', { early: EARLY });
+  for (const value of numbers(3)) await world.result(room.publish(messages, { value }));
+  await world.wait(1000);
+  const positions = first.records(1).map(({ offset, timestampMs }) => ({ offset, timestampMs }));
+  const returning = async (user: string, at: number): Promise<WirePage> => {
+    const follow = { ...EARLY[1]!, after: positions[at]! } as EarlyMessage;
+    const page = await WirePage.open(world, user, { early: [EARLY[0]!, follow] });
+    await world.wait(1000);
+    return page;
+  };
+  const pages = [await returning('bob', 0), await returning('cy', 0), await returning('di', 2)];
+  rules.read = () => false;
+  pages.push(await returning('eve', 0));
+  await world.result(room.publish(messages, { value: 3 }));
+  await world.wait(1000);
+  expect(pages.map((page) => page.values(1))).toEqual([[1, 2, 3], [1, 2, 3], [3], []]);
+  expect(
+    pages.slice(0, 3).map((page) => page.messages.filter(({ type }) => type === 'live').length),
+  ).toEqual([1, 1, 1]);
+});
+
 it.each([
   ['a write', [{ type: 'write', sequence: 1, room: ROOM, topic: 'messages' }]],
   ['a wrong field', [{ type: 'join', room: 1 }]],

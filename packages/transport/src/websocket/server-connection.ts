@@ -13,7 +13,7 @@ import type { WebSocket } from 'ws';
 import { sendHighWaterBytes } from '../buffer-limits.ts';
 import { connectionError } from '../errors.ts';
 import { Inbox } from '../inbox.ts';
-import { mayWriteNow, writeNow } from '../small-writes.ts';
+import { freeDescriptorOf, writeNow } from '../small-writes.ts';
 import { SocketWriter } from '../socket-writer.ts';
 import { closeCause } from './close-cause.ts';
 import {
@@ -150,9 +150,17 @@ export class WebSocketServerConnection implements Connection {
     this.#unansweredBytes = 0;
     this.#unansweredSinceMs = undefined;
     let at = HEADROOM_BYTES;
-    while (at < end && !this.#sendsPings && !this.#writer?.isBusy && mayWriteNow(this.#socket)) {
+    while (at < end && !this.#sendsPings && !this.#writer?.isBusy) {
+      const descriptor = freeDescriptorOf(this.#socket);
+      if (descriptor < 0) break;
       const sizeBytes = Math.min(end - at, this.#messageBytes, shortFrameBytesMax);
-      writeNow(this.#socket, memory, writeHeaderBefore(memory, at, sizeBytes), at + sizeBytes);
+      writeNow(
+        this.#socket,
+        memory,
+        writeHeaderBefore(memory, at, sizeBytes),
+        at + sizeBytes,
+        descriptor,
+      );
       at += sizeBytes;
     }
     return at === end || this.send([new Uint8Array(memory.subarray(at, end))]);

@@ -32,11 +32,16 @@ function noAnswer(error: unknown): NoAnswer {
   return { reason: error.message, isLate: error instanceof RuleLate };
 }
 
-function answerOf(
-  asker: Asker,
-  page: Page,
-  room: string,
-): MaybePromise<string | undefined | NoAnswer> {
+/** A text is the reason of a denial. */
+type Answer = string | undefined | NoAnswer;
+
+/** One that has been asked. */
+interface Question {
+  readonly version: number;
+  readonly answer: MaybePromise<Answer>;
+}
+
+function answerOf(asker: Asker, page: Page, room: string): MaybePromise<Answer> {
   try {
     const answer = asker.whyUnreadable(page, room);
     return answer instanceof Promise ? answer.catch(noAnswer) : answer;
@@ -74,18 +79,25 @@ export class Membership implements RoomAccess {
     return this.#told !== 'denied';
   }
 
+  /** The first `check`. A rule that answers at once decides at once, so the requests behind the join need not wait. */
+  join(): void {
+    const asker = (this.#asker = this.#newAsker());
+    const version = ++this.#version;
+    const answer = answerOf(asker, this.page, this.room);
+    // The rule itself may have asked for a recheck.
+    if (typeof answer === 'object' || version !== this.#version)
+      this.#beginAsking(asker, { version, answer });
+    else this.#decide(answer);
+  }
+
   /** Asks the read rule. An answer to an earlier call does not count any more. */
   check(): void {
     const isAsking = this.state === 'checking' && this.#version > 0;
     this.state = 'checking';
     this.#version++;
     this.#asker?.forget();
-    const { account, changes } = this.page;
-    if (isAsking) return changes.notify();
-    account.heldBytes += COSTS.question;
-    const release = (): void => void (account.heldBytes -= COSTS.question);
-    // It rejects only when the connection closes.
-    this.#ask().then(release, release);
+    if (isAsking) this.page.changes.notify();
+    else this.#beginAsking((this.#asker = this.#newAsker()));
   }
 
   doubtViews(): void {
@@ -147,12 +159,23 @@ export class Membership implements RoomAccess {
     this.#endRequests();
   }
 
-  async #ask(): Promise<void> {
+  #newAsker(): Asker {
+    return new Asker(this.page.services, this.page.account.id, () => {});
+  }
+
+  #beginAsking(asker: Asker, first?: Question): void {
+    const { account } = this.page;
+    account.heldBytes += COSTS.question;
+    const release = (): void => void (account.heldBytes -= COSTS.question);
+    // It rejects only when the connection closes.
+    this.#ask(asker, first).then(release, release);
+  }
+
+  async #ask(asker: Asker, first: Question | undefined): Promise<void> {
     const { page, room } = this;
-    const asker = (this.#asker = new Asker(page.services, page.account.id, () => {}));
-    for (let failures = 0; this.state === 'checking';) {
-      const version = this.#version;
-      const answer = await answerOf(asker, page, room);
+    for (let failures = 0; first !== undefined || this.state === 'checking'; first = undefined) {
+      const version = first?.version ?? this.#version;
+      const answer = await (first ? first.answer : answerOf(asker, page, room));
       if (version !== this.#version) continue;
       if (typeof answer !== 'object') return this.#decide(answer);
       if (failures++ === 0)

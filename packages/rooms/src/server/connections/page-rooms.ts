@@ -220,7 +220,7 @@ export class PageRooms implements MembershipOwner {
   #join(room: string): void {
     const denial = denialOfJoin(this.#page.services.app, this.#page, room);
     if (denial !== undefined) return deny(this.#page, denial);
-    this.#add(room).check();
+    this.#add(room).join();
   }
 
   #add(room: string): Membership {

@@ -1,4 +1,5 @@
 /** Reads events with the values of their last edits. */
+import type { Position } from '../../records/room-record.ts';
 import { asSent, changeIn, withEdit } from './change-marks.ts';
 import type { FollowedPartition } from './followed-partition.ts';
 import type { LogRecord } from './log-record.ts';
@@ -38,6 +39,18 @@ export async function readCurrent(
     }
   }
   return { records, count: read.count };
+}
+
+/** The events behind a position. Undefined unless they are few and in memory, and nothing else has happened in the room since. */
+export function recentEventsSince(
+  partition: FollowedPartition,
+  room: string,
+  after: Position,
+  countMax: number,
+): LogRecord[] | undefined {
+  const offsets = partition.peek(({ events }) => events.addedSince(room, after, countMax + 1));
+  if (offsets === undefined || offsets.length > countMax) return undefined;
+  return partition.readRecent(offsets)?.filter((record) => record.room === room);
 }
 
 /** All of the offsets, a step at a time. */

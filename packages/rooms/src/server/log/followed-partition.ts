@@ -86,8 +86,6 @@ export class FollowedPartition {
   readonly #progress: ReadProgress;
   #checkpoint: Checkpoint;
   #checkedTopicId: string;
-  #askedEnd: Promise<void> | undefined;
-  #nextEnd: Promise<number> | undefined;
   #hasCaughtUp = false;
   /** 'interrupted': the store has failed, but what it has written is sound. */
   #fault: 'damaged' | 'interrupted' | undefined;
@@ -162,7 +160,7 @@ export class FollowedPartition {
 
   /** Resolves when the store has everything that was acknowledged before the call, to whichever server. */
   async sync(): Promise<void> {
-    await this.#readUpTo(await this.#latestEnd());
+    await this.#readUpTo(await this.#end.ask());
   }
 
   /** Runs `work` after `sync`. If the store turns out to be damaged, it runs once more when that is built again. */
@@ -175,20 +173,6 @@ export class FollowedPartition {
       await this.sync();
       return work();
     }
-  }
-
-  /** An answer that is on its way may be too old for this caller. Those who come meanwhile share the next one. */
-  #latestEnd(): Promise<number> {
-    const ask = (): Promise<number> => {
-      const asked = this.client.offsetAt('end');
-      const done = (): void => {
-        if (this.#askedEnd === answered) this.#askedEnd = undefined;
-      };
-      const answered: Promise<void> = asked.then(done, done);
-      [this.#askedEnd, this.#nextEnd] = [answered, undefined];
-      return asked;
-    };
-    return this.#nextEnd ?? (this.#askedEnd ? (this.#nextEnd = this.#askedEnd.then(ask)) : ask());
   }
 
   /**
@@ -229,6 +213,15 @@ export class FollowedPartition {
     }
   }
 
+  /** As `ask`, for a shortcut. Undefined after any failure, which `ask` then meets and reports. */
+  peek<T>(query: (store: RoomStore) => T): T | undefined {
+    try {
+      return this.#hasCaughtUp ? query(this.#options.store.state) : undefined;
+    } catch {
+      return undefined;
+    }
+  }
+
   /** Resolves when no file of the store has a row that was deleted or replaced so far. */
   whenErased(): Promise<void> {
     return this.hasRows
@@ -240,6 +233,11 @@ export class FollowedPartition {
   async read(room: string, offsets: readonly number[]): ReturnType<RecordReader['read']> {
     const { records, count } = await this.#reader.read(offsets);
     return { records: records.filter((record) => record.room === room), count };
+  }
+
+  /** Undefined unless all of them are in memory. */
+  readRecent(offsets: readonly number[]): LogRecord[] | undefined {
+    return this.#reader.recent(offsets);
   }
 
   /** As `read`, of any room. */

@@ -34,16 +34,24 @@ export interface Lineage {
   readonly topics: readonly TopicLineage[];
 }
 
+/** Each page that connects needs the id. */
+const IDS = /* @__PURE__ */ new WeakMap<Lineage, { copy: string | undefined; id: string }>();
+
 /** What pages know the app by. */
 export function identityOf(
-  { secret, createdMs }: Lineage,
+  lineage: Lineage,
   environment: string | undefined,
   nowMs: number,
 ): AppIdentity {
   const copy = environment === 'production' ? undefined : environment;
-  const digest = sha256(utf8Encode(JSON.stringify(['app', secret, copy])));
+  const { secret, createdMs } = lineage;
+  let known = IDS.get(lineage);
+  if (known === undefined || known.copy !== copy) {
+    const digest = sha256(utf8Encode(JSON.stringify(['app', secret, copy])));
+    IDS.set(lineage, (known = { copy, id: bytesToHex(digest.subarray(0, ID_BYTES)) }));
+  }
   return {
-    id: bytesToHex(digest.subarray(0, ID_BYTES)),
+    id: known.id,
     ageMs: createdMs === undefined ? undefined : Math.floor(nowMs - createdMs),
   };
 }

@@ -80,6 +80,18 @@ export class RecordReader {
     this.#recentBytes = 0;
   }
 
+  /** Undefined unless all are in memory, and together are no more than one read. */
+  recent(offsets: readonly number[]): LogRecord[] | undefined {
+    const records: LogRecord[] = [];
+    let bytes = 0;
+    for (const offset of offsets) {
+      const record = this.#recent.get(offset);
+      if (record === undefined || (bytes += record.sizeBytes) > READ_BYTES_MAX) return undefined;
+      records.push(record);
+    }
+    return records;
+  }
+
   /** Reads the first of the offsets, which are ascending. */
   async read(offsets: readonly number[]): Promise<Read> {
     const runs: number[][] = [];

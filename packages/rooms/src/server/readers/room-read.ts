@@ -51,12 +51,15 @@ export interface Attempt {
 
 export abstract class RoomRead implements Request {
   protected readonly parts: ReadParts;
+  /** Set in the topic of durable actors. */
+  readonly #kind: ReturnType<typeof kindOfTopic>;
   #attempt = 0;
   /** Set while a step waits for its turn. */
   #leaveLine: ((error: Error) => void) | undefined;
 
   constructor(parts: ReadParts) {
     this.parts = parts;
+    this.#kind = kindOfTopic(parts.membership.page.services.app, parts.partition.client.topic);
   }
 
   end(): void {
@@ -74,12 +77,17 @@ export abstract class RoomRead implements Request {
     return { id, topic: partition.client.topic, nextOffset: partition.nextOffset };
   }
 
+  /** Whether the page does not get the records as they are. */
+  protected get hasShownForm(): boolean {
+    return this.#kind !== undefined;
+  }
+
   /** Undefined if the page gets the records as they are. */
   protected get showing(): MaybePromise<(record: LogRecord) => LogRecord> | undefined {
+    const kind = this.#kind;
+    if (kind === undefined) return undefined;
     const { page } = this.parts.membership;
     const { topic } = this.parts.partition.client;
-    const kind = kindOfTopic(page.services.app, topic);
-    if (kind === undefined) return undefined;
     const user = kind.options.view === undefined ? undefined : page.user();
     return user instanceof Promise
       ? user.then((it) => shownTo(page.services, kind, topic, it))

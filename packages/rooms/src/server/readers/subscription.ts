@@ -10,6 +10,7 @@ import type { RoomStore } from '../../store/state/room-store.ts';
 import { PAGE_RECORDS_MAX, type FromServer, type MessageOf } from '../../wire/messages.ts';
 import { assert } from '../invariants.ts';
 import { asSent, changeIn } from '../log/change-marks.ts';
+import { recentEventsSince } from '../log/current-events.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import { ROUND_SILENCE_MS_MAX } from '../log/open-rounds.ts';
 import type { RoomListener } from '../log/record-router.ts';
@@ -74,9 +75,10 @@ export class Subscription extends RoomRead implements RoomListener {
     if (after === 'live') [this.#isLive, this.#after] = [true, parts.partition.nextOffset - 1];
     else if (after !== undefined && differs !== undefined && parts.partition.hasRows)
       this.begin((attempt) => this.#resumeRows(attempt, after, differs));
-    else if (after !== undefined && !parts.partition.hasRows)
+    else if (after === undefined || parts.partition.hasRows)
+      this.begin((attempt) => this.#start(attempt, after, undefined));
+    else if (!this.#resumeAtOnce(after))
       this.begin((attempt) => this.#resumeEvents(attempt, after));
-    else this.begin((attempt) => this.#start(attempt, after, undefined));
   }
 
   override save(): SavedRequest | undefined {
@@ -221,10 +223,27 @@ export class Subscription extends RoomRead implements RoomListener {
     await this.#catchUp(attempt, isResumed && !hasOlder ? {} : { hasOlder });
   }
 
-  /** Most pages that return have missed little or nothing. One look at the end of the room tells. */
+  /** Most pages that return have missed nothing, or what another page of the room has just been sent. */
+  #resumeAtOnce(after: Position): boolean {
+    const { id, membership, partition } = this.parts;
+    if (!membership.maySend || this.#isInRound || this.hasShownForm) return false;
+    const missed = recentEventsSince(partition, membership.room, after, this.#fewEvents);
+    if (missed === undefined) return false;
+    const { output } = membership.page;
+    output.sendRecords(id, missed);
+    output.send({ type: 'live', id });
+    [this.#isLive, this.#after] = [true, partition.nextOffset - 1];
+    return true;
+  }
+
+  get #fewEvents(): number {
+    return Math.min(FEW_EVENTS, this.#last ?? Infinity);
+  }
+
+  /** For a page that has missed little, one look at the end of the room tells. */
   async #resumeEvents(attempt: Attempt, after: Position): Promise<void> {
     const { membership, partition } = this.parts;
-    const most = Math.min(FEW_EVENTS, this.#last ?? Infinity);
+    const most = this.#fewEvents;
     const lookUp = ({ events }: RoomStore): Missed | undefined => {
       const offsets = events.addedSince(membership.room, after, most + 1);
       if (offsets === undefined || offsets.length > most || this.#isInRound) return undefined;
