@@ -1,6 +1,6 @@
 // Measures the package `odradek` as a user installs it, beside other products and the limits of the machine.
 //
-// npm run bench -- [--rounds 3] [--seconds 10] [--room-seconds 120] [--only SCENARIO,...]
+// npm run bench -- [--rounds 3] [--seconds 10] [--room-seconds 60] [--only SCENARIO,...]
 //   [--peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durable-streams,zero] [--out FILE [--keep]]
 //
 // test/bench/main.ts lists the scenarios. --out writes the results as lines of JSON. With --keep, the file keeps the
@@ -18,7 +18,7 @@ const { values } = parseArguments({
   options: {
     rounds: { type: 'string', default: '3' },
     seconds: { type: 'string', default: '10' },
-    'room-seconds': { type: 'string', default: '120' },
+    'room-seconds': { type: 'string', default: '60' },
     only: { type: 'string' },
     peer: { type: 'string' },
     out: { type: 'string' },

@@ -166,7 +166,7 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
   before it delivers it. All messages that arrive during a flush share the next one.
   - The *latency* is measured at 1,000 messages a second. Each message is due within a certain millisecond. If the
     generator sends it later, the latency counts from the end of that millisecond. After a warm-up of 10 s, it is measured
-    once for 120 s (\`--room-seconds\`), so that full garbage collections count.
+    for 60 s (\`--room-seconds\`), so that full garbage collections count.
   - The *heap* is V8's, without the contents of buffers. \`v8.GCProfiler\` notes its size at each collection in the same
     window, which gives the bytes that are allocated and those that reach the old heap. The *live heap* is what a full
     collection leaves after the window, with all clients connected.
@@ -216,7 +216,7 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
   does after the window to catch up, so an overloaded server shows more than 100 %.
 - **Gateways on Apache Kafka** (\`--only rooms-gateways --peer kafka\`). 2,000 clients in 500 rooms publish 400 messages a
   second. Each client is on a gateway that a hash chooses, whatever its room. The gateways run as \`startGateway\` and share
-  one core. Kafka shares the other with the generator, and its CPU time is not counted. Gateways that share have eight
+  one core. Kafka shares the other with the generator, and its CPU time has a table of its own. Gateways that share have eight
   partitions, and with the same load on each, four get half of the clients and messages. Stored bytes are those of the data folders
   after a stop. All bytes from Kafka include the control topic, heartbeats and the headers of responses.
 - **The edge's rows** in the table of goals are counted in workerd, by the [command for the edge's figures](edge.md). A

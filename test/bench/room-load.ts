@@ -20,7 +20,7 @@ export interface RoomLoadResults {
     'p50Ms' | 'p99Ms' | 'deliveryCpuMicros' | 'joinCpuMs' | 'clientKiB' | 'loadedMiB'
   > &
     Partial<Figures<'allocatedKB' | 'oldKB' | 'liveMB'>>;
-  readonly writes: Figures<'writeCpuMicros' | 'p99Ms'>;
+  readonly writes: Figures<'writeCpuMicros' | 'kafkaCpuMicros' | 'p99Ms'>;
   readonly bytes: Figures<'fetchedBytes' | 'storedBytes' | 'receivedBytes'>;
   readonly rate: Figures<'perSecond' | 'generatorPercent'>;
   readonly idle: Figures<'cpuPercent'>;
@@ -108,11 +108,12 @@ async function steady(): Promise<RoomLoadResults['steady']> {
 async function writes(): Promise<RoomLoadResults['writes']> {
   const summedCpuMs = (): number => servers.reduce((sum, { pid }) => sum + cpuMs(pid), 0);
   await traffic.delaysOf(burstOf(task.perSecond, task.warmupMs));
-  const beforeMs = summedCpuMs();
+  const [beforeMs, ofKafkaMs] = [summedCpuMs(), cpuMs(task.kafka!.pid)];
   const burst = burstOf(task.perSecond, task.windowMs);
   const delaysMs = await traffic.delaysOf(burst);
   return {
     writeCpuMicros: (1000 * (summedCpuMs() - beforeMs)) / burst.count,
+    kafkaCpuMicros: (1000 * (cpuMs(task.kafka!.pid) - ofKafkaMs)) / burst.count,
     p99Ms: quantile(delaysMs, 0.99),
   };
 }
@@ -124,10 +125,10 @@ async function bytes(): Promise<RoomLoadResults['bytes']> {
     burstOf(task.perSecond, task.windowMs),
   ];
   await traffic.delaysOf(warmup);
-  const [fetched, received] = [await fetchedBytes(servers), bytesFromPort(task.kafkaPort!)];
+  const [fetched, received] = [await fetchedBytes(servers), bytesFromPort(task.kafka!.port)];
   await traffic.delaysOf(burst);
   const read = {
-    receivedBytes: (bytesFromPort(task.kafkaPort!) - received) / burst.count,
+    receivedBytes: (bytesFromPort(task.kafka!.port) - received) / burst.count,
     fetchedBytes: ((await fetchedBytes(servers)) - fetched) / burst.count,
   };
   for (const member of members.splice(0)) member.disconnect();

@@ -21,7 +21,7 @@ export interface RoomServerAddress {
   readonly hasHeapProbe?: boolean;
   /** All servers, if the clients are spread over several. */
   readonly gateways?: readonly { readonly url: string; readonly pid: number }[];
-  readonly kafkaPort?: number;
+  readonly kafka?: { readonly port: number; readonly pid: number };
 }
 
 const HOST = '127.0.0.1';
@@ -117,7 +117,12 @@ export const gatewaysOnKafka =
     return {
       process,
       stop,
-      ready: { product: 'odradek', url, gateways, kafkaPort: kafka.target.port },
+      ready: {
+        product: 'odradek',
+        url,
+        gateways,
+        kafka: { port: kafka.target.port, pid: kafka.process.pid! },
+      },
     };
   };
 

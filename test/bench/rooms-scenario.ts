@@ -90,33 +90,30 @@ function generate<Kind extends RoomLoadTask['kind']>(
   return runProgram(context, 'room-load', [JSON.stringify(task)], 1);
 }
 
-/** The window is long, so that full garbage collections fall into it. It is measured once. */
+/** The window is long, so that full garbage collections fall into it. */
 export async function rooms(context: Context): Promise<Measurement[]> {
-  const method = { rounds: 1, windowMs: context.roomWindowMs };
-  const rows = await compareServers<RoomLoadResults['steady']>(
-    { ...context, ...method },
-    {
-      name: NAME,
-      servers: roomServersOf(context, 'durable ws'),
-      tables: [
-        ['p50Ms', 'latency p50', 'ms'],
-        ['p99Ms', 'latency p99', 'ms'],
-        ['deliveryCpuMicros', 'CPU time for a delivery', 'µs'],
-        ['joinCpuMs', 'CPU time for a new client', 'ms'],
-        ['clientKiB', 'memory for a client', 'KiB'],
-        ['loadedMiB', 'memory under load', 'MiB'],
-        ['allocatedKB', 'allocated for a message', 'KB'],
-        ['oldKB', 'reaches the old heap for a message', 'KB'],
-        ['liveMB', 'live heap', 'MB'],
-      ],
-      // At this rate a JavaScript engine needs several seconds to compile the hot code.
-      measure: (server) =>
-        generate(context, 'steady', server, {
-          warmupMs: context.windowMs,
-          windowMs: method.windowMs,
-        }),
-    },
-  );
+  const method = { windowMs: context.roomWindowMs };
+  const rows = await compareServers<RoomLoadResults['steady']>(context, {
+    name: NAME,
+    servers: roomServersOf(context, 'durable ws'),
+    tables: [
+      ['p50Ms', 'latency p50', 'ms'],
+      ['p99Ms', 'latency p99', 'ms'],
+      ['deliveryCpuMicros', 'CPU time for a delivery', 'µs'],
+      ['joinCpuMs', 'CPU time for a new client', 'ms'],
+      ['clientKiB', 'memory for a client', 'KiB'],
+      ['loadedMiB', 'memory under load', 'MiB'],
+      ['allocatedKB', 'allocated for a message', 'KB'],
+      ['oldKB', 'reaches the old heap for a message', 'KB'],
+      ['liveMB', 'live heap', 'MB'],
+    ],
+    // At this rate a JavaScript engine needs several seconds to compile the hot code.
+    measure: (server) =>
+      generate(context, 'steady', server, {
+        warmupMs: context.windowMs,
+        windowMs: method.windowMs,
+      }),
+  });
   return rows.map((row) => ({ ...row, ...method }));
 }
 
@@ -216,6 +213,7 @@ const gatewayLoad = ({ windowMs }: Context, part = 1): Partial<RoomLoadTask> => 
 
 const WRITE_TABLES: Plan<RoomLoadResults['writes']>['tables'] = [
   ['writeCpuMicros', 'summed CPU time for a write', 'µs'],
+  ['kafkaCpuMicros', "Kafka's CPU time for a write", 'µs'],
   ['p99Ms', 'latency p99', 'ms'],
 ];
 
