@@ -160,6 +160,30 @@ it('serves a page that has missed little once, unless it may not read', async ()
   ).toEqual([1, 1, 1]);
 });
 
+it('does not call a long timeline complete while its older events are loaded again', async () => {
+  const { world } = await startTestWorld();
+  const room = world.servers[0]!.server!.room(ROOM);
+  const write = (count: number): Promise<unknown> =>
+    world.result(Promise.all(numbers(count).map((value) => room.publish(messages, { value }))));
+  await write(1200);
+  const page = new ClientPage(world, 'ann');
+  const timeline = page.front().room(ROOM).timeline(messages, { last: 1200 });
+  const seen: string[] = [];
+  timeline.subscribe(() => {
+    const { messages: shown, completeAtMs } = timeline.getSnapshot();
+    if (completeAtMs !== undefined) seen.push(`${shown.length} events`);
+  });
+  await page.lead();
+  await world.wait(2000);
+  page.setOffline(true);
+  await write(1100);
+  page.setOffline(false);
+  await world.wait(5000);
+  const { messages: shown, completeAtMs } = timeline.getSnapshot();
+  expect([shown.at(-1)!.value, completeAtMs]).toEqual([1099, expect.any(Number)]);
+  expect(new Set(seen)).toEqual(new Set(['1200 events']));
+});
+
 it.each([
   ['a write', [{ type: 'write', sequence: 1, room: ROOM, topic: 'messages' }]],
   ['a wrong field', [{ type: 'join', room: 1 }]],

@@ -245,8 +245,8 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       this.save();
       this.#reportLosses();
       this.context.onLive();
-      for (const interest of this.interests)
-        if (this.#shownAtMs.get(interest)) this.#shownAtMs.set(interest, this.#completeAtMs);
+      // A long timeline that was sent anew still lacks its older events.
+      for (const interest of this.interests) this.#shownAtMs.delete(interest);
       this.tell(records);
     }
   }
