@@ -8,7 +8,7 @@ import {
   type ParsedBrokerConfig,
 } from '@odradek/broker';
 import { roomPeersListenerOf } from '@odradek/broker/entrances';
-import type { Clock, Connection, Logger } from '@odradek/ports';
+import { TransportError, type Clock, type Connection, type Logger } from '@odradek/ports';
 import { PEER_SECRET_LENGTH_MIN, type PeerOptions } from '@odradek/rooms/server';
 import { createTcpDial } from '@odradek/transport/tcp';
 import type { ServerTls } from '@odradek/transport/tls';
@@ -105,6 +105,12 @@ function dialWith(tls: ServerTls | undefined): PeerOptions['dial'] {
     // The certificate may have been renewed since the last time.
     const dial = tls === undefined ? plain : createTcpDial({ tls: true, tlsOptions: tls.material });
     const { host, port } = parseListener(address)!;
-    return dial({ host, port });
+    return dial({ host, port }).catch((error: unknown) => {
+      if (((error as Error).cause as NodeJS.ErrnoException | undefined)?.code !== 'ECONNREFUSED')
+        throw error;
+      throw new TransportError(
+        `Nothing listens on ${address}. Unless that server has just ended, check its odradek.rooms.peers.host and ${ADVERTISED}.`,
+      );
+    });
   };
 }

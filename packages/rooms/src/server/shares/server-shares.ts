@@ -269,7 +269,10 @@ export class ServerShares implements Shares {
     const fields = { servers: servers.length, shares: shares.length };
     logger.info('the rooms are shared anew', { ...fields, owned: this.#roles.owned.length });
     if (servers.length > shares.length)
-      warnings.warn('some room servers own nothing, because there are too few partitions', fields);
+      warnings.warn(
+        'some room servers own nothing, because there are too few partitions. Their number is fixed at the first start: run fewer servers, or move to an app with another name and more partitions',
+        fields,
+      );
     if (this.peers().some((peer) => peer.address === address))
       warnings.warn('two room servers have the same address, so one cannot be reached', {
         address,
