@@ -219,6 +219,8 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
   one core. Kafka shares the other with the generator, and its CPU time has a table of its own. Gateways that share have eight
   partitions, and with the same load on each, four get half of the clients and messages. Stored bytes are those of the data folders
   after a stop. All bytes from Kafka include the control topic, heartbeats and the headers of responses.
+  \`--only rooms-gateways-busy\` sends 3,000 messages a second. Eight gateways on one core may fall behind then, and their CPU time
+  counts until all is delivered. So it shows what a write costs at full load, and its latency is that of a queue.
 - **The edge's rows** in the table of goals are counted in workerd, by the [command for the edge's figures](edge.md). A
   lone message comes from a connected page, wakes the object, and counts until the object sleeps again. The stranger sends a
   request without a token to a sleeping object.

@@ -203,6 +203,22 @@ export async function roomsGateways(context: Context): Promise<Measurement[]> {
   ];
 }
 
+/** More than eight gateways on one core keep up with, so their batches are as large as at full load. */
+export async function roomsGatewaysBusy(context: Context): Promise<Measurement[]> {
+  if (!context.peers.has('kafka')) return [];
+  const load = { ...gatewayLoad(context), perSecond: 3000, warmupMs: context.windowMs };
+  return compareServers<RoomLoadResults['writes']>(context, {
+    name: 'gateways at 3,000 writes a second',
+    servers: new Map([
+      ['one gateway', gatewaysOnKafka(1)],
+      ['eight without peers', gatewaysOnKafka(8)],
+      ['eight with peers', gatewaysOnKafka(8, {})],
+    ]),
+    tables: WRITE_TABLES,
+    measure: (server) => generate(context, 'writes', server, load),
+  });
+}
+
 /** The load for eight gateways, or a part of it. Each compiles its hot code by itself, so the warm-up is long. */
 const gatewayLoad = ({ windowMs }: Context, part = 1): Partial<RoomLoadTask> => ({
   clients: 2000 * part,
