@@ -4,6 +4,7 @@ import { connect as connectTcp } from 'node:net';
 import { join } from 'node:path';
 import { metadataRequest, metadataResponse } from '@odradek/protocol';
 import { COMMAND } from '../support/broker-process.ts';
+import { until } from '../support/until.ts';
 import { startKafka } from './apache-kafka.ts';
 import { measureInTurns, type Context, type Measurement, type Side } from './measurement.ts';
 import { residentMiB } from './processes.ts';
@@ -103,7 +104,13 @@ const firstRecord = async (target: Target): Promise<void> => {
     if (topics[0]!.errorCode === 0) break;
     await new Promise((resolve) => setTimeout(resolve, 5));
   }
-  await produceToEach(target, 'first', 1);
+  // Apache Kafka names a leader before that has opened its log.
+  const isAccepted = (): Promise<boolean> =>
+    produceToEach(target, 'first', 1).then(
+      () => true,
+      () => false,
+    );
+  await until(isAccepted);
 };
 
 export const idleMemory = async (context: Context): Promise<Measurement[]> => {
