@@ -42,7 +42,8 @@ export function textOf(bytes: Uint8Array): string | undefined {
   }
 }
 
-function field(name: string, bytes: Uint8Array | null): Readonly<Record<string, string | null>> {
+/** As text, or else in base64. */
+export function field(name: string, bytes: Uint8Array | null): Readonly<Record<string, string | null>> {
   if (bytes === null) return { [name]: null };
   const text = textOf(bytes);
   return text === undefined
@@ -62,6 +63,10 @@ export function recordOf(json: string): ProducerRecord {
     throw new Error('invalid JSON', { cause });
   }
   if (!isObject(envelope)) throw new Error('expected a JSON object with key and value');
+  if (typeof envelope['room'] === 'string' && typeof envelope['topic'] === 'string')
+    throw new Error('this is a record of a room, which would not arrive there: use `odradek room import`');
+  if (envelope['odradek'] === 'rooms')
+    throw new Error('this is an export of rooms: use `odradek room import`');
   if (!('value' in envelope || 'valueBase64' in envelope))
     throw new Error('value and valueBase64 are missing; a tombstone has "value": null');
   const { headers } = envelope;
@@ -81,7 +86,7 @@ export function recordOf(json: string): ProducerRecord {
  * The output of `tail` has a list of headers, each with a name and a value. The input of `produce` may also have an
  * object instead of this list, such as `{"source": "web"}`.
  */
-function headersOf(headers: unknown): readonly HeaderInput[] {
+export function headersOf(headers: unknown): readonly HeaderInput[] {
   if (Array.isArray(headers))
     return headers.map((header: unknown) => {
       if (!isObject(header) || typeof header['name'] !== 'string')
@@ -93,7 +98,7 @@ function headersOf(headers: unknown): readonly HeaderInput[] {
 }
 
 /** The input may contain any JSON as the value of a record or header. */
-function bytesOf(of: Readonly<Record<string, unknown>>, name: string): Uint8Array | null {
+export function bytesOf(of: Readonly<Record<string, unknown>>, name: string): Uint8Array | null {
   const base64 = of[`${name}Base64`];
   if (typeof base64 === 'string') return Buffer.from(base64, 'base64');
   const value = of[name];
@@ -101,7 +106,7 @@ function bytesOf(of: Readonly<Record<string, unknown>>, name: string): Uint8Arra
   return utf8Encode(typeof value === 'string' ? value : stringifyExactly(value));
 }
 
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' &&
   value !== null &&
   !Array.isArray(value) &&

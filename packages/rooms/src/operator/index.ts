@@ -6,3 +6,7 @@ export type { AppTopic, RoomDescription, RoomMember, RoomSummary, TopicUse } fro
 export { RoomOperator, type RecordsPage, type RoomsPage } from './room-operator.ts';
 export type { StoredRecord } from './stored-records.ts';
 export type { JoinedRoom, UserConnection, UserReport } from './user-report.ts';
+export { carriedOf, type CarriedRecord } from './carried-record.ts';
+export { ImportCheck, fieldsOfSchema } from './import-check.ts';
+export { ImportWriter, isEvent } from './import-writer.ts';
+export { WholeRooms } from './whole-rooms.ts';

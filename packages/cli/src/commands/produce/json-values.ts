@@ -37,10 +37,19 @@ export class JsonValues {
     for (let at = 0; at < line.length;) at = this.#step(line, at, found);
     if (this.#depth === 0) this.#end(found);
     else this.#text += '\n';
-    if (this.#text.length > VALUE_LENGTH_MAX)
-      throw new Error(
-        `line ${this.#firstLine} of the input starts a value that is too large or has no end`,
-      );
+    this.#limit(0);
+  }
+
+  /** As `add`, for the beginning of a line that is too long to wait for. Returns what must be passed again, with more. */
+  addPart(part: string, found: JsonText[]): string {
+    this.#line += 1;
+    let at = 0;
+    while (at < part.length && (part[at] !== '"' || stringAt(part, at) !== undefined))
+      at = this.#step(part, at, found);
+    if (this.#text === '') this.#firstLine = this.#line;
+    this.#line -= 1;
+    this.#limit(part.length - at);
+    return part.slice(at);
   }
 
   /** The input has ended. Throws an Error if a value or the list is incomplete. */
@@ -49,6 +58,13 @@ export class JsonValues {
       throw new Error(`line ${this.#firstLine} of the input is not JSON: the value has no end`);
     if (this.#listLine !== undefined)
       throw new Error(`line ${this.#listLine} of the input is not JSON: the list has no end`);
+  }
+
+  #limit(waiting: number): void {
+    if (this.#text.length + waiting > VALUE_LENGTH_MAX)
+      throw new Error(
+        `line ${this.#firstLine} of the input starts a value that is too large or has no end`,
+      );
   }
 
   /** Processes the token at a position, and returns the next position. */
@@ -76,9 +92,7 @@ export class JsonValues {
   }
 
   #string(line: string, at: number, found: JsonText[]): number {
-    const end = /"[^"\\]*(?:\\.[^"\\]*)*"/y;
-    end.lastIndex = at;
-    const text = end.exec(line)?.[0];
+    const text = stringAt(line, at);
     if (text === undefined)
       throw new Error(`line ${this.#line} of the input is not JSON: a string has no end`);
     this.#take(text);
@@ -96,6 +110,12 @@ export class JsonValues {
     this.#depth = 0;
     return next;
   }
+}
+
+function stringAt(line: string, at: number): string | undefined {
+  const string = /"[^"\\]*(?:\\.[^"\\]*)*"/y;
+  string.lastIndex = at;
+  return string.exec(line)?.[0];
 }
 
 function isWhole(line: string): boolean {

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { positive } from '../../arguments/arguments.ts';
+import { collect, collectPair, oneOf, positive } from '../../arguments/arguments.ts';
 import { withClientOptions } from '../../connection/connect-options.ts';
 import type { World } from '../../host/world.ts';
 import type { Action } from '../add-commands.ts';
@@ -8,6 +8,8 @@ import { yesOption } from '../shared-options.ts';
 import type { AppOptions } from './operator.ts';
 import type { ListOptions, RecheckOptions, RemoveOptions } from './room.ts';
 import type { TailOptions } from './tail.ts';
+import type { ExportOptions } from './transfer/export.ts';
+import type { ImportOptions } from './transfer/import-options.ts';
 
 const EXAMPLES = [
   'odradek room list',
@@ -15,6 +17,9 @@ const EXAMPLES = [
   'odradek room describe team/7',
   'odradek room tail team/7 --topic messages --follow',
   'odradek room user ann',
+  'odradek room export team/7 > team.jsonl',
+  'odradek room import team.jsonl --app-file app.js',
+  'odradek room import tasks.csv --app-file app.js --room team/7 --topic tasks --dry-run',
   'odradek room delete team/7',
   'odradek room recheck --user-id ann',
   'odradek room check ./app.js',
@@ -25,7 +30,7 @@ const work = () => import('./room.ts');
 export function addRoomCommands(program: Command, world: World, action: Action): void {
   const room = program
     .command('room')
-    .description("list, read and delete an app's rooms; one of its servers must be running")
+    .description("list, read, export, import and delete an app's rooms; a server of it must run")
     .addHelpText('after', examplesHelp(EXAMPLES));
   const add = (name: string): Command =>
     withClientOptions(room.command(name))
@@ -67,6 +72,22 @@ export function addRoomCommands(program: Command, world: World, action: Action):
       action(async () => (await import('./user.ts')).user(world, id, options)),
     );
 
+  add('export [room...]')
+    .description('print the rows and events of rooms as JSON lines, for `room import`')
+    .option('--all', 'export all rooms')
+    .option('-t, --topic <topic>', 'export only this topic, or TOPIC/TABLE')
+    .action((names: readonly string[], options: ExportOptions) =>
+      action(async () => (await import('./transfer/export.ts')).exportRooms(world, names, options)),
+    );
+
+  withImportOptions(add('import <file>'))
+    .description(
+      'write an export, JSON or CSV into rooms, if all of it fits the schemas; the file - is stdin',
+    )
+    .action((file: string, options: ImportOptions) =>
+      action(async () => (await import('./transfer/import.ts')).importRooms(world, file, options)),
+    );
+
   add('delete <room...>')
     .description('delete the records of rooms, on the servers and in the browsers')
     .addOption(yesOption())
@@ -90,3 +111,23 @@ export function addRoomCommands(program: Command, world: World, action: Action):
       action(async () => (await work()).recheck(world, options)),
     );
 }
+
+const withImportOptions = (command: Command): Command =>
+  command
+    .requiredOption('--app-file <file>', 'module that exports the app, for its schemas')
+    .option('--dry-run', 'check the file and print what would be written')
+    .option('--room <room>', 'write into this room, also an export of another one')
+    .option('-t, --topic <topic>', 'topic, or TOPIC/TABLE, for a file that is no export')
+    .option('--key-field <field>', 'field with the key (default for rows: id, or key)')
+    .option('--room-field <field>', 'field with the room')
+    .option('--author-field <field>', "field with the author's id")
+    .option('--time-field <field>', 'field with the time (default: the time of the import)')
+    .option('--rename <old=new>', 'rename a field; can be repeated', collectPair)
+    .option('--ignore <field>', 'leave a field out of the values; can be repeated', collect)
+    .option('--format <format>', 'json or csv (default: by the content)', oneOf(['json', 'csv']))
+    .option('--encoding <name>', 'such as windows-1252 (default: UTF-8, or UTF-16 with its mark)')
+    .option('--delimiter <character>', 'CSV: a character, or tab (default: by the content)')
+    .option('--header-line <n>', 'CSV: line of the header (default: by the content)', positive)
+    .option('--decimal <mark>', 'CSV: point or comma, for 1.234', oneOf(['point', 'comma']))
+    .option('--date-order <order>', 'dmy or mdy, for 01/02/2026', oneOf(['dmy', 'mdy']))
+    .option('--time-zone <zone>', 'for times without one, such as UTC or Europe/Prague');

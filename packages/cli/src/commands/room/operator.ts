@@ -16,7 +16,7 @@ export interface AppOptions extends ClientOptions {
 export async function withOperator<T>(
   world: World,
   options: AppOptions,
-  work: (operator: RoomOperator, cluster: Cluster) => Promise<T>,
+  work: (operator: RoomOperator, cluster: Cluster, app: string) => Promise<T>,
 ): Promise<T> {
   const { brokers } = await resolveSettings(world, options);
   const found = brokers.origin === 'default' ? await findFolderServer(world) : undefined;
@@ -24,10 +24,8 @@ export async function withOperator<T>(
   try {
     return await withCluster(world, { ...options, ...found }, async (cluster) => {
       isConnected = true;
-      return work(
-        new RoomOperator(cluster, chosenApp(await listApps(cluster), options.app)),
-        cluster,
-      );
+      const app = chosenApp(await listApps(cluster), options.app);
+      return work(new RoomOperator(cluster, app), cluster, app);
     });
   } catch (cause) {
     if (isConnected || !(found && 'whyNone' in found && cause instanceof NoBrokerReachable))

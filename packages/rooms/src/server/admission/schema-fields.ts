@@ -32,7 +32,7 @@ function knownOf(topic: AnyTopic): Known {
 }
 
 /** Unlike a probe, Standard JSON Schema tells of all members of a union, and needs no row. */
-function declaredBy({ value }: AnyTopic): string[] | undefined {
+export function declaredBy({ value }: AnyTopic): string[] | undefined {
   const { jsonSchema } = Object(value.schema?.['~standard']) as {
     jsonSchema?: { input(options: object): JsonSchema };
   };

@@ -1,0 +1,10 @@
+/** One line of a file cannot be imported. The lines behind it can still be checked. */
+export class BadLine extends Error {
+  override readonly name = 'BadLine';
+}
+
+const QUOTED_LENGTH_MAX = 60;
+
+/** A user's text in a message. */
+export const quoted = (text: string): string =>
+  JSON.stringify(text.length > QUOTED_LENGTH_MAX ? `${text.slice(0, QUOTED_LENGTH_MAX)}…` : text);

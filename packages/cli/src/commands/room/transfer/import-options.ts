@@ -1,0 +1,25 @@
+import type { AppOptions } from '../operator.ts';
+
+/** How the file writes what could be read in several ways. */
+export interface Conventions {
+  readonly decimal?: 'point' | 'comma';
+  readonly dateOrder?: 'dmy' | 'mdy';
+  readonly timeZone?: string;
+}
+
+export interface ImportOptions extends AppOptions, Conventions {
+  readonly appFile: string;
+  readonly dryRun?: boolean;
+  readonly room?: string;
+  readonly topic?: string;
+  readonly keyField?: string;
+  readonly roomField?: string;
+  readonly authorField?: string;
+  readonly timeField?: string;
+  readonly rename?: Readonly<Record<string, string>>;
+  readonly ignore?: readonly string[];
+  readonly format?: 'json' | 'csv';
+  readonly encoding?: string;
+  readonly delimiter?: string;
+  readonly headerLine?: number;
+}

@@ -1,0 +1,210 @@
+/** `odradek room import` checks a whole file, compares it with its rooms, and only then writes what they lack. */
+import { createReadStream, statSync } from 'node:fs';
+import type { Cluster } from '@odradek/client';
+import { messageOf } from '@odradek/ports/errors';
+import { storingTopicOf, topicOrTable, type App } from '@odradek/rooms/app';
+import { ImportCheck, ImportWriter, WholeRooms, carriedOf } from '@odradek/rooms/operator';
+import { importApp } from '../../../host/app-file.ts';
+import { EXIT_OK, UsageError, type World } from '../../../host/world.ts';
+import { plural, printMessage } from '../../../output/messages.ts';
+import { Progress } from '../../../output/progress.ts';
+import { oneLine, writeJson } from '../../../output/table.ts';
+import { withOperator } from '../operator.ts';
+import { BadLine, quoted } from './bad-line.ts';
+import { checkOptions } from './check-options.ts';
+import { fileRecordsOf, type Place } from './file-records.ts';
+import type { ImportOptions } from './import-options.ts';
+import { inputTextOf } from './input-text.ts';
+import { Ledger, type Effect } from './ledger.ts';
+import { lineOf } from './record-line.ts';
+import { Spool } from './spool.ts';
+
+const BAD_LINES_SHOWN_MAX = 20;
+const PROBLEM_LENGTH_MAX = 400;
+const PREVIEW_ON_TERMINAL = 10;
+/** Of rooms times topics. Their names are in memory. */
+const PLACES_MAX = 1_000_000;
+
+export async function importRooms(
+  world: World,
+  file: string,
+  options: ImportOptions,
+): Promise<number> {
+  checkOptions(options);
+  if (file !== '-' && statSync(file, { throwIfNoEntry: false })?.isDirectory() !== false)
+    throw new UsageError(`there is no file ${file}`);
+  const app = await importApp(options.appFile, '--app-file');
+  return withOperator(world, { app: app.name, ...options }, async (operator, cluster, name) => {
+    const check = new ImportCheck(cluster, app, await operator.topics());
+    const { topic } = options;
+    const problem = topic === undefined ? undefined : check.problemOfTopic(topic, topicOrTable(app, topic)?.version ?? 1);
+    if (problem !== undefined) throw new UsageError(problem);
+    const run = new Import(world, cluster, app, options);
+    const rooms = new WholeRooms(cluster, name);
+    try {
+      await run.check(file === '-' ? world.stdin : createReadStream(file), check);
+      await run.compare(rooms);
+      await run.write();
+    } finally {
+      await Promise.all([run.close(), rooms.close()]);
+    }
+    await run.report();
+    return EXIT_OK;
+  });
+}
+
+class Import {
+  readonly #world: World;
+  readonly #app: App;
+  readonly #options: ImportOptions;
+  readonly #progress: Progress;
+  readonly #writer: ImportWriter;
+  readonly #spool = new Spool();
+  #ledger: Ledger | undefined;
+  /** The rooms of each topic, without its tables. */
+  readonly #rooms = new Map<string, Set<string>>();
+  #placeCount = 0;
+  #badCount = 0;
+  readonly #effects: Record<Effect, number> = { added: 0, replaced: 0, unchanged: 0, superseded: 0 };
+
+  constructor(world: World, cluster: Cluster, app: App, options: ImportOptions) {
+    this.#world = world;
+    this.#app = app;
+    this.#options = options;
+    this.#progress = new Progress(world);
+    this.#writer = new ImportWriter(cluster, app);
+  }
+
+  /** Rejects unless all lines are good. */
+  async check(chunks: AsyncIterable<Uint8Array>, check: ImportCheck): Promise<void> {
+    const notes = new Set<string>();
+    try {
+      await this.#read(chunks, check, notes);
+      await this.#index();
+    } catch (cause) {
+      if (cause instanceof UsageError) throw cause;
+      throw new Error(`${oneLine(messageOf(cause))}\nnothing was written`, { cause });
+    } finally {
+      for (const note of [...notes, ...check.warnings]) await this.#say(note);
+    }
+    const shown = this.#badCount > BAD_LINES_SHOWN_MAX ? `, the first ${BAD_LINES_SHOWN_MAX} are above` : '';
+    if (this.#badCount > 0)
+      throw new Error(`${plural(this.#badCount, 'bad line')}${shown}: nothing was written`);
+    for (const { name, topic } of this.#app.handlers ?? [])
+      if (this.#rooms.has(storingTopicOf(topic).name))
+        await this.#say(`the handler ${name} is called for what is written to ${topic.name}`);
+  }
+
+  async compare(reader: WholeRooms): Promise<void> {
+    let count = 0;
+    for (const [topic, rooms] of this.#rooms)
+      for (const room of rooms)
+        for await (const part of reader.read(room, topic)) {
+          this.#writer.locate(room, topic, part);
+          const originals = new Map((await part.originals()).map((it) => [it.offset, carriedOf(room, it)]));
+          for (const record of part.records)
+            this.#ledger!.find(carriedOf(room, record), originals.get(record.offset));
+          count += part.records.length;
+          this.#progress.update(() => `compared ${plural(count, 'stored record')}, now in ${room}`);
+        }
+  }
+
+  /** One group at a time, so that an interruption leaves the beginning of each room's records, without a gap. */
+  async write(): Promise<void> {
+    const { dryRun, json } = this.#options;
+    const { stdout } = this.#world;
+    let previewed = json ? 0 : stdout.isTerminal ? PREVIEW_ON_TERMINAL : Infinity;
+    for (const group of this.#spool.groups()) {
+      const records = group.flatMap((entry) => {
+        const effect = this.#ledger!.effectOf(entry);
+        this.#effects[effect]++;
+        return effect === 'added' || effect === 'replaced' ? entry.record : [];
+      });
+      if (!dryRun)
+        await this.#writer.write(records).catch((cause: unknown) => {
+          throw new Error(
+            `${messageOf(cause)}\nthe import is incomplete: run it again to write the rest`,
+            { cause },
+          );
+        });
+      else if (previewed > 0) {
+        await this.#progress.end();
+        await stdout.write(records.slice(0, previewed).map(lineOf).join(''));
+        previewed -= records.length;
+      }
+      const done = dryRun ? 'planned' : 'imported';
+      this.#progress.update(() => `${done} ${group.at(-1)!.number} of ${this.#spool.count} records`);
+    }
+  }
+
+  async report(): Promise<void> {
+    const { dryRun = false, json } = this.#options;
+    const { added, replaced, unchanged } = this.#effects;
+    const rooms = new Set([...this.#rooms.values()].flatMap((names) => [...names])).size;
+    if (json) return writeJson(this.#world, [{ rooms, added, replaced, unchanged, dryRun }]);
+    const counts = `${added} added, ${replaced} replaced, ${unchanged} unchanged, in ${plural(rooms, 'room')}`;
+    await this.#say(dryRun ? `dry run, nothing was written: ${counts}` : `imported: ${counts}`);
+  }
+
+  async close(): Promise<void> {
+    this.#spool.close();
+    this.#ledger?.close();
+    await this.#progress.end();
+    await this.#writer.close();
+  }
+
+  async #read(
+    chunks: AsyncIterable<Uint8Array>,
+    check: ImportCheck,
+    notes: Set<string>,
+  ): Promise<void> {
+    const input = await inputTextOf(chunks, this.#options.encoding);
+    for await (const each of fileRecordsOf(input, this.#app, this.#options, notes)) {
+      try {
+        const record = await each.read();
+        const problem = await check.problemOf(record, this.#options.topic !== undefined);
+        if (problem === undefined) this.#spool.add(each, record);
+        else await this.#refuse(each, problem);
+      } catch (error) {
+        if (!(error instanceof BadLine)) throw error;
+        await this.#refuse(each, error.message);
+      }
+      this.#progress.update(() => `checked ${this.#spool.count + this.#badCount} records`);
+    }
+    if (this.#spool.count + this.#badCount === 0) notes.add('the file has no records');
+  }
+
+  async #index(): Promise<void> {
+    const ledger = (this.#ledger = new Ledger(this.#app, this.#spool.count));
+    for (const group of this.#spool.groups()) {
+      for (const entry of group) {
+        const { room, topic, key } = entry.record;
+        this.#addPlace(room, topic.split('/')[0]!);
+        const earlier = ledger.expect(entry);
+        // An export has a row again if it was changed meanwhile.
+        if (earlier !== undefined && this.#options.topic !== undefined)
+          await this.#refuse(entry, `the key ${quoted(key!)} is also in line ${earlier}`);
+      }
+      this.#progress.update(() => `indexed ${group.at(-1)!.number} of ${this.#spool.count} records`);
+    }
+  }
+
+  #addPlace(room: string, topic: string): void {
+    const rooms = this.#rooms.get(topic) ?? new Set();
+    if (rooms.has(room)) return;
+    if (++this.#placeCount > PLACES_MAX)
+      throw new Error(`the file has more than ${PLACES_MAX} pairs of a room and a topic: split it`);
+    this.#rooms.set(topic, rooms.add(room));
+  }
+
+  async #refuse({ line, item = 1 }: Place, problem: string): Promise<void> {
+    if (++this.#badCount > BAD_LINES_SHOWN_MAX) return;
+    const place = item === 1 ? `line ${line}` : `line ${line}, item ${item}`;
+    await this.#say(`${place}: ${problem.slice(0, PROBLEM_LENGTH_MAX)}`);
+  }
+
+  async #say(text: string): Promise<void> {
+    await this.#progress.end();
+    await printMessage(this.#world, oneLine(text));
+  }
+}

@@ -1,0 +1,31 @@
+/** Reads a number as spreadsheets write it. */
+import { BadLine, quoted } from './bad-line.ts';
+import type { Conventions } from './import-options.ts';
+
+/** By the decimal mark. Digits may stand in groups of three, with one kind of mark between them. */
+const FORMS = {
+  point: /^([-+]?)(\d*|[1-9]\d{0,2}([, '’])\d{3}(?:\3\d{3})*)(?:\.(\d+))?(e[-+]?\d+)?$/i,
+  comma: /^([-+]?)(\d*|[1-9]\d{0,2}([. '’])\d{3}(?:\3\d{3})*)(?:,(\d+))?(e[-+]?\d+)?$/i,
+};
+
+function read(text: string, form: RegExp): number | undefined {
+  const [, sign = '', whole, , fraction, exponent = ''] = form.exec(text) ?? [];
+  if (!whole && !fraction) return undefined;
+  return Number(`${sign}${whole!.replace(/\D/g, '')}.${fraction ?? 0}${exponent}`);
+}
+
+/** Undefined if it is no number. Throws `BadLine` if it could be two numbers, or JavaScript would round it. */
+export function numberIn(cell: string, { decimal }: Conventions): number | undefined {
+  // Not NFKC, which would make 102 of 10².
+  const text = cell.trim().replace('\u2212', '-').replace(/[\u00a0\u202f]/g, ' ');
+  const point = decimal === 'comma' ? undefined : read(text, FORMS.point);
+  const comma = decimal === 'point' ? undefined : read(text, FORMS.comma);
+  if (point !== undefined && comma !== undefined && point !== comma)
+    throw new BadLine(
+      `${quoted(cell)} is ${point} with --decimal point, and ${comma} with --decimal comma: pass one of them`,
+    );
+  const number = point ?? comma;
+  if (number !== undefined && Math.abs(number) > Number.MAX_SAFE_INTEGER && !/e/i.test(text))
+    throw new BadLine(`${quoted(cell)} has more digits than a number can keep`);
+  return Number.isFinite(number) ? number : undefined;
+}

@@ -1,0 +1,147 @@
+/** Says why a record cannot be imported. An import writes as a Kafka program does, so no server's gate sees it. */
+import { Admin, type Cluster } from '@odradek/client';
+import { lifted, withVersion } from '@odradek/client/versions';
+import { messageOf } from '@odradek/ports/errors';
+import { utf8Encode, utf8Length } from '@odradek/protocol/core';
+import type { AnyTopic, App } from '../app/rules.ts';
+import { isEventTable, storingTopicOf, topicOrTable } from '../app/tables.ts';
+import { splitName, storedKeyOf, tableOfKey } from '../queries/tables.ts';
+import { ACTOR_TOPICS } from '../records/actors.ts';
+import { problemOfRoom } from '../records/keys.ts';
+import { parse } from '../server/admission/decode.ts';
+import { showsAll, whyHidden } from '../server/admission/hidden-fields.ts';
+import { isJson, problemOfContent } from '../server/admission/validate-form.ts';
+import type { CarriedRecord } from './carried-record.ts';
+import type { AppTopic } from './questions.ts';
+import { storedTopic, timeOf, type StoredTopic } from './stored-topic.ts';
+
+export { declaredBy as fieldsOfSchema } from '../server/admission/schema-fields.ts';
+
+/** Kafka's default for `message.timestamp.after.max.ms`. */
+const AHEAD_MS_MAX = 3_600_000;
+/** For a batch's header, the room's name, and the headers that the import adds. */
+const OVERHEAD_BYTES = 1024;
+const AUTHOR_BYTES_MAX = 512;
+/** Stands for the key that an event of a table gets when it is written. */
+const EVENT_KEY = '0'.repeat(20);
+
+export class ImportCheck {
+  /** What does not stop the import, but may surprise. */
+  readonly warnings: Set<string> = new Set();
+  readonly #cluster: Cluster;
+  readonly #app: App;
+  readonly #running: ReadonlyMap<string, AppTopic>;
+  readonly #stored = new Map<string, StoredTopic>();
+  #hasUnreadRoom = false;
+
+  /** `running` are the topics of a server that runs. */
+  constructor(cluster: Cluster, app: App, running: readonly AppTopic[]) {
+    this.#cluster = cluster;
+    this.#app = app;
+    const all = running.flatMap((it) => [it, ...(it.tables ?? [])]);
+    this.#running = new Map(all.map((it) => [it.name, it]));
+  }
+
+  problemOfTopic(name: string, version: number): string | undefined {
+    const [topic, running] = [topicOrTable(this.#app, name), this.#running.get(name)];
+    if (name.startsWith(ACTOR_TOPICS)) return `${name} belongs to the hosts of durable actors`;
+    if (topic === undefined) {
+      const names = [...this.#app.topics.keys(), ...(this.#app.tables?.keys() ?? [])];
+      return `the app has no topic ${JSON.stringify(name)}; it has ${names.join(', ')}`;
+    }
+    if (running?.hasRows !== (topic.keep === 'latest'))
+      return `the running server does not have ${name} as the app's file describes it: deploy the app first`;
+    return version > (running.version ?? 1)
+      ? `the running server has only version ${running.version ?? 1} of ${name}, not ${version}: deploy the app first`
+      : undefined;
+  }
+
+  /**
+   * What a room has had before may be larger than `recordBytes`, and have fields that the schema has lost since. A record
+   * that `isNew` may not.
+   */
+  async problemOf(record: CarriedRecord, isNew: boolean): Promise<string | undefined> {
+    const early = problemOfRoom(record.room) ?? this.problemOfTopic(record.topic, record.version);
+    if (early !== undefined) return early;
+    const topic = topicOrTable(this.#app, record.topic)!;
+    const { name } = storingTopicOf(topic);
+    if (!this.#stored.has(name))
+      this.#stored.set(name, await storedTopic(this.#cluster, new Admin(this.#cluster), name));
+    const stored = this.#stored.get(name)!;
+    const nowMs = this.#cluster.host.clock.wallTimeMs();
+    const { timestampMs = nowMs } = record;
+    if (timestampMs > nowMs + AHEAD_MS_MAX) return 'its time is in the future';
+    if (timestampMs < nowMs - stored.keptMs)
+      this.warnings.add(
+        `${name} keeps records ${timeOf(stored.keptMs)}, and some of these are older: the broker may delete them soon`,
+      );
+    if (!this.#hasUnreadRoom && this.#app.rulesOf(record.room) === undefined) {
+      this.#hasUnreadRoom = true;
+      this.warnings.add(`no pattern of the app matches ${record.room}, so no page can read it`);
+    }
+    const bytesMax = Math.min(
+      stored.batchBytes - OVERHEAD_BYTES,
+      isNew ? this.#app.limits.recordBytes : Infinity,
+    );
+    return (
+      problemOfForm(this.#app, topic, record) ??
+      problemOfSize(record, bytesMax) ??
+      problemOfValue(topic, record, isNew)
+    );
+  }
+}
+
+function problemOfForm(app: App, topic: AnyTopic, record: CarriedRecord): string | undefined {
+  const { author, value, headers, editedMs } = record;
+  const [, table] = splitName(topic.name);
+  const key = record.key ?? (isEventTable(topic) ? EVENT_KEY : null);
+  if (author !== null && (author === '' || utf8Length(author) > AUTHOR_BYTES_MAX))
+    return `an author must be the id of a user, with 1 to ${AUTHOR_BYTES_MAX} bytes`;
+  if (topic.keep === 'latest') {
+    if (value === null) return 'the value is null, and an import deletes no row';
+    if (editedMs !== undefined) return 'only an event can have editedMs';
+    if (table === '' && tableOfKey(key) !== '') return 'a key cannot begin with U+001F';
+  }
+  return problemOfContent(app, topic, {
+    key: key === null ? null : storedKeyOf(table, key),
+    value,
+    headers,
+  });
+}
+
+function problemOfSize({ key, value, headers }: CarriedRecord, max: number): string | undefined {
+  let bytes = utf8Length(key ?? '') + (value?.length ?? 0);
+  for (const header of headers) bytes += utf8Length(header.key) + (header.value?.length ?? 0);
+  return bytes > max ? `the record has ${bytes} bytes, and may have ${max}` : undefined;
+}
+
+async function problemOfValue(
+  topic: AnyTopic,
+  record: CarriedRecord,
+  isNew: boolean,
+): Promise<string | undefined> {
+  try {
+    const headers = withVersion([], record.version);
+    const { value } = lifted(topic, { value: record.value, headers });
+    if (value === null) return undefined;
+    const seen: unknown = await topic.value.decode(value);
+    if (!isNew || !isJson(topic)) return undefined;
+    const written = parse(value);
+    if (showsAll(written, seen)) return undefined;
+    return await whyHidden({
+      written,
+      seen,
+      whole: () => parse(value),
+      stored: () => undefined,
+      async convert(probed) {
+        try {
+          return { value: await topic.value.decode(utf8Encode(JSON.stringify(probed))) };
+        } catch {
+          return undefined;
+        }
+      },
+    });
+  } catch (error) {
+    return messageOf(error);
+  }
+}

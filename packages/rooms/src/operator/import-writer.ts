@@ -1,0 +1,99 @@
+/** Writes checked records into their rooms as a Kafka program does, with the operator's rights. */
+import { Producer, type Cluster, type ProducerRecord } from '@odradek/client';
+import { withVersion } from '@odradek/client/versions';
+import { SEAL_HEADER, TopicSeals } from '@odradek/protocol/seal';
+import type { App } from '../app/rules.ts';
+import { isEventTable, topicOrTable } from '../app/tables.ts';
+import { sortableNumber, splitName, storedKeyOf } from '../queries/tables.ts';
+import { EDITED_HEADER } from '../records/changes.ts';
+import { AUTHOR_HEADER, recordKeyOf } from '../records/keys.ts';
+import { textHeader } from '../server/log/log-record.ts';
+import type { CarriedRecord } from './carried-record.ts';
+import type { RoomPart } from './whole-rooms.ts';
+
+/** A server fetches a whole batch to read one of its events. */
+const BATCH_BYTES = 64 * 1024;
+/** As server/admission/event-keys.ts makes them: an offset, and digits that keep apart those of one offset. */
+const EVENT_KEY = /^([\da-z]{11})([\da-z]{9})$/;
+const NO_SUFFIX = '0'.repeat(9);
+
+/** Whether it is added to its room, as an event of a topic or a table is. A row replaces the one with its key. */
+export function isEvent(app: App, { topic: name, key }: CarriedRecord): boolean {
+  const topic = topicOrTable(app, name);
+  if (topic === undefined) return false;
+  return topic.keep !== 'latest' || (isEventTable(topic) && (key === null || EVENT_KEY.test(key)));
+}
+
+interface Partition {
+  readonly number: number;
+  /** The next record gets at least this offset. */
+  nextOffset: number;
+}
+
+export class ImportWriter {
+  readonly #app: App;
+  readonly #producer: Producer;
+  /** By `TOPIC|NUMBER`, and by `TOPIC|ROOM`. */
+  readonly #partitions = new Map<string, Partition>();
+  readonly #ofRooms = new Map<string, Partition>();
+
+  constructor(cluster: Cluster, app: App) {
+    this.#app = app;
+    this.#producer = new Producer(cluster, {
+      batchBytes: BATCH_BYTES,
+      deliveryTimeoutMs: cluster.retry.timeoutMs,
+    });
+  }
+
+  /** Only a server knows a room's partition, because partitions may have been added. Call this before the first `write`. */
+  locate(room: string, topic: string, { partition: number, nextOffset }: RoomPart): void {
+    const partition = this.#partitions.get(`${topic}|${number}`) ?? { number, nextOffset };
+    partition.nextOffset = Math.max(partition.nextOffset, nextOffset);
+    this.#partitions.set(`${topic}|${number}`, partition);
+    this.#ofRooms.set(`${topic}|${room}`, partition);
+  }
+
+  /** Resolves when all are stored. The records of a room and topic keep their order. */
+  async write(records: readonly CarriedRecord[]): Promise<void> {
+    const byTopic = new Map<string, { seals: TopicSeals; list: ProducerRecord[] }>();
+    for (const record of records) {
+      const [topic] = splitName(record.topic);
+      if (!byTopic.has(topic)) byTopic.set(topic, { seals: new TopicSeals(topic), list: [] });
+      const { seals, list } = byTopic.get(topic)!;
+      list.push(this.#kafkaRecordOf(record, seals));
+    }
+    await Promise.all(Array.from(byTopic, ([topic, { list }]) => this.#producer.send(topic, list)));
+  }
+
+  close(): Promise<void> {
+    return this.#producer.close();
+  }
+
+  #kafkaRecordOf(record: CarriedRecord, seals: TopicSeals): ProducerRecord {
+    const { room, author, value, timestampMs, editedMs } = record;
+    const [topic, table] = splitName(record.topic);
+    const partition = this.#ofRooms.get(`${topic}|${room}`)!;
+    const offset = partition.nextOffset++;
+    const own = table && isEvent(this.#app, record) ? eventKeyAt(offset, record.key) : record.key;
+    const key = own === null ? null : storedKeyOf(table, own);
+    const headers = withVersion(record.headers, record.version);
+    // The edit has no record of its own, so no offset follows the time.
+    if (editedMs !== undefined) headers.push(textHeader(EDITED_HEADER, `${editedMs}@`));
+    if (author !== null) headers.push(textHeader(AUTHOR_HEADER, author));
+    headers.push(textHeader(SEAL_HEADER, seals.sealOf(room, key, value)));
+    return {
+      key: recordKeyOf(room, key),
+      value,
+      headers,
+      partition: partition.number,
+      ...(timestampMs !== undefined && { timestampMs }),
+    };
+  }
+}
+
+/** A key from a longer log would lie behind the events that are appended here later. */
+function eventKeyAt(offset: number, key: string | null): string {
+  const here = sortableNumber(offset);
+  const [, there = here, suffix = NO_SUFFIX] = EVENT_KEY.exec(key ?? '') ?? [];
+  return (there < here ? there : here) + suffix;
+}
