@@ -40,7 +40,12 @@ const app = defineApp({
   topics: { tasks, labels, audit, messages, files, names, notes, coerced },
   authenticate: () => undefined,
   rooms: {
-    ':id': { read: yes, write: { messages: yes }, edit: { messages: yes }, remove: { messages: yes } },
+    ':id': {
+      read: yes,
+      write: { messages: yes },
+      edit: { messages: yes },
+      remove: { messages: yes },
+    },
   },
 });
 
@@ -72,7 +77,9 @@ async function odradek(
     await world.stdout.write(chunk);
     await onOutput?.(chunk);
   };
-  const words = line.split(' ').map((word) => (word[0] === '@' ? join(folder.path, word.slice(1)) : word));
+  const words = line
+    .split(' ')
+    .map((word) => (word[0] === '@' ? join(folder.path, word.slice(1)) : word));
   const code = await run(words, { ...world, stdout: { ...world.stdout, write } });
   return { code, out: world.out(), err: world.err() };
 }
@@ -114,8 +121,13 @@ describe('an export', () => {
     await room.publish(tasks, { key: 'gone', value: { title: 'Tea', hours: 1 } });
     await room.publish(tasks, { key: 'gone', value: null });
     await room.publish(labels, { key: 'a|b', value: { id: 'a|b', color: 'red' } });
-    await room.publish(files, { key: 'f', value: Uint8Array.of(0xff, 0), headers: { type: 'png' } });
-    for (const value of ['123', '{\n}', '"quoted"']) await room.publish(names, { key: value, value });
+    await room.publish(files, {
+      key: 'f',
+      value: Uint8Array.of(0xff, 0),
+      headers: { type: 'png' },
+    });
+    for (const value of ['123', '{\n}', '"quoted"'])
+      await room.publish(names, { key: value, value });
     await room.publish(notes, { key: 'n', value: { text: 'new' } });
     await from.room('other').publish(messages, { value: 'elsewhere' });
     const page = (await from.connectAs({ id: 'bob' })).room('whole');
@@ -148,8 +160,25 @@ describe('an export', () => {
     });
     const again = await odradek(to, 'room import - --app-file @app.mjs --json', { stdin: file });
     expect(JSON.parse(again.out)).toMatchObject({ added: 0, replaced: 0, unchanged: 11 });
-    expect(recordsIn(await exported(from, '--all'))).toEqual(expect.arrayContaining(recordsIn(file)));
+    expect(recordsIn(await exported(from, '--all'))).toEqual(
+      expect.arrayContaining(recordsIn(file)),
+    );
     expect((await imported(file, '--room one')).err).toContain('--room takes one room');
+  });
+
+  it('keeps the events of a table in front of later ones', async () => {
+    const room = from.room('audited');
+    // The source's log must be the longer one.
+    const filler = (at: number) => ({ key: `t${at}`, value: { title: '', hours: 0 } });
+    await Promise.all(Array.from({ length: 100 }, (_, at) => room.publish(tasks, filler(at))));
+    for (const step of [1, 2]) await room.publish(audit, { value: { step } });
+    const file = await exported(from, 'audited --topic tasks/audit');
+    await imported(file);
+    expect((await imported(file)).err).toContain('0 added');
+    await to.room('audited').publish(audit, { value: { step: 3 } });
+    const rows = await to.room('audited').read(audit);
+    const byKey = rows.toSorted((a, b) => (a.key! < b.key! ? -1 : 1));
+    expect(byKey.map(({ value }) => value)).toEqual([{ step: 1 }, { step: 2 }, { step: 3 }]);
   });
 
   it('has all rows of a large room, also those that change meanwhile', async () => {
@@ -160,7 +189,8 @@ describe('an export', () => {
     let writes = 0;
     const { out } = await odradek(from, 'room export large', {
       // One has been printed by then, and one has not.
-      onOutput: async () => void (++writes === 2 && (await Promise.all([write(0, 1), write(1200, 1)]))),
+      onOutput: async () =>
+        void (++writes === 2 && (await Promise.all([write(0, 1), write(1200, 1)]))),
     });
     expect(recordsIn(out)).toHaveLength(2501);
     expect((await imported(out)).err).toContain('2500 added');
@@ -181,20 +211,6 @@ describe('an export', () => {
     expect((await imported(lines[1]!.replace('"key"', '"version":3,"key"'))).err).toContain(
       'line 1: the running server has only version 2 of notes',
     );
-  });
-
-  it('keeps the events of a table in front of later ones', async () => {
-    const room = from.room('audited');
-    const filler = { key: 'a', value: { title: '', hours: 0 } };
-    await Promise.all(Array.from({ length: 6000 }, () => room.publish(tasks, filler)));
-    for (const step of [1, 2]) await room.publish(audit, { value: { step } });
-    const file = await exported(from, 'audited --topic tasks/audit');
-    await imported(file);
-    expect((await imported(file)).err).toContain('0 added');
-    await to.room('audited').publish(audit, { value: { step: 3 } });
-    const rows = await to.room('audited').read(audit);
-    const byKey = rows.toSorted((a, b) => (a.key! < b.key! ? -1 : 1));
-    expect(byKey.map(({ value }) => value)).toEqual([{ step: 1 }, { step: 2 }, { step: 3 }]);
   });
 
   it('is refused if it was cut short, and of a room that does not exist', async () => {
@@ -233,7 +249,9 @@ describe('an import', () => {
     await page.edit(messages, timeline.getSnapshot().messages[0]!, { text: 'edited' });
     await until(async () => (await to.room('chat').read(messages))[0]?.editedMs !== undefined);
 
-    expect((await imported(linesOf(values), options)).err).toContain('3 added, 0 replaced, 2 unchanged');
+    expect((await imported(linesOf(values), options)).err).toContain(
+      '3 added, 0 replaced, 2 unchanged',
+    );
     const expected = [{ text: 'edited' }, ...values.slice(1)];
     expect(await valuesOf('chat', 'messages')).toEqual(expected);
     await until(() => timeline.getSnapshot().messages.length === 5);
@@ -242,7 +260,13 @@ describe('an import', () => {
 
   it('names each bad line and its field, and writes nothing', async () => {
     const good = { id: 'a', title: 'Milk', hours: 1 };
-    const lines = [good, { ...good, id: 'b', hours: '1' }, { ...good, id: 'c', secret: 1 }, { title: '' }, good];
+    const lines = [
+      good,
+      { ...good, id: 'b', hours: '1' },
+      { ...good, id: 'c', secret: 1 },
+      { title: '' },
+      good,
+    ];
     const messagesOf = async (content: string) => String(await tasksOf(content)).split('\n');
     expect(await messagesOf(`${linesOf(lines)}{"id":}`)).toEqual([
       expect.stringMatching(/^line 2: .*hours: /),
@@ -260,7 +284,10 @@ describe('an import', () => {
     const options = '--room dry --topic tasks';
     await imported('id,title,hours\na,Milk,1\nb,Tea,2\n', options);
     const before = await exported(to, 'dry');
-    const { out, err } = await imported('id,title,hours\na,Milk,1\nb,Tea,3\nc,Jam,4', `${options} --dry-run`);
+    const { out, err } = await imported(
+      'id,title,hours\na,Milk,1\nb,Tea,3\nc,Jam,4',
+      `${options} --dry-run`,
+    );
     expect(err).toBe('dry run, nothing was written: 1 added, 1 replaced, 1 unchanged, in 1 room\n');
     expect(recordsIn(out).map(({ key }) => key)).toEqual(['b', 'c']);
     expect(await exported(to, 'dry')).toBe(before);
@@ -274,7 +301,13 @@ describe('an import', () => {
     expect(code).toBe(0);
     const both = { topic: 'tasks', key: '1' };
     expect(recordsIn(await exported(to, 'red blue'))).toEqual([
-      { ...both, room: 'red', author: 'ann', timestampMs: Date.UTC(2020, 6, 1, 10), value: { title: 'Milk', hours: 1 } },
+      {
+        ...both,
+        room: 'red',
+        author: 'ann',
+        timestampMs: Date.UTC(2020, 6, 1, 10),
+        value: { title: 'Milk', hours: 1 },
+      },
       { ...both, room: 'blue', timestampMs: 1_500_000_000_000, value: { title: 'Tea', hours: 2 } },
     ]);
   });
@@ -282,7 +315,8 @@ describe('an import', () => {
 
 describe('CSV', () => {
   const PLAIN = 'id,title,hours,done,dueDate\na,"Café, 5 €",1234.5,true,2026-03-14\nb,007,2,,\n';
-  const GERMAN = 'ID;Title;Hours;Done;Due date\r\na;Café, 5 €;1.234,5;TRUE;14.03.2026\r\nb;007;2;;\r\n';
+  const GERMAN =
+    'ID;Title;Hours;Done;Due date\r\na;Café, 5 €;1.234,5;TRUE;14.03.2026\r\nb;007;2;;\r\n';
   const ROWS = {
     a: { title: 'Café, 5 €', hours: 1234.5, done: true, dueDate: '2026-03-14' },
     b: { title: '007', hours: 2 },

@@ -43,7 +43,10 @@ export function textOf(bytes: Uint8Array): string | undefined {
 }
 
 /** As text, or else in base64. */
-export function field(name: string, bytes: Uint8Array | null): Readonly<Record<string, string | null>> {
+export function field(
+  name: string,
+  bytes: Uint8Array | null,
+): Readonly<Record<string, string | null>> {
   if (bytes === null) return { [name]: null };
   const text = textOf(bytes);
   return text === undefined
@@ -64,7 +67,9 @@ export function recordOf(json: string): ProducerRecord {
   }
   if (!isObject(envelope)) throw new Error('expected a JSON object with key and value');
   if (typeof envelope['room'] === 'string' && typeof envelope['topic'] === 'string')
-    throw new Error('this is a record of a room, which would not arrive there: use `odradek room import`');
+    throw new Error(
+      'this is a record of a room, which would not arrive there: use `odradek room import`',
+    );
   if (envelope['odradek'] === 'rooms')
     throw new Error('this is an export of rooms: use `odradek room import`');
   if (!('value' in envelope || 'valueBase64' in envelope))

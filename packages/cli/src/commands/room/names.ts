@@ -23,7 +23,8 @@ export async function namesToComplete(
         .flatMap((it) => [it, ...(it.tables ?? [])])
         .map(({ name }) => name),
     };
-  const takesRoom = words.length > 2 && ['describe', 'tail', 'export', 'delete'].includes(words[1]!);
+  const takesRoom =
+    words.length > 2 && ['describe', 'tail', 'export', 'delete'].includes(words[1]!);
   if (isFor('--app') || !(isFor('--room') || (takesRoom && !last.startsWith('-')))) return names;
   const { rooms } = await operator().list({ count: ROOMS_MAX });
   return { ...names, rooms: rooms.map(({ room }) => room).filter((room) => HARMLESS.test(room)) };

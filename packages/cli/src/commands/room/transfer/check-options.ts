@@ -13,10 +13,11 @@ export function checkOptions(options: ImportOptions): void {
   const { room, roomField, topic, encoding, timeZone, delimiter } = options;
   if (room !== undefined) checkRoom(room);
   const idle = topic === undefined && FOR_PLAIN_VALUES.find((name) => options[name] !== undefined);
-  if (idle)
-    throw new UsageError(`--${idle.replace(/[A-Z]/, '-$&').toLowerCase()} needs --topic`);
+  if (idle) throw new UsageError(`--${idle.replace(/[A-Z]/, '-$&').toLowerCase()} needs --topic`);
   if (topic !== undefined && (room === undefined) === (roomField === undefined))
-    throw new UsageError('--topic needs either --room or --room-field. An export needs none of them');
+    throw new UsageError(
+      '--topic needs either --room or --room-field. An export needs none of them',
+    );
   if (delimiter !== undefined && !/^([^"\r\n]|tab)$/u.test(delimiter))
     throw new UsageError('--delimiter takes one character, or tab');
   if (encoding !== undefined && fails(() => new TextDecoder(encoding)))

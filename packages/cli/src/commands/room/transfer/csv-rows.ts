@@ -40,11 +40,15 @@ export async function* csvRowsOf(
   });
   // The callbacks get the error.
   parser.on('error', () => {});
-  async function* after(step: (done: (error?: Error | null) => void) => void): AsyncGenerator<CsvRow> {
+  async function* after(
+    step: (done: (error?: Error | null) => void) => void,
+  ): AsyncGenerator<CsvRow> {
     const cause = await new Promise<Error | null | undefined>(step);
     yield* rows.splice(0);
     if (!cause) return;
-    const isOpen = /QUOTE_NOT_CLOSED|MAX_RECORD_SIZE/.test(String((cause as { code?: string }).code));
+    const isOpen = /QUOTE_NOT_CLOSED|MAX_RECORD_SIZE/.test(
+      String((cause as { code?: string }).code),
+    );
     const problem = isOpen
       ? 'a quotation mark is not closed, or the file was cut short'
       : cause.message;

@@ -4,7 +4,8 @@ import type { Conventions } from './import-options.ts';
 
 const DAY_MS = 86_400_000;
 const DATE = /^(\d{4}|\d\d?)([-/.]) ?(\d\d?)\2 ?(\d{4}|\d\d?)(?:(?:T|,? +)(.+))?$/;
-const TIME = /^(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d{1,9}))?)?\s?(?:([ap])m)? ?(z|utc|[-+]\d\d(?::?\d\d)?)?$/i;
+const TIME =
+  /^(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d{1,9}))?)?\s?(?:([ap])m)? ?(z|utc|[-+]\d\d(?::?\d\d)?)?$/i;
 
 export interface DateInCell {
   /** As 2026-03-01 or 2026-03-01T17:04:05, on the clock of whoever wrote it. Undefined if it names its zone. */

@@ -1,5 +1,10 @@
 /** `odradek room export` prints all rows and events of rooms. */
-import { WholeRooms, carriedOf, type RoomOperator, type RoomSummary } from '@odradek/rooms/operator';
+import {
+  WholeRooms,
+  carriedOf,
+  type RoomOperator,
+  type RoomSummary,
+} from '@odradek/rooms/operator';
 import { ACTOR_TOPICS } from '@odradek/rooms/records/actors';
 import { EXIT_OK, UsageError, type World } from '../../../host/world.ts';
 import { plural, printMessage } from '../../../output/messages.ts';
@@ -52,8 +57,14 @@ export function exportRooms(
     }
     await world.stdout.write(LAST_LINE);
     if (leftOut.size > 0)
-      await printMessage(world, `only a backup has durable actors: left out ${[...leftOut].join(', ')}`);
-    await printMessage(world, `exported ${plural(count, 'record')} of ${plural(roomCount, 'room')}`);
+      await printMessage(
+        world,
+        `only a backup has durable actors: left out ${[...leftOut].join(', ')}`,
+      );
+    await printMessage(
+      world,
+      `exported ${plural(count, 'record')} of ${plural(roomCount, 'room')}`,
+    );
     return EXIT_OK;
   });
 }

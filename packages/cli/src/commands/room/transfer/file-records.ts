@@ -37,7 +37,8 @@ export function fileRecordsOf(
   if (input.start.trim() === '') throw new Error('the file is empty');
   const format = options.format ?? (JSON_START.test(input.start) ? 'json' : 'csv');
   if (options.topic === undefined) {
-    if (format === 'csv') throw new UsageError('this is no export. For CSV, pass --room and --topic');
+    if (format === 'csv')
+      throw new UsageError('this is no export. For CSV, pass --room and --topic');
     return exported(input, app, options);
   }
   const topic = topicOrTable(app, options.topic)!;
@@ -68,7 +69,9 @@ async function* exported(
   let firstRoom: string | undefined;
   const checkClosed = (): void => {
     if (openedAt !== undefined)
-      throw new Error(`the export that begins in line ${openedAt} was cut short: its last line is missing`);
+      throw new Error(
+        `the export that begins in line ${openedAt} was cut short: its last line is missing`,
+      );
   };
   const recordIn = (text: string): CarriedRecord => {
     const fields = parsed(text, JSON.parse);
@@ -115,7 +118,9 @@ async function* ofCsv(
   const isKnown = (cell: string): boolean => values.knownFieldOf(cell) !== undefined;
   const { header, hasTitle, rows } = await csvTableOf(input, isKnown, options);
   if (hasTitle)
-    notes.add(`line ${header.line} is the header, and what is above it is left out (--header-line)`);
+    notes.add(
+      `line ${header.line} is the header, and what is above it is left out (--header-line)`,
+    );
   if (!values.hasSchema) notes.add(`${options.topic} has no schema, so all cells stay text`);
   let columns: readonly string[];
   try {
@@ -126,7 +131,9 @@ async function* ofCsv(
   const width = columns.findLastIndex((name) => name !== '') + 1;
   const fieldsIn = (cells: readonly string[]): Map<string, string> => {
     if (cells.length < width)
-      throw new BadLine(`it ends before ${quoted(columns[width - 1]!)}, with ${cells.length} of ${width} cells`);
+      throw new BadLine(
+        `it ends before ${quoted(columns[width - 1]!)}, with ${cells.length} of ${width} cells`,
+      );
     if (header.cells.every((name, at) => name === cells[at]))
       throw new BadLine('it repeats the header');
     const stray = cells.findIndex((cell, at) => !columns[at] && cell.trim() !== '');

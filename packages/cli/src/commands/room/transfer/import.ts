@@ -37,7 +37,10 @@ export async function importRooms(
   return withOperator(world, { app: app.name, ...options }, async (operator, cluster, name) => {
     const check = new ImportCheck(cluster, app, await operator.topics());
     const { topic } = options;
-    const problem = topic === undefined ? undefined : check.problemOfTopic(topic, topicOrTable(app, topic)?.version ?? 1);
+    const problem =
+      topic === undefined
+        ? undefined
+        : check.problemOfTopic(topic, topicOrTable(app, topic)?.version ?? 1);
     if (problem !== undefined) throw new UsageError(problem);
     const run = new Import(world, cluster, app, options);
     const rooms = new WholeRooms(cluster, name);
@@ -65,7 +68,12 @@ class Import {
   readonly #rooms = new Map<string, Set<string>>();
   #placeCount = 0;
   #badCount = 0;
-  readonly #effects: Record<Effect, number> = { added: 0, replaced: 0, unchanged: 0, superseded: 0 };
+  readonly #effects: Record<Effect, number> = {
+    added: 0,
+    replaced: 0,
+    unchanged: 0,
+    superseded: 0,
+  };
 
   constructor(world: World, cluster: Cluster, app: App, options: ImportOptions) {
     this.#world = world;
@@ -87,7 +95,8 @@ class Import {
     } finally {
       for (const note of [...notes, ...check.warnings]) await this.#say(note);
     }
-    const shown = this.#badCount > BAD_LINES_SHOWN_MAX ? `, the first ${BAD_LINES_SHOWN_MAX} are above` : '';
+    const shown =
+      this.#badCount > BAD_LINES_SHOWN_MAX ? `, the first ${BAD_LINES_SHOWN_MAX} are above` : '';
     if (this.#badCount > 0)
       throw new Error(`${plural(this.#badCount, 'bad line')}${shown}: nothing was written`);
     for (const { name, topic } of this.#app.handlers ?? [])
@@ -101,7 +110,9 @@ class Import {
       for (const room of rooms)
         for await (const part of reader.read(room, topic)) {
           this.#writer.locate(room, topic, part);
-          const originals = new Map((await part.originals()).map((it) => [it.offset, carriedOf(room, it)]));
+          const originals = new Map(
+            (await part.originals()).map((it) => [it.offset, carriedOf(room, it)]),
+          );
           for (const record of part.records)
             this.#ledger!.find(carriedOf(room, record), originals.get(record.offset));
           count += part.records.length;
@@ -133,7 +144,9 @@ class Import {
         previewed -= records.length;
       }
       const done = dryRun ? 'planned' : 'imported';
-      this.#progress.update(() => `${done} ${group.at(-1)!.number} of ${this.#spool.count} records`);
+      this.#progress.update(
+        () => `${done} ${group.at(-1)!.number} of ${this.#spool.count} records`,
+      );
     }
   }
 
@@ -185,7 +198,9 @@ class Import {
         if (earlier !== undefined && this.#options.topic !== undefined)
           await this.#refuse(entry, `the key ${quoted(key!)} is also in line ${earlier}`);
       }
-      this.#progress.update(() => `indexed ${group.at(-1)!.number} of ${this.#spool.count} records`);
+      this.#progress.update(
+        () => `indexed ${group.at(-1)!.number} of ${this.#spool.count} records`,
+      );
     }
   }
 

@@ -21,7 +21,10 @@ export async function inputTextOf(
   return { start: (await rest.next()).value ?? '', rest };
 }
 
-export async function* piecesOf({ start, rest }: InputText): AsyncGenerator<string, void, undefined> {
+export async function* piecesOf({
+  start,
+  rest,
+}: InputText): AsyncGenerator<string, void, undefined> {
   yield start;
   yield* rest;
 }

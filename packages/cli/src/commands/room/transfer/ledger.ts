@@ -73,7 +73,10 @@ export class Ledger {
   find(record: CarriedRecord, original?: CarriedRecord): void {
     if (!isEvent(this.#app, record)) return this.#findRow(record);
     const versions = original === undefined ? [record] : [original, record];
-    for (const each of [...versions, ...versions.map((it) => ({ ...it, timestampMs: undefined }))]) {
+    for (const each of [
+      ...versions,
+      ...versions.map((it) => ({ ...it, timestampMs: undefined })),
+    ]) {
       const slot = this.#slotOf(eventIdOf(each));
       if (slot.isUsed) return this.#note(slot, slot.bytes.readUInt32LE(FOUND) + 1);
     }

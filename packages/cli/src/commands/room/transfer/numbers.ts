@@ -17,7 +17,10 @@ function read(text: string, form: RegExp): number | undefined {
 /** Undefined if it is no number. Throws `BadLine` if it could be two numbers, or JavaScript would round it. */
 export function numberIn(cell: string, { decimal }: Conventions): number | undefined {
   // Not NFKC, which would make 102 of 10².
-  const text = cell.trim().replace('\u2212', '-').replace(/[\u00a0\u202f]/g, ' ');
+  const text = cell
+    .trim()
+    .replace('\u2212', '-')
+    .replace(/[\u00a0\u202f]/g, ' ');
   const point = decimal === 'comma' ? undefined : read(text, FORMS.point);
   const comma = decimal === 'point' ? undefined : read(text, FORMS.comma);
   if (point !== undefined && comma !== undefined && point !== comma)

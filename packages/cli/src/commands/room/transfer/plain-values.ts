@@ -17,7 +17,10 @@ type Envelope = Omit<CarriedRecord, 'value'>;
 
 /** "Due date" in a header is the field `dueDate`. */
 const loosely = (name: string): string =>
-  name.normalize('NFKC').toLowerCase().replace(/[\s_-]/g, '');
+  name
+    .normalize('NFKC')
+    .toLowerCase()
+    .replace(/[\s_-]/g, '');
 
 export class PlainValues {
   readonly #topic: AnyTopic;
@@ -74,7 +77,10 @@ export class PlainValues {
 
   async recordOfCells(cells: ReadonlyMap<string, string>): Promise<CarriedRecord> {
     const [envelope, fields] = this.#split(cells);
-    return this.#recordOf(envelope, await typedCells(fields, this.#topic.value.schema, this.#options));
+    return this.#recordOf(
+      envelope,
+      await typedCells(fields, this.#topic.value.schema, this.#options),
+    );
   }
 
   /** Takes a result of `parseExactly`. */
@@ -117,7 +123,8 @@ export class PlainValues {
       topic: this.#topic.name,
       key: key === undefined ? null : this.#needsKey ? required(key) : textIn(all, key),
       author: authorField === undefined ? null : textIn(all, authorField),
-      timestampMs: timeField === undefined ? undefined : this.#timeOf(timeField, required(timeField)),
+      timestampMs:
+        timeField === undefined ? undefined : this.#timeOf(timeField, required(timeField)),
       version: this.#topic.version ?? 1,
       headers: [],
     };
@@ -127,7 +134,9 @@ export class PlainValues {
   #timeOf(name: string, text: string): number {
     try {
       // A shorter number could be seconds.
-      const timeMs = /^\d{12,15}$/.test(text) ? Number(text) : dateIn(text, this.#options)?.instantMs();
+      const timeMs = /^\d{12,15}$/.test(text)
+        ? Number(text)
+        : dateIn(text, this.#options)?.instantMs();
       if (timeMs !== undefined && timeMs >= 0) return timeMs;
       throw new Error(`${quoted(text)} is no time since 1970, as a date or in milliseconds`);
     } catch (cause) {

@@ -28,7 +28,9 @@ export class ScratchFile {
       for (let at = 0; at < bytes.length;)
         at += writeSync(this.#descriptor, bytes, at, bytes.length - at, position + at);
     } catch (cause) {
-      throw new Error(`the import needs space in ${tmpdir()} (TMPDIR): ${messageOf(cause)}`, { cause });
+      throw new Error(`the import needs space in ${tmpdir()} (TMPDIR): ${messageOf(cause)}`, {
+        cause,
+      });
     }
   }
 

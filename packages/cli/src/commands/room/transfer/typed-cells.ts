@@ -47,7 +47,8 @@ export async function typedCells(
     if (result.issues === undefined) {
       const output = Object(result.value) as Record<string, unknown>;
       for (const [name, cell] of cells)
-        if (isMisread(cell.value, output[name])) complaints.set(name, 'the schema would misread it');
+        if (isMisread(cell.value, output[name]))
+          complaints.set(name, 'the schema would misread it');
       if (complaints.size === 0) return value;
     }
     for (const { path = [], message } of result.issues ?? []) {
