@@ -282,7 +282,7 @@ describe('an import', () => {
 
   it('shows in a dry run what it would write', async () => {
     const options = '--room dry --topic tasks';
-    await imported('id,title,hours\na,Milk,1\nb,Tea,2\n', options);
+    await imported('hours,id,title\n1,a,Milk\n2,b,Tea\n', options);
     const before = await exported(to, 'dry');
     const { out, err } = await imported(
       'id,title,hours\na,Milk,1\nb,Tea,3\nc,Jam,4',

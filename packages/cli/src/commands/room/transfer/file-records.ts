@@ -13,8 +13,8 @@ import { jsonItemsOf } from './json-items.ts';
 import { PlainValues } from './plain-values.ts';
 import { FORMAT, isOfTail, recordOfLine } from './record-line.ts';
 
-/** A title such as "[Draft] Tasks" is none. */
-const JSON_START = /^\s*(\{|\[\s*([-{["\]\d]|$))/;
+/** A title such as "[Draft] Tasks" is none. JSON behind a comment is, so that the message is about that line. */
+const JSON_START = /^\s*((\/\/|#|```).*\s+)?(\{|\[\s*([-{["\]\d]|$))/;
 
 export interface Place {
   readonly line: number;
@@ -129,6 +129,9 @@ async function* ofCsv(
     throw new Error(`line ${header.line}, the header: ${messageOf(cause)}`, { cause });
   }
   const width = columns.findLastIndex((name) => name !== '') + 1;
+  // A file with its columns in another order must give equal values.
+  const named = [...columns.entries()].filter(([, name]) => name !== '');
+  named.sort(([, a], [, b]) => (a < b ? -1 : 1));
   const fieldsIn = (cells: readonly string[]): Map<string, string> => {
     if (cells.length < width)
       throw new BadLine(
@@ -139,7 +142,7 @@ async function* ofCsv(
     const stray = cells.findIndex((cell, at) => !columns[at] && cell.trim() !== '');
     if (stray >= 0)
       throw new BadLine(`cell ${stray + 1}, ${quoted(cells[stray]!)}, has no column in the header`);
-    return new Map(columns.flatMap((name, at) => (name === '' ? [] : [[name, cells[at]!]])));
+    return new Map(named.map(([at, name]) => [name, cells[at]!]));
   };
   for await (const { line, cells } of rows)
     yield { line, read: () => values.recordOfCells(fieldsIn(cells)) };
