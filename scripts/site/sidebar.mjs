@@ -7,8 +7,9 @@ import { escapeHtml } from './html.mjs';
 
 /** These pages come first in their folder. The others follow in the order of their titles. */
 const FIRST = {
-  start: ['quick-start', 'installation', 'tutorial'],
+  start: ['installation', 'tutorial', 'quick-start', 'demo', 'kafka'],
   guides: [
+    'dividing-data',
     'rooms',
     'rooms-page',
     'rooms-hosts',
@@ -21,9 +22,15 @@ const FIRST = {
     'state',
     'rooms-servers',
     'changing-an-app',
+    'troubleshooting',
+    'browser',
+    'browser-brokers',
+    'outbox',
+    'mirrors',
+    'client',
   ],
   operating: ['production', 'cluster', 'security'],
-  reference: ['api', 'command', 'configuration', 'benchmarks'],
+  reference: ['glossary', 'api', 'command', 'configuration', 'benchmarks'],
   internals: ['architecture'],
 };
 const OPEN = ['start', 'guides'];

@@ -229,10 +229,10 @@ describe.each(testedSources)('the package, installed from %s,', (_, source) => {
     },
   );
 
-  it('runs the first program of the tutorial', async () => {
+  it('runs the first program of docs/start/kafka.md', async () => {
     const broker = await startInProcess({ memory: true });
     const { host, port } = broker.addresses.http!;
-    const [first] = blocksOf(readFileSync(join(ROOT, 'docs/start/tutorial.md'), 'utf8')).filter(
+    const [first] = blocksOf(readFileSync(join(ROOT, 'docs/start/kafka.md'), 'utf8')).filter(
       ({ language }) => language === 'js',
     );
     const code = withAddresses(first!.code, { kafka: broker.bootstrap, http: `${host}:${port}` });

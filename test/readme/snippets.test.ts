@@ -32,7 +32,7 @@ const pages = [
   'test/readme/older-programs.md',
 ];
 /** Commands of npm itself. Other names are scripts of package.json. */
-const NPM_COMMANDS = ['run', 'install', 'pack', 'ci', 'init'];
+const NPM_COMMANDS = ['run', 'install', 'pack', 'ci', 'init', 'pkg'];
 /** Scripts of the apps that `odradek new` writes. */
 const APP_SCRIPTS = ['dev'];
 /** Pages whose programs import the workspaces of this checkout instead of the package. */

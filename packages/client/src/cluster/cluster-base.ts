@@ -56,8 +56,10 @@ export interface ClusterOptions {
    * ```js
    * import { connect } from 'odradek';
    *
-   * const sasl = { mechanism: 'scram-sha-256', username: 'alice', password: 'secret' };
-   * const bus = await connect({ brokers: '127.0.0.1:9092', sasl });
+   * const bus = await connect({
+   *   brokers: '127.0.0.1:9092',
+   *   sasl: { mechanism: 'scram-sha-256', username: 'alice', password: 'secret' },
+   * });
    * ```
    */
   readonly sasl?: SaslOptions;

@@ -29,29 +29,6 @@ export type RecordFilter = (
  * Creates a filter. Returns undefined if there are no conditions.
  *
  * @throws RangeError when a condition cannot be read. The message says how to write it.
- *
- * @example
- * ```js
- * import { connect, readTopic } from '@odradek/client';
- * import { recordFilter } from '@odradek/client/filter';
- * import { createClientHost } from '@odradek/node';
- *
- * const bus = await connect({
- *   host: createClientHost(),
- *   brokers: '127.0.0.1:9092',
- *   producer: { mayCreateTopics: true },
- * });
- * await bus.send('orders', { key: '42', value: { total: 120 } });
- *
- * const matches = recordFilter({ where: ['total>=100'] });
- * for await (const records of readTopic(bus.cluster, {
- *   topic: 'orders',
- *   from: { at: 'earliest' },
- *   until: { at: 'latest' },
- * }))
- *   console.log(records.filter((record) => matches?.(record)).map(({ offset }) => offset));
- * await bus.close();
- * ```
  */
 export function recordFilter({
   key,

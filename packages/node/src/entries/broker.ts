@@ -23,7 +23,7 @@ export type { AttachOptions, AttachableServer, FetchOptions, HostedRooms } from 
 
 /** The options of `startBroker`. */
 export interface BrokerOptions {
-  /** A result of `defineApp` of `odradek/rooms`. The broker then runs its rooms. */
+  /** A result of `defineApp` of `odradek/app`. The broker then runs its rooms. */
   readonly app?: App;
   /**
    * The folder for the data. It is created if necessary, and only one broker at a time can use it: the start waits
@@ -178,7 +178,7 @@ export const startBroker = async ({
 export interface GatewayOptions {
   /** The addresses of the cluster, for example "kafka-1:9092,kafka-2:9092". */
   readonly brokers: ConnectOptions['brokers'];
-  /** A result of `defineApp` of `odradek/rooms`. */
+  /** A result of `defineApp` of `odradek/app`. */
   readonly app: App;
   /** The folder for the store of the rooms. Without it, each start reads the app's topics into a temporary folder. */
   readonly dataDir?: string;

@@ -71,6 +71,7 @@ export function connect(
 /**
  * Connects to the rooms of an app, at an address with a path, such as "wss://app.example.org/bus". Resolves when the server has welcomed the
  * user. After that the client reconnects by itself. It keeps its pending writes and its copies in memory.
+ * Prefer it to `openRooms` of `odradek/app` in a script or a worker that need not store anything.
  *
  * @throws NoBrokerReachable when the server cannot be reached
  * @throws AuthenticationFailed when the app's `authenticate` finds no user

@@ -16,10 +16,14 @@ export interface VitePlugin {
  *
  * @example
  * ```js
- * import { defineApp } from 'odradek/rooms';
+ * import { defineApp, topic } from 'odradek/app';
  * import { odradek } from 'odradek/vite';
  *
- * const app = defineApp({ topics: [], authenticate: () => ({ id: 'guest' }), rooms: {} });
+ * const app = defineApp({
+ *   topics: { messages: topic('messages', { keep: 'forever' }) },
+ *   authenticate: () => ({ id: 'guest' }),
+ *   rooms: { lobby: { read: () => true, write: { messages: () => true } } },
+ * });
  * export default { plugins: [odradek({ app })] };
  * ```
  */

@@ -53,7 +53,8 @@ const APP_NAME = /^[a-z0-9-]{1,64}$/;
 
 /**
  * Describes an app with rooms: its topics, who a user is, and what users may read and write. Pass the result to
- * `startBroker`, or export it from the file of `odradek up --app`.
+ * `startBroker`, or export it from the file of `odradek up --app`. Prefer `defineApp` of `odradek/app`, whose types are
+ * stricter, unless `topics` has to be a list.
  *
  * @throws RangeError when an option is unknown or invalid
  */

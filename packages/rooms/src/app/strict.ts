@@ -161,6 +161,22 @@ export function topic(name: string, options?: object): AnyTopic {
  * the rules in `write` have the names of its properties.
  *
  * @throws RangeError when an option is unknown or invalid
+ *
+ * @example
+ * ```js
+ * import { defineApp, refuse, topic } from 'odradek/app';
+ *
+ * export const app = defineApp({
+ *   topics: { messages: topic('messages', { keep: 'forever', value: 'string' }) },
+ *   authenticate: () => ({ id: 'ann', teams: ['7'] }), // from the request's cookie
+ *   rooms: {
+ *     'team/:id': {
+ *       read: (user, { id }) => user.teams.includes(id),
+ *       write: { messages: (user, { value }) => value.length <= 4000 || refuse('too long') },
+ *     },
+ *   },
+ * });
+ * ```
  */
 export function defineApp<
   U extends User,

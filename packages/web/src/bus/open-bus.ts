@@ -16,7 +16,7 @@ import type { TabBus } from './tab-bus.ts';
  * One of the tabs, called the leading tab, runs the broker in a web worker, and the other tabs connect to it. The
  * promise resolves when the broker answers. On the first visit, the page has to download the broker's code, which can
  * take a long time over a slow network. A bus whose only server is a room server starts its broker at the first use.
- * An app that has only rooms needs `openRooms` of `odradek/app`.
+ * Prefer it to `openRooms` of `odradek/app` only if the page needs whole topics.
  *
  * @throws HostedBrokerError when no tab can run the broker; the message has the reason
  * @throws ConnectionLost when the code of the client cannot be loaded

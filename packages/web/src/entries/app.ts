@@ -18,6 +18,17 @@ export type { SignOutOptions, SignedOut } from '../users/sign-out.ts';
  *
  * @throws RangeError when an option is unknown or invalid
  * @throws AuthenticationFailed when the token is not of `user`, or when the page cannot tell whose data to open
+ *
+ * @example
+ * ```js
+ * import { openRooms, topic } from 'odradek/app';
+ *
+ * const messages = topic('messages', { keep: 'forever', value: 'string' });
+ * const room = (await openRooms({ name: 'chat', user: 'ann' })).room('team/7');
+ * const chat = room.timeline(messages);
+ * chat.subscribe(() => console.log(chat.getSnapshot().messages));
+ * await room.publish(messages, { value: 'hello' });
+ * ```
  */
 export async function openRooms(options: OpenRoomsOptions): Promise<Rooms> {
   checkOptions(options);
