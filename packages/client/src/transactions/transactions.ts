@@ -168,8 +168,8 @@ export class Transactions {
    *
    * const ended = new AbortController();
    * const doubler = new Transactions(bus.cluster, { id: 'doubler-1', mayCreateTopics: true });
-   * const options = { group: 'doublers', from: 'earliest', signal: ended.signal };
-   * await doubler.each('numbers', options, async ({ value }, transaction) => {
+   * const { signal } = ended;
+   * await doubler.each('numbers', { group: 'doublers', from: 'earliest', signal }, async ({ value }, transaction) => {
    *   await transaction.send('doubles', { value: value * 2 });
    *   ended.abort();
    * });

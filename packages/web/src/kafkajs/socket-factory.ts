@@ -23,11 +23,12 @@ export interface WebSocketSocketFactoryOptions {
  * TypeScript needs a cast.
  *
  * @example
- * ```js
+ * ```ts
  * import { webSocketSocketFactory } from 'odradek/kafkajs-socket';
- * import { Kafka } from 'kafkajs';
+ * import { Kafka, type ISocketFactory } from 'kafkajs';
  *
- * const kafka = new Kafka({ brokers: ['localhost:9094'], socketFactory: webSocketSocketFactory() });
+ * const socketFactory = webSocketSocketFactory() as unknown as ISocketFactory;
+ * const kafka = new Kafka({ brokers: ['localhost:9094'], socketFactory });
  * ```
  */
 export function webSocketSocketFactory({ url, protocols }: WebSocketSocketFactoryOptions = {}): (
