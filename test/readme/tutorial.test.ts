@@ -135,8 +135,12 @@ it('a new user builds the app of the tutorial, and sees what its text promises',
   await shows(task(bob, 'Tea'), 'Tea (ann) Open');
 
   await nextStep();
-  for (const page of [ann, bob]) await shows(page.locator('footer'), 'online, 0 unsent');
-  for (const page of [ann, bob]) await shows(task(page, 'Tea'), 'Votes: 0');
+  // A page that has not loaded the votes yet could predict none offline.
+  for (const page of [ann, bob]) await click(page, 'Milk', 'Votes');
+  for (const page of [ann, bob]) {
+    await shows(task(page, 'Milk'), 'Votes: 2');
+    await shows(page.locator('footer'), 'online, 0 unsent');
+  }
   await stop();
   for (const page of [ann, bob]) {
     await click(page, 'Tea', 'Votes');

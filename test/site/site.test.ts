@@ -104,13 +104,13 @@ it('does not build into a folder that has files', async () => {
 });
 
 describe.each([390, 1280])('at a width of %i px', (width) => {
-  it('the start page leads to a guide', async () => {
+  it('the start page leads to the tutorial', async () => {
     await using tab = await open('', width);
     const { page } = tab;
     await page.locator('.language-js').waitFor();
     await expectNoProblems(tab, `start-${width}`);
 
-    await page.locator('.VPFeature[href$="/guides/rooms.html"]').click();
+    await page.locator('.VPFeature[href$="/start/tutorial.html"]').click();
     await page.locator('.VPDoc h1').waitFor();
     await page.mouse.move(0, 0);
     await expectNoProblems(tab, `guide-${width}`);
