@@ -39,7 +39,8 @@ for (const { name } of consoleFiles)
 // For `odradek new`.
 cpSync(join(root, 'examples'), join(FOLDER, 'templates'), {
   recursive: true,
-  filter: (path) => !/^(node_modules|dist|\..*)$/.test(basename(path)),
+  filter: (path) =>
+    !/^(node_modules|dist|\..*)$/.test(basename(path)) && !/examples.[\w-]+.data$/.test(path),
 });
 if (isTrial) {
   cpSync(join(root, 'package.json'), join(PACKAGE, 'package.json'));

@@ -15,6 +15,7 @@ export const appOf = (authenticate, origins = []) =>
     actors: [orders, stock],
     authenticate,
     origins,
+    limits: { user: { storedBytes: 10_000_000 }, roomStoredBytes: 200_000_000 },
     rooms: {
       'stock/:item': { read: () => true },
       'order/:owner/:number': {

@@ -1,8 +1,10 @@
 import { connect } from 'odradek';
 import { host } from 'odradek/xstate';
+import { orRefuse } from '../common/startup.js';
 import { orders, stock } from './src/machines.js';
 
-const bus = await connect({ brokers: process.env.BROKERS ?? '127.0.0.1:9092' });
+const brokers = process.env.BROKERS || '127.0.0.1:9092';
+const bus = await orRefuse(() => connect({ brokers }), 'BROKERS');
 const actors = await host(bus, [orders, stock]);
 async function stop() {
   await actors.close();

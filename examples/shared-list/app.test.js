@@ -4,7 +4,7 @@ import { startTestBroker } from 'odradek/testing';
 import { appOf } from './app.js';
 
 test('an item has its key as its id, and at most 200 characters', async (t) => {
-  const broker = await startTestBroker({ app: appOf('a password for this test') });
+  const broker = await startTestBroker({ app: appOf(() => undefined) });
   t.after(() => broker.stop());
   const guest = await broker.connectAs({ id: 'guest' });
   guest.onRefused((write) => write.discard());

@@ -1,8 +1,9 @@
 import { startBroker } from 'odradek/broker';
+import { dataDir, origins, serve } from '../common/serve.js';
+import { orRefuse } from '../common/startup.js';
 import { appOf } from './app.js';
-import { dataDir, isDevelopment, isPublic, origins, serve } from './serve.js';
+import { authenticate, routes } from './sign-in.js';
 
-const { PASSWORD = isDevelopment && !isPublic ? 'only for development' : '' } = process.env;
-if (PASSWORD.length < 12) throw new Error('set PASSWORD to at least 12 random characters');
-
-await serve('Shared list', await startBroker({ app: appOf(PASSWORD, origins), dataDir }));
+const app = appOf(authenticate, origins);
+const broker = await orRefuse(() => startBroker({ app, dataDir }));
+await serve('Shared list', broker, { routes });

@@ -12,7 +12,8 @@ const rooms = {
   'team/:name': { read: () => true, write, presence: true },
   'private/:owner': { read: (user, { owner }) => user.id === owner, write, presence: true },
 };
+const limits = { user: { storedBytes: 50_000_000 }, roomStoredBytes: 1_000_000_000 };
 
 /** @type {(authenticate: import('odradek/app').App['authenticate'], origins?: string[]) => import('odradek/app').App} */
 export const appOf = (authenticate, origins = []) =>
-  defineApp({ topics: { messages, notes, tasks }, authenticate, origins, rooms });
+  defineApp({ topics: { messages, notes, tasks }, authenticate, origins, rooms, limits });

@@ -1,9 +1,13 @@
 import { startBroker, startGateway } from 'odradek/broker';
+import { dataDir, origins, serve } from '../common/serve.js';
+import { authenticate, routes } from '../common/session-routes.js';
+import { orRefuse } from '../common/startup.js';
 import { appOf } from './app.js';
-import { dataDir, origins, serve } from './serve.js';
-import { authenticate, routes } from './session-routes.js';
 
-const { CONFIG = '{}', KAFKA } = process.env;
-const options = { app: appOf(authenticate, origins), dataDir, config: JSON.parse(CONFIG) };
-const broker = await (KAFKA ? startGateway({ ...options, brokers: KAFKA }) : startBroker(options));
+const { CONFIG, KAFKA } = process.env;
+const config = await orRefuse(() => JSON.parse(CONFIG || '{}'), 'CONFIG');
+const options = { app: appOf(authenticate, origins), dataDir, config };
+const broker = await orRefuse(() =>
+  KAFKA ? startGateway({ ...options, brokers: KAFKA }) : startBroker(options),
+);
 await serve('Team chat', broker, { routes });

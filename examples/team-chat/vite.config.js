@@ -7,6 +7,7 @@ const own = createRequire(import.meta.url).resolve('odradek/package.json');
 const allow = ['index.html', 'src', 'node_modules', `${own}/../dist`, `${own}/../packages`];
 export default {
   plugins: [react(), odradek({ dataDir: process.env.DATA_DIR })],
+  publicDir: '../common/public',
   build: { manifest: 'files.json' },
   server: { fs: { allow } },
 };

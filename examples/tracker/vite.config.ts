@@ -16,6 +16,7 @@ const allow = [
 
 export default defineConfig({
   plugins: [react(), odradek({ dataDir: process.env.DATA_DIR })],
+  publicDir: '../common/public',
   // The service worker reads the manifest.
   build: { manifest: 'files.json' },
   server: { fs: { allow } },

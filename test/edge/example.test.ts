@@ -1,12 +1,15 @@
 /** Drives examples/edge in Chromium, with the built package. */
-import { cpSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import type { Page } from 'playwright-core';
 import { expect, it, onTestFinished } from 'vitest';
+import { assemble } from '../../packages/cli/src/commands/new/assemble.ts';
 import { connect } from '../../packages/node/src/entries/index.ts';
 import { sharedChromium } from '../support/shared-chromium.ts';
 import { patientPage } from '../support/patient-context.ts';
+import { expectLimitedAttempts } from '../support/limited-attempts.ts';
+import { ACCESS } from '../support/template-access.ts';
 import { startWorkerd } from './workerd.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -25,7 +28,7 @@ const shows = (page: Page, id: string, text: string): Promise<void> =>
 
 it('runs a chat and a poll for each team', async () => {
   rmSync(FOLDER, { recursive: true, force: true });
-  cpSync(join(ROOT, 'examples/edge'), FOLDER, { recursive: true });
+  assemble(join(ROOT, 'examples'), 'edge', FOLDER);
   const [entryPoints, outdir] = [[join(FOLDER, 'src/page.js')], join(FOLDER, 'public/dist')];
   await build({ entryPoints, outdir, bundle: true, splitting: true, format: 'esm' });
   await using workerd = await startWorkerd({
@@ -89,4 +92,15 @@ it('runs a chat and a poll for each team', async () => {
   const token = await cy.evaluate<string>("localStorage.getItem('token of cy')");
   const atAcme = connect({ rooms: `ws://127.0.0.1:${port}/bus`, credentials: async () => token });
   await expect(atAcme).rejects.toMatchObject({ name: 'AuthenticationFailed' });
+});
+
+it('limits the wrong passwords of each client', async () => {
+  assemble(join(ROOT, 'examples'), 'edge', FOLDER);
+  await using workerd = await startWorkerd({
+    entry: join(FOLDER, 'src/worker.js'),
+    usesPackage: true,
+    objects: { TENANTS: 'Tenant' },
+    variables: { TEAMS: ['acme'], USERS_ACME: `cy:${PASSWORD}`, SECRET: ACCESS.SECRET },
+  });
+  await expectLimitedAttempts(`${workerd.url}/token`, `cy:${PASSWORD}`, 'cf-connecting-ip');
 });

@@ -1,8 +1,10 @@
 /** Checks the manifest, the types and the list of bundled libraries of the package that `npm run build` has written. */
-import { cpSync, existsSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { assemble } from '../../packages/cli/src/commands/new/assemble.ts';
+import { TEMPLATES } from '../../packages/cli/src/commands/new/templates.ts';
 import { run } from '../support/run.ts';
 import { ROOT } from './installation.ts';
 
@@ -63,7 +65,8 @@ it('the templates have no type errors with the types of the package', async () =
   // Here the templates find the package, and above it their other libraries.
   const folder = mkdtempSync(join(READER, 'templates-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  cpSync(join(PACKAGE, 'dist/templates'), folder, { recursive: true });
+  for (const name of Object.keys(TEMPLATES))
+    assemble(join(PACKAGE, 'dist/templates'), name, join(folder, name));
   const projects = readdirSync(folder).map((name) => join(folder, name, 'tsconfig.json'));
   const compilerOptions = {
     types: ['vite/client', 'node'],

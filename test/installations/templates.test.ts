@@ -3,12 +3,14 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { createMachine } from 'xstate';
 import { durable } from '@odradek/actors';
 import { connect } from '../../packages/node/src/entries/index.ts';
 import { TEMPLATES } from '../../packages/cli/src/commands/new/templates.ts';
 import { HandMadePage } from '../rooms/hosting/hand-made-page.ts';
+import { expectLimitedAttempts } from '../support/limited-attempts.ts';
 import { ACCESS, passwordOf } from '../support/template-access.ts';
 import { freePort } from '../support/free-port.ts';
 import { run } from '../support/run.ts';
@@ -68,6 +70,12 @@ async function runScript(app: string, script: string, variables: NodeJS.ProcessE
 }
 type Server = Awaited<ReturnType<typeof runScript>>;
 
+function expectRefusal({ exitCode, output }: Server, reason: string): void {
+  expect({ exitCode, output }).toEqual({ exitCode: 1, output: expect.stringContaining(reason) });
+  expect(output).toMatch(/^Cannot start: /m);
+  expect(output).not.toMatch(/^ {4}at /m);
+}
+
 /** The private files, the server's source and the broker's data, as far as the server hands them out. */
 async function leaksOf(server: Server, app: string): Promise<string[]> {
   const stored = readdirSync(join(app, 'data'), { recursive: true, encoding: 'utf8' });
@@ -124,34 +132,65 @@ it.each([
   ['team-chat', { HOST: '0.0.0.0' }, 'USERS'],
   ['orders', { ORIGIN: 'https://app.example.org' }, 'USERS'],
   ['orders', { USERS: 'ada:short' }, 'USERS'],
+  ['orders', { BROKER_PORT: 'kafka' }, 'BROKER_PORT'],
+  ['orders', { PROXIES: 'nginx' }, 'PROXIES'],
+  ['team-chat', { ORIGIN: 'app.example.org' }, 'ORIGIN'],
+  ['team-chat', { CONFIG: '{' }, 'CONFIG'],
   ['shared-list', {}, 'PASSWORD'],
-])('%s does not start with %o, and asks for %s', async (template, variables, missing) => {
+  ['tracker', {}, 'INVITE_CODE'],
+])('%s does not start with %o, and names %s', async (template, variables, name) => {
   await using server = await runScript(writeApp(template), 'start', { SECRET, ...variables });
-  expect(server).toMatchObject({
-    exitCode: 1,
-    output: expect.stringContaining(`Error: set ${missing}`),
-  });
+  expectRefusal(server, name);
+});
+
+it('an app says that its port is taken', async () => {
+  const app = writeApp('shared-list');
+  await using first = await runScript(app, 'start', ACCESS);
+  const PORT = new URL(first.url).port;
+  await using second = await runScript(app, 'start', { ...ACCESS, PORT, DATA_DIR: 'other' });
+  expectRefusal(second, 'check HOST and PORT');
 });
 
 it('tracker does not offer its development server to others', async () => {
   await using server = await runScript(writeApp('tracker'), 'dev', {
     ORIGIN: 'https://app.example.org',
   });
-  expect(server).toMatchObject({ exitCode: 1, output: expect.stringContaining('use `npm start`') });
+  expectRefusal(server, 'use `npm start`');
 });
 
 it.each([
-  ['serve.js', ['orders', 'shared-list']],
-  ['Dockerfile', ['orders', 'shared-list']],
-  ['users.js', ['orders', 'edge/src']],
-  ['src/theme.css', ['tracker']],
-  ['public/service-worker.js', ['tracker']],
-  ['sessions.js', ['orders']],
-  ['session-routes.js', ['orders']],
-])('%s of team-chat is the same in %j', (file, others) => {
-  const textIn = (folder: string): string =>
-    readFileSync(join(ROOT, 'examples', folder, file), 'utf8');
-  for (const other of others) expect(textIn(other)).toBe(textIn('team-chat'));
+  ['team-chat', `ada:${passwordOf('ada')}`],
+  ['shared-list', ACCESS.PASSWORD],
+])('%s limits the wrong passwords of each client', async (template, login) => {
+  await using server = await runScript(writeApp(template), 'start', { ...ACCESS, PROXIES: '1' });
+  await expectLimitedAttempts(`${server.url}/sign-in`, login, 'x-forwarded-for');
+});
+
+it.each(['tracker', 'team-chat'])('%s keeps development and production apart', async (template) => {
+  const app = writeApp(template);
+  rmSync(join(app, '.odradek'), { recursive: true });
+  await using development = await runScript(app, 'dev', { DATA_DIR: undefined });
+  await using production = await runScript(app, 'start', { ...ACCESS, DATA_DIR: undefined });
+  expect([await development.terminate(), await production.terminate()]).toEqual([0, 0]);
+  await using first = await runScript(app, 'start', { ...ACCESS, DATA_DIR: '.odradek' });
+  expectRefusal(first, '.odradek has the data of `npm run dev`');
+  await using second = await runScript(app, 'dev', { DATA_DIR: 'data' });
+  expectRefusal(second, 'data may have the data of production');
+});
+
+it.each([
+  ['team-chat', 'app.js', 50_000_000],
+  ['orders', 'app.js', 10_000_000],
+  ['edge', 'src/app.js', 10_000_000],
+  ['shared-list', 'app.js', null],
+])('%s has quotas', async (template, file, storedBytes) => {
+  const url = pathToFileURL(join(writeApp(template), file));
+  const program = `import('${url}').then(({ appOf }) => console.log(JSON.stringify(appOf(() => {}).limits)))`;
+  const { stdout } = await run(process.execPath, ['-e', program]);
+  expect(JSON.parse(String(stdout))).toMatchObject({
+    roomStoredBytes: expect.any(Number),
+    user: { storedBytes },
+  });
 });
 
 it('orders behind https checks passwords, sets a secure cookie, and hosts its actors', async () => {
@@ -185,7 +224,7 @@ describe('team-chat in production', () => {
   it.each([undefined, 'too short'])('stops at once if its secret is %s', async (secret) => {
     const app = writeApp('team-chat');
     await using server = await runScript(app, 'start', { SECRET: secret });
-    expect(server).toMatchObject({ exitCode: 1, output: expect.stringContaining('set SECRET') });
+    expectRefusal(server, 'set SECRET');
     expect(readdirSync(app)).not.toContain('data');
   });
 

@@ -1,10 +1,11 @@
 /** Drives examples/orders in Chromium: in tabs alone, and on one broker with two hosts. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, rmSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
+import { assemble } from '../../packages/cli/src/commands/new/assemble.ts';
 import { ACCESS, passwordOf } from '../support/template-access.ts';
 import { freePort } from '../support/free-port.ts';
 import { PersistentBrowser } from '../support/persistent-browser.ts';
@@ -18,10 +19,7 @@ const FOLDER = join(ROOT, '.cache/reader/orders');
 
 beforeAll(async () => {
   rmSync(FOLDER, { recursive: true, force: true });
-  cpSync(join(ROOT, 'examples/orders'), FOLDER, {
-    recursive: true,
-    filter: (path) => !['.odradek', 'dist'].includes(basename(path)),
-  });
+  assemble(join(ROOT, 'examples'), 'orders', FOLDER);
   const vite = join(ROOT, 'node_modules/vite/bin/vite.js');
   // Only React's build for development has the checks of StrictMode.
   const env = { ...process.env, NODE_ENV: 'development' };

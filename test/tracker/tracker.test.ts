@@ -1,4 +1,5 @@
 /** From the packed package and an empty folder to a tracker in production. Screenshots go to test-results/tracker. */
+import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
@@ -132,6 +133,15 @@ it('two people use it on Postgres', async () => {
   });
   await scene.bob.page.getByRole('searchbox').fill('bulk 129');
   await scene.bob.card('Bulk 129').waitFor();
+
+  await pool.query(`begin; set local session_replication_role = replica;
+    insert into issues (title, creator, "isArchived")
+    select 'Old', id, true from "user", generate_series(1, 10000) where name = 'Ann'; commit`);
+  await scene.ann.click('Add to Done');
+  await scene.ann.field('Title').fill('One too many');
+  for (const key of ['Enter', 'Escape']) await scene.ann.page.keyboard.press(key);
+  await scene.ann.sees('a user may create 10000 issues');
+  await scene.ann.click('Discard');
   await signOut(scene);
 
   expect(await statusOf(server, '/readyz')).toBe(200);
@@ -141,6 +151,29 @@ it('two people use it on Postgres', async () => {
   ]);
   expect(await server.stop()).toBe(0);
   await expect(TrackerServer.start(app, { DATA_DIR })).rejects.toThrow('was used with Postgres');
+});
+
+it('shares no database between development and production', async () => {
+  await using postgres = await startPostgres(await freePort());
+  const pool = poolOf(postgres.urlOf());
+  onTestFinished(() => pool.end());
+  const variables = { ...ACCESS, DATABASE_URL: postgres.urlOf() };
+  const start = (name: string, ...flags: readonly string[]): string =>
+    spawnSync(process.execPath, ['--import=tsx', 'server/main.ts', ...flags], {
+      cwd: app,
+      env: { ...variables, DATA_DIR: join(folder.path, name) },
+      encoding: 'utf8',
+      timeout: 60_000,
+    }).stderr;
+  // The app was pruned, so development ends where it needs Vite, after it has opened the database.
+  start('development', '--dev');
+  expect(start('production')).toMatch(
+    /^Cannot start: the database has the accounts of `npm run dev`/,
+  );
+  await pool.query('drop table only_for_development');
+  expect(start('development', '--dev')).toMatch(
+    /^Cannot start: the database may have the data of production/,
+  );
 });
 
 it('lets in only who has the invite code, from its own origin, and limits the attempts', async () => {

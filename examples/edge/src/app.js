@@ -31,6 +31,7 @@ export function appOf(key, team) {
   return defineApp({
     topics: { messages },
     actors: [polls],
+    limits: { user: { storedBytes: 10_000_000 }, roomStoredBytes: 200_000_000 },
     authenticate: (_, { token }) =>
       jwtVerify(token ?? '', key, { audience: team }).then(
         ({ payload }) => ({ id: payload.sub }),

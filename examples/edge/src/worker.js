@@ -1,6 +1,7 @@
 import { defineObject, route } from 'odradek/edge';
+import { Attempts } from '../../common/attempts.js';
+import { usersOf } from '../../common/users.js';
 import { appOf, keyOf, tokenOf } from './app.js';
-import { usersOf } from './users.js';
 
 /**
  * @param {Record<string, string>} env
@@ -15,7 +16,18 @@ export class Tenant extends defineObject(
   (/** @type {Record<string, string>} */ env, { tenant }) => ({
     app: appOf(accessOf(env, tenant).key, tenant),
   }),
-) {}
+) {
+  #attempts = new Attempts();
+
+  /**
+   * Workers share no memory, so the object counts.
+   * @param {string} address
+   * @param {boolean} isRight
+   */
+  judgeAttempt(address, isRight) {
+    return this.#attempts.judge(address, isRight);
+  }
+}
 
 export default {
   /** @param {Request} request */
@@ -34,7 +46,13 @@ export default {
     if (pathname === '/readyz') return new Response('ok');
     if (pathname !== '/token' || request.method !== 'POST')
       return route(request, env.TENANTS, { tenant: () => team }) ?? env.ASSETS.fetch(request);
-    const user = await access.users.check(request);
+    // Otherwise any site could use up the attempts of its visitors.
+    if (request.headers.get('sec-fetch-site') === 'cross-site')
+      return new Response('Other sites cannot sign in here.', { status: 403 });
+    const user = await access.users.check(request, (isRight) => {
+      const address = request.headers.get('cf-connecting-ip') ?? '';
+      return env.TENANTS.get(env.TENANTS.idFromName(team)).judgeAttempt(address, isRight);
+    });
     return user instanceof Response ? user : new Response(await tokenOf(access.key, team, user));
   },
 };

@@ -1,9 +1,17 @@
 import type { Rooms } from 'odradek/app';
 import { useStore } from 'odradek/react';
 
-/** A token travels in a header, which cannot hold every character. */
-export const credentials = async (): Promise<string> =>
-  encodeURIComponent(localStorage.getItem('password') ?? 'only for development');
+/** Exchanges the password for a ticket. The server refuses 'none', and then the page asks for a sign-in. */
+export async function credentials(): Promise<string> {
+  const body = localStorage.getItem('password') ?? (import.meta.env.DEV && 'only for development');
+  if (!body) return 'none';
+  const response = await fetch('/sign-in', { method: 'POST', body });
+  if (response.status === 401) return 'none';
+  if (response.ok) return response.text();
+  throw new Error(
+    response.status === 429 ? await response.text() : 'The server cannot be reached.',
+  );
+}
 
 export function Status({ rooms }: { rooms: Rooms }) {
   const status = useStore(rooms);
@@ -14,6 +22,7 @@ export function Status({ rooms }: { rooms: Rooms }) {
   return (
     <footer>
       <output>{status?.stalled ?? status?.connection}</output>
+      {status?.connection !== 'online' && !status?.unauthenticated && <p>{status?.lastError}</p>}
       {status?.unauthenticated && (
         <form action={signIn}>
           <p role="alert">

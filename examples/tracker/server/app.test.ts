@@ -47,6 +47,16 @@ const change = (user: RoomClient, id: string, change: Change): Promise<string> =
 const stored = async (id: string): Promise<Issue> =>
   (await broker.room(BOARD).get(issues, id))!.value;
 
+/** Waits for a notice about the issue, and returns it with all earlier ones. */
+async function noticesUpTo(issueId: string, user: RoomClient, owner: string): Promise<unknown[]> {
+  const seen: unknown[] = [];
+  for await (const { value } of user.room(inboxOf(owner)).follow(notices, { from: 'earliest' })) {
+    seen.push(value);
+    if (value?.issueId === issueId) break;
+  }
+  return seen;
+}
+
 test('issues get consecutive numbers, and none replaces another', async () => {
   await Promise.all([create(ann, 'one'), create(bob, 'two')]);
   assert.equal(Math.abs((await stored('one')).number! - (await stored('two')).number!), 1);
@@ -101,11 +111,53 @@ test('everybody has one vote, and cannot write rows directly', async () => {
   assert.deepEqual((await stored('voted')).voters.toSorted(), ['ann', 'bob']);
 });
 
-test('only its creator or assignee archives an issue, which then stays as it is', async () => {
+test('its creator archives an issue, which then stays as it is', async () => {
   await create(ann, 'old');
   assert.match(await change(bob, 'old', { type: 'archive' }), /only its creator/);
   assert.equal(await change(ann, 'old', { type: 'archive' }), 'sent');
   assert.match(await change(bob, 'old', { type: 'rename', title: 'new' }), /archived/);
+});
+
+test('an assignee archives an issue only if its creator has chosen them', async () => {
+  await create(ann, 'taken');
+  assert.equal(await change(bob, 'taken', { type: 'assign', to: 'bob' }), 'sent');
+  assert.match(await change(bob, 'taken', { type: 'archive' }), /only its creator/);
+  await change(ann, 'taken', { type: 'assign', to: 'bob' });
+  assert.equal(await change(bob, 'taken', { type: 'archive' }), 'sent');
+});
+
+test('comments to missing issues hold up no notice', { timeout: 60_000 }, async () => {
+  const comment = (id: string): Promise<unknown> =>
+    broker.room(roomOfIssue(id)).publish(comments, { value: { text: 'hello' }, author: 'bob' });
+  const cy = await broker.connectAs({ id: 'cy' });
+  await create(cy, 'real');
+  await Promise.all(Array.from({ length: 1100 }, (_, at) => comment(`missing-${at}`)));
+  await comment('real');
+  assert.deepEqual(await noticesUpTo('real', cy, 'cy'), [
+    { kind: 'commented', issueId: 'real', by: 'bob' },
+  ]);
+});
+
+test('assigning again and again fills no inbox', async () => {
+  await broker.room(BOARD).publish(people, { key: 'dan', value: { name: 'Dan' } });
+  await Promise.all([create(ann, 'tossed'), create(ann, 'calm')]);
+  for (let round = 0; round < 5; round++)
+    for (const to of ['dan', 'nobody']) await change(ann, 'tossed', { type: 'assign', to });
+  await change(ann, 'calm', { type: 'assign', to: 'dan' });
+  const dan = await broker.connectAs({ id: 'dan' });
+  // A new hour may have begun meanwhile.
+  assert.ok((await noticesUpTo('calm', dan, 'dan')).length <= 3);
+  assert.deepEqual(await broker.room(inboxOf('nobody')).read(notices), []);
+});
+
+test('a user cannot fill the disk', async () => {
+  const eve = await broker.connectAs({ id: 'eve' });
+  eve.onRefused((write) => write.discard());
+  const value = { name: 'x'.repeat(250_000) };
+  for (let at = 0; at < 200; at++)
+    await broker.room('ballast').publish(people, { key: String(at), value, author: 'eve' });
+  assert.match(await create(eve, 'too-much'), /a user may store/);
+  assert.equal(await create(ann, 'enough'), 'sent');
 });
 
 test('only its author changes a comment', async () => {

@@ -50,6 +50,8 @@ export function appOf({
     ...options,
     topics: { issues, counters, people, comments, descriptions, notices },
     actors: [reminders],
+    // A room takes far more than a user, so that nobody can fill the board alone.
+    limits: { user: { storedBytes: 50_000_000 }, roomStoredBytes: 1_000_000_000 },
     rooms: {
       [BOARD]: {
         read: () => true,

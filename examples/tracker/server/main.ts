@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import type { App, AppRequest } from 'odradek/app';
 import { startBroker } from 'odradek/broker';
 import { host } from 'odradek/xstate';
+import { claimDataDir, orRefuse } from '../../common/startup.js';
 import { reminders } from '../shared/reminder.ts';
 import { BOARD, issues, people, type Member } from '../shared/topics.ts';
 import { openAccounts } from './accounts.ts';
@@ -15,8 +16,12 @@ import { createSite } from './site.ts';
 import { openSqlite } from './sqlite.ts';
 
 const settings = settingsOf(process.env, process.argv.includes('--dev'));
-const { HOST, PORT, ORIGIN, DATA_DIR, DATABASE_URL } = settings;
-const database = DATABASE_URL ? await openPostgres(DATABASE_URL, DATA_DIR) : openSqlite(DATA_DIR);
+const { HOST, PORT, ORIGIN, DATA_DIR, DATABASE_URL, isDevelopment } = settings;
+const dataDir = await claimDataDir(DATA_DIR, isDevelopment);
+const database = await orRefuse(
+  () => (DATABASE_URL ? openPostgres(DATABASE_URL, dataDir, isDevelopment) : openSqlite(dataDir)),
+  'DATA_DIR and DATABASE_URL',
+);
 const accounts = await openAccounts(settings, database, (user): Promise<void> =>
   broker.recheck({ user }),
 );
@@ -42,7 +47,9 @@ const app: App = appOf({
   mutations: database.mutations,
   origins: ORIGIN ? [ORIGIN] : [],
 });
-const broker = await startBroker({ app, dataDir: roomsFolderIn(DATA_DIR), logger: log });
+const broker = await orRefuse(() =>
+  startBroker({ app, dataDir: roomsFolderIn(dataDir), logger: log }),
+);
 const feed = await database.feed?.(broker);
 const bus = await broker.connect();
 const actors = await host(bus, [reminders]);
@@ -51,7 +58,7 @@ const isReady = async (): Promise<boolean> =>
   (await broker.readiness()).isReady && database.isReachable();
 const server = await createSite(settings, accounts, isReady);
 broker.attach(server);
-await once(server.listen(PORT, HOST), 'listening');
+await orRefuse(() => once(server.listen(PORT, HOST), 'listening'), 'HOST and PORT');
 
 // The listeners stay, because npm passes on a signal that the terminal has sent already.
 const signal = new Promise((resolve) => process.on('SIGINT', resolve).on('SIGTERM', resolve));

@@ -14,3 +14,4 @@ create table if not exists issues (
   voters text[] not null default '{}',
   "isArchived" boolean not null default false
 );
+create index if not exists issues_by_creator on issues (creator);

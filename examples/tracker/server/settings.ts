@@ -1,5 +1,6 @@
 /** Reads the environment. README.md lists the variables. */
 import * as z from 'zod';
+import { refuseToStart } from '../../common/startup.js';
 
 const Variables = z.object({
   HOST: z.string().default('127.0.0.1'),
@@ -9,7 +10,7 @@ const Variables = z.object({
     .transform((url) => new URL(url).origin)
     .optional(),
   PROXIES: z.coerce.number().int().min(0).default(0),
-  DATA_DIR: z.string().default('.odradek'),
+  DATA_DIR: z.string().optional(),
   DATABASE_URL: z.string().optional(),
   SECRET: z.string().default('a secret that is only for development'),
   GUEST_CODE: z.string().default('guest'),
@@ -37,6 +38,6 @@ export interface Settings extends Omit<z.infer<typeof Variables>, 'GUEST_CODE'> 
 export function settingsOf(environment: NodeJS.ProcessEnv, isDevelopment: boolean): Settings {
   const given = Object.fromEntries(Object.entries(environment).filter(([, value]) => value));
   const { data, error } = (isDevelopment ? InDevelopment : InProduction).safeParse(given);
-  if (error) throw new Error(`the environment is invalid\n${z.prettifyError(error)}`);
+  if (error) return refuseToStart(`the environment is invalid\n${z.prettifyError(error)}`);
   return { ...data, isDevelopment };
 }

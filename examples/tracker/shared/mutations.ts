@@ -43,8 +43,9 @@ export function created(draft: Draft, number: number | null, { user, timestampMs
   };
 }
 
-export const mayArchive = (issue: Issue, userId: string): boolean =>
-  userId === issue.creator || userId === issue.assignment?.to;
+/** Anybody can take an issue, so an assignee counts only if the creator has chosen them. */
+export const mayArchive = ({ creator, assignment }: Issue, userId: string): boolean =>
+  userId === creator || (userId === assignment?.to && assignment.by === creator);
 
 export function changed(
   issue: Issue | undefined,
@@ -69,7 +70,8 @@ export function changed(
       return { ...issue, voters: change.isFor ? [...others, user.id] : others };
     }
     case 'archive':
-      if (!mayArchive(issue, user.id)) return refuse('only its creator or assignee may archive it');
+      if (!mayArchive(issue, user.id))
+        return refuse('only its creator, or whom they have assigned it to, may archive it');
       return { ...issue, isArchived: true };
     case 'restore':
       return { ...issue, isArchived: false };

@@ -1,5 +1,6 @@
 import { StrictMode } from 'react';
 import { createRoot } from 'react-dom/client';
+import '../../common/src/theme.css';
 import { App } from './app.tsx';
 import { report } from './shell/problem.ts';
 

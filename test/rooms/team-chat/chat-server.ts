@@ -1,8 +1,9 @@
 /** Builds examples/team-chat with the package as users install it, and runs its server as a process. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, rmSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { assemble } from '../../../packages/cli/src/commands/new/assemble.ts';
 import { startWorkerd, type Workerd } from '../../edge/workerd.ts';
 import { freePort } from '../../support/free-port.ts';
 import { run } from '../../support/run.ts';
@@ -23,10 +24,7 @@ export async function buildChat(): Promise<void> {
 export async function buildExample(name: string): Promise<string> {
   const folder = join(ROOT, '.cache/reader', name);
   rmSync(folder, { recursive: true, force: true });
-  cpSync(join(ROOT, 'examples', name), folder, {
-    recursive: true,
-    filter: (path) => !['.odradek', 'dist'].includes(basename(path)),
-  });
+  assemble(join(ROOT, 'examples'), name, folder);
   const vite = join(ROOT, 'node_modules/vite/bin/vite.js');
   const { code, stderr } = await run(process.execPath, [vite, 'build', folder], {
     env: { ...process.env, ...PRODUCTION },

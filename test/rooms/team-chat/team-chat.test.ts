@@ -1,6 +1,8 @@
 /** Drives examples/team-chat in real browsers: on one broker, and on three behind nginx while one is killed. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { freePort } from '../../support/free-port.ts';
+import { expectLimitedAttempts } from '../../support/limited-attempts.ts';
+import { passwordOf } from '../../support/template-access.ts';
 import { startNginx } from '../../support/nginx.ts';
 import { chromiumOrAll, tabBrowsers } from '../../support/tab-browsers.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
@@ -137,4 +139,6 @@ it('the team chat works in a Durable Object, and while workerd is killed', async
   await writeWhileServersAreKilled([ada, bob], [{ kill: workerd.restart, start: async () => {} }]);
   await bob.signsOut();
   await shows(ada, { others: '' });
+  const login = `ada:${passwordOf('ada')}`;
+  await expectLimitedAttempts(`${workerd.url}/sign-in`, login, 'cf-connecting-ip');
 });

@@ -5,6 +5,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { EXIT_OK, UsageError, type World } from '../../host/world.ts';
 import { firstLine, printMessage } from '../../output/messages.ts';
+import { DATA, LEFT_BEHIND, assemble, scriptOfApp } from './assemble.ts';
 import {
   lockOfGitBuild,
   manifestIn,
@@ -22,8 +23,8 @@ export interface NewOptions {
   readonly odradek?: string;
 }
 
-const IGNORED = ['node_modules', 'dist', '.odradek', '.wrangler', '.env', '.dev.vars'];
-const NOT_IN_IMAGES = [...IGNORED, '.git', '.env.*', '.npmrc', 'data', '**/*.key', '**/*.pem'];
+const NOT_IN_GIT = [...LEFT_BEHIND, `/${DATA}`];
+const NOT_IN_IMAGES = [...LEFT_BEHIND, '.git', '.env.*', '.npmrc', DATA, '**/*.key', '**/*.pem'];
 const FOR_SERVERS = [
   'better-auth',
   'compression',
@@ -53,23 +54,22 @@ export async function newApp(
     throw new UsageError(`${directory} is not an empty folder: choose another name`);
   const template = options.template ?? (await ask(world));
   const own = packageOf(fileURLToPath(import.meta.url));
-  const source = join(
-    own,
-    existsSync(join(own, 'examples')) ? 'examples' : 'dist/templates',
-    template,
-  );
+  const templates = join(own, existsSync(join(own, 'examples')) ? 'examples' : 'dist/templates');
   const { isLocal, address } =
     options.odradek === undefined ? sourceOf(own) : sourceNamed(options.odradek, '.');
   if (isLocal) await vendor(world, address, join(folder, COPY));
 
-  const filter = (path: string): boolean => !IGNORED.includes(basename(path));
-  cpSync(source, folder, { recursive: true, filter });
+  assemble(templates, template, folder);
   if (!isLocal && options.odradek === undefined) passOnBuild(own, folder, address);
   writeManifest(
     folder,
-    manifestOfApp(manifestIn(source)!, basename(folder), isLocal ? `file:${COPY}` : address),
+    manifestOfApp(
+      manifestIn(join(templates, template))!,
+      basename(folder),
+      isLocal ? `file:${COPY}` : address,
+    ),
   );
-  writeFileSync(join(folder, '.gitignore'), `${IGNORED.join('\n')}\n`);
+  writeFileSync(join(folder, '.gitignore'), `${NOT_IN_GIT.join('\n')}\n`);
   if (existsSync(join(folder, 'Dockerfile')))
     writeFileSync(join(folder, '.dockerignore'), `${NOT_IN_IMAGES.join('\n')}\n`);
   const readme = join(folder, 'README.md');
@@ -102,10 +102,9 @@ async function ask(world: World): Promise<string> {
   return chosen;
 }
 
-/** A script has the command `tsx` only because `odradek` is TypeScript in a checkout. A server in TypeScript has `--import=tsx`. */
 function manifestOfApp(example: Manifest, name: string, odradek: string): Manifest {
   const scripts = Object.entries(example.scripts ?? {}).map(
-    ([it, line]) => [it, line.replace(/^tsx /, 'node ')] as const,
+    ([it, line]) => [it, scriptOfApp(line)] as const,
   );
   const needsTsx = scripts.some(([, line]) => /--import[= ]tsx\b/.test(line));
   const all = Object.entries({ ...example.devDependencies, odradek }).filter(

@@ -18,15 +18,18 @@ export function sessionsOf({ SECRET = '', USERS = '', ORIGIN }) {
   return {
     /** @param {Request} request */
     authenticate: async (request) => (await sessionOf(request, new Response())).user,
-    /** @param {Request} request a POST to /sign-in or /sign-out */
-    async answer(request) {
+    /**
+     * @param {Request} request a POST to /sign-in or /sign-out
+     * @param {import('./users.js').Judge} judge
+     */
+    async answer(request, judge) {
       if (request.headers.get('sec-fetch-site') === 'cross-site')
         return new Response('Other sites cannot sign in or out here.', { status: 403 });
       const response = new Response();
       const session = await sessionOf(request, response);
       if (new URL(request.url).pathname === '/sign-out') session.destroy();
       else {
-        const id = await users.check(request);
+        const id = await users.check(request, judge);
         if (id instanceof Response) return id;
         await Object.assign(session, { user: { id } }).save();
       }

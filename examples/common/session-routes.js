@@ -1,25 +1,26 @@
 // The sessions in Express.
 import express from 'express';
-import { isDevelopment, isPublic } from './serve.js';
+import { Attempts } from './attempts.js';
+import { isDevelopment, isPublic, send } from './serve.js';
 import { sessionsOf } from './sessions.js';
+import { orRefuse, refuseToStart } from './startup.js';
 
 if (isPublic && !process.env.USERS)
-  throw new Error(
-    'set USERS to name:password,name:password: with this HOST or ORIGIN, others can reach the server',
+  refuseToStart(
+    'set USERS to name:password,name:password: with this HOST, ORIGIN or PROXIES, others can reach the server',
   );
 const SECRET = isDevelopment && !isPublic ? 'a secret that is only for development' : undefined;
-const sessions = sessionsOf({ SECRET, ...process.env });
+const sessions = await orRefuse(() => sessionsOf({ SECRET, ...process.env }));
+const attempts = new Attempts();
 
 export const { authenticate } = sessions;
 export const routes = express.Router();
 routes.post(['/sign-in', '/sign-out'], express.text(), async (request, response) => {
-  const { method, body, host, path } = request;
+  const { method, body, host, path, ip = '' } = request;
   const headers = /** @type {Record<string, string>} */ (request.headers);
   const answer = await sessions.answer(
     new Request(`http://${host}${path}`, { method, headers, body }),
+    (isRight) => attempts.judge(ip, isRight),
   );
-  response
-    .status(answer.status)
-    .setHeaders(answer.headers)
-    .end(await answer.text());
+  await send(response, answer);
 });

@@ -2,17 +2,37 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import express from 'express';
+import { claimDataDir, orRefuse, refuseToStart } from './startup.js';
 
-const { HOST, PORT, DATA_DIR, ORIGIN } = process.env;
-if (ORIGIN && !/^https?:\/\/[^/]+\/?$/.test(ORIGIN))
-  throw new Error('set ORIGIN to an address without a path, such as https://app.example.org');
+const { HOST, DATA_DIR, ORIGIN } = process.env;
+if (ORIGIN && !(/^https?:\/\/[^/]+\/?$/.test(ORIGIN) && URL.canParse(ORIGIN)))
+  refuseToStart('set ORIGIN to an address without a path, such as https://app.example.org');
+
+/** @type {(variable: string, usual: number, max: number) => number} */
+export function numberFrom(variable, usual, max) {
+  const text = process.env[variable] || String(usual);
+  if (!/^\d+$/.test(text) || Number(text) > max)
+    refuseToStart(`set ${variable} to a number from 0 to ${max}`);
+  return Number(text);
+}
 
 const host = HOST || '127.0.0.1';
-export const dataDir = DATA_DIR || '.odradek';
+const wantedPort = numberFrom('PORT', 3000, 65_535);
+const proxies = numberFrom('PROXIES', 0, 10);
 export const origins = ORIGIN ? [new URL(ORIGIN).origin] : [];
 export const isDevelopment = process.argv.includes('--dev');
 /** Whether other machines are meant to reach this server. */
-export const isPublic = origins.length > 0 || !['127.0.0.1', '::1', 'localhost'].includes(host);
+export const isPublic =
+  origins.length > 0 || proxies > 0 || !['127.0.0.1', '::1', 'localhost'].includes(host);
+export const dataDir = await claimDataDir(DATA_DIR, isDevelopment);
+
+/** @type {(response: import('express').Response, answer: Response) => Promise<void>} */
+export async function send(response, answer) {
+  response
+    .status(answer.status)
+    .setHeaders(answer.headers)
+    .end(await answer.text());
+}
 
 /**
  * @param {string} title
@@ -21,6 +41,7 @@ export const isPublic = origins.length > 0 || !['127.0.0.1', '::1', 'localhost']
  */
 export async function serve(title, broker, { routes, beforeStop } = {}) {
   const web = express().set('env', 'production'); // Otherwise its error pages show stack traces.
+  web.set('trust proxy', proxies);
   const server = createServer(web);
   web.get('/healthz', (_, response) => response.send('ok'));
   web.get('/readyz', async (_, response) => {
@@ -32,7 +53,7 @@ export async function serve(title, broker, { routes, beforeStop } = {}) {
   web.use(sources?.middlewares ?? express.static('dist'));
   web.get('/', (_, response) => response.status(503).send('The page is missing: npm run build'));
   broker.attach(server);
-  await once(server.listen(Number(PORT || 3000), host), 'listening');
+  await orRefuse(() => once(server.listen(wantedPort, host), 'listening'), 'HOST and PORT');
 
   async function stop() {
     if (!server.listening) return; // Ctrl+C arrives twice, because npm passes it on.

@@ -1,4 +1,7 @@
 // Who may sign in. To use your own accounts, replace this file.
+import { tooManyAttempts } from './attempts.js';
+
+/** @typedef {(isRight: boolean) => number | Promise<number>} Judge `Attempts.judge` for the request's address */
 
 const LOCAL = /^https?:\/\/(127\.0\.0\.1|\[::1\]|([\w-]+\.)?localhost)(:\d+)?$/;
 
@@ -31,9 +34,10 @@ export function usersOf(list, variable = 'USERS') {
   return {
     /**
      * @param {Request} request whose body is "name:password"
+     * @param {Judge} judge
      * @returns {Promise<string | Response>} the name, or a refusal
      */
-    async check(request) {
+    async check(request, judge) {
       const login = await request.text();
       const [name] = login.split(':', 1);
       if (!/^\w{1,20}$/.test(name))
@@ -43,7 +47,10 @@ export function usersOf(list, variable = 'USERS') {
           ? name
           : refusal(403, `Nobody can sign in until ${variable} is set on the server.`);
       const [given, ...known] = await Promise.all([login, ...logins].map(digestOf));
-      return known.includes(given) ? name : refusal(401, 'The name or the password is wrong.');
+      const isRight = known.includes(given);
+      const seconds = await judge(isRight);
+      if (seconds > 0) return tooManyAttempts(seconds);
+      return isRight ? name : refusal(401, 'The name or the password is wrong.');
     },
   };
 }
