@@ -4,6 +4,7 @@
  * so the loop blocks for no longer than it has lately been idle.
  */
 import type { writevSync } from 'node:fs';
+import type { performance as inNode } from 'node:perf_hooks';
 import type { NodeFs } from './io.ts';
 
 /** A disk that takes longer on average gets its writes from the pool. */
@@ -25,7 +26,8 @@ export interface LoopTimes {
 
 export const loopTimes: LoopTimes = {
   nowMs: () => performance.now(),
-  idleMs: () => performance.nodeTiming.idleTime,
+  // A program that also has the types of browsers sees their `performance`.
+  idleMs: () => (performance as unknown as typeof inNode).nodeTiming.idleTime,
 };
 
 export class IdleWrites {
