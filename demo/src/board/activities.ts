@@ -27,10 +27,19 @@ export interface Activity {
 type Activities = readonly Activity[];
 type Change = Pick<Message<string>, 'headers' | 'key' | 'timestampMs' | 'value'>;
 
+export interface History {
+  /** The latest first. */
+  readonly activities: Activities;
+  /** When each card got its first place, by the card's id. */
+  readonly placedMs: Readonly<Record<string, number>>;
+}
+
+export const NO_HISTORY: History = { activities: [], placedMs: {} };
+
 const ACTIVITIES_MAX = 30;
 
 export class ActivityLog {
-  readonly #view: View<Activities>;
+  readonly #view: View<History>;
   readonly #listeners = new Set<() => void>();
   readonly #openedMs = Date.now();
   #refused: Activities = [];
@@ -41,12 +50,15 @@ export class ActivityLog {
     this.#view = view({
       bus,
       topic: boardTopic,
-      initial: [] as Activities,
-      reduce: withActivity,
+      initial: NO_HISTORY,
+      reduce: withChange,
       onRefused: (change) => {
         const activity = toActivity(change, 'refused');
-        if (activity !== undefined)
-          this.#refused = [activity, ...this.#refused].slice(0, ACTIVITIES_MAX);
+        if (activity === undefined) return;
+        const placedMs = this.#view.getSnapshot().placedMs[activity.card] ?? Infinity;
+        const isFirstPlace = activity.column !== undefined && activity.atMs <= placedMs;
+        if (isFirstPlace) return;
+        this.#refused = [activity, ...this.#refused].slice(0, ACTIVITIES_MAX);
         this.#changed();
       },
     });
@@ -68,7 +80,10 @@ export class ActivityLog {
 
   #changed(): void {
     const nowMs = Date.now();
-    this.#activities = this.#refused.reduce(insertByTime, this.#view.getSnapshot());
+    this.#activities = this.#refused.reduce(
+      insertByTime<Activity>,
+      this.#view.getSnapshot().activities,
+    );
     this.#tookMs = new Map(
       this.#activities
         .filter(({ state, atMs }) => state === 'replicated' && atMs > this.#openedMs)
@@ -78,18 +93,22 @@ export class ActivityLog {
   }
 }
 
-function withActivity(activities: Activities, message: Message<string, unknown>): Activities {
+/**
+ * A new card and a moved card both write a place. The record before it does not tell them apart: people write at the
+ * same time, records are repeated, and compaction removes some. So a place is a move only if the card had another one.
+ */
+export function withChange(history: History, message: Change & Pick<Message, 'offset'>): History {
+  const { activities, placedMs } = history;
   const activity = toActivity(message, message.offset < 0 ? 'waiting' : 'replicated');
   // A page sends a record again if it does not know whether the brokers have stored it.
-  if (activity === undefined || activities.some(({ id }) => id === activity.id)) return activities;
-  const [before] = activities;
-  const isNewCard =
-    activity.column !== undefined &&
-    before?.card === activity.card &&
-    before.author === activity.author &&
-    before.column === undefined &&
-    !before.isDeletion;
-  return isNewCard ? activities : [activity, ...activities].slice(0, ACTIVITIES_MAX);
+  if (activity === undefined || activities.some(({ id }) => id === activity.id)) return history;
+  const { card, column, isDeletion, atMs } = activity;
+  if (column !== undefined && (placedMs[card] ?? atMs) === atMs)
+    return { activities, placedMs: { ...placedMs, [card]: atMs } };
+  const listed = [activity, ...activities].slice(0, ACTIVITIES_MAX);
+  if (!isDeletion) return { activities: listed, placedMs };
+  const { [card]: _deleted, ...others } = placedMs;
+  return { activities: listed, placedMs: others };
 }
 
 function toActivity(message: Change, state: Activity['state']): Activity | undefined {
@@ -116,7 +135,11 @@ function toActivity(message: Change, state: Activity['state']): Activity | undef
   };
 }
 
-function insertByTime(activities: Activities, activity: Activity): Activities {
-  const at = activities.findIndex(({ atMs }) => atMs <= activity.atMs);
-  return activities.toSpliced(at < 0 ? activities.length : at, 0, activity);
+/** The list has the latest entry first. */
+export function insertByTime<T extends { readonly atMs: number }>(
+  list: readonly T[],
+  entry: T,
+): readonly T[] {
+  const at = list.findIndex(({ atMs }) => atMs <= entry.atMs);
+  return list.toSpliced(at < 0 ? list.length : at, 0, entry);
 }
