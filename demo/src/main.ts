@@ -1,4 +1,5 @@
 import './style.css';
+import { defineEmbeddedActor } from '@odradek/console/embedded-actor';
 import { OfflineStart } from './offline-start.ts';
 import { Session } from './session/session.ts';
 import { BoardView } from './ui/board-view.ts';
@@ -6,6 +7,7 @@ import { ClusterPicture } from './ui/cluster-picture.ts';
 import { DemoPage } from './ui/demo-page.ts';
 import { PointerLayer } from './ui/pointer-layer.ts';
 
+defineEmbeddedActor();
 customElements.define('board-view', BoardView);
 customElements.define('pointer-layer', PointerLayer);
 customElements.define('cluster-picture', ClusterPicture);

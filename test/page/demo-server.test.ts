@@ -54,6 +54,8 @@ it('changes that were made offline reach the server once and in order, and inval
     return isSame && boards[0]![2]!.length === 3;
   });
   await first.getByText('The server has everything.').waitFor();
+  await first.locator('.node.leader').getByRole('button', { name: 'Replica' }).click();
+  await first.locator('[data-path=leader][aria-current=true]').waitFor();
   await screenshot(first, 'server');
 
   await using bus = await connect({ host: createClientHost(), brokers: [broker.kafka] });

@@ -18,6 +18,11 @@ const linksInSync = (page: Page): Promise<number> => page.locator('.cluster .lin
 const atRest = (page: Page) =>
   until(async () => (await page.locator('.card.pending, .card.sent').count()) === 0);
 
+const happenings = (page: Page): Promise<readonly string[]> =>
+  page.locator('.activities :is(.what, .told)').allTextContents();
+const hasTold = (page: Page, text: string | RegExp): Promise<void> =>
+  page.locator('.activities .event', { hasText: text }).first().waitFor();
+
 describe('the demo', () => {
   let site: DemoSite;
   beforeAll(async () => {
@@ -90,9 +95,61 @@ describe('the demo', () => {
     await tabs.shift()!.close();
     await addCard(second, 'doing', 'the first tab is gone');
     await until(async () => (await boardOf(third)).flat().includes('the first tab is gone'));
+    await hasTold(third, 'has taken over the brokers');
+    const hosts = () => Promise.all(tabs.map((tab) => tab.locator('.host .name').textContent()));
+    await until(async () => (await hosts()).filter((name) => name === 'This tab').length === 1);
     await until(equal);
     expect(visitor.errors).toEqual([]);
     expect([...visitor.hosts]).toEqual([new URL(site.url).host]);
+  });
+
+  it('shows where its actors run and in which state they are, and tells what happens to them', async () => {
+    await using visitor = await site.visitor();
+    const [first, second] = [await visitor.open(), await visitor.open()];
+    await until(async () => (await linksInSync(second)) === 2);
+    await first.fill('#name', 'Ada');
+    await first.press('#name', 'Enter');
+    await first.locator('.host', { hasText: 'This tab' }).waitFor();
+    await second.locator('.host', { hasText: 'Ada’s tab' }).waitFor();
+
+    // New cards are no moves, also if two tabs write at the same time. A move right after the text is one.
+    await Promise.all([addCard(first, 'doing', 'one'), addCard(second, 'doing', 'two')]);
+    await addCard(second, 'ideas', 'three');
+    await moveCard(second, 'three', 'ArrowRight');
+    await until(async () => (await boardOf(first))[1]!.length === 4);
+    for (const page of [first, second]) {
+      await until(async () => (await happenings(page)).includes('moved to Doing: three'));
+      expect((await happenings(page)).filter((it) => it.startsWith('moved'))).toHaveLength(1);
+      expect(await page.locator('.who', { hasText: 'The demo' }).count()).toBeGreaterThan(0);
+    }
+
+    const panel = second.locator('.panel.actor');
+    const isIn = (state: string): Promise<void> =>
+      panel.locator(`[data-path="${state}"][aria-current=true]`).waitFor();
+    const leading = second.locator('.node.leader').getByRole('button', { name: 'Replica' });
+    const killed = (await leading.getAttribute('data-actor'))![0]!;
+    const worker = second.getByRole('group', { name: `Web worker ${killed}` });
+    await worker.getByRole('button', { name: `Broker ${killed}` }).click();
+    await isIn('running');
+    await leading.press('Enter');
+    await isIn('leader');
+
+    await first.click('#kill');
+    await panel.getByText(`Broker ${killed} is down`).waitFor();
+    for (const page of [first, second]) {
+      await hasTold(page, `Broker ${killed} was killed`);
+      await hasTold(page, new RegExp(`Broker [^${killed}] was elected leader`));
+    }
+    await first.click('#kill');
+    await isIn('follower.fetching');
+    await hasTold(second, `The replica on broker ${killed} has caught up`);
+
+    await panel.getByRole('button', { name: 'Quorum member' }).click();
+    await panel.locator('[data-path=candidate]').waitFor();
+    await second.keyboard.press('Escape');
+    await panel.waitFor({ state: 'detached' });
+    expect(await worker.locator(':focus').textContent()).toContain('Replica');
+    expect(visitor.errors).toEqual([]);
   });
 
   it('can be used with the keyboard alone, shows names, and opens further tabs', async () => {
@@ -183,6 +240,8 @@ describe('the demo', () => {
     const page = await visitor.open();
     await until(async () => (await linksInSync(page)) === 2);
     await atRest(page);
+    await page.locator('.node.leader').getByRole('button', { name: 'Replica' }).click();
+    await page.getByRole('list', { name: 'States' }).waitFor();
     await page.evaluate(axe.source);
     for (const colorScheme of ['light', 'dark'] as const) {
       await page.emulateMedia({ colorScheme });

@@ -1,4 +1,7 @@
-/** `npm run pictures` uses the tracker and the demo in Chromium, and saves the README's pictures of them. */
+/**
+ * `npm run pictures` uses the tracker and the demo in Chromium, and saves the README's pictures of them.
+ * `npm run pictures -- demo` takes only that one.
+ */
 import { join } from 'node:path';
 import { chromium } from 'playwright-core';
 import { addCard, moveCard, startDemo } from '../page/demo-site.ts';
@@ -59,20 +62,32 @@ async function pictureTracker(): Promise<void> {
 
 async function pictureDemo(): Promise<void> {
   await using site = await startDemo();
-  await using visitor = await site.visitor(SCREEN);
+  await using visitor = await site.visitor({ ...SCREEN, viewport: { width: 1280, height: 820 } });
   const [first, second, third] = [await visitor.open(), await visitor.open(), await visitor.open()];
   await first.locator('.node', { hasText: 'in sync' }).nth(1).waitFor();
   await first.click('#kill');
-  await first.waitForSelector('.node.down');
+  await first.getByText('was elected leader').waitFor();
+  await first.locator('.node.leader').getByRole('button', { name: 'Replica' }).click();
+  await first.locator('[data-path=leader][aria-current=true]').waitFor();
   await addCard(third, 'doing', 'Wind the thread');
   await moveCard(second, 'Kill the leader', 'ArrowRight', 'ArrowRight');
   await first.locator('[data-column=done] .card', { hasText: 'Kill the leader' }).waitFor();
   await first.waitForSelector('.card.pending, .card.sent', { state: 'detached' });
-  await second.mouse.move(680, 400, { steps: 3 });
-  await third.mouse.move(420, 340, { steps: 3 });
+  await second.mouse.move(720, 690, { steps: 3 });
+  await third.mouse.move(440, 690, { steps: 3 });
   await first.locator('.pointer').nth(1).waitFor();
+  await first.evaluate(() => scrollTo(0, 0));
   await first.screenshot({ path: fileOf('demo'), animations: 'disabled' });
 }
 
-await pictureTracker();
-await pictureDemo();
+const PICTURES = new Map([
+  ['tracker', pictureTracker],
+  ['demo', pictureDemo],
+]);
+const named = process.argv.slice(2);
+for (const name of named.length > 0 ? named : PICTURES.keys()) {
+  const take = PICTURES.get(name);
+  if (take === undefined)
+    throw new Error(`The pictures are ${[...PICTURES.keys()].join(' and ')}, not ${name}.`);
+  await take();
+}

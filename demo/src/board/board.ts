@@ -37,9 +37,13 @@ export interface BoardOptions {
 /** The order of positions.ts. */
 const BY_CHARACTER = { stringSort: 'lexical' } as const;
 
+const EXAMPLE_HEADERS = { name: 'The demo' };
+
 export class Board {
   readonly #parts: Collection<Part, string>;
   readonly #listeners = new Set<() => void>();
+  /** The parts of example cards whose records are not made yet. */
+  readonly #examples = new Set<string>();
   #cards: readonly Card[] = [];
 
   constructor({ bus, headers }: BoardOptions) {
@@ -49,9 +53,12 @@ export class Board {
         topic: boardTopic,
         getKey: ({ id }: Part) => id,
         toRow: toPart,
-        toMessage: ({ card, text, place }) => ({
+        toMessage: ({ id, card, text, place }) => ({
           value: text ?? place,
-          headers: { ...headers(), text: text ?? this.#textOf(card) },
+          headers: {
+            ...(this.#examples.delete(id) ? EXAMPLE_HEADERS : headers()),
+            text: text ?? this.#textOf(card),
+          },
         }),
       }),
     );
@@ -91,11 +98,12 @@ export class Board {
     for (const listener of [...this.#listeners]) listener();
   }
 
-  /** Adds a card at the end of the column. An empty text adds nothing. */
-  add(column: ColumnId, text: string): void {
+  /** Adds a card at the end of the column. An empty text adds nothing. An example is not signed by the user. */
+  add(column: ColumnId, text: string, { isExample = false } = {}): void {
     const cleaned = cleanUp(text);
     if (cleaned === '') return;
     const card = crypto.randomUUID();
+    if (isExample) this.#examples.add(textId(card)).add(placeId(card));
     const above = cardsIn(this.#cards, column);
     const place = { column, position: positionAmong(above, above.length) };
     this.#parts.insert([textPart(card, cleaned), placePart(card, place)]);

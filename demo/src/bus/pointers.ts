@@ -27,6 +27,8 @@ export interface PointersOptions {
   /** The id of this page. */
   readonly id: string;
   readonly nameOf: () => string;
+  /** Whether messages may be held up, as in an election. Nobody is removed for being silent then. */
+  readonly isDelayed: () => boolean;
   /**
    * The buses that connect this page with other people: the bus for the tabs of this browser, and the bus for a server.
    */
@@ -83,6 +85,7 @@ export class Pointers {
     setInterval(() => {
       const nowMs = performance.now();
       if (nowMs - this.#sentMs > PRESENCE_MS) this.#sendPosition();
+      if (options.isDelayed()) return;
       for (const [id, seenMs] of this.#seenMs) if (nowMs - seenMs > GONE_MS) this.#forget(id);
     }, CHECK_MS);
     addEventListener('pagehide', () => this.#send({ isLeaving: true }));

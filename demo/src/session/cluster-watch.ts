@@ -13,16 +13,21 @@ export interface ClusterFacts {
   /** -1 while there is no leader. */
   readonly leaderId: number;
   readonly leaderEpoch: number;
-  readonly controllerId: number;
 }
 
 const CHECK_MS = 700;
+/** While a broker fails or returns, the steps follow each other quickly. */
+const TROUBLE_CHECK_MS = 200;
 
-/** Calls `changed` after each change. `facts` is undefined while no broker answers. */
+/**
+ * Calls `changed` after each change. `facts` is undefined while no broker answers. A hidden page asks only while
+ * `isChanging` returns true.
+ */
 export function watchCluster(
   cluster: Cluster,
   topic: string,
   changed: (facts: ClusterFacts | undefined) => void,
+  isChanging: () => boolean = () => false,
 ): void {
   let before = '';
   const update = (facts: ClusterFacts | undefined): void => {
@@ -31,15 +36,15 @@ export function watchCluster(
     before = now;
   };
   const check = async (): Promise<void> => {
-    if (document.visibilityState === 'visible')
+    if (document.visibilityState === 'visible' || isChanging())
       await ask(cluster, topic).then(update, () => update(undefined));
-    setTimeout(() => void check(), CHECK_MS);
+    setTimeout(() => void check(), isChanging() ? TROUBLE_CHECK_MS : CHECK_MS);
   };
   void check();
 }
 
 async function ask(cluster: Cluster, topic: string): Promise<ClusterFacts> {
-  const { brokers, controllerId, topics } = await cluster.metadata({ topics: [topic] });
+  const { brokers, topics } = await cluster.metadata({ topics: [topic] });
   const partition = topics[0]?.partitions[0];
   return {
     alive: brokers.map(({ nodeId }) => nodeId).toSorted((a, b) => a - b),
@@ -47,6 +52,5 @@ async function ask(cluster: Cluster, topic: string): Promise<ClusterFacts> {
     isr: partition?.isrNodes ?? [],
     leaderId: partition?.leaderId ?? -1,
     leaderEpoch: partition?.leaderEpoch ?? -1,
-    controllerId,
   };
 }

@@ -3,6 +3,7 @@
  * list of people, the status of the brokers, and the tab's Kafka client.
  */
 import { Bus } from '@odradek/client';
+import type { Cluster } from '@odradek/client';
 import { messageOf } from '@odradek/client/errors';
 import { BusNetwork, openBus } from '@odradek/web/bus';
 import type { TabBus, TabBusSnapshot } from '@odradek/web/bus';
@@ -17,8 +18,12 @@ import type { Person, PointerPosition } from '../bus/pointers.ts';
 import { retryUntilDone } from '../bus/retry.ts';
 import { boardInTabs, boardOnServer } from './board-bus.ts';
 import type { BoardBus } from './board-bus.ts';
+import { ClusterEvents } from './cluster-events.ts';
+import type { ClusterEvent } from './cluster-events.ts';
 import { watchCluster } from './cluster-watch.ts';
 import type { ClusterFacts } from './cluster-watch.ts';
+import { HostTab } from './host-tab.ts';
+import type { Host } from './host-tab.ts';
 import { OfflineSwitch } from './offline-switch.ts';
 import { ownName } from './own-name.ts';
 
@@ -30,6 +35,10 @@ export interface SessionSnapshot {
   readonly people: readonly Person[];
   /** The brokers in this browser. */
   readonly brokers: readonly SharedBrokerState[];
+  /** The tab whose workers run them. */
+  readonly host: Host | undefined;
+  /** What has happened to them, the latest first. */
+  readonly events: readonly ClusterEvent[];
   readonly facts: ClusterFacts | undefined;
   /** Undefined without a server, and while the server cannot be reached. */
   readonly serverFacts: ClusterFacts | undefined;
@@ -70,7 +79,9 @@ export class Session {
   readonly #network = new BusNetwork();
   readonly #offline: OfflineSwitch;
   readonly #listeners = new Set<() => void>();
+  readonly #events = new ClusterEvents();
   #cluster: SharedCluster | undefined;
+  #hostTab: HostTab | undefined;
   #pointers: Pointers | undefined;
   #bus: TabBus | undefined;
   #boardBus: BoardBus | undefined;
@@ -125,6 +136,8 @@ export class Session {
       isOffline: this.#offline.isOffline,
       people: this.#pointers?.getSnapshot() ?? [],
       brokers: this.#cluster?.getSnapshot() ?? [],
+      host: this.#hostTab?.host,
+      events: this.#events.getSnapshot(),
       ...this.#facts,
       bus: this.#bus?.getSnapshot(),
       waitingStage: this.#isConnected ? 'sent' : 'pending',
@@ -141,6 +154,16 @@ export class Session {
    */
   get pending(): number {
     return this.#boardBus?.pending() ?? 0;
+  }
+
+  /** The client of the brokers in this browser. Undefined until they have started. */
+  get cluster(): Cluster | undefined {
+    return this.#bus?.cluster;
+  }
+
+  /** The topic whose replicas the page shows. With a server, the brokers in this browser store only the outbox. */
+  get topic(): string {
+    return this.#bus?.outbox?.topics.entries ?? boardTopic.name;
   }
 
   get #isConnected(): boolean {
@@ -181,7 +204,14 @@ export class Session {
     const name = server === undefined ? 'board' : `board-${server.replaceAll(/[^\w.-]+/g, '-')}`;
     const cluster = new SharedCluster(name);
     this.#cluster = cluster;
-    cluster.subscribe(() => this.#changed());
+    cluster.subscribe(() => {
+      this.#events.seeBrokers(cluster.getSnapshot());
+      this.#changed();
+    });
+    this.#hostTab = new HostTab(name, (host, before) => {
+      if (before !== undefined && before.id !== host.id) this.#events.tabTookOver(host.name);
+      this.#changed();
+    });
     const bus = await openBus({
       name,
       worker: clusterWorker,
@@ -191,13 +221,16 @@ export class Session {
     });
     this.#bus = bus;
     bus.subscribe(() => this.#changed());
+    this.#changed();
     await createPointersTopic(bus);
-    watchCluster(bus.cluster, bus.outbox?.topics.entries ?? boardTopic.name, (facts) => {
+    const seeFacts = (facts: ClusterFacts | undefined): void => {
+      this.#events.seeFacts(facts);
       // A disconnected page keeps showing the last known state.
       if (facts !== undefined || !this.#network.isCut('tabs')) this.#setFacts({ facts });
-    });
+    };
+    watchCluster(bus.cluster, this.topic, seeFacts, () => this.#events.isChanging);
     const created = (): void => {
-      for (const card of FIRST_CARDS) this.board.add(...card);
+      for (const card of FIRST_CARDS) this.board.add(...card, { isExample: true });
     };
     if (server === undefined) {
       this.#showPeople([bus]);
@@ -211,7 +244,12 @@ export class Session {
   }
 
   #showPeople(buses: readonly Bus[]): void {
-    const pointers = new Pointers({ id: this.id, nameOf: () => ownName.get(), buses });
+    const pointers = new Pointers({
+      id: this.id,
+      nameOf: () => ownName.get(),
+      isDelayed: () => this.#events.isChanging,
+      buses,
+    });
     this.#pointers = pointers;
     pointers.subscribe(() => {
       const namesakes = pointers.getSnapshot().filter(({ name }) => name === ownName.get());
@@ -228,6 +266,8 @@ export class Session {
   }
 
   #changed(): void {
+    const isHost = this.#bus?.getSnapshot().isLeader === true;
+    this.#hostTab?.setOwn(isHost ? { id: this.id, name: ownName.get() } : undefined);
     const before = this.#snapshot;
     this.#snapshot = undefined;
     // The board shows the progress of the cards.

@@ -1,26 +1,43 @@
 /**
- * Lists the latest changes to the cards on the demo's board. Each entry shows the progress of the change: pending, sent
- * to the brokers, or replicated.
+ * Lists the latest changes to the cards on the demo's board, and what has happened to the brokers in between. A change
+ * shows its progress: pending, sent to the brokers, or replicated.
  */
 import { html } from 'lit';
 import type { TemplateResult } from 'lit';
 import { repeat } from 'lit/directives/repeat.js';
 import { COLUMNS } from '../board/columns.ts';
+import { insertByTime } from '../board/activities.ts';
 import type { Activity } from '../board/activities.ts';
+import type { ClusterEvent } from '../session/cluster-events.ts';
 import type { Session } from '../session/session.ts';
 
-const SHOWN = 8;
+const SHOWN = 12;
 /** A change that is not replicated yet counts as 'pending' while the page is disconnected, and as 'sent' otherwise. */
 const STEPS = ['pending', 'sent', 'replicated'] as const;
 
 export const activityList = (session: Session): TemplateResult => html`
   <ol class="activities">
     ${repeat(
-      session.activities.getSnapshot().slice(0, SHOWN),
+      entriesOf(session).slice(0, SHOWN),
       ({ id }) => id,
-      (activity) => activityLine(session, activity),
+      (entry) => ('card' in entry ? activityLine(session, entry) : eventLine(entry)),
     )}
   </ol>
+`;
+
+type Entry = Activity | ClusterEvent;
+
+/** The oldest event is inserted first, so that events of the same millisecond keep their order. */
+const entriesOf = (session: Session): readonly Entry[] =>
+  session
+    .getSnapshot()
+    .events.reduceRight<readonly Entry[]>(insertByTime, session.activities.getSnapshot());
+
+const eventLine = ({ text, isGood, atMs }: ClusterEvent): TemplateResult => html`
+  <li class="event ${isGood ? 'good' : 'bad'}">
+    <span class="told">${text}</span>
+    <span class="took">${timeOf(atMs)}</span>
+  </li>
 `;
 
 const activityLine = (session: Session, activity: Activity): TemplateResult => {
@@ -53,4 +70,4 @@ const took = (ms: number): string =>
   ms < 1000 ? `${Math.max(ms, 1)} ms` : `${(ms / 1000).toFixed(1)} s`;
 
 const timeOf = (atMs: number): string =>
-  new Date(atMs).toLocaleTimeString('en', { hour: '2-digit', minute: '2-digit', hour12: false });
+  new Date(atMs).toLocaleTimeString('en', { timeStyle: 'medium', hourCycle: 'h23' });

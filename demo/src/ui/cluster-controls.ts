@@ -56,7 +56,7 @@ function cut(session: Session, snapshot: SessionSnapshot): Action {
   const cutOff = first(snapshot, 'cutOff');
   if (cutOff !== undefined)
     return {
-      label: `Plug broker ${cutOff} back in`,
+      label: `Plug broker ${cutOff} in`,
       isUndo: true,
       run: () => session.order('joinNetwork', cutOff),
     };
@@ -71,5 +71,6 @@ function cut(session: Session, snapshot: SessionSnapshot): Action {
 const first = ({ brokers }: SessionSnapshot, wanted: BrokerState): number | undefined =>
   brokers.find(({ state }) => state === wanted)?.nodeId;
 
-const leaderOf = ({ brokers, facts }: SessionSnapshot): number | undefined =>
+/** Undefined if the leader has failed, although the metadata may still name it. */
+export const leaderOf = ({ brokers, facts }: SessionSnapshot): number | undefined =>
   brokers.find(({ nodeId, state }) => nodeId === facts?.leaderId && state === 'running')?.nodeId;

@@ -1,37 +1,35 @@
 /**
  * A custom element that draws the demo's cluster. The demo stores a board of cards in one partition. The picture shows
- * the brokers, the open browser tabs, and the records that are being replicated. It also marks the partition's leader
- * and the followers that are in sync.
+ * the open browser tabs, the tab and the workers in which the brokers run, and the records that are being replicated.
+ * It also marks the partition's leader and the followers that are in sync.
  */
 import { html, nothing, svg } from 'lit';
 import type { SVGTemplateResult, TemplateResult } from 'lit';
-import type { BrokerState } from '@odradek/web/shared-cluster';
 import type { ClusterFacts } from '../session/cluster-watch.ts';
 import type { Session, SessionSnapshot } from '../session/session.ts';
+import type { ActorChoice } from './actor-panel.ts';
+import { brokerBox } from './broker-box.ts';
+import type { BrokerNode } from './broker-box.ts';
+import { leaderOf } from './cluster-controls.ts';
 import { LightElement } from './light-element.ts';
 import type { Observable } from './light-element.ts';
 import { flow } from './record-flow.ts';
 import type { Point } from './record-flow.ts';
 
-interface Node {
-  readonly nodeId: number;
-  readonly at: Point;
-  readonly state: BrokerState;
-}
-
 const WIDTH = 400;
-const PEOPLE_Y = 30;
+const PEOPLE_Y = 22;
 const PEOPLE_SHOWN = 5;
-const LEADER: Point = { x: 200, y: 120 };
-const FOLLOWERS: readonly Point[] = [
-  { x: 72, y: 208 },
-  { x: 328, y: 208 },
-  { x: 200, y: 208 },
-];
+const LEADER: Point = { x: 200, y: 116 };
+const LEFT: Point = { x: 69, y: 214 };
+const MIDDLE: Point = { x: 200, y: 214 };
+const RIGHT: Point = { x: 331, y: 214 };
 const SERVER_Y = 322;
 
 export class ClusterPicture extends LightElement {
+  static override properties = { chosen: { attribute: false } };
   declare session: Session;
+  declare chosen: ActorChoice | undefined;
+  declare choose: (choice: ActorChoice) => void;
   readonly #shown = new Set<string>();
   #hasShownAny = false;
 
@@ -41,20 +39,29 @@ export class ClusterPicture extends LightElement {
 
   protected override render(): TemplateResult {
     const snapshot = this.session.getSnapshot();
-    const { facts, serverFacts, people, isOffline, bus } = snapshot;
+    const { facts, serverFacts, people, isOffline, bus, host } = snapshot;
     const { server } = this.session;
     const brokers = brokersOf(snapshot);
-    const leader = brokers.find(({ nodeId }) => nodeId === facts?.leaderId);
+    const leader = brokers.find(({ isLeader }) => isLeader);
     const tabs = this.#tabs();
-    const height = server === undefined ? 250 : 360;
+    const height = server === undefined ? 262 : 360;
     const isCut = isOffline && server === undefined;
     return html`
       <svg
         class="cluster"
         viewBox="0 0 ${WIDTH} ${height}"
-        role="img"
-        aria-label=${describe(snapshot)}
+        role="group"
+        aria-label="The cluster in this browser"
       >
+        <g class="host ${this.session.hueOf(host?.id ?? '')}">
+          <rect x="1" y="52" width=${WIDTH - 2} height="208" rx="13" />
+          ${
+            host &&
+            svg`<text class="name" x="12" y="86">${host.id === this.session.id ? 'This tab' : `${short(host.name)}’s tab`}</text>
+              <text class="state" x="12" y="102">runs the workers</text>`
+          }
+        </g>
+        ${leader ? nothing : svg`<text class="vacancy" x=${LEADER.x} y=${LEADER.y + 14}>${vacancyOf(snapshot)}</text>`}
         ${
           leader &&
           tabs.map(({ at, id }) =>
@@ -70,12 +77,16 @@ export class ClusterPicture extends LightElement {
         ${server === undefined ? nothing : this.#server(leader?.at ?? LEADER, serverFacts, bus?.outbox?.pending ?? 0)}
         <g class="records"></g>
         ${tabs.map(({ id, at, name }) =>
-          tab(at, name, `${this.session.hueOf(id)} ${id === this.session.id ? 'own' : ''}`),
+          tab(
+            at,
+            name,
+            `${this.session.hueOf(id)} ${id === host?.id ? 'hosting' : ''} ${id === this.session.id ? 'own' : ''}`,
+          ),
         )}
-        ${brokers.map((each) => broker(each, facts))}
+        ${brokers.map((each) => brokerBox(each, facts, this))}
         ${
           people.length >= PEOPLE_SHOWN
-            ? svg`<text class="more" x=${WIDTH - 6} y="12">and ${people.length + 1 - PEOPLE_SHOWN} more</text>`
+            ? svg`<text class="more" x=${WIDTH - 10} y="68">and ${people.length + 1 - PEOPLE_SHOWN} more</text>`
             : nothing
         }
       </svg>
@@ -96,7 +107,7 @@ export class ClusterPicture extends LightElement {
     const snapshot = this.session.getSnapshot();
     const { facts } = snapshot;
     const brokers = brokersOf(snapshot);
-    const leader = brokers.find(({ nodeId }) => nodeId === facts?.leaderId);
+    const leader = brokers.find(({ isLeader }) => isLeader);
     const layer = this.querySelector<SVGGElement>('.records');
     if (leader === undefined || layer === null) return;
     const from = this.#tabs().find(({ id }) => id === author)?.at;
@@ -147,12 +158,13 @@ export class ClusterPicture extends LightElement {
 }
 
 /** The leader is drawn above the others. Brokers that are not known yet are drawn where they will appear. */
-function brokersOf({ brokers, facts }: SessionSnapshot): readonly Node[] {
-  const known = brokers.length > 0 ? brokers : STARTING;
-  let followers = 0;
-  return known.slice(0, FOLLOWERS.length).map(({ nodeId, state }) => {
-    const isLeader = nodeId === facts?.leaderId && state === 'running';
-    return { nodeId, state, at: isLeader ? LEADER : FOLLOWERS[followers++]! };
+function brokersOf(snapshot: SessionSnapshot): readonly BrokerNode[] {
+  const known = snapshot.brokers.length > 0 ? snapshot.brokers : STARTING;
+  const leaderId = leaderOf(snapshot);
+  const places = leaderId === undefined ? [LEFT, MIDDLE, RIGHT] : [LEFT, RIGHT];
+  return known.slice(0, STARTING.length).map(({ nodeId, state }) => {
+    const isLeader = nodeId === leaderId;
+    return { nodeId, state, isLeader, at: isLeader ? LEADER : places.shift()! };
   });
 }
 
@@ -161,7 +173,7 @@ const STARTING = [1, 2, 3].map((nodeId) => ({ nodeId, state: 'starting' as const
 const line = (from: Point, to: Point, kind: string): SVGTemplateResult =>
   svg`<line class=${kind} x1=${from.x} y1=${from.y} x2=${to.x} y2=${to.y} />`;
 
-function linkOf({ nodeId, state }: Node, facts: ClusterFacts | undefined): string {
+function linkOf({ nodeId, state }: BrokerNode, facts: ClusterFacts | undefined): string {
   if (state === 'down' || state === 'cutOff') return 'link cut';
   return facts?.isr.includes(nodeId) ? 'link synced' : 'link behind';
 }
@@ -175,32 +187,9 @@ const tab = ({ x, y }: Point, name: string, kind: string): SVGTemplateResult => 
 
 const short = (name: string): string => (name.length > 9 ? `${name.slice(0, 8)}…` : name);
 
-const broker = (
-  { nodeId, at, state }: Node,
-  facts: ClusterFacts | undefined,
-): SVGTemplateResult => {
-  const isLeader = facts?.leaderId === nodeId && state === 'running';
-  return svg`
-    <g class="node ${state} ${isLeader ? 'leader' : ''}" transform="translate(${at.x} ${at.y})">
-      <rect x="-58" y="-26" width="116" height="52" rx="10" />
-      <text class="name" y="-4">Broker ${nodeId}</text>
-      <text class="state" y="14">${stateOf(nodeId, state, facts)}</text>
-      ${isLeader ? svg`<path class="crown" d="M-12 -30l3 -11 5 6 4 -8 4 8 5 -6 3 11z" />` : nothing}
-    </g>`;
-};
-
-function stateOf(nodeId: number, state: BrokerState, facts: ClusterFacts | undefined): string {
-  if (state === 'down') return 'down';
-  if (state === 'cutOff') return 'unplugged';
-  if (state === 'starting') return 'starting';
-  if (facts?.leaderId === nodeId) return `leader, epoch ${facts.leaderEpoch}`;
-  return facts?.isr.includes(nodeId) ? 'in sync' : 'catching up';
-}
-
-function describe(snapshot: SessionSnapshot): string {
-  const { brokers, facts } = snapshot;
-  const states = brokers.map(
-    ({ nodeId, state }) => `broker ${nodeId}: ${stateOf(nodeId, state, facts)}`,
-  );
-  return `The cluster in this browser. ${states.join('; ') || 'It is starting.'}`;
+/** What the picture says in the place of a missing leader. */
+function vacancyOf({ brokers, facts }: SessionSnapshot): string {
+  if (brokers.filter(({ state }) => state === 'down' || state === 'cutOff').length > 1)
+    return 'No majority, so no leader';
+  return facts === undefined || facts.replicas.length === 0 ? 'Starting…' : 'Electing a leader…';
 }

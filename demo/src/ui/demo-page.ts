@@ -1,12 +1,14 @@
 /**
- * The top-level element of the demo page. It shows a shared task board, the people who are using it, the brokers, and
- * the latest changes to the board.
+ * The top-level element of the demo page. It shows a shared task board, the people who are using it, the brokers,
+ * the statechart of a chosen actor, and what has happened lately.
  */
 import { html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';
 import type { Session, SessionSnapshot } from '../session/session.ts';
 import type { OfflineStart } from '../offline-start.ts';
-import { clusterControls } from './cluster-controls.ts';
+import { actorPanel } from './actor-panel.ts';
+import type { ActorChoice } from './actor-panel.ts';
+import { clusterControls, leaderOf } from './cluster-controls.ts';
 import { activityList } from './activity-list.ts';
 import { LightElement } from './light-element.ts';
 import type { Observable } from './light-element.ts';
@@ -15,6 +17,9 @@ import { serverField } from './server-field.ts';
 export class DemoPage extends LightElement {
   declare session: Session;
   declare offlineStart: OfflineStart;
+  #chosen: ActorChoice | undefined;
+  /** The selector of the button that has opened the statechart. It gets the focus back. */
+  #opener = '';
 
   protected override observed(): readonly Observable[] {
     return [this.session, this.session.activities, this.offlineStart];
@@ -48,14 +53,25 @@ export class DemoPage extends LightElement {
             </p>`
       }
       <main>
-        <div class="board-frame">
-          <board-view .session=${session}></board-view>
-          <pointer-layer .session=${session} aria-hidden="true"></pointer-layer>
+        <div class="work">
+          <div class="board-frame">
+            <board-view .session=${session}></board-view>
+            <pointer-layer .session=${session} aria-hidden="true"></pointer-layer>
+          </div>
+          ${this.#chosen === undefined ? nothing : actorPanel(session, this.#chosen, this.#choose)}
         </div>
         <aside aria-label="Brokers and recent changes">
           <section class="panel">
             <h2>Three brokers in this browser</h2>
-            <cluster-picture .session=${session}></cluster-picture>
+            <p class="idea">
+              Each broker and replica is an XState actor in a web worker. Click one to see its live
+              statechart.
+            </p>
+            <cluster-picture
+              .session=${session}
+              .chosen=${this.#chosen}
+              .choose=${this.#open}
+            ></cluster-picture>
             ${clusterControls(session)}
           </section>
           <section class="panel">
@@ -67,6 +83,18 @@ export class DemoPage extends LightElement {
       </main>
     `;
   }
+
+  readonly #open = (choice: ActorChoice): void => {
+    this.#opener = `[data-actor="${choice.nodeId}/${choice.kind}"]`;
+    this.#choose(choice);
+    void this.updateComplete.then(() => this.querySelector<HTMLElement>('.panel.actor')?.focus());
+  };
+
+  readonly #choose = (choice: ActorChoice | undefined): void => {
+    this.#chosen = choice;
+    this.requestUpdate();
+    if (choice === undefined) this.querySelector<SVGElement>(this.#opener)?.focus();
+  };
 
   #people({ people, name }: SessionSnapshot): TemplateResult {
     return html`
@@ -105,6 +133,7 @@ function statusOf({ server, pending }: Session, snapshot: SessionSnapshot): stri
       : `Offline: this browser is disconnected from the server. ${wait} in this browser.`;
   if (pending > 0) return `${wait} for the ${server === undefined ? 'brokers' : 'server'}.`;
   if (server !== undefined) return 'The server has everything.';
+  if (leaderOf(snapshot) === undefined) return 'There is no leader. New changes wait for one.';
   return bus?.isLeader === true
     ? 'Everything is replicated. This tab runs the brokers. If you close it, another open tab takes over.'
     : 'Everything is replicated. Another tab runs the brokers.';
