@@ -79,15 +79,16 @@ export class Membership implements RoomAccess {
     return this.#told !== 'denied';
   }
 
-  /** The first `check`. A rule that answers at once decides at once, so the requests behind the join need not wait. */
+  /** The first `check`. A right that is granted at once counts at once, so the requests behind the join need not wait. */
   join(): void {
     const asker = (this.#asker = this.#newAsker());
     const version = ++this.#version;
     const answer = answerOf(asker, this.page, this.room);
     // The rule itself may have asked for a recheck.
-    if (typeof answer === 'object' || version !== this.#version)
+    // A denial comes later, and then ends those requests without an answer to each.
+    if (answer !== undefined || version !== this.#version)
       this.#beginAsking(asker, { version, answer });
-    else this.#decide(answer);
+    else this.#decide(undefined);
   }
 
   /** Asks the read rule. An answer to an earlier call does not count any more. */
