@@ -68,7 +68,8 @@ const patient = { poll: { timeout: 60_000 } };
 const SYSTEM_FILES_AT_ONCE = isSuite ? 4 : 3;
 const REFUSE_LEFTOVERS = 'test/support/refuse-leftovers.ts';
 const PARSER_TESTS = 'test/fuzz/{harness,parsers}/*.test.ts';
-const TIMER_TESTS = 'test/{edge/debts,edge/hibernation,edge/streams,compatibility/edge}.test.ts';
+const TIMER_TESTS =
+  'test/{edge/{debts,failures,hibernation,light-waking,sleeping-queries,store,streams},compatibility/edge}.test.ts';
 
 export default defineConfig({
   test: {
@@ -132,7 +133,7 @@ function system(
     test: {
       name,
       server,
-      provide: { storages },
+      provide: { storages, hasOwnProcess: isolate },
       tags,
       ...filesInSuite(suite, name, {
         include: [files],

@@ -8,11 +8,17 @@ import { SUBPROTOCOL, connectToRooms, type RoomClient } from '@odradek/rooms/cli
 import { SeededRandom } from '../../packages/simulator/src/seeded-random.ts';
 import { dialRoomServer } from '@odradek/transport/to-the-edge';
 import type { WebSocketClass } from '@odradek/transport/websocket-client';
-import { onTestFinished, vi } from 'vitest';
+import { inject, onTestFinished, vi } from 'vitest';
 import {
   createTestStorage,
   type TestStorage,
 } from '../../packages/storage/src/durable-object/sql-js.testing.ts';
+
+declare module 'vitest' {
+  interface ProvidedContext {
+    hasOwnProcess: boolean;
+  }
+}
 
 type State = ConstructorParameters<typeof EdgeServer>[0];
 export type Options = ConstructorParameters<typeof EdgeServer>[2];
@@ -82,6 +88,9 @@ export class VirtualObject {
   #pages = 0;
 
   static async start(options: Options): Promise<VirtualObject> {
+    // A timer that an earlier file renews would count as the object's, and keep it awake.
+    if (!inject('hasOwnProcess'))
+      throw new Error('add this file to TIMER_TESTS in vitest.config.ts');
     // Virtual time would not wait for these imports.
     await Promise.all([import('jose'), import('../../packages/broker/src/parts/all.ts')]);
     return new VirtualObject(options, await createTestStorage());
