@@ -8,7 +8,7 @@ import { Admin } from '@odradek/client';
 import type { Page } from 'playwright-core';
 import { describe, expect, it } from 'vitest';
 import { ClusterProcesses } from '../support/cluster-processes.ts';
-import { replicaBytes } from '../support/replica-files.ts';
+import { firstReplicaBytes } from '../support/replica-files.ts';
 import { VerifiableProducer } from '../support/verifiable-producer.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
@@ -73,8 +73,8 @@ const clusterWithTab = async () => {
     /** The records in the tab must equal the beginning of the server's log. */
     async expectSameBytes(tab: Page, topic: string, nodeId: number): Promise<void> {
       const local = await ask(tab, 'replica', topic);
-      const remote = replicaBytes(servers.folderOf(nodeId), topic, 0).subarray(0, local.sizeBytes);
       expect(local.sizeBytes).toBeGreaterThan(0);
+      const remote = await firstReplicaBytes(servers.folderOf(nodeId), topic, local.sizeBytes);
       expect(createHash('sha256').update(remote).digest('hex')).toBe(local.sha256);
     },
     async [Symbol.asyncDispose]() {

@@ -133,11 +133,11 @@ describe('a broker in a tab, in a cluster with TLS', () => {
     await bus.send('notes', { value: 'with the next token' });
     expect(asked).toBeGreaterThanOrEqual(2);
 
-    const bytes = replicaBytes(brokers[0]!.dataDirectory, 'notes', 0);
-    const sha256 = createHash('sha256').update(bytes).digest('hex');
-    await expect
-      .poll(() => page.evaluate(() => app.replica('notes')))
-      .toEqual({ sizeBytes: bytes.length, sha256 });
+    await until(async () => {
+      const bytes = replicaBytes(brokers[0]!.dataDirectory, 'notes', 0);
+      const { sha256 } = await page.evaluate(() => app.replica('notes'));
+      return bytes.length > 0 && sha256 === createHash('sha256').update(bytes).digest('hex');
+    });
     expect(refusals()).toEqual([]);
     await page.context().close();
   });

@@ -4,13 +4,23 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { until } from './until.ts';
 
-/** The bytes of all segments of a replica, in order. */
+/** The bytes of all segments of a replica, in order. While its broker has a journal, the last ones may be missing. */
 export const replicaBytes = (folder: string, topic: string, partition: number): Buffer => {
   const directory = join(folder, `${topic}-${partition}`);
   // A replica has no folder until its first write.
   if (!existsSync(directory)) return Buffer.alloc(0);
   const segments = readdirSync(directory).filter((it) => it.endsWith('.log'));
   return Buffer.concat(segments.sort().map((it) => readFileSync(join(directory, it))));
+};
+
+/** Waits until the segments of partition 0 have so many bytes, and returns these. */
+export const firstReplicaBytes = async (
+  folder: string,
+  topic: string,
+  sizeBytes: number,
+): Promise<Buffer> => {
+  await until(() => replicaBytes(folder, topic, 0).length >= sizeBytes);
+  return replicaBytes(folder, topic, 0).subarray(0, sizeBytes);
 };
 
 /**
