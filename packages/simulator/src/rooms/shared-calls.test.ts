@@ -337,6 +337,24 @@ it("counts a user's bytes on all servers", async () => {
   expect(await fill()).toBe(3);
 });
 
+it('keeps a user within the quota who writes to all servers at once', async () => {
+  const { world, other, room, stream, inAll } = await start({
+    limits: { user: { storedBytes: 4000 } },
+  });
+  const fill = async (): Promise<number> => {
+    const value = 'x'.repeat(1000);
+    const outcomes = await inAll((name) => outcomeOf(stream(name).create([value])));
+    return outcomes.filter((it) => it === 'ok').length;
+  };
+  expect(await fill()).toBe(3);
+  await inAll((name) => room(name).delete());
+  expect(await fill()).toBe(3);
+  await inAll((name) => room(name).delete());
+  other.kill();
+  await world.until(() => figureOf(world.servers[0]!, 'shares') === 3);
+  expect(await fill()).toBe(3);
+});
+
 it('takes the changes of a bridge once, and tells it of a new owner', async () => {
   const { other, server, run, inAll, valuesIn } = await start();
   const port = server.bridgePort();

@@ -9,13 +9,12 @@ import type { RoomLogs } from '../log/room-logs.ts';
 import { storedBytesOf } from '../log/sizes.ts';
 import type { Refused } from '../log/writes/write.ts';
 import type { Allowance } from './allowance.ts';
+import { atKeeper, type Release, type Reserve } from './claims.ts';
 import { usageCounter, type Usage, type UsageOptions } from './stored-bytes.ts';
 
 const TALLIES_MAX = 10_000;
 /** Retention, and what others write, free space without a tally's knowledge. */
 const COUNT_AGE_MS_MAX = 10_000;
-/** For how long a server with peers trusts the count of a user, who may also write to their rooms. */
-const SHARED_AGE_MS_MAX = 2000;
 /** So many items of the store cost as much work as a write. */
 const ITEMS_PER_WORK = 4096;
 
@@ -29,9 +28,16 @@ interface Tally {
   reservedBytes: number;
   /** Infinity before the first count. */
   countedMs: number;
-  countedBytes: number;
   mayHaveShrunk: boolean;
   counting: Promise<void> | undefined;
+}
+
+interface Account {
+  readonly owner: string;
+  readonly quota: number;
+  /** Peers have some of its records, so the log of this server does not show all that is written and freed. */
+  readonly isShared: boolean;
+  count(): Promise<Usage[]>;
 }
 
 export interface Growth {
@@ -51,17 +57,21 @@ export class Quotas {
   readonly #app: App;
   readonly #logs: RoomLogs;
   readonly #clock: Clock;
-  readonly #shares: UsageOptions['shares'];
-  readonly #usageOf: (userId: string) => Promise<Usage[]>;
+  readonly #reserveForUser: Reserve;
   /** By owner. The one that was used last comes last. */
   readonly #tallies = new Map<string, Tally>();
 
   constructor(options: UsageOptions, clock: Clock) {
     const { app, logs, shares } = options;
-    this.#shares = shares;
-    this.#usageOf = usageCounter(options);
-    // A room's tally misses what is written while the room is elsewhere.
-    shares?.onRelease(() => {
+    const usageOf = usageCounter(options);
+    const [quota, isShared] = [app.limits.user.storedBytes, shares !== undefined];
+    const reserve: Reserve = (userId, bytes, pay) => {
+      const count = (): Promise<Usage[]> => usageOf(userId);
+      return this.#reserveIn({ owner: ownerOfUser(userId), quota, isShared, count }, bytes, pay);
+    };
+    this.#reserveForUser = isShared ? atKeeper(options, reserve) : reserve;
+    // A tally misses what is written while its room or user is elsewhere.
+    shares?.onChange(() => {
       for (const tally of this.#tallies.values()) tally.countedMs = Infinity;
     });
     this.#app = app;
@@ -87,37 +97,27 @@ export class Quotas {
   }
 
   /** Unless it refuses, it returns a function for when the write is in the log or has ended otherwise. */
-  async reserve(growth: Growth): Promise<Refused | (() => void)> {
+  async reserve(growth: Growth): Promise<Refused | Release> {
     const { room, userId, roomBytes, userBytes, allowance } = growth;
     const { roomStoredBytes, user } = this.#app.limits;
+    const pay = (work: number): void => void allowance.take('work', work);
     const wanted = [
-      { owner: ownerOfRoom(room), room, quota: roomStoredBytes, bytes: roomBytes },
-      { owner: ownerOfUser(userId), room: undefined, quota: user.storedBytes, bytes: userBytes },
-    ].filter(({ quota, bytes }) => quota < Infinity && bytes > 0);
-    const reserved: (readonly [tally: Tally, bytes: number])[] = [];
+      ['a room', roomStoredBytes, roomBytes, () => this.#reserveForRoom(room, roomBytes, pay)],
+      ['a user', user.storedBytes, userBytes, () => this.#reserveForUser(userId, userBytes, pay)],
+    ] as const;
+    const releases: Release[] = [];
     const release = (): void => {
-      for (const [tally, bytes] of reserved.splice(0)) tally.reservedBytes -= bytes;
+      for (const each of releases.splice(0)) each();
     };
     try {
-      for (const each of wanted) {
-        const { bytes } = each;
-        const tally = this.#tallyOf(each.owner);
-        const isOver = (): boolean => tally.bytes + tally.reservedBytes + bytes > each.quota;
-        const ageMs = this.#clock.monotonicMs() - tally.countedMs;
-        const isDoubtful = isOver() && (tally.mayHaveShrunk || ageMs > COUNT_AGE_MS_MAX);
-        if (
-          ageMs === -Infinity ||
-          isDoubtful ||
-          (each.room === undefined && this.#needsPeers(tally, bytes, ageMs))
-        )
-          await (tally.counting ??= this.#count(tally, each.room, userId, allowance));
-        if (isOver()) {
+      for (const [subject, quota, bytes, reserve] of wanted) {
+        if (quota === Infinity || bytes <= 0) continue;
+        const reserved = await reserve();
+        if (reserved === undefined) {
           release();
-          const subject = each.room === undefined ? 'a user' : 'a room';
-          return { errorName: 'QuotaExceeded', reason: `${subject} may store ${each.quota} bytes` };
+          return { errorName: 'QuotaExceeded', reason: `${subject} may store ${quota} bytes` };
         }
-        tally.reservedBytes += bytes;
-        reserved.push([tally, bytes]);
+        releases.push(reserved);
       }
     } catch (error) {
       release();
@@ -126,19 +126,36 @@ export class Quotas {
     return release;
   }
 
-  /** Between two counts, each server may use only its part of what the user had left. */
-  #needsPeers(tally: Tally, bytes: number, ageMs: number): boolean {
-    if (this.#shares === undefined) return false;
-    const leftBytes = this.#app.limits.user.storedBytes - tally.countedBytes;
-    const usedBytes = tally.bytes + tally.reservedBytes + bytes - tally.countedBytes;
-    return (
-      ageMs > SHARED_AGE_MS_MAX || usedBytes > leftBytes / (2 * (this.#shares.peers().length + 1))
-    );
+  readonly #reserveForRoom: Reserve = (room, bytes, pay) => {
+    const count = (): Promise<Usage[]> => this.#usageIn(room);
+    const quota = this.#app.limits.roomStoredBytes;
+    return this.#reserveIn({ owner: ownerOfRoom(room), quota, isShared: false, count }, bytes, pay);
+  };
+
+  async #reserveIn(
+    account: Account,
+    bytes: number,
+    pay: (work: number) => void,
+  ): Promise<Release | undefined> {
+    const { owner, quota, isShared } = account;
+    const tally = this.#tallyOf(owner);
+    const isOver = (): boolean => tally.bytes + tally.reservedBytes + bytes > quota;
+    const ageMs = this.#clock.monotonicMs() - tally.countedMs;
+    const isOld = ageMs > COUNT_AGE_MS_MAX;
+    const isDoubtful = isShared ? isOver() || isOld : isOver() && (tally.mayHaveShrunk || isOld);
+    if (ageMs === -Infinity || isDoubtful)
+      await (tally.counting ??= this.#count(tally, account, pay));
+    if (isOver()) return undefined;
+    tally.reservedBytes += bytes;
+    return () => {
+      tally.reservedBytes -= bytes;
+      if (isShared) tally.bytes += bytes;
+    };
   }
 
   #tallyOf(owner: string): Tally {
     const tally = this.#tallies.get(owner) ?? {
-      ...{ bytes: 0, reservedBytes: 0, countedMs: Infinity, countedBytes: 0 },
+      ...{ bytes: 0, reservedBytes: 0, countedMs: Infinity },
       ...{ mayHaveShrunk: false, counting: undefined },
     };
     this.#tallies.delete(owner);
@@ -157,21 +174,14 @@ export class Quotas {
     );
   }
 
-  /** Without `room` it counts the user's bytes. */
-  async #count(
-    tally: Tally,
-    room: string | undefined,
-    userId: string,
-    allowance: Allowance,
-  ): Promise<void> {
+  async #count(tally: Tally, account: Account, pay: (work: number) => void): Promise<void> {
     const before = tally.bytes;
     tally.mayHaveShrunk = false;
     try {
-      const counts = await (room === undefined ? this.#usageOf(userId) : this.#usageIn(room));
-      allowance.take('work', counts.reduce((sum, { items }) => sum + items, 0) / ITEMS_PER_WORK);
+      const counts = await account.count();
+      pay(counts.reduce((sum, { items }) => sum + items, 0) / ITEMS_PER_WORK);
       const bytes = counts.reduce((sum, each) => sum + each.bytes, 0);
       tally.bytes += bytes - before;
-      tally.countedBytes = bytes;
       tally.countedMs = this.#clock.monotonicMs();
     } finally {
       tally.counting = undefined;
