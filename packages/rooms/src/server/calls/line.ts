@@ -43,24 +43,15 @@ export class Line {
   /** `prepare` comes before the first message. */
   static over(channel: Connection, errors: ErrorClasses, prepare?: (line: Line) => void): Line {
     const line = new Line();
-    const unsent: Uint8Array[] = [];
-    let [mayWrite, isClosing] = [true, false];
-    const flush = (): void => {
-      while (mayWrite && unsent.length > 0) mayWrite = channel.send([unsent.shift()!]);
-      if (isClosing && unsent.length === 0) channel.close();
-    };
     line.#wire = {
       send(message) {
         const bytes = encodeValue(message, errors);
         if (bytes.length > MESSAGE_BYTES_MAX)
           throw new OnlyAtCaller(`a message between servers may have ${MESSAGE_BYTES_MAX} bytes`);
-        unsent.push(bytes);
-        flush();
+        // What cannot go yet waits in the channel, where it counts against the link's memory.
+        channel.send([bytes]);
       },
-      close() {
-        isClosing = true;
-        flush();
-      },
+      close: () => channel.close(),
     };
     prepare?.(line);
     channel.start({
@@ -71,10 +62,7 @@ export class Line {
           line.end(error);
         }
       },
-      onDrain() {
-        mayWrite = true;
-        flush();
-      },
+      onDrain() {},
       onClose: (cause) => line.#finish(cause),
     });
     return line;
