@@ -281,3 +281,14 @@ describe('`keep`', () => {
     expect(await retention()).toBe('-1');
   });
 });
+
+describe('`partitions`', () => {
+  it('stays as it was, and the log says so', async () => {
+    const withPartitions = (partitions: number) => topic('likes', { keep: 'forever', partitions });
+    const { lines, deploy } = await start(withPartitions(2));
+    await deploy(0, withPartitions(2));
+    expect(lines.join('\n')).not.toContain('partitions');
+    await deploy(0, withPartitions(8));
+    expect(lines.join('\n')).toContain('likes keeps its 2 partitions, although topic() says 8');
+  });
+});

@@ -87,6 +87,7 @@ export async function createTopics(
       if (isNew) await create(admin, topic, replicationFactor, logger);
       const stored = await storedTopic(cluster, admin, name);
       if (isNew && topic.keep === undefined) tellRetention(stored, logger);
+      if (app.topics.has(name)) tellPartitions(stored, topic.partitions, logger);
       const neededBytes = app.topics.has(name) ? batchBytes : 0;
       for (const difference of differencesOf(stored, topic.keep, neededBytes))
         await settle(admin, name, difference, logger);
@@ -155,6 +156,15 @@ function tellRetention({ name, keptMs }: StoredTopic, logger: Logger): void {
   if (keptMs < Infinity)
     logger.warn(
       `${name} has no \`keep\`, so it keeps records ${timeOf(keptMs)}: state keep: 'forever' or { ms } in topic()`,
+      { topic: name },
+    );
+}
+
+function tellPartitions(stored: StoredTopic, wanted: number | undefined, logger: Logger): void {
+  const { name, partitionCount } = stored;
+  if (wanted !== undefined && wanted !== partitionCount)
+    logger.warn(
+      `${name} keeps its ${partitionCount} partitions, although topic() says ${wanted}: rooms cannot change their partition. For another number, carry the rooms into a new topic with \`odradek room export\` and \`import\``,
       { topic: name },
     );
 }
