@@ -12,9 +12,11 @@ import { edgeFigures } from './generate/edge-figures.mjs';
 import { importTable } from './generate/import-table.mjs';
 import { machineOf } from './generate/lifecycle.mjs';
 import { machineComments } from './generate/machine-comments.mjs';
+import { metricsTable } from './generate/metrics.mjs';
 import { betweenMarks, queriesTable, withFigures } from './generate/readme-figures.mjs';
 import { loadSources } from './generate/load.mjs';
 import { sizing } from './generate/sizing.mjs';
+import { sourceTables } from './generate/source-tables.mjs';
 import { statechart } from './generate/statechart.mjs';
 import { zookeeperTests } from './generate/zookeeper-tests.mjs';
 import { filesBelow, packageFolders, root } from './tree.mjs';
@@ -48,21 +50,25 @@ async function makePages() {
     ['docs/reference/zookeeper-tests.md', zookeeperTests(recordOf('kazoo'), recordOf('curator'))],
     ...(await apiReference()),
   ]);
-  const measurements = figuresIn('benchmarks.jsonl')
-    .trim()
-    .split('\n')
-    .map((line) => JSON.parse(line));
+  const measurements = linesIn('benchmarks.jsonl');
   const edge = JSON.parse(figuresIn('edge.json'));
   made.set('docs/reference/benchmarks.md', benchmarks(measurements, edge['billed rows']));
   made.set('README.md', withFigures(readFileSync(join(root, 'README.md'), 'utf8'), measurements));
+  const { packages, features, headers, limits } = await sourceTables();
   const inPlace = {
-    'docs/start/comparison.md': queriesTable(measurements),
-    'docs/operating/production.md': sizing(measurements),
-    'docs/reference/edge.md': edgeFigures(edge),
-    'docs/internals/architecture.md': importTable(),
+    'docs/start/comparison.md': { figures: queriesTable(measurements) },
+    'docs/operating/production.md': { figures: sizing(measurements) },
+    'docs/operating/upgrading.md': { features },
+    'docs/reference/edge.md': { figures: edgeFigures(edge) },
+    'docs/reference/metrics.md': { metrics: metricsTable(linesIn('metrics.jsonl')) },
+    'docs/reference/rooms.md': { headers, limits },
+    'docs/internals/architecture.md': { packages, figures: importTable() },
   };
-  for (const [name, text] of Object.entries(inPlace))
-    made.set(name, betweenMarks(readFileSync(join(root, name), 'utf8'), text));
+  for (const [name, parts] of Object.entries(inPlace)) {
+    let page = readFileSync(join(root, name), 'utf8');
+    for (const [part, text] of Object.entries(parts)) page = betweenMarks(page, text, part);
+    made.set(name, page);
+  }
   for (const [index, module] of machineModules.entries()) {
     const source = machineFiles[index];
     const machines = Object.values(module).flatMap(machinesIn);
@@ -79,6 +85,17 @@ async function makePages() {
 
 function figuresIn(name) {
   return readFileSync(join(root, 'scripts/generate/figures', name), 'utf8');
+}
+
+/**
+ * @param {string} name a file with one JSON object in each line
+ * @returns {object[]}
+ */
+function linesIn(name) {
+  return figuresIn(name)
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line));
 }
 
 function recordOf(suite) {

@@ -3,9 +3,6 @@
 import { machineOf } from './benchmarks.mjs';
 import { table } from './markdown.mjs';
 
-const BEGIN = '<!-- figures: written by `npm run generate` -->';
-const END = '<!-- figures end -->';
-
 const WINDOW_MS_MIN = 10_000;
 const PEER = 'apache kafka';
 /** Start and memory, the last rows, may come from a run of their own. */
@@ -150,11 +147,20 @@ export const withFigures = (readme, measurements) =>
     [roomsTable, shortQueriesTable, figuresTable].map((of) => of(measurements)).join('\n\n'),
   );
 
-/** Replaces the figures in a page that is otherwise written by hand. */
-export const betweenMarks = (page, figures) => {
-  const [before, rest] = splitAt(page, BEGIN);
-  const [, after] = splitAt(rest, END);
-  return `${before}${BEGIN}\n\n${figures}\n\n${END}${after}`;
+/**
+ * Replaces the part with this name in a page that is otherwise written by hand.
+ *
+ * @param {string} page
+ * @param {string} text
+ * @param {string} [part]
+ * @returns {string}
+ */
+export const betweenMarks = (page, text, part = 'figures') => {
+  const begin = `<!-- ${part}: written by \`npm run generate\` -->`;
+  const end = `<!-- ${part} end -->`;
+  const [before, rest] = splitAt(page, begin);
+  const [, after] = splitAt(rest, end);
+  return `${before}${begin}\n\n${text}\n\n${end}${after}`;
 };
 
 const splitAt = (text, mark) => {

@@ -82,15 +82,18 @@ beforeAll(async () => {
     served.set(name!, all(labels, /(\w+)="/g));
 });
 
-it('the reference lists exactly the served metrics, with their types and labels', () => {
-  const listed = all(
-    read('reference/metrics.md'),
-    /^\| (`(?:kafka|odradek)_.*?\|.*?\|.*?)\|/gm,
-  ).map((row) => all(row, /(\w+)/g).join(' '));
-  const actual = [...text.matchAll(/^# TYPE (\w+) (\w+)$/gm)].map(([, name, type]) =>
-    [name, type, ...(served.get(name!) ?? served.get(`${name}_sum`)!)].join(' '),
+// After a change of the metrics, run this file with `--update`, and then `npm run generate`.
+it('the reference is generated from exactly the served metrics', async () => {
+  const lines = [...text.matchAll(/^# HELP (\w+) (.*)\n# TYPE \1 (\w+)$/gm)].map(
+    ([, name, help, type]) => {
+      const labels = served.get(name!) ?? served.get(`${name}_sum`)!;
+      return `${JSON.stringify({ name, type, labels, help })}\n`;
+    },
   );
-  expect(listed.toSorted()).toEqual(actual.toSorted());
+  expect(lines).toHaveLength(all(text, /^# TYPE (\w+)/gm).length);
+  await expect(lines.toSorted().join('')).toMatchFileSnapshot(
+    '../../scripts/generate/figures/metrics.jsonl',
+  );
 });
 
 it('counts the lag of a group, and the steps of actors', () => {

@@ -69,7 +69,7 @@ const DEFAULTS: Limits = {
   longPollMs: 20_000,
 };
 
-const MAXIMA: Readonly<Record<string, number>> = {
+export const MAXIMA: Readonly<Record<string, number>> = {
   recordBytes: 8 * 1024 * 1024,
   signalBytes: 16 * 1024,
   jsonDepth: 1000,
