@@ -1,6 +1,6 @@
 /**
  * A small runtime for the client's state machines. The client does not use the XState library, because that would add
- * considerably to the code that web pages download at startup (see "The client" in docs/internals/architecture.md).
+ * considerably to the code that web pages download at startup (see docs/internals/client.md).
  */
 
 /**
