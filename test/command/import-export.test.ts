@@ -35,9 +35,18 @@ const coerced = topic('coerced', {
   keep: 'latest',
   value: z.object({ on: z.coerce.boolean(), at: z.coerce.date() }),
 });
+const Book = z.object({
+  id: z.string(),
+  state: z.enum(['in', 'out']).default('in'),
+  copies: z.coerce.number(),
+  ticket: z.string().default(() => crypto.randomUUID()),
+  due: z.array(z.coerce.date()).optional(),
+});
+const books = topic('books', { keep: 'latest', value: Book, indexes: { by: ['state', 'copies'] } });
+const loans = topic('loans', { keep: 'forever', value: Book });
 const yes = (): boolean => true;
 const app = defineApp({
-  topics: { tasks, labels, audit, messages, files, names, notes, coerced },
+  topics: { tasks, labels, audit, messages, files, names, notes, coerced, books, loans },
   authenticate: () => undefined,
   rooms: {
     ':id': {
@@ -311,6 +320,63 @@ describe('an import', () => {
       { ...both, room: 'blue', timestampMs: 1_500_000_000_000, value: { title: 'Tea', hours: 2 } },
     ]);
   });
+});
+
+describe('a schema that converts', () => {
+  it.each(['id,state,copies\na,,2', '{"id":"a","copies":"2"}'])(
+    'gives %j the stored form that a page would',
+    async (content) => {
+      const room = `shelf${count++}`;
+      await imported(content, `--room ${room} --topic books`);
+      const where = { state: 'in', copies: 2 };
+      expect(await to.room(room).count(books, { index: 'by', where })).toBe(1);
+      expect(await valuesOf(room, 'books')).toEqual(await valuesOf(room, 'books'));
+    },
+  );
+
+  it('doubles no event that has a random default', async () => {
+    const options = '--room desk --topic loans';
+    await imported('id,copies\na,1\na,1', options);
+    expect((await imported('id,copies\na,1\na,1\na,1\nb,1', options)).err).toContain(
+      '2 added, 0 replaced, 2 unchanged',
+    );
+    const tickets = (await to.room('desk').read(loans)).map(({ value }) => value.ticket);
+    expect(new Set(tickets).size).toBe(4);
+  });
+
+  it.each([
+    ['id,copies\na,1.234', '--decimal comma', 'books', { copies: 1234 }],
+    ['{"id":"a","copies":"1.234"}', '--decimal comma', 'books', { copies: 1234 }],
+    ['{"id":"a","copies":1.234}', '--decimal comma', 'books', { copies: 1.234 }],
+    [
+      '{"id":"a","on":"false","at":"01/02/2026"}',
+      '--date-order dmy',
+      'coerced',
+      { on: false, at: new Date('2026-02-01') },
+    ],
+  ])('reads %j with %s', async (content, options, name, value) => {
+    expect(await tasksOf(content, options, name)).toMatchObject({ a: value });
+  });
+
+  it.each([
+    ['id,copies\na,1.234', 'books', /copies: .*--decimal/],
+    ['id,copies\na,0x10', 'books', /copies: .*misread it as 16/],
+    ['{"id":"a","copies":12345678901234567890}', 'books', /copies: .*more digits/],
+    ['{"id":"a","copies":1,"due":["01/02/2026"]}', 'books', /due: .*misread/],
+    ['id,on,at\na,1,2026-02-30', 'coerced', /at: .*not in the calendar/],
+    ['id,on,at\na,1,45000', 'coerced', /at: .*misread/],
+    ['{"id":"a","on":true,"at":null}', 'coerced', /at: .*misread it as 1970/],
+    ['{"id":"a","on":true,"at":"01/02/2026"}', 'coerced', /at: .*--date-order/],
+  ])('does not guess at %j', async (content, name, message) => {
+    expect(await tasksOf(content, '', name)).toMatch(message);
+  });
+});
+
+it.each([
+  ['id,title,hours\na,Milk,1', '--ignore titel'],
+  ['{"id":"a","title":"Milk","hours":1}', '--rename titel=title'],
+])('an import of %j refuses %s', async (content, option) => {
+  expect(await tasksOf(content, option)).toContain('"titel", which the file does not have');
 });
 
 describe('CSV', () => {

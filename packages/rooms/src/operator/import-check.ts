@@ -79,15 +79,22 @@ export class ImportCheck {
       this.#hasUnreadRoom = true;
       this.warnings.add(`no pattern of the app matches ${record.room}, so no page can read it`);
     }
-    const bytesMax = Math.min(
-      stored.batchBytes - OVERHEAD_BYTES,
-      isNew ? this.#app.limits.recordBytes : Infinity,
-    );
     return (
       problemOfForm(this.#app, topic, record) ??
-      problemOfSize(record, bytesMax) ??
+      this.problemOfSize(record, isNew) ??
       problemOfValue(topic, record, isNew)
     );
+  }
+
+  /** For a record of a topic that `problemOf` has seen. */
+  problemOfSize({ topic, key, value, headers }: CarriedRecord, isNew: boolean): string | undefined {
+    const max = Math.min(
+      this.#stored.get(splitName(topic)[0])!.batchBytes - OVERHEAD_BYTES,
+      isNew ? this.#app.limits.recordBytes : Infinity,
+    );
+    let bytes = utf8Length(key ?? '') + (value?.length ?? 0);
+    for (const header of headers) bytes += utf8Length(header.key) + (header.value?.length ?? 0);
+    return bytes > max ? `the record has ${bytes} bytes, and may have ${max}` : undefined;
   }
 }
 
@@ -107,12 +114,6 @@ function problemOfForm(app: App, topic: AnyTopic, record: CarriedRecord): string
     value,
     headers,
   });
-}
-
-function problemOfSize({ key, value, headers }: CarriedRecord, max: number): string | undefined {
-  let bytes = utf8Length(key ?? '') + (value?.length ?? 0);
-  for (const header of headers) bytes += utf8Length(header.key) + (header.value?.length ?? 0);
-  return bytes > max ? `the record has ${bytes} bytes, and may have ${max}` : undefined;
 }
 
 async function problemOfValue(

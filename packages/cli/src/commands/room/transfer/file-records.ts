@@ -107,6 +107,7 @@ async function* ofJson(
     };
     yield { line, item, read };
   }
+  values.checkOptionsUsed();
 }
 
 async function* ofCsv(

@@ -10,6 +10,7 @@ import { plural, printMessage } from '../../../output/messages.ts';
 import { Progress } from '../../../output/progress.ts';
 import { oneLine, writeJson } from '../../../output/table.ts';
 import { withOperator } from '../operator.ts';
+import { asStored } from './as-stored.ts';
 import { BadLine, quoted } from './bad-line.ts';
 import { checkOptions } from './check-options.ts';
 import { fileRecordsOf, type Place } from './file-records.ts';
@@ -174,8 +175,11 @@ class Import {
     const input = await inputTextOf(chunks, this.#options.encoding);
     for await (const each of fileRecordsOf(input, this.#app, this.#options, notes)) {
       try {
-        const record = await each.read();
-        const problem = await check.problemOf(record, this.#options.topic !== undefined);
+        const isNew = this.#options.topic !== undefined;
+        const given = await each.read();
+        let problem = await check.problemOf(given, isNew);
+        const record = isNew && problem === undefined ? await asStored(this.#app, given) : given;
+        if (record !== given) problem = check.problemOfSize(record, isNew);
         if (problem === undefined) this.#spool.add(each, record);
         else await this.#refuse(each, problem);
       } catch (error) {

@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import type { App } from '@odradek/rooms/app';
 import { isEvent, type CarriedRecord } from '@odradek/rooms/operator';
+import { identityOf } from './as-stored.ts';
 import { ScratchFile } from './scratch-file.ts';
 import type { Entry } from './spool.ts';
 
@@ -41,8 +42,11 @@ function contentOf({ author, timestampMs, version, headers, value }: CarriedReco
 }
 
 /** The events of a table may get other keys. */
-const eventIdOf = ({ room, topic, key, author, timestampMs, value }: CarriedRecord): Buffer =>
-  digestOf([room, topic, topic.includes('/') ? null : key, author, timestampMs], value);
+function eventIdOf(event: CarriedRecord): Buffer {
+  const { room, topic, key, author, timestampMs } = event;
+  const fields = [room, topic, topic.includes('/') ? null : key, author, timestampMs];
+  return digestOf(fields, identityOf(event));
+}
 
 /** Call `expect` for all entries, then `find` for what their rooms have, and then `effectOf` once for each entry. */
 export class Ledger {

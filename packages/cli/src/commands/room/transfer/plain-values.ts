@@ -8,7 +8,7 @@ import { isObject } from '../../../records/envelope.ts';
 import { BadLine, quoted } from './bad-line.ts';
 import { dateIn } from './dates.ts';
 import type { ImportOptions } from './import-options.ts';
-import { typedCells } from './typed-cells.ts';
+import { typedCells, typedFields } from './typed-cells.ts';
 
 const USUAL_KEYS = ['id', 'key'];
 
@@ -32,6 +32,8 @@ export class PlainValues {
   readonly #keys: readonly string[];
   readonly #special: readonly string[];
   readonly #renamed: ReadonlyMap<string, string>;
+  /** The names in --rename and --ignore that the file has not had so far. */
+  readonly #unmet: Set<string>;
 
   constructor(topic: AnyTopic, needsKey: boolean, options: ImportOptions) {
     const { keyField, roomField, authorField, timeField, rename = {} } = options;
@@ -42,6 +44,7 @@ export class PlainValues {
     this.#keys = keyField !== undefined ? [keyField] : needsKey ? USUAL_KEYS : [];
     this.#special = [roomField, authorField, timeField].filter((name) => name !== undefined);
     this.#renamed = new Map(Object.entries(rename));
+    this.#unmet = new Set([...this.#renamed.keys(), ...(options.ignore ?? [])]);
   }
 
   get hasSchema(): boolean {
@@ -61,6 +64,9 @@ export class PlainValues {
   columnsOf(header: readonly string[]): string[] {
     const names = header.map((cell) => this.knownFieldOf(cell) ?? cell.trim());
     const named = names.filter((name) => name !== '');
+    const present = new Set([...header, ...named].map(loosely));
+    for (const name of this.#unmet) if (present.has(loosely(name))) this.#unmet.delete(name);
+    this.checkOptionsUsed();
     const twice = named.find((name, at) => named.indexOf(name) !== at && !this.#isIgnored(name));
     if (twice !== undefined) throw new BadLine(`two columns are ${quoted(twice)}`);
     const key = this.#keyAmong((name) => named.includes(name));
@@ -88,9 +94,23 @@ export class PlainValues {
     if (!isObject(json)) return this.#recordOf(this.#split(new Map())[0], json);
     const given = Object.entries(json);
     const all = new Map(given.map(([name, value]) => [this.#renamed.get(name) ?? name, value]));
+    if (this.#unmet.size > 0)
+      for (const name of [...Object.keys(json), ...all.keys()]) this.#unmet.delete(name);
     if (all.size < given.length) throw new BadLine('--rename gives two fields the same name');
     const [envelope, fields] = this.#split(all);
-    return this.#recordOf(envelope, Object.fromEntries(fields));
+    const { schema } = this.#topic.value;
+    const value = Object.fromEntries(fields);
+    return this.#recordOf(
+      envelope,
+      schema ? await typedFields(asReadersGetIt(value), schema, this.#options) : value,
+    );
+  }
+
+  /** Call it after the last record. Throws if an option names a field that the file does not have. */
+  checkOptionsUsed(): void {
+    const [name] = this.#unmet;
+    if (name !== undefined)
+      throw new Error(`--rename or --ignore names ${quoted(name)}, which the file does not have`);
   }
 
   #isIgnored(name: string): boolean {
@@ -155,6 +175,19 @@ export class PlainValues {
       throw new BadLine(messageOf(cause), { cause });
     }
   }
+}
+
+/** A schema gets JavaScript's numbers. Throws `BadLine` for an integer that these would round. */
+function asReadersGetIt(value: object): Record<string, unknown> {
+  const text = JSON.stringify(value, function (this: Record<string, unknown>, name, part) {
+    const original = this[name];
+    if (!(original instanceof ExactNumber)) return part as unknown;
+    const number = Number(original.digits);
+    if (Number.isFinite(number) && (Number.isSafeInteger(number) || /[.e]/i.test(original.digits)))
+      return number;
+    throw new BadLine(`${name}: ${original.digits} has more digits than a number can keep`);
+  });
+  return JSON.parse(text) as Record<string, unknown>;
 }
 
 /** A key, a room, an author or a time. Null if it is empty. */

@@ -2,20 +2,16 @@
  * Gives the cells of a row the types that a schema accepts. Standard Schema cannot be asked for a field's type. So each
  * cell begins as text, and one that the schema refuses is tried with its next reading.
  */
+import { inspect } from 'node:util';
 import type { StandardSchema } from '@odradek/client';
 import { BadLine, quoted } from './bad-line.ts';
 import { dateIn } from './dates.ts';
 import type { Conventions } from './import-options.ts';
+import { TRUTHS, isMisread } from './misread.ts';
 import { numberIn } from './numbers.ts';
 
 /** What validation libraries say of a wrong type. Any other complaint is nearer to the cause. */
 const WRONG_TYPE = /expected \w+, received|invalid type|must be an? \w+ \(was/i;
-/** Each JavaScript reads these as the same moment. */
-const EXACT_DATE = /^\d{4}-\d\d-\d\d(T[\d:.]+(Z|[-+]\d\d:\d\d))?$/;
-const TRUTHS: ReadonlyMap<string, boolean> = new Map([
-  ...['true', 'yes', '1'].map((word) => [word, true] as const),
-  ...['false', 'no', '0'].map((word) => [word, false] as const),
-]);
 
 interface Cell {
   readonly text: string;
@@ -26,16 +22,59 @@ interface Cell {
 }
 
 /** Throws `BadLine`, which names the field. */
-export async function typedCells(
+export function typedCells(
   texts: ReadonlyMap<string, string>,
   schema: StandardSchema | undefined,
   conventions: Conventions,
 ): Promise<Record<string, unknown>> {
   const cells = new Map<string, Cell>();
-  for (const [name, text] of texts) {
-    const readings = readingsOf(text, conventions);
-    cells.set(name, { text, readings, value: readings.next().value });
+  for (const [name, text] of texts) cells.set(name, cellOf(text, readingsOf(text, conventions)));
+  return accepted(cells, schema, conventions);
+}
+
+/**
+ * As `typedCells`, for an object of JSON. Its fields have their types, so only a text that the schema would misread gets
+ * another reading. An object that the schema refuses is returned as it is.
+ */
+export async function typedFields(
+  fields: Record<string, unknown>,
+  schema: StandardSchema,
+  conventions: Conventions,
+): Promise<Record<string, unknown>> {
+  const result = await schema['~standard'].validate(fields);
+  if (result.issues !== undefined) return fields;
+  const output = Object(result.value) as Record<string, unknown>;
+  const entries = Object.entries(fields);
+  if (!entries.some(([name, it]) => inField(name, () => isMisread(it, output[name], conventions))))
+    return fields;
+  const cells = entries.map(([name, it]): [string, Cell] => [
+    name,
+    typeof it === 'string' && it.trim() !== ''
+      ? cellOf(it, readingsOf(it, conventions))
+      : cellOf(JSON.stringify(it), [it].values()),
+  ]);
+  return accepted(new Map(cells), schema, conventions);
+}
+
+const cellOf = (text: string, readings: Iterator<unknown>): Cell => ({
+  text,
+  readings,
+  value: readings.next().value,
+});
+
+function inField<T>(name: string, read: () => T): T {
+  try {
+    return read();
+  } catch (cause) {
+    throw cause instanceof BadLine ? new BadLine(`${name}: ${cause.message}`, { cause }) : cause;
   }
+}
+
+async function accepted(
+  cells: ReadonlyMap<string, Cell>,
+  schema: StandardSchema | undefined,
+  conventions: Conventions,
+): Promise<Record<string, unknown>> {
   for (;;) {
     const value = Object.fromEntries(
       [...cells].flatMap(([name, it]) => (it.value === undefined ? [] : [[name, it.value]])),
@@ -47,8 +86,8 @@ export async function typedCells(
     if (result.issues === undefined) {
       const output = Object(result.value) as Record<string, unknown>;
       for (const [name, cell] of cells)
-        if (isMisread(cell.value, output[name]))
-          complaints.set(name, 'the schema would misread it');
+        if (inField(name, () => isMisread(cell.value, output[name], conventions)))
+          complaints.set(name, `the schema would misread it as ${inspect(output[name])}`);
       if (complaints.size === 0) return value;
     }
     for (const { path = [], message } of result.issues ?? []) {
@@ -65,24 +104,10 @@ export async function typedCells(
 const at = (path: readonly string[], message: string): string =>
   path.length === 0 ? message : `${path.join('.')}: ${message}`;
 
-/** A schema that coerces takes "false" for true, nothing for 0, and 01/02/2026 for a day in January. */
-function isMisread(given: unknown, output: unknown): boolean {
-  if (given === null || given === '') return output === 0 || output instanceof Date;
-  if (output instanceof Date) return !(typeof given === 'string' && EXACT_DATE.test(given));
-  if (typeof output !== 'boolean' || typeof given !== 'string') return false;
-  return output && TRUTHS.get(given.trim().toLowerCase()) === false;
-}
-
 function advance(name: string, cell: Cell, complaint: string): void {
   const isNearer = WRONG_TYPE.test(cell.complaint ?? '') && !WRONG_TYPE.test(complaint);
   if (cell.complaint === undefined || isNearer) cell.complaint = complaint;
-  let next: IteratorResult<unknown>;
-  try {
-    next = cell.readings.next();
-  } catch (cause) {
-    if (!(cause instanceof BadLine)) throw cause;
-    throw new BadLine(`${name}: ${cause.message}`, { cause });
-  }
+  const next = inField(name, () => cell.readings.next());
   if (next.done)
     throw new BadLine(
       `${name}: ${cell.text.trim() === '' ? 'an empty cell' : quoted(cell.text)} does not fit: ${cell.complaint}`,
