@@ -31,6 +31,8 @@ const CALL_MS_MAX = 10_000;
 const CALL_AGAIN_MS = 2000;
 /** How long to wait for the last of the servers. */
 const ALL_ANSWERS_MS = 3000;
+/** For so long a question for offsets goes to the server that has answered last, without a new call. */
+const ACQUAINTED_MS = TICKET_MS / 3;
 const WAITING_MAX = 100;
 const LATEST = -1;
 
@@ -46,6 +48,7 @@ export class Questioner {
   readonly #lane: string;
   readonly #producer: Producer;
   #turn: Promise<unknown> = Promise.resolve();
+  #last: { readonly present: Present; readonly untilMs: number } | undefined;
   #waiting = 0;
   #isClosed = false;
 
@@ -74,6 +77,24 @@ export class Questioner {
     server?: string,
   ): Promise<Exchanges[Type]['answer'] & { readonly server: string }> {
     return this.#inTurn(async () => {
+      const { clock } = this.#cluster.host;
+      const last = this.#last;
+      this.#last = undefined;
+      if (
+        type === 'offsets' &&
+        !server &&
+        last !== undefined &&
+        clock.monotonicMs() < last.untilMs
+      ) {
+        const { server: id, ticket } = last.present;
+        const question = { ...fields, type, server: id, ticket };
+        for await (const { result, error } of this.#exchange(question, CALL_AGAIN_MS)) {
+          if (error !== undefined) break;
+          this.#last = last;
+          return { ...(result as Exchanges[Type]['answer']), server: id };
+        }
+      }
+      const untilMs = clock.monotonicMs() + ACQUAINTED_MS;
       const present = await this.#call(server, type !== 'recheck');
       const isChange = type === 'delete' || type === 'recheck';
       // After an error, a change may still be running, but it cannot begin any more.
@@ -81,6 +102,7 @@ export class Questioner {
       const question = { ...fields, type, server: present.server, ticket: present.ticket };
       for await (const { result, error } of this.#exchange(question, timeoutMs)) {
         if (error !== undefined) throw new RoomServerError(error);
+        this.#last = { present, untilMs };
         return { ...(result as Exchanges[Type]['answer']), server: present.server };
       }
       const silence = `the room server has not answered within ${timeoutMs / 1000} s`;

@@ -37,7 +37,8 @@ export class WholeRooms {
     const cluster = this.#cluster;
     const [topic, table] = splitName(name);
     let count = FIRST_READ_RECORDS;
-    for await (const page of this.#pages(room, name)) {
+    let hasMissed = false;
+    for await (const page of this.#pages(room, name, () => hasMissed)) {
       const { partition, nextOffset, offsets } = page;
       const place = { room, topic, table, partition, hasRows: page.hasRows === true };
       const edits = new Map(page.edits);
@@ -48,6 +49,7 @@ export class WholeRooms {
         const some = offsets.slice(start, (start += count));
         const edited = some.filter((offset) => edits.has(offset));
         const records = await read(some, new Map(edited.map((it) => [it, edits.get(it)!])));
+        hasMissed ||= records.length < some.length;
         const bytes = records.reduce((sum, { value }) => sum + (value?.length ?? 0), 1);
         if (records.length > 0) count = Math.ceil((READ_BYTES * records.length) / bytes);
         yield { records, partition, nextOffset, originals: () => read(edited, new Map()) };
@@ -62,9 +64,13 @@ export class WholeRooms {
 
   /**
    * A server pages backwards, so a round first finds where the pages end. A row that is changed moves behind them all,
-   * and the next round finds it there.
+   * and the next round finds it there. A single page has all rows of one moment, unless compaction has removed one since.
    */
-  async *#pages(room: string, topic: string): AsyncGenerator<Page, void, undefined> {
+  async *#pages(
+    room: string,
+    topic: string,
+    hasMissed: () => boolean,
+  ): AsyncGenerator<Page, void, undefined> {
     const ask = (before?: number): Promise<Page> =>
       this.#questioner.ask('offsets', { room, topic, before, count: OFFSETS_PER_ANSWER_MAX });
     let from = 0;
@@ -87,6 +93,7 @@ export class WholeRooms {
       yield last;
       from = newest.nextOffset;
       if (!newest.hasRows || last.offsets.length === 0) return;
+      if (round === 1 && ends.length === 0 && !hasMissed()) return;
       if (round >= ROUNDS_USUAL_MAX && ends.length === 0) return;
     }
     throw new RoomServerError(`the rows of ${room} in ${topic} change faster than they are read`);
