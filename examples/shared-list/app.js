@@ -21,3 +21,6 @@ export const appOf = (authenticate, origins = []) =>
       },
     },
   });
+
+/** For `odradek room import` and `room check`, which need only its topics. It signs nobody in. */
+export const app = appOf(() => undefined);

@@ -17,3 +17,6 @@ const limits = { user: { storedBytes: 50_000_000 }, roomStoredBytes: 1_000_000_0
 /** @type {(authenticate: import('odradek/app').App['authenticate'], origins?: string[]) => import('odradek/app').App} */
 export const appOf = (authenticate, origins = []) =>
   defineApp({ topics: { messages, notes, tasks }, authenticate, origins, rooms, limits });
+
+/** For `odradek room import` and `room check`, which need only its topics. It signs nobody in. */
+export const app = appOf(() => undefined);

@@ -20,6 +20,7 @@ import { ROOT, copyBuild, environment } from './installation.ts';
 
 /** In this folder, the import `odradek` finds the built package. */
 const READER = join(ROOT, '.cache/reader');
+const COMMAND = join(READER, 'node_modules/odradek/dist/bin/odradek.cjs');
 const { SECRET } = ACCESS;
 const PRIVATE = 'not for visitors';
 const PRIVATE_FILES = [
@@ -33,8 +34,7 @@ const scriptsOf = (folder: string): Record<string, string> =>
 function writeApp(template: string): string {
   const app = join(READER, `new-${template}`);
   rmSync(app, { recursive: true, force: true });
-  const command = join(READER, 'node_modules/odradek/dist/bin/odradek.cjs');
-  const args = [command, 'new', app, '--template', template, '--odradek', '*'];
+  const args = [COMMAND, 'new', app, '--template', template, '--odradek', '*'];
   expect(spawnSync(process.execPath, args, { encoding: 'utf8' })).toMatchObject({ status: 0 });
   for (const name of PRIVATE_FILES) write(join(app, name), PRIVATE);
   return app;
@@ -90,8 +90,20 @@ async function leaksOf(server: Server, app: string): Promise<string[]> {
   return leaks;
 }
 
+/** Runs `odradek room import` in the app's folder, and returns its messages. */
+function importNothing(app: string, template: string): string {
+  const isTracker = template === 'tracker';
+  const file = isTracker ? 'server/app.ts' : 'app.js';
+  return spawnSync(process.execPath, [COMMAND, 'room', 'import', '-', '--app-file', file], {
+    cwd: app,
+    env: { ...environment(), DATA_DIR: 'data', NODE_OPTIONS: isTracker ? '--import=tsx' : '' },
+    input: '{"odradek":"rooms","format":1}\n{"odradek":"end"}\n',
+    encoding: 'utf8',
+  }).stderr;
+}
+
 describe.each(Object.keys(TEMPLATES).filter((name) => name !== 'edge'))('%s', (template) => {
-  it('hands out only the built page with `npm start`', async () => {
+  it('hands out only the built page with `npm start`, and takes an import', async () => {
     const app = writeApp(template);
     write(join(app, 'dist/index.html'), 'the built page');
     await using server = await runScript(app, 'start', ACCESS);
@@ -100,6 +112,7 @@ describe.each(Object.keys(TEMPLATES).filter((name) => name !== 'edge'))('%s', (t
     expect(readFileSync(join(app, '.dockerignore'), 'utf8').split('\n')).toContain('.env');
     expect(await server.text('/')).toBe('the built page');
     expect(await leaksOf(server, app)).toEqual([]);
+    expect(importNothing(app, template)).toContain('imported: 0 added');
     rmSync(join(app, 'dist'), { recursive: true });
     expect(await server.text('/')).toContain('npm run build');
     expect(await server.terminate()).toBe(0);

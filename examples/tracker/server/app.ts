@@ -78,3 +78,9 @@ export function appOf({
     },
   });
 }
+
+/** For `odradek room import` and `room check`, which need only its topics. It signs nobody in. */
+export const app: App = appOf({
+  authenticate: async () => undefined,
+  findIssue: async () => undefined,
+});
