@@ -130,6 +130,8 @@ export interface Topic<KIn = unknown, VIn = unknown, KOut = KIn, VOut = VIn>
   readonly tombstones: boolean;
   readonly merge?: 'fields' | undefined;
   readonly indexes?: Readonly<Record<string, readonly string[]>>;
+  /** The options that `topic` does not know. A room server warns of them. */
+  readonly otherOptions?: object;
   /** Whether the rows of a room are sets of uniquely named fields: `update` creates a missing row, and deletes an empty one. */
   readonly hasSets?: boolean;
   /** Says why no user may leave a room's row with this value, whatever the app's rules allow. */
@@ -212,17 +214,19 @@ export function topic(
   name: string,
   options: TopicOptions<Format, Format, boolean | undefined> = {},
 ): Topic {
-  const { keep, partitions, merge, version, migrate, tombstones = keep === 'latest' } = options;
+  const { key, value, keep, partitions, merge, indexes, version, migrate, ...rest } = options;
+  const { tombstones = keep === 'latest', ...others } = rest;
   checkSettings(name, options);
   return {
     name,
-    key: codecOf(options.key ?? 'string', `${name}'s key`),
-    value: codecOf(options.value ?? 'json', `${name}'s value`),
+    key: codecOf(key ?? 'string', `${name}'s key`),
+    value: codecOf(value ?? 'json', `${name}'s value`),
     tombstones,
     keep,
     partitions,
     ...(merge && { merge }),
-    ...(options.indexes && { indexes: options.indexes }),
+    ...(indexes && { indexes }),
+    ...(Object.keys(others)[0] && { otherOptions: others }),
     ...((version ?? migrate) && { version, migrate }),
   };
 }

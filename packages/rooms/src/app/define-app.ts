@@ -146,6 +146,10 @@ function topicsByRuleName(topics: Topics | undefined): ReadonlyMap<string, AnyTo
 function checkTopic(topic: AnyTopic): void {
   if (typeof topic?.value?.decode !== 'function')
     throw new RangeError('`topics` must contain results of topic() or table()');
+  if ('serde' in topic.value && typeof topic.value.serde?.deserialize !== 'function')
+    throw new RangeError(
+      `${topic.name}: \`value\` must be a whole schema such as z.object({ … }), a serde, 'json', 'string' or 'bytes'`,
+    );
   if (topic.name.startsWith(ACTOR_TOPICS))
     throw new RangeError(`${topic.name} belongs to durable actors: list their kind in \`actors\``);
   if (topic.key.format?.serde !== 'string')

@@ -5,20 +5,14 @@ import type { FieldOf, Table } from '../queries/api.ts';
 import type { ServerRoom } from '../server/room-api.ts';
 import type { LimitOptions, Limits } from './limits.ts';
 import type { ActorRecord, ShownRecord } from '../records/actors.ts';
+import type { Refusal } from './refusal.ts';
 import type { User } from './user.ts';
 
-export type { User };
-
-/** A refusal with a reason for the page. `refuse` creates one. */
-export interface Refusal {
-  readonly refused: string;
-}
+export { refuse } from './refusal.ts';
+export type { Refusal, User };
 
 /** Only `true` allows. A rule that throws decides nothing, and is asked again later. */
 export type Verdict = boolean | Refusal | undefined | null;
-
-/** Returns a refusal for a rule to return. The page gets the reason. */
-export const refuse = (reason: string): Refusal => ({ refused: reason });
 
 /** A function of the app that allows or refuses something. */
 export type Rule<U, Subject> = (user: U, subject: Subject) => Verdict | PromiseLike<Verdict>;

@@ -1,6 +1,7 @@
 /** Runs a mutation's function on stored rows, and collects what it writes. Pages and servers use the same code. */
 import { SchemaMismatch } from '@odradek/client/client-errors';
 import type { Clock } from '@odradek/ports';
+import { reasonIn } from '../app/refusal.ts';
 import { RoomError } from '../client/errors.ts';
 import { splitName } from '../queries/tables.ts';
 import type { RefusalName } from '../wire/messages.ts';
@@ -37,10 +38,8 @@ export type DraftContext = MutationContext &
 
 /** The refusal, if a mutation's function has returned one. */
 export function refusalIn(result: unknown): DraftRefused | undefined {
-  const reason = (result as { refused?: unknown } | null | undefined)?.refused;
-  return typeof reason === 'string'
-    ? { errorName: 'NotAllowed', reason: reason.slice(0, REASON_LENGTH_MAX) }
-    : undefined;
+  const reason = reasonIn(result);
+  return reason === undefined ? undefined : { errorName: 'NotAllowed', reason };
 }
 
 /** A thrown `refuse(…)` counts as a returned one. */

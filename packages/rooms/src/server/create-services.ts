@@ -1,7 +1,7 @@
 /** Creates what the pages and the streams of a room server share. */
 import { storingTopicOf } from '../app/tables.ts';
 import { tablesOf } from '../app/tables.ts';
-import { warnOfEmptyIndexes } from './admission/schema-fields.ts';
+import { warnOfSlips } from './admission/schema-fields.ts';
 import type { RecheckOptions, RoomServerOptions } from './api.ts';
 import { controlTopicOf } from './log/create-topics.ts';
 import { LeaderWatch } from './log/leader-watch.ts';
@@ -19,6 +19,7 @@ import { LeasedRechecks, localRechecks } from './peers/rechecks.ts';
 import { RightOfWay } from './log/writes/right-of-way.ts';
 import { RareWarnings } from './rare-warnings.ts';
 import { Accounts } from './users/accounts.ts';
+import { LostRefusals } from './users/lost-refusals.ts';
 import { Quotas, hasQuotas } from './users/quotas.ts';
 import { RuleCalls } from './users/rule-calls.ts';
 import { ServerWriter } from './log/writes/server-writer.ts';
@@ -44,7 +45,7 @@ export function createServices(
 } {
   const { app, cluster, localBroker, stores, logger, budgets, isAlone = false } = options;
   const { clock, random } = cluster.host;
-  warnOfEmptyIndexes(app, logger);
+  warnOfSlips(app, logger);
   const warnings = new RareWarnings(logger, clock);
   const counters = new Counters(app.topics.keys(), clock);
   const brokers = { leaders: new LeaderWatch(cluster), localBroker };
@@ -95,7 +96,7 @@ export function createServices(
     pageLimits: pageLimitsOf(app.limits, options.unansweredBytes),
     serverWriter: new ServerWriter(serverId, clock, budgets?.serverWriteBytes),
     accounts: new Accounts(app.limits, clock),
-    ruleCalls: new RuleCalls(app.limits, clock, counters),
+    ruleCalls: new RuleCalls(app.limits, clock, counters, new LostRefusals(clock, warnings)),
   };
   return { services, channel, shares };
 }

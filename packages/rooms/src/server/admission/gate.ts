@@ -26,10 +26,12 @@ import {
 } from './decode.ts';
 import { withoutHidden } from './drop-fields.ts';
 import { withNumbersOf } from './exact-numbers.ts';
-import { showsAll, whyHidden, type Suspects } from './hidden-fields.ts';
+import { fieldOf, namesOf, showsAll, whyHidden, type Suspects } from './hidden-fields.ts';
 import { VALUES_PER_RECORD, workOf } from './metering.ts';
 import { isJson, problemOfContent, refused } from './validate-form.ts';
 import type { WriterPolicy } from './writers.ts';
+
+const FIELDS_LENGTH_MAX = 200;
 
 export interface Origin extends Pick<DecodeOptions, 'isUntimed'> {
   readonly services: Services;
@@ -231,6 +233,13 @@ async function dropUnknown(it: Validation): Promise<Validated | Refused> {
         'a schema renames too many fields to find all unknown ones: use a strict schema',
         { topic: topic.name },
       );
+    if (dropped.value !== undefined && it.policy.unknownFields === 'dropAndWarn') {
+      const fields = namesOf(written).filter((name) => fieldOf(dropped.value, name) === undefined);
+      origin.services.warnings.warn(
+        'a mutation has written fields that the schema lacks, which are dropped',
+        { topic: topic.name, fields: fields.join(', ').slice(0, FIELDS_LENGTH_MAX) },
+      );
+    }
     if (dropped.value !== undefined)
       content = {
         value: withNumbersOf(content.value!, utf8Encode(JSON.stringify(dropped.value))),

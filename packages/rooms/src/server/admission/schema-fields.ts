@@ -1,4 +1,4 @@
-/** Finds names in views and indexes that the schema does not have. */
+/** Finds names in views and indexes that the schema does not have, and other slips in the descriptions of topics. */
 import type { Logger } from '@odradek/ports';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import type { AnyTopic, App } from '../../app/rules.ts';
@@ -83,8 +83,13 @@ function ignoresProbe(topic: AnyTopic, name: string, row: Uint8Array): boolean {
   return false;
 }
 
-export function warnOfEmptyIndexes({ topics, tables }: App, logger: Logger): void {
-  for (const topic of [...topics.values(), ...(tables?.values() ?? [])])
+export function warnOfSlips({ topics, tables }: App, logger: Logger): void {
+  for (const topic of [...topics.values(), ...(tables?.values() ?? [])]) {
+    for (const option of Object.keys(topic.otherOptions ?? {}))
+      logger.warn(
+        'an option of a topic is unknown, and has no effect: use value (for a schema), keep, indexes, merge, partitions, version or migrate',
+        { topic: topic.name, option },
+      );
     for (const [index, fields] of Object.entries(topic.indexes ?? {})) {
       const field = fields.find((name) => knownOf(topic).declared?.includes(name) === false);
       if (field !== undefined)
@@ -94,4 +99,5 @@ export function warnOfEmptyIndexes({ topics, tables }: App, logger: Logger): voi
           field,
         });
     }
+  }
 }

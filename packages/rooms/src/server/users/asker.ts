@@ -1,5 +1,6 @@
 /** Asks the app's code about one thing, such as a page's room or a write, for as long as that needs an answer. */
 import type { Clock } from '@odradek/ports';
+import { reasonIn } from '../../app/refusal.ts';
 import type { App, User, Verdict } from '../../app/rules.ts';
 import { RuleFailures } from '../failure-policy.ts';
 import type { Counters, RuleKind } from '../monitoring/counters.ts';
@@ -8,7 +9,6 @@ import { Late, andThen, type MaybePromise } from '../waiting.ts';
 import { RuleFailed } from '../log/writes/write.ts';
 import { Call, Withdrawn, type RuleCalls } from './rule-calls.ts';
 
-const REASON_LENGTH_MAX = 1000;
 /** The same for a room that no pattern matches, so that a page learns nothing from it. */
 const MAY_NOT_READ = 'you may not read this room';
 
@@ -129,8 +129,8 @@ export class Asker {
 
   #reasonOf({ room, usualReason }: Question, verdict: unknown): string | undefined {
     if (verdict === true) return undefined;
-    const reason = (verdict as { refused?: unknown } | null | undefined)?.refused;
-    if (typeof reason === 'string') return reason.slice(0, REASON_LENGTH_MAX);
+    const reason = reasonIn(verdict);
+    if (reason !== undefined) return reason;
     if (verdict)
       this.#services.warnings.warn(
         'a rule has returned neither true nor a refusal, so it refuses',

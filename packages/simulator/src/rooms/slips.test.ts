@@ -1,0 +1,117 @@
+/** Tests that ordinary slips in an app's code do not pass in silence. */
+import { topic } from '@odradek/client';
+import { mutation, table } from '@odradek/rooms';
+import { defineApp, refuse, type AnyTopic, type App, type RoomRules } from '@odradek/rooms/app';
+import { describe, expect, it } from 'vitest';
+import { z } from 'zod';
+import { hostJobs } from '../testing/host-jobs.ts';
+import { numbers } from '../testing/test-app.ts';
+import { WirePage } from '../testing/wire-page.ts';
+import { RoomsWorld } from './rooms-world.ts';
+
+const ROOM = 'desk';
+const Book = z.object({ copies: z.number() });
+const books = topic('books', { keep: 'latest', value: Book });
+const LOST = 'without returning it';
+
+const appOf = (rules: Partial<RoomRules<never, never, never>>, topics: AnyTopic[]): App =>
+  defineApp({
+    topics,
+    authenticate: (_, { token }) => ({ id: token! }),
+    rooms: { [ROOM]: { read: () => true, ...(rules as object) } },
+  });
+
+async function start(rules: object, topics: AnyTopic[] = [books]) {
+  const lines: string[] = [];
+  const world = new RoomsWorld({
+    ...{ seed: 1, app: appOf(rules, topics), jobs: hostJobs(), brokers: 1, servers: 1 },
+    print: ({ text }) => void lines.push(text),
+  });
+  await world.start();
+  return {
+    world,
+    room: world.servers[0]!.server!.room(ROOM),
+    async logged(text: string): Promise<string[]> {
+      await world.wait(20_000);
+      return lines.filter((line) => line.includes(text));
+    },
+  };
+}
+
+async function write(world: RoomsWorld, user: string): Promise<string> {
+  const page = await WirePage.open(world, user);
+  return (await page.answer(page.write(ROOM, 'books', { copies: 1 }, { key: user }))).type;
+}
+
+const forgetful = (): boolean => {
+  refuse('librarians only');
+  return true;
+};
+
+describe('refuse() without return', () => {
+  it.each([
+    ['a rule', forgetful],
+    ['an asynchronous rule', () => Promise.resolve().then(forgetful)],
+  ])('is logged once for %s', async (_, rule) => {
+    const { world, logged } = await start({ write: { books: rule } });
+    for (const user of ['ann', 'bob']) {
+      await write(world, user);
+      expect(await logged(LOST)).toEqual([expect.stringContaining('librarians only')]);
+    }
+  });
+
+  it('is logged for a mutation', async () => {
+    const lend = mutation('lend', { topic: books, run: async () => void forgetful() });
+    const { world, room, logged } = await start({ mutations: [lend] });
+    await world.result(room.mutate(lend, undefined, { user: { id: 'bob' } }));
+    expect(await logged(LOST)).toHaveLength(1);
+  });
+
+  it('is not suspected among calls that refuse and allow at the same time', async () => {
+    const waiting: (() => void)[] = [];
+    const rule = async ({ id }: { id: string }) => {
+      await new Promise<void>((resolve) => waiting.push(resolve));
+      return Number(id) % 2 === 0 || refuse('odd');
+    };
+    const { world, logged } = await start({ write: { books: rule } });
+    const pages: WirePage[] = [];
+    for (const number of numbers(6)) pages.push(await WirePage.open(world, String(number)));
+    const sent = pages.map((page, at) =>
+      page.write(ROOM, 'books', { copies: 1 }, { key: `${at}` }),
+    );
+    await world.until(() => waiting.length === 6);
+    for (const go of waiting) go();
+    const answers: string[] = [];
+    for (const [at, page] of pages.entries()) answers.push((await page.answer(sent[at]!)).type);
+    expect(answers.filter((type) => type === 'refused')).toHaveLength(3);
+    expect(await logged(LOST)).toEqual([]);
+  });
+});
+
+it('a misspelt field of `tx.update` is logged', async () => {
+  const count = mutation('count', {
+    topic: books,
+    run: (tx) => tx.update('a', { copys: 2 } as never),
+  });
+  const { world, room, logged } = await start({ mutations: [count] });
+  await world.result(room.publish(books, { key: 'a', value: { copies: 1 } }));
+  await world.result(room.mutate(count, undefined, { user: { id: 'bob' } }));
+  expect(await logged('the schema lacks')).toEqual([expect.stringContaining('copys')]);
+});
+
+it('an unknown option of a topic or a table is logged', async () => {
+  const loose = topic('loose', { keep: 'latest', schema: Book } as never);
+  const tables = [table(books, 'a', { events: true }), table(books, 'b', { index: {} } as never)];
+  const { logged } = await start({}, [loose, books, ...tables]);
+  expect(await logged('is unknown')).toEqual([
+    expect.stringMatching(/loose.*schema/),
+    expect.stringMatching(/books\/b.*index/),
+  ]);
+});
+
+it.each([[Book.shape], ['jsno']])(
+  'the value %# of a topic, which is no format, is refused',
+  (value) => {
+    expect(() => appOf({}, [topic('books', { value } as never)])).toThrow('`value` must be');
+  },
+);
