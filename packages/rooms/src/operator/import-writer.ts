@@ -11,8 +11,8 @@ import { textHeader } from '../server/log/log-record.ts';
 import type { CarriedRecord } from './carried-record.ts';
 import type { RoomPart } from './whole-rooms.ts';
 
-/** A server fetches a whole batch to read one of its events. */
-const BATCH_BYTES = 64 * 1024;
+/** A server or an export fetches a whole batch to read one of its records. */
+const BATCH_BYTES = 8 * 1024;
 /** As server/admission/event-keys.ts makes them: an offset, and digits that keep apart those of one offset. */
 const EVENT_KEY = /^([\da-z]{11})([\da-z]{9})$/;
 const NO_SUFFIX = '0'.repeat(9);
