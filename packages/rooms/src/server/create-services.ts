@@ -96,7 +96,7 @@ export function createServices(
     pageLimits: pageLimitsOf(app.limits, options.unansweredBytes),
     serverWriter: new ServerWriter(serverId, clock, budgets?.serverWriteBytes),
     accounts: new Accounts(app.limits, clock),
-    ruleCalls: new RuleCalls(app.limits, clock, counters, new LostRefusals(clock, warnings)),
+    ruleCalls: new RuleCalls(app.limits, clock, counters, new LostRefusals(clock, logger)),
   };
   return { services, channel, shares };
 }

@@ -60,11 +60,13 @@ describe('refuse() without return', () => {
     }
   });
 
-  it('is logged for a mutation', async () => {
+  it('is logged for a mutation, also beside another slip', async () => {
+    const renew = mutation('renew', { topic: books, run: async () => void refuse('too late') });
     const lend = mutation('lend', { topic: books, run: async () => void forgetful() });
-    const { world, room, logged } = await start({ mutations: [lend] });
-    await world.result(room.mutate(lend, undefined, { user: { id: 'bob' } }));
-    expect(await logged(LOST)).toHaveLength(1);
+    const { world, room, logged } = await start({ mutations: [lend, renew] });
+    for (const each of [lend, renew])
+      await world.result(room.mutate(each, undefined, { user: { id: 'bob' } }));
+    expect(await logged(LOST)).toHaveLength(2);
   });
 
   it('is not suspected among calls that refuse and allow at the same time', async () => {

@@ -4,7 +4,7 @@
  */
 import type { Clock } from '@odradek/ports';
 import type { Limits } from '../../app/limits.ts';
-import { unreadRefusal, type Refusal } from '../../app/refusal.ts';
+import { latestRefusal, type Refusal } from '../../app/refusal.ts';
 import type { RuleHealth } from '../failure-policy.ts';
 import { LateInLine } from '../log/writes/write.ts';
 import type { Counters, RuleCounters, RuleKind } from '../monitoring/counters.ts';
@@ -104,7 +104,7 @@ export class RuleCalls {
     let state = this.#rules.get(rule);
     if (state === undefined)
       this.#rules.set(rule, (state = { turns: undefined, hasWaited: false, answerCount: 0 }));
-    const before = unreadRefusal();
+    const before = latestRefusal();
     if (state.turns?.isFreeFor(who) === false)
       return this.#watched(rule, before, this.#call(state, who, invoke, counters));
     const result = this.#invoke(invoke, counters);
