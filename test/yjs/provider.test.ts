@@ -1,7 +1,7 @@
 /** Tests `RoomProvider` against a room server. */
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { topic } from '@odradek/rooms';
+import { RoomError, topic } from '@odradek/rooms';
 import { RoomProvider, type YjsTopic } from '@odradek/yjs';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import * as Y from 'yjs';
@@ -111,6 +111,27 @@ it.each(['resume', 'discard'] as const)(
     await last.flush();
     expect(last.doc.getText().toString()).toBe(expected);
     expect((await server.open('eve')).text.toString()).toBe(expected);
+  },
+);
+
+it.each(['the next edit', 'its end'])(
+  'writes what the storage has failed to take again at %s',
+  async (moment) => {
+    const server = await startNoteServer();
+    const [ada, bob] = [await server.open('ada'), await server.open('bob')];
+    ada.text.insert(0, 'one');
+    await ada.provider.flush();
+    const failure = new RoomError({
+      errorName: 'StorageFailed',
+      reason: 'the connection has closed',
+    });
+    vi.spyOn(ada.client.room('note'), 'update').mockRejectedValueOnce(failure);
+    ada.text.insert(3, ' two');
+    await expect(ada.provider.flush()).rejects.toBe(failure);
+    ada.text.insert(7, ' three');
+    if (moment === 'its end') await ada.provider.destroy();
+    await reads(bob, 'one two three');
+    expect(ada.provider.getSnapshot().error).not.toBe(failure);
   },
 );
 

@@ -154,17 +154,24 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     await this.#sender.stored;
   }
 
+  /** Later edits are stored, and depend on the one that was not. So it is tried again with them, and when the page is hidden. */
+  get #hasStorageFailed(): boolean {
+    return (this.#failure as DocumentError | undefined)?.errorName === 'StorageFailed';
+  }
+
   #edited(update: Uint8Array, origin: unknown, isLocal: boolean): void {
     if (origin === this) return;
     // What another provider loads at the start is mostly in the room. What a person types is stored at once.
     if (this.#isReady || isLocal) this.#sender.add(update);
     else this.#isAhead = true;
     this.#isAhead ||= !this.#isReady && this.#isDoubted;
+    if (this.#hasStorageFailed && this.#comparison === undefined) this.#compareLater();
     this.#changed();
   }
 
   /** The page or the provider may end, so nothing can wait for the rows. */
   #writeAll(): void {
+    if (this.#hasStorageFailed) this.#failure = undefined;
     if (!this.#isReady && this.#isAhead && this.#failure === undefined) {
       this.#sender.add(Y.encodeStateAsUpdate(this.doc));
       this.#isAhead = this.#isDoubted = false;
@@ -228,6 +235,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     if (this.#comparison !== undefined) clock.clearTimeout(this.#comparison);
     this.#comparison = clock.setTimeout(() => {
       this.#comparison = undefined;
+      if (this.#hasStorageFailed) this.#failure = undefined;
       void this.#compareStored();
     }, COMPARE_AFTER_MS);
   }
