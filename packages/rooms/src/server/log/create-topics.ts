@@ -5,6 +5,7 @@ import type { Logger } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol/core';
 import type { App } from '../../app/rules.ts';
 import { controlTopicOf } from '../../operator/apps.ts';
+import { ACTOR_TOPICS } from '../../records/actors.ts';
 import {
   batchBytesOf,
   commandFor,
@@ -87,7 +88,9 @@ export async function createTopics(
       if (isNew) await create(admin, topic, replicationFactor, logger);
       const stored = await storedTopic(cluster, admin, name);
       if (isNew && topic.keep === undefined) tellRetention(stored, logger);
-      if (app.topics.has(name)) tellPartitions(stored, topic.partitions, logger);
+      // The hosts of actors choose their partitions.
+      if (app.topics.has(name) && !name.startsWith(ACTOR_TOPICS))
+        tellPartitions(stored, topic.partitions, logger);
       const neededBytes = app.topics.has(name) ? batchBytes : 0;
       for (const difference of differencesOf(stored, topic.keep, neededBytes))
         await settle(admin, name, difference, logger);
