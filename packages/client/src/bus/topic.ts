@@ -130,8 +130,8 @@ export interface Topic<KIn = unknown, VIn = unknown, KOut = KIn, VOut = VIn>
   readonly tombstones: boolean;
   readonly merge?: 'fields' | undefined;
   readonly indexes?: Readonly<Record<string, readonly string[]>>;
-  /** The options that `topic` does not know. A room server warns of them. */
-  readonly otherOptions?: object;
+  /** As `topic` has got them, so that a room server can warn of unknown ones. */
+  readonly options?: object;
   /** Whether the rows of a room are sets of uniquely named fields: `update` creates a missing row, and deletes an empty one. */
   readonly hasSets?: boolean;
   /** Says why no user may leave a room's row with this value, whatever the app's rules allow. */
@@ -214,19 +214,18 @@ export function topic(
   name: string,
   options: TopicOptions<Format, Format, boolean | undefined> = {},
 ): Topic {
-  const { key, value, keep, partitions, merge, indexes, version, migrate, ...rest } = options;
-  const { tombstones = keep === 'latest', ...others } = rest;
+  const { keep, partitions, merge, version, migrate, tombstones = keep === 'latest' } = options;
   checkSettings(name, options);
   return {
     name,
-    key: codecOf(key ?? 'string', `${name}'s key`),
-    value: codecOf(value ?? 'json', `${name}'s value`),
+    key: codecOf(options.key ?? 'string', `${name}'s key`),
+    value: codecOf(options.value ?? 'json', `${name}'s value`),
+    options,
     tombstones,
     keep,
     partitions,
     ...(merge && { merge }),
-    ...(indexes && { indexes }),
-    ...(Object.keys(others)[0] && { otherOptions: others }),
+    ...(options.indexes && { indexes: options.indexes }),
     ...((version ?? migrate) && { version, migrate }),
   };
 }

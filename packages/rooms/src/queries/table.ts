@@ -28,10 +28,9 @@ export function table(topic: Table['topic'], name: string, options: TableOptions
     throw new RangeError(
       `a table needs a topic with keep: 'latest', and a name of 1 to 64 letters, digits, "_", "." or "-"`,
     );
-  const { events, ...rest } = options;
-  const described = describe(joinName(topic.name, name), { ...rest, keep: 'latest' });
+  const described = describe(joinName(topic.name, name), { ...options, keep: 'latest' });
   const followedAs = nameOf(topic.name, wholeTable(name));
-  const result = { ...described, topic, events: !!events, followedAs, rowsIn };
+  const result = { ...described, topic, events: !!options.events, followedAs, rowsIn };
   // As with mutations, the topic brings the code to its views.
   const { tables = new Map() } = topic as { tables?: Map<string, unknown> };
   Object.assign(topic, { tables: tables.set(name, result), rowsIn });

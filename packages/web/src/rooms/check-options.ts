@@ -9,7 +9,7 @@ export function checkOptions(options: OpenRoomsOptions): void {
   if (unknown !== undefined) throw new RangeError(`\`${unknown}\` is unknown: use ${OPTIONS}`);
   if (typeof options.name !== 'string') throw new RangeError('`name` must be a string');
   if (options.credentials && typeof options.credentials !== 'function')
-    throw new RangeError('`credentials` must be a function that returns a token');
+    throw new RangeError('`credentials` must be a function');
   if (options.storage && !options.storage.isDeviceStorage)
     throw new RangeError('`storage` must be a result of defineStorage()');
 }

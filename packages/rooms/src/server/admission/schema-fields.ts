@@ -2,8 +2,13 @@
 import type { Logger } from '@odradek/ports';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import type { AnyTopic, App } from '../../app/rules.ts';
+import { isTable } from '../../app/tables.ts';
 import { PROBE, showsProbe } from './hidden-fields.ts';
 
+const TOPIC_OPTIONS = [
+  ...['key', 'value', 'keep', 'partitions', 'tombstones'],
+  ...['merge', 'indexes', 'version', 'migrate'],
+];
 const PROBED_MAX = 256;
 const SHAPE_LENGTH_MAX = 8192;
 
@@ -85,7 +90,8 @@ function ignoresProbe(topic: AnyTopic, name: string, row: Uint8Array): boolean {
 
 export function warnOfSlips({ topics, tables }: App, logger: Logger): void {
   for (const topic of [...topics.values(), ...(tables?.values() ?? [])]) {
-    for (const option of Object.keys(topic.otherOptions ?? {}))
+    const known = isTable(topic) ? [...TOPIC_OPTIONS, 'events'] : TOPIC_OPTIONS;
+    for (const option of Object.keys(topic.options ?? {}).filter((it) => !known.includes(it)))
       logger.warn(
         'an option of a topic is unknown, and has no effect: use value (for a schema), keep, indexes, merge, partitions, version or migrate',
         { topic: topic.name, option },
