@@ -8,6 +8,7 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { until } from '../../support/until.ts';
 import {
   startWritingSite,
+  wordsIn,
   type Change,
   type WritingSite,
   type WritingTab,
@@ -50,6 +51,7 @@ class Story {
 
   async take(step: (typeof STEPS)[number]): Promise<void> {
     const page = this.#random.pick(this.pages);
+    if (step === 'clear') await this.#untilWordsAreOpen();
     const changes = this.#changes();
     if (step === 'reload') {
       const reloaded = page.waitForEvent('load');
@@ -102,6 +104,18 @@ class Story {
     }
     this.#backedUp = await this.#site.names();
     await this.#site.backUp();
+  }
+
+  /** A word that only the storage has would be lost with it, and a tab that has not read the storage cannot miss it. */
+  #untilWordsAreOpen(): Promise<void> {
+    return until(async () => {
+      const texts = await Promise.all(this.pages.map((page) => page.evaluate(() => tab.text())));
+      const open = new Set(texts.flatMap((text) => wordsIn(text ?? '')));
+      return (
+        !texts.includes(undefined) &&
+        this.made.every(({ kind, name }) => kind !== 'word' || open.has(name))
+      );
+    });
   }
 
   async #clear(page: Page): Promise<void> {

@@ -18,7 +18,7 @@ const tasks = topic<string, Record<string, true>>('tasks', {
 const FIRST_LETTER = 0x4e00;
 
 /** The names of the words of which all letters are in the text, as often as the first one is. */
-const wordsIn = (text: string): string[] =>
+export const wordsIn = (text: string): string[] =>
   Array.from(text, (letter) => letter.charCodeAt(0)).flatMap((code) => {
     const number = (code - FIRST_LETTER) / 3;
     const isWhole = [1, 2].every((next) => text.includes(String.fromCharCode(code + next)));
@@ -35,6 +35,8 @@ export interface WritingTab {
   change(changes: readonly Change[]): void;
   resume(): void;
   isSettled(): boolean;
+  /** Undefined until the note is loaded. */
+  text(): string | undefined;
   /** The names of the refused changes of rows. */
   refused(): string[];
   errors(): { errorName: string; message: string }[];
@@ -74,6 +76,7 @@ const code = `
       const [{ connection, pending }, { isReady, hasUnsent }] = [bus.getSnapshot().rooms, note.getSnapshot()];
       return connection === 'online' && pending === 0 && isReady && !hasUnsent;
     },
+    text: () => (note.getSnapshot().isReady ? text.toString() : undefined),
     refused: () => refused,
     errors: () => errors,
     signOut: () => bus.signOut({ discardUnsent: true }),
