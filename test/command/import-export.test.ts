@@ -5,6 +5,7 @@ import { createClientHost } from '@odradek/node';
 import { defineApp, table, topic } from '@odradek/rooms';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
+import * as mini from 'zod/mini';
 import type { Output } from '../../packages/cli/src/host/world.ts';
 import { run } from '../../packages/cli/src/run.ts';
 import { createFakeWorld } from '../../packages/cli/src/testing/fake-world.ts';
@@ -43,10 +44,11 @@ const Book = z.object({
   due: z.array(z.coerce.date()).optional(),
 });
 const books = topic('books', { keep: 'latest', value: Book, indexes: { by: ['state', 'copies'] } });
+const people = topic('people', { keep: 'latest', value: mini.strictObject({ name: mini.string() }) });
 const loans = topic('loans', { keep: 'forever', value: Book });
 const yes = (): boolean => true;
 const app = defineApp({
-  topics: { tasks, labels, audit, messages, files, names, notes, coerced, books, loans },
+  topics: { tasks, labels, audit, messages, files, names, notes, coerced, books, loans, people },
   authenticate: () => undefined,
   rooms: {
     ':id': {
@@ -421,6 +423,12 @@ describe('CSV', () => {
   it('names a column that the schema lacks once, and a workbook as such', async () => {
     expect(await tasksOf(PLAIN.replace('done', 'dnoe'))).toMatch(/line 1, the header: .*"dnoe"/);
     expect(await tasksOf('PK\x03\x04')).toContain('save the sheet as CSV');
+  });
+
+  it('names the remedy if a schema that does not list its fields refuses the key', async () => {
+    const content = 'id,name\na,Ann';
+    expect(await tasksOf(content, '', 'people')).toContain('The row has id, name: --ignore');
+    expect(await tasksOf(content, '--ignore id', 'people')).toEqual({ a: { name: 'Ann' } });
   });
 
   it('does not let a schema that coerces guess', async () => {

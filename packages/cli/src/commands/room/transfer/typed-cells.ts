@@ -96,7 +96,11 @@ async function accepted(
       if (!cells.has(name)) others.push(at(names, message));
       else if (!complaints.has(name)) complaints.set(name, at(inner, message));
     }
-    if (complaints.size === 0) throw new BadLine(others.join('; '));
+    if (complaints.size === 0) {
+      const isOfWhole = result.issues!.some(({ path = [] }) => path.length === 0);
+      const advice = `. The row has ${[...cells.keys()].join(', ')}: --ignore FIELD leaves one out`;
+      throw new BadLine(others.join('; ') + (isOfWhole ? advice : ''));
+    }
     for (const [name, complaint] of complaints) advance(name, cells.get(name)!, complaint);
   }
 }
