@@ -44,7 +44,10 @@ const Book = z.object({
   due: z.array(z.coerce.date()).optional(),
 });
 const books = topic('books', { keep: 'latest', value: Book, indexes: { by: ['state', 'copies'] } });
-const people = topic('people', { keep: 'latest', value: mini.strictObject({ name: mini.string() }) });
+const people = topic('people', {
+  keep: 'latest',
+  value: mini.strictObject({ name: mini.string() }),
+});
 const loans = topic('loans', { keep: 'forever', value: Book });
 const yes = (): boolean => true;
 const app = defineApp({
