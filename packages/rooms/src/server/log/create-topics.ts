@@ -167,7 +167,7 @@ function tellPartitions(stored: StoredTopic, wanted: number | undefined, logger:
   const { name, partitionCount } = stored;
   if (wanted !== undefined && wanted !== partitionCount)
     logger.warn(
-      `${name} keeps its ${partitionCount} partitions, although topic() says ${wanted}: rooms cannot change their partition. For another number, carry the rooms into a new topic with \`odradek room export\` and \`import\``,
+      `${name} keeps its ${partitionCount} partitions, although topic() says ${wanted}: rooms cannot change their partition. For another number, carry the rooms into a new data folder or cluster with \`odradek room export\` and \`import\``,
       { topic: name },
     );
 }
