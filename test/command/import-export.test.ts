@@ -339,6 +339,15 @@ describe('a schema that converts', () => {
     },
   );
 
+  it('knows an event that commit 5a40b640 has imported', async () => {
+    await imported(
+      '{"room":"desk","topic":"loans","timestampMs":1798703351497,"headers":[{"name":"imported-from","value":"4UED9bcLk3rGzva_DmABo9"}],"value":{"id":"a","state":"in","copies":1,"ticket":"a38c8c05-1ef0-4b64-93b4-870e3850f138"}}',
+      '--room earlier',
+    );
+    const { err } = await imported('id,copies\na,1', '--room earlier --topic loans');
+    expect(err).toContain('0 added, 0 replaced, 1 unchanged');
+  });
+
   it('doubles no event that has a random default', async () => {
     const options = '--room desk --topic loans';
     await imported('id,copies\na,1\na,1', options);
