@@ -2,13 +2,15 @@
 //
 // npm run bench -- [--rounds 3] [--seconds 10] [--room-seconds 60] [--only SCENARIO,...]
 //   [--peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durable-streams,zero] [--out FILE [--keep]]
+//   [--beside TARBALL]
 //
 // test/bench/main.ts lists the scenarios. --out writes the results as lines of JSON. With --keep, the file keeps the
-// results that this run does not repeat. --room-seconds is the window of the scenario `rooms`.
+// results that this run does not repeat. --room-seconds is the window of the scenario `rooms`. With --beside, the
+// scenario `start` also compares the package with another one that `npm pack` has written, such as the last release.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { build } from 'esbuild';
 import { parseArguments } from './arguments.mjs';
 import { publish } from './build-output.mjs';
@@ -21,6 +23,7 @@ const { values } = parseArguments({
     'room-seconds': { type: 'string', default: '60' },
     only: { type: 'string' },
     peer: { type: 'string' },
+    beside: { type: 'string' },
     out: { type: 'string' },
     keep: { type: 'boolean', default: false },
   },
@@ -84,19 +87,24 @@ const { outputFiles } = await build({
 const programs = outputFiles.map(({ path, contents }) => ({ name: basename(path), contents }));
 publish(outdir, programs, startedAt);
 const commit = output('git', 'describe', '--always', '--dirty', '--exclude=*', '--abbrev=8');
+const otherCommand = values.beside && installPackage(resolve(values.beside));
 const { status } = spawnSync(
   process.execPath,
-  [join(outdir, 'main.mjs'), JSON.stringify({ ...values, root, commit })],
+  [join(outdir, 'main.mjs'), JSON.stringify({ ...values, root, commit, otherCommand })],
   { stdio: 'inherit', env: { ...process.env, TEST_COMMAND: installPackage() } },
 );
 process.exit(status ?? 1);
 
-/** Returns the path of the installed command. Unlike the checkout's, it has no code cache at first. */
-function installPackage() {
+/**
+ * Installs the tarball, or else the package of this checkout. Returns the path of the installed command. Unlike the
+ * checkout's, it has no code cache at first.
+ */
+function installPackage(tarball) {
   const folder = mkdtempSync(join(tmpdir(), 'odradek-bench-package-'));
   process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
-  output('npm', 'pack', '--loglevel=error', '--pack-destination', folder);
-  const packed = join(folder, readdirSync(folder)[0]);
+  if (tarball === undefined)
+    output('npm', 'pack', '--loglevel=error', '--pack-destination', folder);
+  const packed = tarball ?? join(folder, readdirSync(folder)[0]);
   writeFileSync(join(folder, 'package.json'), '{ "private": true }\n');
   output('npm', 'install', '--prefix', folder, '--no-audit', '--no-fund', packed);
   return join(folder, 'node_modules/odradek/dist/bin/odradek.cjs');

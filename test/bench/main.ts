@@ -52,6 +52,7 @@ import { zookeeper } from './zookeeper-scenario.ts';
 interface Options {
   readonly root: string;
   readonly commit: string;
+  readonly otherCommand?: string;
   readonly rounds: string;
   readonly seconds: string;
   readonly 'room-seconds': string;
@@ -74,6 +75,7 @@ const context: Context = {
   windowMs: Number(values.seconds) * 1000,
   roomWindowMs: Number(values['room-seconds']) * 1000,
   peers: peersIn(values.peer),
+  otherCommand: values.otherCommand,
   progress: (line) => process.stderr.write(`${line}\n`),
 };
 

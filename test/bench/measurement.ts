@@ -37,6 +37,10 @@ export interface Context {
   readonly roomWindowMs: number;
   /** Other servers to compare with. */
   readonly peers: ReadonlySet<Peer>;
+  /** The command that starts Odradek's brokers, if it is not that of this checkout's package. */
+  readonly command?: string;
+  /** The command of the package that `--beside` names. */
+  readonly otherCommand?: string | undefined;
   readonly progress: (line: string) => void;
 }
 

@@ -72,7 +72,7 @@ export const odradek = async (
   const directory = dataDirectory ?? join(context.folder, `data-${brokers++}`);
   const args = [
     ...nodeFlags,
-    COMMAND,
+    context.command ?? COMMAND,
     'up',
     '--port',
     '0',

@@ -23,10 +23,36 @@ const IDLE_ROUNDS_MAX = 3;
 const firstStart = (measure: () => Promise<number>): readonly Side[] => {
   if (!COMMAND.endsWith('.cjs') || !process.version.startsWith('v20.')) return [];
   const withoutCache = (): Promise<number> => {
-    rmSync(join(COMMAND, '../../../../.cache/odradek'), { recursive: true, force: true });
+    removeCodeCache(COMMAND);
     return measure();
   };
   return [{ side: 'odradek, first start after installation', measure: withoutCache }];
+};
+
+const removeCodeCache = (command: string): void =>
+  rmSync(join(command, '../../../../.cache/odradek'), { recursive: true, force: true });
+
+/** Compares the package with that of `--beside`, first without the code cache of Node 20 and then with it. */
+const besideOther = async (context: Context, otherCommand: string): Promise<Measurement[]> => {
+  const inTurns = (name: string, prepare: (command: string) => void): Promise<Measurement[]> =>
+    measureInTurns(
+      context,
+      name,
+      'ms',
+      Object.entries({ 'other package': otherCommand, odradek: COMMAND }).map(
+        ([side, command]) => ({
+          side,
+          measure: () => {
+            prepare(command);
+            return brokerStart({ ...context, command });
+          },
+        }),
+      ),
+    );
+  return [
+    ...(await inTurns('first start, beside another package', removeCodeCache)),
+    ...(await inTurns('later start, beside another package', () => {})),
+  ];
 };
 
 /**
@@ -45,6 +71,8 @@ export const coldStart = async (shared: Context): Promise<Measurement[]> => {
       { side: 'odradek', measure: () => brokerStart(context) },
     ],
   );
+  if (context.otherCommand !== undefined)
+    results.push(...(await besideOther(context, context.otherCommand)));
   if (!context.peers.has('kafka')) return results;
   const samples: number[] = [];
   for (let i = 0; i < Math.min(KAFKA_STARTS_MAX, context.rounds); i++) {
