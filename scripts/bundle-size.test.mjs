@@ -24,7 +24,7 @@ it('reports which parts have grown, and what to do', () => {
     'bus: 106.0 KiB gzip, which is 6.0 % over the recorded 100.0 (allowed: 5 %)',
     '  client/bus grew by 25.0 KiB, to 25.0 before compression',
     '  client grew by 10.0 KiB, to 30.0 before compression',
-    '  make it smaller, or record the new size: write it',
+    '  remove what has come in by accident, or record the new size: write it',
   ]);
 });
 

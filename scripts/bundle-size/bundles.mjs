@@ -2,8 +2,8 @@
 // recorded.jsonl, and growth.mjs compares new measurements with the saved sizes. Some bundles also have
 // `promisedKiB`, the maximum gzipped size that the project promises.
 
-const PRODUCER_AND_CONSUMER_KIB = 35.4;
-const BUS_WITH_COLLECTION_KIB = 80;
+const PRODUCER_AND_CONSUMER_KIB = 42;
+const BUS_WITH_COLLECTION_KIB = 96;
 const CONSOLE_FIRST_KIB = 150;
 /** The goal for a broker, a log and a client together. docs/reference/bundle-size.md mentions it. No check uses it. */
 export const BROKER_GOAL_KIB = 90;

@@ -20,7 +20,7 @@ export function findGrownBundles(bundles, recorded, command) {
       return [
         `${size}, but the promised maximum is ${bundle.promisedKiB}`,
         ...grownParts(bundle, before),
-        '  make it smaller; recording the new size does not help',
+        '  remove what has come in by accident. If the bundle needs all of it, raise the limit and say why',
       ].join('\n');
     if (before === undefined) return `${size}, but no size is recorded. Run: ${command}`;
     if (bundle.gzipped <= before.gzipped * (1 + GROWTH_MAX)) return [];
@@ -28,7 +28,7 @@ export function findGrownBundles(bundles, recorded, command) {
     return [
       `${size}, which is ${growth} % over the recorded ${shownKiB(before.gzipped)} (allowed: ${GROWTH_MAX * 100} %)`,
       ...grownParts(bundle, before),
-      `  make it smaller, or record the new size: ${command}`,
+      `  remove what has come in by accident, or record the new size: ${command}`,
     ].join('\n');
   });
 }

@@ -33,7 +33,7 @@ export function page(
     '',
     `\`npm test\` measures every bundle again. It fails when the gzip size of a bundle is more than ${GROWTH_MAX * 100} %`,
     'larger than on this page, or larger than the promised size. A smaller growth passes, so this page may be',
-    'slightly out of date.',
+    'slightly out of date. The limits are [alarms against accidents](../internals/package.md#size-limits).',
     '',
     '`node scripts/bundle-size.mjs` writes the current sizes to this page and to scripts/bundle-size/recorded.jsonl. That file also',
     'shows how many bytes each library and each source folder contributes to a bundle.',

@@ -8,10 +8,10 @@ export interface RoomServer extends AsyncDisposable {
 
 export const FIRST_RECORD_KIB: number;
 export const FIRST_MESSAGE_KIB: Readonly<Record<'app' | 'bus', number>>;
-export const WHOLE_PAGE_KIB: Readonly<Record<'app' | 'queries', number>>;
+export const WHOLE_PAGE_KIB: Readonly<Record<'app' | 'queries' | 'tables', number>>;
 export function firstRecordSite(
   folder: string,
-  page?: 'record' | 'bus' | 'tables' | keyof typeof WHOLE_PAGE_KIB,
+  page?: 'record' | 'bus' | keyof typeof WHOLE_PAGE_KIB,
 ): Promise<SiteFiles>;
 export function startRoomServer(folder: string): Promise<RoomServer>;
 export function measureFirstRecord(

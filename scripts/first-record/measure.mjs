@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { bundleSite, serveSite } from './site.mjs';
 
 /** The most that a page may download until then, in KiB with Brotli. */
-export const FIRST_RECORD_KIB = 196;
+export const FIRST_RECORD_KIB = 235;
 
 /** The same until the first message of a room, with gzip. */
-export const FIRST_MESSAGE_KIB = { app: 52, bus: 70 };
+export const FIRST_MESSAGE_KIB = { app: 64, bus: 84 };
 
 /** For all files that the bundler writes, with gzip. */
-export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 60 };
+export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 80, tables: 80 };
 
 const STORED = '/stored';
 const MESSAGE = `

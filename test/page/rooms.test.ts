@@ -111,11 +111,14 @@ describe('the weight of a page with rooms', () => {
     }
   });
 
-  it.each(['app', 'queries'] as const)('is within the limit with all files: %s', async (name) => {
-    const texts = [...(await firstRecordSite(INSTALLED, name)).values()];
-    const bytes = texts.reduce((sum, text) => sum + gzipSync(text, { level: 9 }).length, 0);
-    expect(bytes / 1024).toBeLessThanOrEqual(WHOLE_PAGE_KIB[name]);
-  });
+  it.each(['app', 'queries', 'tables'] as const)(
+    'is within the limit with all files: %s',
+    async (name) => {
+      const texts = [...(await firstRecordSite(INSTALLED, name)).values()];
+      const bytes = texts.reduce((sum, text) => sum + gzipSync(text, { level: 9 }).length, 0);
+      expect(bytes / 1024).toBeLessThanOrEqual(WHOLE_PAGE_KIB[name]);
+    },
+  );
 
   it("includes neither the broker nor Kafka's client, also beside React and Yjs", async () => {
     const OF_BROKER = ['new Worker', 'odradekModules'];
