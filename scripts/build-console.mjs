@@ -7,6 +7,8 @@ import { publish } from './build-output.mjs';
 import { consoleBundle } from './console-bundle.mjs';
 import { consoleDistFolder } from './tree.mjs';
 
+const QUICK_QUALITY = 5;
+
 const startedAt = new Date();
 const files = await consoleBundle();
 // index.html refers to the other files, so it comes last.
@@ -15,7 +17,7 @@ const inOrder = [...files.filter((file) => !isPage(file)), ...files.filter(isPag
 publish(consoleDistFolder, inOrder.flatMap(withCompressed), startedAt);
 
 function withCompressed({ name, contents }) {
-  const compressed = previouslyCompressed(`${name}.br`, contents) ?? brotli(contents);
+  const compressed = previouslyCompressed(`${name}.br`, contents) ?? brotli(name, contents);
   return [
     { name: `${name}.br`, contents: compressed },
     { name, contents },
@@ -34,10 +36,12 @@ function previouslyCompressed(name, contents) {
   }
 }
 
-function brotli(bytes) {
+function brotli(name, bytes) {
+  // Only a debugger loads a source map. The highest quality would take many seconds for them.
+  const quality = name.endsWith('.map') ? QUICK_QUALITY : constants.BROTLI_MAX_QUALITY;
   return brotliCompressSync(bytes, {
     params: {
-      [constants.BROTLI_PARAM_QUALITY]: constants.BROTLI_MAX_QUALITY,
+      [constants.BROTLI_PARAM_QUALITY]: quality,
       [constants.BROTLI_PARAM_SIZE_HINT]: bytes.length,
     },
   });

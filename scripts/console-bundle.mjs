@@ -23,12 +23,14 @@ export async function consoleBundle() {
     },
     bundle: true,
     minify: true,
+    sourcemap: 'linked',
     splitting: true,
     format: 'esm',
     platform: 'browser',
     target: 'es2022',
     legalComments: 'none',
-    outdir: join(root, '.cache/console'),
+    // The paths in the source maps are relative to this folder.
+    outdir: join(root, 'console'),
     entryNames: '[name]-[hash]',
     chunkNames: 'part-[hash]',
     metafile: true,
@@ -68,7 +70,9 @@ export async function consoleBundle() {
 export function firstLoad(files) {
   const byName = new Map(files.map((file) => [basename(file.name), file]));
   const found = new Set(
-    [...byName.values()].filter(({ name }) => /index\.html$|console\/page-|icon-/.test(name)),
+    [...byName.values()].filter(({ name }) =>
+      /index\.html$|(console\/page|icon)-\w+\.\w+$/.test(name),
+    ),
   );
   for (const { imports } of found) for (const each of imports) found.add(byName.get(each));
   return [...found];

@@ -19,13 +19,13 @@ const PACKAGE = isTrial ? join(READER, 'node_modules/odradek') : root;
 const FOLDER = join(PACKAGE, 'dist');
 
 execFileSync(process.execPath, [join(root, 'scripts/build-console.mjs')], { stdio: 'inherit' });
-const declared = declarations();
-const [node, page, types] = await Promise.all([nodeLibrary(), pageLibrary(declared), declared]);
+const [node, page, types] = await Promise.all([nodeLibrary(), pageLibrary(), declarations()]);
 rmSync(FOLDER, { recursive: true, force: true });
 cpSync(join(root, 'scripts/package/bin'), join(FOLDER, 'bin'), { recursive: true });
 for (const { name, contents } of node.files) put(`lib/node/${name}`, contents);
 for (const name of Object.keys(NODE_ENTRIES)) put(`lib/node/${name}.mjs`, asModule(name));
 for (const { name, contents } of page.modules) put(`lib/page/${name}`, contents);
+for (const { name, contents } of page.workerMaps) put(`workers/${name}`, contents);
 for (const { name, contents } of kafkajsReplacements()) put(`lib/kafkajs/${name}`, contents);
 for (const { name, contents } of types) put(`types/${name}`, contents);
 put('types/package.json', '{ "type": "commonjs" }\n');

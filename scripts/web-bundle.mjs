@@ -3,7 +3,6 @@
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { errorCodesAsNumbers } from './error-codes-as-numbers.mjs';
 import { root } from './tree.mjs';
 
 // The bundler is Rolldown, which comes with vite. Its output is 3 % smaller than esbuild's. Files that are loaded later
@@ -28,7 +27,6 @@ async function bundled(entry) {
     cwd: root,
     input: { [entry]: join(root, `packages/web/src/bundle/${entry}.ts`) },
     platform: 'browser',
-    plugins: [errorCodesAsNumbers()],
   });
   const output = {
     format: 'esm',

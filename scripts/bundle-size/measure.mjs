@@ -88,7 +88,7 @@ async function measureConsole() {
   const files = (await consoleBundle()).map((file) => ({ ...file, code: file.contents }));
   const loads = {
     first: firstLoad(files),
-    all: files.filter(({ name }) => !name.endsWith('.wasm')),
+    all: files.filter(({ name }) => !/\.(wasm|map)$/.test(name)),
   };
   return consoleLoads.map((row) => ({ ...row, ...sizeOf(loads[row.take]) }));
 }

@@ -1,6 +1,5 @@
 // Decides which libraries the package takes from the application's node_modules. All others are bundled.
 // docs/internals/package.md gives the reasons.
-import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 const LOADERS = join(import.meta.dirname, 'loaders');
@@ -29,11 +28,7 @@ export const dependenciesInNode = () => ({
 /** A plugin for esbuild. */
 export const dependenciesInPages = () => ({
   name: 'dependencies',
-  setup({ onLoad, onResolve }) {
-    // This library's source map names folders outside its package.
-    onLoad({ filter: /@js-sdsl[\\/]ordered-map[\\/]/ }, ({ path }) => ({
-      contents: readFileSync(path, 'utf8').replace(/^\/\/# sourceMappingURL=.*/m, ''),
-    }));
+  setup({ onResolve }) {
     onResolve({ filter: /^xstate$/ }, ({ importer }) =>
       usesXStateOfApp(importer) ? { external: true, sideEffects: false } : undefined,
     );

@@ -1,19 +1,21 @@
 // Turns an ES module that the bundler has written into a function for packages/web/src/pieces/piece-modules.ts.
+import MagicString from 'magic-string';
 import { parseAst } from 'rolldown/parseAst';
 import { Visitor } from 'rolldown/utils';
 
 /**
- * Returns the text of the function. Throws for syntax that it cannot translate. `links` describes the other modules:
+ * Returns the text of the function as a MagicString, which can give a source map. Throws for syntax that it cannot
+ * translate. The second argument describes the other modules:
  *
  * - `numberOf(file)` is the number of a module.
  * - `piecesOf(file)` has this number, and then those of the modules that must arrive with it.
  * - `keyOf(file, name)` is the name or the position of an export. Without `file`, it is an export of this module.
  */
 export function asFunction(code, { numberOf, piecesOf, keyOf }) {
-  const edits = [];
+  const body = new MagicString(code);
   const imports = [];
   const exports = [];
-  const replace = ({ start, end }, text) => void edits.push({ start, end, text });
+  const replace = ({ start, end }, text) => void body.overwrite(start, end, text);
   const refuse = ({ start, end }) => {
     throw new Error(`a piece of a worker cannot contain ${code.slice(start, end).slice(0, 80)}`);
   };
@@ -41,11 +43,8 @@ export function asFunction(code, { numberOf, piecesOf, keyOf }) {
     ExportDefaultDeclaration: refuse,
     MetaProperty: (node) => void (node.meta.name === 'import' && refuse(node)),
   }).visit(parseAst(code));
-  let body = code;
-  for (const { start, end, text } of edits.sort((a, b) => b.start - a.start))
-    body = body.slice(0, start) + text + body.slice(end);
   const result = exports.every(({ key }) => typeof key === 'number')
     ? `[${exports.sort((a, b) => a.key - b.key).map(({ local }) => local)}]`
     : `{${exports.map(({ key, local }) => `${key}:${local}`)}}`;
-  return `($require,$load)=>{"use strict";${imports.join('')}${body}\nreturn${result}}`;
+  return body.prepend(`($require,$load)=>{${imports.join('')}`).append(`\nreturn${result}}`);
 }

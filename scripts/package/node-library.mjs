@@ -1,21 +1,17 @@
-// Builds the files of the package for Node, as CommonJS. Code that several entry points use is in separate files
-// (chunks), so that each class exists only once. A chunk has only modules that its importers use: an index file that
-// re-exports a whole package does not pull that package in.
+// Builds the files of the package for Node, as readable CommonJS. Code that several entry points use is in separate
+// files (chunks), so that each class exists only once. A chunk has only modules that its importers use: an index file
+// that re-exports a whole package does not pull that package in.
 import { basename, join } from 'node:path';
 import { rolldown } from 'rolldown';
 import { root } from '../tree.mjs';
 import { dependenciesInNode } from './dependencies.mjs';
 import { NODE_ENTRIES, PEER_DEPENDENCIES } from './entries.mjs';
-import { withQuietLines } from './quiet-lines.mjs';
-import { withMap } from './source-map.mjs';
 
 const ENTRIES = { ...NODE_ENTRIES, command: 'packages/cli/src/main.ts' };
 const UP = /\/packages\/cli\/src\/commands\/up\/up\.ts$/;
 const COMMANDS = /\/packages\/cli\/src\//;
 const SERVER = /\/packages\/broker\/src\/connection\//;
 const OUTPUT = {
-  // The paths in the source maps are relative to this folder.
-  dir: join(root, 'dist/lib/node'),
   format: 'cjs',
   entryFileNames: '[name].cjs',
   chunkFileNames: '[name]-[hash].cjs',
@@ -25,14 +21,6 @@ const OUTPUT = {
   hoistTransitiveImports: false,
   strict: true,
   comments: false,
-};
-/** Functions and classes keep their names, so that stack traces stay readable. */
-const NAMES = { function: true, class: true };
-const MINIFY = {
-  compress: { keepNames: NAMES },
-  mangle: { toplevel: true, keepNames: NAMES },
-  // With a single other character, V8 would keep a whole source with two bytes for each character.
-  codegen: { removeWhitespace: true, asciiOnly: true },
 };
 
 /**
@@ -57,17 +45,9 @@ export async function nodeLibrary() {
     );
   try {
     const groups = groupsOfStart(await chunksOf({}));
-    const chunks = await chunksOf({
-      codeSplitting: { groups },
-      minify: MINIFY,
-      sourcemap: 'hidden',
-    });
+    const chunks = await chunksOf({ codeSplitting: { groups } });
     return {
-      files: chunks.flatMap(({ fileName, code, map }) =>
-        map === null
-          ? [{ name: fileName, contents: code }]
-          : withMap(fileName, withQuietLines(code), map.toString()),
-      ),
+      files: chunks.map(({ fileName, code }) => ({ name: fileName, contents: code })),
       exportsOf: Object.fromEntries(
         chunks
           .filter(({ isEntry }) => isEntry)

@@ -1,81 +1,94 @@
-// Builds the files of the package `odradek` that run in browsers. Bundlers often fail to copy WebAssembly files and
-// worker scripts into an application. So this script embeds the WebAssembly and the worker scripts in JavaScript
-// modules.
+// Builds the files of the package `odradek` that run in browsers, as readable ES modules. Code that several entry points
+// use is in separate files (chunks), so that each class exists only once. Bundlers often fail to copy WebAssembly files
+// and worker scripts into an application, so this script embeds both in JavaScript modules.
+import { build } from 'esbuild';
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { deflateRawSync } from 'node:zlib';
 import { root, zstdWasmFile } from '../tree.mjs';
 import { clusterProgram } from './cluster-program.mjs';
 import { dependenciesInPages } from './dependencies.mjs';
 import { PAGE_ENTRIES, PEER_DEPENDENCIES } from './entries.mjs';
-import { inlinedNumbers } from './inlined-numbers.mjs';
-import {
-  assertInternal,
-  isInside,
-  readSources,
-  shortNamesOf,
-  withShortNames,
-} from './internal-names.mjs';
-import { library } from './library.mjs';
 import { pageGroups } from './page-groups.mjs';
-import { uniform } from './uniform-code.mjs';
 import { workerPieces } from './worker-pieces.mjs';
 
+/** A longer piece of a worker is spread over several modules, because Vite warns of files above 500 kB. */
+const SLICE_LENGTH_MAX = 400_000;
 const WORKER_OF_BUNDLERS =
   /new Worker\(new URL\('\.\/[\w-]+\.worker\.ts', import\.meta\.url\), \{ type: 'module' \}\)/;
 
-/** `types` is the promise of the package's declarations. */
-export async function pageLibrary(types = []) {
-  const sources = readSources();
-  const names = shortNamesOf(sources);
-  const read = (path) => {
-    const code = readFileSync(path, 'utf8');
-    return uniform(isInside(path) ? withShortNames(code, names) : code);
-  };
-  const program = await workerPieces();
-  const cluster = await clusterProgram();
-  const { modules, inputs } = await library({
-    entries: { ...PAGE_ENTRIES, 'kafkajs-buffer': 'packages/web/src/kafkajs/buffer.ts' },
+/**
+ * Resolves to `{ modules, workerMaps, inputs }`: the files of the library and the source maps of its workers, each with
+ * a name and contents, and the paths of all sources.
+ */
+export async function pageLibrary() {
+  const [program, cluster] = await Promise.all([workerPieces(), clusterProgram()]);
+  const { outputFiles, metafile } = await build({
+    absWorkingDir: root,
+    entryPoints: { ...PAGE_ENTRIES, 'kafkajs-buffer': 'packages/web/src/kafkajs/buffer.ts' },
+    outdir: join(root, 'dist/lib/page'),
+    chunkNames: 'part-[hash]',
+    bundle: true,
+    splitting: true,
+    format: 'esm',
     platform: 'browser',
     conditions: ['package'],
+    target: 'es2022',
     // A page without a bundler cannot find other packages by their names, so these files contain everything. Only a
     // library that the application must share with this package stays outside.
     external: [...PEER_DEPENDENCIES, 'cloudflare:workers'],
     plugins: [
-      parts(program, cluster.text),
+      parts(program, cluster),
       withoutBundlersWorkers(),
-      smallProtocolCore(),
-      countedErrorCodes(),
       dependenciesInPages(),
-      inlinedNumbers(read),
       pageGroups(),
     ],
+    // The notices are in dist/LICENCES.txt.
+    legalComments: 'none',
+    logLevel: 'warning',
+    metafile: true,
+    write: false,
   });
-  assertInternal(
-    names,
-    sources,
-    (await types).map(({ contents }) => contents),
-  );
-  return { modules, inputs: [...inputs, ...program.inputs, ...cluster.inputs] };
+  return {
+    modules: outputFiles.map(({ path, text }) => ({ name: basename(path), contents: text })),
+    workerMaps: [program.map, cluster.map],
+    inputs: [...Object.keys(metafile.inputs), ...program.inputs, ...cluster.inputs],
+  };
 }
 
-function parts({ build, prelude, texts, starts, piecesOfStorage }, clusterText) {
-  const imports = texts.map((_, piece) => `() => import('odradek:worker-piece/${piece}')`);
+/** Cuts a text into as few slices of equal length as the limit allows. */
+function slicesOf(text) {
+  const count = Math.ceil(text.length / SLICE_LENGTH_MAX);
+  const length = Math.ceil(text.length / count);
+  return Array.from({ length: count }, (_, at) => text.slice(at * length, (at + 1) * length));
+}
+
+function parts(program, cluster) {
+  const { hash, prelude, texts, firstLines, name, starts, piecesOfStorage } = program;
+  const slices = texts.map(slicesOf);
+  const importOf = (piece, at) => `() => import('odradek:worker-piece/${piece}/${at}')`;
+  const imports = slices.map((own, piece) => `[${own.map((_, at) => importOf(piece, at))}]`);
   return {
     name: 'parts-of-the-package',
     setup({ onResolve, onLoad }) {
       onResolve({ filter: /^odradek:/ }, ({ path }) => ({ path, namespace: 'part' }));
       onLoad({ filter: /worker-program$/, namespace: 'part' }, () => ({
-        contents: `export const program = { build: '${build}', pieces: [${imports}] };
+        contents: `export const program = {
+            build: '${hash}',
+            pieces: [${imports}],
+            firstLines: [${firstLines}],
+            name: '${name}',
+          };
           export const prelude = ${JSON.stringify(prelude)};
           export const starts = ${JSON.stringify(starts)};
           export const piecesOfStorage = ${JSON.stringify(piecesOfStorage)};`,
       }));
-      onLoad({ filter: /worker-piece\/\d+$/, namespace: 'part' }, ({ path }) => ({
-        contents: `export default ${JSON.stringify([build, texts[path.split('/')[1]]])};`,
-      }));
+      onLoad({ filter: /worker-piece\//, namespace: 'part' }, ({ path }) => {
+        const [, piece, at] = path.split('/');
+        return { contents: `export default ${JSON.stringify([hash, slices[piece][at]])};` };
+      });
       onLoad({ filter: /cluster-program$/, namespace: 'part' }, () => ({
-        contents: `export default ${JSON.stringify(clusterText)};`,
+        contents: `export default ${JSON.stringify({ name: cluster.name, text: cluster.text })};`,
       }));
       // The WebAssembly code is compressed, too. esbuild embeds it as base64, which is a third longer than the bytes.
       onLoad({ filter: /zstd\.wasm$/, namespace: 'part' }, () => ({
@@ -88,49 +101,6 @@ function parts({ build, prelude, texts, starts, piecesOfStorage }, clusterText) 
         contents: deflateRawSync(readFileSync(join(root, zstdWasmFile)), { level: 9 }),
         loader: 'binary',
       }));
-    },
-  };
-}
-
-/**
- * esbuild puts all exports of `@odradek/protocol/core` into the first download of a page. Only servers need these two
- * files, so here `@odradek/protocol` exports them instead. The build fails if a module imports them from the core.
- */
-function smallProtocolCore() {
-  const lines = ['api-key', 'request-header'].map((name) => `export * from './${name}.ts';\n`);
-  return {
-    name: 'small-protocol-core',
-    setup({ onLoad }) {
-      onLoad({ filter: /\/packages\/protocol\/src\/(core|index)\.ts$/ }, ({ path }) => {
-        const code = readFileSync(path, 'utf8');
-        const contents = path.endsWith('index.ts')
-          ? code + lines.join('')
-          : lines.reduce((rest, line) => rest.replace(line, ''), code);
-        return { contents, loader: 'ts' };
-      });
-    },
-  };
-}
-
-/** The error codes count up from -1, and such numbers hardly compress. So a page gets only the names. */
-function countedErrorCodes() {
-  return {
-    name: 'counted-error-codes',
-    setup({ onLoad }) {
-      onLoad({ filter: /\/packages\/protocol\/src\/error-codes\.ts$/ }, ({ path }) => {
-        const code = readFileSync(path, 'utf8');
-        const [table] = /(?<=const ErrorCode = )\{[^}]+\} as const/.exec(code);
-        const entries = [...table.matchAll(/^ {2}(\w+): (-?\d+),$/gm)];
-        if (entries.some(([, , number], at) => Number(number) !== at - 1))
-          throw new Error(`${path}: expected codes without gaps`);
-        const names = entries.map(([, name]) => name).join(' ');
-        const counted = `Object.fromEntries('${names}'.split(' ').map((name, at) => [name, at - 1]))`;
-        // The source map needs the same lines.
-        return {
-          contents: code.replace(table, counted + table.replaceAll(/./g, '')),
-          loader: 'ts',
-        };
-      });
     },
   };
 }

@@ -4,50 +4,46 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { rolldown } from 'rolldown';
-import { errorCodesAsNumbers } from '../error-codes-as-numbers.mjs';
 import { root } from '../tree.mjs';
-import { keyDescriptions } from './key-descriptions.mjs';
 import { asFunction } from './module-as-function.mjs';
+import { MAPS_FOLDER, mapOf } from './worker-maps.mjs';
 
 const web = (path) => join(root, 'packages/web/src', path);
 const WORKERS = { tab: web('worker/tab.worker.ts'), broker: web('worker/broker.worker.ts') };
 const STORAGES = ['opfs', 'indexeddb'];
 const pathOfStorage = (storage) => join(root, `packages/storage/src/${storage}/index.ts`);
-const OUTPUT = { format: 'esm', minify: true, comments: false };
+const OUTPUT = { dir: MAPS_FOLDER, format: 'esm', chunkFileNames: '[name].js', comments: false };
+/** A worker runs its pieces as scripts, which are strict only if they say so. */
+const MINIFIED = { minify: true, sourcemap: 'hidden', postBanner: '"use strict";' };
 
 /**
- * Resolves to `{ build, prelude, texts, starts, piecesOfStorage }` (see entries/built.d.ts), with `inputs` and
- * `chunks` for reports. A module has the number of its piece. The first piece has all modules that a worker needs to start.
+ * Resolves to what packages/web/src/entries/built.d.ts declares, with the `texts` of the pieces, their `hash` and their
+ * source `map`. `inputs` and `chunks` are for reports.
  */
 export async function workerPieces() {
-  const chunks = await workerChunks();
-  const first = new Set(
-    chunks.filter(({ isEntry }) => isEntry).flatMap((entry) => closureOf(chunks, entry)),
-  );
-  const later = chunks.filter((chunk) => !first.has(chunk));
-  const numbered = [undefined, ...later, ...first];
-  const named = (name) => chunks.find(({ fileName }) => `./${fileName}` === name);
-  const numberOf = (chunk) => numbered.indexOf(chunk);
-  const piecesOf = (chunk) =>
-    closureOf(chunks, chunk)
-      .filter((each) => each === chunk || !first.has(each))
-      .map(numberOf);
-  const importedLater = new Set(chunks.flatMap(({ dynamicImports }) => dynamicImports));
-  // The names of the exports would cost more than their positions. But the result of `import()` needs names.
-  const keyOf = (chunk, name) =>
-    importedLater.has(chunk.fileName) ? name : chunk.exports.indexOf(name);
-  const definitionOf = (chunk) =>
-    `odradekModules.define(${numberOf(chunk)},${asFunction(chunk.code, {
-      numberOf: (file) => numberOf(named(file)),
-      piecesOf: (file) => piecesOf(named(file)),
-      keyOf: (file, name) => keyOf(file === undefined ? chunk : named(file), name),
-    })});\n`;
-  const texts = [[...first].map(definitionOf).join(''), ...later.map(definitionOf)];
+  const [chunks, prelude] = await Promise.all([workerChunks(), script('pieces/prelude.worker.ts')]);
+  const { first, later, numberOf, piecesOf } = numbering(chunks);
+  // The empty line stands for the line that starts the worker, which follows the first piece if the others come later.
+  const pieces = [[...first, { code: '' }], ...later.map((chunk) => [chunk])];
+  const textOf = (scripts) => scripts.map(({ code }) => `${code.trimEnd()}\n`).join('');
+  const texts = pieces.map(textOf);
+  const linesBefore = (scripts) => textOf(scripts).split('\n').length - 1;
+  const whole = [prelude, ...pieces.flat()];
+  const firstLineOf = (part) => linesBefore(whole.slice(0, whole.indexOf(part)));
+  const hash = createHash('sha256').update(texts.join('')).digest('hex').slice(0, 10);
+  const name = `broker-${hash}.js`;
+  const sections = [prelude, ...first, ...later].map((part) => ({
+    offset: { line: firstLineOf(part), column: 0 },
+    map: JSON.parse(part.map.toString()),
+  }));
   const chunkWith = (path) => chunks.find(({ moduleIds }) => moduleIds.includes(path));
   const mapped = (keys, valueOf) => Object.fromEntries(keys.map((key) => [key, valueOf(key)]));
   return {
-    build: createHash('sha256').update(texts.join('')).digest('base64url').slice(0, 10),
-    prelude: await script('pieces/prelude.worker.ts'),
+    hash,
+    prelude: textOf([prelude]),
+    firstLines: pieces.map(([part]) => firstLineOf(part)),
+    name,
+    map: mapOf(name, { version: 3, sections }),
     starts: mapped(
       Object.keys(WORKERS),
       (kind) => `odradekModules.require(${numberOf(chunkWith(WORKERS[kind]))});`,
@@ -55,12 +51,50 @@ export async function workerPieces() {
     piecesOfStorage: mapped(STORAGES, (storage) => piecesOf(chunkWith(pathOfStorage(storage)))),
     texts,
     inputs: chunks.flatMap(({ moduleIds }) => moduleIds),
-    chunks: { first: [...first], later },
+    chunks: { first, later },
   };
 }
 
+/** A module has the number of its piece. The modules that a worker needs to start share the first piece, and come last. */
+function numbering(chunks) {
+  const needed = new Set(
+    chunks.filter(({ isEntry }) => isEntry).flatMap((entry) => closureOf(chunks, entry)),
+  );
+  const byName = chunks.toSorted((one, other) => (one.fileName < other.fileName ? -1 : 1));
+  const first = byName.filter((chunk) => needed.has(chunk));
+  const later = byName.filter((chunk) => !needed.has(chunk));
+  const numbered = [undefined, ...later, ...first];
+  const numberOf = (chunk) => numbered.indexOf(chunk);
+  const piecesOf = (chunk) =>
+    closureOf(chunks, chunk)
+      .filter((each) => each === chunk || !needed.has(each))
+      .map(numberOf);
+  return { first, later, numberOf, piecesOf };
+}
+
+/** Turns each chunk into a call of `odradekModules.define`, before it is minified. */
+const asDefinitions = () => ({
+  name: 'as-definitions',
+  renderChunk(code, { fileName }, _options, meta) {
+    const chunks = Object.values(meta.chunks);
+    const { numberOf, piecesOf } = numbering(chunks);
+    const named = (file = `./${fileName}`) => chunks.find((it) => `./${it.fileName}` === file);
+    const importedLater = new Set(chunks.flatMap(({ dynamicImports }) => dynamicImports));
+    // The names of the exports would cost more than their positions. But the result of `import()` needs names.
+    const keyOf = (chunk, name) =>
+      importedLater.has(chunk.fileName) ? name : chunk.exports.indexOf(name);
+    const definition = asFunction(code, {
+      numberOf: (file) => numberOf(named(file)),
+      piecesOf: (file) => piecesOf(named(file)),
+      keyOf: (file, name) => keyOf(named(file), name),
+    });
+    definition.prepend(`odradekModules.define(${numberOf(named())},`).append(');');
+    return { code: definition.toString(), map: definition.generateMap({ hires: 'boundary' }) };
+  },
+});
+
 async function workerChunks() {
-  const bundle = await bundleOf(WORKERS, [keyDescriptions()]);
+  const bundle = await bundleOf(WORKERS);
   const chunksOf = async (options) =>
     (await bundle.generate({ ...OUTPUT, ...options })).output.filter(
       ({ type }) => type === 'chunk',
@@ -87,7 +121,11 @@ async function workerChunks() {
     const groups = [
       { name: 'core', test: (id) => core.has(id), includeDependenciesRecursively: false },
     ];
-    const chunks = await chunksOf({ codeSplitting: { groups } });
+    const chunks = await chunksOf({
+      ...MINIFIED,
+      codeSplitting: { groups },
+      plugins: [asDefinitions()],
+    });
     for (const chunk of chunks) {
       if (chunk.moduleIds.some((id) => id.includes('/re2js/')))
         throw new Error('the code of the workers contains re2js, which their page must load');
@@ -103,13 +141,13 @@ async function workerChunks() {
 async function script(path) {
   const bundle = await bundleOf(web(path));
   try {
-    return `${(await bundle.generate({ ...OUTPUT, format: 'iife' })).output[0].code}\n`;
+    return (await bundle.generate({ ...OUTPUT, ...MINIFIED, format: 'iife' })).output[0];
   } finally {
     await bundle.close();
   }
 }
 
-const bundleOf = (input, plugins = []) =>
+const bundleOf = (input) =>
   rolldown({
     cwd: root,
     input,
@@ -117,7 +155,7 @@ const bundleOf = (input, plugins = []) =>
     preserveEntrySignatures: 'allow-extension',
     resolve: { conditionNames: ['package-worker', 'browser', 'module', 'import', 'default'] },
     transform: { target: 'es2022' },
-    plugins: [patternsInPage(), constantExports(), errorCodesAsNumbers(), ...plugins],
+    plugins: [patternsInPage(), constantExports()],
   });
 
 /** Returns a chunk and the chunks that it imports statically. */

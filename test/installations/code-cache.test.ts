@@ -11,7 +11,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import nodeModule from 'node:module';
-import { join, posix } from 'node:path';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Installation, ROOT, environment } from './installation.ts';
@@ -74,16 +74,11 @@ if (!('enableCompileCache' in nodeModule) && process.platform !== 'win32')
     it('holds a few files, without client, TLS and parts', () => {
       const names = Object.keys(first.files);
       expect(names.length).toBeLessThan(15);
-      const sources = names
-        .map((name) => installation.tool(`odradek/dist/lib/node/${name}.map`))
-        .filter((map) => existsSync(map))
-        .map(
-          (map) =>
-            JSON.parse(readFileSync(map, 'utf8')) as { sourceRoot?: string; sources: string[] },
-        )
-        .flatMap(({ sourceRoot = '', sources: paths }) =>
-          paths.map((it) => posix.join(sourceRoot, it)),
-        );
+      const sources = names.flatMap((name) => {
+        const code = readFileSync(installation.tool(`odradek/dist/lib/node/${name}`), 'utf8');
+        // The bundler writes the path of a module in a comment above its code.
+        return code.match(/(?<=^\/\/ ).*/gm) ?? [];
+      });
       expect(sources.filter((it) => it.includes('/quorum/src/')).length).toBeGreaterThan(0);
       const notCore = /packages\/(client|coordinator|amqp|zookeeper)\/|modules\/(ws|jose|re2js)\//;
       expect(sources.filter((it) => notCore.test(it))).toEqual([]);
@@ -98,7 +93,7 @@ if (!('enableCompileCache' in nodeModule) && process.platform !== 'win32')
       writeFileSync(join(cache, damaged!), bytes);
       // V8 itself would accept the cache, because the source keeps its length.
       const source = installation.tool(`odradek/dist/lib/node/${changed}`);
-      writeFileSync(source, readFileSync(source, 'utf8').replace(/\n$/, ' '));
+      writeFileSync(source, readFileSync(source, 'utf8').replace('\t', ' '));
       chmodSync(join(cache, open!), 0o666);
       writeFileSync(join(cache, 'of-an-older-version.cjs'), '');
       expect(uncached(await startAndStop()).toSorted()).toEqual([damaged, changed, open]);

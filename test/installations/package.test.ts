@@ -20,7 +20,7 @@ import { serveFolder } from './serve-folder.ts';
 import { testedSources } from './sources.ts';
 
 const BUNDLED_PAGE = '<!doctype html><script type="module" src="./page.js"></script>';
-const UNPACKED_BYTES_MAX = 11_000_000;
+const UNPACKED_BYTES_MAX = 25_000_000;
 /** These entries run only in pages and workers, so they have no CommonJS. Their types serve `require` all the same, for bundlers. */
 const ONLY_FOR_BUNDLERS = [
   'broker-host',
@@ -55,7 +55,7 @@ describe.each(testedSources)('the package, installed from %s,', (_, source) => {
   });
   afterAll(() => installation[Symbol.dispose]());
 
-  it('is small, and contains no TypeScript sources and no paths of the machine that built it', () => {
+  it('is small, and contains no TypeScript files and no paths of the machine that built it', () => {
     const folder = installation.tool('odradek');
     const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) =>
       statSync(join(folder, name)).isFile(),
@@ -65,12 +65,8 @@ describe.each(testedSources)('the package, installed from %s,', (_, source) => {
     expect(
       files.filter((name) => /\.[cm]?tsx?$/.test(name) && !/\.d\.m?ts$|^dist.templates/.test(name)),
     ).toEqual([]);
-    const maps = files.filter((name) => name.endsWith('.map'));
-    const sources = maps.flatMap(
-      (name) =>
-        (JSON.parse(readFileSync(join(folder, name), 'utf8')) as { sources: string[] }).sources,
-    );
-    expect(sources.filter((path) => path.includes(ROOT))).toEqual([]);
+    const withPath = files.filter((name) => readFileSync(join(folder, name)).includes(ROOT));
+    expect(withPath).toEqual([]);
   });
 
   it('contains the licence', () => {

@@ -26,19 +26,15 @@ describe('the bundled libraries', () => {
       .filter(({ evidence }) => evidence.occurrences.some(({ location }) => location === folder))
       .map(({ name }) => name);
 
-  it.each(['dist/lib/node', 'dist/lib/page'])(
-    'that the source maps of %s name are listed',
-    (folder) => {
-      const maps = readdirSync(join(PACKAGE, folder)).filter((name) => name.endsWith('.map'));
-      const names = maps.flatMap((name) => [
-        ...read(`${folder}/${name}`).matchAll(/(?<=node_modules\/)(@[\w.-]+\/)?[\w.-]+/g),
-      ]);
-      expect(listedIn(folder)).toEqual(
-        expect.arrayContaining([...new Set(names.map(([it]) => it))]),
-      );
-      expect(names.length).toBeGreaterThan(0);
-    },
-  );
+  it.each(['dist/lib/node', 'dist/lib/page'])('whose files are in %s are listed', (folder) => {
+    // Both bundlers write the path of a module in a comment above its code.
+    const LIBRARY = /(?<=^\/\/ \S*node_modules\/)(@[\w.-]+\/)?[\w.-]+/gm;
+    const names = readdirSync(join(PACKAGE, folder)).flatMap(
+      (name) => read(`${folder}/${name}`).match(LIBRARY) ?? [],
+    );
+    expect(listedIn(folder)).toEqual(expect.arrayContaining([...new Set(names)]));
+    expect(names.length).toBeGreaterThan(0);
+  });
 
   it('include in Node none that reads from the network or checks tokens', () => {
     for (const name of ['ws', 'jose', 'protobufjs', 're2js'])

@@ -22,10 +22,13 @@ const app = {
     await navigator.serviceWorker.register('/keep.js');
     await navigator.serviceWorker.ready;
   },
-  /** The broker then needs the code for groups at its next start. */
-  async commitAndClose() {
+  async useGroup() {
     await bus.send('earlier', { value: 'zero' });
     await first(bus.consume('earlier', { group: 'earlier', from }));
+  },
+  /** The broker then needs the code for groups at its next start. */
+  async commitAndClose() {
+    await app.useGroup();
     await bus.close();
   },
   async startBroker() {

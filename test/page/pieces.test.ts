@@ -16,11 +16,12 @@ import type { Site, SiteFiles } from '../../scripts/first-record/site.mjs';
 import { sharedChromium } from '../support/shared-chromium.ts';
 import { OTHER_BROWSERS } from '../support/other-browsers.ts';
 import { patientPage } from '../support/patient-context.ts';
+import { MapWithSources, framesOf } from '../support/stack-frames.ts';
 import { until } from '../support/until.ts';
 
 const INSTALLED = fileURLToPath(new URL('../../.cache/reader', import.meta.url));
-/** The module of a piece has the hash of the build, and the text. */
-const PIECE = /=\["[\w-]{10}",["'`]odradekModules\.define/;
+/** A module with text of a piece exports the hash of the build, and the text. */
+const PIECE = /^[^=]*=\["[0-9a-f]{10}",["'`]/;
 const STRICT = "default-src 'none'; script-src 'self'; worker-src blob:; connect-src 'self' ws:";
 const WITH_BLOBS = STRICT.replace("script-src 'self'", "script-src 'self' blob:");
 const EVERYTHING = {
@@ -120,6 +121,29 @@ it('starts the worker with all its pieces if the policy forbids scripts from blo
   await page.evaluate('app.open()');
   expect(missing(site, piecesOfWorker())).toEqual([]);
   expect(await page.evaluate('app.useEverything()')).toEqual(EVERYTHING);
+});
+
+it.each([WITH_BLOBS, STRICT])('has a source map for all pieces, under %s', async (policy) => {
+  await using site = Object.assign(await serveSite(files), { policy });
+  await using page = await visit(site);
+  await page.evaluate('app.open()');
+  const worker = page.workers().at(-1)!;
+  // All parts of a broker set timers.
+  await worker.evaluate(`{
+    const original = setTimeout;
+    globalThis.stacks = new Set();
+    globalThis.setTimeout = (...args) => (stacks.add(new Error().stack), original(...args));
+  }`);
+  await page.evaluate('app.useGroup()');
+  const frames = framesOf(await worker.evaluate<string>("[...stacks].join('\\n')")).filter(
+    ({ file }) => file.startsWith('/node_modules/odradek/'),
+  );
+  const map = new MapWithSources(readFileSync(`${INSTALLED}${frames[0]!.file}.map`, 'utf8'));
+  const origins = frames.map((frame) => map.originOf(frame));
+  const setsTimer = (folder: string): boolean =>
+    origins.some(({ source, text }) => source.includes(folder) && text.includes('setTimeout'));
+  // The first is in the first piece, and the second in one that comes later.
+  expect([setsTimer('/packages/web/'), setsTimer('/packages/coordinator/')]).toEqual([true, true]);
 });
 
 if (process.env['TEST_BROWSERS'] === 'all')

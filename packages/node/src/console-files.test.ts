@@ -49,6 +49,12 @@ describe('the files of the console', () => {
     expect((await file('late.js')).status).toBe(200);
   });
 
+  it('include the source maps of the scripts', async () => {
+    await writeFile(join(folder, 'console/page-0A1B2C3D.js.map.br'), brotliCompressSync('{}'));
+    const { contentType, body } = await file('page-0A1B2C3D.js.map');
+    expect([contentType, Buffer.from(body).toString()]).toEqual(['application/json', '{}']);
+  });
+
   it('are sent compressed only to clients that accept the encoding', async () => {
     const plain = await file('page-0A1B2C3D.js');
     expect(Buffer.from(plain.body).toString()).toBe('run()');

@@ -16,6 +16,7 @@ const TYPES: Readonly<Record<string, string>> = {
   css: 'text/css; charset=utf-8',
   html: 'text/html; charset=utf-8',
   js: 'text/javascript; charset=utf-8',
+  map: 'application/json',
   svg: 'image/svg+xml',
   wasm: 'application/wasm',
 };
@@ -24,7 +25,7 @@ const ENCODINGS = [
   { name: 'br', suffix: '.br' },
   { name: 'gzip', suffix: '.gz' },
 ] as const;
-const NAME = /^[\w-]+\.(css|html|js|svg|wasm)$/;
+const NAME = /^[\w-]+\.(css|html|js|js\.map|svg|wasm)$/;
 /** Files whose name contains a hash never change. */
 const IMMUTABLE = /-[A-Z0-9]{8}\.\w+$/;
 

@@ -3,7 +3,6 @@
  * requests that producers and consumers send. A web page downloads this module first, and the rest of the package
  * (index.ts) only on demand. Code that is part of the first download must therefore not import index.ts.
  */
-export * from './api-key.ts';
 export * from './apis/00-produce.ts';
 export * from './apis/01-fetch.ts';
 export * from './apis/02-list-offsets.ts';
@@ -16,7 +15,6 @@ export * from './bytes/index.ts';
 export * from './frames.ts';
 export * from './headers.ts';
 export * from './records/index.ts';
-export * from './request-header.ts';
 /** Functions to declare messages that are not part of Kafka's protocol. */
 export * as fields from './schema/fields.ts';
 /** The type declarations of packages that export a message need these types. */

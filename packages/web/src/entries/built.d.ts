@@ -5,7 +5,11 @@
 declare module 'odradek:worker-program' {
   export const program: {
     readonly build: string;
-    readonly pieces: readonly (() => Promise<{ readonly default: readonly [string, string] }>)[];
+    readonly pieces: readonly (readonly (() => Promise<{
+      readonly default: readonly [string, string];
+    }>)[])[];
+    readonly firstLines: readonly number[];
+    readonly name: string;
   };
   /** The first lines of a worker's program (pieces/prelude.worker.ts). */
   export const prelude: string;
@@ -17,6 +21,6 @@ declare module 'odradek:worker-program' {
 
 /** The program of cluster-tab.worker.ts (scripts/package/cluster-program.mjs). */
 declare module 'odradek:cluster-program' {
-  const text: string;
-  export default text;
+  const program: { readonly name: string; readonly text: string };
+  export default program;
 }

@@ -9,6 +9,7 @@ import { piecesOfStorage, prelude, program, starts } from 'odradek:worker-progra
 import { addressOfProgram, mayAddCode } from '../pieces/may-add-code.ts';
 import { PIECE_REQUEST, type PieceRequest } from '../pieces/messages.ts';
 import { PieceDownloads } from '../pieces/piece-downloads.ts';
+import { footerOf } from '../pieces/script-footer.ts';
 import type { StorageKind } from '../worker/data-place.ts';
 import { PATTERNS_REQUEST, answerWorkers } from './patterns-in-page.ts';
 
@@ -34,11 +35,11 @@ export const makeWorker = async (
 
 /** The worker of a cluster that all tabs share starts workers for the brokers itself (cluster-in-worker.ts). */
 export const makeClusterWorker = async (): Promise<() => Worker> => {
-  const [{ default: text }, ofBrokers] = await Promise.all([
+  const [{ default: cluster }, ofBrokers] = await Promise.all([
     import('odradek:cluster-program'),
     addressOf('broker'),
   ]);
-  const address = (addresses.cluster ??= addressOfProgram([text]));
+  const address = (addresses.cluster ??= addressOfProgram([cluster.text, footerOf(cluster.name)]));
   return () => startWorker(address, ofBrokers);
 };
 
@@ -52,7 +53,12 @@ const addressOf = async (kind: 'tab' | 'broker', storage?: StorageKind): Promise
   const likely = storage ?? ('userAgentData' in navigator ? 'opfs' : 'indexeddb');
   for (const piece of piecesOfStorage[likely] ?? []) downloads.text(piece).catch(() => {});
   const [core, texts = [core]] = await Promise.all([first, whole]);
-  return (addresses[kind] ??= addressOfProgram([prelude, ...texts, starts[kind]]));
+  return (addresses[kind] ??= addressOfProgram([
+    prelude,
+    ...texts,
+    starts[kind],
+    footerOf(program.name),
+  ]));
 };
 
 const startWorker = (address: string, name: string): Worker => {

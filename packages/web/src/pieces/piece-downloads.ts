@@ -2,16 +2,24 @@
 import { ConnectionLost } from '@odradek/client/client-errors';
 import { loaded } from '../bus/loaded.ts';
 import type { PieceAnswer } from './messages.ts';
+import { footerOf } from './script-footer.ts';
 
 /** The worker's code, as the build of the package has cut it. */
 export interface WorkerProgram {
   /** A hash of all pieces. Pieces refer to each other by position, so those of two builds do not fit together. */
   readonly build: string;
-  /** Each function imports an ordinary module. The first piece is the one with which a worker starts. */
-  readonly pieces: readonly (() => Promise<{ readonly default: Piece }>)[];
+  /** For each piece, the slices of its text. The first piece is the one with which a worker starts. */
+  readonly pieces: readonly (readonly ImportSlice[])[];
+  /** For each piece, the number of lines before it in the whole program, which the source map describes. */
+  readonly firstLines: readonly number[];
+  /** The name of the program in stack traces. */
+  readonly name: string;
 }
 
-export type Piece = readonly [build: string, text: string];
+export type Slice = readonly [build: string, text: string];
+
+/** Imports an ordinary module. */
+type ImportSlice = () => Promise<{ readonly default: Slice }>;
 
 export class PieceDownloads {
   readonly #program: WorkerProgram;
@@ -38,15 +46,22 @@ export class PieceDownloads {
     return Promise.all(this.#program.pieces.map((_, piece) => this.text(piece)));
   }
 
+  /** Empty lines move the piece to its place in the whole program, so that one source map serves all pieces. */
   answer(piece: number): Promise<PieceAnswer> {
+    const { firstLines, name } = this.#program;
     return this.text(piece).then(
-      (text) => ({ text }),
+      (text) => ({ text: '\n'.repeat(firstLines[piece]!) + text + footerOf(name) }),
       (error: Error) => ({ error: error.message }),
     );
   }
 
   async #download(piece: number): Promise<string> {
-    const [build, text] = (await loaded('the broker', this.#program.pieces[piece]!())).default;
+    const slices = this.#program.pieces[piece]!.map((each) => this.#downloadSlice(each));
+    return (await Promise.all(slices)).join('');
+  }
+
+  async #downloadSlice(importSlice: ImportSlice): Promise<string> {
+    const [build, text] = (await loaded('the broker', importSlice())).default;
     // Some bundlers give a file the same name in each version of an application.
     if (build !== this.#program.build)
       throw new ConnectionLost(

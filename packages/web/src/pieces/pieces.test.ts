@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { PieceDownloads, type Piece } from './piece-downloads.ts';
+import { PieceDownloads, type Slice } from './piece-downloads.ts';
 import { PieceModules } from './piece-modules.ts';
 
 it('asks for a module and its imports at once, and again only for what has failed', async () => {
@@ -21,15 +21,21 @@ it('asks for a module and its imports at once, and again only for what has faile
 });
 
 it('refuses a piece of another build, downloads it again, and keeps the right one', async () => {
-  const served: Piece[] = [
+  const served: Slice[] = [
     ['newer', 'wrong'],
     ['own', 'right'],
   ];
   const downloads = new PieceDownloads({
     build: 'own',
-    pieces: [async () => ({ default: served.shift()! })],
+    pieces: [
+      [async () => ({ default: ['own', 'all '] }), async () => ({ default: served.shift()! })],
+    ],
+    firstLines: [2],
+    name: 'broker.js',
   });
   expect(await downloads.answer(0)).toEqual({ error: expect.stringContaining('reload the page') });
-  expect(await downloads.answer(0)).toEqual({ text: 'right' });
-  expect(await downloads.all()).toEqual(['right']);
+  expect(await downloads.answer(0)).toEqual({
+    text: expect.stringMatching(/^\n\nall right\n.+\n.+=broker\.js\.map$/),
+  });
+  expect(await downloads.all()).toEqual(['all right']);
 });
