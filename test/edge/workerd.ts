@@ -23,6 +23,7 @@ export interface WorkerdOptions {
   /** A folder whose files `env.ASSETS.fetch` serves. */
   readonly assets?: string;
   readonly compatibilityDate?: string;
+  readonly compatibilityFlags?: readonly string[];
 }
 
 export interface Workerd extends AsyncDisposable {
@@ -140,6 +141,7 @@ const configOf = (options: WorkerdOptions, port: number): string => {
     `(name = "${WORKER}", worker = (
       modules = [(name = "worker.js", esModule = embed "worker.js")],
       compatibilityDate = "${compatibilityDate}",
+      compatibilityFlags = ${quoted(options.compatibilityFlags ?? [])},
       bindings = [${bindings.join()}],
       durableObjectNamespaces = [${namespaces.join()}],
       durableObjectStorage = (localDisk = "objects")))`,

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { compileFunction } from 'node:vm';
 import { postgres } from '@odradek/postgres';
 import { mutation, refuse } from '@odradek/rooms';
-import type { OutsideCall } from '@odradek/rooms/bridges';
+import type { GuardedOutsideCall, OutsideCall } from '@odradek/rooms/bridges';
 import pg from 'pg';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { ManualClock } from '../../packages/ports/src/testing/manual-clock.ts';
@@ -14,6 +14,10 @@ import {
   type SqlTransaction,
 } from '../../packages/postgres/src/mutations/sql-mutation.ts';
 import { install } from '../../packages/postgres/src/schema/install.ts';
+import { createNodeClock } from '../../packages/node/src/host.ts';
+import { createNodeAsyncContext } from '../../packages/node/src/rooms/async-context.ts';
+import { guardedRun } from '../../packages/rooms/src/mutations/draft.ts';
+import { RefusalGuard } from '../../packages/rooms/src/refusals/refusal-guard.ts';
 import { blocksOf } from '../readme/blocks.ts';
 import { freePort } from '../support/free-port.ts';
 import { startPostgres, type PostgresServer } from '../support/postgres-server.ts';
@@ -21,7 +25,7 @@ import { until } from '../support/until.ts';
 import { inSql } from './tracker.ts';
 
 type Run = (tx: SqlTransaction) => unknown;
-type Options = Partial<OutsideCall<null>> & SqlMutationOptions & { on?: pg.Pool };
+type Options = Partial<GuardedOutsideCall<null>> & SqlMutationOptions & { on?: pg.Pool };
 
 const TIMEOUT_MS = 600_000;
 const clock = new ManualClock();
@@ -81,6 +85,49 @@ const stored = async () =>
 const backends = async (where: string) =>
   (await pool.query(`select from pg_stat_activity where ${where}`)).rowCount;
 const FAILED = { errorName: 'MutationFailed' };
+
+describe('forgotten keywords', () => {
+  it('roll back the call that has dropped a refusal, and commit the one beside it once', async () => {
+    const contexts = { context: createNodeAsyncContext<never>(), isReliable: true };
+    const guard = new RefusalGuard({ clock: createNodeClock(), contexts });
+    const options: Options = { guarded: (run) => guardedRun(guard, {} as never, run) };
+    let [hasBegun, hasRefused] = [false, false];
+    const innocent = call(async (tx) => {
+      await tx.query(add(1));
+      hasBegun = true;
+      await until(() => hasRefused);
+    }, options);
+    await until(() => hasBegun);
+    const guilty = call(async (tx) => {
+      await tx.query(add(2));
+      refuse('not yours');
+      hasRefused = true;
+      await tx.query(add(3));
+    }, options);
+    expect(await Promise.all([innocent, guilty])).toEqual([
+      {},
+      { errorName: 'NotAllowed', reason: 'not yours' },
+    ]);
+    expect(await stored()).toEqual([1]);
+  });
+
+  it('refuse a call that never awaits a read, but not one that leaves a write to itself', async () => {
+    const verdict = await call(async (tx) => {
+      const rows: unknown = tx.query('select id from items');
+      if (rows) await tx.query(add(1));
+    });
+    expect(verdict).toMatchObject({
+      ...FAILED,
+      cause: { message: expect.stringContaining('`await` missing') },
+    });
+    const writing: Run = (tx) => {
+      for (const text of ['delete from items', add(2), "select pg_notify('a', 'b')"])
+        void tx.query(text);
+    };
+    expect(await call(writing)).toEqual({});
+    expect(await stored()).toEqual([2]);
+  });
+});
 
 describe('errors', () => {
   it.each([

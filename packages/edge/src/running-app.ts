@@ -10,6 +10,7 @@ import { startRoomServer, type RoomServer } from '@odradek/rooms/server';
 import { openStores } from '@odradek/rooms/store';
 import { openDurableObjectVolume } from '@odradek/storage/durable-object';
 import { forgetFailedAlarms } from './alarm-retries.ts';
+import { createEdgeAsyncContext } from './async-context.ts';
 import { EDGE_BUDGETS } from './budgets.ts';
 import { LightWaking, STRETCH_BYTES } from './light-waking.ts';
 import type { Notes } from './notes.ts';
@@ -165,6 +166,7 @@ export class RunningApp implements Wakeful {
         isWorthStoring: (logBytes) => !waking.isLight || logBytes > STRETCH_BYTES,
       }),
       logger,
+      createAsyncContext: createEdgeAsyncContext,
       isAlone: true,
       budgets: EDGE_BUDGETS.rooms,
       unansweredBytes: UNANSWERED_BYTES,

@@ -2,6 +2,7 @@
  * Exports the interfaces through which Odradek's other packages use the platform they run on (Node or a browser), for
  * example its clock, storage and network.
  */
+export type * from './async-context.ts';
 export * from './async-dispose.ts';
 export * from './backoff.ts';
 export * from './buffer-pool.ts';

@@ -78,7 +78,13 @@ type Transaction = RowTransaction<Value>;
 
 /** Each comes after the mutation has made its change. */
 export const SLIPS = {
-  forgottenAwait(tx: Transaction): void {
+  /** The call's id chooses the keyword: `await` before a function, `return` before `refuse`, or `await` before a read. */
+  forgottenKeyword(tx: Transaction, id: number): Promise<unknown> | void {
+    if (id % 4 === 1) return tx.get('other').then(() => void refuse('a dropped refusal'));
+    if (id % 4 === 3) {
+      void tx.get('other');
+      return tx.count();
+    }
     const late = { write: 0, text: 'late', price: 0 };
     const copy = async (): Promise<void> => tx.set('late', (await tx.get('other')) ?? late);
     copy().catch(() => {});
@@ -104,7 +110,7 @@ export function mutationOf({ tasks }: Topics, version: Version): Mutation<Call> 
       await tx.set(key, { ...row, write: id, price: row.price! - unitOf(version) });
       await tx.update(change.to, { write: id, price: other.price! + unitOf(version) });
     }
-    if (slip !== undefined) await SLIPS[slip](tx);
+    if (slip !== undefined) await SLIPS[slip](tx, id);
     return row;
   }
   return mutation('change', { topic: tasks, args: 'json', run } as never) as Mutation;

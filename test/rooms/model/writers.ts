@@ -67,7 +67,7 @@ export const FLAWS = {
   'more messages than a burst': { copies: 2 * BURST },
   'a byte order mark': { body: (json) => `\uFEFF${json}`, isHarmless: () => true },
   'a rule that always throws': { fields: { text: POISON } },
-  'a forgotten await': { slip: 'forgottenAwait' },
+  'a forgotten keyword': { slip: 'forgottenKeyword' },
   'an endless loop': { slip: 'loop' },
   'an exception': { slip: 'exception' },
 } satisfies Record<string, Flaw>;
@@ -89,7 +89,7 @@ export interface Writer {
 }
 
 const OF_VALUES = ['an unknown field', 'a wrong type', 'too many bytes'] as const;
-const OF_CALLS = [...OF_VALUES, 'a forgotten await', 'an endless loop', 'an exception'] as const;
+const OF_CALLS = [...OF_VALUES, 'a forgotten keyword', 'an endless loop', 'an exception'] as const;
 
 export const WRITERS = {
   page: {

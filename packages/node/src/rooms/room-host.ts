@@ -33,6 +33,7 @@ import type {
   WebListener,
 } from '../entrances/web-listener.ts';
 import { HANDOVER_KEY, type Handover } from '../handover.ts';
+import { createNodeAsyncContext } from './async-context.ts';
 import { createNodeClock, createNodeCrc32c, createNodeRandom } from '../host.ts';
 import type { MonitorSource } from '../monitor.ts';
 import { connectToOwnCluster, type OwnCluster } from '../own-cluster/connect.ts';
@@ -240,6 +241,7 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
         localBroker,
         stores,
         logger,
+        createAsyncContext: createNodeAsyncContext,
         replicationFactor,
         peers,
         explainUnmatched: unmatchedRoomsOf(app, logger),

@@ -1,11 +1,12 @@
 /** Runs the server's half of a mutation as a transaction. */
 import type { Caller, MutationContext, Table } from '@odradek/rooms';
 import { failureOf, isOutage, refusalIn, storedResult } from '@odradek/rooms/bridges';
-import type { OutsideCall, OutsideFunction } from '@odradek/rooms/bridges';
+import type { GuardedOutsideCall, OutsideFunction } from '@odradek/rooms/bridges';
 import type { Pool, Queryable } from '../pool.ts';
 import { append } from './append.ts';
 import { callPoolOf } from './call-pool.ts';
-import { commitCall, earlierAnswer, openCall, type Answer, type Verdict } from './call-record.ts';
+import { UNDO_FUNCTION, commitCall, earlierAnswer, openCall } from './call-record.ts';
+import type { Answer, Opened, Verdict } from './call-record.ts';
 import { checkOptions, type SqlMutationOptions } from './options.ts';
 import { poolViewOf } from './pool-view.ts';
 import { NeedsIsolation, Session } from './session.ts';
@@ -39,29 +40,43 @@ export function outsideFunctionOf<Args>(
 ): OutsideFunction<Args> {
   checkOptions(name, options);
 
+  /** Runs the function in the open transaction, more than once if it may have dropped a refusal. */
+  function decide(
+    call: GuardedOutsideCall<Args>,
+    sql: Queryable,
+    opened: Opened,
+  ): Promise<Verdict> {
+    const { user, room, params, args } = call;
+    let hasRun = false;
+    const runOnce = async (): Promise<Verdict> => {
+      if (hasRun) await sql.query(UNDO_FUNCTION);
+      hasRun = true;
+      const session = new Session(sql, opened.isolation);
+      const tx: SqlTransaction<never> = {
+        user: user as never,
+        room,
+        params,
+        query: session.queryOf(),
+        pool: poolViewOf(pool, session),
+        append: (to, value) => append(tx.query, call, to, value),
+      };
+      return await verdictOf(name, session, () => run(tx, args));
+    };
+    return call.guarded ? call.guarded(runOnce) : runOnce();
+  }
+
   async function answerOf(
-    call: OutsideCall<Args>,
+    call: GuardedOutsideCall<Args>,
     sql: Queryable,
     lockTimeoutMs: number,
   ): Promise<Answer> {
-    const { user, room, params, args, givenUpFor } = call;
+    const { givenUpFor } = call;
     let { isolation } = options;
     for (let runs = 1; ; runs++) {
       try {
         const opened = await openCall(sql, call, isolation, lockTimeoutMs);
         if (opened === undefined) return await earlierAnswer(sql, call);
-        const session = new Session(sql, opened.isolation);
-        const tx: SqlTransaction<never> = {
-          user: user as never,
-          room,
-          params,
-          query: session.queryOf(),
-          pool: poolViewOf(pool, session),
-          append: (to, value) => append(tx.query, call, to, value),
-        };
-        const verdict = givenUpFor
-          ? failureOf(name, givenUpFor)
-          : await verdictOf(name, session, () => run(tx, args));
+        const verdict = givenUpFor ? failureOf(name, givenUpFor) : await decide(call, sql, opened);
         await commitCall(sql, call, opened, verdict);
         if ('reason' in verdict) return verdict;
         onCommit();

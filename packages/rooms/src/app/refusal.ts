@@ -1,4 +1,5 @@
-/** Makes refusals and reads them. It knows the latest one and which were read, so that a forgotten `return` can be noticed. */
+/** Makes refusals and reads them. Both are noted, so that a call is refused even if its `return` was forgotten. */
+import { noteMade, noteReturned } from '../refusals/ledger.ts';
 
 const REASON_LENGTH_MAX = 1000;
 
@@ -7,20 +8,20 @@ export interface Refusal {
   readonly refused: string;
 }
 
-let latest: Refusal | undefined;
-const read = /* @__PURE__ */ new WeakSet<object>();
-
-/** Returns a refusal for a rule or a mutation to return. It does not throw. The page gets the reason. */
-export const refuse = (reason: string): Refusal => (latest = { refused: reason });
-
-export const latestRefusal = (): Refusal | undefined => latest;
-
-export const wasRead = (refusal: Refusal): boolean => read.has(refusal);
+/**
+ * Returns a refusal for a rule or a mutation to return. It does not throw. The page gets the reason. A rule or a mutation
+ * that has called it is refused even without `return`, so call it only when you have decided.
+ */
+export function refuse(reason: string): Refusal {
+  const refusal = { refused: reason };
+  noteMade(refusal);
+  return refusal;
+}
 
 /** Takes what the app's code has returned. Undefined if that is no refusal. */
 export function reasonIn(result: unknown): string | undefined {
   const reason = (result as Partial<Refusal> | null | undefined)?.refused;
   if (typeof reason !== 'string') return undefined;
-  read.add(result as Refusal);
+  noteReturned(result as Refusal);
   return reason.slice(0, REASON_LENGTH_MAX);
 }

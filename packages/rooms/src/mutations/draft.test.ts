@@ -4,6 +4,8 @@ import { withVersion } from '@odradek/client/versions';
 import type { Clock } from '@odradek/ports';
 import { utf8Encode } from '@odradek/protocol/utf8';
 import { describe, expect, it } from 'vitest';
+import { refuse } from '../app/refusal.ts';
+import { RefusalGuard } from '../refusals/refusal-guard.ts';
 import type { Mutation } from './api.ts';
 import { runDraft, type StoredRows } from './draft.ts';
 import { mutation } from './mutation.ts';
@@ -42,7 +44,8 @@ function start(run: Run, stored = STORED, nowMs = () => 0) {
     timestampMs: 0,
     eventKeyOf: String,
   };
-  const host = { clock, timeoutMs: 1000, onLateUse: (error: Error) => lateUses.push(error) };
+  const guard = new RefusalGuard({ clock });
+  const host = { clock, guard, timeoutMs: 1000, onLateUse: (error: Error) => lateUses.push(error) };
   const verdict = runDraft(mutation('m', { topic: cards, run }), undefined, context, stored, host);
   return { verdict, lateUses, timers };
 }
@@ -109,6 +112,55 @@ describe('a mutation', () => {
     ],
   ])('is refused if it returns without waiting for %s', async (_, run) => {
     expect(await start(run).verdict).toMatchObject(failure('`await` missing'));
+  });
+
+  it.each(['get', 'list', 'query', 'count'] as const)(
+    'is refused if it never awaits `tx.%s`, also if that is done before it returns',
+    async (method) => {
+      const { verdict } = start(async (tx) => {
+        const read: unknown = method === 'get' ? tx.get('none') : tx[method]();
+        if (read) await tx.delete('a');
+      });
+      expect(await verdict).toMatchObject(failure(`\`tx.${method}\` was never awaited`));
+    },
+  );
+
+  it.each<[string, Run]>([
+    ['returns it', (tx) => tx.get('a')],
+    ['passes it to Promise.all', (tx) => Promise.all([tx.get('a'), tx.count()])],
+    ['calls `then`', (tx) => tx.get('a').then(() => 1)],
+    ['awaits its `catch`', async (tx) => void (await tx.get('a').catch(() => {}))],
+    [
+      'awaits it after another one',
+      async (tx) => {
+        const first = tx.get('a');
+        return [await tx.get('none'), await first];
+      },
+    ],
+  ])('has awaited a read if it %s', async (_, run) => {
+    expect(await start(run).verdict).toHaveProperty('changes');
+  });
+
+  it.each([0, 1])('keeps its own refusal if it leaves read %i of two behind', async (left) => {
+    const { verdict } = start(async (tx) => {
+      await [tx.get('a'), tx.get('none')][1 - left];
+      return refuse('no');
+    });
+    expect(await verdict).toEqual({ errorName: 'NotAllowed', reason: 'no' });
+  });
+
+  it('is refused with a refusal that it has dropped, and not for what follows from that', async () => {
+    const { verdict, timers } = start(async (tx) => {
+      if (!(await tx.get('none'))) refuse('no such card');
+      await tx.update('none', {});
+    });
+    // The timer of the first run is set. The next one begins the second run.
+    timers.push = (runAgain) => {
+      timers.push = () => 0;
+      queueMicrotask(runAgain);
+      return 0;
+    };
+    expect(await verdict).toEqual({ errorName: 'NotAllowed', reason: 'no such card' });
   });
 
   it.each([0, 3])(

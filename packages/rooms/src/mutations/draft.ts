@@ -4,6 +4,7 @@ import type { Clock } from '@odradek/ports';
 import { reasonIn } from '../app/refusal.ts';
 import { RoomError } from '../client/errors.ts';
 import { splitName } from '../queries/tables.ts';
+import { DroppedRefusal, RefusalInDoubt, type RefusalGuard } from '../refusals/refusal-guard.ts';
 import type { RefusalName } from '../wire/messages.ts';
 import type { Mutation, MutationContext, RowTransaction, TableTransaction } from './api.ts';
 import { pacing } from './pacing.ts';
@@ -50,8 +51,25 @@ export const failureOf = (name: string, cause: unknown): DraftRefused =>
     cause,
   };
 
+/** Makes one run of a mutation's function, and may be repeated. */
+export type MutationRun<T> = () => Promise<T | DraftRefused>;
+
+/** Refuses a call whose function has called `refuse(…)` without `return`. Rejects as `run` does, or with `RefusalInDoubt`. */
+export async function guardedRun<T extends object>(
+  guard: RefusalGuard,
+  mutation: Mutation,
+  run: MutationRun<T>,
+): Promise<T | DraftRefused> {
+  const verdict = await guard.call(mutation, run, isNotAllowed);
+  return verdict instanceof DroppedRefusal ? refusalIn(verdict)! : verdict;
+}
+
+const isNotAllowed = (verdict: object): boolean =>
+  'errorName' in verdict && verdict.errorName === 'NotAllowed';
+
 export interface DraftHost {
   readonly clock: Clock;
+  readonly guard: RefusalGuard;
   /** Then the run fails with a cause that is `retriable`. */
   readonly timeoutMs: number;
   /** The function has used `tx` after its verdict, without effect. */
@@ -59,7 +77,22 @@ export interface DraftHost {
 }
 
 /** Rejects only if `stored` does. */
-export async function runDraft(
+export function runDraft(
+  mutation: Mutation,
+  args: unknown,
+  context: DraftContext,
+  stored: StoredRows,
+  host?: DraftHost,
+): Promise<Drafted | DraftRefused> {
+  const run = (): Promise<Drafted | DraftRefused> => runOnce(mutation, args, context, stored, host);
+  if (host === undefined) return run();
+  return guardedRun(host.guard, mutation, run).catch((error: unknown) => {
+    if (error instanceof RefusalInDoubt) return failureOf(mutation.name, error);
+    throw error;
+  });
+}
+
+async function runOnce(
   mutation: Mutation,
   args: unknown,
   context: DraftContext,

@@ -10,6 +10,7 @@ import type { OrderedMap } from '../client/store/ordered-map.ts';
 import type { Below, Layer, Records } from '../client/store/overlay.ts';
 import { sortableNumber, tableOfKey } from '../queries/tables.ts';
 import { match } from '../records/patterns.ts';
+import { RefusalGuard } from '../refusals/refusal-guard.ts';
 import type { Mutation } from './api.ts';
 import { argumentsOf, callOf } from './call.ts';
 import { runDraft, type DraftContext, type DraftRefused, type Drafted } from './draft.ts';
@@ -34,6 +35,7 @@ export class CallPredictor implements Predictor {
   readonly #topic: Mutation['topic'];
   readonly #mutations: ReadonlyMap<string, Mutation>;
   readonly #room: RoomContext;
+  readonly #guard: RefusalGuard;
   /** What functions have thrown in their last run, if that is not reported yet. */
   readonly #failures = new Map<Layer, unknown>();
   readonly #reported = new WeakSet<Layer>();
@@ -46,6 +48,7 @@ export class CallPredictor implements Predictor {
     this.#topic = topic;
     this.#mutations = mutations;
     this.#room = room;
+    this.#guard = new RefusalGuard({ clock: room.clock });
   }
 
   /** A call that is refused, or that this page does not know, changes nothing. */
@@ -107,7 +110,7 @@ export class CallPredictor implements Predictor {
     const eventKeyOf = (number: number): string =>
       `~${sortableNumber(sequence!)}${sortableNumber(number)}`;
     const context = { user, room, params, isServer: false, timestampMs, eventKeyOf };
-    const host = { clock, timeoutMs: TIMEOUT_MS, onLateUse: report };
+    const host = { clock, guard: this.#guard, timeoutMs: TIMEOUT_MS, onLateUse: report };
 
     return runDraft(
       mutation,

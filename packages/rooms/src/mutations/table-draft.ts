@@ -148,10 +148,10 @@ export function draftOf(
   }
 
   return {
-    get: (key) => steps.add('read', () => get(checked(key))),
-    list: () => steps.add('read', () => query()),
-    query: (options) => steps.add('read', () => query(options)),
-    count: (options) => steps.add('read', () => count(options)),
+    get: (key) => steps.add('get', () => get(checked(key))),
+    list: () => steps.add('list', () => query()),
+    query: (options) => steps.add('query', () => query(options)),
+    count: (options) => steps.add('count', () => count(options)),
     set: (key, value) => steps.add('write', () => set(checked(key), value)),
     update: (key, fields) => steps.add('write', () => update(checked(key), fields)),
     delete: (key) => steps.add('write', async () => change(checked(key), null)),

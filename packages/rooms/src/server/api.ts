@@ -1,6 +1,6 @@
 /** What a host needs to run a room server, and what the app's own server code can do with it. */
 import type { Cluster } from '@odradek/client';
-import type { Connection, LocalBroker, Logger } from '@odradek/ports';
+import type { AsyncContext, Connection, LocalBroker, Logger } from '@odradek/ports';
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { App } from '../app/rules.ts';
 import type { Stores } from '../store/open-stores.ts';
@@ -43,6 +43,8 @@ export interface RoomServerOptions {
   /** The server closes them. */
   readonly stores: Stores;
   readonly logger: Logger;
+  /** With it, the server can always tell which of its concurrent calls has called `refuse(…)` without `return`. */
+  readonly createAsyncContext?: (<Value>() => AsyncContext<Value> | undefined) | undefined;
   /** For the topics that the server creates. By default the cluster decides. */
   readonly replicationFactor?: number | undefined;
   /** No other server has this app, so this one needs no lease and writes nothing to the topic of the servers. */

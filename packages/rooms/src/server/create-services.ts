@@ -19,9 +19,9 @@ import { LeasedRechecks, localRechecks } from './peers/rechecks.ts';
 import { RightOfWay } from './log/writes/right-of-way.ts';
 import { RareWarnings } from './rare-warnings.ts';
 import { Accounts } from './users/accounts.ts';
-import { LostRefusals } from './users/lost-refusals.ts';
 import { Quotas, hasQuotas } from './users/quotas.ts';
 import { RuleCalls } from './users/rule-calls.ts';
+import { createServerGuard } from './users/server-guard.ts';
 import { ServerWriter } from './log/writes/server-writer.ts';
 import type { Writer } from './log/writes/write.ts';
 
@@ -96,7 +96,8 @@ export function createServices(
     pageLimits: pageLimitsOf(app.limits, options.unansweredBytes),
     serverWriter: new ServerWriter(serverId, clock, budgets?.serverWriteBytes),
     accounts: new Accounts(app.limits, clock),
-    ruleCalls: new RuleCalls(app.limits, clock, counters, new LostRefusals(clock, logger)),
+    ruleCalls: new RuleCalls(app.limits, clock, counters),
+    refusalGuard: createServerGuard(clock, logger, options.createAsyncContext?.()),
   };
   return { services, channel, shares };
 }

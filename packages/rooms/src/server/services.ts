@@ -1,6 +1,7 @@
 /** What all parts of a room server share. */
 import type { Clock, Random } from '@odradek/ports';
 import type { App } from '../app/rules.ts';
+import type { RefusalGuard } from '../refusals/refusal-guard.ts';
 import type { PageLimits } from '../wire/messages.ts';
 import type { OtherTopics } from './log/other-topics.ts';
 import type { RoomLogs } from './log/room-logs.ts';
@@ -39,6 +40,7 @@ export interface Services {
   readonly serverWriter: ServerWriter;
   readonly accounts: Accounts;
   readonly ruleCalls: RuleCalls;
+  readonly refusalGuard: RefusalGuard;
   /** Undefined if the app has none. */
   readonly quotas: Quotas | undefined;
   /** Refuses a user's write if the room's stream is closed. Undefined at once if the room is no stream. */

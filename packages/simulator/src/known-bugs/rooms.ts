@@ -104,10 +104,10 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
   {
     name: 'rooms.forgottenAwait',
     what: 'a mutation that returns with a read under way stores a part of its changes',
-    seed: 1075,
+    seed: 1082,
     file: `${ROOMS}/mutations/steps.ts`,
-    find: "else if (kind === 'read' || step.isAwaited)",
-    replace: "else if (!PLANTED && (kind === 'read' || step.isAwaited))",
+    find: "else if (kind !== 'write' || step.isAwaited)",
+    replace: "else if (!PLANTED && (kind !== 'write' || step.isAwaited))",
   },
   {
     name: 'rooms.noStepBudget',

@@ -209,6 +209,22 @@ describe('the prediction of a call', () => {
     expect(await predicted()).toMatchObject([{ value: 9 }, { value: 8 }]);
   });
 
+  it('is a refusal if the mutation has called refuse() without return', async () => {
+    const careless = mutation('careless', {
+      topic: cards,
+      async run(tx) {
+        if (await tx.get('a')) refuse('it exists');
+        await tx.set('a', { n: 7 });
+      },
+    });
+    const { world, page, room, rows } = await start([careless]);
+    page.setOffline(true);
+    const call = await world.result(room.mutate(careless));
+    const prediction = await world.result(call.predicted());
+    expect(prediction).toEqual({ state: 'refused', errorName: 'NotAllowed', reason: 'it exists' });
+    expect(rows().rows.get('a')).toMatchObject({ value: { n: 1 } });
+  });
+
   it('is unknown if a short first load was cut, whose progress then shows', async () => {
     const { world, page, front } = await start();
     const [room, server] = [front.room('team/2'), world.servers[0]!.server!.room('team/2')];

@@ -38,9 +38,9 @@ async function start(rules: object, topics: AnyTopic[] = [books]) {
   };
 }
 
-async function write(world: RoomsWorld, user: string): Promise<string> {
+async function write(world: RoomsWorld, user: string): Promise<unknown> {
   const page = await WirePage.open(world, user);
-  return (await page.answer(page.write(ROOM, 'books', { copies: 1 }, { key: user }))).type;
+  return page.answer(page.write(ROOM, 'books', { copies: 1 }, { key: user }));
 }
 
 const forgetful = (): boolean => {
@@ -52,21 +52,51 @@ describe('refuse() without return', () => {
   it.each([
     ['a rule', forgetful],
     ['an asynchronous rule', () => Promise.resolve().then(forgetful)],
-  ])('is logged once for %s', async (_, rule) => {
+  ])('refuses, and is logged once, for %s', async (_, rule) => {
     const { world, logged } = await start({ write: { books: rule } });
     for (const user of ['ann', 'bob']) {
-      await write(world, user);
+      expect(await write(world, user)).toMatchObject({
+        type: 'refused',
+        reason: 'librarians only',
+      });
       expect(await logged(LOST)).toEqual([expect.stringContaining('librarians only')]);
     }
   });
 
-  it('is logged for a mutation, also beside another slip', async () => {
+  it('refuses a mutation, also beside another slip', async () => {
     const renew = mutation('renew', { topic: books, run: async () => void refuse('too late') });
     const lend = mutation('lend', { topic: books, run: async () => void forgetful() });
     const { world, room, logged } = await start({ mutations: [lend, renew] });
     for (const each of [lend, renew])
-      await world.result(room.mutate(each, undefined, { user: { id: 'bob' } }));
+      await expect(
+        world.result(room.mutate(each, undefined, { user: { id: 'bob' } })),
+      ).rejects.toMatchObject({ errorName: 'NotAllowed' });
     expect(await logged(LOST)).toHaveLength(2);
+  });
+
+  it('refuses in a read rule', async () => {
+    const read = async (): Promise<boolean> => (await undefined, forgetful());
+    const { world } = await start({ read, write: { books: () => true } });
+    expect(await write(world, 'ann')).toMatchObject({ type: 'refused', reason: 'librarians only' });
+  });
+
+  it('signs nobody in', async () => {
+    const app = defineApp({
+      topics: [books],
+      async authenticate(_, { token }) {
+        await undefined;
+        if (token === 'eve') refuse('banned');
+        return { id: token! };
+      },
+      rooms: { [ROOM]: { read: () => true } },
+    });
+    const world = new RoomsWorld({ seed: 1, app, jobs: hostJobs(), brokers: 1, servers: 1 });
+    await world.start();
+    const pages = [await WirePage.open(world, 'eve'), await WirePage.open(world, 'ann')];
+    expect(pages.map(({ messages }) => messages[0])).toMatchObject([
+      { type: 'bye', errorName: 'Unauthenticated' },
+      { type: 'welcome' },
+    ]);
   });
 
   it('is not suspected among calls that refuse and allow at the same time', async () => {

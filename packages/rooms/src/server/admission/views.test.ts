@@ -4,6 +4,7 @@ import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import { describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
 import { defineApp } from '../../app/define-app.ts';
+import { refuse } from '../../app/refusal.ts';
 import { VIEW_HEADER, recordKeyOf } from '../../records/keys.ts';
 import { LogRecord, textHeader } from '../log/log-record.ts';
 import { viewOf } from './views.ts';
@@ -29,6 +30,12 @@ function start(rule: () => unknown, value: z.ZodType = Order) {
 }
 
 describe('a view', () => {
+  it('hides the row if it has called refuse() without return', () => {
+    const { show, warn } = start(() => (refuse('not for guests'), true));
+    expect(show()).toBeUndefined();
+    expect(warn).toHaveBeenCalledOnce();
+  });
+
   it('shows fields with their own text, and parses a record once for all users', () => {
     const check = vi.fn<() => boolean>(() => true);
     const { show } = start(() => ({ only: ['id'] }), Order.refine(check));

@@ -1,12 +1,13 @@
 /** What a user sees of a row. Whatever goes wrong here hides the row. */
 import { lifted, withVersion } from '@odradek/client/versions';
 import { utf8Decode } from '@odradek/protocol/core';
-import type { AnyTopic, User } from '../../app/rules.ts';
+import type { AnyTopic, User, ViewRule, ViewedRow, Visibility } from '../../app/rules.ts';
 import { tableOf } from '../../app/tables.ts';
 import { joinName, keyInTable } from '../../queries/tables.ts';
 import { hashOfText } from '../../records/digest.ts';
 import { VIEW_HEADER } from '../../records/keys.ts';
 import { fieldsOf, joinFields } from '../../records/patch.ts';
+import { beginCollecting, endCollecting } from '../../refusals/ledger.ts';
 import { textHeader, type LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
 import { lacksField } from './schema-fields.ts';
@@ -76,7 +77,8 @@ export function sightOf(
     try {
       const parsed = parsedOf(described!, row);
       problem = FAILED;
-      const verdict = rule(user, { room, params, key, value: parsed.value, author: row.author });
+      const subject = { room, params, key, value: parsed.value, author: row.author };
+      const verdict = verdictOf(rule, user, subject);
       if (typeof verdict === 'boolean') return verdict ? { shown: row } : undefined;
       const hides = hiddenBy(atOnce(verdict, 'a view'), parsed);
       problem = UNKNOWN;
@@ -89,6 +91,21 @@ export function sightOf(
       return undefined;
     }
   };
+}
+
+/** Throws if the view has called `refuse(…)`, with or without `return`. */
+function verdictOf<P>(rule: ViewRule<User, P>, user: User, row: ViewedRow<unknown, P>): Visibility {
+  const outer = beginCollecting();
+  let verdict: Visibility;
+  let hasRefused: boolean;
+  try {
+    verdict = rule(user, row);
+  } finally {
+    hasRefused = endCollecting(outer) !== undefined;
+  }
+  if (!hasRefused) return verdict;
+  atOnce(verdict, 'a view');
+  throw new TypeError('a view has called refuse(): to hide a row, write `return false`');
 }
 
 function atOnce(result: unknown, subject: string): unknown {

@@ -1,6 +1,7 @@
 /** Who is at the other end of a connection, and for how long that holds. */
 import type { TimerHandle } from '@odradek/ports';
 import { utf8Length } from '@odradek/protocol/core';
+import { reasonIn } from '../../app/refusal.ts';
 import type { User } from '../../app/rules.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import type { Identify, Identity } from './api.ts';
@@ -118,16 +119,11 @@ export class PageLogin {
 
   async #ask(asker: Asker): Promise<void> {
     const { services, identify, changes } = this.#host;
-    const { app, random, warnings } = services;
+    const { random, warnings } = services;
     for (let failures = 0; !changes.isClosed;) {
       const version = this.#version;
       try {
-        const identity = await asker.call(
-          'authenticate',
-          app.authenticate,
-          () => identify(this.#token),
-          version,
-        );
+        const identity = await asker.identity(() => identify(this.#token), version);
         if (version === this.#version && !changes.isClosed) return this.#accept(identity);
       } catch (error) {
         if (changes.isClosed) return;
@@ -188,7 +184,10 @@ export class PageLogin {
 }
 
 /** Throws TypeError unless `authenticate` may return this user. */
-export function checkUser({ id, name }: User): void {
+export function checkUser(user: User): void {
+  const { id, name } = user;
+  if (id === undefined && reasonIn(user) !== undefined)
+    throw new TypeError('authenticate cannot return refuse(…): to refuse, return undefined');
   if (typeof id !== 'string' || id === '' || utf8Length(id) > ID_BYTES_MAX || /\p{Cs}/u.test(id))
     throw new TypeError(
       `authenticate must return a user whose \`id\` is a string of 1 to ${ID_BYTES_MAX} bytes`,

@@ -138,7 +138,7 @@ export class Rights {
       throw new StreamError('Unavailable', 'too many clients are signing in');
     const asker = new Asker(this.services, this.#user?.id ?? this);
     try {
-      return await asker.call('authenticate', app.authenticate, this.#identify);
+      return await asker.identity(this.#identify);
     } catch (error) {
       if (!(error instanceof Late)) throw error;
       this.services.warnings.warn('authenticate has failed', { error });

@@ -2,6 +2,7 @@
 import type { Clock } from '@odradek/ports';
 import { reasonIn } from '../../app/refusal.ts';
 import type { App, User, Verdict } from '../../app/rules.ts';
+import { DroppedRefusal, type RefusalGuard } from '../../refusals/refusal-guard.ts';
 import { RuleFailures } from '../failure-policy.ts';
 import type { Counters, RuleKind } from '../monitoring/counters.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
@@ -12,6 +13,13 @@ import { Call, Withdrawn, type RuleCalls } from './rule-calls.ts';
 /** The same for a room that no pattern matches, so that a page learns nothing from it. */
 const MAY_NOT_READ = 'you may not read this room';
 
+/** The result of `authenticate`, as the hosts pass it on. */
+type Found = { readonly user: User } | undefined;
+
+/** A returned refusal is no dropped one. `checkUser` reports it. */
+const isRefusedUser = (found: Found): boolean =>
+  found?.user?.id === undefined && reasonIn(found?.user) !== undefined;
+
 export interface AskerServices {
   readonly app: App;
   readonly explainUnmatched?: ((room: string) => string | undefined) | undefined;
@@ -19,6 +27,7 @@ export interface AskerServices {
   readonly warnings: RareWarnings;
   readonly counters: Counters;
   readonly ruleCalls: RuleCalls;
+  readonly refusalGuard: RefusalGuard;
 }
 
 export interface Question {
@@ -63,8 +72,10 @@ export class Asker {
 
   /** Returns the reason of a refusal, or undefined if the rule allows. Fails with `RuleFailed`. */
   whyRefused(kind: RuleKind, question: Question): MaybePromise<string | undefined> {
+    const { rule, invoke, about } = question;
     try {
-      const answer = this.call(kind, question.rule, question.invoke, question.about);
+      const guarded = (): unknown => this.#services.refusalGuard.call(rule, invoke);
+      const answer = this.call(kind, rule, guarded, about);
       return answer instanceof Promise
         ? this.#reasonLater(kind, question, answer)
         : this.#reasonOf(question, answer);
@@ -88,6 +99,19 @@ export class Asker {
         invoke,
       });
     });
+  }
+
+  /** Calls `identify`, which calls `authenticate`. If that has called `refuse(…)`, nobody is signed in. Fails as `call` does. */
+  identity<T extends Found>(
+    identify: () => PromiseLike<T>,
+    about?: unknown,
+  ): MaybePromise<T | undefined> {
+    const { app, refusalGuard } = this.#services;
+    const guarded = async (): Promise<T | undefined> => {
+      const identity = await refusalGuard.call(app.authenticate, identify, isRefusedUser);
+      return identity instanceof DroppedRefusal ? undefined : identity;
+    };
+    return this.call('authenticate', app.authenticate, guarded, about);
   }
 
   /** Calls any function of the app in its turn. Rejects with `Late` after `ruleTimeoutMs`, or with `Withdrawn`. */

@@ -4,12 +4,10 @@
  */
 import type { Clock } from '@odradek/ports';
 import type { Limits } from '../../app/limits.ts';
-import { latestRefusal, type Refusal } from '../../app/refusal.ts';
 import type { RuleHealth } from '../failure-policy.ts';
 import { LateInLine } from '../log/writes/write.ts';
 import type { Counters, RuleCounters, RuleKind } from '../monitoring/counters.ts';
 import { Late, isThenable } from '../waiting.ts';
-import type { LostRefusals } from './lost-refusals.ts';
 import { Turns } from './turns.ts';
 
 const USER_SHARE = 1 / 4;
@@ -72,13 +70,11 @@ export class RuleCalls {
   readonly #limits: Limits;
   readonly #clock: Clock;
   readonly #counters: Counters;
-  readonly #lost: LostRefusals;
   readonly #rules = new Map<object, RuleState>();
   /** Oldest first. */
   readonly #running = new Set<Running>();
 
-  constructor(limits: Limits, clock: Clock, counters: Counters, lost: LostRefusals) {
-    this.#lost = lost;
+  constructor(limits: Limits, clock: Clock, counters: Counters) {
     this.#counters = counters;
     this.#limits = limits;
     this.#clock = clock;
@@ -104,30 +100,15 @@ export class RuleCalls {
     let state = this.#rules.get(rule);
     if (state === undefined)
       this.#rules.set(rule, (state = { turns: undefined, hasWaited: false, answerCount: 0 }));
-    const before = latestRefusal();
-    if (state.turns?.isFreeFor(who) === false)
-      return this.#watched(rule, before, this.#call(state, who, invoke, counters));
+    if (state.turns?.isFreeFor(who) === false) return this.#call(state, who, invoke, counters);
     const result = this.#invoke(invoke, counters);
     if (!isThenable(result)) {
       if (!state.hasWaited) state.answerCount++;
-      this.#lost.check(rule, before, result);
       return result;
     }
     const count = Math.floor(this.#limits.ruleCalls);
     state.turns ??= new Turns(count, Math.ceil(USER_SHARE * count));
-    return this.#watched(
-      rule,
-      before,
-      this.#call(state, who, () => result, counters),
-    );
-  }
-
-  #watched<T>(rule: object, before: Refusal | undefined, call: Call<T>): Call<T> {
-    call.answer.then(
-      (result) => this.#lost.check(rule, before, result),
-      () => {},
-    );
-    return call;
+    return this.#call(state, who, () => result, counters);
   }
 
   /** Whoever has waited in vain calls this, so it needs no timer. */

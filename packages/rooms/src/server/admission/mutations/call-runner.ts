@@ -5,7 +5,8 @@ import { isEventTable, tableOfRecord, topicOrTable } from '../../../app/tables.t
 import { splitName } from '../../../queries/tables.ts';
 import type { Mutation, OutsideFunction } from '../../../mutations/api.ts';
 import { argumentsOf, type Call } from '../../../mutations/call.ts';
-import { failureOf, runDraft, type DraftRefused } from '../../../mutations/draft.ts';
+import { failureOf, guardedRun, runDraft, type DraftRefused } from '../../../mutations/draft.ts';
+import type { GuardedOutsideCall } from '../../../mutations/outside-call.ts';
 import { CallFailures, isOutage } from '../../failure-policy.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
 import { logIdOf } from '../../log/log-id.ts';
@@ -84,7 +85,7 @@ export class CallRunner {
   }
 
   async #decideHere(calling: Calling): Promise<CallVerdict> {
-    const { app, clock, warnings } = this.#services;
+    const { app, clock, warnings, refusalGuard } = this.#services;
     const { mutation } = this;
     const { room, user, author, acceptedMs } = calling;
     const read = (this.read = new ReadRows(app, this.#partition, room));
@@ -106,6 +107,7 @@ export class CallRunner {
       warnings.warn(message, { mutation: mutation.name, room, error });
     const watch = {
       clock,
+      guard: refusalGuard,
       timeoutMs: app.limits.ruleTimeoutMs,
       onLateUse: (error: unknown) =>
         warn('a mutation has used `tx` after its end, without effect', error),
@@ -175,16 +177,18 @@ export class CallRunner {
     { room, user, writer, sequence }: Calling,
     args: unknown,
   ): ReturnType<OutsideFunction<unknown>> {
-    const { app, clock, warnings, ruleCalls } = this.#services;
+    const { app, clock, warnings, ruleCalls, refusalGuard } = this.#services;
     const { topic, runOutside, name } = this.mutation;
     try {
-      const answer = await runOutside!({
+      const call: GuardedOutsideCall<unknown> = {
         ...{ user, room, topic: topic.name, writer: writer.id, sequence, args, clock },
         params: app.rulesOf(room)?.params ?? {},
         timeoutMs: app.limits.ruleTimeoutMs,
         givenUpFor: this.#givenUpFor,
         logId: (source) => logIdOf(this.#services, source),
-      });
+        guarded: (run) => guardedRun(refusalGuard, this.mutation, run),
+      };
+      const answer = await runOutside!(call);
       return 'reason' in answer ? this.#refusal(room, answer) : answer;
     } catch (cause) {
       this.#failures ??= new CallFailures();

@@ -1,0 +1,201 @@
+/**
+ * Refuses a call of the app's code that has called `refuse(…)` and dropped the result, as in `if (isGuest) refuse('no')`.
+ *
+ * A refusal in the synchronous part of a call is known to be its own. To know that of a later one is expensive, so an
+ * asynchronous call first runs without it. If a refusal was dropped while it ran, by whatever code, its answer is in
+ * doubt, and it runs again under the tracer. Rules and mutations may run several times anyway.
+ */
+import { isThenable, type MaybePromise } from '@odradek/client/maybe-promise';
+import type { Clock } from '@odradek/ports';
+import { reasonIn, type Refusal } from '../app/refusal.ts';
+import { grace } from './grace.ts';
+import { beginCollecting, endCollecting, isDropped, strayCount, straysSince } from './ledger.ts';
+import { Tracer, type Contexts, type Trace } from './tracer.ts';
+
+const RUNS_MAX = 4;
+
+/** All runs of a call were in doubt. It is neither allowed nor refused, and waits as in an outage. */
+export class RefusalInDoubt extends Error {
+  override readonly name = 'RefusalInDoubt';
+  readonly retriable = true;
+
+  constructor(reason: string | undefined) {
+    const call = reason === undefined ? 'refuse(…)' : `refuse(${JSON.stringify(reason)})`;
+    super(
+      `${call} was called without \`return\` whenever this call ran, and it is unknown by whom. In a rule or a mutation, write \`return refuse(…)\`. At the edge, the flag nodejs_compat tells other code from them.`,
+    );
+  }
+}
+
+/** The verdict on a call whose function has made a refusal, and has not returned it. */
+export class DroppedRefusal implements Refusal {
+  readonly refused: string;
+
+  constructor(refusal: Refusal) {
+    // A program without types may pass anything, and must be refused all the same.
+    this.refused = String(refusal.refused);
+  }
+}
+
+export interface GuardOptions {
+  readonly clock: Clock;
+  readonly contexts?: Contexts | undefined;
+  /** It is called once for each function. */
+  onDropped?(subject: object, reason: string): void;
+}
+
+/** Whether a result is a refusal that the function has returned. */
+type Refuses<T> = (result: T) => boolean;
+
+interface GuardedCall<T> {
+  readonly subject: object;
+  readonly work: () => T | PromiseLike<T>;
+  readonly refuses: Refuses<T>;
+  readonly runNumber: number;
+}
+
+/** A run whose synchronous part is over. */
+interface Begun {
+  readonly trace: Trace | undefined;
+  readonly straysBefore: number;
+  readonly collected: readonly Refusal[] | undefined;
+}
+
+type Outcome<T> = { readonly result: T } | { readonly error: unknown };
+
+/** The refusals that were made during one run. */
+interface Evidence {
+  readonly own: readonly Refusal[];
+  /** They may be the run's own. Undefined if they are too many to be known. */
+  readonly doubtful: readonly Refusal[] | undefined;
+}
+
+const isRefusal = (result: unknown): boolean => reasonIn(result) !== undefined;
+
+/** `throw refuse(…)` refuses, too. */
+function thrownIn(outcome: Outcome<unknown>): DroppedRefusal | undefined {
+  if (!('error' in outcome) || outcome.error instanceof Error) return undefined;
+  return isRefusal(outcome.error) ? new DroppedRefusal(outcome.error as Refusal) : undefined;
+}
+
+function resultOf<T>(outcome: Outcome<T>): T {
+  if ('error' in outcome) throw outcome.error;
+  return outcome.result;
+}
+
+export class RefusalGuard {
+  readonly #options: GuardOptions;
+  readonly #tracer: Tracer;
+  readonly #reported = new WeakSet<object>();
+  /** The functions that have dropped a refusal after an `await`. They are traced from their first run on. */
+  readonly #suspects = new WeakSet<object>();
+
+  constructor(options: GuardOptions) {
+    this.#options = options;
+    this.#tracer = new Tracer(options.clock, options.contexts);
+  }
+
+  /**
+   * Returns what `work` returns, at once if that is no promise, or else a `DroppedRefusal`. Fails as `work` does, or with
+   * `RefusalInDoubt`.
+   *
+   * @param subject - the rule or the mutation
+   * @param work - calls it, and may be repeated
+   */
+  call<T>(
+    subject: object,
+    work: () => T | PromiseLike<T>,
+    refuses: Refuses<T> = isRefusal,
+  ): MaybePromise<T | DroppedRefusal> {
+    return this.#run(subject, work, refuses, 1);
+  }
+
+  #run<T>(
+    subject: object,
+    work: () => T | PromiseLike<T>,
+    refuses: Refuses<T>,
+    runNumber: number,
+  ): MaybePromise<T | DroppedRefusal> {
+    const tracer = this.#tracer;
+    const trace = tracer.begin(runNumber > 1 || this.#suspects.has(subject));
+    const straysBefore = strayCount();
+    if (runNumber > 1) void tracer.keepAlone(trace!);
+    const outer = beginCollecting();
+    let answer: T | PromiseLike<T> | undefined;
+    let failure: Outcome<T> | undefined;
+    try {
+      answer = trace ? tracer.run(trace, work) : work();
+    } catch (error) {
+      failure = { error };
+    }
+    const collected = endCollecting(outer);
+    if (isThenable(answer)) {
+      const call = { subject, work, refuses, runNumber };
+      return this.#await(call, answer as PromiseLike<T>, { trace, straysBefore, collected });
+    }
+    if (trace) tracer.end(trace, straysBefore);
+    if (!failure && (!collected || refuses(answer as T))) return answer as T;
+    const outcome = failure ?? { result: answer as T };
+    const dropped = collected?.find(isDropped);
+    return thrownIn(outcome) ?? (dropped ? this.#refuse(subject, dropped) : resultOf(outcome));
+  }
+
+  #await<T>(
+    call: GuardedCall<T>,
+    answer: PromiseLike<T>,
+    { trace, straysBefore, collected }: Begun,
+  ): Promise<T | DroppedRefusal> {
+    const end = (outcome: Outcome<T>): MaybePromise<T | DroppedRefusal> => {
+      const since = trace ? this.#tracer.end(trace, straysBefore) : straysBefore;
+      if ('result' in outcome && call.refuses(outcome.result)) return outcome.result;
+      const thrown = thrownIn(outcome);
+      if (thrown) return thrown;
+      if (!collected && !trace?.refusals.length && since === strayCount()) return resultOf(outcome);
+      const traced = trace?.refusals ?? [];
+      const strays = straysSince(since);
+      // A first run may have imported a module with `const NO = refuse(…)`, so it is judged only if it is a suspect's.
+      return this.#judge(
+        call,
+        outcome,
+        trace?.isComplete
+          ? { own: [...(collected ?? []), ...traced], doubtful: strays }
+          : { own: collected ?? [], doubtful: strays && [...traced, ...strays] },
+      );
+    };
+    return Promise.resolve(answer).then(
+      (result) => end({ result }),
+      (error: unknown) => end({ error }),
+    );
+  }
+
+  async #judge<T>(
+    { subject, work, refuses, runNumber }: GuardedCall<T>,
+    outcome: Outcome<T>,
+    { own, doubtful }: Evidence,
+  ): Promise<T | DroppedRefusal> {
+    // Other calls may be about to return them, also those that this run has made for a whole batch of calls.
+    if (own.some(isDropped) || doubtful?.some(isDropped)) await grace();
+    const dropped = own.find(isDropped);
+    if (dropped) {
+      if (runNumber > 1) this.#suspects.add(subject);
+      return this.#refuse(subject, dropped);
+    }
+    const stray = doubtful?.findLast(isDropped);
+    if (doubtful && !stray) return resultOf(outcome);
+    if (runNumber < RUNS_MAX) {
+      await new Promise<void>((resolve) => this.#options.clock.setTimeout(resolve, 0));
+      return this.#run(subject, work, refuses, runNumber + 1);
+    }
+    if ('error' in outcome || !outcome.result) return resultOf(outcome);
+    throw new RefusalInDoubt(stray && reasonIn(new DroppedRefusal(stray)));
+  }
+
+  #refuse(subject: object, dropped: Refusal): DroppedRefusal {
+    const refusal = new DroppedRefusal(dropped);
+    if (!this.#reported.has(subject)) {
+      this.#reported.add(subject);
+      this.#options.onDropped?.(subject, reasonIn(refusal)!);
+    }
+    return refusal;
+  }
+}

@@ -1,0 +1,22 @@
+/** Creates the guard through which a room server calls the app's rules and mutations. */
+import type { AsyncContext, Clock, Logger } from '@odradek/ports';
+import { RefusalGuard } from '../../refusals/refusal-guard.ts';
+import { createStackContext } from '../../refusals/stack-context.ts';
+import type { Trace } from '../../refusals/tracer.ts';
+
+export function createServerGuard(
+  clock: Clock,
+  logger: Logger,
+  ofHost: AsyncContext<Trace> | undefined,
+): RefusalGuard {
+  return new RefusalGuard({
+    clock,
+    contexts: { context: ofHost ?? createStackContext(), isReliable: ofHost !== undefined },
+    onDropped(subject, reason) {
+      logger.warn(
+        'a rule or a mutation has called refuse() without returning it. Its call is refused all the same: write `return refuse(…)`',
+        { name: (subject as { readonly name?: string }).name, reason },
+      );
+    },
+  });
+}

@@ -1,0 +1,118 @@
+/** Tests that a refusal without `return` refuses its own call and no other, on real event loops. */
+import { describe, expect, it, vi } from 'vitest';
+import { createNodeAsyncContext } from '../../../packages/node/src/rooms/async-context.ts';
+import { refuse } from '../../../packages/rooms/src/app/refusal.ts';
+import { claimants } from '../../../packages/rooms/src/refusals/ledger.ts';
+import { RefusalGuard } from '../../../packages/rooms/src/refusals/refusal-guard.ts';
+import type { Trace } from '../../../packages/rooms/src/refusals/tracer.ts';
+import { startWorkerd } from '../../edge/workerd.ts';
+import { clock, guardWith, io, runCrowd } from './crowd.ts';
+
+const slipped = async (): Promise<boolean> => {
+  await io();
+  refuse('no');
+  return true;
+};
+
+describe.each([
+  ['AsyncLocalStorage', createNodeAsyncContext<Trace>],
+  ['stack traces', () => undefined],
+])('with %s', (_, contextOf) => {
+  it('each call of a crowd gets its own verdict, and tracing ends with them', async () => {
+    for (let seed = 1; seed <= 12; seed++)
+      expect(await runCrowd(guardWith(contextOf()).guard, seed)).toEqual([]);
+    expect(claimants().size).toBe(0);
+  });
+
+  it('calls without slips run once', async () => {
+    const { guard, warnings } = guardWith(contextOf());
+    const gate = io();
+    const rule = vi.fn<(number: number) => unknown>(
+      async (number) => (await gate, number % 2 === 0 || refuse('odd')),
+    );
+    await Promise.all([0, 1, 2, 3].map(async (number) => guard.call(rule, () => rule(number))));
+    expect([rule.mock.calls.length, warnings]).toEqual([4, []]);
+  });
+
+  it('a function that has slipped is reported once, and not repeated any more', async () => {
+    const { guard, warnings } = guardWith(contextOf());
+    let runCount = 0;
+    const rule = (): Promise<boolean> => (runCount++, slipped());
+    for (let count = 0; count < 3; count++)
+      expect(await guard.call(slipped, rule)).toEqual({ refused: 'no' });
+    expect([runCount, warnings]).toEqual([4, [{ name: 'slipped', reason: 'no' }]]);
+  });
+
+  it('a user who keeps hitting a slip does not hold up another', async () => {
+    const { guard } = guardWith(contextOf());
+    await guard.call(slipped, slipped);
+    const others: unknown[] = [];
+    const patient = async (): Promise<boolean> => {
+      others.push(guard.call(slipped, slipped));
+      await io(3);
+      return true;
+    };
+    expect(await guard.call(patient, patient)).toBe(true);
+    expect(await Promise.all(others)).toEqual([{ refused: 'no' }]);
+  });
+
+  it('a constant of a module that a rule imports does not refuse', async () => {
+    let constant: unknown;
+    const rule = async (): Promise<boolean> => {
+      await io();
+      constant ??= refuse('for later');
+      return true;
+    };
+    expect(await guardWith(contextOf()).guard.call(rule, rule)).toBe(true);
+  });
+
+  it('a refusal in a callback that has lost the context does not allow', async () => {
+    const callbacks: (() => void)[] = [];
+    const connection = setInterval(() => callbacks.shift()?.(), 1);
+    const rule = (): Promise<boolean> =>
+      new Promise((resolve) => callbacks.push(() => (refuse('no'), resolve(true))));
+    const verdict = Promise.resolve(guardWith(contextOf()).guard.call(rule, rule));
+    await expect(verdict.finally(() => clearInterval(connection))).rejects.toMatchObject({
+      message: expect.stringContaining('refuse("no")'),
+      retriable: true,
+    });
+  });
+});
+
+it('a route that refuses during every run does not hold up a call on Node', async () => {
+  const requests: (() => void)[] = [];
+  const route = setInterval(() => requests.shift()?.(), 1);
+  const rule = async (): Promise<boolean> => {
+    await new Promise<void>((resolve) => requests.push(() => (refuse('of a route'), resolve())));
+    await io();
+    return true;
+  };
+  const verdict = Promise.resolve(guardWith(createNodeAsyncContext()).guard.call(rule, rule));
+  expect(await verdict.finally(() => clearInterval(route))).toBe(true);
+});
+
+it('a page, which has no context, tells predictions apart that run in step', async () => {
+  const guard = new RefusalGuard({ clock });
+  const predict = async (reason: string): Promise<boolean> => {
+    await undefined;
+    if (reason) refuse(reason);
+    return true;
+  };
+  const verdicts = ['a', '', 'b'].map(async (it) => guard.call(predict, () => predict(it)));
+  expect(await Promise.all(verdicts)).toEqual([{ refused: 'a' }, true, { refused: 'b' }]);
+});
+
+it('a refusal counts that another copy of the package has made', async () => {
+  const path = '../../../packages/rooms/src/refusals/ledger.ts?copy';
+  const copy = await import(/* @vite-ignore */ path);
+  expect(copy.claimants).not.toBe(claimants);
+  const rule = (): boolean => (copy.noteMade({ refused: 'no' }), true);
+  expect(guardWith(undefined).guard.call(rule, rule)).toEqual({ refused: 'no' });
+});
+
+it.each([[[]], [['nodejs_compat']]])('workerd judges crowds with the flags %j', async (flags) => {
+  const entry = new URL('worker.ts', import.meta.url);
+  await using workerd = await startWorkerd({ entry, objects: {}, compatibilityFlags: flags });
+  const response = await workerd.fetch('/');
+  expect(await response.json()).toEqual({ hasContext: flags.length > 0, wrong: [] });
+});
