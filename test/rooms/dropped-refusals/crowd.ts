@@ -12,6 +12,7 @@ const NO = refuse('constant');
 export const clock = {
   monotonicMs: () => performance.now(),
   setTimeout: (callback: () => void, delayMs: number) => setTimeout(callback, delayMs),
+  clearTimeout: (timer: number) => clearTimeout(timer),
 } as unknown as Clock;
 
 export const io = (delayMs = 0): Promise<void> =>

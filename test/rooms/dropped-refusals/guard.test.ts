@@ -1,7 +1,9 @@
 /** Tests that a refusal without `return` refuses its own call and no other, on real event loops. */
+import { mutation, topic } from '@odradek/rooms';
 import { describe, expect, it, vi } from 'vitest';
 import { createNodeAsyncContext } from '../../../packages/node/src/rooms/async-context.ts';
 import { refuse } from '../../../packages/rooms/src/app/refusal.ts';
+import { runDraft } from '../../../packages/rooms/src/mutations/draft.ts';
 import { claimants } from '../../../packages/rooms/src/refusals/ledger.ts';
 import { RefusalGuard } from '../../../packages/rooms/src/refusals/refusal-guard.ts';
 import type { Trace } from '../../../packages/rooms/src/refusals/tracer.ts';
@@ -54,6 +56,20 @@ describe.each([
     };
     expect(await guard.call(patient, patient)).toBe(true);
     expect(await Promise.all(others)).toEqual([{ refused: 'no' }]);
+  });
+
+  it('a mutation is refused that drops a refusal after a read from the disk', async () => {
+    const careless = mutation('careless', {
+      topic: topic('cards', { keep: 'latest' }),
+      async run(tx) {
+        if (!(await tx.get('a'))) refuse('no such card');
+        await tx.delete('a');
+      },
+    });
+    const stored = { get: () => io() } as never;
+    const host = { clock, guard: guardWith(contextOf()).guard, timeoutMs: 60_000, onLateUse() {} };
+    const verdict = await runDraft(careless, undefined, {} as never, stored, host);
+    expect(verdict).toEqual({ errorName: 'NotAllowed', reason: 'no such card' });
   });
 
   it('a constant of a module that a rule imports does not refuse', async () => {
