@@ -91,7 +91,8 @@ describe('forgotten keywords', () => {
     const contexts = { context: createNodeAsyncContext<never>(), isReliable: true };
     const guard = new RefusalGuard({ clock: createNodeClock(), contexts });
     const options: Options = { guarded: (run) => guardedRun(guard, {} as never, run) };
-    let [hasBegun, hasRefused] = [false, false];
+    let hasBegun = false;
+    let hasRefused = false;
     const innocent = call(async (tx) => {
       await tx.query(add(1));
       hasBegun = true;
@@ -111,17 +112,9 @@ describe('forgotten keywords', () => {
     expect(await stored()).toEqual([1]);
   });
 
-  it('refuse a call that never awaits a read, but not one that leaves a write to itself', async () => {
-    const verdict = await call(async (tx) => {
-      const rows: unknown = tx.query('select id from items');
-      if (rows) await tx.query(add(1));
-    });
-    expect(verdict).toMatchObject({
-      ...FAILED,
-      cause: { message: expect.stringContaining('`await` missing') },
-    });
+  it('do not refuse a call that leaves its statements to themselves, because they run in order', async () => {
     const writing: Run = (tx) => {
-      for (const text of ['delete from items', add(2), "select pg_notify('a', 'b')"])
+      for (const text of ['delete from items', add(2), 'select id from items for update'])
         void tx.query(text);
     };
     expect(await call(writing)).toEqual({});

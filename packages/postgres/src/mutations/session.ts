@@ -1,5 +1,5 @@
 /** The connection as a mutation's function sees it: its statements run in order, and its transactions are savepoints. */
-import { isOutage, whenAwaited } from '@odradek/rooms/bridges';
+import { isOutage } from '@odradek/rooms/bridges';
 import type { Queryable, Statement } from '../pool.ts';
 import { UNDO_FUNCTION } from './call-record.ts';
 import { ISOLATIONS, type Isolation } from './options.ts';
@@ -9,8 +9,6 @@ import { statementsOf, type Control } from './statements.ts';
 type Result = Awaited<ReturnType<Queryable['query']>> & { readonly command?: string };
 
 const FAILURES_KEPT = 16;
-/** Without `from`, a `select` usually calls a function for its effect, as in `select pg_notify(…)`. */
-const HAS_FROM = /\bfrom\b/i;
 const SAVEPOINT = 'savepoint odradek_inner';
 
 /** Postgres cannot raise the level of a transaction that has begun, so the call begins again. */
@@ -48,8 +46,6 @@ export class Session {
   /** The client of `tx.pool` that may have a transaction. */
   #holder: object | undefined;
   #queue: Promise<unknown> = Promise.resolve();
-  /** The statements that have read rows, and for which no code has waited so far. */
-  readonly #unawaitedReads = new Set<Statement>();
   #hasBegun = false;
   #hasOwnLockTimeout = false;
   /** 'draining': the function has returned, and its statements are awaited. */
@@ -77,22 +73,8 @@ export class Session {
       const answer = this.#query(client, config);
       // The verdict tells of a failure that the function does not await.
       answer.catch(() => {});
-      return (HAS_FROM.test(config.text) ? this.#watched(config, answer) : answer) as never;
+      return answer as never;
     };
-  }
-
-  /** Notes a read whose result the function ignores, as in `if (tx.query(…))`, where the promise is always truthy. */
-  #watched<T extends Result | Result[]>(statement: Statement, answer: Promise<T>): Promise<T> {
-    let isAwaited = false;
-    const note = (result: Result | Result[]): void => {
-      const isRead = !Array.isArray(result) && result.command === 'SELECT';
-      if (isRead && !isAwaited) this.#unawaitedReads.add(statement);
-    };
-    answer.then(note, () => {});
-    return whenAwaited(answer, () => {
-      isAwaited = true;
-      this.#unawaitedReads.delete(statement);
-    });
   }
 
   release(client: object): void {
@@ -116,11 +98,6 @@ export class Session {
     this.#phase = 'draining';
     await last.catch(() => {});
     this.#phase = 'ended';
-    const [forgotten] = this.#unawaitedReads;
-    if (forgotten)
-      this.misuse ??= new RangeError(
-        `the result of a query was never awaited: is an \`await\` missing? ${forgotten.text.slice(0, 100)}`,
-      );
   }
 
   async #query(client: object | undefined, config: Statement): Promise<Result | Result[]> {

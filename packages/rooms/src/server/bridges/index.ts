@@ -1,7 +1,6 @@
 export type { OutsideCall, OutsideFunction } from '../../mutations/api.ts';
 export { failureOf, refusalIn } from '../../mutations/draft.ts';
 export type { GuardedOutsideCall } from '../../mutations/outside-call.ts';
-export { whenAwaited } from '@odradek/client/internals';
 export { storedResult } from '../admission/mutations/result.ts';
 export * from '../failure-policy.ts';
 export { Turns } from '../users/turns.ts';
