@@ -1,4 +1,5 @@
 import type { LogFields, Logger } from '@odradek/ports';
+import { withPlainMessages } from '@odradek/ports/errors';
 
 /** Writes warnings and errors to the console. Cloudflare's logs show an Error within an object as `{}`. */
 export function consoleLogger(common: LogFields): Logger {
@@ -6,7 +7,7 @@ export function consoleLogger(common: LogFields): Logger {
     const all = Object.entries({ ...common, ...fields });
     const shown = all.map(([name, value]) => [
       name,
-      value instanceof Error ? (value.stack ?? value.message) : value,
+      value instanceof Error ? withPlainMessages(value.stack ?? value.message, value) : value,
     ]);
     // oxlint-disable-next-line no-console -- the application has named no other place
     console[level]({ message, ...Object.fromEntries(shown) });

@@ -2,7 +2,14 @@
 import type { Durable } from '@odradek/actors/on-demand';
 import { createRefusalLog, createUpgradeCheck, verifierOf, type RefusalLog } from '@odradek/http';
 import { isApp } from '@odradek/rooms/app';
-import { problemOfRoom } from '@odradek/rooms/records';
+import {
+  CallTracer,
+  ROOM_METHODS,
+  checkRoomName,
+  nameOfTopic,
+  placeOfCall,
+  type CallPlace,
+} from '@odradek/rooms/server';
 import { SUBPROTOCOL, frameHead } from '@odradek/rooms/wire';
 import { PING_TEXT, PONG_TEXT } from '@odradek/transport/to-the-edge';
 import { answerAlarm } from './alarm-retries.ts';
@@ -37,6 +44,7 @@ export class EdgeServer {
   readonly #sleeper: Sleeper<RunningApp>;
   readonly #checkUpgrade: ReturnType<typeof createUpgradeCheck>;
   readonly #logRefusal: RefusalLog;
+  readonly #tracer = new CallTracer();
   readonly #closedSockets = new Set<HibernatingSocket>();
 
   /** Throws RangeError for invalid options. */
@@ -74,15 +82,26 @@ export class EdgeServer {
     this.rooms = {
       ...kafkaEntranceOf(settings, sleeper),
       room: (name) => this.#room(name),
-      recheck: (selection) => sleeper.use(({ rooms }) => rooms.recheck(selection)),
+      recheck: (selection) =>
+        this.#call({ method: 'recheck', room: selection?.room }, (rooms) =>
+          rooms.recheck(selection),
+        ),
       eraseAuthor: (author, chosen) =>
-        sleeper.use(({ rooms }) => rooms.eraseAuthor(author, chosen)),
+        this.#call({ method: 'eraseAuthor' }, (rooms) => rooms.eraseAuthor(author, chosen)),
       failures: (handler) => ({
-        list: () => sleeper.use(({ rooms }) => rooms.failures(handler).list()),
-        retry: (id) => sleeper.use(({ rooms }) => rooms.failures(handler).retry(id)),
-        discard: (id) => sleeper.use(({ rooms }) => rooms.failures(handler).discard(id)),
+        list: () =>
+          this.#call({ method: 'failures.list' }, (rooms) => rooms.failures(handler).list()),
+        retry: (id) =>
+          this.#call({ method: 'failures.retry' }, (rooms) => rooms.failures(handler).retry(id)),
+        discard: (id) =>
+          this.#call({ method: 'failures.discard' }, (rooms) =>
+            rooms.failures(handler).discard(id),
+          ),
       }),
-      listRooms: (topic, page) => sleeper.use(({ rooms }) => rooms.listRooms(topic, page)),
+      listRooms: (topic, page) =>
+        this.#call({ method: 'listRooms', topic: nameOfTopic(topic) }, (rooms) =>
+          rooms.listRooms(topic, page),
+        ),
     };
     answerWithoutWaking(state, PING_TEXT, PONG_TEXT);
   }
@@ -161,28 +180,29 @@ export class EdgeServer {
   }
 
   #room(name: string): EdgeRoom {
-    const problem =
-      typeof name === 'string' ? problemOfRoom(name) : 'the name of a room must be a string';
-    if (problem !== undefined) throw new RangeError(problem);
-    const sleeper = this.#sleeper;
+    checkRoomName(name);
+    const methods = ROOM_METHODS.map((method) => [
+      method,
+      (...args: unknown[]) =>
+        this.#call(placeOfCall(method, name, args), (rooms) => {
+          const room = rooms.room(name);
+          return Reflect.apply(room[method], room, args);
+        }),
+    ]);
     return {
       name,
-      publish: (to, message) => sleeper.use(({ rooms }) => rooms.room(name).publish(to, message)),
-      get: (from, key) => sleeper.use(({ rooms }) => rooms.room(name).get(from, key)),
-      update: (...all) => sleeper.use(({ rooms }) => rooms.room(name).update(...all)),
-      mutate: (...all) => sleeper.use(({ rooms }) => rooms.room(name).mutate(...all)),
-      read: (from, range) => sleeper.use(({ rooms }) => rooms.room(name).read(from, range)),
-      query: (...all) => sleeper.use(({ rooms }) => rooms.room(name).query(...all)),
-      count: (...all) => sleeper.use(({ rooms }) => rooms.room(name).count(...all)),
-      preload: (...[from, as]: Parameters<EdgeRoom['preload']>) =>
-        sleeper.use(({ rooms }) => rooms.room(name).preload(from, as)),
-      edit: (of, event, value) =>
-        sleeper.use(({ rooms }) => rooms.room(name).edit(of, event, value)),
-      remove: (of, event) => sleeper.use(({ rooms }) => rooms.room(name).remove(of, event)),
-      erase: (of, event) => sleeper.use(({ rooms }) => rooms.room(name).erase(of, event)),
-      members: () => sleeper.use(({ rooms }) => rooms.room(name).members()),
-      delete: () => sleeper.use(({ rooms }) => rooms.room(name).delete()),
+      ...(Object.fromEntries(methods) as Omit<EdgeRoom, 'name' | 'members'>),
+      members: () =>
+        this.#call({ method: 'members', room: name }, (rooms) => rooms.room(name).members()),
     };
+  }
+
+  /** The room server sees the call only when the object is awake, and then the caller's stack is gone. */
+  #call<Result>(
+    place: CallPlace,
+    work: (rooms: RunningApp['rooms']) => Result | Promise<Result>,
+  ): Promise<Result> {
+    return this.#tracer.run(place, () => this.#sleeper.use(({ rooms }) => work(rooms)));
   }
 }
 

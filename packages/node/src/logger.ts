@@ -1,6 +1,7 @@
 /** Creates the logger of a broker in Node. The logger writes either JSON for programs or text for a terminal. */
 import { pino } from 'pino';
 import type { LogFields, Logger } from '@odradek/ports';
+import { withPlainMessages } from '@odradek/ports/errors';
 import { formatForPeople } from './log-format.ts';
 
 export const logLevels = ['debug', 'info', 'warn', 'error', 'silent'] as const;
@@ -87,5 +88,11 @@ function adapt(to: PinoLike): Logger {
 
 /** Includes the whole chain of causes in the stack. Values that are not an Error are logged unchanged. */
 function describeError(error: unknown): unknown {
-  return error instanceof Error ? pino.stdSerializers.err(error) : error;
+  if (!(error instanceof Error)) return error;
+  const described = pino.stdSerializers.err(error);
+  // Pino returns an error as it is if its message is not a string.
+  if (typeof error.message !== 'string') return described;
+  described.message = withPlainMessages(described.message, error);
+  described.stack = withPlainMessages(described.stack, error);
+  return described;
 }

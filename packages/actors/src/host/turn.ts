@@ -1,5 +1,5 @@
 /** What one transaction stores: the actors that have changed, and all that their steps have sent. */
-import { messageOf } from '@odradek/ports/errors';
+import { messageOf, withPlainMessages } from '@odradek/ports/errors';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import { REMOVED_HEADER } from '@odradek/rooms/records';
 import { EventSetAside, type ActorError } from '../errors.ts';
@@ -112,7 +112,7 @@ export class Turn {
     const error = {
       name: text(name),
       message: text(messageOf(cause)),
-      stack: stack && text(stack),
+      stack: stack && text(withPlainMessages(stack, cause)),
     };
     const event = offset === undefined ? JSON.stringify({ type }) : arrival && textOf(arrival);
     const partition = this.#partition;

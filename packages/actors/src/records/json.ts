@@ -2,6 +2,7 @@
  * JSON that gives back what was put in. An actor must behave the same whether it has stayed in memory or was loaded
  * again. So what JSON would change gets a tag, and what has no tag is refused.
  */
+import { messageOf } from '@odradek/ports/errors';
 import { Reference } from './address.ts';
 
 export const TAG = '$odradek';
@@ -168,7 +169,7 @@ export class Encoder {
         if (!(thrown instanceof NotStorable)) throw thrown;
       }
     const [base] = Object.entries(ERRORS).find(([, type]) => error instanceof type) ?? [];
-    const plain = tagged('Error', [error.name, error.message]);
+    const plain = tagged('Error', [error.name, messageOf(error)]);
     return { ...plain, base, fields: fields.length > 0 ? fields : undefined };
   }
 }

@@ -2,8 +2,9 @@
  * Validates values through Standard Schema (https://standardschema.dev), the common interface of validation libraries
  * such as zod, valibot and arktype. Only the parts of the interface that the client uses are declared here.
  */
+import { rethrowAppError } from '@odradek/ports/errors';
 import { SchemaMismatch } from '../errors/client-errors.ts';
-import { whenKnown, type MaybePromise } from './maybe-promise.ts';
+import { orElse, whenKnown, type MaybePromise } from './maybe-promise.ts';
 
 /** A schema of zod, valibot, arktype or any other library with Standard Schema. */
 export interface StandardSchema<In = unknown, Out = In> {
@@ -37,7 +38,10 @@ export const validated = (
   value: unknown,
   subject: string,
 ): MaybePromise<unknown> =>
-  whenKnown(schema['~standard'].validate(value), (result) => valueIn(result, subject));
+  whenKnown(
+    orElse(() => schema['~standard'].validate(value), rethrowAppError),
+    (result) => valueIn(result, subject),
+  );
 
 function valueIn(result: SchemaResult<unknown>, subject: string): unknown {
   if (result.issues === undefined) return result.value;

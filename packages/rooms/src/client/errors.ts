@@ -17,6 +17,10 @@ export class RoomError extends ClientError {
   /** The reason that the app's rule or the server has given. */
   readonly reason: string;
   readonly room: string | undefined;
+  /** In server code, the topic or table of the call that has failed. */
+  declare readonly topic?: string;
+  /** In server code, the key of the call that has failed, if it has one. */
+  declare readonly key?: string;
 
   constructor({ errorName, reason }: Failure, room?: string) {
     super(`${room === undefined ? '' : `${room}: `}${reason} (${errorName})`);

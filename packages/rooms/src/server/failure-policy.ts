@@ -5,6 +5,8 @@
  * Mutations, schemas and migrations reject a value by throwing, so whatever is no outage ends the write at once. A rule
  * says no by its result, and may throw anything while its database is down, so it gets the benefit of the doubt.
  */
+import { messageOf } from '@odradek/ports/errors';
+
 const CAUSES_MAX = 16;
 
 /** Of sockets and DNS, undici, MySQL, SQLite and Prisma, and the SQLSTATEs for connections, conflicts, resources, standbys and locks. */
@@ -29,8 +31,9 @@ export function isOutage(error: unknown): boolean {
     if (name === 'SchemaMismatch') continue;
     if (typeof retriable === 'boolean') return retriable;
     if (matches(OUTAGE_CODE, code) || matches(OUTAGE_NAME, name)) return true;
-    if (matches(OUTAGE_MESSAGE, message) || OUTAGE_STATUS.includes(status ?? statusCode))
-      return true;
+    // `messageOf` leaves out the key of a failed call, which a user may have chosen.
+    const text: unknown = all[at] instanceof Error ? messageOf(all[at]) : message;
+    if (matches(OUTAGE_MESSAGE, text) || OUTAGE_STATUS.includes(status ?? statusCode)) return true;
     if (Array.isArray(errors)) all.push(...errors.slice(0, CAUSES_MAX));
   }
   return false;

@@ -1,5 +1,6 @@
 export { ParsedJson } from './admission/exact-numbers.ts';
 export type * from './api.ts';
+export { CallTracer, type CallPlace } from './call-errors.ts';
 export { RoomsConfigError, controlTopicOf, stateTopicOf } from './log/create-topics.ts';
 export { DirectPort } from './log/direct-port.ts';
 export { KafkaPort } from './log/kafka-port.ts';
@@ -7,6 +8,7 @@ export { LeaderWatch } from './log/leader-watch.ts';
 export type { LogPort } from './log/log-port.ts';
 export type { SavedPage } from './connections/saved-page.ts';
 export { checkUser } from './connections/page-login.ts';
+export { ROOM_METHODS, checkRoomName, nameOfTopic, placeOfCall } from './room-calls.ts';
 export { startRoomServer } from './room-server.ts';
 export type { PeerOptions } from './shares/api.ts';
 export { PEER_SECRET_LENGTH_MIN, sharingWith } from './sharing.ts';

@@ -1,12 +1,15 @@
 /** Puts together what the app's server code can do with stored rooms. */
 import type { Cluster } from '@odradek/client';
 import type { RoomServer } from './api.ts';
+import type { CallTracer } from './call-errors.ts';
 import { authorEraser } from './erasure/erase-author.ts';
 import { storeEraser } from './erasure/stores.ts';
 import type { ListRooms } from './readers/list-rooms.ts';
 import { roomOwner } from './room-owner.ts';
-import { TrustedRoom, topicOf } from './server-room.ts';
+import { nameOfTopic } from './room-calls.ts';
+import { topicOf } from './server-room.ts';
 import type { Services } from './services.ts';
+import { TracedRoom } from './traced-room.ts';
 
 const LISTED_ROOMS_DEFAULT = 100;
 
@@ -15,22 +18,26 @@ export function serverCodeOf(
   cluster: Cluster,
   ready: Promise<void>,
   listRooms: ListRooms,
+  tracer: CallTracer,
 ): Pick<RoomServer, 'room' | 'listRooms' | 'eraseAuthor'> {
   const eraseStores = storeEraser(services);
   const eraseAuthor = authorEraser(services, cluster, eraseStores);
   const owner = roomOwner(services, cluster, eraseStores);
   return {
-    room: (name) => new TrustedRoom(name, services, owner, ready),
-    async listRooms(topic, { after, count = LISTED_ROOMS_DEFAULT } = {}) {
-      const { name } = topicOf(services, topic);
-      if (!services.app.topics.has(name))
-        throw new RangeError(`${name} is a table: list the rooms of its topic`);
-      await ready;
-      return listRooms(name, after, count);
-    },
-    async eraseAuthor(author, chosen = {}) {
-      await ready;
-      return eraseAuthor(author, chosen);
-    },
+    room: (name) => new TracedRoom(tracer, name, services, owner, ready),
+    listRooms: (topic, options = {}) =>
+      tracer.run({ method: 'listRooms', topic: nameOfTopic(topic) }, async () => {
+        const { after, count = LISTED_ROOMS_DEFAULT } = options;
+        const { name } = topicOf(services, topic);
+        if (!services.app.topics.has(name))
+          throw new RangeError(`${name} is a table: list the rooms of its topic`);
+        await ready;
+        return listRooms(name, after, count);
+      }),
+    eraseAuthor: (author, chosen = {}) =>
+      tracer.run({ method: 'eraseAuthor' }, async () => {
+        await ready;
+        return eraseAuthor(author, chosen);
+      }),
   };
 }

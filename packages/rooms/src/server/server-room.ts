@@ -1,14 +1,13 @@
 /** A room as the app's own server code uses it. */
 import { SchemaMismatch, type Topic } from '@odradek/client';
 import { lifted } from '@odradek/client/versions';
-import { messageOf } from '@odradek/ports/errors';
+import { messageOf, rethrowAppError } from '@odradek/ports/errors';
 import type { AnyTopic, User } from '../app/rules.ts';
 import { isEventTable, storingTopicOf, topicOrTable } from '../app/tables.ts';
 import type { Mutation } from '../mutations/api.ts';
 import type { Preloaded } from '../preload/format.ts';
 import { keyInTable } from '../queries/tables.ts';
 import { editOf } from '../records/changes.ts';
-import { problemOfRoom } from '../records/keys.ts';
 import { PAGE_RECORDS_MAX } from '../wire/messages.ts';
 import type {
   MutateOptions,
@@ -36,6 +35,7 @@ import type { RoomRecord } from '../records/room-record.ts';
 import { shapeOf } from './calls/same-topic.ts';
 import type { Accepted } from './log/writes/write.ts';
 import { convertInSteps, readRoom } from './owner-reads.ts';
+import { checkRoomName } from './room-calls.ts';
 import type { NamedEvent, RoomOwner } from './room-owner.ts';
 
 const LAST_DEFAULT = 50;
@@ -66,9 +66,7 @@ export class TrustedRoom implements ServerRoom {
   readonly #ready: Promise<void>;
 
   constructor(name: string, services: Services, owner: RoomOwner, ready: Promise<void>) {
-    const problem =
-      typeof name === 'string' ? problemOfRoom(name) : 'the name of a room must be a string';
-    if (problem !== undefined) throw new RangeError(problem);
+    checkRoomName(name);
     this.name = name;
     this.#services = services;
     this.#owner = owner;
@@ -173,7 +171,11 @@ export class TrustedRoom implements ServerRoom {
         return { offset, timestampMs, author, key, value: result.value, ...edited };
       const problem = messageOf(result.reason);
       if (onUnfit !== undefined)
-        onUnfit({ offset, timestampMs, author, key, bytes: bytes!, problem });
+        try {
+          onUnfit({ offset, timestampMs, author, key, bytes: bytes!, problem });
+        } catch (error) {
+          rethrowAppError(error);
+        }
       else
         this.#services.warnings.warn('`read` leaves out a record that does not fit its topic', {
           ...{ topic: topic.name, room: this.name, key, offset, problem },

@@ -1,5 +1,6 @@
 /** Asks the app's function what becomes of a row. That runs where `eraseAuthor` was called. */
 import { lifted, versionOf, withVersion } from '@odradek/client/versions';
+import { rethrowAppError } from '@odradek/ports/errors';
 import type { AnyTopic } from '../../app/rules.ts';
 import { tableOfRecord } from '../../app/tables.ts';
 import { RowCodec } from '../../mutations/row-codec.ts';
@@ -33,7 +34,7 @@ export async function judgeRow(
   // As in a mutation, what the function passes back unchanged is not converted again.
   const codec = topic && new RowCodec(topic.value);
   const old = topic && record && (await valueOf(topic, codec!, key, record));
-  const answer = await policy({ ...row, value: old });
+  const answer = await (async () => policy({ ...row, value: old }))().catch(rethrowAppError);
   if (answer === 'erase' || answer === 'keep') return answer;
   if (answer?.value === undefined || answer.value === null || topic === undefined)
     throw new RangeError(

@@ -1,5 +1,5 @@
 /** The writes that a handler has given up. Each is a row of the state topic, without its content, which may be erased. */
-import { messageOf } from '@odradek/ports/errors';
+import { messageOf, rethrowAppError } from '@odradek/ports/errors';
 import type { FailedWrite, HandlerFailures } from './api.ts';
 import { requestErasure } from '../erasure/files.ts';
 import { eraseErrorsOf } from '../erasure/stored-errors.ts';
@@ -108,7 +108,7 @@ export class FailedWrites implements HandlerFailures {
     const record = await recordOf(partition, stored);
     const attempt = { partition, number: 1, isPresent: true, overtakenUntil: Infinity };
     const failure = record && (await this.#calls.deliver(record, attempt, stored.id));
-    if (failure !== undefined) throw failure.error;
+    if (failure !== undefined) rethrowAppError(failure.error);
   }
 
   async discard(id: string): Promise<boolean> {
