@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process';
+import { PLAIN_MESSAGE } from '@odradek/ports/errors';
 import { buildSync } from 'esbuild';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createNodeLogger, type NodeLoggerOptions } from './logger.ts';
@@ -12,6 +13,19 @@ function record(options: NodeLoggerOptions): {
 }
 
 describe('the log as JSON', () => {
+  it('leaves out the details that an error or its cause has only for the app', () => {
+    const { lines, logger } = record({ format: 'json' });
+    const cause = Object.assign(new Error('refused [key "secret"]'), {
+      [PLAIN_MESSAGE]: 'refused',
+    });
+    logger.warn('failed', { error: cause });
+    logger.warn('failed', { error: new Error('outer', { cause }) });
+    expect(lines.map((line) => line.includes('refused') && !line.includes('secret'))).toEqual([
+      true,
+      true,
+    ]);
+  });
+
   it('has one object per line, with level, ISO time, message and fields', () => {
     const { lines, logger } = record({ format: 'json' });
     logger.info('listening', { port: 9092, host: '127.0.0.1' });

@@ -4,7 +4,6 @@ import { uuidFromBytes, uuidToBase64 } from '@odradek/protocol/core';
 import { limitsOf } from '../app/limits.ts';
 import type { RecheckOptions, RoomServer, RoomServerOptions } from './api.ts';
 import { bridgesOf } from './bridges/bridge-port.ts';
-import { CallTracer } from './call-errors.ts';
 import { createServices } from './create-services.ts';
 import { Handlers } from './handlers/handlers.ts';
 import { roomLister } from './readers/list-rooms.ts';
@@ -117,7 +116,6 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     await Promise.all([stores.close(), stopped]);
   };
   const measured = [handlers, bridges, shares];
-  const tracer = new CallTracer();
   let closing: Promise<void> | undefined;
   const server: RoomServer = {
     app,
@@ -128,10 +126,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     acceptPeer: (connection) => (shares ? shares.links.accept(connection) : connection.destroy()),
     sendAway: (isLeaving) => pages.sendAway(isLeaving),
     suspension: suspensionOf(pages, handlers, channel.changes),
-    ...serverCodeOf(services, cluster, ready, lookups.listRooms, tracer),
-    recheck: (selection = {}) =>
-      tracer.run({ method: 'recheck', room: selection?.room }, () => recheck(selection, false)),
-    failures: (handler) => handlers.failuresOf(handler, tracer),
+    ...serverCodeOf(services, { cluster, ready, listRooms: lookups.listRooms, recheck, handlers }),
     bridgePort: () => bridges.port,
     metrics: () => roomMetrics(pages).concat(measured.flatMap((it) => it?.metrics() ?? [])),
     async writeProblems() {

@@ -1,9 +1,10 @@
 /** Puts together what the app's server code can do with stored rooms. */
 import type { Cluster } from '@odradek/client';
-import type { RoomServer } from './api.ts';
-import type { CallTracer } from './call-errors.ts';
+import type { RecheckOptions, RoomServer } from './api.ts';
+import { CallTracer } from './call-errors.ts';
 import { authorEraser } from './erasure/erase-author.ts';
 import { storeEraser } from './erasure/stores.ts';
+import type { Handlers } from './handlers/handlers.ts';
 import type { ListRooms } from './readers/list-rooms.ts';
 import { roomOwner } from './room-owner.ts';
 import { nameOfTopic } from './room-calls.ts';
@@ -13,13 +14,19 @@ import { TracedRoom } from './traced-room.ts';
 
 const LISTED_ROOMS_DEFAULT = 100;
 
+interface Parts {
+  readonly cluster: Cluster;
+  readonly ready: Promise<void>;
+  readonly listRooms: ListRooms;
+  readonly recheck: (selection: RecheckOptions, isOfBridge: boolean) => Promise<void>;
+  readonly handlers: Handlers;
+}
+
 export function serverCodeOf(
   services: Services,
-  cluster: Cluster,
-  ready: Promise<void>,
-  listRooms: ListRooms,
-  tracer: CallTracer,
-): Pick<RoomServer, 'room' | 'listRooms' | 'eraseAuthor'> {
+  { cluster, ready, listRooms, recheck, handlers }: Parts,
+): Pick<RoomServer, 'room' | 'listRooms' | 'eraseAuthor' | 'recheck' | 'failures'> {
+  const tracer = new CallTracer();
   const eraseStores = storeEraser(services);
   const eraseAuthor = authorEraser(services, cluster, eraseStores);
   const owner = roomOwner(services, cluster, eraseStores);
@@ -39,5 +46,15 @@ export function serverCodeOf(
         await ready;
         return eraseAuthor(author, chosen);
       }),
+    recheck: (selection = {}) =>
+      tracer.run({ method: 'recheck', room: selection?.room }, () => recheck(selection, false)),
+    failures(handler) {
+      const failures = handlers.failuresOf(handler);
+      return {
+        list: () => tracer.run({ method: 'failures.list' }, () => failures.list()),
+        retry: (id) => tracer.run({ method: 'failures.retry' }, () => failures.retry(id)),
+        discard: (id) => tracer.run({ method: 'failures.discard' }, () => failures.discard(id)),
+      };
+    },
   };
 }

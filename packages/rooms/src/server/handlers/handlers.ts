@@ -17,7 +17,6 @@ import type { FollowedPartition } from '../log/followed-partition.ts';
 import { endsOf, type LogEnds } from './log-ends.ts';
 import { ProgressRow, firstProgress } from './progress.ts';
 import type { StandIns } from './stand-ins.ts';
-import type { CallTracer } from '../call-errors.ts';
 
 /** How long a server that stops tries to store the progress. */
 const LAST_SAVE_MS = 1000;
@@ -139,14 +138,14 @@ export class Handlers {
     return handlerMetrics(this.#parts, [...this.#running.keys()], this.#abandoned);
   }
 
-  failuresOf(name: string, tracer: CallTracer): HandlerFailures {
+  failuresOf(name: string): HandlerFailures {
     const found = this.#parts.find(({ calls }) => calls.handler.name === name);
     if (found === undefined) throw new RangeError(`the app has no handler ${JSON.stringify(name)}`);
     const { failures } = found;
     return {
-      list: () => tracer.run({ method: 'failures.list' }, () => failures.list()),
-      retry: (id) => tracer.run({ method: 'failures.retry' }, () => failures.retry(id)),
-      discard: (id) => tracer.run({ method: 'failures.discard' }, () => failures.discard(id)),
+      list: () => failures.list(),
+      retry: (id) => failures.retry(id),
+      discard: (id) => failures.discard(id),
     };
   }
 
