@@ -5,7 +5,7 @@ import type { Query, QuerySnapshot } from '../client/front/queries/api.ts';
 import { query } from '../client/front/queries/query.ts';
 import type { Indexes, Queryable, QueryOptions } from '../queries/api.ts';
 import { selectedOf } from '../queries/selected-rows.ts';
-import { PAGE_LIMIT, selectionOf, type Selection } from '../queries/selection.ts';
+import { PAGE_LIMIT, checkedSelectionOf, type Selection } from '../queries/selection.ts';
 import { splitName } from '../queries/tables.ts';
 import { SUMMARY_KEY, nameOf, type Summary } from '../queries/virtual-topic.ts';
 import { beginningOf, firstRows } from './first-snapshot.ts';
@@ -31,8 +31,9 @@ export function preloadedQuery<In, Out, I extends Indexes>(
   preloaded: Preloaded,
   options?: NoInfer<QueryOptions<In, I>>,
 ): Query<Out> {
-  const selection = selectionOf(of, options as QueryOptions, PAGE_LIMIT);
+  const { selection, mismatch } = checkedSelectionOf(of, options as QueryOptions, PAGE_LIMIT);
   const fits =
+    mismatch === undefined &&
     preloaded.version === PRELOADED_VERSION &&
     unescaped(preloaded.topic) === nameOf(splitName(of.name)[0], selection);
   const first = (): QuerySnapshot<Out> | undefined => firstAnswer(of, selection, preloaded);

@@ -1,5 +1,6 @@
 /** A query in the form that stores and the wire use: ranges of index keys. */
 import type { Indexes, QueryOptions } from './api.ts';
+import { INDEX_TYPES, problemOfType, type IndexType, type RowFormat } from './field-types.ts';
 import { ABOVE, partOf, partOfKey } from './index-key.ts';
 import { splitName } from './tables.ts';
 
@@ -26,6 +27,13 @@ export interface Indexed {
   readonly name: string;
   readonly keep?: unknown;
   readonly indexes?: Indexes | undefined;
+  readonly value?: RowFormat;
+}
+
+export interface CheckedSelection {
+  readonly selection: Selection;
+  /** Set if a value in `where` has a type that cannot match any row. */
+  readonly mismatch: string | undefined;
 }
 
 export const wholeTable = (table: string): Selection => ({
@@ -47,6 +55,17 @@ export const isWithin = (ranges: readonly IndexRange[], indexKey: string | undef
  * @throws RangeError when the options do not fit the topic
  */
 export function selectionOf(of: Indexed, options: QueryOptions = {}, usualLimit = 0): Selection {
+  const { selection, mismatch } = checkedSelectionOf(of, options, usualLimit);
+  if (mismatch !== undefined) throw new RangeError(mismatch);
+  return selection;
+}
+
+/** As `selectionOf`, but a value of the wrong type does not throw. In a page it often comes from a URL or a form. */
+export function checkedSelectionOf(
+  of: Indexed,
+  options: QueryOptions = {},
+  usualLimit = 0,
+): CheckedSelection {
   const check = (isRight: unknown, problem: string): void => {
     if (!isRight) throw new RangeError(`a query of ${of?.name ?? of}: ${problem}`);
   };
@@ -68,33 +87,74 @@ export function selectionOf(of: Indexed, options: QueryOptions = {}, usualLimit 
   const names = isByKey ? ['key'] : fields!;
   let ranges: IndexRange[] = [['', ABOVE]];
   let prefix: string | undefined = '';
+  let mismatch: string | undefined;
   for (const name of Object.keys(conditions).map((_, at) => names[at]!)) {
     check(
       name in conditions && prefix !== undefined,
       `\`where\` needs equal values for the first of ${names.join(', ')}, then at most one range or list`,
     );
     const start = prefix!;
+    const types = new Set<IndexType>();
     const equal = (value: unknown): IndexRange => {
       const part = isByKey
         ? typeof value === 'string' && partOfKey(value)
         : partOf(isDate(value) ? (value.toJSON() ?? NaN) : value);
       check(part, `${name} cannot be compared with ${String(value)}, of the type ${typeof value}`);
+      types.add(INDEX_TYPES[Number((part as string)[0])]!);
       return [start + part, start + part + ABOVE];
     };
     const condition = conditions[name];
     const isEqual = !condition || typeof condition !== 'object' || isDate(condition);
     const found = isEqual ? [equal(condition)] : rangesOf(condition, start, equal);
     check(found, `${name} takes gt, gte, lt and lte, or \`in\` with at most ${RANGES_MAX} values`);
+    if (!isByKey) for (const type of types) mismatch ??= problemOfType(of.value, name, type);
+    if (types.size > 1 && !Object.hasOwn(condition as object, 'in'))
+      mismatch ??= `the bounds of ${name} must have one type, but have ${[...types].join(' and ')}`;
     ranges = found!;
     prefix = isEqual ? ranges[0]![0] : undefined;
   }
-  return {
+  const selection = {
     table: splitName(of.name)[1],
     fields: fields!,
     ranges,
     isDescending: usualLimit > 0 && order === 'desc',
     limit: usualLimit && (limit ?? usualLimit),
   };
+  return { selection, mismatch: mismatch && `a query of ${of.name}: ${mismatch}` };
+}
+
+/** Matches one value at the start of an index key, or the digit of a type with which a range begins. */
+const PART = /0|1[01]?|[23][^ ]* ?/gy;
+
+/** A selection compares a field with values of a type. */
+export interface Comparison {
+  readonly field: string;
+  readonly type: IndexType;
+  /** The beginning of an index key, with the values of the earlier fields. */
+  readonly prefix: string;
+}
+
+/** Reads the comparisons back from the ranges. There is one for each field and type. */
+export function comparisonsIn({ fields, ranges }: Selection): Comparison[] {
+  const found = new Map<string, Comparison>();
+  for (const [from] of ranges) {
+    let prefix = '';
+    for (const [at, part] of (from.match(PART) ?? []).slice(0, fields.length).entries()) {
+      const type = INDEX_TYPES[Number(part[0])]!;
+      found.set(`${at} ${type}`, { field: fields[at]!, type, prefix });
+      prefix += part;
+    }
+  }
+  return [...found.values()];
+}
+
+/** The `mismatch` of a selection that a page has sent. The page may describe the topic without its schema. */
+export function mismatchIn(of: Indexed, selection: Selection): string | undefined {
+  for (const { field, type } of comparisonsIn(selection)) {
+    const problem = problemOfType(of.value, field, type);
+    if (problem !== undefined) return `a query of ${of.name}: ${problem}`;
+  }
+  return undefined;
 }
 
 /** Undefined if the condition is invalid. */

@@ -3,6 +3,7 @@ import type { Logger } from '@odradek/ports';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import type { AnyTopic, App } from '../../app/rules.ts';
 import { isTable } from '../../app/tables.ts';
+import { jsonSchemaOf, type JsonSchema } from '../../queries/field-types.ts';
 import { PROBE, showsProbe } from './hidden-fields.ts';
 
 const TOPIC_OPTIONS = [
@@ -11,15 +12,6 @@ const TOPIC_OPTIONS = [
 ];
 const PROBED_MAX = 256;
 const SHAPE_LENGTH_MAX = 8192;
-
-interface JsonSchema {
-  readonly properties?: object;
-  readonly additionalProperties?: unknown;
-  readonly patternProperties?: object;
-  readonly anyOf?: readonly JsonSchema[];
-  readonly oneOf?: readonly JsonSchema[];
-  readonly allOf?: readonly JsonSchema[];
-}
 
 interface Known {
   /** Undefined if the schema does not list its fields, or takes others, too. */
@@ -38,15 +30,8 @@ function knownOf(topic: AnyTopic): Known {
 
 /** Unlike a probe, Standard JSON Schema tells of all members of a union, and needs no row. */
 export function declaredBy({ value }: AnyTopic): string[] | undefined {
-  const { jsonSchema } = Object(value.schema?.['~standard']) as {
-    jsonSchema?: { input(options: object): JsonSchema };
-  };
-  try {
-    const options = { target: 'draft-2020-12', libraryOptions: { unrepresentable: 'any' } };
-    return jsonSchema && namesIn(jsonSchema.input(options));
-  } catch {
-    return undefined;
-  }
+  const schema = jsonSchemaOf(value);
+  return schema && namesIn(schema);
 }
 
 function namesIn(schema: JsonSchema): string[] | undefined {

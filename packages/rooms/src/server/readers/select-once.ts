@@ -15,6 +15,7 @@ import { RuleFailed } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
 import { Asker } from '../users/asker.ts';
 import { shownTo } from './actor-records.ts';
+import { warnOfAbsentTypes } from './held-types.ts';
 import { positionOf } from './queries/made-records.ts';
 
 export interface SelectRequest {
@@ -40,6 +41,7 @@ export async function selectOnce(services: Services, request: SelectRequest): Pr
   if (user) await checkRight(services, user, room);
   if (answer.last !== undefined && selection.limit > rowsMax)
     throw tooLarge(request, `${rowsMax} rows`);
+  warnOfAbsentTypes(services, partition, room, table, selection);
   return answer;
 }
 

@@ -1,12 +1,14 @@
 /** Live queries. Only a page that imports them downloads them. */
+import { subscribeOf } from '@odradek/ports';
 import { utf8Length } from '@odradek/protocol/utf8';
 import type { Filter, Indexes, Queryable, QueryOptions } from '../../../queries/api.ts';
-import { PAGE_LIMIT, selectionOf, type Selection } from '../../../queries/selection.ts';
+import { PAGE_LIMIT, checkedSelectionOf, type Selection } from '../../../queries/selection.ts';
 import { NAME_BYTES_MAX, nameOf } from '../../../queries/virtual-topic.ts';
 import type { LiveStore, Loading, Room } from '../../api.ts';
+import { RoomError } from '../../errors.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { FrontRoom } from '../room.ts';
-import type { CountSnapshot, Query } from './api.ts';
+import type { CountSnapshot, Query, QuerySnapshot } from './api.ts';
 import { CountStore } from './count-store.ts';
 import { QueryStore } from './query-store.ts';
 import type { SelectionStore } from './selection-store.ts';
@@ -16,7 +18,8 @@ const STORES_MAX = 1000;
 
 /**
  * The first rows in a range of an index, or those with some keys. The page gets only these, and they stay live. Offline it
- * answers from what the device has. Equal arguments give the same store.
+ * answers from what the device has. Equal arguments give the same store. If a value in `where` has a type that the field
+ * cannot have, the store has an `error`.
  *
  * @throws RangeError when the options do not fit the topic
  */
@@ -25,8 +28,9 @@ export function query<In, Out, I extends Indexes>(
   of: Queryable<In, Out, I>,
   options?: NoInfer<QueryOptions<In, I>>,
 ): Query<Out> {
-  const selection = selectionOf(of, options as QueryOptions, PAGE_LIMIT);
+  const { selection, mismatch } = checkedSelectionOf(of, options as QueryOptions, PAGE_LIMIT);
   const empty = { rows: [], hasMore: false, isComplete: false };
+  if (mismatch !== undefined) return failedStoreOf<QuerySnapshot<Out>>(room, of, mismatch, empty);
   return storeOf(room, of, selection, () => new QueryStore<Out>(room, of, selection, empty));
 }
 
@@ -40,9 +44,34 @@ export function count<In, I extends Indexes>(
   of: Queryable<In, unknown, I>,
   filter?: NoInfer<Filter<In, I>>,
 ): LiveStore<CountSnapshot> {
-  const selection = selectionOf(of, filter as Filter);
+  const { selection, mismatch } = checkedSelectionOf(of, filter as Filter);
   const empty = { count: 0, isComplete: false };
+  if (mismatch !== undefined) return failedStoreOf<CountSnapshot>(room, of, mismatch, empty);
   return storeOf(room, of, selection, () => new CountStore(room, of, selection, empty));
+}
+
+function frontOf(room: Room): FrontRoom['front'] {
+  const { front } = (room ?? {}) as FrontRoom;
+  if (!front) throw new RangeError('a query needs a room: use rooms.room(name)');
+  return front;
+}
+
+/** A store that never changes, with the error that a server would answer. A reason quotes no value, so there are few. */
+function failedStoreOf<Snapshot extends Loading>(
+  room: Room,
+  of: AnyTopic,
+  reason: string,
+  empty: Omit<Snapshot, keyof Loading>,
+): LiveStore<Snapshot> & Pick<Query<never>, 'loadMore' | 'isPending'> {
+  const topic = frontOf(room).topicOf(of);
+  const name = `failed ${Object.keys(empty).join()} ${reason}`;
+  return (room as FrontRoom).storeOf(topic, name, () => {
+    const error = new RoomError({ errorName: 'InvalidRequest', reason }, room.name);
+    const snapshot = { ...empty, isReady: true, error } as unknown as Snapshot;
+    const getSnapshot = (): Snapshot => snapshot;
+    const subscribe = subscribeOf(getSnapshot, () => () => {});
+    return { getSnapshot, subscribe, loadMore() {}, isPending: () => false };
+  });
 }
 
 function storeOf<S extends SelectionStore<unknown, Loading>>(
@@ -51,8 +80,7 @@ function storeOf<S extends SelectionStore<unknown, Loading>>(
   selection: Selection,
   create: () => S,
 ): S {
-  const { front } = (room ?? {}) as FrontRoom;
-  if (!front) throw new RangeError('a query needs a room: use rooms.room(name)');
+  const front = frontOf(room);
   const name = nameOf(of.name, selection);
   const stores = (room as FrontRoom).storeOf(
     front.topicOf(of),

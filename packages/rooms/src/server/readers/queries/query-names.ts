@@ -4,6 +4,7 @@ import { tableOf, tablesOf } from '../../../app/tables.ts';
 import {
   QUERY_ROWS_MAX,
   RANGES_MAX,
+  mismatchIn,
   wholeTable,
   type Selection,
 } from '../../../queries/selection.ts';
@@ -13,6 +14,7 @@ import { kindOfTopic } from '../../admission/actor-version.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
 import type { Services } from '../../services.ts';
 import { COSTS } from '../../users/accounts.ts';
+import { warnOfAbsentTypes } from '../held-types.ts';
 
 /** A name is held as it is, and as both bounds of its ranges. */
 const BYTES_PER_CHARACTER = 6;
@@ -42,13 +44,14 @@ export const hasViews = (app: App, room: string, topic: string): boolean =>
 
 /** Undefined for a topic whose records the page gets as they are. */
 export function queryIn(
-  { app, logs }: Services,
+  services: Services,
   {
     room,
     topic: name,
     changes,
   }: { readonly room: string; readonly topic: string; readonly changes?: boolean },
 ): Query | NoQuery | undefined {
+  const { app, logs } = services;
   const topic = topicIn(name);
   const { partition } = logs.of(topic, room);
   const isPlain = name === topic;
@@ -66,6 +69,9 @@ export function queryIn(
   if (described === undefined) return lacking(`the table ${fullName}`);
   const indexes = [[], ...Object.values(described.indexes ?? {})].map((it) => JSON.stringify(it));
   if (!indexes.includes(JSON.stringify(fields))) return lacking(`this index of ${fullName}`);
+  const mismatch = mismatchIn(described, selection);
+  if (mismatch !== undefined) return invalid(mismatch);
+  warnOfAbsentTypes(services, partition, room, described, selection);
   const isViewed = app.rulesOf(room)?.view?.has(fullName) ?? false;
   if (isPlain && !isViewed && tablesOf(app, topic).length === 0 && !hasTableRows(partition, room))
     return undefined;

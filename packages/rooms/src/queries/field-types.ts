@@ -1,0 +1,127 @@
+/** Finds out from a topic's schema which types an indexed field can have, so that a query for another type is an error. */
+import type { StandardSchema } from '@odradek/client';
+
+/** The types that an index orders. The position of each is the digit that begins its part of an index key. */
+export const INDEX_TYPES = ['null', 'boolean', 'number', 'string'] as const;
+export type IndexType = (typeof INDEX_TYPES)[number];
+
+export interface JsonSchema {
+  readonly type?: string | readonly string[];
+  readonly enum?: readonly unknown[];
+  readonly const?: unknown;
+  readonly $ref?: string;
+  readonly $defs?: Readonly<Record<string, JsonSchema>>;
+  readonly properties?: Readonly<Record<string, JsonSchema>>;
+  readonly additionalProperties?: unknown;
+  readonly patternProperties?: object;
+  readonly anyOf?: readonly JsonSchema[];
+  readonly oneOf?: readonly JsonSchema[];
+  readonly allOf?: readonly JsonSchema[];
+  /** Set by `markConversion`. */
+  acceptsOtherTypes?: boolean;
+}
+
+/** The format of a topic's values. */
+export interface RowFormat {
+  readonly schema?: StandardSchema | undefined;
+  readonly format?: { readonly serde: string | undefined };
+}
+
+/** Names of types in JSON Schema. Undefined stands for all types. */
+type Types = readonly string[] | undefined;
+
+/** References can form a circle, so a search ends after this many schemas. */
+const VISITED_MAX = 1000;
+
+interface ZodDefinition {
+  readonly type: string;
+  readonly coerce?: boolean;
+  readonly in?: ZodSchema;
+}
+
+interface ZodSchema {
+  readonly _zod: { readonly def: ZodDefinition };
+}
+
+/** For `coerce`, `preprocess` and `catch`, Zod names only the type of the result, although a row may store any other. */
+function markConversion(context: { zodSchema: ZodSchema; jsonSchema: JsonSchema }): void {
+  const { type, coerce, in: first } = context.zodSchema['_zod'].def;
+  if (coerce || type === 'catch' || first?.['_zod'].def.type === 'transform')
+    context.jsonSchema.acceptsOtherTypes = true;
+}
+
+/** Describes what the schema accepts. Undefined if it does not have Standard JSON Schema. */
+export function jsonSchemaOf({ schema }: RowFormat): JsonSchema | undefined {
+  const { jsonSchema, vendor } = Object(schema?.['~standard']) as {
+    jsonSchema?: { input(options: object): JsonSchema };
+    vendor?: string;
+  };
+  const libraryOptions = {
+    unrepresentable: 'any',
+    ...(vendor === 'zod' && { override: markConversion }),
+  };
+  try {
+    return jsonSchema?.input({ target: 'draft-2020-12', libraryOptions });
+  } catch {
+    return undefined;
+  }
+}
+
+/** It has only fields of indexes, so it is small. */
+const typesByFormat = /*@__PURE__*/ new WeakMap<RowFormat, Map<string, Types>>();
+
+/** Says why no row can have a value of this type in the field. It looks at no row, so it reveals none. */
+export function problemOfType(
+  format: RowFormat | undefined,
+  field: string,
+  type: IndexType,
+): string | undefined {
+  if (format?.schema === undefined || format.format?.serde !== 'json') return undefined;
+  if (!typesByFormat.has(format)) typesByFormat.set(format, new Map());
+  const known = typesByFormat.get(format)!;
+  if (!known.has(field)) {
+    const root = jsonSchemaOf(format);
+    known.set(field, root && typesOfField(root, field));
+  }
+  const types = known.get(field);
+  // Without any type, the schema lacks the field. The server warns of that at its start.
+  if (types === undefined || types.length === 0 || types.includes(type)) return undefined;
+  const given = type === 'null' ? 'null' : `a ${type}`;
+  return `${field} has the type ${types.join(' or ')} in the schema, so it cannot be compared with ${given}`;
+}
+
+function typesOfField(root: JsonSchema, field: string): Types {
+  let visited = 0;
+
+  /** Follows references, unions and intersections. `ownTypes` gets each schema that has none of these. */
+  function collect(schema: JsonSchema, ownTypes: (schema: JsonSchema) => Types): Types {
+    if (++visited > VISITED_MAX || typeof schema !== 'object' || schema.acceptsOtherTypes)
+      return undefined;
+    const { $ref, anyOf = [], oneOf = [], allOf = [] } = schema;
+    const members = [...anyOf, ...oneOf, ...allOf];
+    if ($ref !== undefined) {
+      const target = $ref === '#' ? root : root.$defs?.[$ref.replace('#/$defs/', '')];
+      if (target === undefined) return undefined;
+      members.push(target);
+    }
+    // An intersection counts as a union. That may allow too much, but never too little.
+    const lists = members.map((member) => collect(member, ownTypes));
+    if (members.length === 0 || schema.properties) lists.push(ownTypes(schema));
+    return lists.every((it) => it !== undefined) ? [...new Set(lists.flat())] : undefined;
+  }
+
+  return collect(root, (row) => {
+    if (row.properties && Object.hasOwn(row.properties, field))
+      return collect(row.properties[field]!, typesOfValue);
+    if (row.type === 'null') return [];
+    const isOpen = !row.properties || row.additionalProperties || row.patternProperties;
+    return isOpen ? undefined : [];
+  });
+}
+
+function typesOfValue(schema: JsonSchema): Types {
+  if (schema.type !== undefined)
+    return [schema.type].flat().map((type) => (type === 'integer' ? 'number' : type));
+  const values = 'const' in schema ? [schema.const] : schema.enum;
+  return values?.map((value) => (value === null ? 'null' : typeof value));
+}
