@@ -1,4 +1,5 @@
 /** The result of an append: the offsets of the batches, or the reason why the log refused them. */
+import { describeExcess } from '@odradek/ports/errors';
 import { ErrorCode, MalformedBatch } from '@odradek/protocol';
 import type { Offset, RecordError } from '@odradek/protocol';
 import type { LogState } from './log-state.ts';
@@ -45,7 +46,7 @@ export function refused(errorCode: ErrorCode, message: string): AppendRefusal {
 export function tooLarge(sizeBytes: number, maxBytes: number): AppendRefusal {
   return refused(
     ErrorCode.MESSAGE_TOO_LARGE,
-    `a batch of ${sizeBytes} bytes is larger than max.message.bytes (${maxBytes})`,
+    describeExcess('the batch', sizeBytes, 'max.message.bytes', maxBytes),
   );
 }
 

@@ -3,6 +3,7 @@
  * and stores the batches only in memory. Afterwards, writer.ts writes them to disk and reports when they are flushed.
  */
 import { CompressionError } from '@odradek/ports';
+import { describeExcess } from '@odradek/ports/errors';
 import {
   BatchView,
   ErrorCode,
@@ -113,7 +114,7 @@ export function appendAsLeader(
   if (sizeBytes > config.segmentBytes) {
     return refused(
       ErrorCode.RECORD_LIST_TOO_LARGE,
-      `the batch has ${sizeBytes} bytes, more than a segment can hold (segment.bytes=${config.segmentBytes})`,
+      describeExcess('the batch', sizeBytes, 'segment.bytes', config.segmentBytes),
     );
   }
   const baseOffset = log.logEndOffset;

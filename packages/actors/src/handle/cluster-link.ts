@@ -3,13 +3,20 @@ import type { ConsumerRecord } from '@odradek/client';
 import { ClientClosed, RecordTooLarge, asError } from '@odradek/client/client-errors';
 import { AbortSource } from '@odradek/client/abort-source';
 import { abortable, pause } from '@odradek/client/retry';
+import { describeExcess } from '@odradek/ports/errors';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
 import { SEPARATOR } from '@odradek/rooms/records/keys';
 import type { AnyEventObject } from 'xstate';
 import { ActorExists, EventSetAside } from '../errors.ts';
 import type { Durable } from '../kind.ts';
 import { roomOf } from '../records/address.ts';
-import { COMMANDS, RECORD_BYTES_MAX, headersOf, withCreation } from '../records/events.ts';
+import {
+  COMMANDS,
+  RECORD_BYTES_MAX,
+  RECORD_LIMIT_NAME,
+  headersOf,
+  withCreation,
+} from '../records/events.ts';
 import { stringify } from '../records/json.ts';
 import { REVISION_HEADER, STATE_KEY, type StoredActor } from '../records/stored-actor.ts';
 import { versionOf } from '../step/restore.ts';
@@ -161,5 +168,7 @@ function encode(event: AnyEventObject, version: number, { idempotencyKey }: Send
   const bytes = utf8Encode(stringify(event));
   if (bytes.length <= RECORD_BYTES_MAX)
     return { value: bytes, headers: headersOf(version, idempotencyKey) };
-  throw new RecordTooLarge(`the event has ${bytes.length} bytes, and may have ${RECORD_BYTES_MAX}`);
+  throw new RecordTooLarge(
+    describeExcess('the event', bytes.length, RECORD_LIMIT_NAME, RECORD_BYTES_MAX),
+  );
 }

@@ -1,11 +1,12 @@
 /** Finds the partitions for what steps send. A missing topic has to fail one step, and not a whole transaction. */
 import { BrokerError, partitionOfKey, type Cluster, type ProducerRecord } from '@odradek/client';
 import { pause } from '@odradek/client/internals';
+import { describeExcess } from '@odradek/ports/errors';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import { partitionOfRoom, problemOfKey, problemOfRoom, recordKeyOf } from '@odradek/rooms/records';
 import { ActorError } from '../errors.ts';
 import { roomOf } from '../records/address.ts';
-import { RECORD_BYTES_MAX, headersOf } from '../records/events.ts';
+import { RECORD_BYTES_MAX, RECORD_LIMIT_NAME, headersOf } from '../records/events.ts';
 import { topicsOf } from '../records/topics.ts';
 import type { Sent } from '../step/live-actor.ts';
 import type { Publication } from '../step/outlet.ts';
@@ -50,7 +51,14 @@ export class Targets {
       const count = await this.#countOf(topic);
       const record = placed(records[at]!, 'to' in output ? undefined : output.room, count);
       if (sizeOf(record) > RECORD_BYTES_MAX)
-        throw new ActorError(`a record for ${topic} is larger than ${RECORD_BYTES_MAX} bytes`);
+        throw new ActorError(
+          describeExcess(
+            `a record for ${topic}`,
+            sizeOf(record),
+            RECORD_LIMIT_NAME,
+            RECORD_BYTES_MAX,
+          ),
+        );
       resolved.push({ topic, record });
     }
     return resolved;

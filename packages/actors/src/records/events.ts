@@ -13,6 +13,8 @@ export const KEY_HEADER = 'idempotency-key';
 export const KEY_LENGTH_MAX = 255;
 /** Of a snapshot, an event or a published record. It leaves room below the 1 MB that brokers allow by default. */
 export const RECORD_BYTES_MAX = 512 * 1024;
+/** How errors call `RECORD_BYTES_MAX`. */
+export const RECORD_LIMIT_NAME = 'the fixed limit of actors';
 
 /** Events for the host and not for the machine. Users of pages cannot send them. */
 export const COMMANDS = {

@@ -1,9 +1,9 @@
 /** An actor that a host has loaded. It keeps the state after the last good step as text, to undo a step that fails. */
-import { messageOf } from '@odradek/ports/errors';
+import { describeExcess, messageOf } from '@odradek/ports/errors';
 import { utf8Length } from '@odradek/protocol/core';
 import { ActorError } from '../errors.ts';
 import type { Creation } from '../records/address.ts';
-import { RECORD_BYTES_MAX } from '../records/events.ts';
+import { RECORD_BYTES_MAX, RECORD_LIMIT_NAME } from '../records/events.ts';
 import type { MachineState, RecentEvent, StoredActor } from '../records/stored-actor.ts';
 import type { WaitingEvent } from '../records/stored-actor.ts';
 import { FINISHED_CHILDREN_MAX } from './family.ts';
@@ -122,12 +122,17 @@ export class Resident {
 
   /** After a step or a migration. Throws if the state cannot be stored. */
   save(): Saved {
+    let sizeBytes = 0;
     for (const finishedChildren of [FINISHED_CHILDREN_MAX, 0]) {
       const saved = this.#serialized(finishedChildren);
       const { text } = saved;
-      if (3 * text.length <= RECORD_BYTES_MAX || utf8Length(text) <= RECORD_BYTES_MAX) return saved;
+      if (3 * text.length <= RECORD_BYTES_MAX) return saved;
+      sizeBytes = utf8Length(text);
+      if (sizeBytes <= RECORD_BYTES_MAX) return saved;
     }
-    throw new ActorError(`the snapshot is larger than ${RECORD_BYTES_MAX} bytes`);
+    throw new ActorError(
+      describeExcess('the snapshot', sizeBytes, RECORD_LIMIT_NAME, RECORD_BYTES_MAX),
+    );
   }
 
   /**

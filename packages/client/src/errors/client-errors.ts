@@ -94,7 +94,8 @@ export class ClientClosed extends ClientError {
 }
 
 /**
- * The record is larger than `requestBytesMax` or `bufferMemoryBytes` of the producer. Raise the limit, or send less.
+ * The record is larger than `requestBytesMax` or `bufferMemoryBytes` of the producer, or than a limit of rooms or
+ * actors. The message names the limit, and says by how much the record passes it. Raise the limit, or send less.
  * For limits of the broker see `BrokerError` MESSAGE_TOO_LARGE.
  */
 export class RecordTooLarge extends ClientError {

@@ -20,3 +20,21 @@ const ADVICE: Readonly<Record<number, string>> = {
 };
 
 export const adviceOn = (code: number): string | undefined => ADVICE[code];
+
+/** The configuration keys of a topic and of its broker that make a batch too large. */
+const SIZE_LIMITS: Readonly<Record<number, readonly [ofTopic: string, ofBroker: string]>> = {
+  [ErrorCode.MESSAGE_TOO_LARGE]: ['max.message.bytes', 'message.max.bytes'],
+  [ErrorCode.RECORD_LIST_TOO_LARGE]: ['segment.bytes', 'log.segment.bytes'],
+};
+
+/** For a batch that a broker refuses as too large. Undefined for other errors, and if the broker has named its limit. */
+export function adviceOnSize(
+  code: number,
+  batchBytes: number | undefined,
+  detail: string | null | undefined,
+): string | undefined {
+  const keys = SIZE_LIMITS[code];
+  if (keys === undefined || batchBytes === undefined || detail?.includes(keys[0])) return undefined;
+  const advice = `the broker refuses a batch of ${batchBytes} bytes: see the topic's ${keys[0]}, which defaults to the broker's ${keys[1]}`;
+  return detail ? `${advice}. The broker says: ${detail}` : advice;
+}

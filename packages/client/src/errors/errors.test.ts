@@ -54,3 +54,19 @@ describe('errors', () => {
     expect(formatEndpoint({ host: 'localhost', port: 9092 })).toBe('localhost:9092');
   });
 });
+
+describe('a batch that a broker refuses as too large', () => {
+  const messageFor = (detail: string | null): string =>
+    new BrokerError(ErrorCode.MESSAGE_TOO_LARGE, { detail, batchBytes: 2000 }).message;
+
+  it('has its size and the key to look at, if the broker does not name its limit', () => {
+    expect(messageFor(null)).toContain("2000 bytes: see the topic's max.message.bytes");
+    expect(messageFor('too large')).toMatch(/2000 bytes.*The broker says: too large/);
+  });
+
+  it("has the broker's words, if they name the limit", () => {
+    expect(messageFor('more than max.message.bytes (9)')).toBe(
+      'more than max.message.bytes (9) (MESSAGE_TOO_LARGE)',
+    );
+  });
+});

@@ -1,7 +1,7 @@
 /** All errors of the client. Those that need no table of Kafka's codes are apart, because pages with rooms load only them. */
 import { errorName as errorNameOf, isRetriableCode } from '@odradek/protocol/basics';
 import { ClientError } from './client-errors.ts';
-import { adviceOn } from './error-advice.ts';
+import { adviceOn, adviceOnSize } from './error-advice.ts';
 
 export * from './client-errors.ts';
 
@@ -16,6 +16,8 @@ export interface ErrorPlace {
   /** Overrides what Kafka's error table says about the code. */
   readonly retriable?: boolean;
   readonly broker?: string;
+  /** The size of the batch that the broker has refused. */
+  readonly batchBytes?: number | undefined;
 }
 
 const UNKNOWN_SERVER_ERROR = -1;
@@ -35,13 +37,15 @@ export class BrokerError extends ClientError {
   readonly partition: number | undefined;
 
   constructor(code: number, place: ErrorPlace = {}) {
-    const { api, topic, partition, detail, retriable, broker } = place;
+    const { api, topic, partition, detail, retriable, broker, batchBytes } = place;
     const errorName = errorNameOf(code);
     const subject =
       topic === undefined ? api : partition === undefined ? topic : `${topic}-${partition}`;
     // The broker may be newer than this client's error table.
     const isUnknown = errorName === 'UNKNOWN_SERVER_ERROR' && code !== UNKNOWN_SERVER_ERROR;
-    const reason = detail || (isUnknown ? `error code ${code}` : adviceOn(code));
+    const reason =
+      adviceOnSize(code, batchBytes, detail) ??
+      (detail || (isUnknown ? `error code ${code}` : adviceOn(code)));
     super(
       (subject === undefined ? '' : `${subject}: `) +
         (reason === undefined ? errorName : `${reason} (${errorName})`),

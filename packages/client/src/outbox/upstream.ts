@@ -231,7 +231,8 @@ export class Upstream {
       const ofRecord = answer?.recordErrors[0]?.batchIndexErrorMessage;
       const isBadTime = errorCode === ErrorCode.INVALID_TIMESTAMP;
       const detail = (isBadTime ? ofRecord : null) ?? answer?.errorMessage ?? ofRecord ?? null;
-      return [batch, outcomeOf(new BrokerError(errorCode, { topic, partition, detail }))];
+      const place = { topic, partition, detail, batchBytes: batch.bytes.length };
+      return [batch, outcomeOf(new BrokerError(errorCode, place))];
     });
   }
 

@@ -3,6 +3,7 @@
  * topic's metadata, and then for buffer space. After that, it waits in the queue of its partition. If one of these
  * steps takes too long, the promise of `send` is rejected.
  */
+import { describeExcess } from '@odradek/ports/errors';
 import { ErrorCode } from '@odradek/protocol/core';
 import type { RecordInput } from '@odradek/protocol';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -71,9 +72,11 @@ export class Accumulator {
     const sizeBytes = sizeOf(record);
     if (sizeBytes + BATCH_OVERHEAD_BYTES > recordBytesMax) {
       const limit = recordBytesMax < bufferMemoryBytes ? 'requestBytesMax' : 'bufferMemoryBytes';
+      const batchBytes = sizeBytes + BATCH_OVERHEAD_BYTES;
+      const excess = describeExcess('a batch with this record', batchBytes, limit, recordBytesMax);
       sink.failed(
         new RecordTooLarge(
-          `${topicName}: a record of ${sizeBytes} bytes is larger than ${limit} (${recordBytesMax}): raise it, and max.message.bytes on the broker`,
+          `${topicName}: ${excess}: raise it, and max.message.bytes on the broker`,
         ),
       );
       return;

@@ -251,7 +251,7 @@ describe('a producer', () => {
     const { producer, run } = setUp({ requestBytesMax: 1_000_000 });
     const error = await run(reason(producer.send('t', { value: new Uint8Array(2_000_000) })));
     expect(error).toBeInstanceOf(RecordTooLarge);
-    expect(String(error)).toContain('larger than requestBytesMax');
+    expect(String(error)).toMatch(/has \d+ bytes, which is \d+ more than requestBytesMax \(\d+\)/);
   });
 
   it('reports within maxBlockMs that no broker can be reached, and leaves no timer', async () => {

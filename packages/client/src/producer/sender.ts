@@ -258,7 +258,8 @@ export class Sender {
         this.#cluster.forgetLeaders(topic);
       const detail = errorMessage ?? recordErrors[0]?.batchIndexErrorMessage ?? null;
       const broker = this.#cluster.addressOf(nodeId);
-      const error = new BrokerError(errorCode, { topic, partition, detail, broker });
+      const batchBytes = batch.bytes?.length;
+      const error = new BrokerError(errorCode, { topic, partition, detail, broker, batchBytes });
       this.#refused(queue, batch, error);
       if (isLeaderKnown) batch.notBeforeMs = 0;
       else if (isBehind)

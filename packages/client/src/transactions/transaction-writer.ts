@@ -2,6 +2,7 @@
  * Sends the records of a transaction, in order within each partition. After a retriable error, a batch is sent again
  * with the same sequence numbers. The whole transaction fails if an error is not retriable, or if the retries time out.
  */
+import { describeExcess } from '@odradek/ports/errors';
 import { ErrorCode, buildBatch } from '@odradek/protocol';
 import type { CompressionName, RecordInput } from '@odradek/protocol';
 import { addTo } from '../support/add-to.ts';
@@ -134,7 +135,12 @@ export class TransactionWriter {
     const sizeBytes = sizeOf(record);
     if (sizeBytes > BUFFERED_BYTES_MAX)
       throw new RecordTooLarge(
-        `${topic}: a record of ${sizeBytes} bytes exceeds the limit of unacknowledged bytes of a transaction (${BUFFERED_BYTES_MAX})`,
+        describeExcess(
+          `${topic}: the record`,
+          sizeBytes,
+          "the fixed limit of a transaction's unacknowledged bytes",
+          BUFFERED_BYTES_MAX,
+        ),
       );
     if (codec !== undefined && !this.#codecs.has(codec)) {
       await prepareCodec(this.#cluster, codec);
@@ -279,7 +285,7 @@ export class TransactionWriter {
     let failure: Error | undefined;
     try {
       const { responses } = await this.#cluster.ask(leader, this.#id.apis.produce, body);
-      for (const { queue, batch } of sent) {
+      for (const { queue, batch, bytes } of sent) {
         const answer = responses
           .find((it) => it.name === queue.topic)
           ?.partitionResponses.find((it) => it.index === queue.partition);
@@ -289,7 +295,7 @@ export class TransactionWriter {
         else {
           const { topic, partition } = queue;
           const detail = answer?.errorMessage ?? null;
-          failure ??= new BrokerError(code, { topic, partition, detail });
+          failure ??= new BrokerError(code, { topic, partition, detail, batchBytes: bytes.length });
           // CONCURRENT_TRANSACTIONS means that the previous transaction is still being completed. The leader is not the
           // problem.
           if (code !== ErrorCode.CONCURRENT_TRANSACTIONS) this.#forgetMetadata(topic);

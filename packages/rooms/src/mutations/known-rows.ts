@@ -1,5 +1,6 @@
 /** The rows as a prediction reads them. It ends at a read whose answer the page cannot know. */
 import type { Valued } from '@odradek/client/versions';
+import { describeExcess } from '@odradek/ports/errors';
 import { RoomError } from '../client/errors.ts';
 import type { AnyTopic, Holdings } from '../client/front/messages.ts';
 import type { Below } from '../client/store/overlay.ts';
@@ -40,7 +41,13 @@ export function knownRows(
     if (limit && rows.length > QUERY_ROWS_MAX)
       throw new RoomError({
         errorName: 'RecordTooLarge',
-        reason: `a mutation may list ${QUERY_ROWS_MAX} rows`,
+        reason: describeExcess(
+          'the list',
+          rows.length,
+          'the fixed limit of a mutation',
+          QUERY_ROWS_MAX,
+          'rows',
+        ),
       });
     return new Map(rows.map(([key, row]) => [key, row]));
   }

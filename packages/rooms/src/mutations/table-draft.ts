@@ -85,7 +85,10 @@ export function draftOf(
   function change(key: string, value: Uint8Array | null): void {
     steps.spend((value?.length ?? 0) / BYTES_PER_STEP);
     if (changes.set(key, value).size > CHANGED_ROWS_MAX)
-      throw refusal('RecordTooLarge', `a mutation may change ${CHANGED_ROWS_MAX} rows`);
+      throw refusal(
+        'RecordTooLarge',
+        `a mutation may change ${CHANGED_ROWS_MAX} rows, which is a fixed limit: this one was stopped at row ${changes.size}`,
+      );
   }
 
   function ownRows(): [string, Valued][] {

@@ -1,7 +1,7 @@
 /** Says why a record cannot be imported. An import writes as a Kafka program does, so no server's gate sees it. */
 import { Admin, type Cluster } from '@odradek/client';
 import { lifted, withVersion } from '@odradek/client/versions';
-import { messageOf } from '@odradek/ports/errors';
+import { describeExcess, messageOf } from '@odradek/ports/errors';
 import { utf8Encode, utf8Length } from '@odradek/protocol/core';
 import type { AnyTopic, App } from '../app/rules.ts';
 import { isEventTable, storingTopicOf, topicOrTable } from '../app/tables.ts';
@@ -94,7 +94,10 @@ export class ImportCheck {
     );
     let bytes = utf8Length(key ?? '') + (value?.length ?? 0);
     for (const header of headers) bytes += utf8Length(header.key) + (header.value?.length ?? 0);
-    return bytes > max ? `the record has ${bytes} bytes, and may have ${max}` : undefined;
+    if (bytes <= max) return undefined;
+    const isOfApp = isNew && max === this.#app.limits.recordBytes;
+    const limitName = isOfApp ? 'limits.recordBytes' : 'max.message.bytes leaves for a record';
+    return describeExcess('the record', bytes, limitName, max);
   }
 }
 

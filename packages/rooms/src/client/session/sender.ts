@@ -1,5 +1,6 @@
 /** Sends the pending writes of the outbox, and gives it the server's answers. */
 import type { Clock } from '@odradek/ports';
+import { describeExcess } from '@odradek/ports/errors';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import { CANCELLED, type StoredWrite } from '../storage/format.ts';
 import type { Outbox } from './outbox.ts';
@@ -121,7 +122,12 @@ export class Sender {
       const bytes = write.body!.length;
       if (bytes <= bytesMax) this.#window!.add(write);
       else {
-        const reason = `the record has ${bytes} bytes, and the server accepts ${bytesMax}`;
+        const reason = describeExcess(
+          'the record',
+          bytes,
+          "the server's limits.recordBytes",
+          bytesMax,
+        );
         this.#neverSent.delete(write.sequence);
         this.#outbox.settle(write.sequence, {
           state: 'refused',

@@ -3,6 +3,7 @@
  * writers.ts says what differs between writers. A user's write goes on to its rule, and to metering.ts.
  */
 import { versionOf, withVersion, type Valued } from '@odradek/client/versions';
+import { describeExcess } from '@odradek/ports/errors';
 import { utf8Encode, utf8Length } from '@odradek/protocol/core';
 import type { AnyTopic, App } from '../../app/rules.ts';
 import { storingTopicOf, tableOfRecord } from '../../app/tables.ts';
@@ -181,7 +182,7 @@ function whyTooLarge(
     return undefined;
   return refused(
     'RecordTooLarge',
-    `the record has ${bytes} bytes, and may have ${app.limits.recordBytes}`,
+    describeExcess('the record', bytes, 'limits.recordBytes', app.limits.recordBytes),
   );
 }
 

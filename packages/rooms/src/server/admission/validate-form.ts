@@ -1,5 +1,6 @@
 /** What is wrong with a write whoever sends it and whatever the room contains. */
 import { VERSION_HEADER } from '@odradek/client/versions';
+import { describeExcess } from '@odradek/ports/errors';
 import { isUtf8, utf8Decode } from '@odradek/protocol/core';
 import type { AnyTopic, App } from '../../app/rules.ts';
 import { tableOfRecord } from '../../app/tables.ts';
@@ -68,10 +69,17 @@ export function problemOfWrite(app: App, write: PageWrite): Refused | undefined 
       'InvalidRecord',
       "only the fields of a row can be updated, in a topic with keep: 'latest'",
     );
-  if ((write.removed?.join('').length ?? 0) > REMOVED_CHARACTERS_MAX)
+  const removedLength = write.removed?.join('').length ?? 0;
+  if (removedLength > REMOVED_CHARACTERS_MAX)
     return refused(
       'RecordTooLarge',
-      `the names of the removed fields may have ${REMOVED_CHARACTERS_MAX} characters`,
+      describeExcess(
+        'the list of removed fields',
+        removedLength,
+        'the fixed limit of an update',
+        REMOVED_CHARACTERS_MAX,
+        'characters',
+      ),
     );
   return undefined;
 }
@@ -79,8 +87,11 @@ export function problemOfWrite(app: App, write: PageWrite): Refused | undefined 
 function problemOfCall(app: App, topic: AnyTopic, write: PageWrite): Refused | undefined {
   const { room, key, value, headers, removed } = write;
   const { recordBytes, jsonDepth } = app.limits;
-  if ((value?.length ?? 0) > recordBytes)
-    return refused('RecordTooLarge', `the arguments may have ${recordBytes} bytes`);
+  if (value !== null && value.length > recordBytes)
+    return refused(
+      'RecordTooLarge',
+      describeExcess('the call', value.length, 'limits.recordBytes', recordBytes),
+    );
   const problem =
     topic.keep !== 'latest' || key !== null || removed !== undefined
       ? 'a call of a mutation needs a topic of rows, and has no key'

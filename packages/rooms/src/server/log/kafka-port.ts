@@ -84,7 +84,7 @@ export class KafkaPort implements LogPort {
     if (!isFromLeader) this.cluster.forgetLeaders(this.topic);
     // A fetch may still wait at a former leader that does not answer.
     else if (leader !== this.#followedLeader) this.stopFollowing();
-    if (code !== ErrorCode.NONE) throw errorAt(this, code, answer?.errorMessage);
+    if (code !== ErrorCode.NONE) throw errorAt(this, code, answer?.errorMessage, batch.length);
     return answer!.baseOffset;
   }
 

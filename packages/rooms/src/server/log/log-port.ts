@@ -55,7 +55,8 @@ export const errorAt = (
   { topic, partition }: Place,
   code: number,
   detail: string | null = null,
-): BrokerError => new BrokerError(code, { topic, partition, detail });
+  batchBytes?: number,
+): BrokerError => new BrokerError(code, { topic, partition, detail, batchBytes });
 
 /** Whether the topic's `max.message.bytes` forbids the batch. */
 export const isTooLarge = (error: unknown): error is BrokerError =>

@@ -1,5 +1,6 @@
 /** The rows of a room, as one run of a mutation reads them on the server. It remembers which, and in which ranges. */
 import { versionOf } from '@odradek/client/versions';
+import { describeExcess } from '@odradek/ports/errors';
 import type { AnyTopic, App } from '../../../app/rules.ts';
 import { tableOf } from '../../../app/tables.ts';
 import { RoomError } from '../../../client/errors.ts';
@@ -88,10 +89,11 @@ export class ReadRows implements StoredRows {
     const found = new Map<string, LogRecord>();
     const add = (row: LogRecord): void => {
       this.#take(table, row.key!, row);
-      if (!skipped.has(row.key!) && found.set(row.key!, row).size > QUERY_ROWS_MAX) throw tooMuch();
+      if (!skipped.has(row.key!)) found.set(row.key!, row);
+      checkLimit(found.size, QUERY_ROWS_MAX, 'rows in one list');
     };
     if (await this.#isWholeRoom(selection)) {
-      if ((await countRows(this.#partition, room)) > QUERY_ROWS_MAX) throw tooMuch();
+      checkLimit(await countRows(this.#partition, room), QUERY_ROWS_MAX, 'rows in one list');
       await mapRows(this.#partition, room, (rows) => (rows.forEach(add), []));
       return found;
     }
@@ -141,7 +143,8 @@ export class ReadRows implements StoredRows {
 
   async #step<Step extends ScanStep>(read: (indexes: Indexes) => Step): Promise<Step> {
     const step = await this.#partition.ask((store) => store.step(() => read(store.indexes)));
-    if ((this.#keyCount += step.scanned) > KEYS_MAX) throw tooMuch();
+    this.#keyCount += step.scanned;
+    checkLimit(this.#keyCount, KEYS_MAX, 'keys');
     return step;
   }
 
@@ -156,7 +159,8 @@ export class ReadRows implements StoredRows {
     this.#rowCount++;
     this.bytes += row?.sizeBytes ?? 0;
     if (row !== undefined && isNewer(table, row)) throw outdated(table);
-    if (this.bytes > READ_BYTES_MAX || this.#rowCount > 2 * QUERY_ROWS_MAX) throw tooMuch();
+    checkLimit(this.bytes, READ_BYTES_MAX, 'bytes');
+    checkLimit(this.#rowCount, 2 * QUERY_ROWS_MAX, 'rows');
   }
 }
 
@@ -165,8 +169,10 @@ const isNewer = ({ version = 1 }: AnyTopic, row: LogRecord): boolean => versionO
 const outdated = ({ name, version = 1 }: AnyTopic): ServerOutdated =>
   new ServerOutdated(`${name} has version ${version} on this server`);
 
-const tooMuch = (): RoomError =>
-  new RoomError({
-    errorName: 'RecordTooLarge',
-    reason: `a mutation may list ${QUERY_ROWS_MAX} rows, and read ${READ_BYTES_MAX} bytes and ${KEYS_MAX} keys`,
-  });
+/** A read ends as soon as it passes a limit, so the whole amount may be larger than `reached`. */
+function checkLimit(reached: number, limit: number, unit: string): void {
+  if (reached <= limit) return;
+  const subject = 'what the mutation has read so far';
+  const reason = describeExcess(subject, reached, 'the fixed limit', limit, unit);
+  throw new RoomError({ errorName: 'RecordTooLarge', reason });
+}

@@ -1,5 +1,6 @@
 /** Takes the rows that a mutation has changed through the gate. */
 import { versionOf, withVersion } from '@odradek/client/versions';
+import { describeExcess } from '@odradek/ports/errors';
 import { utf8Length } from '@odradek/protocol/core';
 import { tableOf } from '../../../app/tables.ts';
 import type { Drafted } from '../../../mutations/draft.ts';
@@ -41,11 +42,16 @@ export async function validateRows(
     if ('reason' in verdict) return verdict;
     const { content } = verdict;
     bytes += utf8Length(key) + (content.value?.length ?? 0);
-    if (bytes > limits.recordBytes)
+    if (bytes > limits.recordBytes) {
+      // The rows that are not validated yet count as the mutation has written them.
+      for (const [laterKey, later] of [...changes].slice(rows.length + 1))
+        bytes += utf8Length(laterKey) + (later?.length ?? 0);
+      const subject = 'the set of rows that the mutation changes';
       return refused(
         'RecordTooLarge',
-        `the rows of a mutation may have ${limits.recordBytes} bytes`,
+        describeExcess(subject, bytes, 'limits.recordBytes', limits.recordBytes),
       );
+    }
     rows.push({ key, value: content.value, version: versionOf(content) });
   }
   return rows;
