@@ -36,7 +36,7 @@ describe('preload', () => {
     const { world, rules, onServer, preload, post } = await start();
     rules.banned.add(`bob ${name}`);
     await expect(preload('messages', { id: 'bob' })).rejects.toMatchObject({
-      message: 'team/1: not a member (NotAllowed)',
+      message: 'team/1: not a member (NotAllowed) [preload: room "team/1", topic "messages"]',
     });
     await expect(preload('tasks', { room: 'no/pattern' })).rejects.toThrow('NotAllowed');
     await expect(onServer().preload(messages, {} as never)).rejects.toThrow('`user` must be');
