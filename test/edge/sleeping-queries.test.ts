@@ -62,3 +62,14 @@ it.each([60_000, 3_600_000])('keeps queries and views through sleeps of %i ms', 
   }
   expect([object.links.length, object.logged]).toEqual([1, []]);
 });
+
+it('names the caller and the place of a call that wakes the object and fails', async () => {
+  const object = await VirtualObject.start({ app: new Desk().app() });
+  await object.wait(60_000);
+  const renameTicket = (): Promise<unknown> =>
+    object.server.rooms.room(ROOM).update(TABLES.tickets, 'gone', { n: 1 });
+  const error = (await object.result(renameTicket().catch((it: unknown) => it))) as Error;
+  expect(error).toMatchObject({ errorName: 'RowMissing', room: ROOM, key: 'gone' });
+  expect(error.message).toMatch(/^[^[]+\[update: room .*, key "gone"\]$/);
+  expect(error.stack).toContain('renameTicket');
+});
