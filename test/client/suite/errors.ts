@@ -94,7 +94,7 @@ function recordErrorTests(context: SuiteContext): void {
     const tooLarge = { value: new Uint8Array(2000) };
     expect(await failureOf(producer.send(name, tooLarge))).toMatchObject({
       name: 'RecordTooLarge',
-      ...withMessage(name, '2024 bytes', 'requestBytesMax (1000)', 'raise'),
+      ...withMessage(name, '2085 bytes', '1085 more than requestBytesMax (1000)', 'raise'),
     });
     expect((await producer.send(name, text('small'))).offset).toBe(0);
   });
