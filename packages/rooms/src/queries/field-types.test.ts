@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { checkedSelectionOf, mismatchIn, type Indexed } from './selection.ts';
 
-const SAMPLES = { null: null, boolean: true, number: -1.5, string: 'a b!' };
-const ALL = 'null boolean number string';
+const SAMPLES = { boolean: true, number: -1.5, string: 'a b!' };
+const ALL = 'boolean number string';
 
 const topicOf = (value: z.ZodType | 'json'): Indexed =>
   topic('rows', { keep: 'latest', value, indexes: { one: ['x'], two: ['first', 'x'] } });
@@ -37,7 +37,7 @@ describe('the types that a query may use', () => {
     ['mixed literals', z.literal([1, 'a']), 'number string'],
     ['a date', z.iso.datetime(), 'string'],
     ['an optional field', z.number().optional(), 'number'],
-    ['a nullable field', z.number().nullish(), 'null number'],
+    ['a nullable field', z.number().nullish(), 'number'],
     ['a union', z.union([z.number(), z.boolean()]), 'boolean number'],
     ['a named schema', z.string().meta({ id: 'Name' }), 'string'],
     ['a transformed field', z.string().transform(Number), 'string'],
@@ -77,5 +77,11 @@ describe('the types that a query may use', () => {
   ])('are checked in each value of a condition (%#)', (row, x, message) => {
     const options = { index: 'one', where: { x } } as never;
     expect(checkedSelectionOf(topicOf(row), options).mismatch).toContain(message);
+  });
+
+  it.each([null, { in: [1, null] }])('include null for every field, as in %j', (x) => {
+    const of = topicOf(withNumber);
+    const { selection, mismatch } = checkedSelectionOf(of, { index: 'one', where: { x } } as never);
+    expect([mismatch, mismatchIn(of, selection)]).toEqual([undefined, undefined]);
   });
 });

@@ -76,6 +76,8 @@ export function problemOfType(
   field: string,
   type: IndexType,
 ): string | undefined {
+  // Null is no confusion of types. Programs ask for it to get no rows, as in `owner: user?.id ?? null`.
+  if (type === 'null') return undefined;
   if (format?.schema === undefined || format.format?.serde !== 'json') return undefined;
   if (!typesByFormat.has(format)) typesByFormat.set(format, new Map());
   const known = typesByFormat.get(format)!;
@@ -86,8 +88,7 @@ export function problemOfType(
   const types = known.get(field);
   // Without any type, the schema lacks the field. The server warns of that at its start.
   if (types === undefined || types.length === 0 || types.includes(type)) return undefined;
-  const given = type === 'null' ? 'null' : `a ${type}`;
-  return `${field} has the type ${types.join(' or ')} in the schema, so it cannot be compared with ${given}`;
+  return `${field} has the type ${types.join(' or ')} in the schema, so it cannot be compared with a ${type}`;
 }
 
 function typesOfField(root: JsonSchema, field: string): Types {
