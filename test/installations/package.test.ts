@@ -219,6 +219,7 @@ describe.each(testedSources)('the package, installed from %s,', (_, source) => {
         resolution,
         'typed.ts',
         'typed-app.ts',
+        'typed-users.ts',
         ...(resolution === 'bundler' ? [] : ['typed.cts']),
       ]);
       expect(output).toBe('');

@@ -51,6 +51,7 @@ export type {
   MutationOptions,
   RowTransaction,
   TableTransaction,
+  TransactionOf,
 } from './mutations/api.ts';
 export { mutation } from './mutations/mutation.ts';
 export type {

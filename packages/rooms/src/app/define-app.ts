@@ -13,11 +13,13 @@ import type {
   AnyTopic,
   App,
   AppOptions,
+  FirstPass,
   MatchedRules,
   Params,
   RoomRules,
   StreamRules,
   Topics,
+  UninferredUser,
   User,
 } from './rules.ts';
 import { isEventTable, isTable, storingTopicOf } from './tables.ts';
@@ -58,9 +60,12 @@ const APP_NAME = /^[a-z0-9-]{1,64}$/;
  *
  * @throws RangeError when an option is unknown or invalid
  */
-export function defineApp<U extends User, const T extends Topics, Patterns extends string>(
-  options: AppOptions<U, T, Patterns>,
-): App {
+export function defineApp<
+  U extends User = UninferredUser,
+  const T extends Topics = Topics,
+  Patterns extends string = string,
+>(options: AppOptions<U, T, Patterns> | FirstPass<U>): App;
+export function defineApp(options: AppOptions<User, Topics, string>): App {
   checkNames(options, OPTIONS, 'the app');
   const { name = 'app', environment, authenticate, origins = [], backendKeys = [] } = options;
   if (!APP_NAME.test(name))

@@ -211,6 +211,9 @@ type ViewRules<U, P, T extends Topics> = {
   >;
 };
 
+/** A mutation that can run for users of the type `U`. */
+type MutationFor<U> = Mutation & { readonly accepts?: (user: U & User) => void };
+
 /** The rules of all rooms that match a pattern. What no rule allows is refused. */
 export interface RoomRules<U, P, T extends Topics> {
   /** Whether the user may read all topics in this room. Writes, presence and signals need this right, too. */
@@ -224,7 +227,7 @@ export interface RoomRules<U, P, T extends Topics> {
   /** A rule for each topic whose events pages may remove. */
   readonly remove?: ChangeRules<U, P, T, 'value'>;
   /** The mutations that readers may call. Each decides by itself: the rules in `write` do not apply to its rows. */
-  readonly mutations?: readonly Mutation[];
+  readonly mutations?: readonly MutationFor<U>[];
   /** Which events pages may send to the durable actor of this room. The pattern must begin with the name of its kind. */
   readonly send?: Rule<U, Sending<P>>;
   /** Whether readers may show that they are here. */
@@ -382,6 +385,25 @@ export interface AppOptions<U extends User, T extends Topics, Patterns extends s
   readonly environment?: string | undefined;
   readonly limits?: LimitOptions;
 }
+
+/** The user's type in `defineApp` as long as TypeScript has not inferred it from `authenticate`. */
+export interface UninferredUser extends User {
+  /** Exists only in the type. */
+  readonly uninferred?: never;
+}
+
+/**
+ * Lets a call of `defineApp` through the first of TypeScript's two passes. That pass skips each function that has a
+ * parameter without a type, such as `authenticate: (request) => …`, so it does not know the user's type yet. It would
+ * refuse a named rule such as `(user: Account) => …`, and never begin the second pass, which checks everything.
+ *
+ * A skipped function fits every signature, but no real `authenticate` fits this one. So only the first pass is affected.
+ */
+export type FirstPass<U> = keyof U extends keyof UninferredUser
+  ? 'uninferred' extends keyof U
+    ? { readonly authenticate: new () => never }
+    : never
+  : never;
 
 /** The rules of one room, with those for a topic by its name, and for a table by `TOPIC/TABLE`. */
 export interface MatchedRules {

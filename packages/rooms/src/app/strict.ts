@@ -6,7 +6,7 @@ import type { Format, ReceivedAs, SentAs, Topic, Versions } from '@odradek/clien
 import { topic as anyTopic } from '@odradek/client/topic';
 import type { Indexes } from '../queries/api.ts';
 import { defineApp as anyApp } from './define-app.ts';
-import type { AnyTopic, App, AppOptions, User } from './rules.ts';
+import type { AnyTopic, App, AppOptions, FirstPass, UninferredUser, User } from './rules.ts';
 
 export type { FieldChanges, Migration, Versions } from '@odradek/client';
 export type * from '../client/api.ts';
@@ -19,6 +19,7 @@ export type {
   MutationOptions,
   RowTransaction,
   TableTransaction,
+  TransactionOf,
 } from '../mutations/api.ts';
 export { keepOffline } from '../client/front/keep-offline.ts';
 export type * from '../client/front/queries/api.ts';
@@ -179,9 +180,9 @@ export function topic(name: string, options?: object): AnyTopic {
  * ```
  */
 export function defineApp<
-  U extends User,
-  Patterns extends string,
+  U extends User = UninferredUser,
+  Patterns extends string = string,
   const T extends Readonly<Record<string, AnyTopic>> = Record<never, never>,
->(options: AppOptions<U, T, Patterns>): App {
-  return anyApp(options);
+>(options: AppOptions<U, T, Patterns> | FirstPass<U>): App {
+  return anyApp<U, T, Patterns>(options);
 }

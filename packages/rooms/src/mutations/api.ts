@@ -54,11 +54,55 @@ export interface RowTransaction<In, Out = In, U = Caller, I extends Indexes = In
   append<V>(to: Table<V, unknown>, value: NoInfer<V>): Promise<void>;
 }
 
+/** `tx` on the server, where the user is what `authenticate` has returned. */
+interface ServerTransaction<In, Out, U, I extends Indexes> extends RowTransaction<In, Out, U, I> {
+  readonly isServer: true;
+}
+
+/** `tx` in a page, which knows only the user's `id` and `name`. */
+interface PageTransaction<In, Out, I extends Indexes> extends RowTransaction<In, Out, Caller, I> {
+  readonly isServer: false;
+}
+
+/** `tx` in a function that runs in both places. A test of `isServer` tells them apart. */
+type SharedTransaction<In, Out, U, I extends Indexes> = [keyof U, Caller] extends [keyof Caller, U]
+  ? RowTransaction<In, Out, Caller, I>
+  : ServerTransaction<In, Out, U, I> | PageTransaction<In, Out, I>;
+
+/**
+ * The `tx` of a mutation on the topic or table `T`. With `T` alone, it fits every such mutation, whatever its user is.
+ *
+ * `U` declares what `authenticate` returns. A page knows only `id` and `name`, so `tx.user` has the type `U` where
+ * `tx.isServer` is true. `defineApp` accepts the mutation only if the app's users have this type.
+ *
+ * @example
+ * ```ts
+ * const finish = (tx: TransactionOf<typeof orders>, id: string) => tx.update(id, { done: true });
+ *
+ * const approve = mutation('approve', {
+ *   topic: orders,
+ *   args: z.string(),
+ *   run(tx: TransactionOf<typeof orders, Account>, id) {
+ *     if (tx.isServer && tx.user.role !== 'office') return refuse('only the office may approve');
+ *     return finish(tx, id);
+ *   },
+ * });
+ * ```
+ */
+export type TransactionOf<T extends Queryable<Unchecked>, U extends Caller = Caller> =
+  T extends Queryable<infer In, infer Out, infer I> ? SharedTransaction<In, Out, U, I> : never;
+
+/** What the function of a mutation returns. */
+type Returned<Result> =
+  | Result
+  | { readonly refused: string }
+  | PromiseLike<Result | { readonly refused: string }>;
+
 /** It may run several times for one call, so it should change nothing but rows. It may return `refuse(reason)`. */
 export type MutationFunction<In, Out, Args, Result, U = Caller, I extends Indexes = Indexes> = (
   tx: RowTransaction<In, Out, U, I>,
   args: Args,
-) => Result | { readonly refused: string } | PromiseLike<Result | { readonly refused: string }>;
+) => Returned<Result>;
 
 /** The options of `mutation`. `version` and `migrate` are those of the arguments. */
 export interface MutationOptions<
@@ -68,21 +112,27 @@ export interface MutationOptions<
   Args,
   Result,
   I extends Indexes = Indexes,
+  U = Caller,
 > extends Versions {
   /** A topic of rows in JSON, or a table. */
   readonly topic: Topic<string, In | null, string, Out | null> & { readonly indexes?: I };
   /** A schema of zod, valibot or arktype, or 'json' for any JSON. Without it, the mutation has no arguments. */
   readonly args?: Schema;
-  readonly run: MutationFunction<Fixed<In>, Fixed<Out>, Args, Result, Caller, Fixed<I>>;
+  /** A {@link MutationFunction}. To declare the user's type, give `tx` the type {@link TransactionOf}. */
+  readonly run: (
+    tx: SharedTransaction<Fixed<In>, Fixed<Out>, U, Fixed<I>>,
+    args: Args,
+  ) => Returned<Result>;
 }
 
-/** A result of `mutation()`. A caller passes `Sent`, and the function gets `Args`. */
+/** A result of `mutation()`. A caller passes `Sent`, and the function gets `Args`. `U` is the declared type of the user. */
 export interface Mutation<
   Sent = Unchecked,
   Result = Unchecked,
   Args = Unchecked,
   In = Unchecked,
   Out = Unchecked,
+  U = Unchecked,
 > {
   readonly name: string;
   readonly topic: Topic<string, Unchecked, string, Unchecked>;
@@ -93,12 +143,14 @@ export interface Mutation<
   readonly run: MutationFunction<In, Out, Args, Result, Unchecked>;
   /** If it is set, the server calls it in place of `run`. */
   readonly runOutside?: OutsideFunction<Args> | undefined;
+  /** Exists only in the type. */
+  readonly accepts?: (user: U) => void;
   /** A call, as the outbox stores it. */
   encode(args: Sent): Promise<{ key: null; body: Uint8Array; removed: undefined }>;
   /** The same mutation with another function for the server. List the result in the app's rules. */
-  onServer<U extends Caller = Caller>(
-    run: MutationFunction<In, Out, Args, Result, U>,
-  ): Mutation<Sent, Result, Args, In, Out>;
+  onServer<ServerUser extends Caller = unknown extends U ? Caller : U & Caller>(
+    run: MutationFunction<In, Out, Args, Result, ServerUser>,
+  ): Mutation<Sent, Result, Args, In, Out, U>;
 }
 
 /** One call of a mutation whose rows come from a database. */

@@ -3,7 +3,7 @@ import { SchemaMismatch } from '@odradek/client/client-errors';
 import { topic as describe } from '@odradek/client/topic';
 import type { RoomContext } from '../client/front/lazy-store.ts';
 import { encodeContent } from '../wire/records.ts';
-import type { Mutation, MutationOptions } from './api.ts';
+import type { Caller, Mutation, MutationOptions } from './api.ts';
 import { NAME_PATTERN, contentOfCall } from './call.ts';
 import { predicted } from './predicted.ts';
 import { CallPredictor } from './predictor.ts';
@@ -23,17 +23,24 @@ export function mutation<
   const Schema extends Format,
   Result = void,
   I extends Indexes = Indexes,
+  U extends Caller = Caller,
 >(
   name: string,
-  options: MutationOptions<In, Out, Schema, ReceivedAs<Schema>, Result, I> & {
+  options: MutationOptions<In, Out, Schema, ReceivedAs<Schema>, Result, I, U> & {
     readonly args: Schema;
   },
-): Mutation<SentAs<Schema>, Result, ReceivedAs<Schema>, In, Out>;
+): Mutation<SentAs<Schema>, Result, ReceivedAs<Schema>, In, Out, U>;
 /** Describes a mutation without arguments. */
-export function mutation<In, Out, Result = void, I extends Indexes = Indexes>(
+export function mutation<
+  In,
+  Out,
+  Result = void,
+  I extends Indexes = Indexes,
+  U extends Caller = Caller,
+>(
   name: string,
-  options: MutationOptions<In, Out, undefined, void, Result, I>,
-): Mutation<void, Result, void, In, Out>;
+  options: MutationOptions<In, Out, undefined, void, Result, I, U>,
+): Mutation<void, Result, void, In, Out, U>;
 export function mutation(
   name: string,
   options: MutationOptions<unknown, unknown, Format | undefined, never, unknown>,
