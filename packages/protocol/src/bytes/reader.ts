@@ -50,7 +50,7 @@ export class Reader {
   private end: number;
   private slotsLeft: number;
   private readonly bytes: Uint8Array;
-  private readonly view: DataView;
+  private cachedView: DataView | undefined = undefined;
 
   constructor(
     bytes: Uint8Array,
@@ -58,13 +58,18 @@ export class Reader {
     slotsMax: number = SLOTS_MAX,
   ) {
     this.bytes = bytes;
-    this.view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     this.end = bytes.length;
     this.slotsLeft = Math.min(slotsMax, Math.max(SLOTS_MIN, bytes.length * slotsPerByte));
   }
 
   get bytesLeft(): number {
     return this.end - this.position;
+  }
+
+  /** Made at its first use. A room's record has only varints, and a DataView would cost a fifth of the time to read it. */
+  private get view(): DataView {
+    const { bytes } = this;
+    return (this.cachedView ??= new DataView(bytes.buffer, bytes.byteOffset, bytes.length));
   }
 
   int8(): number {
@@ -137,11 +142,14 @@ export class Reader {
     let byte = this.bytes[this.advance(1)]!;
     const sign = byte & 1;
     let magnitude = (byte & 0x7f) >>> 1;
+    // `2 ** bits` in each round would take longer than all the rest of a record.
+    let weight = 64;
     for (let bits = 6; byte >= 0x80; bits += 7) {
       if (bits > 62) this.fail('a varint has more than ten bytes');
       byte = this.bytes[this.advance(1)]!;
       if (bits === 62 && byte > 1) this.fail('a varint has more than 64 bits');
-      magnitude += (byte & 0x7f) * 2 ** bits;
+      magnitude += (byte & 0x7f) * weight;
+      weight *= 128;
     }
     return sign === 0 ? magnitude : -magnitude - 1;
   }

@@ -1,11 +1,18 @@
 /** The body of a frame is a series of records. Each is encoded by itself, so all its readers get the same bytes. */
 import type { HeaderInput } from '@odradek/protocol';
+import { Reader } from '@odradek/protocol/reader';
 import { utf8Decode, utf8Length, utf8Write } from '@odradek/protocol/utf8';
 import { varlongBytes, writeVarlong } from '@odradek/protocol/varint';
 import type { Content, RoomRecord } from '../records/room-record.ts';
-import { FieldReader } from './field-reader.ts';
 
 type Field = Uint8Array | string | null;
+
+/**
+ * A `Reader` limits the memory of what it decodes, in slots of 8 bytes. These limits admit every record that a log can
+ * hold, also one that consists of empty headers, where each byte becomes a view of 14 slots.
+ */
+const SLOTS_PER_BYTE = 16;
+const SLOTS_MAX = 2 ** 30 - 1;
 
 export function encodeRecord(record: RoomRecord): Uint8Array {
   const { offset, timestampMs, author } = record;
@@ -55,9 +62,13 @@ function writeCount(bytes: Uint8Array, at: number, count: number): number {
 /** The body of a `write`: a record without an author, whose offset and time are 0 and take a byte each. */
 export const encodeContent = (content: Content): Uint8Array => encodeFields(content, null, 2);
 
+/** Returns a reader for `readRecord`. */
+export const recordReader = (bytes: Uint8Array): Reader =>
+  new Reader(bytes, SLOTS_PER_BYTE, SLOTS_MAX);
+
 /** Values are views of `body`. Throws `MalformedFrame`. */
 export function decodeRecords(body: Uint8Array): RoomRecord[] {
-  const reader = new FieldReader(body);
+  const reader = recordReader(body);
   const records: RoomRecord[] = [];
   while (reader.bytesLeft > 0) records.push(readRecord(reader, Infinity));
   return records;
@@ -65,27 +76,27 @@ export function decodeRecords(body: Uint8Array): RoomRecord[] {
 
 /** The body of a `write`. Throws `MalformedFrame`, also if it has more headers than allowed, or a second record. */
 export function decodeContent(body: Uint8Array, headersMax: number): Content {
-  const reader = new FieldReader(body);
+  const reader = recordReader(body);
   const record = readRecord(reader, headersMax);
   if (reader.bytesLeft > 0) reader.fail('too many records');
   return record;
 }
 
-export function readRecord(reader: FieldReader, headersMax: number): RoomRecord {
+export function readRecord(reader: Reader, headersMax: number): RoomRecord {
   const offset = reader.varlong();
   const timestampMs = reader.varlong();
   const key = readText(reader);
   const author = readText(reader);
-  const value = reader.field();
-  const count = reader.count();
+  const value = reader.compactNullableBytes();
+  const count = reader.unsignedVarint();
   if (count > headersMax) reader.fail(`a record may have at most ${headersMax} headers`);
   const headers: HeaderInput[] = [];
   while (headers.length < count)
-    headers.push({ key: readText(reader) ?? '', value: reader.field() });
+    headers.push({ key: readText(reader) ?? '', value: reader.compactNullableBytes() });
   return { offset, timestampMs, key, author, value, headers };
 }
 
-function readText(reader: FieldReader): string | null {
-  const bytes = reader.field();
+function readText(reader: Reader): string | null {
+  const bytes = reader.compactNullableBytes();
   return bytes && utf8Decode(bytes);
 }

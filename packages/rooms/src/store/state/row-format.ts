@@ -1,8 +1,7 @@
 /** A row is stored as pages get it, so a join encodes nothing. What only servers know follows as JSON. */
 import { utf8Decode, utf8Length, utf8Write } from '@odradek/protocol/utf8';
 import type { RoomRecord } from '../../records/room-record.ts';
-import { FieldReader } from '../../wire/field-reader.ts';
-import { readRecord } from '../../wire/records.ts';
+import { readRecord, recordReader } from '../../wire/records.ts';
 
 export interface StoredRow {
   readonly record: RoomRecord;
@@ -20,7 +19,7 @@ export function encodeRow({ encoded, notes }: StoredRow): Uint8Array {
 }
 
 export function decodeRow(bytes: Uint8Array): StoredRow {
-  const reader = new FieldReader(bytes);
+  const reader = recordReader(bytes);
   const record = readRecord(reader, Infinity);
   const end = bytes.length - reader.bytesLeft;
   return {

@@ -1,6 +1,6 @@
+import { Reader } from '@odradek/protocol/reader';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
 import { varlongBytes, writeVarlong } from '@odradek/protocol/varint';
-import { FieldReader } from '../../wire/field-reader.ts';
 
 export interface Codec<Value> {
   encode(value: Value): Uint8Array;
@@ -24,7 +24,7 @@ export const integersCodec = <Value extends readonly number[]>(width: number): C
     return bytes;
   },
   decode(bytes) {
-    const reader = new FieldReader(bytes);
+    const reader = new Reader(bytes);
     const numbers: number[] = [];
     for (let at = 0; reader.bytesLeft > 0; at++)
       numbers.push(reader.varlong() + (at < width ? 0 : numbers[at - width]!));
