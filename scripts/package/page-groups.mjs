@@ -15,7 +15,7 @@ const GROUPS = [
     client: `errors/client-errors errors/retry machines/lifecycle bus/outgoing bus/same-value bus/schema bus/serde
       bus/maybe-promise bus/stored-form bus/topic bus/topic-settings bus/version-header outbox/outbox-full`,
     transport: 'inbox websocket/client websocket/client-connection websocket/close-cause',
-    web: `host idb-request listeners timing bus/loaded credentials/token-claims tabs/page-cache tabs/tab-channel users/page-storage users/sign-out
+    web: `host listeners timing bus/loaded credentials/token-claims tabs/page-cache tabs/tab-channel users/page-storage users/sign-out
       users/owner-marks users/register users/register-database
       worker/failure worker/open-connections`,
   },

@@ -1,4 +1,5 @@
 /** Deletes IndexedDB databases, also while a frozen page has them open. */
+import { deleteDB } from 'idb';
 import { isVolume, openExisting } from './existing.ts';
 
 /**
@@ -14,19 +15,15 @@ const DELETE_MS = 2_000;
 
 /** Leaves an application's own database of this name alone. */
 export async function eraseIndexedDbVolume(name: string): Promise<Erasure> {
-  const isFound = await answerWithin(FIND_MS, (end) => end(isVolume(name)));
+  const isFound = await answerWithin(FIND_MS, isVolume(name));
   if (isFound === undefined) return 'kept';
   return isFound ? eraseDatabase(name) : 'deleted';
 }
 
 /** A deletion waits for all connections to close, but a transaction does not. So the database is emptied first. */
 export async function eraseDatabase(name: string): Promise<Erasure> {
-  const isEmptied = await answerWithin(EMPTY_MS, (end) => end(empty(name)));
-  const isDeleted = await answerWithin(DELETE_MS, (end) => {
-    const request = indexedDB.deleteDatabase(name);
-    request.onsuccess = () => end(true);
-    request.onerror = () => end(false);
-  });
+  const isEmptied = await answerWithin(EMPTY_MS, empty(name));
+  const isDeleted = await answerWithin(DELETE_MS, remove(name));
   if (isDeleted) return 'deleted';
   return isEmptied ? 'emptied' : 'kept';
 }
@@ -38,22 +35,20 @@ async function empty(name: string): Promise<boolean> {
     stores.length > 0 && database!.transaction(stores, 'readwrite', { durability: 'strict' });
   database?.close();
   if (!transaction) return true;
-  for (const store of stores) transaction.objectStore(store).clear();
-  return new Promise((resolve) => {
-    transaction.oncomplete = () => resolve(true);
-    transaction.onabort = () => resolve(false);
-  });
+  const clearing = stores.map(async (store) => transaction.objectStore(store).clear());
+  await Promise.all([...clearing, transaction.done]);
+  return true;
+}
+
+async function remove(name: string): Promise<boolean> {
+  await deleteDB(name);
+  return true;
 }
 
 /** Resolves with undefined if `work` fails, or has no answer in time. */
-function answerWithin(
-  limitMs: number,
-  work: (end: (answer: boolean | Promise<boolean>) => void) => void,
-): Promise<boolean | undefined> {
+function answerWithin(limitMs: number, work: Promise<boolean>): Promise<boolean | undefined> {
   return new Promise((resolve) => {
     const timer = setTimeout(() => resolve(undefined), limitMs);
-    void new Promise<boolean>(work)
-      .then(resolve, () => resolve(undefined))
-      .finally(() => clearTimeout(timer));
+    void work.then(resolve, () => resolve(undefined)).finally(() => clearTimeout(timer));
   });
 }

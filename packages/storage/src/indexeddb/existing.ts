@@ -1,3 +1,5 @@
+import { wrap, type IDBPDatabase } from 'idb';
+
 /** These stores are in the databases of all versions of Odradek. */
 const STORES = ['files', 'extents', 'owner'];
 
@@ -19,20 +21,20 @@ async function hasStores(name: string): Promise<boolean> {
 }
 
 /** Resolves with undefined if there is no such database, and creates none. */
-export function openExisting(name: string): Promise<IDBDatabase | undefined> {
-  return new Promise((resolve, reject) => {
-    const request = indexedDB.open(name);
-    let isNew = false;
-    request.onupgradeneeded = () => {
-      isNew = true;
-      request.transaction!.abort();
-    };
-    request.onsuccess = () => resolve(request.result);
-    request.onerror = (event) => {
-      // Without this call, Firefox would report the error as an error of the page.
-      event.preventDefault();
-      if (isNew) resolve(undefined);
-      else reject(request.error!);
-    };
-  });
+export async function openExisting(name: string): Promise<IDBPDatabase | undefined> {
+  // `openDB` does not give access to the request's error event.
+  const request = indexedDB.open(name);
+  let isNew = false;
+  request.onupgradeneeded = () => {
+    isNew = true;
+    request.transaction!.abort();
+  };
+  // Without this call, Firefox would report the error as an error of the page.
+  request.onerror = (event) => event.preventDefault();
+  try {
+    return await wrap(request);
+  } catch (error) {
+    if (isNew) return undefined;
+    throw error;
+  }
 }

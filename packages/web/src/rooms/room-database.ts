@@ -1,7 +1,8 @@
 /** Keeps the outbox and the copies of one user's rooms in IndexedDB. All tables share one object store. */
 import { ClientClosed } from '@odradek/client/client-errors';
 import type { RoomStorage, StorageTransaction, TransactionMode } from '@odradek/rooms/client';
-import { commitOf, openDatabase, resultOf } from '../idb-request.ts';
+import { deleteDB, openDB, unwrap } from 'idb';
+import type { IDBPDatabase, IDBPTransaction } from 'idb';
 import { within } from '../timing.ts';
 
 /** Its keys are [table, key]. */
@@ -11,6 +12,10 @@ const MISSES = 1_000;
 const ANSWER_MS = 20_000;
 const NO_ANSWER = `IndexedDB has not answered for ${ANSWER_MS / 1000} s: close the tabs that hang`;
 
+type Transaction = IDBPTransaction<unknown, [typeof STORE], 'readonly' | 'readwrite'>;
+
+const upgrade = (database: IDBPDatabase): void => void database.createObjectStore(STORE);
+
 /** An array sorts behind all numbers and strings. */
 const rangeOf = (
   table: string,
@@ -18,8 +23,20 @@ const rangeOf = (
   before: IDBValidKey = [],
 ): IDBKeyRange => IDBKeyRange.bound([table, after], [table, before], true, true);
 
-const closeWhenOpen = (opening: Promise<IDBDatabase> | undefined): void =>
+const closeWhenOpen = (opening: Promise<IDBPDatabase> | undefined): void =>
   void opening?.then((database) => database.close()).catch(() => {});
+
+/**
+ * Resolves after the commit. Rejects after an abort with the browser's error, or with null if this page has aborted.
+ * `done` alone rejects as soon as a request fails, when the transaction does not have its error yet.
+ */
+function commitOf(transaction: Transaction): Promise<void> {
+  const aborted = new Promise((resolve) => transaction.addEventListener('abort', resolve));
+  return transaction.done.catch(async () => {
+    await aborted;
+    throw transaction.error;
+  });
+}
 
 export class RoomDatabase implements RoomStorage {
   /** Set until the check of `admitAfter` has passed. */
@@ -27,7 +44,7 @@ export class RoomDatabase implements RoomStorage {
   readonly #name: string;
   readonly #onLost: () => void;
   readonly #aborts = new Set<(reason: unknown) => void>();
-  #opening: Promise<IDBDatabase> | undefined;
+  #opening: Promise<IDBPDatabase> | undefined;
   #isClosed = false;
   #wasFull = false;
 
@@ -57,6 +74,8 @@ export class RoomDatabase implements RoomStorage {
   ): Promise<T> {
     const transaction = await this.#begin(mode);
     const store = transaction.objectStore(STORE);
+    // Writes need no promise each: one that fails aborts the transaction, which then has the error.
+    const plainStore = unwrap(store);
     let failure: unknown;
     const abort = (reason: unknown): void => {
       failure ??= reason;
@@ -69,24 +88,23 @@ export class RoomDatabase implements RoomStorage {
     const committed = commitOf(transaction);
     this.#aborts.add(abort);
     const working = work({
-      get: (table, key) => resultOf(store.get([table, key])),
+      get: (table, key) => store.get([table, key]),
       list: async (table, count = Infinity, { after, before, isReversed } = {}) => {
         if (count < 1 || after! >= before!) return [];
         const limit = count < 2 ** 31 ? count : undefined;
         if (isReversed && limit) {
           // `getAll` reads only upwards, so a cursor finds the key below the last `count`.
-          const cursor = store.openKeyCursor(rangeOf(table, after, before), 'prev');
-          if (!(await resultOf(cursor))) return [];
-          cursor.result!.advance(limit);
-          after = ((await resultOf(cursor))?.key as string[] | undefined)?.[1] ?? after;
+          const last = await store.openKeyCursor(rangeOf(table, after, before), 'prev');
+          if (last === null) return [];
+          const below = await last.advance(limit);
+          after = (below?.key as string[] | undefined)?.[1] ?? after;
         }
-        const values = await resultOf(store.getAll(rangeOf(table, after, before), limit));
+        const values = await store.getAll(rangeOf(table, after, before), limit);
         return isReversed ? values.toReversed() : values;
       },
-      // A request that fails aborts the transaction, which then has the error.
-      put: (table, key, value) => store.put(value, [table, key]),
-      delete: (table, key) => store.delete([table, key]),
-      clear: (table) => store.delete(rangeOf(table)),
+      put: (table, key, value) => plainStore.put(value, [table, key]),
+      delete: (table, key) => plainStore.delete([table, key]),
+      clear: (table) => plainStore.delete(rangeOf(table)),
     }).catch((error: unknown) => {
       abort(error);
       throw error;
@@ -137,14 +155,14 @@ export class RoomDatabase implements RoomStorage {
    * Deleting a database makes it write out its log, and reads that miss make it merge the files.
    */
   async #reclaim(): Promise<void> {
-    (await openDatabase(SCRATCH, STORE)).close();
-    await resultOf(indexedDB.deleteDatabase(SCRATCH));
+    (await openDB(SCRATCH, 1, { upgrade })).close();
+    await deleteDB(SCRATCH);
     await this.transact('read', (it) =>
       Promise.all(Array.from({ length: MISSES }, (_, key) => it.get('records|', key))),
     );
   }
 
-  async #begin(mode: TransactionMode): Promise<IDBTransaction> {
+  async #begin(mode: TransactionMode): Promise<Transaction> {
     for (let isFirst = true; ; isFirst = false) {
       const database = this.#isClosed ? undefined : await (this.#opening ??= this.#open());
       if (this.#isClosed) throw new ClientClosed('the bus is closed');
@@ -160,13 +178,15 @@ export class RoomDatabase implements RoomStorage {
     }
   }
 
-  async #open(): Promise<IDBDatabase> {
-    const opening = openDatabase(this.#name, STORE);
+  async #open(): Promise<IDBPDatabase> {
+    const lose = (): void => {
+      this.disconnect();
+      this.#onLost();
+    };
+    const opening = openDB(this.#name, 1, { upgrade, blocking: lose, terminated: lose });
     const late = (): Promise<never> => Promise.reject(new Error(NO_ANSWER));
     try {
-      const database = await within(ANSWER_MS, opening, late);
-      database.onversionchange = database.onclose = () => (this.disconnect(), this.#onLost());
-      return database;
+      return await within(ANSWER_MS, opening, late);
     } catch (error) {
       this.#opening = undefined;
       closeWhenOpen(opening);

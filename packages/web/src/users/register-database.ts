@@ -2,7 +2,8 @@
  * Stores the registers of an origin's buses (register.ts) in IndexedDB. A transaction makes each decision atomic for all
  * tabs. No connection stays open, because that of a frozen tab could not be closed.
  */
-import { commitOf, openDatabase, resultOf } from '../idb-request.ts';
+import { openDB } from 'idb';
+import type { IDBPObjectStore } from 'idb';
 import { within } from '../timing.ts';
 import { HostedBrokerError } from '../worker/failure.ts';
 import { markedStores } from './owner-marks.ts';
@@ -13,20 +14,27 @@ const DATABASE = 'odradek.users';
 const STORE = 'registers';
 const ANSWER_MS = 10_000;
 
+type Store<Mode extends IDBTransactionMode> = IDBPObjectStore<
+  unknown,
+  [typeof STORE],
+  typeof STORE,
+  Mode
+>;
+
 /** Resolves when a change is on the disk. `decide` may be called twice, so it must have no side effects. */
 export async function decideOn<Result>(
   name: string,
   decide: (register: Register) => Decision<Result>,
 ): Promise<Decision<Result>> {
   // Most decisions change nothing. They neither wait for the disk nor need free space.
-  const read = (store: IDBObjectStore): Promise<Register | undefined> => resultOf(store.get(name));
-  const stored = await transact('readonly', read);
+  const stored: Register | undefined = await transact('readonly', async (store) => store.get(name));
   const first = stored ?? firstRegister(name, await markedStores(name));
   const unwritten = decide(first);
   if (unwritten[0] === first) return unwritten;
   return transact('readwrite', async (store) => {
-    const decision = decide((await read(store)) ?? (stored ? firstRegister(name) : first));
-    store.put(decision[0], name);
+    const current: Register | undefined = await store.get(name);
+    const decision = decide(current ?? (stored ? firstRegister(name) : first));
+    await store.put(decision[0], name);
     return decision;
   });
 }
@@ -75,25 +83,24 @@ export async function hasDatabase(wanted = DATABASE): Promise<boolean> {
 /** Returns the registers by the name of the bus. */
 export const allRegisters = (): Promise<ReadonlyMap<string, Register>> =>
   transact('readonly', async (store) => {
-    const [names, registers] = await Promise.all([
-      resultOf(store.getAllKeys()),
-      resultOf(store.getAll()),
-    ]);
+    const [names, registers] = await Promise.all([store.getAllKeys(), store.getAll()]);
     return new Map(names.map((name, at) => [String(name), registers[at]]));
   });
 
 /** Resolves with the result of `work` after the commit. */
-function transact<T>(
-  mode: IDBTransactionMode,
-  work: (store: IDBObjectStore) => Promise<T>,
+function transact<Mode extends IDBTransactionMode, T>(
+  mode: Mode,
+  work: (store: Store<Mode>) => Promise<T>,
 ): Promise<T> {
   const run = async (): Promise<T> => {
-    const database = await openDatabase(DATABASE, STORE);
+    const database = await openDB(DATABASE, 1, {
+      upgrade: (created) => created.createObjectStore(STORE),
+    });
     const transaction = database.transaction(STORE, mode, { durability: 'strict' });
     // The transaction still completes.
     database.close();
-    const done = commitOf(transaction);
-    return (await Promise.all([work(transaction.objectStore(STORE)), done]))[0];
+    const [, result] = await Promise.all([transaction.done, work(transaction.store)]);
+    return result;
   };
   const late = (): Promise<never> => Promise.reject(new Error(`no answer within ${ANSWER_MS} ms`));
   return within(ANSWER_MS, run(), late).catch((cause: unknown) => {
