@@ -3,6 +3,7 @@
  * and consumers. `BusStatus` provides `subscribe` and `getSnapshot`, the two functions that React, Svelte and XState
  * expect from an external store.
  */
+import { notify } from '@odradek/ports';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { ClusterState } from '../cluster/cluster.machine.ts';
 import type { MembershipActor } from '../consumer/group-membership.ts';
@@ -92,13 +93,7 @@ export class BusStatus {
         this.#follow(membership);
       }
     if (this.#listeners.size === 0) return;
-    const snapshot = this.getSnapshot();
-    for (const listener of [...this.#listeners])
-      try {
-        listener(snapshot);
-      } catch (error) {
-        this.#cluster.report(error);
-      }
+    notify(this.#listeners, this.#cluster.report, this.getSnapshot());
   }
 
   #take(): BusSnapshot {

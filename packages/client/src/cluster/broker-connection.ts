@@ -174,7 +174,7 @@ export class BrokerConnection {
     const version = Math.min(api.maxVersion, range[1]);
     if (version < Math.max(info.versions[0], range[0])) {
       throw new UnsupportedApi(
-        `${this.#address} supports ${name} in versions ${range[0]} to ${range[1]}, this client ${info.versions[0]} to ${api.maxVersion}`,
+        `${this.#address} supports ${name} in versions ${range[0]} to ${range[1]}, this client in versions ${info.versions[0]} to ${api.maxVersion}`,
       );
     }
     return version;

@@ -128,7 +128,9 @@ export class Positions {
           // A partition that was added after the subscription has only records that are newer than the subscription.
           if (state.isNewTopic || (group?.membership !== undefined && this.#topics.isNew(state)))
             state.forgetPosition('earliest');
-          else this.reset(state, 'there is no committed offset');
+          else if (group === undefined)
+            this.reset(state, 'the consumer has no group and no position');
+          else this.reset(state, 'the group has no committed offset');
         } else {
           state.moveTo(found.offset, found.leaderEpoch);
           state.committedOffset = found.offset;

@@ -4,7 +4,7 @@
  * client opens the session when the first lock or ephemeral node needs it. Then the client renews the session until
  * `close` is called.
  */
-import { sharingStates } from '@odradek/ports';
+import { notify, sharingStates } from '@odradek/ports';
 import type { AbortSignalLike } from '@odradek/ports';
 import { ErrorCode } from '@odradek/protocol';
 import { createActor, fromPromise } from 'xstate';
@@ -231,12 +231,7 @@ export class Session {
     const { status, sessionId, reason } = this.#snapshot;
     if (next.status === status && next.sessionId === sessionId && next.reason === reason) return;
     this.#snapshot = next;
-    for (const listener of [...this.#listeners])
-      try {
-        listener(next);
-      } catch (error) {
-        this.#cluster.report(error);
-      }
+    notify(this.#listeners, this.#cluster.report, next);
   }
 
   #readActor(): SessionSnapshot {

@@ -4,6 +4,7 @@
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import type { HeaderInput, RecordHeader } from '@odradek/protocol';
+import { bytesToBase64 } from '@odradek/protocol/base64';
 import type { IHeaders } from './types.ts';
 
 /** Converts a key, a value or a header value, which can be bytes, a string or null. Strings are encoded as UTF-8. */
@@ -77,7 +78,7 @@ export class PortableBuffer extends Uint8Array {
       case 'binary':
         return Array.from(this, (byte) => String.fromCharCode(byte)).join('');
       case 'base64':
-        return base64(this);
+        return bytesToBase64(this);
       default:
         throw new RangeError(`Unknown encoding ${encoding}: use utf8, hex, latin1 or base64`);
     }
@@ -86,18 +87,4 @@ export class PortableBuffer extends Uint8Array {
   toJSON(): { readonly type: 'Buffer'; readonly data: readonly number[] } {
     return { type: 'Buffer', data: Array.from(this) };
   }
-}
-
-const BASE64 = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
-
-function base64(bytes: Uint8Array): string {
-  let text = '';
-  for (let at = 0; at < bytes.length; at += 3) {
-    const left = bytes.length - at;
-    const word = (bytes[at]! << 16) | ((bytes[at + 1] ?? 0) << 8) | (bytes[at + 2] ?? 0);
-    text += BASE64[word >> 18]! + BASE64[(word >> 12) & 63]!;
-    text += left > 1 ? BASE64[(word >> 6) & 63]! : '=';
-    text += left > 2 ? BASE64[word & 63]! : '=';
-  }
-  return text;
 }

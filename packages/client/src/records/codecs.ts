@@ -28,7 +28,7 @@ export function prepareCodec(user: CodecUser, codec: CompressionName): Promise<v
       await host.compression.prepare?.(codec);
     } catch (cause) {
       throw new CodecUnavailable(
-        `the codec ${codec} cannot be loaded: check the network and its file (${asError(cause).message})`,
+        `the codec ${codec} cannot be loaded: check the network and the file of the codec (${asError(cause).message})`,
         { cause },
       );
     }

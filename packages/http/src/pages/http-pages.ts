@@ -3,6 +3,7 @@
  * the connection. Later requests prove with a secret that they belong to it.
  */
 import type { Random } from '@odradek/ports';
+import { bytesToBase64 } from '@odradek/protocol/base64';
 import type { Identify, RoomServer } from '@odradek/rooms/server';
 import * as protocol from '@odradek/transport/http';
 import { HttpError, unavailable, type Reply } from '../call.ts';
@@ -22,8 +23,6 @@ const HEADERS = {
 };
 const UNKNOWN =
   'this server does not have the connection: it has started again, or a load balancer does not send all its requests to one server (docs/guides/rooms-servers.md)';
-
-const textOf = (bytes: Uint8Array): string => btoa(String.fromCharCode(...bytes));
 
 interface Page {
   readonly link: PageLink;
@@ -47,7 +46,7 @@ export class HttpPages {
     this.#server = server;
     this.#front = front;
     this.#random = random;
-    this.#prefix = textOf(random.bytes(PREFIX_BYTES));
+    this.#prefix = bytesToBase64(random.bytes(PREFIX_BYTES));
     this.#backlog = { bytes: 0, bytesMax: backlogBytes };
   }
 
@@ -106,7 +105,7 @@ export class HttpPages {
     }
     if (this.count >= waitingMax)
       throw unavailable(`${waitingMax} connections are open, which is the limit`);
-    const secret = this.#prefix + textOf(this.#random.bytes(SECRET_BYTES));
+    const secret = this.#prefix + bytesToBase64(this.#random.bytes(SECRET_BYTES));
     const request = packRequest(call);
     const identify = identifyBy(request, identification);
     const page = this.#add(secret, call.address ?? 'unknown');

@@ -3,22 +3,25 @@
  * cancellations in localStorage, which is synchronous, and another tab or the next page moves them into the outbox.
  */
 import { messageOf } from '@odradek/client/client-errors';
+import { base64ToBytes, bytesToBase64 } from '@odradek/protocol/base64';
 import { RoomError } from '@odradek/rooms/client';
 import type { RoomFront, Unstored } from '@odradek/rooms/client';
 import { onPageEvents } from '../tabs/page-cache.ts';
 import type { PageStorage } from '../users/page-storage.ts';
 
-const toBase64 = (bytes: Uint8Array): string =>
-  btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
-
-const fromBase64 = (text: string): Uint8Array =>
-  Uint8Array.from(atob(text), (it) => it.charCodeAt(0));
+function bodyOf(text: string): Uint8Array {
+  const body = base64ToBytes(text);
+  if (body === undefined) throw new Error('the body of a write in localStorage is not base64');
+  return body;
+}
 
 const toText = (unstored: Unstored): string =>
-  JSON.stringify(unstored, (_, value) => (value instanceof Uint8Array ? toBase64(value) : value));
+  JSON.stringify(unstored, (_, value) =>
+    value instanceof Uint8Array ? bytesToBase64(value) : value,
+  );
 
 const fromText = (text: string): Unstored =>
-  JSON.parse(text, (name, value) => (name === 'body' ? fromBase64(value) : value)) as Unstored;
+  JSON.parse(text, (name, value) => (name === 'body' ? bodyOf(value) : value)) as Unstored;
 
 export class LastWrites {
   readonly #storage: PageStorage;
