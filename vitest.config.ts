@@ -37,7 +37,7 @@ const storages = ['opfs', 'indexeddb'] as const;
 const leftOut = [
   // A suite sets TEST_PART to `all`, or to the number that `--part` gives.
   ...leftOutOfPart(process.env['TEST_PART']),
-  // `npm run check` sets TEST_SKIP to the patterns of slow tests.
+  // `npm run check` sets TEST_SKIP to the paths of slow tests.
   ...(process.env['TEST_SKIP']?.match(/\S+/g) ?? []),
 ];
 /** Set by `npm test` and `npm run test:system`, but not by a campaign or a run by hand. */
@@ -48,7 +48,7 @@ const timesFile = process.env['TEST_TIMES'];
 /** The suite runs only these tests in Firefox and WebKit. The campaign `storages` runs all of them there. */
 const IN_ALL_BROWSERS = [
   'packages/storage/src/indexeddb/contract.test.ts',
-  'test/browser/reopened-bus.test.ts',
+  'packages/web/src/bus/reopened-bus.test.ts',
 ];
 /** OPFS does not work in WebKitGTK, and only Chromium has a command that clears it. */
 const NOT_IN = {

@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 
 /** Each of these files takes many seconds. */
-const SLOW_TESTS = [
+export const SLOW_TESTS = [
   // These tests simulate whole clusters.
   'packages/broker/src/parts/cluster/controller/{damage,small-cluster}.test.ts',
   'packages/quorum/src/member/known-bugs.test.ts',
@@ -11,14 +11,14 @@ const SLOW_TESTS = [
   'packages/storage/src/node/{killed-owner,lock-file}.test.ts',
   // These tests wait for a browser: for its storage, for workers that hang, or for closed tabs.
   'packages/storage/src/{indexeddb,opfs}/*.test.ts',
-  'packages/web/src/bus/{bus-network,open-bus}.test.ts',
+  'packages/web/src/bus/{bus-network,open-bus,queue,reopened-bus}.test.ts',
   'packages/web/src/cluster/{shared,start}-cluster.test.ts',
   'packages/web/src/tabs/tabs.test.ts',
   'packages/web/src/worker/{share,start}-broker.test.ts',
 ];
 
 /** Each of these files takes a few seconds. It runs only if a file in the same folder has changed. */
-const NEARBY_TESTS = [
+export const NEARBY_TESTS = [
   'packages/broker/src/connection/connections.test.ts',
   'packages/broker/src/parts/cluster/{broken-link,offline-replicas}.test.ts',
   'packages/broker/src/controller/controller.test.ts',
@@ -37,11 +37,19 @@ const NEARBY_TESTS = [
   'packages/transport/src/websocket/websocket.test.ts',
 ];
 
-/** Returns the glob patterns of the tests to skip in these areas. */
-export function skippedTests(areas, changedPaths) {
+/** Returns those of the test files that the command skips. */
+export function slowAmong(tests, changedPaths) {
   const changedFolders = new Set(changedPaths.map(posix.dirname));
   const distant = NEARBY_TESTS.filter((pattern) => !changedFolders.has(posix.dirname(pattern)));
-  return [...SLOW_TESTS, ...distant].filter((pattern) =>
-    areas.some(({ folder }) => pattern.startsWith(`${folder}/`)),
-  );
+  const expressions = [...SLOW_TESTS, ...distant].map(expressionOf);
+  return tests.filter((test) => expressions.some((expression) => expression.test(test)));
+}
+
+/** Converts a glob pattern, which may have `*` and `{a,b}`, to a regular expression. */
+export function expressionOf(pattern) {
+  const source = pattern
+    .replaceAll('.', '\\.')
+    .replaceAll('*', '[^/]*')
+    .replace(/\{(.*?)\}/g, (_, choices) => `(${choices.replaceAll(',', '|')})`);
+  return new RegExp(`^${source}$`);
 }

@@ -1,4 +1,4 @@
-// Runs the unit tests of the given packages with Vitest. To save time, each Vitest worker runs several test files
+// Runs the given unit tests with Vitest. To save time, each Vitest worker runs several test files
 // without reloading the modules, and transformed sources are cached in .cache/vitest for the next run.
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -20,17 +20,18 @@ const FLAGS = [
 ];
 
 /**
+ * Runs the test files whose paths begin with one of `paths`, except those in `skipped`.
+ *
  * Resolves to `{ ok, count, output, repeat }`. `output` is the output of vitest. `repeat` has a command for each
  * failed test.
  */
-export async function runUnitTests(areas, skipped) {
+export async function runUnitTests(paths, skipped) {
   const seed = process.env.TEST_SEED ?? FIXED_SEED;
   const folder = mkdtempSync(join(tmpdir(), 'odradek-check-'));
   const resultsPath = join(folder, 'results.json');
   try {
-    const folders = areas.map((area) => `${area.folder}/`);
     const { code, output } = await vitest(
-      [...folders, ...FLAGS, `--outputFile.json=${resultsPath}`],
+      [...paths, ...FLAGS, `--outputFile.json=${resultsPath}`],
       // Vitest's option --exclude has no effect on projects. So vitest.config.ts leaves the slow tests out.
       { TEST_SKIP: skipped.join(' ') },
     );

@@ -2,8 +2,8 @@
  * Tests that a broker in the browser keeps its records across a restart. `openBus` starts the broker and returns a bus,
  * which is a client connected to that broker. `npm run test:system` runs this test in every browser.
  */
-import { openBus } from '@odradek/web/bus';
-import type { TabBus } from '@odradek/web/bus';
+import { openBus } from './index.ts';
+import type { TabBus } from './index.ts';
 import { expect, it } from 'vitest';
 
 async function read(bus: TabBus, count: number): Promise<readonly unknown[]> {

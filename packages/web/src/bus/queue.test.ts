@@ -1,7 +1,7 @@
 /** Tests a message queue that several web pages in the same browser share, without a server. */
-import { openBus } from '@odradek/web/bus';
+import { openBus } from './index.ts';
 import { beforeAll, expect, it } from 'vitest';
-import { workersOf } from '../../packages/web/src/worker/testing.ts';
+import { workersOf } from '../worker/testing.ts';
 
 let worker: () => Worker;
 beforeAll(async () => {
