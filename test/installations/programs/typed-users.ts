@@ -152,3 +152,25 @@ defineApp({
     team: { read: () => true, mutations: [withoutArguments] },
   },
 });
+
+// Only the type of `tx` declares a user, and the place where a mutation stands does not.
+export const annotated: Mutation = mutation('annotated', {
+  topic: orders,
+  run: (tx) => typeOf(tx.user).is<Caller>(true),
+});
+defineApp({
+  topics,
+  authenticate: (request) => accountOf(request.url),
+  rooms: {
+    team: {
+      read: isCrew,
+      mutations: [
+        mutation('inline', { topic: orders, run: (tx) => typeOf(tx.user).is<Caller>(true) }),
+        mutation('optionalRole', {
+          topic: orders,
+          run: (tx: RowTransaction<Order, Order, Caller & { role?: string }>) => tx.user.role,
+        }),
+      ],
+    },
+  },
+});

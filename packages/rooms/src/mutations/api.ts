@@ -8,7 +8,7 @@ import type { Filter, Indexes, Queryable, QueryOptions, Table } from '../queries
 type Unchecked = any;
 
 /** As `NoInfer`, but a union stays a union. */
-type Fixed<T> = [T][T extends unknown ? 0 : never];
+export type Fixed<T> = [T][T extends unknown ? 0 : never];
 
 /** Who has called a mutation. On the server it is what `authenticate` has returned, in a page only `id` and `name`. */
 export interface Caller {
@@ -118,7 +118,7 @@ export interface MutationOptions<
   readonly topic: Topic<string, In | null, string, Out | null> & { readonly indexes?: I };
   /** A schema of zod, valibot or arktype, or 'json' for any JSON. Without it, the mutation has no arguments. */
   readonly args?: Schema;
-  /** A {@link MutationFunction}. To declare the user's type, give `tx` the type {@link TransactionOf}. */
+  /** A `MutationFunction`. To declare the user's type, give `tx` the type `TransactionOf`. */
   readonly run: (
     tx: SharedTransaction<Fixed<In>, Fixed<Out>, U, Fixed<I>>,
     args: Args,

@@ -3,7 +3,7 @@ import { SchemaMismatch } from '@odradek/client/client-errors';
 import { topic as describe } from '@odradek/client/topic';
 import type { RoomContext } from '../client/front/lazy-store.ts';
 import { encodeContent } from '../wire/records.ts';
-import type { Caller, Mutation, MutationOptions } from './api.ts';
+import type { Caller, Fixed, Mutation, MutationOptions } from './api.ts';
 import { NAME_PATTERN, contentOfCall } from './call.ts';
 import { predicted } from './predicted.ts';
 import { CallPredictor } from './predictor.ts';
@@ -29,7 +29,7 @@ export function mutation<
   options: MutationOptions<In, Out, Schema, ReceivedAs<Schema>, Result, I, U> & {
     readonly args: Schema;
   },
-): Mutation<SentAs<Schema>, Result, ReceivedAs<Schema>, In, Out, U>;
+): Mutation<SentAs<Schema>, Result, ReceivedAs<Schema>, In, Out, Fixed<U>>;
 /** Describes a mutation without arguments. */
 export function mutation<
   In,
@@ -40,7 +40,7 @@ export function mutation<
 >(
   name: string,
   options: MutationOptions<In, Out, undefined, void, Result, I, U>,
-): Mutation<void, Result, void, In, Out, U>;
+): Mutation<void, Result, void, In, Out, Fixed<U>>;
 export function mutation(
   name: string,
   options: MutationOptions<unknown, unknown, Format | undefined, never, unknown>,
