@@ -1,10 +1,10 @@
 /** Checks the configuration that a client wants to give to a group. */
+import { nearest } from '@odradek/ports/options';
 import { topicNameProblem } from '../controller/topic-name.ts';
 import type { BrokerConfig } from './broker-keys.ts';
 import { effectiveGroupConfig } from './group-config.ts';
 import { groupConfigKeys, groupRow, isGroupKey } from './group-keys.ts';
 import { isOff } from './off-values.ts';
-import { nearest } from './unsupported-keys.ts';
 import { parseValue } from './value.ts';
 
 /** See off-values.ts. */

@@ -33,6 +33,7 @@ export {
 export type { ConfigAlteration, TopicOverrides } from './topic-config.ts';
 export { topicKeys } from './topic-keys.ts';
 export type { TopicConfig } from './topic-keys.ts';
-export { nearest, unsupportedKeys } from './unsupported-keys.ts';
+export { nearest } from '@odradek/ports/options';
+export { unsupportedKeys } from './unsupported-keys.ts';
 export { formatValue } from './value.ts';
 export { parseVoters, type Voter } from './voters.ts';

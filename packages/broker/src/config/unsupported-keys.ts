@@ -3,6 +3,7 @@
  * rejects unknown keys, but with an error message that names the missing feature. When you add a feature, move its keys
  * to the tables of supported keys (broker-keys.ts, topic-keys.ts).
  */
+import { nearest } from '@odradek/ports/options';
 import { brokerKeys } from './broker-keys.ts';
 import { topicKeys } from './topic-keys.ts';
 
@@ -116,38 +117,4 @@ function otherTableHint(name: string, table: 'broker' | 'topic'): string {
     return ` of a broker: it is a topic key${synonym === undefined ? '' : `, and ${synonym} sets its default for all topics`}`;
   }
   return '';
-}
-
-/** The known name with the smallest edit distance, if the distance is small enough for a spelling mistake. */
-export function nearest(name: string, names: readonly string[]): string | undefined {
-  const limit = Math.max(1, Math.floor(name.length / 5));
-  let best: { readonly name: string; readonly distance: number } | undefined;
-  for (const candidate of names) {
-    const distance = editDistance(
-      name.toLowerCase(),
-      candidate,
-      best === undefined ? limit : best.distance - 1,
-    );
-    if (distance !== undefined) best = { name: candidate, distance };
-  }
-  return best?.name;
-}
-
-/** The Levenshtein distance of two strings; undefined when it exceeds `limit`. */
-function editDistance(a: string, b: string, limit: number): number | undefined {
-  if (limit < 0 || Math.abs(a.length - b.length) > limit) return undefined;
-  let previous = Array.from({ length: b.length + 1 }, (_, index) => index);
-  for (let i = 1; i <= a.length; i += 1) {
-    const row = [i];
-    for (let j = 1; j <= b.length; j += 1) {
-      const change = a[i - 1] === b[j - 1] ? 0 : 1;
-      row.push(
-        Math.min((previous[j] ?? 0) + 1, (row[j - 1] ?? 0) + 1, (previous[j - 1] ?? 0) + change),
-      );
-    }
-    if (Math.min(...row) > limit) return undefined;
-    previous = row;
-  }
-  const distance = previous[b.length] ?? 0;
-  return distance <= limit ? distance : undefined;
 }

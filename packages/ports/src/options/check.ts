@@ -1,0 +1,129 @@
+/**
+ * Checks the options of every public function. docs/reference/options.md has the rules as users see them, and
+ * scripts/options.test.mjs tests that no function is forgotten.
+ */
+import { meantOption } from './near-miss.ts';
+import { type AnyTable, type Expected, namesIn, type OtherKeys, type ValueKind } from './table.ts';
+import { describeKind, describeValue, isOfKind } from './values.ts';
+import { NESTED, OptionWarnings, shortened, type WarningLogger } from './warnings.ts';
+
+type Given = Readonly<Record<string, unknown>>;
+
+const warnings = /*@__PURE__*/ new OptionWarnings();
+
+/**
+ * Throws a RangeError for a near miss of an option and for a value of the wrong type. Warns once of any other unknown
+ * option. An option that is undefined or null counts as not set. `subject` is the function's name in messages.
+ *
+ * Right options cost one lookup for each key and no allocation, so it may run for each record.
+ */
+export function checkOptions(
+  subject: string,
+  options: unknown,
+  table: AnyTable,
+  logger?: WarningLogger,
+): void {
+  if (options === undefined) return;
+  if (typeof options !== 'object' || options === null)
+    return onNoObject(subject, options, table, logger);
+  for (const name in options) {
+    const value = (options as Given)[name];
+    if (name === '*' || !Object.hasOwn(table, name))
+      onUnknown(subject, options as Given, name, table, logger);
+    else if (value !== undefined && value !== null)
+      checkValue(subject, name, value, table[name] as Expected, logger);
+  }
+}
+
+/**
+ * As `checkOptions`, for a function that returns a promise but is not `async`. Returns a rejected promise instead of
+ * throwing, and undefined if the options are right: `return rejectBadOptions(…) ?? work()`.
+ */
+export function rejectBadOptions(
+  subject: string,
+  options: unknown,
+  table: AnyTable,
+  logger?: WarningLogger,
+): Promise<never> | undefined {
+  try {
+    checkOptions(subject, options, table, logger);
+    return undefined;
+  } catch (error) {
+    return Promise.reject(error);
+  }
+}
+
+/** Throws a RangeError if `object` has a key that is not among `names`. For keys that an app chooses, such as its topics. */
+export function checkNames(subject: string, object: object, names: readonly string[]): void {
+  const unknown = Object.keys(object).find((name) => !names.includes(name));
+  if (unknown !== undefined) throw refusal(subject, unknown, names);
+}
+
+function checkValue(
+  subject: string,
+  name: string,
+  value: unknown,
+  expected: Expected,
+  logger: WarningLogger | undefined,
+): void {
+  const kind = kindFor(value, expected);
+  if (kind === undefined) {
+    const wanted = new Set([expected].flat().map(describeKind));
+    throw new RangeError(
+      `${subject}: \`${name}\` must be ${[...wanted].join(' or ')}, but is ${describeValue(value)}`,
+    );
+  }
+  if (typeof kind === 'object' && typeof value === 'object')
+    checkOptions(`${subject}${NESTED}\`${name}\``, value, kind, logger);
+}
+
+function kindFor(value: unknown, expected: Expected): ValueKind | AnyTable | undefined {
+  if (!isAlternatives(expected)) return isOfKind(value, expected) ? expected : undefined;
+  for (const kind of expected) if (isOfKind(value, kind)) return kind;
+  return undefined;
+}
+
+const isAlternatives = (expected: Expected): expected is readonly (ValueKind | AnyTable)[] =>
+  Array.isArray(expected);
+
+function onUnknown(
+  subject: string,
+  options: Given,
+  name: string,
+  table: AnyTable,
+  logger: WarningLogger | undefined,
+): void {
+  // An inherited key belongs to the object's class, as those of an event do.
+  if (!Object.hasOwn(options, name)) return;
+  const others = table['*'] as OtherKeys | undefined;
+  if (others === 'refused') throw refusal(subject, name, namesIn(table));
+  if (options[name] === undefined) return;
+  if (others !== undefined && others.marker in options && others.keys.includes(name)) return;
+
+  const reported = warnings.resemblanceOf(subject, name);
+  const meant =
+    reported === undefined ? (meantOption(shortened(name), namesIn(table)) ?? null) : reported;
+  // If the object also has the real option, the similar key has a meaning of its own in the program.
+  if (meant !== null && options[meant] === undefined)
+    throw new RangeError(`${subject}: \`${name}\` is unknown. Did you mean \`${meant}\`?`);
+  if (reported !== undefined) return;
+  const problem = `\`${shortened(name)}\` is unknown: use ${namesIn(table).join(', ')}`;
+  warnings.report(subject, name, meant, problem, logger);
+}
+
+/** This only warns, because callers such as `names.map(topic)` and `process.on('SIGINT', close)` add an argument. */
+function onNoObject(
+  subject: string,
+  options: unknown,
+  table: AnyTable,
+  logger: WarningLogger | undefined,
+): void {
+  const problem = `the options must be an object, but are ${describeValue(options)}: use { ${namesIn(table).join(', ')} }`;
+  if (options !== null) warnings.report(subject, '', null, problem, logger);
+}
+
+function refusal(subject: string, name: string, names: readonly string[]): RangeError {
+  const meant = meantOption(shortened(name), names);
+  const hint = meant === undefined ? '' : `. Did you mean \`${meant}\`?`;
+  return new RangeError(`${subject}: \`${name}\` is unknown: use ${names.join(', ')}${hint}`);
+}

@@ -1,0 +1,3 @@
+export { checkNames, checkOptions, rejectBadOptions } from './check.ts';
+export { nearest } from './near-miss.ts';
+export { type AnyTable, type OptionTable, pickOptions } from './table.ts';
