@@ -47,10 +47,10 @@ export const PACKAGES = {
     uses: ['libraries', 'node'],
   },
   state: { imports: ['rooms', 'client', 'ports'], uses: ['libraries'] },
-  react: { imports: ['rooms'], uses: ['libraries'] },
+  react: { imports: ['rooms', 'ports'], uses: ['libraries'] },
   yjs: { imports: ['rooms', 'client', ...BASE], uses: ['libraries'] },
   postgres: { imports: ['rooms', ...BASE], uses: ['libraries'] },
-  console: { imports: ['actors', 'rooms', 'client', 'web'], uses: ['libraries'] },
+  console: { imports: ['actors', 'rooms', 'client', 'web', 'ports'], uses: ['libraries'] },
   demo: { imports: ['web', 'client', 'console', 'state'], uses: ['libraries'] },
 };
 

@@ -1,22 +1,27 @@
 /** Checks the description of a kind at the start, so that a misspelt option is not ignored. */
 import { topic } from '@odradek/client/topic';
 import type { AnyEventObject, AnyStateMachine } from 'xstate';
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { handleOf } from './handle/handles.ts';
 import type { Durable, DurableOptions } from './kind.ts';
 import { forPage } from './page/for-page.ts';
-import { Reference, checkKind } from './records/address.ts';
+import { checkKind, CREATION_OPTIONS, Reference } from './records/address.ts';
 import type { StoredActor } from './records/stored-actor.ts';
 import { topicsOf } from './records/topics.ts';
 
 const COUNTS = ['version', 'partitions', 'keepEventsMs', 'keepKeysMs'] as const;
-const OPTIONS: readonly string[] = [
-  ...COUNTS,
-  'input',
-  'migrate',
-  'removeAfterMs',
-  'promises',
-  'view',
-];
+const OPTIONS: OptionTable<DurableOptions<AnyStateMachine>> = {
+  version: 'any',
+  partitions: 'any',
+  keepEventsMs: 'any',
+  keepKeysMs: 'any',
+  input: 'function',
+  migrate: 'function',
+  removeAfterMs: 'any',
+  promises: 'object',
+  view: 'any',
+  '*': 'refused',
+};
 const PARTITIONS = 4;
 const KEEP_EVENTS_MS = 30 * 86_400_000;
 
@@ -34,7 +39,7 @@ export function durable<Machine extends AnyStateMachine>(
   checkKind(name);
   if (typeof machine?.getStateNodeById !== 'function')
     throw new RangeError(`${name}: a durable actor needs a machine of XState 5`);
-  checkOptions(name, options);
+  checkDurableOptions(name, options);
   const { partitions = PARTITIONS, keepEventsMs: ms = KEEP_EVENTS_MS } = options;
   const names = topicsOf(name);
   const kind: Durable<Machine> = {
@@ -46,16 +51,17 @@ export function durable<Machine extends AnyStateMachine>(
       state: topic<string, StoredActor>(names.state, { partitions, keep: 'latest' }),
     },
     get: (bus, id) => handleOf(kind, bus, id),
-    ref: (id, creation) => new Reference(name, id, creation, options.version) as never,
+    ref(id, creation) {
+      checkOptions('ref', creation, CREATION_OPTIONS);
+      return new Reference(name, id, creation, options.version) as never;
+    },
     forPage: (topic, record, user) => forPage(kind as Durable, topic, record, user),
   };
   return kind;
 }
 
-function checkOptions(name: string, options: DurableOptions<AnyStateMachine>): void {
-  const unknown = Object.keys(options).find((key) => !OPTIONS.includes(key));
-  if (unknown !== undefined)
-    throw new RangeError(`${name}: \`${unknown}\` is unknown: use ${OPTIONS.join(', ')}`);
+function checkDurableOptions(name: string, options: DurableOptions<AnyStateMachine>): void {
+  checkOptions(name, options, OPTIONS);
   for (const key of COUNTS) {
     const value = options[key] ?? 1;
     if (!Number.isSafeInteger(value) || value < 1)

@@ -7,6 +7,7 @@
  *     </script>
  */
 import { parseBrokers } from '@odradek/client';
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { createBrowserClientHost } from '@odradek/web';
 import { ConsoleElement, defineConsole } from './index.ts';
 import type { Navigation } from './index.ts';
@@ -25,16 +26,20 @@ export interface OpenConsoleOptions {
   readonly schemasPath?: string;
 }
 
+const CONSOLE_OPTIONS: OptionTable<OpenConsoleOptions> = {
+  brokers: 'string',
+  into: 'object',
+  navigation: 'object',
+  schemasPath: 'string',
+};
+
 /**
  * Opens a console. If the brokers require a login, it shows a form first. While no broker can be reached, the console
  * shows the state of the connection. It connects as soon as it can.
  */
-export const openConsole = ({
-  brokers,
-  into = document.body,
-  navigation,
-  schemasPath,
-}: OpenConsoleOptions): ConsoleElement => {
+export const openConsole = (options: OpenConsoleOptions): ConsoleElement => {
+  checkOptions('openConsole', options, CONSOLE_OPTIONS);
+  const { brokers, into = document.body, navigation, schemasPath } = options;
   defineConsole();
   // Every view needs this code. The client would load it only after it has connected.
   void import('@odradek/client/admin-functions').catch(() => {});

@@ -1,6 +1,7 @@
 /** Takes the events of a Durable Object, and decides which of them are worth waking up for. */
 import type { Durable } from '@odradek/actors/on-demand';
 import { createRefusalLog, createUpgradeCheck, verifierOf, type RefusalLog } from '@odradek/http';
+import { checkOptions } from '@odradek/ports/options';
 import { isApp } from '@odradek/rooms/app';
 import {
   CallTracer,
@@ -13,7 +14,7 @@ import {
 import { SUBPROTOCOL, frameHead } from '@odradek/rooms/wire';
 import { PING_TEXT, PONG_TEXT } from '@odradek/transport/to-the-edge';
 import { answerAlarm } from './alarm-retries.ts';
-import type { EdgeRoom, EdgeRooms, ObjectOptions } from './api.ts';
+import { OBJECT_OPTIONS, type EdgeRoom, type EdgeRooms, type ObjectOptions } from './api.ts';
 import { consoleLogger } from './console-logger.ts';
 import { kafkaEntranceOf } from './kafka-entrance.ts';
 import { Notes } from './notes.ts';
@@ -49,6 +50,7 @@ export class EdgeServer {
 
   /** Throws RangeError for invalid options. */
   constructor(state: ObjectState, tenant: string, options: ObjectOptions) {
+    checkOptions('defineObject', options, OBJECT_OPTIONS, options?.logger);
     if (!isApp(options?.app)) throw new RangeError('`app` must be a result of defineApp()');
     const { app, path = DEFAULT_PATH, sleepAfterMs = SLEEP_AFTER_MS } = options;
     const {

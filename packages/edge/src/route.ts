@@ -1,8 +1,11 @@
 import { servedBelow } from '@odradek/http';
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import type { ObjectNamespace, RouteOptions } from './api.ts';
 import { refusal } from './runtime.ts';
 
 export const DEFAULT_PATH = '/bus';
+
+const ROUTE_OPTIONS: OptionTable<RouteOptions> = { tenant: 'function', path: 'string' };
 
 /**
  * Passes the requests of pages and streams to the object of their tenant. Returns undefined for all other requests.
@@ -20,8 +23,10 @@ export const DEFAULT_PATH = '/bus';
 export function route<Id>(
   request: Request,
   objects: ObjectNamespace<Id>,
-  { tenant, path = DEFAULT_PATH }: RouteOptions,
+  options: RouteOptions,
 ): Promise<Response> | undefined {
+  checkOptions('route', options, ROUTE_OPTIONS);
+  const { tenant, path = DEFAULT_PATH } = options;
   const { pathname } = new URL(request.url);
   if (pathname !== path && !servedBelow(path)(pathname)) return undefined;
   return Promise.resolve(tenant(request)).then((name) =>

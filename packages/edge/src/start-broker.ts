@@ -5,6 +5,7 @@
  */
 import { runUpkeep } from '@odradek/broker/upkeep';
 import { silentLogger, type Logger } from '@odradek/ports';
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { openDurableObjectVolume } from '@odradek/storage/durable-object';
 import type { DurableObjectStorageLike } from '@odradek/storage/durable-object';
 import { createMemoryVolume } from '@odradek/storage/memory';
@@ -37,6 +38,14 @@ export interface BrokerOptions {
   readonly logger?: Logger;
 }
 
+const BROKER_OPTIONS: OptionTable<BrokerOptions> = {
+  storage: 'object',
+  address: 'string',
+  config: 'object',
+  sleepAfterMs: 'number',
+  logger: ['object', 'function'],
+};
+
 /** A broker in this worker. */
 export interface EmbeddedBroker extends KafkaEntrance {
   /** Stops the broker: pending requests are answered, and the logs are flushed. */
@@ -63,6 +72,7 @@ export interface EmbeddedBroker extends KafkaEntrance {
  * ```
  */
 export const startBroker = async (options: BrokerOptions = {}): Promise<EmbeddedBroker> => {
+  checkOptions('startBroker', options, BROKER_OPTIONS, options?.logger);
   const { storage, logger = silentLogger, sleepAfterMs = SLEEP_AFTER_MS } = options;
   const settings = settingsOf({ ...options, logger, hasApp: false });
   const { clock, random } = settings.host;

@@ -4,6 +4,7 @@
  */
 import type { ClientHost } from '@odradek/client';
 import { createNodeCompression } from '@odradek/compression/node';
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { createTcpDial, toConnectionOptions, type ClientTls } from '@odradek/transport/tcp';
 import { createNodeClock, createNodeCrc32c, createNodeRandom } from './host.ts';
 
@@ -19,11 +20,23 @@ export interface ClientHostOptions {
   readonly tls?: boolean | ClientTls;
 }
 
+export const TLS_OPTIONS: OptionTable<ClientTls> = {
+  ca: ['string', 'object', 'list'],
+  cert: ['string', 'object'],
+  key: ['string', 'object'],
+  passphrase: 'string',
+  serverName: 'string',
+};
+
+const HOST_OPTIONS: OptionTable<ClientHostOptions> = { tls: ['boolean', TLS_OPTIONS] };
+
 /**
  * Returns the environment of a client in Node: TCP connections, the clock, random numbers, compression and checksums.
  * `connect` of `odradek` uses it by default.
  */
-export function createClientHost({ tls = false }: ClientHostOptions = {}): ClientHost {
+export function createClientHost(options: ClientHostOptions = {}): ClientHost {
+  checkOptions('createClientHost', options, HOST_OPTIONS);
+  const { tls = false } = options;
   return {
     dial: createTcpDial(tls === false ? {} : { tls }),
     clock: createNodeClock(),
@@ -56,14 +69,21 @@ export interface WebSocketHostOptions {
   readonly tls?: ClientTls;
 }
 
+const WEB_SOCKET_OPTIONS: OptionTable<WebSocketHostOptions> = {
+  path: 'string',
+  secure: 'truthy',
+  tls: ['boolean', TLS_OPTIONS],
+};
+
 /**
  * Returns the environment of `createClientHost` with WebSocket connections instead of TCP, for example for a broker
  * behind an HTTP proxy. Odradek brokers accept WebSockets on port 9094 by default.
  */
-export async function createWebSocketClientHost({
-  tls,
-  ...options
-}: WebSocketHostOptions = {}): Promise<ClientHost> {
+export async function createWebSocketClientHost(
+  given: WebSocketHostOptions = {},
+): Promise<ClientHost> {
+  checkOptions('createWebSocketClientHost', given, WEB_SOCKET_OPTIONS);
+  const { tls, ...options } = given;
   const { createWebSocketDial, loadNodeWebSocket } = await import('@odradek/transport/websocket');
   const host = createClientHost();
   const WebSocket = await loadNodeWebSocket(tls && { tls: () => toConnectionOptions(tls) });

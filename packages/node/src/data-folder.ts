@@ -10,6 +10,9 @@ import { BrokerConfigError, type StartBrokerOptions } from './running-broker.ts'
 const MEMBER_WARNING =
   'this broker belongs to a running cluster. Backups of its brokers from different moments do not fit together: stop all brokers for a backup of the cluster (docs/operating/backup.md)';
 
+const MEMORY_WARNING =
+  'the broker runs in memory although NODE_ENV is production, and loses all data when it stops: give it a folder with `dataDir` or --data-dir';
+
 export interface BrokerStorage {
   readonly volume: Volume;
   /** Resolves if the broker must stop, so that its next start replays the journal. `volume.close` then rejects. */
@@ -26,7 +29,11 @@ export async function openStorage(
   const { clock, random, buffers } = host;
   let fail!: () => void;
   const failed = new Promise<void>((resolve) => (fail = resolve));
-  if (memory) return { volume: createMemoryVolume({ random, buffers }), failed };
+  const warn = warnAboutFolder ?? ((message: string): void => logger.warn(message));
+  if (memory) {
+    if (process.env['NODE_ENV'] === 'production') warn(MEMORY_WARNING);
+    return { volume: createMemoryVolume({ random, buffers }), failed };
+  }
   const onFailed: JournalOptions['onFailed'] = (error) => {
     logger.error(`the broker stops: ${error.message}`);
     fail();
@@ -38,7 +45,6 @@ export async function openStorage(
   const voters = parseVoters(config['controller.quorum.voters']);
   const hasPeers = typeof voters !== 'string' && voters.some(({ id }) => id !== config['node.id']);
   const snapshotWarning = hasPeers ? MEMBER_WARNING : undefined;
-  const warn = warnAboutFolder ?? ((message: string): void => logger.warn(message));
   const reserve = hasPeers ? undefined : new DiskReserve(directory, warn);
   // Whatever keeps this from writing also fails the next step, whose error has the remedy.
   await reserve?.releaseIfFull().catch(() => {});

@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net';
 import { ConnectionSocket, urlOf } from '@odradek/client/kafkajs';
 import type { SocketFactoryArgs, SocketUrl } from '@odradek/client/kafkajs';
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { loadNodeWebSocket } from '@odradek/transport/websocket';
 import { dialWebSocket } from '@odradek/transport/websocket-client';
 import type { WebSocketClass } from '@odradek/transport/websocket-client';
@@ -25,6 +26,13 @@ export interface WebSocketSocketFactoryOptions {
   readonly connectTimeoutMs?: number;
 }
 
+const FACTORY_OPTIONS: OptionTable<WebSocketSocketFactoryOptions> = {
+  url: ['url', 'function'],
+  protocols: ['list', 'string'],
+  headers: 'object',
+  connectTimeoutMs: 'numeric',
+};
+
 /**
  * Returns a value for KafkaJS's option `socketFactory`. `brokers` must then be addresses of WebSocket listeners.
  *
@@ -36,12 +44,11 @@ export interface WebSocketSocketFactoryOptions {
  * const kafka = new Kafka({ brokers: ['localhost:9094'], socketFactory: webSocketSocketFactory() });
  * ```
  */
-export function webSocketSocketFactory({
-  url,
-  protocols,
-  headers = {},
-  connectTimeoutMs,
-}: WebSocketSocketFactoryOptions = {}): (args: SocketFactoryArgs) => Socket {
+export function webSocketSocketFactory(
+  options: WebSocketSocketFactoryOptions = {},
+): (args: SocketFactoryArgs) => Socket {
+  checkOptions('webSocketSocketFactory', options, FACTORY_OPTIONS);
+  const { url, protocols, headers = {}, connectTimeoutMs } = options;
   const clock = createNodeClock();
   let loading: Promise<WebSocketClass> | undefined;
   return (args) => {

@@ -2,6 +2,7 @@
 import { pino } from 'pino';
 import type { LogFields, Logger } from '@odradek/ports';
 import { withPlainMessages } from '@odradek/ports/errors';
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { formatForPeople } from './log-format.ts';
 
 export const logLevels = ['debug', 'info', 'warn', 'error', 'silent'] as const;
@@ -30,6 +31,13 @@ export interface NodeLoggerOptions {
   readonly write?: (text: string) => void;
 }
 
+const LOGGER_OPTIONS: OptionTable<NodeLoggerOptions> = {
+  level: 'string',
+  format: 'string',
+  colors: 'truthy',
+  write: 'function',
+};
+
 /**
  * Returns a logger for the option `logger` of brokers. It writes to standard error before the call returns, so that the
  * last line before a crash is not lost. This costs little, because brokers do not log single requests.
@@ -38,6 +46,7 @@ export interface NodeLoggerOptions {
  * asynchronously, from a worker thread that takes 20 ms to start.
  */
 export function createNodeLogger(options: NodeLoggerOptions = {}): Logger {
+  checkOptions('createNodeLogger', options, LOGGER_OPTIONS);
   const isTerminal = process.stderr.isTTY === true;
   const format = options.format ?? (isTerminal ? 'text' : 'json');
   const colors = options.colors ?? (isTerminal && !process.env['NO_COLOR']);

@@ -1,11 +1,14 @@
 /** Connects a Node program to a room server, as a page does. `connect` loads this module when it is needed. */
 import type { Connection } from '@odradek/ports';
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { SUBPROTOCOL, connectToRooms } from '@odradek/rooms/client';
 import type { RoomClient, RoomClientOptions } from '@odradek/rooms/client';
+import { roomClientOptions } from '@odradek/rooms/client/option-tables';
 import { dialWithFallback, transportOf } from '@odradek/transport/fallback';
 import { toConnectionOptions, type ClientTls } from '@odradek/transport/tcp';
 import { dialRoomServer } from '@odradek/transport/to-the-edge';
 import { loadNodeWebSocket } from '@odradek/transport/websocket';
+import { TLS_OPTIONS } from './client-host.ts';
 import { createNodeClock, createNodeRandom } from './host.ts';
 
 /** The options of `connect` for a room server that only Node has. */
@@ -16,11 +19,16 @@ export interface NodeRoomOptions {
   readonly tls?: ClientTls;
 }
 
-export async function connectInNode({
-  brokers,
-  rooms,
-  ...options
-}: RoomClientOptions & NodeRoomOptions): Promise<RoomClient> {
+export const NODE_OPTIONS: OptionTable<NodeRoomOptions> = {
+  headers: 'object',
+  tls: ['boolean', TLS_OPTIONS],
+};
+
+export async function connectInNode(
+  given: RoomClientOptions & NodeRoomOptions,
+): Promise<RoomClient> {
+  checkOptions('connect to rooms', given, { ...roomClientOptions(given), ...NODE_OPTIONS });
+  const { brokers, rooms, ...options } = given;
   if (brokers !== undefined && rooms !== undefined)
     throw new TypeError('`brokers` and `rooms` are both set: choose one');
   const address = rooms ?? brokers;

@@ -24,7 +24,7 @@ export interface StartBrokerOptions {
   readonly app?: App | undefined;
   /** For the rooms, in place of `logger`. */
   readonly roomsLogger?: Logger | undefined;
-  /** Gets the warnings that the data folder is in use or full, in place of `logger`. */
+  /** Gets the warnings that the data folder is missing, in use or full, in place of `logger`. */
   readonly warnAboutFolder?: (message: string) => void;
   /** Opens the data folder. Tests use it for disks that fail on command. */
   readonly openVolume?: (directory: string, journal?: JournalOptions) => Promise<Volume>;

@@ -1,11 +1,11 @@
 /** The module `odradek/postgres`. */
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import type { Caller, Mutation } from '@odradek/rooms';
 import type { BridgePort } from '@odradek/rooms/bridges';
 import type { Bridge, BridgeOptions } from './bridge/api.ts';
 import { startBridge, type StartedBridge } from './bridge/bridge.ts';
 import type { SqlMutationOptions } from './mutations/options.ts';
 import { outsideFunctionOf, type SqlFunction } from './mutations/sql-mutation.ts';
-import { checkNames } from './option-names.ts';
 import type { Pool } from './pool.ts';
 import { install, installSql } from './schema/install.ts';
 import { uninstall, uninstallSql, type UninstallOptions } from './schema/uninstall.ts';
@@ -50,6 +50,9 @@ export interface Postgres {
   bridge(server: { bridgePort(): BridgePort }, options?: BridgeOptions): Bridge;
 }
 
+const UNINSTALL_OPTIONS: OptionTable<UninstallOptions> = { discard: 'truthy', '*': 'refused' };
+const MUTATION_OPTIONS: OptionTable<SqlMutationOptions> = { isolation: 'any', '*': 'refused' };
+
 /**
  * Uses a `Pool` of the package `pg`, for Postgres 14 or later.
  *
@@ -79,7 +82,7 @@ export function postgres(pool: Pool): Postgres {
       return unsyncTable(pool, table, options);
     },
     async uninstall(options = {}) {
-      checkNames(options, ['discard']);
+      checkOptions('uninstall', options, UNINSTALL_OPTIONS);
       await uninstall(pool, options);
     },
     sql: {
@@ -89,14 +92,14 @@ export function postgres(pool: Pool): Postgres {
         return tableSql(pool, table, options);
       },
       uninstall(options = {}) {
-        checkNames(options, ['discard']);
+        checkOptions('uninstall', options, UNINSTALL_OPTIONS);
         return uninstallSql(options);
       },
     },
     mutation(shared, run, options = {}) {
       if (typeof shared?.encode !== 'function' || typeof run !== 'function')
         throw new TypeError('pass a result of mutation(), and a function');
-      checkNames(options, ['isolation']);
+      checkOptions(`the mutation ${shared.name}`, options, MUTATION_OPTIONS);
       return {
         ...shared,
         runOutside: outsideFunctionOf(pool, shared.name, run, { ...options, onCommit }),

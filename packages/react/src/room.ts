@@ -1,4 +1,5 @@
 /** Each hook takes `undefined` for a room, so that a component can render before its bus is open. */
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import type {
   Holding,
   Loading,
@@ -53,12 +54,20 @@ export interface RowsOptions {
   readonly preloaded?: Preloaded | undefined;
 }
 
+const ROWS_OPTIONS: OptionTable<RowsOptions> = { preloaded: 'object' };
+
 export interface TimelineOptions extends RowsOptions {
   /** How many messages to begin with. By default as many as were asked of `preload`, or 50. */
   readonly last?: number;
   /** Whether to mark the messages as read when they are rendered. A hidden tab does so when it becomes visible. */
   readonly markRead?: boolean;
 }
+
+const TIMELINE_OPTIONS: OptionTable<TimelineOptions> = {
+  last: 'any',
+  markRead: 'truthy',
+  preloaded: 'object',
+};
 
 export interface TimelineView<V> extends TimelineSnapshot<V> {
   /** Adds older messages. Rejects if they can be loaded neither from the local copy nor from the server. */
@@ -74,8 +83,10 @@ export interface RowView<V> extends Loading {
 export function useTimeline<V>(
   room: Room | undefined,
   of: Holding<'events', Readable<V>>,
-  { preloaded, last = preloaded?.last ?? 50, markRead = false }: TimelineOptions = {},
+  options: TimelineOptions = {},
 ): TimelineView<V> {
+  checkOptions('useTimeline', options, TIMELINE_OPTIONS);
+  const { preloaded, last = preloaded?.last ?? 50, markRead = false } = options;
   const timeline =
     room && preloaded
       ? preloadedTimeline(room, of, preloaded, { last })
@@ -96,8 +107,10 @@ export function useTimeline<V>(
 export function useRows<V>(
   room: Room | undefined,
   of: Holding<'rows', Readable<V>>,
-  { preloaded }: RowsOptions = {},
+  options: RowsOptions = {},
 ): RowsSnapshot<NonNullable<V>> {
+  checkOptions('useRows', options, ROWS_OPTIONS);
+  const { preloaded } = options;
   const rows = room && preloaded ? preloadedRows(room, of, preloaded) : room?.rows(of);
   const first = useMemo(
     () => preloaded && preloadedRows(undefined, of, preloaded).getSnapshot(),

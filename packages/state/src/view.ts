@@ -3,6 +3,7 @@ import type { Message, Topic } from '@odradek/client';
 import { asError } from '@odradek/client/errors';
 import { topic as describeTopic } from '@odradek/client/topic';
 import { asyncDispose } from '@odradek/ports';
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { callGuarded, guardedOption, report } from './guarded.ts';
 import { LayeredTopic } from './layered-topic.ts';
 import type { RefusedChange } from './refused-change.ts';
@@ -62,6 +63,19 @@ export interface RoomViewOptions<V, State> extends Omit<
   readonly reduce: (state: State, event: RoomEvent<V>) => State;
 }
 
+const VIEW_OPTIONS: OptionTable<
+  ViewOptions<unknown, unknown, unknown> | RoomViewOptions<unknown, unknown>
+> = {
+  bus: 'object',
+  room: 'string',
+  topic: ['string', 'object'],
+  initial: 'any',
+  reduce: 'function',
+  version: ['string', 'number'],
+  onRefused: 'function',
+  onInvalid: 'function',
+};
+
 /** Reading this many records at the start takes little time. */
 const EVENTS_PER_SNAPSHOT = 1_000;
 const DEFAULT_FORMATS = 'string,json';
@@ -92,6 +106,7 @@ export function view<K, V, State>(options: ViewOptions<K, V, State>): View<State
 /** Computes state from the events that one room has in a topic. The state is `initial` again if the right to read ends. */
 export function view<V, State>(options: RoomViewOptions<V, State>): View<State>;
 export function view(options: object): View<unknown> {
+  checkOptions('view', options, VIEW_OPTIONS);
   return new TopicView(options as ViewOptions<unknown, unknown, unknown>);
 }
 

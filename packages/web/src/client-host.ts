@@ -4,6 +4,7 @@
  */
 import type { ClientHost } from '@odradek/client';
 import type { Crc32c } from '@odradek/ports';
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { crc32cJs } from '@odradek/protocol/basics';
 import { createWebSocketDial } from '@odradek/transport/websocket-client';
 import type { WebSocketClass } from '@odradek/transport/websocket-client';
@@ -34,11 +35,19 @@ export interface BrowserClientHostOptions {
   readonly crc32c?: Crc32c;
 }
 
+const HOST_OPTIONS: OptionTable<BrowserClientHostOptions> = {
+  secure: 'truthy',
+  path: 'string',
+  zstdWasm: 'url',
+  crc32c: 'function',
+};
+
 /**
  * Returns the environment of a client in a page or a worker: WebSocket connections, the clock, random numbers,
  * compression and checksums. `connect` of `odradek` uses it by default.
  */
 export function createBrowserClientHost(options: BrowserClientHostOptions = {}): ClientHost {
+  checkOptions('createClientHost', options, HOST_OPTIONS);
   const clock = createBrowserClock();
   return {
     dial: createWebSocketDial({

@@ -2,6 +2,7 @@
 import { AbortSource } from '@odradek/client/abort-source';
 import { toObserver } from 'xstate';
 import type { AnyEventObject, AnyMachineSnapshot, Observer, Snapshot, Subscription } from 'xstate';
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import type { Durable } from '../kind.ts';
 import { roomOf } from '../records/address.ts';
 import { KEY_LENGTH_MAX, checkEvent } from '../records/events.ts';
@@ -10,6 +11,14 @@ import type { Link, View } from './link.ts';
 import { predicted, restored, type Restored } from './snapshots.ts';
 
 type Listener<T> = Observer<T> | ((value: T) => void);
+
+/** One table serves all calls, because programs share an object of options between them. */
+const CALL_OPTIONS: OptionTable<AskOptions & SendOptions> = {
+  idempotencyKey: 'any',
+  input: 'any',
+  timeoutMs: 'numeric',
+  signal: 'object',
+};
 
 interface Shown {
   readonly view: View;
@@ -48,6 +57,7 @@ export class Handle {
   readonly getStatus = (): ActorStatus => this.#show().status;
 
   readonly send = (event: AnyEventObject, options?: SendOptions): Promise<void> => {
+    checkOptions('actor.send', options, CALL_OPTIONS);
     checkEvent(event);
     const sent = this.#link.send(event, checked(options ?? {}));
     sent.catch((error: unknown) => this.#link.report(error));
@@ -63,6 +73,7 @@ export class Handle {
     event: AnyEventObject,
     options: AskOptions & SendOptions = {},
   ): Promise<AnyMachineSnapshot> {
+    checkOptions('actor.ask', options, CALL_OPTIONS);
     checkEvent(event);
     return restored(this.#kind, this.id, await this.#link.ask(event, checked(options))).snapshot;
   }
@@ -71,19 +82,23 @@ export class Handle {
     input: unknown,
     options: AskOptions & SendOptions = {},
   ): Promise<AnyMachineSnapshot> {
+    checkOptions('actor.create', options, CALL_OPTIONS);
     const record = await this.#link.command('create', checked({ ...options, input }));
     return restored(this.#kind, this.id, record).snapshot;
   }
 
   async load(options: AskOptions = {}): Promise<AnyMachineSnapshot> {
+    checkOptions('actor.load', options, CALL_OPTIONS);
     return restored(this.#kind, this.id, await this.#link.command('read', options)).snapshot;
   }
 
   async remove(options: AskOptions = {}): Promise<void> {
+    checkOptions('actor.remove', options, CALL_OPTIONS);
     await this.#link.command('remove', options);
   }
 
   async retry(options: AskOptions = {}): Promise<void> {
+    checkOptions('actor.retry', options, CALL_OPTIONS);
     await this.#link.command('retry', options);
   }
 

@@ -1,6 +1,7 @@
 /** What an app passes to `host`, and what it gets. */
 import type { Bus } from '@odradek/client';
 import type { AbortSignalLike } from '@odradek/ports';
+import type { OptionTable } from '@odradek/ports/options';
 import type { Inspect } from '../step/restore.ts';
 
 /** What a host needs of a bus. The results of `connect` and `openBus` both fit. */
@@ -51,6 +52,17 @@ export interface HostOptions {
   /** Closes the host. */
   readonly signal?: AbortSignalLike;
 }
+
+export const HOST_OPTIONS: OptionTable<HostOptions> = {
+  inspect: ['function', 'object'],
+  onError: 'function',
+  sessionTimeoutMs: 'number',
+  isAlone: 'truthy',
+  memoryBytes: 'numeric',
+  idleMs: 'number',
+  closeTimeoutMs: 'number',
+  signal: 'object',
+};
 
 /** A partition that a host has been given. */
 export interface HostedPartition {

@@ -4,13 +4,20 @@ import { Producer } from '@odradek/client';
 import { ClientClosed } from '@odradek/client/errors';
 import { AbortSource, pause, runningWorkOf } from '@odradek/client/internals';
 import { asyncDispose } from '@odradek/ports';
+import { rejectBadOptions } from '@odradek/ports/options';
 import { checkStatesAreKept, createTopics } from '../create-topics.ts';
 import type { Durable } from '../kind.ts';
 import { ActorError } from '../errors.ts';
 import { hasRooms } from '../handle/bus-kind.ts';
 import { checkPolicies } from '../step/policy.ts';
 import { versionOf } from '../step/restore.ts';
-import type { ActorHost, HostBus, HostOptions, HostedPartition } from './api.ts';
+import {
+  HOST_OPTIONS,
+  type ActorHost,
+  type HostBus,
+  type HostedPartition,
+  type HostOptions,
+} from './api.ts';
 import { storeChart } from './charts.ts';
 import type { ActorTime, Grace } from './context.ts';
 import { hostMetrics } from './host-metrics.ts';
@@ -37,7 +44,7 @@ export function host(
   kinds: readonly Durable[],
   options: HostOptions = {},
 ): Promise<ActorHost> {
-  return startHost(bus, kinds, options);
+  return rejectBadOptions('host', options, HOST_OPTIONS) ?? startHost(bus, kinds, options);
 }
 
 export async function startHost(

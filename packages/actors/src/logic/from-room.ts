@@ -1,6 +1,8 @@
 /** The records of a room as the events of a machine. */
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import type { FollowOptions, Readable, Room, RoomMessage } from '@odradek/rooms/client';
 import type { AnyEventObject, PromiseActorLogic } from 'xstate';
+import { FOLLOW_OPTIONS } from '@odradek/rooms/client/option-tables';
 import { feed } from './feed.ts';
 
 /** The options of `fromRoom`. */
@@ -8,6 +10,11 @@ export interface FromRoomOptions<V> extends Omit<FollowOptions, 'signal'> {
   /** Makes the event, or skips the record with undefined. By default it is the message, with the topic's name as `type`. */
   readonly event?: (message: RoomMessage<V>) => AnyEventObject | undefined;
 }
+
+const fromRoomOptions = (): OptionTable<FromRoomOptions<unknown>> => ({
+  ...FOLLOW_OPTIONS,
+  event: 'function',
+});
 
 /** The input of `fromRoom`. Its options replace those of the logic. */
 export interface FromRoomInput extends FollowOptions {
@@ -27,6 +34,7 @@ export function fromRoom<V>(
   from: Readable<V>,
   options: FromRoomOptions<V> = {},
 ): PromiseActorLogic<void, FromRoomInput> {
+  checkOptions('fromRoom', options, fromRoomOptions());
   const type = typeof from === 'string' ? from : from.name;
   const { event = (message) => ({ ...message, type }), ...defaults } = options;
   const name = `fromRoom(${type})`;

@@ -1,8 +1,10 @@
 /** The records of a topic as the events of a machine. */
 import type { Bus, ConsumeOptions, Message, Topic } from '@odradek/client';
 import { runningWorkOf } from '@odradek/client/internals';
+import { consumeOptions } from '@odradek/client/option-tables';
 import type { AbortSignalLike } from '@odradek/ports';
 import type { AnyEventObject, PromiseActorLogic } from 'xstate';
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { feed } from './feed.ts';
 
 /** The options of `bus.consume` that apply to one message after the other. */
@@ -13,6 +15,11 @@ export interface FromTopicOptions<K, V> extends TopicReading {
   /** Makes the event, or skips the record with undefined. By default it is the message, with the topic's name as `type`. */
   readonly event?: (message: Message<K, V>) => AnyEventObject | undefined;
 }
+
+const fromTopicOptions = (): OptionTable<FromTopicOptions<unknown, unknown>> => ({
+  ...consumeOptions(),
+  event: 'function',
+});
 
 /** The input of `fromTopic`. Its options replace those of the logic. */
 export interface FromTopicInput extends TopicReading {
@@ -34,6 +41,7 @@ export function fromTopic<K, V>(
   from: Topic<never, never, K, V> | string,
   options: FromTopicOptions<K, V> = {},
 ): PromiseActorLogic<void, FromTopicInput> {
+  checkOptions('fromTopic', options, fromTopicOptions());
   const type = typeof from === 'string' ? from : from.name;
   const { event = (message) => ({ ...message, type }), ...defaults } = options;
   const name = `fromTopic(${type})`;

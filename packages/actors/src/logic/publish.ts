@@ -1,8 +1,10 @@
 /** The action that writes a record. It is a plain action, so XState leaves it out of a predicted transition. */
 import type { Bus, OutgoingMessage, Topic } from '@odradek/client';
+import { MESSAGE_OPTIONS } from '@odradek/client/option-tables';
 import { toRecord } from '@odradek/client/outgoing';
 import type { ActionArgs, AnyActorRef, AnyMachineSnapshot, EventObject } from 'xstate';
 import type { MachineContext, ParameterizedObject } from 'xstate';
+import { checkOptions, pickOptions, type OptionTable } from '@odradek/ports/options';
 import { outletOf } from '../step/outlet.ts';
 
 /** What `publish` writes. */
@@ -30,6 +32,13 @@ export interface PublishOptions<Args> {
   /** Where the machine has its bus or its room. By default that is `context.bus`. A durable actor needs neither. */
   readonly via?: (args: Args) => PublishTarget;
 }
+
+const PUBLISH_OPTIONS: OptionTable<PublishOptions<unknown>> = { via: 'function' };
+
+const messageOptions = (): OptionTable<PublishedMessage<unknown, unknown>> => ({
+  ...MESSAGE_OPTIONS,
+  room: 'string',
+});
 
 type AnyTopic = Topic<unknown, unknown, unknown, unknown> | string;
 type AnyMessage = PublishedMessage<unknown, unknown>;
@@ -69,14 +78,18 @@ export function publish<
         args: ActionArgs<Context, Cause, Event>,
         params: Params,
       ) => PublishedMessage<NoInfer<K>, NoInfer<V>>),
-  { via }: PublishOptions<ActionArgs<Context, Cause, Event>> = {},
+  options: PublishOptions<ActionArgs<Context, Cause, Event>> = {},
 ): (args: ActionArgs<Context, Cause, Event>, params: Params) => void {
+  checkOptions('publish', options, PUBLISH_OPTIONS);
+  const { via } = options;
   const topic = typeof to === 'string' ? to : to.name;
+  const table = messageOptions();
   return function publish(args, params) {
     const made = typeof message === 'function' ? message(args, params) : message;
+    checkOptions('the message of publish', made, table);
     const outlet = outletOf(args.self);
     if (outlet !== undefined) {
-      const record = toRecord(to, made);
+      const record = toRecord(to, pickOptions(made, MESSAGE_OPTIONS));
       // The host awaits it only if the rest of the step succeeds.
       if (record instanceof Promise) record.catch(() => {});
       return outlet.publish({ topic, record, room: made.room });

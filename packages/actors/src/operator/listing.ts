@@ -1,6 +1,7 @@
 /** Finds actors by their states. It reads the topic of states once, and needs no host. */
 import { Producer, type Bus, type ConsumerRecord } from '@odradek/client';
 import type { AbortSignalLike } from '@odradek/ports';
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import { SEPARATOR, partitionOfRoom } from '@odradek/rooms/records';
 import type { StateValue } from 'xstate';
@@ -22,6 +23,14 @@ export interface ActorFilter {
   readonly isWaiting?: boolean | undefined;
   readonly signal?: AbortSignalLike | undefined;
 }
+
+const FILTER_OPTIONS: OptionTable<ActorFilter> = {
+  state: ['string', 'object'],
+  status: 'string',
+  needsRetry: 'boolean',
+  isWaiting: 'boolean',
+  signal: 'object',
+};
 
 /** An actor as `listActors` yields it. */
 export interface ListedActor {
@@ -51,6 +60,7 @@ export async function* listActors(
   kind: KindOrName,
   filter: ActorFilter = {},
 ): AsyncGenerator<ListedActor> {
+  checkOptions('listActors', filter, FILTER_OPTIONS);
   const name = nameOf(kind);
   const topic = topicsOf(name).state;
   const { partitions } = await cluster.topic(topic);

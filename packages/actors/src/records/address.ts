@@ -1,4 +1,5 @@
 /** How actors are named, and how one refers to another. */
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { problemOfRoom } from '@odradek/rooms/records/keys';
 import type { ActorRef, AnyEventObject, EventObject, Snapshot } from 'xstate';
 
@@ -17,6 +18,8 @@ export interface Creation<Input = unknown> {
   /** The machine's input if the actor does not exist yet. Otherwise it is ignored. */
   readonly input?: Input;
 }
+
+export const CREATION_OPTIONS: OptionTable<Creation> = { input: 'any' };
 
 const KIND = /^[A-Za-z][A-Za-z0-9-]{0,63}$/;
 
@@ -81,4 +84,7 @@ export const durableRef = <Event extends EventObject = AnyEventObject>(
   kind: string,
   id: string,
   creation?: Creation,
-): DurableRef<Event> => new Reference(kind, id, creation) as unknown as DurableRef<Event>;
+): DurableRef<Event> => {
+  checkOptions('durableRef', creation, CREATION_OPTIONS);
+  return new Reference(kind, id, creation) as unknown as DurableRef<Event>;
+};

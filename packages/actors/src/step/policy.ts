@@ -1,5 +1,6 @@
 /** Finds the policy of a promise, a callback or an observable. */
 import type { AnyActorLogic, AnyStateMachine, AnyStateNode } from 'xstate';
+import { checkNames } from '@odradek/ports/options';
 import type { Durable, PromisePolicy } from '../kind.ts';
 import { isMachine } from './tree.ts';
 
@@ -74,18 +75,14 @@ const promises = /*@__PURE__*/ new WeakMap<AnyActorLogic, boolean>();
 /** Only hosts check it, because a page's machine need not have the logic. Throws RangeError. */
 export function checkPolicies({ name: kind, machine, options }: Durable): void {
   const names = namesIn(machine, new Set(['*']), new Set());
+  checkNames(`${kind}: promises`, options.promises ?? {}, [...names]);
   for (const [name, policy] of Object.entries(options.promises ?? {})) {
     const subject = `${kind}: promises['${name}']`;
-    if (!names.has(name))
-      throw new RangeError(`${subject} is unknown: use ${[...names].join(', ')}`);
+    checkNames(subject, policy, Object.keys(DEFAULTS));
     for (const [key, value = DEFAULTS[key as never]] of Object.entries(policy) as [
       string,
       number,
     ][]) {
-      if (!(key in DEFAULTS))
-        throw new RangeError(
-          `${subject}.${key} is unknown: use ${Object.keys(DEFAULTS).join(', ')}`,
-        );
       const isCount =
         value >= 1 &&
         (Number.isSafeInteger(value) || (value === Infinity && UNLIMITED.includes(key)));

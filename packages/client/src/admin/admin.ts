@@ -1,5 +1,6 @@
 /** Defines `Admin`, the admin client. Its operations are implemented in the other files of this folder. */
 import type { AbortSignalLike } from '@odradek/ports';
+import { checkOptions, rejectBadOptions, type OptionTable } from '@odradek/ports/options';
 import type { Uuid } from '@odradek/protocol';
 import type { TopicSettings } from '../bus/topic-settings.ts';
 import type { Cluster, TopicMetadata } from '../cluster/cluster.ts';
@@ -7,9 +8,17 @@ import type { CommittedOffset, OffsetToCommit } from '../consumer/group-coordina
 import type { StartingAt } from '../consumer/partition-state.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
 import { ensureTopic } from '../cluster/described-topics.ts';
-import { abortable, throwIfAborted } from '../errors/retry.ts';
+import { abortable, throwIfAborted, WAIT_OPTIONS } from '../errors/retry.ts';
 import type { PasswordOptions, ScramUser } from '../sasl/users.ts';
 import type { Acl, AclFilter } from './acls.ts';
+import {
+  ACL_FILTER,
+  DESCRIBED_TOPIC,
+  GROUP_FILTER,
+  NEW_TOPIC,
+  PASSWORD_OPTIONS,
+  QUOTA_ENTITY,
+} from './admin-options.ts';
 import type { ActiveProducer, ClusterInfo, LogDir } from './cluster-info.ts';
 import type { ConfigChange, ConfigEntry, ConfigResource } from './configs.ts';
 import type { GroupDescription } from './group-description.ts';
@@ -41,6 +50,8 @@ export interface ValidateOnly {
   readonly validateOnly?: boolean;
 }
 
+const VALIDATE_ONLY: OptionTable<ValidateOnly> = { validateOnly: 'truthy' };
+
 /**
  * Creates topics, changes configurations, and shows and manages groups, partitions, brokers, ACLs, users and quotas.
  * Each bus has an administrator: `bus.admin`.
@@ -66,7 +77,9 @@ export class Admin {
   readonly #signal: AbortSignalLike | undefined;
 
   /** @param signal - ends waiting in all methods, see `with` */
-  constructor(cluster: Cluster, { signal }: { readonly signal?: AbortSignalLike } = {}) {
+  constructor(cluster: Cluster, options: { readonly signal?: AbortSignalLike } = {}) {
+    checkOptions('Admin', options, WAIT_OPTIONS);
+    const { signal } = options;
     this.#cluster = cluster;
     this.#signal = signal;
   }
@@ -115,17 +128,21 @@ export class Admin {
    * ```
    */
   ensureTopic(topic: TopicSettings & { readonly name: string }): Promise<boolean> {
-    return this.#do((cluster) => ensureTopic(cluster, topic));
+    return (
+      rejectBadOptions('admin.ensureTopic', topic, DESCRIBED_TOPIC) ??
+      this.#do((cluster) => ensureTopic(cluster, topic))
+    );
   }
 
   /** Creates several topics in one request. Rejects with the first error; the other topics may have been created. */
-  createTopics(
-    topics: readonly NewTopic[],
-    { validateOnly = false }: ValidateOnly = {},
-  ): Promise<void> {
-    return this.#call((functions, cluster) =>
-      functions.createTopics(cluster, topics, validateOnly),
-    );
+  createTopics(topics: readonly NewTopic[], options: ValidateOnly = {}): Promise<void> {
+    const rejected = rejectBadOptions('admin.createTopics', options, VALIDATE_ONLY);
+    if (rejected !== undefined) return rejected;
+    const { validateOnly = false } = options;
+    return this.#call((functions, cluster) => {
+      for (const topic of topics) checkOptions('admin.createTopics', topic, NEW_TOPIC);
+      return functions.createTopics(cluster, topics, validateOnly);
+    });
   }
 
   /**
@@ -178,7 +195,10 @@ export class Admin {
   topicDifferences(
     topic: TopicSettings & { readonly name: string },
   ): Promise<readonly TopicDifference[]> {
-    return this.#call((functions, cluster) => functions.topicDifferences(cluster, topic));
+    return (
+      rejectBadOptions('admin.topicDifferences', topic, DESCRIBED_TOPIC) ??
+      this.#call((functions, cluster) => functions.topicDifferences(cluster, topic))
+    );
   }
 
   /**
@@ -187,11 +207,10 @@ export class Admin {
    *
    * @param count - the new total number of partitions
    */
-  createPartitions(
-    topic: string,
-    count: number,
-    { validateOnly = false }: ValidateOnly = {},
-  ): Promise<void> {
+  createPartitions(topic: string, count: number, options: ValidateOnly = {}): Promise<void> {
+    const rejected = rejectBadOptions('admin.createPartitions', options, VALIDATE_ONLY);
+    if (rejected !== undefined) return rejected;
+    const { validateOnly = false } = options;
     return this.#call((functions, cluster) =>
       functions.createPartitions(cluster, topic, count, validateOnly),
     );
@@ -267,8 +286,11 @@ export class Admin {
   alterConfig(
     resource: ConfigResource,
     changes: Readonly<Record<string, ConfigChange>>,
-    { validateOnly = false }: ValidateOnly = {},
+    options: ValidateOnly = {},
   ): Promise<void> {
+    const rejected = rejectBadOptions('admin.alterConfig', options, VALIDATE_ONLY);
+    if (rejected !== undefined) return rejected;
+    const { validateOnly = false } = options;
     return this.#call((functions, cluster) =>
       functions.alterConfig(cluster, resource, changes, validateOnly),
     );
@@ -281,7 +303,10 @@ export class Admin {
 
   /** The groups of all brokers with their types and states, sorted by id. */
   listGroups(filter: GroupFilter = {}): Promise<readonly GroupListing[]> {
-    return this.#call((functions, cluster) => functions.listGroups(cluster, filter));
+    return (
+      rejectBadOptions('admin.listGroups', filter, GROUP_FILTER) ??
+      this.#call((functions, cluster) => functions.listGroups(cluster, filter))
+    );
   }
 
   /**
@@ -473,7 +498,10 @@ export class Admin {
 
   /** The ACLs that the filter selects. Without a filter, all ACLs. */
   listAcls(filter: AclFilter = {}): Promise<readonly Acl[]> {
-    return this.#call((functions, cluster) => functions.listAcls(cluster, filter));
+    return (
+      rejectBadOptions('admin.listAcls', filter, ACL_FILTER) ??
+      this.#call((functions, cluster) => functions.listAcls(cluster, filter))
+    );
   }
 
   /**
@@ -488,7 +516,10 @@ export class Admin {
 
   /** Deletes the ACLs that at least one filter selects, and resolves with them. The filter `{}` selects all ACLs. */
   deleteAcls(filters: readonly AclFilter[]): Promise<readonly Acl[]> {
-    return this.#call((functions, cluster) => functions.deleteAcls(cluster, filters));
+    return this.#call((functions, cluster) => {
+      for (const filter of filters) checkOptions('admin.deleteAcls', filter, ACL_FILTER);
+      return functions.deleteAcls(cluster, filters);
+    });
   }
 
   /** The users who can log in with SCRAM, with their mechanisms. */
@@ -503,8 +534,9 @@ export class Admin {
    * @throws RangeError when the password is empty
    */
   setPassword(user: string, password: string, options: PasswordOptions = {}): Promise<void> {
-    return this.#call((functions, cluster) =>
-      functions.setPassword(cluster, user, password, options),
+    return (
+      rejectBadOptions('admin.setPassword', options, PASSWORD_OPTIONS) ??
+      this.#call((functions, cluster) => functions.setPassword(cluster, user, password, options))
     );
   }
 
@@ -519,7 +551,10 @@ export class Admin {
 
   /** The quotas whose entity has the names of the filter, such as `{ user: 'alice' }`. Without a filter, all quotas. */
   listQuotas(filter: QuotaEntity = {}): Promise<readonly Quotas[]> {
-    return this.#call((functions, cluster) => functions.listQuotas(cluster, filter));
+    return (
+      rejectBadOptions('admin.listQuotas', filter, QUOTA_ENTITY) ??
+      this.#call((functions, cluster) => functions.listQuotas(cluster, filter))
+    );
   }
 
   /**
@@ -529,7 +564,10 @@ export class Admin {
    * @throws BrokerError INVALID_REQUEST
    */
   alterQuotas(entity: QuotaEntity, values: Readonly<Record<string, number | null>>): Promise<void> {
-    return this.#call((functions, cluster) => functions.alterQuotas(cluster, entity, values));
+    return (
+      rejectBadOptions('admin.alterQuotas', entity, QUOTA_ENTITY) ??
+      this.#call((functions, cluster) => functions.alterQuotas(cluster, entity, values))
+    );
   }
 
   #call<T>(work: (functions: AdminFunctions, cluster: Cluster) => Promise<T>): Promise<T> {

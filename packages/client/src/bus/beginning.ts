@@ -2,11 +2,16 @@
  * Lets a consumer begin at an offset, or with the last records. This is built on `seek`, and not into the consumer,
  * because a page that uses only the consumer should not have to load it.
  */
+import { pickOptions } from '@odradek/ports/options';
 import { ErrorCode } from '@odradek/protocol/core';
 import { fetchApi } from '../cluster/api.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { prepareCodecs } from '../records/codecs.ts';
-import type { ConsumerOptions, ResetPolicy } from '../consumer/consumer-options.ts';
+import {
+  CONSUMER_OPTIONS,
+  type ConsumerOptions,
+  type ResetPolicy,
+} from '../consumer/consumer-options.ts';
 import { Consumer } from '../consumer/consumer.ts';
 import { Fetched } from '../consumer/fetched.ts';
 import { lookUpOffsets, timestampOf } from '../consumer/offset-lookup.ts';
@@ -52,8 +57,9 @@ const FETCH_BYTES = 1024 * 1024;
  */
 export function consumerWithBeginning(
   cluster: Cluster,
-  { from = 'latest', ...options }: BeginningOptions,
+  given: BeginningOptions,
 ): { readonly consumer: Consumer; readonly begin: () => Promise<void> } {
+  const { from = 'latest', ...options } = pickOptions(given, CONSUMER_OPTIONS);
   if (typeof from !== 'function') checkFrom(from);
   if (typeof from !== 'function' && !isCounted(from))
     return { consumer: new Consumer(cluster, { ...options, from }), begin: async () => {} };

@@ -4,7 +4,9 @@
  * with `topic()` (topic.ts).
  */
 import { asyncDispose, type AbortSignalLike, type Endpoint } from '@odradek/ports';
+import { checkOptions, pickOptions, type OptionTable } from '@odradek/ports/options';
 import { Admin } from '../admin/admin.ts';
+import { CLUSTER_OPTIONS } from '../cluster/cluster-base.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { ClusterOptions } from '../cluster/cluster.ts';
 import { prepareCodecs } from '../records/codecs.ts';
@@ -17,23 +19,27 @@ import { ClientClosed, ConnectionLost } from '../errors/errors.ts';
 import type { ClientHost } from '../host.ts';
 import { LeaderSearch } from '../cluster/leader-search.ts';
 import { Producer } from '../producer/producer.ts';
-import type { ProducerOptions } from '../producer/producer-options.ts';
+import { PRODUCER_OPTIONS, type ProducerOptions } from '../producer/producer-options.ts';
 import type { RecordMetadata } from '../producer/sinks.ts';
-import { abortable, throwIfAborted } from '../errors/retry.ts';
+import { abortable, throwIfAborted, WAIT_OPTIONS } from '../errors/retry.ts';
 import type { WaitOptions } from '../errors/retry.ts';
 import type { Activity } from './activity.ts';
 import { assignAgain } from './all-partitions.ts';
-import { consumerWithBeginning, type BeginningOptions } from './beginning.ts';
+import { consumerWithBeginning } from './beginning.ts';
+import { CLOSE_OPTIONS, type CloseOptions } from './close-options.ts';
+import { consumeOptions, type ConsumeOptions } from './consume-options.ts';
 import { Consumption } from './consumption.ts';
-import type { ConsumptionOptions } from './consumption.ts';
+import type {} from './consumption.ts';
 import { asTopic, toRecord } from './outgoing.ts';
 import type { OutgoingMessage } from './outgoing.ts';
-import { Queue } from '../queue/bus-queue.ts';
+import { Queue, QUEUE_OPTIONS } from '../queue/bus-queue.ts';
 import type { QueueOptions } from '../queue/bus-queue.ts';
 import { checkCloseTimeout, runningWorkOf } from './running-work.ts';
 import type { RunningWork } from './running-work.ts';
 import { BusStatus } from './status.ts';
 import type { Topic } from './topic.ts';
+
+export type { CloseOptions, ConsumeOptions };
 
 /**
  * How to connect to a cluster, and the options of the producer. All options of `Cluster` except `bootstrap` are
@@ -62,22 +68,16 @@ export interface ConnectOptions extends Omit<ClusterOptions, 'bootstrap'> {
   readonly closeTimeoutMs?: number;
 }
 
-/** The options of `Bus.close`. */
-export interface CloseOptions {
-  /** How long to wait for running handlers, in milliseconds. The default is `closeTimeoutMs` of `connect`. */
-  readonly timeoutMs?: number;
-}
-
-/** What `Bus.consume` reads, and how. All options of `Consumer` are accepted. */
-export interface ConsumeOptions
-  extends ConsumptionOptions, Omit<BeginningOptions, 'onAssigned' | 'onRevoked' | 'onLost'> {
-  /**
-   * The partitions to read. By default, all partitions of the topic are read. Has no effect with `group`, because a
-   * group assigns the partitions itself.
-   */
-  readonly partitions?: readonly number[];
-  /** Functions that are called when the group assigns partitions to this consumer or takes them away. */
-  readonly rebalance?: Pick<ConsumerOptions, 'onAssigned' | 'onRevoked' | 'onLost'>;
+export function connectOptions(): OptionTable<ConnectOptions> {
+  const { bootstrap: _, ...ofCluster } = CLUSTER_OPTIONS;
+  return {
+    ...ofCluster,
+    host: 'object',
+    brokers: ['string', 'list'],
+    producer: PRODUCER_OPTIONS,
+    signal: 'object',
+    closeTimeoutMs: 'number',
+  };
 }
 
 const PORT_DEFAULT = 9092;
@@ -104,24 +104,22 @@ const PORT_DEFAULT = 9092;
  * await bus.close();
  * ```
  */
-export async function connect({
-  host,
-  brokers,
-  producer,
-  signal,
-  closeTimeoutMs,
-  ...options
-}: ConnectOptions): Promise<Bus> {
+export async function connect(given: ConnectOptions): Promise<Bus> {
+  checkOptions('connect', given, connectOptions());
+  const { host, brokers, producer, signal, closeTimeoutMs, ...options } = given;
   checkCloseTimeout(closeTimeoutMs);
   throwIfAborted(signal);
-  const cluster = new Cluster(host, { ...options, bootstrap: parseBrokers(brokers) });
+  const cluster = new Cluster(
+    host,
+    pickOptions({ ...options, bootstrap: parseBrokers(brokers) }, CLUSTER_OPTIONS),
+  );
   try {
     await abortable(cluster.metadata({ topics: [] }), signal);
   } catch (error) {
     cluster.close();
     throw error;
   }
-  return new Bus(cluster, producer, signal, closeTimeoutMs);
+  return new Bus(cluster, pickOptions(producer ?? {}, PRODUCER_OPTIONS), signal, closeTimeoutMs);
 }
 
 /**
@@ -200,8 +198,10 @@ export class Bus {
   async send<K, V>(
     to: Topic<K, V, unknown, unknown> | string,
     message: OutgoingMessage<NoInfer<K>, NoInfer<V>>,
-    { signal }: WaitOptions = {},
+    options: WaitOptions = {},
   ): Promise<RecordMetadata> {
+    checkOptions('bus.send', options, WAIT_OPTIONS);
+    const { signal } = options;
     throwIfAborted(signal);
     const topic = asTopic<K, V>(to);
     const record = toRecord(topic, message);
@@ -246,6 +246,7 @@ export class Bus {
     from: Topic<never, never, K, V> | string,
     options: ConsumeOptions = {},
   ): Consumption<K, V> {
+    checkOptions('bus.consume', options, consumeOptions());
     const topic = asTopic<K, V>(from as Topic<K, V>) as unknown as Topic<never, never, K, V>;
     const { group, partitions, rebalance } = options;
     const mayCreate = options.mayCreateTopics ?? false;
@@ -360,6 +361,7 @@ export class Bus {
    * ```
    */
   queue<K, V>(from: Topic<never, never, K, V> | string, options: QueueOptions): Queue<K, V> {
+    checkOptions('bus.queue', options, QUEUE_OPTIONS);
     const topic = asTopic<K, V>(from as Topic<K, V>) as unknown as Topic<never, never, K, V>;
     const { signal, concurrency = 1 } = options;
     noteSettings(this.cluster, topic);
@@ -444,6 +446,7 @@ export class Bus {
    * @throws RangeError when `timeoutMs` is negative or no number
    */
   close(options?: CloseOptions): Promise<void> {
+    checkOptions('bus.close', options, CLOSE_OPTIONS);
     // `close` may be passed as a listener, and then gets other arguments.
     const timeoutMs = options?.timeoutMs ?? this.#closeTimeoutMs;
     checkCloseTimeout(timeoutMs);

@@ -2,10 +2,12 @@
  * Encodes an application's messages as Kafka records. The caller then either sends the records directly to a broker or
  * puts them in the outbox, a local store that keeps them until a remote broker has accepted them.
  */
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import type { HeaderInput } from '@odradek/protocol';
 import { utf8Encode } from '@odradek/protocol/utf8';
 import { SchemaMismatch } from '../errors/client-errors.ts';
 import type { ProducerRecord } from '../producer/producer-options.ts';
+import { RECEIVED } from '../records/received-keys.ts';
 import { topic as describeTopic } from './topic.ts';
 import type { Topic } from './topic.ts';
 import { withVersion } from './version-header.ts';
@@ -26,15 +28,26 @@ export interface OutgoingMessage<K, V> {
   readonly partition?: number;
 }
 
+export const MESSAGE_OPTIONS: OptionTable<OutgoingMessage<unknown, unknown>> = {
+  key: 'any',
+  value: 'any',
+  headers: ['object', 'list'],
+  timestampMs: 'number',
+  partition: 'numeric',
+  '*': RECEIVED,
+};
+
 /**
  * Encodes a message for a topic. If the topic was described with a schema, the message is validated first. A schema can
  * validate asynchronously, so the result may then be a promise. An invalid message causes `SchemaMismatch`.
  */
 export function toRecord<K, V>(
   to: Topic<K, V, unknown, unknown> | string,
-  { key, value, headers, timestampMs, partition }: OutgoingMessage<NoInfer<K>, NoInfer<V>>,
+  message: OutgoingMessage<NoInfer<K>, NoInfer<V>>,
   atOnce?: true,
 ): ProducerRecord | Promise<ProducerRecord> {
+  checkOptions('a message', message, MESSAGE_OPTIONS);
+  const { key, value, headers, timestampMs, partition } = message;
   const { name, key: keys, value: values, tombstones, keep, version = 1 } = asTopic<K, V>(to);
   // For a key, null and undefined mean the same. For a value only null means a tombstone.
   if (value === null && !tombstones)

@@ -2,6 +2,7 @@
  * Defines the settings with which the client creates a missing topic: its retention and its number of partitions. An
  * application specifies them when it declares the topic with `topic()` (topic.ts).
  */
+
 import type { TopicMetadata } from '../cluster/leaders-seen.ts';
 
 /**
@@ -22,6 +23,32 @@ export interface TopicSettings {
   /** The number of partitions; the broker's `num.partitions` when left out. */
   readonly partitions?: number | undefined;
 }
+
+/** The keys of a result of `topic()`. Programs pass it where only its name and its settings are needed. */
+export const OF_TOPIC = {
+  marker: 'tombstones',
+  keys: [
+    'name',
+    'key',
+    'value',
+    'options',
+    'tombstones',
+    'merge',
+    'indexes',
+    'version',
+    'migrate',
+    'hasSets',
+    'problemOfRow',
+    'topic',
+    'events',
+    'followedAs',
+    'rowsIn',
+    'tables',
+    'mutations',
+    'predictorFor',
+    'predicted',
+  ],
+};
 
 /** Creates missing topics with the settings that the program has described. */
 export interface TopicCreator {

@@ -2,6 +2,7 @@
  * Lets an application declare a topic: the TypeScript types of its keys and values, and their formats (such as JSON). A
  * declaration can also contain topic settings, which apply if the client creates the topic.
  */
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { SchemaMismatch, asError } from '../errors/client-errors.ts';
 import type { MaybePromise } from './maybe-promise.ts';
 import { isSchema, validated } from './schema.ts';
@@ -91,6 +92,19 @@ export interface TopicOptions<
   /** For the queries of rooms: by name, the fields by which an index orders the rows. */
   readonly indexes?: Readonly<Record<string, readonly string[]>>;
 }
+
+/** `checkSettings` checks the counts and `keep`, and `defineApp` checks `merge` and `migrate`. */
+export const TOPIC_OPTIONS: OptionTable<TopicOptions<Format, Format, undefined>> = {
+  key: ['string', 'object', 'function'],
+  value: ['string', 'object', 'function'],
+  keep: 'any',
+  partitions: 'any',
+  tombstones: 'truthy',
+  merge: 'any',
+  indexes: 'object',
+  version: 'any',
+  migrate: 'any',
+};
 
 /** The options of `topic` when you pass type arguments instead of formats, as in `topic<string, Note>('notes')`. */
 export interface TypedTopicOptions extends TopicSettings, Versions {
@@ -214,6 +228,7 @@ export function topic(
   name: string,
   options: TopicOptions<Format, Format, boolean | undefined> = {},
 ): Topic {
+  checkOptions('topic', options, TOPIC_OPTIONS);
   const { keep, partitions, merge, version, migrate, tombstones = keep === 'latest' } = options;
   checkSettings(name, options);
   return {

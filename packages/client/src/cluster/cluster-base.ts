@@ -3,6 +3,7 @@
  * request to the right broker. The code that speaks Kafka's protocol is passed in, so that a page can load it later.
  */
 import type { Endpoint } from '@odradek/ports';
+import { checkOptions, rejectBadOptions, type OptionTable } from '@odradek/ports/options';
 import { ErrorCode } from '@odradek/protocol/basics';
 import type { MetadataResponse } from '@odradek/protocol';
 import type { Api, metadataApi } from './api.ts';
@@ -21,7 +22,7 @@ import {
 import type { ClientHost } from '../host.ts';
 import { LeadersSeen } from './leaders-seen.ts';
 import type { PartitionLeader, TopicMetadata } from './leaders-seen.ts';
-import { RETRY_DEFAULT, withRetries } from '../errors/retry.ts';
+import { RETRY_DEFAULT, RETRY_OPTIONS, withRetries } from '../errors/retry.ts';
 import type { RetryPolicy } from '../errors/retry.ts';
 import type { SaslOptions } from '../sasl/options.ts';
 
@@ -75,6 +76,25 @@ export interface ClusterOptions {
   readonly onThrottle?: (throttle: Throttle) => void;
 }
 
+export const SASL_OPTIONS: OptionTable<SaslOptions> = {
+  mechanism: 'string',
+  username: 'string',
+  password: 'string',
+  token: 'function',
+  timeoutMs: 'numeric',
+  renewBeforeMs: 'numeric',
+};
+
+export const CLUSTER_OPTIONS: OptionTable<ClusterOptions> = {
+  bootstrap: 'list',
+  clientId: 'string',
+  requestTimeoutMs: 'number',
+  retry: RETRY_OPTIONS,
+  sasl: SASL_OPTIONS,
+  onError: 'function',
+  onThrottle: 'function',
+};
+
 /** What to ask for with Metadata. */
 export interface MetadataQuery {
   /** Names of topics. Null asks for all topics; an empty list asks for the brokers alone. */
@@ -88,6 +108,13 @@ export interface MetadataQuery {
   readonly mayCreate?: boolean;
 }
 
+const METADATA_OPTIONS: OptionTable<MetadataQuery> = { topics: 'list', mayCreate: 'truthy' };
+
+const TOPIC_OPTIONS: OptionTable<NonNullable<Parameters<ClusterBase['topic']>[1]>> = {
+  mayCreate: 'truthy',
+  timeoutMs: 'numeric',
+};
+
 export interface AskOptions<Out = unknown> {
   /** How long the broker may hold the request on purpose, in milliseconds. It is added to `requestTimeoutMs`. */
   readonly extraMs?: number;
@@ -99,6 +126,12 @@ export interface AskOptions<Out = unknown> {
   /** Called with each response. Returns true if the broker sends another response to the same request. */
   readonly onPart?: (response: Out) => boolean;
 }
+
+const ASK_OPTIONS: OptionTable<AskOptions> = {
+  extraMs: 'number',
+  lane: 'string',
+  onPart: 'function',
+};
 
 /** @internal */
 export interface ClusterProtocol {
@@ -145,6 +178,7 @@ export class ClusterBase {
 
   /** @internal */
   constructor(host: ClientHost, options: ClusterOptions, protocol: ClusterProtocol) {
+    checkOptions('Cluster', options, CLUSTER_OPTIONS);
     if (options.bootstrap.length === 0)
       throw new RangeError('name at least one broker in bootstrap');
     this.host = host;
@@ -178,7 +212,9 @@ export class ClusterBase {
    *
    * @throws NoBrokerReachable when no address can be reached. Each is tried once.
    */
-  async metadata({ topics, mayCreate = false }: MetadataQuery): Promise<MetadataResponse> {
+  async metadata(query: MetadataQuery): Promise<MetadataResponse> {
+    checkOptions('cluster.metadata', query, METADATA_OPTIONS);
+    const { topics, mayCreate = false } = query;
     const failed = (mayCreate && topics && (await this.describedTopics?.create(topics))) || [];
     const response = await this.askAny(this.#metadataApi, {
       // The broker must not create a topic with its default settings that should have others.
@@ -210,12 +246,14 @@ export class ClusterBase {
     name: string,
     options: { readonly mayCreate?: boolean; readonly timeoutMs?: number } = {},
   ): Promise<TopicMetadata> {
+    const rejected = rejectBadOptions('cluster.topic', options, TOPIC_OPTIONS);
+    if (rejected !== undefined) return rejected;
     const policy = {
       ...this.retry,
       timeoutMs: Math.min(options.timeoutMs ?? Infinity, this.retry.timeoutMs),
     };
     return withRetries(this.host, policy, async () => {
-      const { topics } = await this.metadata({ topics: [name], ...options });
+      const { topics } = await this.metadata({ topics: [name], mayCreate: options.mayCreate });
       const topic = topics.find((candidate) => candidate.name === name);
       if (topic === undefined)
         throw new BrokerError(ErrorCode.LEADER_NOT_AVAILABLE, { topic: name });
@@ -327,8 +365,10 @@ export class ClusterBase {
     nodeId: number,
     api: Api<In, Out>,
     body: NoInfer<In>,
-    { extraMs = 0, lane: name = MAIN_CONNECTION, onPart }: AskOptions<NoInfer<Out>> = {},
+    options: AskOptions<NoInfer<Out>> = {},
   ): Promise<Out> {
+    checkOptions('cluster.ask', options, ASK_OPTIONS);
+    const { extraMs = 0, lane: name = MAIN_CONNECTION, onPart } = options;
     const connection = this.connectionTo(nodeId, name) ?? (await this.connect(nodeId, name));
     return connection.request(api, body, this.requestTimeoutMs + extraMs, onPart);
   }

@@ -1,4 +1,5 @@
 /** The options of a consumer. Most defaults are those of Kafka's Java client. */
+import type { OptionTable } from '@odradek/ports/options';
 import { withDefaults } from '../support/with-defaults.ts';
 import type { Assignor } from './assignors/assignor.ts';
 import type { StartingAt } from './partition-state.ts';
@@ -27,6 +28,12 @@ export interface RebalanceListener {
    */
   onLost?(partitions: readonly TopicPartition[]): void | Promise<void>;
 }
+
+export const REBALANCE_OPTIONS: OptionTable<RebalanceListener> = {
+  onAssigned: 'function',
+  onRevoked: 'function',
+  onLost: 'function',
+};
 
 /** The options of a consumer. All times are in milliseconds. */
 export interface ConsumerOptions extends RebalanceListener {
@@ -161,6 +168,33 @@ export interface ConsumerOptions extends RebalanceListener {
    */
   readonly onTopicReplaced?: (topic: string) => void;
 }
+
+export const CONSUMER_OPTIONS: OptionTable<ConsumerOptions> = {
+  group: 'string',
+  protocol: 'string',
+  serverAssignor: 'string',
+  assignors: 'list',
+  groupInstanceId: 'string',
+  from: ['string', 'object', 'function'],
+  isolation: 'string',
+  rackId: 'string',
+  sessionTimeoutMs: 'number',
+  heartbeatIntervalMs: 'numeric',
+  rebalanceTimeoutMs: 'number',
+  autoCommit: 'truthy',
+  autoCommitIntervalMs: 'numeric',
+  mayCreateTopics: 'truthy',
+  minBytes: 'number',
+  maxWaitMs: 'number',
+  fetchMaxBytes: 'numeric',
+  partitionMaxBytes: 'numeric',
+  metadataMaxAgeMs: 'number',
+  onPassedOver: 'function',
+  onTopicReplaced: 'function',
+  onAssigned: 'function',
+  onRevoked: 'function',
+  onLost: 'function',
+};
 
 /** A part of a partition that has no records for the consumer. */
 export interface PassedOver extends TopicPartition {

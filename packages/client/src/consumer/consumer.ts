@@ -5,12 +5,13 @@
  */
 import { loadConsumerGroup } from '#consumer-group';
 import { asyncDispose, type AbortSignalLike, type TimerHandle } from '@odradek/ports';
+import { checkOptions, rejectBadOptions, type OptionTable } from '@odradek/ports/options';
 import { ErrorCode } from '@odradek/protocol/core';
 import type { Cluster } from '../cluster/cluster.ts';
 import { BrokerError } from '../errors/errors.ts';
-import { abortable, throwIfAborted, withRetries } from '../errors/retry.ts';
+import { abortable, throwIfAborted, WAIT_OPTIONS, withRetries } from '../errors/retry.ts';
 import type { WaitOptions } from '../errors/retry.ts';
-import { settingsOf } from './consumer-options.ts';
+import { CONSUMER_OPTIONS, settingsOf } from './consumer-options.ts';
 import type { ConsumerOptions } from './consumer-options.ts';
 import type { ConsumerRecord } from './fetched.ts';
 import { Fetcher } from './fetcher.ts';
@@ -42,6 +43,15 @@ export interface PolledBatch extends TopicPartition {
    */
   isStillOurs(): boolean;
 }
+
+const POLL_OPTIONS: OptionTable<NonNullable<Parameters<Consumer['poll']>[1]>> = {
+  maxRecords: 'numeric',
+  waitMs: 'number',
+};
+
+const CLOSE_OPTIONS: OptionTable<NonNullable<Parameters<Consumer['close']>[0]>> = {
+  abandon: 'truthy',
+};
 
 /**
  * Reads partitions: those that its group assigns to it (`subscribe`), or those that you choose (`assign`).
@@ -91,6 +101,7 @@ export class Consumer {
 
   /** Does not connect yet. Throws RangeError for options that contradict each other. */
   constructor(cluster: Cluster, options: ConsumerOptions = {}) {
+    checkOptions('Consumer', options, CONSUMER_OPTIONS);
     const { group } = options;
     if (group === '') throw new RangeError('a group needs a name');
     const consumerState = new ConsumerState(cluster, settingsOf(options));
@@ -117,7 +128,9 @@ export class Consumer {
    * @throws BrokerError UNKNOWN_TOPIC_OR_PARTITION for a missing topic, unless `mayCreateTopics` is set
    * @throws RangeError without a `group`
    */
-  async subscribe(topics: readonly string[], { signal }: WaitOptions = {}): Promise<void> {
+  async subscribe(topics: readonly string[], options: WaitOptions = {}): Promise<void> {
+    checkOptions('consumer.subscribe', options, WAIT_OPTIONS);
+    const { signal } = options;
     const groupId = this.#grouped('can subscribe; use assign');
     const unique = [...new Set(topics)];
     await this.#load(unique, signal);
@@ -134,7 +147,9 @@ export class Consumer {
    * @throws BrokerError UNKNOWN_TOPIC_OR_PARTITION for a missing topic or partition
    * @throws RangeError after `subscribe`
    */
-  async assign(partitions: readonly TopicPartition[], { signal }: WaitOptions = {}): Promise<void> {
+  async assign(partitions: readonly TopicPartition[], options: WaitOptions = {}): Promise<void> {
+    checkOptions('consumer.assign', options, WAIT_OPTIONS);
+    const { signal } = options;
     if (this.#group?.membership !== undefined)
       throw new RangeError('the consumer is given its partitions by the group');
     await this.#load([...new Set(partitions.map(({ topic }) => topic))], signal);
@@ -200,8 +215,10 @@ export class Consumer {
    */
   async poll(
     signal?: AbortSignalLike,
-    { maxRecords = Infinity, waitMs = Infinity } = {},
+    options: { maxRecords?: number | undefined; waitMs?: number | undefined } = {},
   ): Promise<PolledBatch | undefined> {
+    checkOptions('consumer.poll', options, POLL_OPTIONS);
+    const { maxRecords = Infinity, waitMs = Infinity } = options;
     const { clock } = this.#consumerState.cluster.host;
     const deadlineMs = clock.monotonicMs() + waitMs;
     for (;;) {
@@ -345,7 +362,9 @@ export class Consumer {
    * @throws CommitFailed when the group has given a partition to another member. That member reads the records again.
    * @throws RangeError without a `group`
    */
-  async commit(offsets?: readonly OffsetToCommit[], { signal }: WaitOptions = {}): Promise<void> {
+  async commit(offsets?: readonly OffsetToCommit[], options: WaitOptions = {}): Promise<void> {
+    checkOptions('consumer.commit', options, WAIT_OPTIONS);
+    const { signal } = options;
     const groupId = this.#grouped('can commit');
     throwIfAborted(signal);
     const group = this.#group ?? (await abortable(this.#loadGroup(groupId), signal));
@@ -359,8 +378,10 @@ export class Consumer {
    */
   async committed(
     partitions: readonly TopicPartition[] = this.assignment,
-    { signal }: WaitOptions = {},
+    options: WaitOptions = {},
   ): Promise<ReadonlyMap<string, CommittedOffset>> {
+    checkOptions('consumer.committed', options, WAIT_OPTIONS);
+    const { signal } = options;
     const groupId = this.#grouped('has committed offsets');
     throwIfAborted(signal);
     const { coordinator } = await abortable(this.#loadGroup(groupId), signal);
@@ -371,7 +392,10 @@ export class Consumer {
    * Waits for records that are being processed, commits their offsets and leaves the group. With `abandon: true` it
    * does not wait, and the group delivers the unprocessed records again. Each call returns the same promise.
    */
-  close({ abandon = false } = {}): Promise<void> {
+  close(options: { abandon?: boolean | undefined } = {}): Promise<void> {
+    const rejected = rejectBadOptions('consumer.close', options, CLOSE_OPTIONS);
+    if (rejected !== undefined) return rejected;
+    const { abandon = false } = options;
     for (const state of this.#consumerState.states) state.isSuspended = true;
     if (abandon) this.abandon();
     return (this.#closing ??= this.#close());

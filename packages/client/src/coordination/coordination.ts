@@ -3,7 +3,9 @@
  * sessions. On top of this tree, the client implements locks, leader elections, group membership and counters.
  */
 import { asyncDispose, type AbortSignalLike } from '@odradek/ports';
+import { checkOptions, rejectBadOptions } from '@odradek/ports/options';
 import type { Cluster } from '../cluster/cluster.ts';
+import { WAIT_OPTIONS } from '../errors/retry.ts';
 import type {
   CoordinationOptions,
   Counter,
@@ -13,6 +15,17 @@ import type {
   WatchOptions,
 } from './coordination-options.ts';
 import { iterate, latest, readAfterEachChange } from './latest.ts';
+import {
+  CREATE_OPTIONS,
+  ELECTION_OPTIONS,
+  JOIN_OPTIONS,
+  LOCK_OPTIONS,
+  OPERATION_OPTIONS,
+  READ_OPTIONS,
+  SESSION_OPTIONS,
+  VERSION_OPTIONS,
+  WATCH_OPTIONS,
+} from './option-tables.ts';
 import { addToCounter, readCounter } from './recipes/counter.ts';
 import {
   leaderOf,
@@ -80,6 +93,7 @@ export class Coordination implements AsyncDisposable {
   #closing: Promise<void> | undefined;
 
   constructor(cluster: Cluster, options: CoordinationOptions = {}) {
+    checkOptions('Coordination', options, SESSION_OPTIONS);
     this.#tree = new TreeAccess(cluster, options);
   }
 
@@ -95,34 +109,49 @@ export class Coordination implements AsyncDisposable {
    * client's ephemeral nodes and locks last only as long as the session. Without this call, the first ephemeral node,
    * lock, election or membership opens the session.
    */
-  async connect({ signal }: WaitingOptions = {}): Promise<SessionSnapshot> {
+  async connect(options: WaitingOptions = {}): Promise<SessionSnapshot> {
+    checkOptions('coordination.connect', options, WAIT_OPTIONS);
+    const { signal } = options;
     await this.#tree.session.open(signal);
     return this.getSnapshot();
   }
 
   /** Resolves with undefined if there is no such node. */
   get(path: string, options?: ReadOptions): Promise<TreeNode | undefined> {
-    return this.#tree.wire.get(path, options);
+    return (
+      rejectBadOptions('coordination.get', options, READ_OPTIONS) ??
+      this.#tree.wire.get(path, options)
+    );
   }
 
   /** Reads several nodes from the same state of the tree. */
   getAll(paths: readonly string[], options?: ReadOptions): Promise<TreeState> {
-    return this.#tree.wire.getAll(paths, options);
+    return (
+      rejectBadOptions('coordination.getAll', options, READ_OPTIONS) ??
+      this.#tree.wire.getAll(paths, options)
+    );
   }
 
   /** Whether the node exists. */
   async exists(path: string, options?: ReadOptions): Promise<boolean> {
+    checkOptions('coordination.exists', options, READ_OPTIONS);
     return (await this.#tree.wire.stat(path, options)) !== undefined;
   }
 
   /** Reads a node without its value. Resolves with undefined if there is no such node. */
   stat(path: string, options?: ReadOptions): Promise<TreeStat | undefined> {
-    return this.#tree.wire.stat(path, options);
+    return (
+      rejectBadOptions('coordination.stat', options, READ_OPTIONS) ??
+      this.#tree.wire.stat(path, options)
+    );
   }
 
   /** Resolves with the sorted names of the children, or with undefined if there is no such node. */
   children(path: string, options?: ReadOptions): Promise<readonly string[] | undefined> {
-    return this.#tree.wire.children(path, options);
+    return (
+      rejectBadOptions('coordination.children', options, READ_OPTIONS) ??
+      this.#tree.wire.children(path, options)
+    );
   }
 
   /**
@@ -133,8 +162,10 @@ export class Coordination implements AsyncDisposable {
    */
   async create(
     path: string,
-    { value = '', ephemeral = false, sequential = false, signal }: CreateOptions = {},
+    options: CreateOptions = {},
   ): Promise<{ readonly path: string; readonly stat: TreeStat }> {
+    checkOptions('coordination.create', options, CREATE_OPTIONS);
+    const { value = '', ephemeral = false, sequential = false, signal } = options;
     const { results } = await this.#tree.write(
       [{ op: 'create', path, value, ephemeral, sequential }],
       signal,
@@ -152,8 +183,10 @@ export class Coordination implements AsyncDisposable {
   async set(
     path: string,
     value: Uint8Array | string,
-    { expectedVersion, signal }: VersionOptions = {},
+    options: VersionOptions = {},
   ): Promise<TreeStat> {
+    checkOptions('coordination.set', options, VERSION_OPTIONS);
+    const { expectedVersion, signal } = options;
     const expected = expectedVersion === undefined ? {} : { expectedVersion };
     const { results } = await this.#tree.write([{ op: 'set', path, value, ...expected }], signal);
     return results[0]!.stat!;
@@ -165,7 +198,9 @@ export class Coordination implements AsyncDisposable {
    * @throws TreeRefused with the code `noNode` if the node does not exist, `badVersion` if its version differs from
    * `expectedVersion`, or `notEmpty` if it has children
    */
-  async delete(path: string, { expectedVersion, signal }: VersionOptions = {}): Promise<void> {
+  async delete(path: string, options: VersionOptions = {}): Promise<void> {
+    checkOptions('coordination.delete', options, VERSION_OPTIONS);
+    const { expectedVersion, signal } = options;
     const expected = expectedVersion === undefined ? {} : { expectedVersion };
     await this.#tree.write([{ op: 'delete', path, ...expected }], signal);
   }
@@ -176,12 +211,19 @@ export class Coordination implements AsyncDisposable {
    * @throws TreeRefused if an operation is not possible. `opIndex` is its position in the list.
    * @throws OutcomeUnknown if it is not known whether the operations were carried out.
    */
-  multi(ops: readonly TreeOp[], { signal }: WaitingOptions = {}): Promise<Written> {
+  multi(ops: readonly TreeOp[], options: WaitingOptions = {}): Promise<Written> {
+    let rejected = rejectBadOptions('coordination.multi', options, WAIT_OPTIONS);
+    for (const op of ops) rejected ??= rejectBadOptions('an operation', op, OPERATION_OPTIONS);
+    if (rejected !== undefined) return rejected;
+    const { signal } = options;
     return this.#tree.write(ops, signal);
   }
 
   /** After the promise has resolved, reads contain all writes that were finished before this call. */
-  sync({ signal }: WaitingOptions = {}): Promise<void> {
+  sync(options: WaitingOptions = {}): Promise<void> {
+    const rejected = rejectBadOptions('coordination.sync', options, WAIT_OPTIONS);
+    if (rejected !== undefined) return rejected;
+    const { signal } = options;
     return this.#tree.wire.sync(signal);
   }
 
@@ -194,7 +236,9 @@ export class Coordination implements AsyncDisposable {
    *
    * A change of the kind `unknown` means that changes were missed: read everything again.
    */
-  watch(path: string, { scope = 'node', signal }: WatchOptions = {}): AsyncIterable<TreeChange> {
+  watch(path: string, options: WatchOptions = {}): AsyncIterable<TreeChange> {
+    checkOptions('coordination.watch', options, WATCH_OPTIONS);
+    const { scope = 'node', signal } = options;
     return iterate<TreeChange>(
       ({ next, fail }) => this.#tree.watch({ path, scope }, next, fail),
       (waiting, change) =>
@@ -210,7 +254,9 @@ export class Coordination implements AsyncDisposable {
    * the node does not exist. A slow `for await` loop can miss intermediate states, but never the latest state. The loop
    * ends when `signal` is aborted.
    */
-  observe(path: string, { signal }: WaitingOptions = {}): AsyncIterable<TreeNode | undefined> {
+  observe(path: string, options: WaitingOptions = {}): AsyncIterable<TreeNode | undefined> {
+    checkOptions('coordination.observe', options, WAIT_OPTIONS);
+    const { signal } = options;
     return this.#latest(() => this.get(path), { path, scope: 'node' }, signal);
   }
 
@@ -240,6 +286,7 @@ export class Coordination implements AsyncDisposable {
    * ```
    */
   async lock(path: string, options: LockOptions = {}): Promise<HeldLock> {
+    checkOptions('coordination.lock', options, LOCK_OPTIONS);
     return acquireLock(await this.#tree.client(options.signal), path, options);
   }
 
@@ -263,6 +310,7 @@ export class Coordination implements AsyncDisposable {
    * ```
    */
   async elect(path: string, options: ElectionOptions): Promise<HeldLock> {
+    checkOptions('coordination.elect', options, ELECTION_OPTIONS);
     return standForElection(await this.#tree.client(options.signal), path, options);
   }
 
@@ -275,7 +323,9 @@ export class Coordination implements AsyncDisposable {
    * Returns an async iterable that yields the current leader of an election, and then each new leader. It yields
    * undefined when there is no leader. The iteration ends when `signal` is aborted.
    */
-  leaders(path: string, { signal }: WaitingOptions = {}): AsyncIterable<ElectedLeader | undefined> {
+  leaders(path: string, options: WaitingOptions = {}): AsyncIterable<ElectedLeader | undefined> {
+    checkOptions('coordination.leaders', options, WAIT_OPTIONS);
+    const { signal } = options;
     const changes = this.#latest(() => this.leader(path), { path, scope: 'subtree' }, signal);
     return distinct(changes, (it) => it?.fence);
   }
@@ -302,6 +352,7 @@ export class Coordination implements AsyncDisposable {
    * ```
    */
   async join(path: string, options: JoinOptions & WaitingOptions): Promise<JoinedGroup> {
+    checkOptions('coordination.join', options, JOIN_OPTIONS);
     return joinGroup(await this.#tree.client(options.signal), path, options);
   }
 
@@ -309,7 +360,9 @@ export class Coordination implements AsyncDisposable {
    * Returns an async iterable that yields the list of a group's members, sorted by name, and then the new list after
    * each change. The iteration ends when `signal` is aborted.
    */
-  members(path: string, { signal }: WaitingOptions = {}): AsyncIterable<readonly Member[]> {
+  members(path: string, options: WaitingOptions = {}): AsyncIterable<readonly Member[]> {
+    checkOptions('coordination.members', options, WAIT_OPTIONS);
+    const { signal } = options;
     const { wire } = this.#tree;
     const reader = {
       children: (at: string) => wire.children(at),

@@ -3,6 +3,7 @@
  * use an AbortSignal to cancel further attempts.
  */
 import { backoffMs as plainBackoffMs, type AbortSignalLike } from '@odradek/ports';
+import type { OptionTable } from '@odradek/ports/options';
 import { ClientClosed, isRetriable } from './client-errors.ts';
 import type { ClientHost } from '../host.ts';
 
@@ -14,6 +15,8 @@ export interface WaitOptions {
   readonly signal?: AbortSignalLike;
 }
 
+export const WAIT_OPTIONS: OptionTable<WaitOptions> = { signal: 'object' };
+
 /** How failed requests are repeated. */
 export interface RetryPolicy {
   /** How long a call is repeated, in milliseconds from its first attempt. After that it rejects with the last error. */
@@ -23,6 +26,12 @@ export interface RetryPolicy {
   /** The longest pause, in milliseconds. */
   readonly backoffMaxMs: number;
 }
+
+export const RETRY_OPTIONS: OptionTable<RetryPolicy> = {
+  timeoutMs: 'number',
+  backoffMs: 'numeric',
+  backoffMaxMs: 'numeric',
+};
 
 /**
  * A minute, with pauses of 100 ms to a second: Kafka's defaults for `default.api.timeout.ms`, `retry.backoff.ms` and

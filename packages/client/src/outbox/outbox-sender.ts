@@ -5,6 +5,7 @@
 import { asyncDispose, sharingStates } from '@odradek/ports';
 import { createActor, fromPromise } from 'xstate';
 import type { Actor } from 'xstate';
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { deleteRecords } from '../admin/topics.ts';
 import { AbortSource } from '../support/abort-source.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -16,7 +17,7 @@ import {
 } from '../errors/errors.ts';
 import { Producer } from '../producer/producer.ts';
 import { readTopic } from '../reader/reader.ts';
-import { backoffMs } from '../errors/retry.ts';
+import { backoffMs, RETRY_OPTIONS } from '../errors/retry.ts';
 import type { RetryPolicy } from '../errors/retry.ts';
 import { Delivery } from './delivery.ts';
 import { toEntry } from './entry.ts';
@@ -29,6 +30,7 @@ import type { UndatedNotice } from './notice.ts';
 import { outboxSenderMachine } from './outbox-sender.machine.ts';
 import { Planner } from './planner.ts';
 import { toLetter } from './refused.ts';
+import { RESUME_OPTIONS, type ResumeOptions } from './resume-options.ts';
 import { SentCheck, noticeOfLosses } from './sent-check.ts';
 import type { Loss } from './sent-check.ts';
 import { ServerClock } from './server-clock.ts';
@@ -63,6 +65,14 @@ export interface OutboxSenderOptions {
   /** The pauses between attempts: half a second after the first failure, up to 30 seconds. */
   readonly retry?: Partial<Pick<RetryPolicy, 'backoffMs' | 'backoffMaxMs'>>;
 }
+
+const SENDER_OPTIONS: OptionTable<OutboxSenderOptions> = {
+  name: 'string',
+  mayCreateTopics: 'truthy',
+  missingTopicMs: 'numeric',
+  onTopicFound: 'function',
+  retry: RETRY_OPTIONS,
+};
 
 /**
  * Whether a person must solve the error, because waiting does not help. A timeout of the local broker passes by itself.
@@ -124,6 +134,7 @@ export class OutboxSender {
   #trimmedTo = 0;
 
   constructor(local: Cluster, upstream: Cluster, options: OutboxSenderOptions = {}) {
+    checkOptions('OutboxSender', options, SENDER_OPTIONS);
     this.topics = outboxTopics(options.name);
     this.#local = local;
     this.#upstream = new Upstream(upstream);
@@ -184,7 +195,9 @@ export class OutboxSender {
    * Continues after the state 'stalled', and ends the pause before the next attempt. With `acceptCluster`, the
    * remaining records may go to another cluster than before.
    */
-  resume({ acceptCluster = false } = {}): void {
+  resume(options: ResumeOptions = {}): void {
+    checkOptions('sender.resume', options, RESUME_OPTIONS);
+    const { acceptCluster = false } = options;
     this.#planner.mayChangeCluster ||= acceptCluster;
     this.#sendEvent({ type: 'resume.requested' });
     this.reachable();

@@ -4,13 +4,14 @@
  * any number of tabs can add records, and a single sender serves them all.
  */
 import { asyncDispose, type AbortSignalLike } from '@odradek/ports';
-import type { TopicSettings } from '../bus/topic-settings.ts';
+import { checkOptions, rejectBadOptions, type OptionTable } from '@odradek/ports/options';
+import { OF_TOPIC, type TopicSettings } from '../bus/topic-settings.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { ClientClosed } from '../errors/errors.ts';
 import { Producer } from '../producer/producer.ts';
-import type { ProducerRecord } from '../producer/producer-options.ts';
+import { RECORD_OPTIONS, type ProducerRecord } from '../producer/producer-options.ts';
 import { readTopic } from '../reader/reader.ts';
-import { abortable } from '../errors/retry.ts';
+import { abortable, WAIT_OPTIONS } from '../errors/retry.ts';
 import type { WaitOptions } from '../errors/retry.ts';
 import { Backlog } from './backlog.ts';
 import type { BacklogListener, BacklogSnapshot } from './backlog.ts';
@@ -46,8 +47,22 @@ export interface OutboxOptions {
   readonly signal?: AbortSignalLike;
 }
 
+const OUTBOX_OPTIONS: OptionTable<OutboxOptions> = {
+  name: 'string',
+  maxPending: 'numeric',
+  maxPendingBytes: 'numeric',
+  signal: 'object',
+};
+
 /** How a record is appended. `keep` and `partitions` count if the server does not have the topic yet. */
 export interface AppendOptions extends WaitOptions, TopicSettings {}
+
+const APPEND_OPTIONS: OptionTable<AppendOptions> = {
+  signal: 'object',
+  keep: ['string', 'object'],
+  partitions: 'numeric',
+  '*': OF_TOPIC,
+};
 
 /** A record in the outbox, as `append` returns it. */
 export interface Appended {
@@ -105,6 +120,7 @@ export class Outbox {
    * known.
    */
   static async open(local: Cluster, options: OutboxOptions = {}): Promise<Outbox> {
+    checkOptions('Outbox.open', options, OUTBOX_OPTIONS);
     const outbox = new Outbox(local, options);
     try {
       await abortable(outbox.#open(), options.signal);
@@ -145,8 +161,11 @@ export class Outbox {
   async append(
     topic: string,
     record: ProducerRecord,
-    { signal, ...settings }: AppendOptions = {},
+    options: AppendOptions = {},
   ): Promise<Appended> {
+    checkOptions('a record', record, RECORD_OPTIONS);
+    checkOptions('outbox.append', options, APPEND_OPTIONS);
+    const { signal, ...settings } = options;
     if (this.#isClosed) throw new ClientClosed('the outbox is closed');
     const entry = toLocalRecord(topic, record, settings);
     const { pending, pendingBytes } = this.getSnapshot();
@@ -203,7 +222,10 @@ export class Outbox {
    *
    * @throws ClientClosed when the outbox is closed or `signal` is aborted
    */
-  settled(appended: Appended, { signal }: WaitOptions = {}): Promise<Fate> {
+  settled(appended: Appended, options: WaitOptions = {}): Promise<Fate> {
+    const rejected = rejectBadOptions('outbox.settled', options, WAIT_OPTIONS);
+    if (rejected !== undefined) return rejected;
+    const { signal } = options;
     return this.#when(() => {
       const fate = this.fateOf(appended);
       return fate === undefined || fate.state === 'pending' ? undefined : fate;
@@ -211,7 +233,9 @@ export class Outbox {
   }
 
   /** Resolves when all records that are pending now, from all tabs, were sent or refused. */
-  async flush({ signal }: WaitOptions = {}): Promise<void> {
+  async flush(options: WaitOptions = {}): Promise<void> {
+    checkOptions('outbox.flush', options, WAIT_OPTIONS);
+    const { signal } = options;
     await this.#producer.flush();
     const end = await this.#backlog.end();
     await this.#when(() => this.#backlog.isSettledTo(end) || undefined, signal);
@@ -222,12 +246,13 @@ export class Outbox {
    * `discard`.
    */
   async refused(options: WaitOptions = {}): Promise<readonly RefusedLetter[]> {
+    checkOptions('outbox.refused', options, WAIT_OPTIONS);
     const letters = new Map<number, RefusedLetter>();
     const records = readTopic(this.#local, {
       topic: this.topics.refused,
       from: { at: 'earliest' },
       until: { at: 'latest' },
-      ...options,
+      signal: options.signal,
     });
     for await (const some of records)
       for (const record of some) {

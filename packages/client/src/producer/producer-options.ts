@@ -2,7 +2,9 @@
  * Defines the producer's options, and the type of the records that a producer sends. Most defaults are those of Kafka's
  * Java client.
  */
+import type { OptionTable } from '@odradek/ports/options';
 import type { CompressionName, HeaderInput } from '@odradek/protocol';
+import { RECEIVED } from '../records/received-keys.ts';
 import { withDefaults } from '../support/with-defaults.ts';
 import type { Partitioner } from './partitioner.ts';
 
@@ -18,6 +20,15 @@ export interface ProducerRecord {
   /** The partition to write to; the partitioner chooses it when left out. */
   readonly partition?: number;
 }
+
+export const RECORD_OPTIONS: OptionTable<ProducerRecord> = {
+  key: ['object', 'list'],
+  value: ['object', 'list'],
+  headers: 'list',
+  timestampMs: 'number',
+  partition: 'numeric',
+  '*': RECEIVED,
+};
 
 /** The options of a producer. All times are in milliseconds. */
 export interface ProducerOptions {
@@ -92,6 +103,20 @@ export interface ProducerOptions {
    */
   readonly requestBytesMax?: number;
 }
+
+export const PRODUCER_OPTIONS: OptionTable<ProducerOptions> = {
+  compression: 'string',
+  mayCreateTopics: 'truthy',
+  acks: ['string', 'number'],
+  idempotent: 'truthy',
+  partitioner: 'function',
+  batchBytes: 'numeric',
+  lingerMs: 'number',
+  deliveryTimeoutMs: 'number',
+  bufferMemoryBytes: 'numeric',
+  maxBlockMs: 'number',
+  requestBytesMax: 'numeric',
+};
 
 const LIMITS = {
   batchBytes: 128 * 1024,

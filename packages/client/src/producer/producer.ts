@@ -3,16 +3,17 @@
  * records, sender.ts sends the batches, and producer-lifecycle.ts requests the producer id.
  */
 import { asyncDispose, type TimerHandle } from '@odradek/ports';
+import { checkOptions, rejectBadOptions } from '@odradek/ports/options';
 import type { Cluster } from '../cluster/cluster.ts';
 import { ClientClosed, DeliveryTimedOut } from '../errors/errors.ts';
-import { abandoned, abortable } from '../errors/retry.ts';
+import { abandoned, abortable, WAIT_OPTIONS } from '../errors/retry.ts';
 import type { WaitOptions } from '../errors/retry.ts';
 import { Accumulator } from './accumulator.ts';
 import { NEVER } from './partition-queue.ts';
 import type { Batch, PartitionQueue } from './partition-queue.ts';
 import { ProducerLifecycle } from './producer-lifecycle.ts';
 import type { ProducerStatus } from './producer-lifecycle.ts';
-import { settingsOf } from './producer-options.ts';
+import { PRODUCER_OPTIONS, RECORD_OPTIONS, settingsOf } from './producer-options.ts';
 import type { ProducerOptions, ProducerRecord, ProducerSettings } from './producer-options.ts';
 import { Sender } from './sender.ts';
 import { DeliverySink, RecordSink, WaitCounter } from './sinks.ts';
@@ -55,6 +56,7 @@ export class Producer {
 
   /** Does not connect yet. Throws RangeError for options that do not fit together. */
   constructor(cluster: Cluster, options: ProducerOptions = {}) {
+    checkOptions('Producer', options, PRODUCER_OPTIONS);
     const settings = settingsOf(options);
     const wake = (): void => this.#wake();
     this.#cluster = cluster;
@@ -108,8 +110,12 @@ export class Producer {
   send(
     topic: string,
     records: ProducerRecord | readonly ProducerRecord[],
-    { signal }: WaitOptions = {},
+    options: WaitOptions = {},
   ): Promise<RecordMetadata | readonly Delivery[]> {
+    const rejected =
+      rejectBadOptions('producer.send', options, WAIT_OPTIONS) ?? rejectBadRecords(records);
+    if (rejected !== undefined) return rejected;
+    const { signal } = options;
     // If the signal is aborted already, nothing is sent.
     if (signal?.aborted === true) return Promise.reject(abandoned(signal));
     return abortable(this.#send(topic, records), signal);
@@ -225,3 +231,15 @@ export class Producer {
 const isList = (
   records: ProducerRecord | readonly ProducerRecord[],
 ): records is readonly ProducerRecord[] => Array.isArray(records);
+
+/** Checks all records before the first one is accepted, so that a mistake does not leave a list half sent. */
+function rejectBadRecords(
+  records: ProducerRecord | readonly ProducerRecord[],
+): Promise<never> | undefined {
+  if (!isList(records)) return rejectBadOptions('a record', records, RECORD_OPTIONS);
+  for (const record of records) {
+    const rejected = rejectBadOptions('a record', record, RECORD_OPTIONS);
+    if (rejected !== undefined) return rejected;
+  }
+  return undefined;
+}

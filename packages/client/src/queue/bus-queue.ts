@@ -3,6 +3,7 @@
  * that is read through a share group (KIP-932).
  */
 import type { AbortSignalLike } from '@odradek/ports';
+import type { OptionTable } from '@odradek/ports/options';
 import type { ConsumerRecord } from '../consumer/fetched.ts';
 import type { QueueMessage } from './queue-message.ts';
 import type { QueueConsumerOptions } from './queue-options.ts';
@@ -37,6 +38,19 @@ export interface QueueOptions extends QueueConsumerOptions {
    */
   readonly mayCreateTopics?: boolean;
 }
+
+export const QUEUE_OPTIONS: OptionTable<QueueOptions> = {
+  group: 'string',
+  from: 'string',
+  maxRecords: 'numeric',
+  maxWaitMs: 'number',
+  fetchMaxBytes: 'numeric',
+  rackId: 'string',
+  signal: 'object',
+  concurrency: 'numeric',
+  onFailed: 'function',
+  mayCreateTopics: 'truthy',
+};
 
 /** The part of a reader that is used here. */
 interface Reader<K, V> {

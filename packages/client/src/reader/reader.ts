@@ -2,6 +2,7 @@
  * Reads records from partitions without joining a consumer group. A reader either stops at a given position, or keeps
  * waiting for new records.
  */
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { ErrorCode } from '@odradek/protocol/core';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Fetched } from '../consumer/fetched.ts';
@@ -20,6 +21,25 @@ import { throwIfAborted, withRetries } from '../errors/retry.ts';
 const READER_CONNECTION = 'reader';
 const EARLIEST = -2;
 const LATEST = -1;
+
+const READ_OPTIONS: OptionTable<ReadOptions> = {
+  topic: 'string',
+  partitions: 'list',
+  from: 'object',
+  until: 'object',
+  signal: 'object',
+  maxWaitMs: 'number',
+  maxBytes: 'numeric',
+  lane: 'string',
+};
+
+const RANGES_OPTIONS: OptionTable<ReadRangesOptions> = {
+  topic: 'string',
+  ranges: 'list',
+  signal: 'object',
+  partitionMaxBytes: 'numeric',
+  lane: 'string',
+};
 
 /**
  * Reads a topic without a consumer group, and yields the records of one batch after the other. The records of a
@@ -54,6 +74,7 @@ export async function* readTopic(
   cluster: Cluster,
   options: ReadOptions,
 ): AsyncGenerator<readonly ReadRecord[], void, undefined> {
+  checkOptions('readTopic', options, READ_OPTIONS);
   const positions = await startingPositions(cluster, options);
   const ownConnection =
     options.lane === undefined && options.until === undefined
@@ -76,8 +97,10 @@ export async function* readTopic(
  */
 export async function* readRanges(
   cluster: Cluster,
-  { ranges, ...options }: ReadRangesOptions,
+  given: ReadRangesOptions,
 ): AsyncGenerator<readonly ReadRecord[], void, undefined> {
+  checkOptions('readRanges', given, RANGES_OPTIONS);
+  const { ranges, ...options } = given;
   const positions = ranges.map(({ partition, from, until }) => ({
     partition,
     next: from,

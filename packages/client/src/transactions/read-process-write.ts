@@ -3,12 +3,14 @@
  * in a transaction. The same transaction commits the offsets of the records (KIP-447).
  */
 import type { AbortSignalLike } from '@odradek/ports';
+import type { OptionTable } from '@odradek/ports/options';
 import { consumerWithBeginning, type BeginningOptions } from '../bus/beginning.ts';
 import { decodeMessage } from '../bus/message.ts';
 import type { Message } from '../bus/message.ts';
 import { asTopic } from '../bus/outgoing.ts';
 import type { Topic } from '../bus/topic.ts';
 import type { Cluster } from '../cluster/cluster.ts';
+import { CONSUMER_OPTIONS } from '../consumer/consumer-options.ts';
 import type { Consumer, PolledBatch } from '../consumer/consumer.ts';
 import type { CommittedOffset, OffsetToCommit } from '../consumer/group-coordinator.ts';
 import type { ConsumerRecord } from '../consumer/fetched.ts';
@@ -40,6 +42,13 @@ export interface EachOptions extends Omit<BeginningOptions, 'autoCommit' | 'isol
    */
   readonly signal?: AbortSignalLike;
 }
+
+export const eachOptions = (): OptionTable<EachOptions> => ({
+  ...CONSUMER_OPTIONS,
+  from: 'any',
+  batchRecordsMax: 'numeric',
+  signal: 'object',
+});
 
 const BATCH_RECORDS_MAX = 500;
 /**

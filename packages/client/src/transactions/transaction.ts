@@ -2,6 +2,7 @@
  * Represents a single transaction. An application sends messages and consumer group offsets through it, and then
  * commits or aborts it.
  */
+import { checkOptions } from '@odradek/ports/options';
 import { ErrorCode } from '@odradek/protocol';
 import type { CompressionName } from '@odradek/protocol';
 import { asTopic, toRecord } from '../bus/outgoing.ts';
@@ -13,7 +14,7 @@ import type { MemberIdentity, OffsetToCommit } from '../consumer/group-coordinat
 import { noteSettings } from '../cluster/described-topics.ts';
 import { BrokerError, ClientClosed, CommitFailed, asError, check } from '../errors/errors.ts';
 import type { Identity } from '../producer/producer.machine.ts';
-import type { ProducerRecord } from '../producer/producer-options.ts';
+import { RECORD_OPTIONS, type ProducerRecord } from '../producer/producer-options.ts';
 import type { RecordMetadata } from '../producer/sinks.ts';
 import { withRetries } from '../errors/retry.ts';
 import type { TransactionalId } from './transactional-id.ts';
@@ -89,6 +90,8 @@ export class Transaction {
     compression?: CompressionName,
   ): Promise<RecordMetadata> {
     this.#mustBeActive();
+    // A mistake throws at once, as above. A rejection that nobody awaits would let the transaction commit without the record.
+    checkOptions('a record', record, RECORD_OPTIONS);
     return this.#writer.send(topic, record, compression);
   }
 

@@ -1,4 +1,5 @@
 /** Runs the transactions of one transactional id, one after the other. */
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import type { CompressionName } from '@odradek/protocol';
 import type { Message } from '../bus/message.ts';
 import { runningWorkOf } from '../bus/running-work.ts';
@@ -8,7 +9,7 @@ import { ClientClosed, OutcomeUnknown, isRetriable } from '../errors/errors.ts';
 import type { Partitioner } from '../producer/partitioner.ts';
 import type { Identity } from '../producer/producer.machine.ts';
 import { PartitionCounts } from './partition-counts.ts';
-import { readProcessWrite } from './read-process-write.ts';
+import { eachOptions, readProcessWrite } from './read-process-write.ts';
 import type { EachOptions } from './read-process-write.ts';
 import { Transaction } from './transaction.ts';
 import { TransactionalId, isFenced } from './transactional-id.ts';
@@ -37,6 +38,14 @@ export interface TransactionsOptions {
   /** Chooses the partition of each message. By default the key decides, as with Java's producer. */
   readonly partitioner?: Partitioner;
 }
+
+const TRANSACTIONS_OPTIONS: OptionTable<TransactionsOptions> = {
+  id: 'string',
+  timeoutMs: 'number',
+  compression: 'string',
+  mayCreateTopics: 'truthy',
+  partitioner: 'function',
+};
 
 /** Kafka's `transaction.timeout.ms`. */
 const TIMEOUT_MS = 60_000;
@@ -82,6 +91,7 @@ export class Transactions {
   #fenced: unknown;
 
   constructor(cluster: Cluster, options: TransactionsOptions) {
+    checkOptions('Transactions', options, TRANSACTIONS_OPTIONS);
     this.#cluster = cluster;
     this.#options = options;
     this.timeoutMs = options.timeoutMs ?? TIMEOUT_MS;
@@ -181,6 +191,7 @@ export class Transactions {
     options: EachOptions,
     handler: (message: Message<K, V>, transaction: Transaction) => void | Promise<void>,
   ): Promise<void> {
+    checkOptions('transactions.each', options, eachOptions());
     if (this.#cluster.isClosed) throw new ClientClosed('the client is closed');
     const runner = {
       timeoutMs: this.timeoutMs,

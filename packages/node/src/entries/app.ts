@@ -1,5 +1,6 @@
 /** `odradek/app` in Node. A module that pages and the server share can import all of it. */
 import type { Dial } from '@odradek/ports';
+import { checkOptions } from '@odradek/ports/options';
 import type { NodeRoomOptions } from '../room-client.ts';
 
 export * from '@odradek/rooms/strict';
@@ -16,7 +17,9 @@ export async function openRooms(options?: Options): Promise<unknown> {
     throw new Error(
       'openRooms needs a browser, or as `storage` a result of fileStorage() or defineStorage() of `odradek/storage`. In a page, call it after the first rendering. On a server, use `room` of the broker, or connect() of `odradek`.',
     );
-  const { dialerInNode } = await import('../room-client.ts');
-  const { headers: _, ...others } = options;
+  const { dialerInNode, NODE_OPTIONS } = await import('../room-client.ts');
+  const { headers, ...others } = options;
+  // The storage checks the other options.
+  checkOptions('openRooms', { headers }, NODE_OPTIONS);
   return options.storage.openRooms(others, await dialerInNode(options.url ?? '/bus', options));
 }

@@ -4,58 +4,27 @@ import { join } from 'node:path';
 import { LISTENER_PROTOCOLS, parseBrokerConfig, type ConfigEntry } from '@odradek/broker';
 import type { Bus, ConnectOptions, SaslOptions } from '@odradek/client';
 import { connect } from '@odradek/client';
+import { SASL_OPTIONS } from '@odradek/client/option-tables';
 import { silentLogger, type Endpoint, type Logger } from '@odradek/ports';
+import { checkOptions, type AnyTable, type OptionTable } from '@odradek/ports/options';
 import type { App } from '@odradek/rooms/app';
 import { DERIVED_FOLDER } from '@odradek/storage/node';
-import { createClientHost, type ClientTls } from '../client-host.ts';
+import { BROKER_OPTIONS, type BrokerOptions } from '../broker-options.ts';
+import { createClientHost, TLS_OPTIONS, type ClientTls } from '../client-host.ts';
 import { applyListenerFlags, type ListenerFlags } from '../listener-flags.ts';
 import { createNodeLogger } from '../logger.ts';
 import type { Monitored } from '../monitor.ts';
 import { OwnClients } from '../own-clients.ts';
 import type { HostedRooms } from '../rooms/api.ts';
+import { BrokerConfigError } from '../running-broker.ts';
 import { startBroker as startConfigured } from '../start-broker.ts';
 
 export { BrokerConfigError } from '../running-broker.ts';
 export { createNodeLogger } from '../logger.ts';
 export type { LogLevel, NodeLoggerOptions } from '../logger.ts';
+export type { BrokerOptions };
 export type { Monitored, Readiness } from '../monitor.ts';
 export type { AttachOptions, AttachableServer, FetchOptions, HostedRooms } from '../rooms/api.ts';
-
-/** The options of `startBroker`. */
-export interface BrokerOptions {
-  /** A result of `defineApp` of `odradek/app`. The broker then runs its rooms. */
-  readonly app?: App;
-  /**
-   * The folder for the data. It is created if necessary, and only one broker at a time can use it: the start waits
-   * up to 30 s for another process to stop. Without it all data is in memory, and is lost when the broker stops.
-   */
-  readonly dataDir?: string;
-  /**
-   * The address on which the broker listens. `0.0.0.0` accepts connections from other machines.
-   *
-   * @defaultValue '127.0.0.1'
-   */
-  readonly host?: string;
-  /**
-   * The port for Kafka's protocol. 0 chooses a free port.
-   *
-   * @defaultValue 0
-   */
-  readonly port?: number;
-  /**
-   * The port for WebSocket clients, the console and metrics. 0 chooses a free port. Without it the broker does not
-   * listen for HTTP, unless `config` makes it a member of a cluster. With an app, the port has only `/bus` and the
-   * health checks by default.
-   */
-  readonly httpPort?: number;
-  /** Other configuration with Kafka's keys, for example `{ 'num.partitions': 3 }`. */
-  readonly config?: Readonly<Record<string, string | number | boolean>>;
-  /**
-   * The log, for example `createNodeLogger()`, which writes to standard error. Without it only the warnings and errors of
-   * an app's rooms are logged there, and that `dataDir` is in use or full at the start.
-   */
-  readonly logger?: Logger;
-}
 
 /** A broker within this process. Leaving the scope of `await using` stops it. The functions for rooms need an app. */
 export interface EmbeddedBroker extends HostedRooms, Monitored {
@@ -103,15 +72,9 @@ const LOOPBACK = '127.0.0.1';
  * await broker.stop();
  * ```
  */
-export const startBroker = async ({
-  app,
-  dataDir,
-  host,
-  port,
-  httpPort,
-  config = {},
-  logger,
-}: BrokerOptions = {}): Promise<EmbeddedBroker> => {
+export const startBroker = async (options: BrokerOptions = {}): Promise<EmbeddedBroker> => {
+  checkConfiguration('startBroker', options, BROKER_OPTIONS);
+  const { app, dataDir, host, port, httpPort, config = {}, logger } = options;
   const origin = 'startBroker';
   const entries = Object.entries(config).map(([key, value]) => ({
     key,
@@ -192,6 +155,16 @@ export interface GatewayOptions {
   readonly logger?: Logger;
 }
 
+const GATEWAY_OPTIONS: OptionTable<GatewayOptions> = {
+  brokers: ['string', 'list'],
+  app: 'any',
+  dataDir: 'string',
+  sasl: SASL_OPTIONS,
+  tls: ['boolean', TLS_OPTIONS],
+  config: 'object',
+  logger: ['object', 'function'],
+};
+
 /** The rooms of an app within this process, in front of a cluster. Leaving the scope of `await using` stops them. */
 export interface EmbeddedGateway extends HostedRooms, Monitored {
   /** Resolves when the gateway has read the app's topics. Pages wait until then. If it rejects, the gateway stops. */
@@ -210,11 +183,22 @@ export interface EmbeddedGateway extends HostedRooms, Monitored {
  * @throws BrokerConfigError when `app` or `config` is invalid
  * @throws VolumeError when `dataDir` cannot be used, for example because another gateway uses it
  */
-export const startGateway = async (options: GatewayOptions): Promise<EmbeddedGateway> =>
-  (await import('../rooms/start-rooms-gateway.ts')).startRoomsGateway(
+export const startGateway = async (options: GatewayOptions): Promise<EmbeddedGateway> => {
+  checkConfiguration('startGateway', options, GATEWAY_OPTIONS);
+  return (await import('../rooms/start-rooms-gateway.ts')).startRoomsGateway(
     options,
     options.logger ?? warningsLogger(),
   );
+};
+
+/** Options are a part of the configuration, so a wrong one is a BrokerConfigError, as a wrong key in `config` is. */
+function checkConfiguration(subject: string, options: { logger?: Logger }, table: AnyTable): void {
+  try {
+    checkOptions(subject, options, table, options?.logger);
+  } catch (error) {
+    throw error instanceof RangeError ? new BrokerConfigError(error.message) : error;
+  }
+}
 
 /** A page is not told why its WebSocket is refused or a rule fails, so the developer needs these lines. */
 const warningsLogger = (): Logger => createNodeLogger({ level: 'warn' });

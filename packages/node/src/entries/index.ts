@@ -1,8 +1,10 @@
 /** The module `odradek` for Node, Bun and Deno. It exports the client, which connects over TCP or TLS. */
 import { connect as connectWith } from '@odradek/client';
 import type { Bus, ClientHost, ConnectOptions as HostedConnectOptions } from '@odradek/client';
+import { connectOptions } from '@odradek/client/option-tables';
+import { checkOptions, pickOptions, type OptionTable } from '@odradek/ports/options';
 import type { RoomClient, RoomClientOptions } from '@odradek/rooms/client';
-import { createClientHost, type ClientTls } from '../client-host.ts';
+import { createClientHost, TLS_OPTIONS, type ClientTls } from '../client-host.ts';
 import type { NodeRoomOptions } from '../room-client.ts';
 
 export * from '@odradek/client';
@@ -32,6 +34,12 @@ export interface ConnectOptions extends Omit<HostedConnectOptions, 'host'> {
    */
   readonly credentials?: () => Promise<string>;
 }
+
+const nodeConnectOptions = (): OptionTable<ConnectOptions> => ({
+  ...connectOptions(),
+  tls: ['boolean', TLS_OPTIONS],
+  credentials: 'function',
+});
 
 /**
  * Connects to a cluster over TCP. Resolves with a bus when a broker has answered. Rejects as soon as every address has
@@ -91,18 +99,15 @@ export async function connect(
 
 const HAS_PATH = /^(\/|wss?:\/\/[^/,]+\/(?!(.*\/)?kafka$)[^,]+$)/;
 
-const connectToBrokers = async ({
-  host,
-  tls = false,
-  credentials,
-  ...options
-}: ConnectOptions): Promise<Bus> => {
+const connectToBrokers = async (given: ConnectOptions): Promise<Bus> => {
+  checkOptions('connect', given, nodeConnectOptions());
+  const { host, tls = false, credentials, ...options } = given;
   if (host !== undefined && tls !== false)
     throw new TypeError('`host` and `tls` are both set: pass `tls` to createClientHost instead');
   if (credentials !== undefined && options.sasl !== undefined)
     throw new TypeError('`credentials` and `sasl` are both set: choose one');
   return connectWith({
-    ...options,
+    ...pickOptions(options, connectOptions()),
     ...(credentials && { sasl: { mechanism: 'oauthbearer', token: credentials } }),
     host: host ?? createClientHost({ tls }),
   });

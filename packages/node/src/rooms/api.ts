@@ -1,3 +1,4 @@
+import type { OptionTable } from '@odradek/ports/options';
 import type { User } from '@odradek/rooms/app';
 import type { RoomClient } from '@odradek/rooms/client';
 import type {
@@ -25,10 +26,14 @@ export interface AttachOptions {
   readonly path?: string;
 }
 
+export const ATTACH_OPTIONS: OptionTable<AttachOptions> = { path: 'string' };
+
 export interface FetchOptions extends AttachOptions {
   /** The client's address, for the log. */
   readonly remoteAddress?: string | undefined;
 }
+
+export const FETCH_OPTIONS: OptionTable<FetchOptions> = { path: 'string', remoteAddress: 'string' };
 
 /** What the app's server code can do with its rooms, on a broker or a gateway. */
 export interface HostedRooms {

@@ -15,6 +15,7 @@ import type { HttpHandler } from '@odradek/http';
 import type { LocalBroker, Logger } from '@odradek/ports';
 import { messageOf } from '@odradek/ports/errors';
 import type { MetricFamily } from '@odradek/ports/metric-types';
+import { checkOptions } from '@odradek/ports/options';
 import { isApp, type App } from '@odradek/rooms/app';
 import {
   sharingWith,
@@ -38,7 +39,7 @@ import { createNodeClock, createNodeCrc32c, createNodeRandom } from '../host.ts'
 import type { MonitorSource } from '../monitor.ts';
 import { connectToOwnCluster, type OwnCluster } from '../own-cluster/connect.ts';
 import { BrokerConfigError } from '../running-broker.ts';
-import type { HostedRooms } from './api.ts';
+import { ATTACH_OPTIONS, FETCH_OPTIONS, type HostedRooms } from './api.ts';
 import { openStoreFolder, type StoreFolder, type StorePlace } from './store-folder.ts';
 import { LocalUsers, identifyLocalUser } from './local-users.ts';
 import {
@@ -144,6 +145,7 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
   }
 
   readonly fetch: HostedRooms['fetch'] = async (request, options) => {
+    checkOptions('fetch', options, FETCH_OPTIONS, this.#options.logger);
     const { path = ENTRANCES.rooms.paths[0], remoteAddress } = options ?? {};
     if (this.#closing !== undefined)
       return new Response('the rooms have stopped\n', { status: 503 });
@@ -157,7 +159,9 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
     return handler.fetch(request, { address: remoteAddress });
   };
 
-  readonly attach: HostedRooms['attach'] = (server, { path = ENTRANCES.rooms.paths[0] } = {}) => {
+  readonly attach: HostedRooms['attach'] = (server, given = {}) => {
+    checkOptions('attach', given, ATTACH_OPTIONS, this.#options.logger);
+    const { path = ENTRANCES.rooms.paths[0] } = given;
     if (this.#closing !== undefined) throw new Error('the rooms have stopped');
     const common = this.#optionsOf();
     const options = {

@@ -2,6 +2,8 @@
  * Runs a broker for as long as a server of Vite. At a restart, Vite configures the new server before it closes the old
  * one, so the new server has to stop the old broker.
  */
+import { pickOptions } from '@odradek/ports/options';
+import { BROKER_OPTIONS } from '../broker-options.ts';
 import type { BrokerOptions, EmbeddedBroker } from '../entries/broker.ts';
 import type { AttachableServer } from '../rooms/api.ts';
 
@@ -57,7 +59,7 @@ export async function serveRooms(
     .get(options.dataDir)
     ?.stop()
     .catch(() => {});
-  const broker = await startBroker(options);
+  const broker = await startBroker(pickOptions(options, BROKER_OPTIONS));
   brokers.set(options.dataDir, broker);
   broker.stopped.catch((error: unknown) =>
     logger.error(`odradek: the broker has stopped: ${String(error)}`),

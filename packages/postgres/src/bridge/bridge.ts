@@ -1,8 +1,8 @@
 /** Assembles a bridge. */
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { Changes, retryPauseMs, type BridgePort } from '@odradek/rooms/bridges';
-import { checkNames } from '../option-names.ts';
 import type { Pool } from '../pool.ts';
-import type { Bridge, BridgeOptions } from './api.ts';
+import type { Bridge, BridgeOptions, ReconcileOptions } from './api.ts';
 import { stopped } from './connection.ts';
 import { isPassing, startLifeCycle } from './life-cycle.ts';
 import { caughtUp, reconcile, type Request } from './requests.ts';
@@ -11,6 +11,13 @@ import { Worker } from './worker.ts';
 
 const POLL_MS = 20;
 const POLL_MS_MAX = 1000;
+const BRIDGE_OPTIONS: OptionTable<BridgeOptions> = { pollMs: 'any', '*': 'refused' };
+const RECONCILE_OPTIONS: OptionTable<ReconcileOptions> = {
+  topic: ['string', 'object'],
+  dryRun: 'truthy',
+  onProgress: 'function',
+  '*': 'refused',
+};
 const ATTEMPTS_MAX = 20;
 const RETRY_MS_MAX = 1000;
 /** How long a bridge that stops tries to hand over its turn. */
@@ -28,7 +35,7 @@ export function startBridge(
   options: BridgeOptions,
   onStop: () => void,
 ): StartedBridge {
-  checkNames(options, ['pollMs']);
+  checkOptions('bridge', options, BRIDGE_OPTIONS);
   const { pollMs = POLL_MS } = options;
   if (!(Number.isInteger(pollMs) && pollMs >= 1 && pollMs <= POLL_MS_MAX))
     throw new RangeError(`\`pollMs\` is ${pollMs}: use 1 to ${POLL_MS_MAX}`);
@@ -70,7 +77,7 @@ export function startBridge(
     status: () => ask(({ cursors }) => statusOf(cursors)),
     caughtUp: async () => void (await ask(caughtUp)),
     async reconcile(chosen = {}) {
-      checkNames(chosen, ['topic', 'dryRun', 'onProgress']);
+      checkOptions('reconcile', chosen, RECONCILE_OPTIONS);
       return ask((request) => reconcile(request, chosen));
     },
     stop,

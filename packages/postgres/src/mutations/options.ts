@@ -13,10 +13,7 @@ export const ISOLATIONS: readonly Isolation[] = [
   'serializable',
 ];
 
-export function checkOptions(name: string, { isolation, ...others }: SqlMutationOptions): void {
-  const [unknown] = Object.keys(others);
-  if (unknown !== undefined)
-    throw new RangeError(`the mutation ${name}: \`${unknown}\` is unknown: use isolation`);
+export function checkIsolation(name: string, { isolation }: SqlMutationOptions): void {
   if (isolation !== undefined && !ISOLATIONS.includes(isolation))
     throw new RangeError(`the mutation ${name}: \`isolation\` is one of ${ISOLATIONS.join(', ')}`);
 }

@@ -7,7 +7,7 @@ import { append } from './append.ts';
 import { callPoolOf } from './call-pool.ts';
 import { UNDO_FUNCTION, commitCall, earlierAnswer, openCall } from './call-record.ts';
 import type { Answer, Opened, Verdict } from './call-record.ts';
-import { checkOptions, type SqlMutationOptions } from './options.ts';
+import { checkIsolation, type SqlMutationOptions } from './options.ts';
 import { poolViewOf } from './pool-view.ts';
 import { NeedsIsolation, Session } from './session.ts';
 import { failureBehind, isConflict, refusalOf } from './sql-errors.ts';
@@ -38,7 +38,7 @@ export function outsideFunctionOf<Args>(
   run: SqlFunction<Args, unknown, never>,
   { onCommit, ...options }: SqlMutationOptions & { onCommit(): void },
 ): OutsideFunction<Args> {
-  checkOptions(name, options);
+  checkIsolation(name, options);
 
   /** Runs the function in the open transaction, more than once if it may have dropped a refusal. */
   function decide(

@@ -1,6 +1,6 @@
 /** What an app says about a table. */
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import type { AnyTopic } from '@odradek/rooms';
-import { checkNames } from '../option-names.ts';
 import { splitName, storedKeyOf } from '@odradek/rooms/bridges';
 import { keyIn } from './identity.ts';
 
@@ -33,10 +33,19 @@ export interface PlainOptions {
   readonly isExclusive: boolean;
 }
 
-const OPTIONS = ['topic', 'room', 'key', 'value', 'name', 'exclusive', 'copy'];
+const OPTIONS: OptionTable<TableOptions> = {
+  topic: 'any',
+  room: 'any',
+  key: 'string',
+  value: 'string',
+  name: 'any',
+  exclusive: 'any',
+  copy: 'truthy',
+  '*': 'refused',
+};
 
 export function checkTableOptions(options: TableOptions): void {
-  checkNames(options, OPTIONS);
+  checkOptions('syncTable', options, OPTIONS);
   if (options.topic?.keep !== 'latest')
     throw new RangeError("`topic` must be a result of table(), or of topic() with keep: 'latest'");
   if (typeof options.room !== 'string')

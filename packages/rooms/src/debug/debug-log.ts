@@ -1,4 +1,5 @@
 /** A log of a client of rooms. It wraps the client's parts from outside, so the client has no code for it. */
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import type { DebugLog } from '../client/api.ts';
 import type { RoomFront } from '../client/front/front.ts';
 import type { ToFront, ToSession } from '../client/link.ts';
@@ -18,17 +19,21 @@ export interface DebugOptions {
   readonly frames?: boolean;
 }
 
+const DEBUG_OPTIONS: OptionTable<DebugOptions> = { write: 'function', frames: 'truthy' };
+
 declare const console: { log(format: string, line: string): void };
 
 /** Of the writes that change together, only so many get a line. */
 const WRITES_MAX = 20;
 
 /** Returns the option `debug` of `openRooms`, `openBus` and `connect`. The log has the beginnings of records, but no tokens. */
-export function debugLog({
-  // oxlint-disable-next-line no-console -- the developer has asked for it
-  write = (line) => console.log('odradek: %s', line),
-  frames = true,
-}: DebugOptions = {}): DebugLog {
+export function debugLog(options: DebugOptions = {}): DebugLog {
+  checkOptions('debugLog', options, DEBUG_OPTIONS);
+  const {
+    // oxlint-disable-next-line no-console -- the developer has asked for it
+    write = (line) => console.log('odradek: %s', line),
+    frames = true,
+  } = options;
   const text = new Text();
   const print = (line: string): void => {
     try {

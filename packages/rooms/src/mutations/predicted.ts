@@ -1,6 +1,8 @@
 /** Tells the caller of a mutation what the page expects of the call. */
 import type { WaitOptions } from '@odradek/client';
 import { ClientClosed } from '@odradek/client/client-errors';
+import { WAIT_OPTIONS } from '@odradek/client/option-tables';
+import { checkOptions } from '@odradek/ports/options';
 import type { Prediction, RoomCall } from '../client/api.ts';
 import { HELD, type AnyTopic } from '../client/front/messages.ts';
 import type { FrontRoom } from '../client/front/room.ts';
@@ -19,6 +21,7 @@ export async function predicted(
   call: Omit<RoomCall<unknown>, 'predicted'>,
   options?: WaitOptions,
 ): Promise<Prediction<unknown>> {
+  checkOptions('call.predicted', options, WAIT_OPTIONS);
   const all = room.rows(topic) as RowsStore<unknown>;
   const held = room.storeOf<typeof all | undefined>(topic.key, HELD, () => undefined);
   // A topic with indexes may be too large to load.

@@ -1,4 +1,5 @@
 import { subscribeOf } from '@odradek/ports';
+import { checkOptions } from '@odradek/ports/options';
 import type {
   Holding,
   Loading,
@@ -11,6 +12,7 @@ import type {
 } from '../client/api.ts';
 import type { AnyTopic } from '../client/front/messages.ts';
 import type { View } from '../client/front/view.ts';
+import { LAST_OPTIONS } from '../client/option-tables.ts';
 import { beginningOf, firstRows, firstTimeline, isOf, topicOf } from './first-snapshot.ts';
 import type { Beginning } from './first-snapshot.ts';
 import { unescaped } from './format.ts';
@@ -38,8 +40,10 @@ export function preloadedTimeline<V>(
   room: Room | undefined,
   of: Holding<'events', Readable<V>>,
   preloaded: Preloaded,
-  { last = preloaded.last }: { readonly last?: number | undefined } = {},
+  options: { readonly last?: number | undefined } = {},
 ): Timeline<V> {
+  checkOptions('preloadedTimeline', options, LAST_OPTIONS);
+  const { last = preloaded.last } = options;
   const store =
     storeFor<TimelineSnapshot<V>>(room, of, preloaded, {
       name: 'events',

@@ -1,5 +1,7 @@
 import type { Format, ReceivedAs, SentAs } from '@odradek/client';
+import { TOPIC_OPTIONS } from '@odradek/client/option-tables';
 import { topic as describe } from '@odradek/client/topic';
+import { checkOptions, pickOptions, type OptionTable } from '@odradek/ports/options';
 import { rowsIn } from '../client/front/queries/table-rows.ts';
 import type { Indexes, Table, TableOptions } from './api.ts';
 import { wholeTable } from './selection.ts';
@@ -24,11 +26,15 @@ export function table<V = unknown>(
   options?: TableOptions<Indexes<V>>,
 ): Table<V, V, Indexes<V>>;
 export function table(topic: Table['topic'], name: string, options: TableOptions = {}): Table {
+  checkOptions('table', options, tableOptions());
   if (topic?.keep !== 'latest' || 'topic' in topic || !name?.match?.(TABLE_NAME))
     throw new RangeError(
       `a table needs a topic with keep: 'latest', and a name of 1 to 64 letters, digits, "_", "." or "-"`,
     );
-  const described = describe(joinName(topic.name, name), { ...options, keep: 'latest' });
+  const described = describe(joinName(topic.name, name), {
+    ...pickOptions(options, TOPIC_OPTIONS),
+    keep: 'latest',
+  });
   const followedAs = nameOf(topic.name, wholeTable(name));
   const result = { ...described, topic, events: !!options.events, followedAs, rowsIn };
   // As with mutations, the topic brings the code to its views.
@@ -36,3 +42,6 @@ export function table(topic: Table['topic'], name: string, options: TableOptions
   Object.assign(topic, { tables: tables.set(name, result), rowsIn });
   return result as Table;
 }
+
+/** A table also takes the options of `topic()` that its type leaves out. */
+const tableOptions = (): OptionTable<TableOptions> => ({ ...TOPIC_OPTIONS, events: 'truthy' });

@@ -12,6 +12,7 @@ import type {
   PendingMutation,
   SyncConfig,
 } from '@tanstack/db';
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { callGuarded, guardedOption } from '../guarded.ts';
 import type { RefusedChange } from '../refused-change.ts';
 import { assertReadable } from '../state-bus.ts';
@@ -79,6 +80,22 @@ export interface RoomCollectionOptions<
   /** The name of the room. */
   readonly room: string;
 }
+
+const COLLECTION_OPTIONS: OptionTable<
+  TopicCollectionOptions<object, string, unknown> | RoomCollectionOptions<object, string, unknown>
+> = {
+  bus: 'object',
+  room: 'string',
+  topic: ['string', 'object'],
+  getKey: 'function',
+  id: 'string',
+  syncMode: 'string',
+  version: ['string', 'number'],
+  onRefused: 'function',
+  onInvalid: 'function',
+  toRow: 'function',
+  toMessage: 'function',
+};
 
 /** A row of a room. */
 export type RoomRow<Row> = Row & {
@@ -156,6 +173,7 @@ export function topicCollection<
 export function topicCollection<Row extends object, Key extends string | number, Value>(
   given: TopicCollectionOptions<Row, Key, Value> | RoomCollectionOptions<Row, Key, Value>,
 ): TopicCollectionConfig<Row, Key> {
+  checkOptions('topicCollection', given, COLLECTION_OPTIONS);
   const options = given as TopicCollectionOptions<Row, Key, Value>;
   const { bus, getKey, syncMode = 'eager' } = options;
   const topic = asTableTopic(options.topic);

@@ -3,6 +3,7 @@
  */
 import type { Bus, Consumer, ConsumerRecord } from '@odradek/client';
 import { serdes } from '@odradek/client/serdes';
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
 import { channelTopic } from './channel-topic.ts';
 import { assertPlain } from './plain.ts';
@@ -15,6 +16,8 @@ export interface ChannelOptions {
    */
   readonly from?: 'earliest' | 'latest';
 }
+
+const CHANNEL_OPTIONS: OptionTable<ChannelOptions> = { from: 'string' };
 
 /** There is one partition, so that all channels receive the messages in the same order. */
 const PARTITION = 0;
@@ -55,8 +58,10 @@ export class DurableChannel extends EventTarget {
   readonly #unsubscribe: () => void;
   #isClosed = false;
 
-  constructor(bus: Bus, name: string, { from = 'latest' }: ChannelOptions = {}) {
+  constructor(bus: Bus, name: string, options: ChannelOptions = {}) {
     super();
+    checkOptions('openChannel', options, CHANNEL_OPTIONS);
+    const { from = 'latest' } = options;
     this.#bus = bus;
     this.name = name;
     this.topic = channelTopic(name);

@@ -4,8 +4,10 @@
  */
 import type { Bus, BusSnapshot, BusStatus, CloseOptions, Cluster, Producer } from '@odradek/client';
 import type { ClusterProtocol } from '@odradek/client/cluster-base';
+import { CLOSE_OPTIONS } from '@odradek/client/option-tables';
 import { asyncDispose } from '@odradek/ports';
 import type { Dial } from '@odradek/ports';
+import { checkOptions } from '@odradek/ports/options';
 import { createBrowserClientHost } from '../client-host.ts';
 import { Listeners } from '../listeners.ts';
 import type { UserGuard } from '../users/user-guard.ts';
@@ -126,6 +128,7 @@ export abstract class LateBus {
    * sent by another tab, or after the next start.
    */
   close(options?: CloseOptions): Promise<void> {
+    checkOptions('bus.close', options, CLOSE_OPTIONS);
     // The client's own result tells whether a handler awaits it.
     const close = (): Promise<void> => this.#client?.close(options) ?? this.stop();
     // Calls that wait for the client come first.

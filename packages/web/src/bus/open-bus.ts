@@ -5,6 +5,8 @@
  * A page needs only this module before it renders. All that the call needs is loaded then, in parallel.
  */
 import { makeWorker } from '#worker-maker';
+import { checkOptions } from '@odradek/ports/options';
+import { openBusOptions } from '../option-tables.ts';
 import { loadedAtLast } from './loaded.ts';
 import type { OpenBusOptions } from './options.ts';
 import type { TabBus } from './tab-bus.ts';
@@ -40,6 +42,7 @@ import type { TabBus } from './tab-bus.ts';
  * ```
  */
 export async function openBus(options: OpenBusOptions): Promise<TabBus> {
+  checkOptions('openBus', options, openBusOptions());
   const checked = withRooms(options);
   const { upstream, rooms, mirror, credentials, worker, config, storage } = checked;
   if (credentials !== undefined && (upstream ?? rooms) === undefined)

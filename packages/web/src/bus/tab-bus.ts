@@ -2,15 +2,17 @@
 import { preloadWorker } from '#worker-maker';
 import type { Cluster, OutgoingMessage, Topic, WaitOptions } from '@odradek/client';
 import { ClientClosed } from '@odradek/client/errors';
+import { RESUME_OPTIONS, WAIT_OPTIONS } from '@odradek/client/option-tables';
 import type { Outbox } from '@odradek/client/outbox';
 import { toRecord } from '@odradek/client/outgoing';
 import type { AbortSignalLike } from '@odradek/ports';
+import { checkOptions } from '@odradek/ports/options';
 import type { RefusedWrite, Room } from '@odradek/rooms/client';
 import { hasIndexedDbVolume } from '@odradek/storage/find-indexeddb';
 import { hasOpfsVolume } from '@odradek/storage/find-opfs';
 import { IdlePreload } from '../idle-preload.ts';
 import { Composed } from '../listeners.ts';
-import { isWantedBy, toSelection } from '../mirror/selection.ts';
+import { isWantedBy, SELECTION_OPTIONS, toSelection } from '../mirror/selection.ts';
 import type { MirrorSelection } from '../mirror/selection.ts';
 import { originStorage } from '../origin-storage.ts';
 import type { PageRooms } from '../rooms/page-rooms.ts';
@@ -143,12 +145,15 @@ export class TabBus extends LateBus {
     message: OutgoingMessage<NoInfer<K>, NoInfer<V>>,
     options?: WaitOptions,
   ): Promise<Published> {
+    checkOptions('bus.publish', options, WAIT_OPTIONS);
     const uplink = this.#uplinked();
     const record = toRecord(to, message);
     const { name, keep, partitions } = typeof to === 'string' ? { name: to } : to;
     const publishing = (async () =>
       uplink.publish(name, record instanceof Promise ? await record : record, {
-        ...{ ...options, keep, partitions },
+        signal: options?.signal,
+        keep,
+        partitions,
       }))();
     this.#publishing.add(publishing);
     return publishing.finally(() => this.#publishing.delete(publishing));
@@ -184,6 +189,7 @@ export class TabBus extends LateBus {
    * `getSnapshot().outbox.stalled` contains the error. Any tab can call this method.
    */
   resume(options?: ResumeOptions): void {
+    checkOptions('bus.resume', options, RESUME_OPTIONS);
     const uplink = this.#rooms === undefined ? this.#uplinked() : this.broker?.uplink;
     if (this.#leaving !== undefined) return;
     // An application calls this after a login, which may be that of another user.
@@ -211,6 +217,7 @@ export class TabBus extends LateBus {
   mirror(topics: readonly string[] | MirrorSelection): () => void {
     this.#uplinked();
     if (this.#leaving !== undefined) throw new ClientClosed('the bus is closed');
+    if (!Array.isArray(topics)) checkOptions('bus.mirror', topics, SELECTION_OPTIONS);
     const selection = toSelection(topics);
     for (const topic of selection.topics) this.#added.add(topic);
     return this.broker!.shared.want(selection);

@@ -1,5 +1,5 @@
 /** The entry point `odradek/app` for browsers: all that an app with rooms needs, and nothing of Kafka. */
-import { checkOptions } from '../rooms/check-options.ts';
+import { checkRoomsOptions } from '../rooms/check-options.ts';
 import type { RoomsOpener } from '../rooms/device-rooms.ts';
 import type { OpenRoomsOptions, Rooms } from '../rooms/page-api.ts';
 import { PageRooms } from '../rooms/page-rooms.ts';
@@ -31,7 +31,7 @@ export type { SignOutOptions, SignedOut } from '../users/sign-out.ts';
  * ```
  */
 export async function openRooms(options: OpenRoomsOptions): Promise<Rooms> {
-  checkOptions(options);
+  checkRoomsOptions(options);
   if (options.storage) return (options.storage as unknown as RoomsOpener).openRooms(options);
   return openAsUser(options, true, (data) => PageRooms.open(options, data)) as Promise<never>;
 }

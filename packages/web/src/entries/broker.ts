@@ -2,6 +2,8 @@
 import { makeWorker } from '#worker-maker';
 import { connect, type Bus, type ConnectOptions } from '@odradek/client';
 import { asyncDispose } from '@odradek/ports';
+import { checkOptions } from '@odradek/ports/options';
+import { startBrokerOptions } from '../option-tables.ts';
 import { startBroker as startBrokerWith } from '../worker/start-broker.ts';
 import type { StartBrokerOptions, StartedBroker } from '../worker/start-broker.ts';
 
@@ -36,6 +38,7 @@ export interface EmbeddedBroker extends StartedBroker {
  * ```
  */
 export const startBroker = async (options: StartBrokerOptions): Promise<EmbeddedBroker> => {
+  checkOptions('startBroker', options, startBrokerOptions());
   const worker = options.worker ?? (await makeWorker('broker', options.storage));
   const broker = await startBrokerWith({ ...options, ...(worker && { worker }) });
   const { clientHost: host, bootstrap: brokers, stop } = broker;

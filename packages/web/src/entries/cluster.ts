@@ -1,8 +1,10 @@
 /** The entry point `odradek/cluster`: several brokers in one page, for demos and tests. */
 import { makeClusterWorker, makeWorker } from '#worker-maker';
+import { checkOptions } from '@odradek/ports/options';
 import { clusterWorker } from '../cluster/shared-cluster.ts';
 import { startCluster as startClusterWith } from '../cluster/start-cluster.ts';
 import type { StartClusterOptions, StartedCluster } from '../cluster/start-cluster.ts';
+import { startClusterOptions } from '../option-tables.ts';
 
 export { SharedCluster } from '../cluster/shared-cluster.ts';
 export type { BrokerState, ClusterOrder, SharedBrokerState } from '../cluster/shared-cluster.ts';
@@ -35,6 +37,7 @@ export { HostedBrokerError } from '../worker/failure.ts';
  * ```
  */
 export const startCluster = async (options: StartClusterOptions): Promise<StartedCluster> => {
+  checkOptions('startCluster', options, startClusterOptions());
   const worker = options.worker ?? (await makeWorker('broker', options.storage));
   return startClusterWith({ ...options, ...(worker && { worker }) });
 };

@@ -4,6 +4,8 @@
  */
 import { connect as connectWith } from '@odradek/client';
 import type { Bus, ClientHost, ConnectOptions as HostedConnectOptions } from '@odradek/client';
+import { connectOptions } from '@odradek/client/option-tables';
+import { checkOptions, pickOptions, type OptionTable } from '@odradek/ports/options';
 import type { RoomClient, RoomClientOptions } from '@odradek/rooms/client';
 import { loaded } from '../bus/loaded.ts';
 import { createBrowserClientHost, type BrowserClientHostOptions } from '../client-host.ts';
@@ -47,6 +49,12 @@ export interface ConnectOptions extends Omit<HostedConnectOptions, 'host'> {
    */
   readonly credentials?: Credentials;
 }
+
+const pageConnectOptions = (): OptionTable<ConnectOptions> => ({
+  ...connectOptions(),
+  tls: 'truthy',
+  credentials: 'function',
+});
 
 /**
  * Connects to a cluster over WebSocket. Resolves with a bus when a broker has answered, and rejects as soon as every
@@ -95,19 +103,15 @@ export async function connect(
   if (rooms === undefined && !(typeof brokers === 'string' && HAS_PATH.test(brokers)))
     return toBrokers();
   const part = await loaded('rooms', import('../rooms/connect.ts'));
-  return part.connectInPage(options as RoomClientOptions, toBrokers);
+  return part.connectInPage(options as RoomClientOptions, toBrokers, pageConnectOptions());
 }
 
 /** A path alone, or one address with a path other than that of Kafka listeners. */
 const HAS_PATH = /^(\/|wss?:\/\/[^/,]+\/(?!(.*\/)?kafka$)[^,]+$)/;
 
-const connectToBrokers = async ({
-  host,
-  brokers,
-  tls,
-  credentials,
-  ...options
-}: ConnectOptions): Promise<Bus> => {
+const connectToBrokers = async (given: ConnectOptions): Promise<Bus> => {
+  checkOptions('connect', given, pageConnectOptions());
+  const { host, brokers, tls, credentials, ...options } = pickOptions(given, pageConnectOptions());
   const { bootstrap, ...address } = parseAddress(brokers, tls);
   if (host !== undefined && address.secure !== undefined)
     throw new TypeError(

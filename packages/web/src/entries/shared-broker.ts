@@ -1,5 +1,7 @@
 /** The entry point `odradek/shared-broker`: one broker for all tabs, without the rest of a bus. */
 import { makeWorker } from '#worker-maker';
+import { checkOptions } from '@odradek/ports/options';
+import { shareBrokerOptions } from '../option-tables.ts';
 import { shareBroker as shareBrokerWith } from '../worker/share-broker.ts';
 import type { ShareBrokerOptions, SharedBroker } from '../worker/share-broker.ts';
 
@@ -24,6 +26,7 @@ export type { ShareBrokerOptions, SharedBroker } from '../worker/share-broker.ts
  * ```
  */
 export const shareBroker = async (options: ShareBrokerOptions): Promise<SharedBroker> => {
+  checkOptions('shareBroker', options, shareBrokerOptions());
   const worker = options.worker ?? (await makeWorker('tab', options.storage));
   return shareBrokerWith({ ...options, ...(worker && { worker }) });
 };

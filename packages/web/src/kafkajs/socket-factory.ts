@@ -1,6 +1,7 @@
 /** Lets the unmodified KafkaJS connect to brokers over the browser's WebSockets. */
 import { ConnectionSocket, urlOf } from '@odradek/client/kafkajs';
 import type { SocketFactoryArgs, SocketUrl } from '@odradek/client/kafkajs';
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { dialWebSocket } from '@odradek/transport/websocket-client';
 import type { WebSocketClass } from '@odradek/transport/websocket-client';
 import { createBrowserClock } from '../host.ts';
@@ -17,6 +18,11 @@ export interface WebSocketSocketFactoryOptions {
   readonly protocols?: readonly string[];
 }
 
+const FACTORY_OPTIONS: OptionTable<WebSocketSocketFactoryOptions> = {
+  url: ['url', 'function'],
+  protocols: ['list', 'string'],
+};
+
 /**
  * Returns a value for KafkaJS's option `socketFactory`. `brokers` must then be addresses of WebSocket listeners.
  * `kafkajsPageBundle` makes KafkaJS run in a page. The sockets have only the part of net.Socket that KafkaJS uses, so
@@ -31,9 +37,11 @@ export interface WebSocketSocketFactoryOptions {
  * const kafka = new Kafka({ brokers: ['localhost:9094'], socketFactory });
  * ```
  */
-export function webSocketSocketFactory({ url, protocols }: WebSocketSocketFactoryOptions = {}): (
-  args: SocketFactoryArgs,
-) => ConnectionSocket {
+export function webSocketSocketFactory(
+  options: WebSocketSocketFactoryOptions = {},
+): (args: SocketFactoryArgs) => ConnectionSocket {
+  checkOptions('webSocketSocketFactory', options, FACTORY_OPTIONS);
+  const { url, protocols } = options;
   const clock = createBrowserClock();
   return (args) => {
     const address = urlOf(args, url, origin.startsWith('https:'));

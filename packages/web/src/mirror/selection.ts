@@ -3,6 +3,7 @@
  * select these topics, and matches topic names against the selection.
  */
 import { topicSelector } from '@odradek/broker/topic-patterns';
+import type { OptionTable } from '@odradek/ports/options';
 
 export interface MirrorSelection {
   /** Names of topics; `*` stands for any characters, as in "orders", "news.*" and "*". */
@@ -17,10 +18,21 @@ export interface MirrorSelection {
   readonly windowMs?: number;
 }
 
+export const SELECTION_OPTIONS: OptionTable<MirrorSelection> = {
+  topics: 'any',
+  windowMs: 'numeric',
+};
+
 export interface MirrorOptions extends MirrorSelection {
   /** The addresses of the server, as in `openBus`. */
   readonly upstream: string | readonly string[];
 }
+
+export const MIRROR_OPTIONS: OptionTable<MirrorOptions> = {
+  upstream: ['string', 'list'],
+  topics: 'any',
+  windowMs: 'numeric',
+};
 
 /** The name of the BroadcastChannel on which the tabs of a bus learn the names of new mirrors. */
 export const newMirrorsChannel = (name: string): string => `odradek/${name}/new-mirrors`;

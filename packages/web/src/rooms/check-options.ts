@@ -1,12 +1,26 @@
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import type { OpenRoomsOptions } from './page-api.ts';
 
-const OPTIONS =
-  'name, url, user, credentials, userOfToken, transport, onError, persist, storage, debug';
+const OPEN_ROOMS_OPTIONS: OptionTable<OpenRoomsOptions> = {
+  name: 'string',
+  url: 'url',
+  user: 'any',
+  credentials: 'function',
+  userOfToken: 'function',
+  transport: 'string',
+  onError: 'function',
+  persist: 'truthy',
+  storage: 'any',
+  debug: 'object',
+  headers: 'object',
+  '*': 'refused',
+};
 
 /** Throws RangeError. */
-export function checkOptions(options: OpenRoomsOptions): void {
-  const unknown = Object.keys(options).find((name) => !OPTIONS.split(', ').includes(name));
-  if (unknown !== undefined) throw new RangeError(`\`${unknown}\` is unknown: use ${OPTIONS}`);
+export function checkRoomsOptions(options: OpenRoomsOptions): void {
+  checkOptions('openRooms', options, OPEN_ROOMS_OPTIONS);
+  // The entry for Node has taken them out.
+  if (options.headers !== undefined) throw new RangeError('`headers` can be sent only in Node');
   if (typeof options.name !== 'string') throw new RangeError('`name` must be a string');
   if (options.storage && !options.storage.isDeviceStorage)
     throw new RangeError('`storage` must be a result of defineStorage()');

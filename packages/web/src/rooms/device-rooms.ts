@@ -6,7 +6,7 @@ import { toConsole } from '../listeners.ts';
 import { openStore } from '../users/open-store.ts';
 import { UserData } from '../users/user-data.ts';
 import { UserGuard } from '../users/user-guard.ts';
-import { checkOptions } from './check-options.ts';
+import { checkRoomsOptions } from './check-options.ts';
 import type { DeviceStorage, OpenRoomsOptions, Rooms } from './page-api.ts';
 import { PageRooms, assertOwnApp, hostOf } from './page-rooms.ts';
 import { StoredRegister } from './stored-register.ts';
@@ -45,7 +45,7 @@ export function defineStorage(adapter: StorageAdapter): DeviceStorage {
 
 function check(options: OpenRoomsOptions): void {
   const { name, user, url = '/bus' } = options;
-  checkOptions(options);
+  checkRoomsOptions(options);
   if (!NAME.test(name))
     throw new RangeError(
       'with `storage`, `name` must have 1 to 100 letters, digits, dots or hyphens',

@@ -1,5 +1,6 @@
 /** The options, the result and the error of `signOut`. */
 import { ClientError } from '@odradek/client/client-errors';
+import type { OptionTable } from '@odradek/ports/options';
 
 /** The options of `signOut`. */
 export interface SignOutOptions {
@@ -11,6 +12,10 @@ export interface SignOutOptions {
    */
   readonly discardUnsent?: number | boolean;
 }
+
+export const SIGN_OUT_OPTIONS: OptionTable<SignOutOptions> = {
+  discardUnsent: ['boolean', 'numeric'],
+};
 
 /** The result of `signOut`. */
 export interface SignedOut {

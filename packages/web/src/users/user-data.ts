@@ -1,12 +1,13 @@
 /** One user's data in this browser, as one tab has opened it: closes its parts when the user goes, and erases it. */
 import { AuthenticationFailed, ClientClosed } from '@odradek/client/client-errors';
+import { checkOptions } from '@odradek/ports/options';
 import { Listeners } from '../listeners.ts';
 import { askToKeep } from '../origin-storage.ts';
 import { eraseStore, finishSignOuts } from './erase.ts';
 import { openStore } from './open-store.ts';
 import type { UserOptions } from './open-store.ts';
 import { BusRegister, hasDatabase } from './register-database.ts';
-import { UnsentRecords } from './sign-out.ts';
+import { SIGN_OUT_OPTIONS, UnsentRecords } from './sign-out.ts';
 import type { SignOutOptions, SignedOut } from './sign-out.ts';
 import { UserGuard } from './user-guard.ts';
 
@@ -84,7 +85,9 @@ export class UserData {
     ];
   }
 
-  async signOut({ discardUnsent = 0 }: SignOutOptions = {}): Promise<SignedOut> {
+  async signOut(options: SignOutOptions = {}): Promise<SignedOut> {
+    checkOptions('signOut', options, SIGN_OUT_OPTIONS);
+    const { discardUnsent = 0 } = options;
     const { guard } = this;
     const { register } = guard.options;
     if (discardUnsent !== true && guard.lockout === undefined)

@@ -1,10 +1,16 @@
 /** The entry point of a dedicated web worker that runs a broker. launch-broker.ts starts and controls this worker. */
 import { expose, transfer } from 'comlink';
+import { pickOptions } from '@odradek/ports/options';
 import { connectPort, type MessagePortLike } from '@odradek/transport/message-port';
 import { PeerPorts } from '../cluster/peer-ports.ts';
 import { createBrowserClock } from '../host.ts';
 import { failureOf, statusOf, type BrokerControl, type Failure } from './control.ts';
-import { hostBroker, type BrokerEntryPoints, type HostedBroker } from './host-broker.ts';
+import {
+  HOST_OPTIONS,
+  hostBroker,
+  type BrokerEntryPoints,
+  type HostedBroker,
+} from './host-broker.ts';
 import { preloadWorker } from './preload.ts';
 
 const clock = createBrowserClock();
@@ -21,7 +27,7 @@ const control: BrokerControl = {
     if (deliverPort !== undefined)
       peers = new PeerPorts(clock, (address, port) => deliverPort(address, transfer(port, [port])));
     const starting = hostBroker({
-      ...options,
+      ...pickOptions(options, HOST_OPTIONS),
       ...(peers && { dialPeer: peers.dial }),
       ...(credentials && { credentials }),
       onListening: (it) => (entryPoints = it),

@@ -15,13 +15,14 @@ import {
   type VolumeError,
 } from '@odradek/ports';
 import { createWebCryptography } from '@odradek/ports/cryptography';
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { createLazyCompression } from '../compression.ts';
 import { createBrowserCrc32c } from '../crc32c.ts';
 import type { Credentials } from '../credentials/token-source.ts';
 import { createBrowserClock, createBrowserRandom } from '../host.ts';
 import type { Wishes } from '../mirror/all-wishes.ts';
 import { LateMirror } from '../mirror/late-mirror.ts';
-import { isWantedBy } from '../mirror/selection.ts';
+import { isWantedBy, MIRROR_OPTIONS } from '../mirror/selection.ts';
 import type { MirrorOptions } from '../mirror/selection.ts';
 import { within } from '../timing.ts';
 import { placeOfData, type StorageKind } from './data-place.ts';
@@ -111,6 +112,25 @@ export interface HostBrokerOptions {
   readonly onListening?: (entryPoints: BrokerEntryPoints) => void;
 }
 
+export const HOST_OPTIONS: OptionTable<HostBrokerOptions> = {
+  name: 'string',
+  storage: 'string',
+  durability: 'string',
+  config: 'object',
+  logger: ['object', 'function'],
+  zstdWasm: 'url',
+  lockWaitMs: 'numeric',
+  takeOver: 'truthy',
+  mirror: MIRROR_OPTIONS,
+  wishes: 'object',
+  credentials: 'function',
+  epochSeen: 'number',
+  endpoint: 'object',
+  dialPeer: 'function',
+  secure: 'truthy',
+  onListening: 'function',
+};
+
 /** Accepts connections for a broker, also while the broker starts. */
 export interface BrokerEntryPoints {
   /** Accepts a connection from a client. */
@@ -164,6 +184,7 @@ const SERVERS_TIMEOUT_MS = 10_000;
  * @throws ClusterUnreachableError when the broker is a member of a cluster of servers, and none of them accepts it
  */
 export async function hostBroker(options: HostBrokerOptions): Promise<HostedBroker> {
+  checkOptions('hostBroker', options, HOST_OPTIONS, options?.logger);
   const voters = options.dialPeer === undefined ? options.config?.[VOTERS_KEY] : undefined;
   const member =
     voters === undefined ? undefined : await loaded('a cluster', import('./dial-servers.ts'));

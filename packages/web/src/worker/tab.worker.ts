@@ -3,11 +3,12 @@
  * leader, which runs the broker. The others stand by to take over.
  */
 import { VolumeError } from '@odradek/ports';
+import { pickOptions } from '@odradek/ports/options';
 import type { Credentials } from '../credentials/token-source.ts';
 import type { AllWishes } from '../mirror/all-wishes.ts';
 import type { LedHost } from '../tabs/leadership.ts';
 import { statusOf, type StartOptions } from './control.ts';
-import { hostBroker, type HostedBroker } from './host-broker.ts';
+import { HOST_OPTIONS, hostBroker, type HostedBroker } from './host-broker.ts';
 import { preloadWorker } from './preload.ts';
 import { exposeTab } from './tab-control.ts';
 
@@ -30,7 +31,7 @@ async function lead(
   let stopStarting: (() => Promise<void>) | undefined;
   left.addEventListener('abort', () => void stopStarting?.().catch(() => {}));
   const started = await hostBroker({
-    ...options,
+    ...pickOptions(options, HOST_OPTIONS),
     ...(credentials && { credentials }),
     takeOver: true,
     epochSeen,

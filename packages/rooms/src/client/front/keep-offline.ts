@@ -1,5 +1,7 @@
+import { checkOptions } from '@odradek/ports/options';
 import type { LiveStore, Loading, Readable, Room } from '../api.ts';
 import type { CopyUpdate, Want } from '../link.ts';
+import { LAST_OPTIONS } from '../option-tables.ts';
 import { LazyStore } from './lazy-store.ts';
 import type { RoomContext } from './lazy-store.ts';
 import { NOT_READY, loadingAfter } from './loading.ts';
@@ -51,6 +53,7 @@ export function keepOffline(
   topic: Readable<unknown>,
   options: { readonly last?: number } = {},
 ): LiveStore<Loading> {
+  checkOptions('keepOffline', options, LAST_OPTIONS);
   const { front, presence } = room as FrontRoom;
   if (!front || typeof options !== 'object')
     throw new RangeError(

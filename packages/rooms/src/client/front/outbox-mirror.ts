@@ -1,6 +1,8 @@
 /** What a front knows of the outbox: what the session has told it, and what it has stored itself since. */
 import type { WaitOptions } from '@odradek/client';
 import { ClientClosed, OutcomeUnknown } from '@odradek/client/client-errors';
+import { WAIT_OPTIONS } from '@odradek/client/option-tables';
+import { checkOptions } from '@odradek/ports/options';
 import type { RoomsSnapshot, WriteOutcome } from '../api.ts';
 import type { Delay, WritesChange } from '../link.ts';
 import { CANCELLED } from '../storage/format.ts';
@@ -129,6 +131,7 @@ export class OutboxMirror {
     if (fate.outcome === undefined) this.#fates.set(write.sequence, fate);
     const lane = { room: write.room, topic: write.topic };
     return async (options) => {
+      checkOptions('write.settled', options, WAIT_OPTIONS);
       const outcome = await fate.waiting.until(() => {
         if (fate.outcome === 'unknown')
           throw new OutcomeUnknown('the write is settled, but this tab has missed the outcome');

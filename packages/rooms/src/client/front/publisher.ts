@@ -2,8 +2,10 @@
 import type { WaitOptions } from '@odradek/client';
 import { ClientClosed, OutcomeUnknown } from '@odradek/client/client-errors';
 import type { MaybePromise } from '@odradek/client/maybe-promise';
+import { WAIT_OPTIONS } from '@odradek/client/option-tables';
 import { OutboxFull } from '@odradek/client/outbox-full';
 import type { Clock, Random } from '@odradek/ports';
+import { checkOptions } from '@odradek/ports/options';
 import type { RoomWrite } from '../api.ts';
 import { RoomError } from '../errors.ts';
 import { WRITES, newHead, newWriter, readHead } from '../storage/format.ts';
@@ -152,6 +154,7 @@ export class Publisher {
   }
 
   async flush(options?: WaitOptions): Promise<void> {
+    checkOptions('flush', options, WAIT_OPTIONS);
     if (this.#isClosed) throw new ClientClosed('the client is closed');
     await this.#last;
     const head = await this.#options.storage.transact('read', readHead).catch(storageFailed);
@@ -265,6 +268,7 @@ export class Publisher {
 
   handleOf(writer: string, sequence: number, settled: RoomWrite['settled']): RoomWrite {
     const cancel: RoomWrite['cancel'] = async (options) => {
+      checkOptions('write.cancel', options, WAIT_OPTIONS);
       if (this.#isClosed) throw new ClientClosed('the client is closed');
       const name = [writer, sequence] as const;
       this.#cancelling.add(name);

@@ -1,8 +1,10 @@
 import type { OutgoingMessage, WaitOptions } from '@odradek/client';
 import { whenKnown, type MaybePromise } from '@odradek/client/maybe-promise';
+import { checkOptions } from '@odradek/ports/options';
 import type { Mutation } from '../../mutations/api.ts';
 import type { PublicUser } from '../../wire/messages.ts';
 import type * as api from '../api.ts';
+import { FOLLOW_OPTIONS, MESSAGE_OPTIONS, TIMELINE_OPTIONS } from '../option-tables.ts';
 import { FollowLoop, lastOf } from './follow.ts';
 import { LazyStore } from './lazy-store.ts';
 import type { Activity, RoomContext } from './lazy-store.ts';
@@ -107,6 +109,7 @@ export class FrontRoom implements api.Room {
     to: api.Writable<V>,
     message: Pick<OutgoingMessage<string, V>, 'key' | 'value' | 'headers'>,
   ): Promise<api.RoomWrite> {
+    checkOptions('room.publish', message, MESSAGE_OPTIONS);
     const topic = this.front.topicOf(to);
     return this.#write(topic, encodeMessage(topic, message));
   }
@@ -139,13 +142,19 @@ export class FrontRoom implements api.Room {
     from: api.Readable<V>,
     options: api.FollowOptions = {},
   ): AsyncIterable<api.RoomMessage<V>> {
+    checkOptions('room.follow', options, FOLLOW_OPTIONS);
     const topic = this.front.topicOf(from);
     lastOf(options);
     return { [Symbol.asyncIterator]: () => new FollowLoop<V>(this.#context, topic, options) };
   }
 
   /** With `keep`, the timeline grows to so many events before it pushes out the oldest. */
-  timeline<V>(of: api.Readable<V>, { last = 50, keep = 0 } = {}): api.Timeline<V> {
+  timeline<V>(
+    of: api.Readable<V>,
+    options: { last?: number | undefined; keep?: number } = {},
+  ): api.Timeline<V> {
+    checkOptions('room.timeline', options, TIMELINE_OPTIONS);
+    const { last = 50, keep = 0 } = options;
     const topic = this.#topicWith('events', of);
     checkCount('last', last);
     return this.storeOf(

@@ -1,0 +1,41 @@
+/** The options of a client of rooms and of its methods, for `checkOptions`. */
+import { RECEIVED } from '@odradek/client/option-tables';
+import type { OutgoingMessage } from '@odradek/client';
+import type { OptionTable, AnyTable } from '@odradek/ports/options';
+import type { FollowOptions, RoomClientOptions } from './api.ts';
+
+const CLIENT_OPTIONS: OptionTable<RoomClientOptions> = {
+  brokers: 'url',
+  rooms: 'url',
+  credentials: 'function',
+  onError: 'function',
+  transport: 'string',
+  debug: 'object',
+  signal: 'object',
+  closeTimeoutMs: 'numeric',
+};
+
+/** The address is in `brokers` or in `rooms`. Beside `brokers`, a key `room` is no near miss of `rooms`. */
+export function roomClientOptions({ rooms }: RoomClientOptions): AnyTable {
+  const { rooms: _, ...withBrokers } = CLIENT_OPTIONS;
+  return rooms === undefined ? withBrokers : CLIENT_OPTIONS;
+}
+
+export const MESSAGE_OPTIONS: OptionTable<
+  Pick<OutgoingMessage<string, unknown>, 'key' | 'value' | 'headers'>
+> = { key: 'any', value: 'any', headers: ['object', 'list'], '*': RECEIVED };
+
+export const FOLLOW_OPTIONS: OptionTable<FollowOptions> = {
+  from: 'any',
+  onReset: 'function',
+  signal: 'object',
+};
+
+/** The function checks the count itself. */
+export const LAST_OPTIONS: OptionTable<{ last?: number }> = { last: 'any' };
+
+/** Only the handles of actors pass `keep`. */
+export const TIMELINE_OPTIONS: OptionTable<{ last?: number }> = {
+  last: 'any',
+  '*': { marker: 'keep', keys: ['keep'] },
+};
