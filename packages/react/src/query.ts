@@ -1,4 +1,5 @@
 /** As the other hooks, these take `undefined` for a room. Their options may be a new object in each render. */
+import { checkOptions } from '@odradek/ports/options';
 import type {
   CountSnapshot,
   Filter,
@@ -9,10 +10,11 @@ import type {
   QuerySnapshot,
   Room,
 } from '@odradek/rooms';
+import { QUERY_OPTIONS } from '@odradek/rooms/client/option-tables';
 import { count, query } from '@odradek/rooms/client/query';
 import { preloadedQuery } from '@odradek/rooms/preload/query';
 import { useMemo } from 'react';
-import { usePreloaded, type RowsOptions } from './room.ts';
+import { ROWS_OPTIONS, usePreloaded, type RowsOptions } from './room.ts';
 import { useStore } from './store.ts';
 
 const NO_ROWS: QuerySnapshot<never> = {
@@ -33,6 +35,7 @@ export function useQuery<In, Out, I extends Indexes>(
   of: Queryable<In, Out, I>,
   options?: NoInfer<QueryOptions<In, I>> & RowsOptions,
 ): QueryView<Out> {
+  checkOptions('useQuery', options, { ...QUERY_OPTIONS, ...ROWS_OPTIONS });
   const { preloaded, ...rest }: RowsOptions = options ?? {};
   const asked = rest as never;
   const store =
@@ -55,5 +58,6 @@ export function useCount<In, I extends Indexes>(
   of: Queryable<In, unknown, I>,
   filter?: NoInfer<Filter<In, I>>,
 ): CountSnapshot {
+  checkOptions('useCount', filter, QUERY_OPTIONS);
   return useStore(room && count<In, I>(room, of, filter), NO_COUNT);
 }

@@ -54,7 +54,7 @@ export interface RowsOptions {
   readonly preloaded?: Preloaded | undefined;
 }
 
-const ROWS_OPTIONS: OptionTable<RowsOptions> = { preloaded: 'object' };
+export const ROWS_OPTIONS: OptionTable<RowsOptions> = { preloaded: 'object' };
 
 export interface TimelineOptions extends RowsOptions {
   /** How many messages to begin with. By default as many as were asked of `preload`, or 50. */

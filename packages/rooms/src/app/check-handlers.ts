@@ -1,17 +1,9 @@
 /** Checks an app's handlers, and fills in their defaults. */
+import { checkOptions } from '@odradek/ports/options';
+import { HANDLER_OPTIONS } from './option-tables.ts';
 import type { AnyTopic, CheckedHandler, Handler } from './rules.ts';
 
 const NAME = /^[\w.-]{1,64}$/;
-const OPTIONS = [
-  'topic',
-  'handle',
-  'onErased',
-  'formerly',
-  'from',
-  'attempts',
-  'concurrency',
-  'timeoutMs',
-];
 const NUMBER_MAX = 2 ** 31 - 1;
 
 const isName = (name: unknown): boolean => typeof name === 'string' && NAME.test(name);
@@ -31,10 +23,8 @@ export const checkedHandlers = (
     const given = Object(handler) as Handler<string, unknown>;
     const { handle, from = 'latest', attempts = 10, concurrency = 16, timeoutMs = 30_000 } = given;
     const topic = topics.get(given.topic);
-    const unknown = Object.keys(given).find((option) => !OPTIONS.includes(option));
     if (!isName(name)) throw invalid('a name has 1 to 64 letters, digits, dots or hyphens');
-    if (unknown !== undefined)
-      throw invalid(`\`${unknown}\` is unknown: use ${OPTIONS.join(', ')}`);
+    checkOptions(`handlers.${name}`, given, HANDLER_OPTIONS);
     if (topic === undefined)
       throw invalid(`\`topic\` must be one of ${[...topics.keys()].join(', ')}`);
     if (typeof handle !== 'function') throw invalid('`handle` must be a function');

@@ -1,6 +1,7 @@
 /** Checks a topic's migrations at the start. Otherwise a mistake would show only when an old record is read. */
 import type { FieldChanges } from '@odradek/client';
 import { changesTo } from '@odradek/client/versions';
+import { checkNames } from '@odradek/ports/options';
 import type { AnyTopic } from './rules.ts';
 
 type Check = (value: unknown) => boolean;
@@ -37,11 +38,8 @@ export function checkVersions(topic: AnyTopic): void {
     const changes = changesTo(topic, step);
     if (!objectOf(() => true)(changes))
       throw new RangeError(`${subject} must be a function or an object`);
+    checkNames(subject, changes, Object.keys(CHANGES));
     for (const [kind, change] of Object.entries(changes)) {
-      if (!Object.hasOwn(CHANGES, kind))
-        throw new RangeError(
-          `${subject}: \`${kind}\` is unknown: use ${Object.keys(CHANGES).join(', ')}`,
-        );
       const [check, wanted] = CHANGES[kind as keyof FieldChanges];
       if (!check(change)) throw new RangeError(`${subject}: \`${kind}\` must be ${wanted}`);
     }

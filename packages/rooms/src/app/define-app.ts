@@ -1,4 +1,5 @@
 /** Checks an app's definition at the start, so that a misspelt name does not refuse every write later. */
+import { checkNames, checkOptions } from '@odradek/ports/options';
 import { ACTOR_TOPICS } from '../records/actors.ts';
 import { problemOfRoom } from '../records/keys.ts';
 import { match } from '../records/patterns.ts';
@@ -8,6 +9,7 @@ import { checkIndexes } from './check-indexes.ts';
 import { checkedMutations } from './check-mutations.ts';
 import { checkVersions } from './check-versions.ts';
 import { limitsOf } from './limits.ts';
+import { APP_OPTIONS, ROOM_RULES, STREAM_OPTIONS } from './option-tables.ts';
 import type {
   ActorKind,
   AnyTopic,
@@ -24,31 +26,6 @@ import type {
 } from './rules.ts';
 import { isEventTable, isTable, storingTopicOf } from './tables.ts';
 
-const OPTIONS = [
-  'name',
-  'topics',
-  'actors',
-  'authenticate',
-  'rooms',
-  'handlers',
-  'retiredHandlers',
-  'backendKeys',
-  'origins',
-  'environment',
-  'limits',
-];
-const RULES = [
-  'read',
-  'view',
-  'write',
-  'edit',
-  'remove',
-  'mutations',
-  'send',
-  'presence',
-  'signals',
-  'streams',
-];
 const STREAM_RULES = ['create', 'close', 'delete', 'fork'];
 const KEY = /^[!-~]{32,}$/;
 const APP_NAME = /^[a-z0-9-]{1,64}$/;
@@ -66,7 +43,7 @@ export function defineApp<
   Patterns extends string = string,
 >(options: AppOptions<U, T, Patterns> | FirstPass<U>): App;
 export function defineApp(options: AppOptions<User, Topics, string>): App {
-  checkNames(options, OPTIONS, 'the app');
+  checkOptions('the app', options, APP_OPTIONS);
   const { name = 'app', environment, authenticate, origins = [], backendKeys = [] } = options;
   if (!APP_NAME.test(name))
     throw new RangeError('`name` must have 1 to 64 small letters, digits or hyphens');
@@ -129,12 +106,6 @@ export function defineApp(options: AppOptions<User, Topics, string>): App {
 export const isApp = (value: unknown): value is App =>
   typeof (value as Partial<App> | undefined)?.rulesOf === 'function';
 
-function checkNames(object: object, known: readonly string[], subject: string): void {
-  const unknown = Object.keys(object).find((name) => !known.includes(name));
-  if (unknown !== undefined)
-    throw new RangeError(`${subject}: \`${unknown}\` is unknown: use ${known.join(', ')}`);
-}
-
 function topicsByRuleName(topics: Topics | undefined): ReadonlyMap<string, AnyTopic> {
   const entries = Object.entries(topics ?? {}) as [string, AnyTopic][];
   const names = new Set<string>();
@@ -186,9 +157,9 @@ function checkedRules(
   actors: readonly ActorKind[],
 ): Omit<MatchedRules, 'params'> {
   const subject = `rooms['${pattern}']`;
-  checkNames(rules, RULES, subject);
+  checkOptions(subject, rules, ROOM_RULES);
   const { read, write = {}, send, presence = false, signals = presence } = rules;
-  checkNames(write, [...topics.keys()], `${subject}.write`);
+  checkNames(`${subject}.write`, write, [...topics.keys()]);
   if ([read, ...Object.values(write)].some((rule) => typeof rule !== 'function'))
     throw new RangeError(`${subject}: \`read\` and the rules in \`write\` must be functions`);
   if (typeof presence !== 'boolean' || !['boolean', 'function'].includes(typeof signals))
@@ -236,7 +207,7 @@ function checkedViews(
 ): NonNullable<MatchedRules['view']> {
   if (typeof rules !== 'object' || rules === null)
     throw new RangeError(`${subject} must have a rule for each topic`);
-  checkNames(rules, [...topics.keys()], subject);
+  checkNames(subject, rules, [...topics.keys()]);
   return new Map(
     Object.entries(rules).map(([name, rule]) => {
       const topic = topics.get(name)!;
@@ -255,7 +226,7 @@ function checkedChanges(
   topics: ReadonlyMap<string, AnyTopic>,
 ): NonNullable<MatchedRules['edit']> {
   if (typeof rules !== 'object') throw new RangeError(`${subject} must have a rule for each topic`);
-  checkNames(rules, [...topics.keys()], subject);
+  checkNames(subject, rules, [...topics.keys()]);
   return new Map(
     Object.entries(rules).map(([name, rule]) => {
       const topic = topics.get(name)!;
@@ -273,7 +244,7 @@ function checkedStreams(
   if (typeof streams === 'boolean') return streams ? {} : undefined;
   if (typeof streams !== 'object' || streams === null)
     throw new RangeError(`${subject} must be true, false or an object with rules`);
-  checkNames(streams, [...STREAM_RULES, 'cache'], subject);
+  checkOptions(subject, streams, STREAM_OPTIONS);
   const { cache = 'private', ...rules } = streams;
   if (Object.values(rules).some((rule) => rule !== undefined && typeof rule !== 'function'))
     throw new RangeError(`${subject}: ${STREAM_RULES.join(', ')} must be functions`);

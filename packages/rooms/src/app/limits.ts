@@ -1,3 +1,5 @@
+import { checkNames } from '@odradek/ports/options';
+
 /** What one user, or one connection, may use on each server. */
 export interface Rates {
   /** Rooms that are joined at the same time. */
@@ -85,10 +87,9 @@ export const limitsOf = (options: LimitOptions = {}): Limits =>
 function completed(defaults: object, options: unknown, path: string): object {
   if (typeof options !== 'object' || options === null)
     throw new RangeError(`${path} must be an object`);
+  checkNames(path, options, Object.keys(defaults));
   const result: Record<string, unknown> = { ...defaults };
   for (const [name, value] of Object.entries(options)) {
-    if (!Object.hasOwn(defaults, name))
-      throw new RangeError(`${path}.${name} is unknown: use ${Object.keys(defaults).join(', ')}`);
     if (value === undefined) continue;
     const usual = result[name];
     const maximum = MAXIMA[name] ?? Infinity;

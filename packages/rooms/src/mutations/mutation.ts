@@ -1,6 +1,7 @@
 import type { Format, ReceivedAs, SentAs } from '@odradek/client';
 import { SchemaMismatch } from '@odradek/client/client-errors';
 import { topic as describe } from '@odradek/client/topic';
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import type { RoomContext } from '../client/front/lazy-store.ts';
 import { encodeContent } from '../wire/records.ts';
 import type { Caller, Fixed, Mutation, MutationOptions } from './api.ts';
@@ -9,7 +10,14 @@ import { predicted } from './predicted.ts';
 import { CallPredictor } from './predictor.ts';
 import type { Indexes, Table } from '../queries/api.ts';
 
-const OPTIONS = ['topic', 'args', 'run', 'version', 'migrate'];
+const OPTIONS: OptionTable<MutationOptions<unknown, unknown, Format, unknown, unknown>> = {
+  topic: 'any',
+  args: 'any',
+  run: 'any',
+  version: 'any',
+  migrate: 'any',
+  '*': 'refused',
+};
 
 /**
  * Describes a function that reads and writes the rows and tables of one topic in a room. A page runs it at once as a prediction, and the
@@ -45,6 +53,7 @@ export function mutation(
   name: string,
   options: MutationOptions<unknown, unknown, Format | undefined, never, unknown>,
 ): Mutation {
+  checkOptions(`the mutation ${name}`, options, OPTIONS);
   const { topic: table, run, version, migrate } = options;
   const args = describe(name, { value: options.args ?? 'json', version, migrate } as never);
   const problem = problemOf(name, options) ?? (isJson(args) ? undefined : '`args` must be JSON');
@@ -73,8 +82,6 @@ function problemOf(
   options: Pick<Mutation, 'topic'> & { readonly run: unknown },
 ): string | undefined {
   const { topic, run } = options;
-  const unknown = Object.keys(options).find((it) => !OPTIONS.includes(it));
-  if (unknown !== undefined) return `\`${unknown}\` is unknown: use ${OPTIONS.join(', ')}`;
   if (!NAME_PATTERN.test(name)) return 'a name has 1 to 100 letters, digits, "_", "." or "-"';
   if (topic?.keep !== 'latest' || topic.hasSets || !isJson(topic))
     return "`topic` must have rows in JSON, with keep: 'latest'";

@@ -1,7 +1,9 @@
 /** A query in the form that stores and the wire use: ranges of index keys. */
+import { checkOptions } from '@odradek/ports/options';
 import type { Indexes, QueryOptions } from './api.ts';
 import { INDEX_TYPES, problemOfType, type IndexType, type RowFormat } from './field-types.ts';
 import { ABOVE, partOf, partOfKey } from './index-key.ts';
+import { QUERY_OPTIONS } from './option-tables.ts';
 import { splitName } from './tables.ts';
 
 export const QUERY_ROWS_MAX = 10_000;
@@ -69,9 +71,9 @@ export function checkedSelectionOf(
   const check = (isRight: unknown, problem: string): void => {
     if (!isRight) throw new RangeError(`a query of ${of?.name ?? of}: ${problem}`);
   };
-  const { index, key, where = {}, order = 'asc', limit, ...unknown } = options;
+  const { index, key, where = {}, order = 'asc', limit } = options;
   check(of?.keep === 'latest', "it needs a table, or a topic with keep: 'latest'");
-  check(!Object.keys(unknown).length, 'its options are index, where, key, order and limit');
+  checkOptions(`a query of ${of.name}`, options, QUERY_OPTIONS);
   check(order === 'asc' || order === 'desc', "`order` must be 'asc' or 'desc'");
   check(
     limit === undefined || (Number.isInteger(limit) && limit > 0 && limit <= QUERY_ROWS_MAX),

@@ -1,11 +1,13 @@
 /** Assembles a room server, starts its parts, and stops them. */
 import { AuthenticationFailed } from '@odradek/client';
+import { checkOptions } from '@odradek/ports/options';
 import { uuidFromBytes, uuidToBase64 } from '@odradek/protocol/core';
 import { limitsOf } from '../app/limits.ts';
 import type { RecheckOptions, RoomServer, RoomServerOptions } from './api.ts';
 import { bridgesOf } from './bridges/bridge-port.ts';
 import { createServices } from './create-services.ts';
 import { Handlers } from './handlers/handlers.ts';
+import { RECHECK_OPTIONS } from './option-tables.ts';
 import { roomLister } from './readers/list-rooms.ts';
 import {
   RoomsConfigError,
@@ -164,12 +166,11 @@ async function whenTopicsExist(
 
 /** A misspelt field or a numeric id would match nobody, and leave the right in force. */
 function checkedSelection(selection: RecheckOptions): RecheckOptions {
+  checkOptions('recheck', selection, RECHECK_OPTIONS);
   const isValid =
     typeof selection === 'object' &&
-    Object.entries(selection).every(
-      ([name, value]) =>
-        ['user', 'room'].includes(name) &&
-        (value === undefined || (typeof value === 'string' && value.length <= 255)),
+    Object.values(selection).every(
+      (value) => value === undefined || (typeof value === 'string' && value.length <= 255),
     );
   if (!isValid)
     throw new RangeError(

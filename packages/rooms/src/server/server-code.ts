@@ -1,10 +1,12 @@
 /** Puts together what the app's server code can do with stored rooms. */
 import type { Cluster } from '@odradek/client';
+import { checkOptions } from '@odradek/ports/options';
 import type { RecheckOptions, RoomServer } from './api.ts';
 import { CallTracer } from './call-errors.ts';
 import { authorEraser } from './erasure/erase-author.ts';
 import { storeEraser } from './erasure/stores.ts';
 import type { Handlers } from './handlers/handlers.ts';
+import { LIST_OPTIONS } from './option-tables.ts';
 import type { ListRooms } from './readers/list-rooms.ts';
 import { roomOwner } from './room-owner.ts';
 import { nameOfTopic } from './room-calls.ts';
@@ -34,6 +36,7 @@ export function serverCodeOf(
     room: (name) => new TracedRoom(tracer, name, services, owner, ready),
     listRooms: (topic, options = {}) =>
       tracer.run({ method: 'listRooms', topic: nameOfTopic(topic) }, async () => {
+        checkOptions('listRooms', options, LIST_OPTIONS, services.warnings);
         const { after, count = LISTED_ROOMS_DEFAULT } = options;
         const { name } = topicOf(services, topic);
         if (!services.app.topics.has(name))

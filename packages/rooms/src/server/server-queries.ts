@@ -1,8 +1,10 @@
 /** The app's server code asks for some rows, or for their number. */
+import { checkOptions } from '@odradek/ports/options';
 import type { User } from '../app/rules.ts';
 import type { QueryOptions } from '../queries/api.ts';
 import { selectionOf } from '../queries/selection.ts';
 import type { ServerQueryOptions } from './api.ts';
+import { serverQueryOptions } from './option-tables.ts';
 import type { Place } from './server-rows.ts';
 import { shapeOf } from './calls/same-topic.ts';
 
@@ -17,6 +19,7 @@ export async function selectRows(
   options: QueryOptions & ServerQueryOptions,
   usualLimit: number,
 ): ReturnType<Place['owner']['select']> {
+  checkOptions(`a query of ${table.name}`, options, serverQueryOptions());
   const { user, ...query } = options;
   // A visitor who is not logged in must not get all rows.
   if ('user' in options) checkUser(user);

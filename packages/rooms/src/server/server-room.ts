@@ -2,6 +2,7 @@
 import { SchemaMismatch, type Topic } from '@odradek/client';
 import { lifted } from '@odradek/client/versions';
 import { messageOf, rethrowAppError } from '@odradek/ports/errors';
+import { checkOptions } from '@odradek/ports/options';
 import type { AnyTopic, User } from '../app/rules.ts';
 import { isEventTable, storingTopicOf, topicOrTable } from '../app/tables.ts';
 import type { Mutation } from '../mutations/api.ts';
@@ -19,6 +20,13 @@ import type {
   ServerRoom,
   UpdateOptions,
 } from './api.ts';
+import {
+  MESSAGE_OPTIONS,
+  MUTATE_OPTIONS,
+  PRELOAD_OPTIONS,
+  READ_OPTIONS,
+  UPDATE_OPTIONS,
+} from './option-tables.ts';
 import type { Services } from './services.ts';
 import { admitMessage, valueIn } from './admission/app-writes.ts';
 import {
@@ -77,6 +85,7 @@ export class TrustedRoom implements ServerRoom {
     to: Topic<string, V, unknown, unknown> | string,
     message: ServerMessage<NoInfer<V>>,
   ): Promise<{ readonly offset: number }> {
+    checkOptions('room.publish of a server', message, MESSAGE_OPTIONS, this.#services.warnings);
     const { serverWriter } = this.#services;
     const topic = topicOf(this.#services, to);
     if (isEventTable(topic) && valueIn(message.value) != null)
@@ -115,6 +124,7 @@ export class TrustedRoom implements ServerRoom {
     fields: unknown,
     options: UpdateOptions = {},
   ): Promise<{ readonly offset: number }> {
+    checkOptions('room.update', options, UPDATE_OPTIONS, this.#services.warnings);
     return { offset: (await updateRow(this.#placeOf(to), key, fields, options)).offset };
   }
 
@@ -123,6 +133,7 @@ export class TrustedRoom implements ServerRoom {
     args: Sent,
     options: MutateOptions<U> = {},
   ): Promise<{ readonly offset: number; readonly value: Result }> {
+    checkOptions('room.mutate', options, MUTATE_OPTIONS, this.#services.warnings);
     if (typeof given?.encode !== 'function') throw new RangeError('pass a result of mutation()');
     const mutation = this.#services.app.mutations?.get(given.name) ?? given;
     const { offset, value } = await callMutation(
@@ -136,8 +147,10 @@ export class TrustedRoom implements ServerRoom {
 
   async read<V>(
     from: Topic<never, never, unknown, V> | string,
-    { last = LAST_DEFAULT, before = Number.MAX_SAFE_INTEGER, onUnfit }: RoomReadOptions = {},
+    options: RoomReadOptions = {},
   ): Promise<ServerRecord<V>[]> {
+    checkOptions('room.read', options, READ_OPTIONS, this.#services.warnings);
+    const { last = LAST_DEFAULT, before = Number.MAX_SAFE_INTEGER, onUnfit } = options;
     const topic = topicOf(this.#services, from);
     checkLast(last);
     if (before === null || Number.isNaN(Number(before)))
@@ -197,6 +210,7 @@ export class TrustedRoom implements ServerRoom {
     of: { readonly name: string } | string,
     options: PreloadOptions & { readonly query?: object },
   ): Promise<Preloaded> {
+    checkOptions('room.preload', options, PRELOAD_OPTIONS, this.#services.warnings);
     const from = topicOf(this.#services, of);
     checkUser(options?.user);
     const { user, query, last = LAST_DEFAULT } = options;

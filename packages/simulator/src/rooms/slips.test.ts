@@ -131,14 +131,9 @@ it('a misspelt field of `tx.update` is logged', async () => {
   expect(await logged('the schema lacks')).toEqual([expect.stringContaining('copys')]);
 });
 
-it('an unknown option of a topic or a table is logged', async () => {
-  const loose = topic('loose', { keep: 'latest', schema: Book } as never);
-  const tables = [table(books, 'a', { events: true }), table(books, 'b', { index: {} } as never)];
-  const { logged } = await start({}, [loose, books, ...tables]);
-  expect(await logged('is unknown')).toEqual([
-    expect.stringMatching(/loose.*schema/),
-    expect.stringMatching(/books\/b.*index/),
-  ]);
+it('a near miss of an option of a topic or a table throws', () => {
+  expect(() => topic('loose', { keep: 'latest', schema: Book } as never)).toThrow('`value`?');
+  expect(() => table(books, 'b', { index: {} } as never)).toThrow('`indexes`?');
 });
 
 it.each([[Book.shape], ['jsno']])(

@@ -2,14 +2,9 @@
 import type { Logger } from '@odradek/ports';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import type { AnyTopic, App } from '../../app/rules.ts';
-import { isTable } from '../../app/tables.ts';
 import { jsonSchemaOf, type JsonSchema } from '../../queries/field-types.ts';
 import { PROBE, showsProbe } from './hidden-fields.ts';
 
-const TOPIC_OPTIONS = [
-  ...['key', 'value', 'keep', 'partitions', 'tombstones'],
-  ...['merge', 'indexes', 'version', 'migrate'],
-];
 const PROBED_MAX = 256;
 const SHAPE_LENGTH_MAX = 8192;
 
@@ -75,12 +70,6 @@ function ignoresProbe(topic: AnyTopic, name: string, row: Uint8Array): boolean {
 
 export function warnOfSlips({ topics, tables }: App, logger: Logger): void {
   for (const topic of [...topics.values(), ...(tables?.values() ?? [])]) {
-    const known = isTable(topic) ? [...TOPIC_OPTIONS, 'events'] : TOPIC_OPTIONS;
-    for (const option of Object.keys(topic.options ?? {}).filter((it) => !known.includes(it)))
-      logger.warn(
-        'an option of a topic is unknown, and has no effect: use value (for a schema), keep, indexes, merge, partitions, version or migrate',
-        { topic: topic.name, option },
-      );
     for (const [index, fields] of Object.entries(topic.indexes ?? {})) {
       const field = fields.find((name) => knownOf(topic).declared?.includes(name) === false);
       if (field !== undefined)

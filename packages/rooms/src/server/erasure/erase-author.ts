@@ -3,6 +3,7 @@
  * before the mark, so that repeating a broken erasure finds the rest.
  */
 import type { Cluster } from '@odradek/client';
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { UnclearOwnership } from '../../app/unclear-ownership.ts';
 import { splitName } from '../../queries/tables.ts';
 import { ownerOf } from '../log/change-marks.ts';
@@ -24,7 +25,12 @@ import { inSteps } from './steps.ts';
 import { eraseErrors } from './stored-errors.ts';
 import { noteErasure } from '../log/history.ts';
 
-const OPTIONS = ['except', 'rows', 'dryRun'];
+const OPTIONS: OptionTable<EraseOptions> = {
+  except: 'any',
+  rows: 'any',
+  dryRun: 'any',
+  '*': 'refused',
+};
 const DOUBTS = {
   sets: 'is part of a shared document',
   shared: 'was also written by others',
@@ -127,8 +133,7 @@ function checkedOptions(
     throw invalid('the options must be an object such as { dryRun: true }');
   const { except = [], rows = {}, dryRun = false } = options;
   if (!Array.isArray(except)) throw invalid('`except` must be a list of topics');
-  const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name));
-  if (unknown !== undefined) throw invalid(`\`${unknown}\` is unknown: use ${OPTIONS.join(', ')}`);
+  checkOptions('eraseAuthor', options, OPTIONS);
   if (typeof dryRun !== 'boolean') throw invalid('`dryRun` must be true or false');
   if (typeof rows !== 'object' || rows === null || Symbol.iterator in rows)
     throw invalid("`rows` must be an object such as { issues: 'keep' }");

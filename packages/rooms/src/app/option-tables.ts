@@ -1,0 +1,56 @@
+/**
+ * The options of `defineApp`, for `checkOptions`. An ignored rule could open a room, so each unknown option is refused.
+ * `defineApp` checks the values of the kind `any` itself, with messages that give an example.
+ */
+import type { OptionTable } from '@odradek/ports/options';
+import type { AppOptions, Handler, Params, RoomRules, StreamRules, Topics, User } from './rules.ts';
+
+export const APP_OPTIONS: OptionTable<AppOptions<User, Topics, string>> = {
+  name: 'any',
+  topics: ['object', 'list'],
+  actors: 'any',
+  authenticate: 'any',
+  rooms: 'object',
+  handlers: 'object',
+  retiredHandlers: 'any',
+  backendKeys: 'any',
+  origins: 'any',
+  environment: 'any',
+  limits: 'any',
+  '*': 'refused',
+};
+
+export const ROOM_RULES: OptionTable<RoomRules<User, Params<string>, Topics>> = {
+  read: 'any',
+  view: 'any',
+  write: 'object',
+  edit: 'any',
+  remove: 'any',
+  mutations: 'any',
+  send: 'any',
+  presence: 'any',
+  signals: 'any',
+  streams: 'any',
+  '*': 'refused',
+};
+
+export const STREAM_OPTIONS: OptionTable<StreamRules<User, Params<string>>> = {
+  create: 'any',
+  close: 'any',
+  delete: 'any',
+  fork: 'any',
+  cache: 'any',
+  '*': 'refused',
+};
+
+export const HANDLER_OPTIONS: OptionTable<Handler<string, unknown>> = {
+  topic: 'any',
+  handle: 'any',
+  onErased: 'any',
+  formerly: 'any',
+  from: 'any',
+  attempts: 'any',
+  concurrency: 'any',
+  timeoutMs: 'any',
+  '*': 'refused',
+};
