@@ -37,7 +37,16 @@ export const PACKAGES = {
   compression: { imports: ['ports'], uses: ['libraries', 'node'] },
   http: { imports: ['rooms', 'client', 'transport', ...BASE], uses: ['libraries', 'node'] },
   node: {
-    imports: ['http', 'amqp', 'zookeeper', 'rooms', 'web/sign-out', 'web/storage', ...HOST],
+    imports: [
+      'http',
+      'amqp',
+      'zookeeper',
+      'rooms',
+      'web/rooms-options',
+      'web/sign-out',
+      'web/storage',
+      ...HOST,
+    ],
     uses: ['libraries', 'node'],
   },
   web: { imports: ['rooms', ...HOST], uses: ['libraries', 'node'] },

@@ -1,7 +1,9 @@
 /** Lets Kafka's clients reach a broker that sleeps. A connection wakes it, and keeps it awake: its state is not saved. */
 import { ANONYMOUS, type Broker } from '@odradek/broker';
 import { connect, type Bus, type ConnectOptions } from '@odradek/client';
+import { connectOptions } from '@odradek/client/option-tables';
 import type { Connection } from '@odradek/ports';
+import { rejectBadOptions } from '@odradek/ports/options';
 import { createOriginCheck } from '@odradek/transport/request-check';
 import { connectionOf, slowLinkMessageBytes } from '@odradek/transport/websocket-client';
 import { localEnds } from './running-broker.ts';
@@ -68,6 +70,8 @@ export function kafkaEntranceOf(
       return response;
     },
     connect(options) {
+      const rejected = rejectBadOptions('connect', options, connectOptions(), logger);
+      if (rejected !== undefined) return rejected;
       const dial = async (): Promise<Connection> => {
         const [near, far] = localEnds();
         serve(far, options?.sasl !== undefined);

@@ -7,6 +7,7 @@ import { createNodeCompression } from '@odradek/compression/node';
 import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { createTcpDial, toConnectionOptions, type ClientTls } from '@odradek/transport/tcp';
 import { createNodeClock, createNodeCrc32c, createNodeRandom } from './host.ts';
+import { TLS_OPTIONS } from './tls-options.ts';
 
 export type { ClientTls } from '@odradek/transport/tcp';
 
@@ -19,14 +20,6 @@ export interface ClientHostOptions {
    */
   readonly tls?: boolean | ClientTls;
 }
-
-export const TLS_OPTIONS: OptionTable<ClientTls> = {
-  ca: ['string', 'object', 'list'],
-  cert: ['string', 'object'],
-  key: ['string', 'object'],
-  passphrase: 'string',
-  serverName: 'string',
-};
 
 const HOST_OPTIONS: OptionTable<ClientHostOptions> = { tls: ['boolean', TLS_OPTIONS] };
 

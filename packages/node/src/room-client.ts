@@ -8,8 +8,8 @@ import { dialWithFallback, transportOf } from '@odradek/transport/fallback';
 import { toConnectionOptions, type ClientTls } from '@odradek/transport/tcp';
 import { dialRoomServer } from '@odradek/transport/to-the-edge';
 import { loadNodeWebSocket } from '@odradek/transport/websocket';
-import { TLS_OPTIONS } from './client-host.ts';
 import { createNodeClock, createNodeRandom } from './host.ts';
+import { TLS_OPTIONS } from './tls-options.ts';
 
 /** The options of `connect` for a room server that only Node has. */
 export interface NodeRoomOptions {
@@ -19,7 +19,7 @@ export interface NodeRoomOptions {
   readonly tls?: ClientTls;
 }
 
-export const NODE_OPTIONS: OptionTable<NodeRoomOptions> = {
+const NODE_OPTIONS: OptionTable<NodeRoomOptions> = {
   headers: 'object',
   tls: ['boolean', TLS_OPTIONS],
 };

@@ -90,6 +90,7 @@ export async function retryActors(
   which: ActorFilter | readonly string[] = {},
 ): Promise<string[]> {
   const name = nameOf(kind);
+  if (!isList(which)) checkOptions('listActors', which, FILTER_OPTIONS);
   const ids: string[] = [];
   if (isList(which)) for (const id of which) ids.push(id);
   else

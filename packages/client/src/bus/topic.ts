@@ -144,7 +144,7 @@ export interface Topic<KIn = unknown, VIn = unknown, KOut = KIn, VOut = VIn>
   readonly tombstones: boolean;
   readonly merge?: 'fields' | undefined;
   readonly indexes?: Readonly<Record<string, readonly string[]>>;
-  /** As `topic` has got them, so that a room server can warn of unknown ones. */
+  /** The options with which `topic` was called. */
   readonly options?: object;
   /** Whether the rows of a room are sets of uniquely named fields: `update` creates a missing row, and deletes an empty one. */
   readonly hasSets?: boolean;

@@ -5,6 +5,7 @@
  */
 import { loadLogin } from '#sasl';
 import type { Connection, ConnectionHandler, Endpoint, TimerHandle } from '@odradek/ports';
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import {
   ErrorCode,
   FrameReader,
@@ -13,6 +14,7 @@ import {
   encodeRequest,
 } from '@odradek/protocol/core';
 import type { ApiVersionsResponse, Message } from '@odradek/protocol';
+import { SASL_OPTIONS } from '../sasl/option-table.ts';
 import { CLIENT_SOFTWARE, apiVersionsApi } from './api.ts';
 import type { Api } from './api.ts';
 import {
@@ -69,6 +71,14 @@ export interface ConnectionOptions {
   readonly onThrottle?: (throttle: Throttle) => void;
 }
 
+const CONNECTION_OPTIONS: OptionTable<ConnectionOptions> = {
+  clientId: 'string',
+  requestTimeoutMs: 'number',
+  sasl: SASL_OPTIONS,
+  traffic: 'object',
+  onThrottle: 'function',
+};
+
 interface Pending {
   readonly settle: (bytes: Uint8Array) => void;
   readonly reject: (error: Error) => void;
@@ -117,6 +127,7 @@ export class BrokerConnection {
     endpoint: Endpoint,
     options: ConnectionOptions,
   ): Promise<BrokerConnection> {
+    checkOptions('BrokerConnection.open', options, CONNECTION_OPTIONS);
     const connection = await host.dial(endpoint).catch((cause: unknown) => {
       const reason = asError(cause).message;
       throw new ConnectionLost(reason, { cause, broker: formatEndpoint(endpoint) });

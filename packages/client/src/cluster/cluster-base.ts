@@ -6,6 +6,7 @@ import type { Endpoint } from '@odradek/ports';
 import { checkOptions, rejectBadOptions, type OptionTable } from '@odradek/ports/options';
 import { ErrorCode } from '@odradek/protocol/basics';
 import type { MetadataResponse } from '@odradek/protocol';
+import { SASL_OPTIONS } from '../sasl/option-table.ts';
 import type { Api, metadataApi } from './api.ts';
 import type { BrokerConnection, Throttle } from './broker-connection.ts';
 import type { TopicCreator } from '../bus/topic-settings.ts';
@@ -75,15 +76,6 @@ export interface ClusterOptions {
    */
   readonly onThrottle?: (throttle: Throttle) => void;
 }
-
-export const SASL_OPTIONS: OptionTable<SaslOptions> = {
-  mechanism: 'string',
-  username: 'string',
-  password: 'string',
-  token: 'function',
-  timeoutMs: 'numeric',
-  renewBeforeMs: 'numeric',
-};
 
 export const CLUSTER_OPTIONS: OptionTable<ClusterOptions> = {
   bootstrap: 'list',

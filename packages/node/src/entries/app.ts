@@ -1,7 +1,9 @@
 /** `odradek/app` in Node. A module that pages and the server share can import all of it. */
 import type { Dial } from '@odradek/ports';
 import { checkOptions } from '@odradek/ports/options';
+import { OPEN_ROOMS_OPTIONS } from '@odradek/web/rooms-options';
 import type { NodeRoomOptions } from '../room-client.ts';
+import { TLS_OPTIONS } from '../tls-options.ts';
 
 export * from '@odradek/rooms/strict';
 export { UnsentRecords } from './bus.ts';
@@ -13,13 +15,12 @@ interface Options extends NodeRoomOptions {
 }
 
 export async function openRooms(options?: Options): Promise<unknown> {
+  checkOptions('openRooms', options, { ...OPEN_ROOMS_OPTIONS, tls: ['boolean', TLS_OPTIONS] });
   if (options?.storage?.openRooms === undefined)
     throw new Error(
       'openRooms needs a browser, or as `storage` a result of fileStorage() or defineStorage() of `odradek/storage`. In a page, call it after the first rendering. On a server, use `room` of the broker, or connect() of `odradek`.',
     );
-  const { dialerInNode, NODE_OPTIONS } = await import('../room-client.ts');
-  const { headers, ...others } = options;
-  // The storage checks the other options.
-  checkOptions('openRooms', { headers }, NODE_OPTIONS);
+  const { dialerInNode } = await import('../room-client.ts');
+  const { headers: _headers, tls: _tls, ...others } = options;
   return options.storage.openRooms(others, await dialerInNode(options.url ?? '/bus', options));
 }

@@ -4,20 +4,21 @@ import { join } from 'node:path';
 import { LISTENER_PROTOCOLS, parseBrokerConfig, type ConfigEntry } from '@odradek/broker';
 import type { Bus, ConnectOptions, SaslOptions } from '@odradek/client';
 import { connect } from '@odradek/client';
-import { SASL_OPTIONS } from '@odradek/client/option-tables';
+import { connectOptions, SASL_OPTIONS } from '@odradek/client/option-tables';
 import { silentLogger, type Endpoint, type Logger } from '@odradek/ports';
-import { checkOptions, type AnyTable, type OptionTable } from '@odradek/ports/options';
+import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import type { App } from '@odradek/rooms/app';
 import { DERIVED_FOLDER } from '@odradek/storage/node';
 import { BROKER_OPTIONS, type BrokerOptions } from '../broker-options.ts';
-import { createClientHost, TLS_OPTIONS, type ClientTls } from '../client-host.ts';
+import { checkConfiguration } from '../check-configuration.ts';
+import { createClientHost, type ClientTls } from '../client-host.ts';
 import { applyListenerFlags, type ListenerFlags } from '../listener-flags.ts';
 import { createNodeLogger } from '../logger.ts';
 import type { Monitored } from '../monitor.ts';
 import { OwnClients } from '../own-clients.ts';
 import type { HostedRooms } from '../rooms/api.ts';
-import { BrokerConfigError } from '../running-broker.ts';
 import { startBroker as startConfigured } from '../start-broker.ts';
+import { TLS_OPTIONS } from '../tls-options.ts';
 
 export { BrokerConfigError } from '../running-broker.ts';
 export { createNodeLogger } from '../logger.ts';
@@ -117,6 +118,7 @@ export const startBroker = async (options: BrokerOptions = {}): Promise<Embedded
     ...(amqp && { amqp: addressOf(amqp) }),
     ...(zookeeper && { zookeeper: addressOf(zookeeper) }),
     async connect(options) {
+      checkOptions('connect', options, connectOptions());
       const named = own && { clientId: own.clientId };
       const bus = await connect({ host: hostFor(options), brokers, ...named, ...options });
       own?.removeEarlier(bus);
@@ -190,15 +192,6 @@ export const startGateway = async (options: GatewayOptions): Promise<EmbeddedGat
     options.logger ?? warningsLogger(),
   );
 };
-
-/** Options are a part of the configuration, so a wrong one is a BrokerConfigError, as a wrong key in `config` is. */
-function checkConfiguration(subject: string, options: { logger?: Logger }, table: AnyTable): void {
-  try {
-    checkOptions(subject, options, table, options?.logger);
-  } catch (error) {
-    throw error instanceof RangeError ? new BrokerConfigError(error.message) : error;
-  }
-}
 
 /** A page is not told why its WebSocket is refused or a rule fails, so the developer needs these lines. */
 const warningsLogger = (): Logger => createNodeLogger({ level: 'warn' });

@@ -4,8 +4,9 @@ import type { Bus, ClientHost, ConnectOptions as HostedConnectOptions } from '@o
 import { connectOptions } from '@odradek/client/option-tables';
 import { checkOptions, pickOptions, type OptionTable } from '@odradek/ports/options';
 import type { RoomClient, RoomClientOptions } from '@odradek/rooms/client';
-import { createClientHost, TLS_OPTIONS, type ClientTls } from '../client-host.ts';
+import { createClientHost, type ClientTls } from '../client-host.ts';
 import type { NodeRoomOptions } from '../room-client.ts';
+import { TLS_OPTIONS } from '../tls-options.ts';
 
 export * from '@odradek/client';
 export { createClientHost, createWebSocketClientHost } from '../client-host.ts';
@@ -100,7 +101,9 @@ export async function connect(
 const HAS_PATH = /^(\/|wss?:\/\/[^/,]+\/(?!(.*\/)?kafka$)[^,]+$)/;
 
 const connectToBrokers = async (given: ConnectOptions): Promise<Bus> => {
-  checkOptions('connect', given, nodeConnectOptions());
+  // Without `brokers`, the caller may have misspelt `rooms`.
+  const address = given.brokers === undefined && { rooms: 'url' as const };
+  checkOptions('connect', given, { ...nodeConnectOptions(), ...address });
   const { host, tls = false, credentials, ...options } = given;
   if (host !== undefined && tls !== false)
     throw new TypeError('`host` and `tls` are both set: pass `tls` to createClientHost instead');

@@ -1,4 +1,6 @@
 /** The module `odradek/testing`. It starts a broker for a test, within the process of the test. */
+import { BROKER_OPTIONS } from '../broker-options.ts';
+import { checkConfiguration } from '../check-configuration.ts';
 import { startBroker, type BrokerOptions, type EmbeddedBroker } from './broker.ts';
 
 export { storageContract, type StorageTest } from '@odradek/rooms/adapters/contract';
@@ -26,8 +28,8 @@ const FOR_TESTS = { 'group.initial.rebalance.delay.ms': 0 };
  * await broker.stop();
  * ```
  */
-export const startTestBroker = ({
-  config,
-  ...options
-}: BrokerOptions = {}): Promise<EmbeddedBroker> =>
-  startBroker({ ...options, config: { ...FOR_TESTS, ...config } });
+export const startTestBroker = async (options: BrokerOptions = {}): Promise<EmbeddedBroker> => {
+  // Beside the `config` that is added here, a near miss of it would only be a warning.
+  checkConfiguration('startBroker', options, BROKER_OPTIONS);
+  return startBroker({ ...options, config: { ...FOR_TESTS, ...options.config } });
+};

@@ -111,7 +111,7 @@ function onUnknown(
   warnings.report(subject, name, meant, problem, logger);
 }
 
-/** This only warns, because callers such as `names.map(topic)` and `process.on('SIGINT', close)` add an argument. */
+/** Most functions only warn, because callers such as `names.map(topic)` and `process.on('SIGINT', close)` add an argument. */
 function onNoObject(
   subject: string,
   options: unknown,
@@ -119,6 +119,7 @@ function onNoObject(
   logger: WarningLogger | undefined,
 ): void {
   const problem = `the options must be an object, but are ${describeValue(options)}: use { ${namesIn(table).join(', ')} }`;
+  if (table['*'] === 'refused') throw new RangeError(`${subject}: ${problem}`);
   if (options !== null) warnings.report(subject, '', null, problem, logger);
 }
 

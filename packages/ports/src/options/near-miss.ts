@@ -30,6 +30,13 @@ const CONFUSIONS: Readonly<Record<string, readonly string[]>> = {
   userId: ['user', 'author'],
 };
 
+/** Options of different functions that only look alike. Programs share one object between such functions. */
+const UNRELATED: readonly (readonly string[])[] = [
+  ['partitioner', 'partition'],
+  ['partitioner', 'partitions'],
+  ['protocol', 'protocols'],
+];
+
 /** Words that mean the same in a name, with the form in which they are compared. */
 const SHORT_FORMS: Readonly<Record<string, string>> = {
   application: 'app',
@@ -46,8 +53,10 @@ const UNITS = /^(ms|millis|milliseconds|secs?|seconds|bytes|size)$/;
 /** A name may have one wrong letter for each five. So a shorter name, which is near to many words, may have none. */
 const LETTERS_PER_MISTAKE = 5;
 
-/** Returns the option among `names` that `name` is a near miss of, or undefined. */
-export function meantOption(name: string, names: readonly string[]): string | undefined {
+/** Returns the option that `name` is a near miss of, or undefined. */
+export function meantOption(name: string, options: readonly string[]): string | undefined {
+  const unrelated = UNRELATED.filter((pair) => pair.includes(name)).flat();
+  const names = options.filter((option) => !unrelated.includes(option));
   const confusions = Object.hasOwn(CONFUSIONS, name) ? CONFUSIONS[name] : undefined;
   const meaning = meaningOf(name);
   return (

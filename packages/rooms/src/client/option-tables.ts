@@ -4,6 +4,8 @@ import type { OutgoingMessage } from '@odradek/client';
 import type { OptionTable, AnyTable } from '@odradek/ports/options';
 import type { FollowOptions, RoomClientOptions } from './api.ts';
 
+export { QUERY_OPTIONS } from '../queries/option-tables.ts';
+
 const CLIENT_OPTIONS: OptionTable<RoomClientOptions> = {
   brokers: 'url',
   rooms: 'url',

@@ -4,7 +4,7 @@
  */
 import type { Bus, BusSnapshot, BusStatus, CloseOptions, Cluster, Producer } from '@odradek/client';
 import type { ClusterProtocol } from '@odradek/client/cluster-base';
-import { CLOSE_OPTIONS } from '@odradek/client/option-tables';
+import { CLOSE_OPTIONS, consumeOptions } from '@odradek/client/option-tables';
 import { asyncDispose } from '@odradek/ports';
 import type { Dial } from '@odradek/ports';
 import { checkOptions } from '@odradek/ports/options';
@@ -109,6 +109,7 @@ export abstract class LateBus {
 
   /** Reads a topic of this origin's broker, as `Bus.consume` does. A topic that does not exist is created. */
   readonly consume: Bus['consume'] = (from, options) => {
+    checkOptions('bus.consume', options, consumeOptions());
     this.onLocalTopic?.(typeof from === 'string' ? from : from.name);
     return this.#target.consume(from, { mayCreateTopics: true, ...options });
   };

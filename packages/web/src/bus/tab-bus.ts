@@ -6,7 +6,7 @@ import { RESUME_OPTIONS, WAIT_OPTIONS } from '@odradek/client/option-tables';
 import type { Outbox } from '@odradek/client/outbox';
 import { toRecord } from '@odradek/client/outgoing';
 import type { AbortSignalLike } from '@odradek/ports';
-import { checkOptions } from '@odradek/ports/options';
+import { checkOptions, rejectBadOptions } from '@odradek/ports/options';
 import type { RefusedWrite, Room } from '@odradek/rooms/client';
 import { hasIndexedDbVolume } from '@odradek/storage/find-indexeddb';
 import { hasOpfsVolume } from '@odradek/storage/find-opfs';
@@ -180,6 +180,8 @@ export class TabBus extends LateBus {
 
   /** Resolves when the server has accepted or refused all messages that any tab has published so far, also in rooms. */
   flush(options?: WaitOptions): Promise<void> {
+    const rejected = rejectBadOptions('flush', options, WAIT_OPTIONS);
+    if (rejected !== undefined) return rejected;
     if (this.#rooms === undefined) return this.#uplinked().outbox.flush(options);
     return Promise.all([this.#rooms.flush(options), this.outbox?.flush(options)]).then(() => {});
   }
@@ -215,9 +217,9 @@ export class TabBus extends LateBus {
    * ```
    */
   mirror(topics: readonly string[] | MirrorSelection): () => void {
+    if (!Array.isArray(topics)) checkOptions('bus.mirror', topics, SELECTION_OPTIONS);
     this.#uplinked();
     if (this.#leaving !== undefined) throw new ClientClosed('the bus is closed');
-    if (!Array.isArray(topics)) checkOptions('bus.mirror', topics, SELECTION_OPTIONS);
     const selection = toSelection(topics);
     for (const topic of selection.topics) this.#added.add(topic);
     return this.broker!.shared.want(selection);

@@ -1,8 +1,9 @@
 /** The entry point `odradek/broker` for browsers. A page uses this module to start a broker in a web worker. */
 import { makeWorker } from '#worker-maker';
 import { connect, type Bus, type ConnectOptions } from '@odradek/client';
+import { connectOptions } from '@odradek/client/option-tables';
 import { asyncDispose } from '@odradek/ports';
-import { checkOptions } from '@odradek/ports/options';
+import { checkOptions, rejectBadOptions } from '@odradek/ports/options';
 import { startBrokerOptions } from '../option-tables.ts';
 import { startBroker as startBrokerWith } from '../worker/start-broker.ts';
 import type { StartBrokerOptions, StartedBroker } from '../worker/start-broker.ts';
@@ -45,7 +46,8 @@ export const startBroker = async (options: StartBrokerOptions): Promise<Embedded
   return {
     ...broker,
     brokers,
-    connect: (more) => connect({ host, brokers, ...more }),
+    connect: (more) =>
+      rejectBadOptions('connect', more, connectOptions()) ?? connect({ host, brokers, ...more }),
     [asyncDispose]: stop,
   };
 };

@@ -110,7 +110,9 @@ export async function connect(
 const HAS_PATH = /^(\/|wss?:\/\/[^/,]+\/(?!(.*\/)?kafka$)[^,]+$)/;
 
 const connectToBrokers = async (given: ConnectOptions): Promise<Bus> => {
-  checkOptions('connect', given, pageConnectOptions());
+  // Without `brokers`, the caller may have misspelt `rooms`.
+  const ofRooms = given.brokers === undefined && { rooms: 'url' as const };
+  checkOptions('connect', given, { ...pageConnectOptions(), ...ofRooms });
   const { host, brokers, tls, credentials, ...options } = pickOptions(given, pageConnectOptions());
   const { bootstrap, ...address } = parseAddress(brokers, tls);
   if (host !== undefined && address.secure !== undefined)

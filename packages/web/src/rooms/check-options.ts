@@ -1,7 +1,7 @@
 import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import type { OpenRoomsOptions } from './page-api.ts';
 
-const OPEN_ROOMS_OPTIONS: OptionTable<OpenRoomsOptions> = {
+export const OPEN_ROOMS_OPTIONS: OptionTable<OpenRoomsOptions> = {
   name: 'string',
   url: 'url',
   user: 'any',

@@ -6,9 +6,10 @@
 import type { ClientHost } from '@odradek/client';
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { proxy } from 'comlink';
+import { checkOptions } from '@odradek/ports/options';
 import { createBrowserClientHost } from '../client-host.ts';
 import { IdlePreload } from '../idle-preload.ts';
-import type { MirrorSelection } from '../mirror/selection.ts';
+import { SELECTION_OPTIONS, type MirrorSelection } from '../mirror/selection.ts';
 import { OwnWishes } from '../mirror/wishes.ts';
 import { LeaderDial } from '../tabs/leader-dial.ts';
 import { watchPageCache } from '../tabs/page-cache.ts';
@@ -147,7 +148,10 @@ export function shareWithoutPreload(options: ShareBrokerOptions): SharedBroker {
     get wanted() {
       return wishes.selections;
     },
-    want: (selection) => wishes.add(selection),
+    want(selection) {
+      checkOptions('want', selection, SELECTION_OPTIONS);
+      return wishes.add(selection);
+    },
     status() {
       const { begun, control, broken } = running;
       return Promise.race([begun.then(() => control.status()), broken]);

@@ -1,0 +1,16 @@
+import type { Logger } from '@odradek/ports';
+import { checkOptions, type AnyTable } from '@odradek/ports/options';
+import { BrokerConfigError } from './running-broker.ts';
+
+/** Options are a part of the configuration, so a wrong one is a BrokerConfigError, as a wrong key in `config` is. */
+export function checkConfiguration(
+  subject: string,
+  options: { logger?: Logger },
+  table: AnyTable,
+): void {
+  try {
+    checkOptions(subject, options, table, options?.logger);
+  } catch (error) {
+    throw error instanceof RangeError ? new BrokerConfigError(error.message) : error;
+  }
+}
