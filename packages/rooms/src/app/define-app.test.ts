@@ -106,7 +106,7 @@ describe('defineApp', () => {
       },
       /old pages send single fields/,
     ],
-    [{ limits: { user: { room: 1 } } }, /limits.user.room is unknown/],
+    [{ limits: { user: { room: 1 } } }, /limits.user: `room` is unknown.*Did you mean `rooms`/],
     [{ limits: { recordBytes: 0 } }, /use 1 to/],
   ])('refuses %j', (options, error) => {
     expect(() => defineApp({ ...valid, ...options } as typeof valid)).toThrow(error);

@@ -275,7 +275,7 @@ describe('a promise', () => {
     const { world, startHost } = await startWorld();
     const { errors } = startHost(kindOf(jobsWith({}).jobs.machine, { promises: { wrok: {} } }));
     await world.until(() => errors.length > 0);
-    expect(errors[0]).toContain("promises['wrok'] is unknown: use *, work");
+    expect(errors[0]).toContain('promises: `wrok` is unknown: use *, work');
   });
 });
 
