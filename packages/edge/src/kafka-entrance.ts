@@ -1,7 +1,7 @@
 /** Lets Kafka's clients reach a broker that sleeps. A connection wakes it, and keeps it awake: its state is not saved. */
 import { ANONYMOUS, type Broker } from '@odradek/broker';
 import { connect, type Bus, type ConnectOptions } from '@odradek/client';
-import { connectOptions } from '@odradek/client/option-tables';
+import { connectOptions } from '@odradek/client/bus';
 import type { Connection } from '@odradek/ports';
 import { rejectBadOptions } from '@odradek/ports/options';
 import { createOriginCheck } from '@odradek/transport/request-check';

@@ -10,7 +10,7 @@ import type {
   QuerySnapshot,
   Room,
 } from '@odradek/rooms';
-import { QUERY_OPTIONS } from '@odradek/rooms/client/option-tables';
+import { QUERY_OPTIONS } from '@odradek/rooms/query-options';
 import { count, query } from '@odradek/rooms/client/query';
 import { preloadedQuery } from '@odradek/rooms/preload/query';
 import { useMemo } from 'react';

@@ -49,5 +49,5 @@ export const openBusOptions = (): OptionTable<OpenBusOptions> => ({
   transport: 'string',
   onError: 'function',
   persist: 'truthy',
-  debug: 'object',
+  debug: 'any',
 });

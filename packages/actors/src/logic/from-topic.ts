@@ -1,7 +1,7 @@
 /** The records of a topic as the events of a machine. */
 import type { Bus, ConsumeOptions, Message, Topic } from '@odradek/client';
+import { consumeOptions } from '@odradek/client/consume-options';
 import { runningWorkOf } from '@odradek/client/internals';
-import { consumeOptions } from '@odradek/client/option-tables';
 import type { AbortSignalLike } from '@odradek/ports';
 import type { AnyEventObject, PromiseActorLogic } from 'xstate';
 import { checkOptions, type OptionTable } from '@odradek/ports/options';

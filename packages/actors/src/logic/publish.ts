@@ -1,7 +1,6 @@
 /** The action that writes a record. It is a plain action, so XState leaves it out of a predicted transition. */
 import type { Bus, OutgoingMessage, Topic } from '@odradek/client';
-import { MESSAGE_OPTIONS } from '@odradek/client/option-tables';
-import { toRecord } from '@odradek/client/outgoing';
+import { MESSAGE_OPTIONS, toRecord } from '@odradek/client/outgoing';
 import type { ActionArgs, AnyActorRef, AnyMachineSnapshot, EventObject } from 'xstate';
 import type { MachineContext, ParameterizedObject } from 'xstate';
 import { checkOptions, pickOptions, type OptionTable } from '@odradek/ports/options';

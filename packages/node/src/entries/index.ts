@@ -1,7 +1,7 @@
 /** The module `odradek` for Node, Bun and Deno. It exports the client, which connects over TCP or TLS. */
 import { connect as connectWith } from '@odradek/client';
 import type { Bus, ClientHost, ConnectOptions as HostedConnectOptions } from '@odradek/client';
-import { connectOptions } from '@odradek/client/option-tables';
+import { connectOptions } from '@odradek/client/bus';
 import { checkOptions, pickOptions, type OptionTable } from '@odradek/ports/options';
 import type { RoomClient, RoomClientOptions } from '@odradek/rooms/client';
 import { createClientHost, type ClientTls } from '../client-host.ts';

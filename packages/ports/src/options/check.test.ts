@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { checkNames, checkOptions, rejectBadOptions } from './check.ts';
 import { meantOption } from './near-miss.ts';
-import { type AnyTable, type OptionTable, pickOptions } from './table.ts';
+import { pickOptions, type AnyTable, type OptionTable } from './table.ts';
 import { OptionWarnings, WARNINGS_MAX } from './warnings.ts';
 
 const TABLE: AnyTable = {

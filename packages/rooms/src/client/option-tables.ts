@@ -1,10 +1,8 @@
 /** The options of a client of rooms and of its methods, for `checkOptions`. */
-import { RECEIVED } from '@odradek/client/option-tables';
 import type { OutgoingMessage } from '@odradek/client';
+import { RECEIVED } from '@odradek/client/received-keys';
 import type { OptionTable, AnyTable } from '@odradek/ports/options';
 import type { FollowOptions, RoomClientOptions } from './api.ts';
-
-export { QUERY_OPTIONS } from '../queries/option-tables.ts';
 
 const CLIENT_OPTIONS: OptionTable<RoomClientOptions> = {
   brokers: 'url',
@@ -12,7 +10,7 @@ const CLIENT_OPTIONS: OptionTable<RoomClientOptions> = {
   credentials: 'function',
   onError: 'function',
   transport: 'string',
-  debug: 'object',
+  debug: 'any',
   signal: 'object',
   closeTimeoutMs: 'numeric',
 };

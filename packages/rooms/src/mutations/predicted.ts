@@ -1,7 +1,7 @@
 /** Tells the caller of a mutation what the page expects of the call. */
 import type { WaitOptions } from '@odradek/client';
 import { ClientClosed } from '@odradek/client/client-errors';
-import { WAIT_OPTIONS } from '@odradek/client/option-tables';
+import { WAIT_OPTIONS } from '@odradek/client/retry';
 import { checkOptions } from '@odradek/ports/options';
 import type { Prediction, RoomCall } from '../client/api.ts';
 import { HELD, type AnyTopic } from '../client/front/messages.ts';

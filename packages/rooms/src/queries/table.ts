@@ -1,6 +1,5 @@
 import type { Format, ReceivedAs, SentAs } from '@odradek/client';
-import { TOPIC_OPTIONS } from '@odradek/client/option-tables';
-import { topic as describe } from '@odradek/client/topic';
+import { topic as describe, TOPIC_OPTIONS } from '@odradek/client/topic';
 import { checkOptions, pickOptions, type OptionTable } from '@odradek/ports/options';
 import { rowsIn } from '../client/front/queries/table-rows.ts';
 import type { Indexes, Table, TableOptions } from './api.ts';

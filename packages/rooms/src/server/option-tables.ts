@@ -1,5 +1,5 @@
 /** The options of the calls of an app's server code, for `checkOptions`. The calls check values of the kind `any`. */
-import { RECEIVED } from '@odradek/client/option-tables';
+import { RECEIVED } from '@odradek/client/received-keys';
 import type { OptionTable } from '@odradek/ports/options';
 import type { QueryOptions } from '../queries/api.ts';
 import { QUERY_OPTIONS } from '../queries/option-tables.ts';

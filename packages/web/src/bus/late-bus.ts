@@ -3,8 +3,9 @@
  * Only its `cluster` is there from the beginning, because other classes need that at once.
  */
 import type { Bus, BusSnapshot, BusStatus, CloseOptions, Cluster, Producer } from '@odradek/client';
+import { CLOSE_OPTIONS } from '@odradek/client/close-options';
 import type { ClusterProtocol } from '@odradek/client/cluster-base';
-import { CLOSE_OPTIONS, consumeOptions } from '@odradek/client/option-tables';
+import { consumeOptions } from '@odradek/client/consume-options';
 import { asyncDispose } from '@odradek/ports';
 import type { Dial } from '@odradek/ports';
 import { checkOptions } from '@odradek/ports/options';

@@ -2,9 +2,10 @@
 import { preloadWorker } from '#worker-maker';
 import type { Cluster, OutgoingMessage, Topic, WaitOptions } from '@odradek/client';
 import { ClientClosed } from '@odradek/client/errors';
-import { RESUME_OPTIONS, WAIT_OPTIONS } from '@odradek/client/option-tables';
 import type { Outbox } from '@odradek/client/outbox';
 import { toRecord } from '@odradek/client/outgoing';
+import { RESUME_OPTIONS } from '@odradek/client/resume-options';
+import { WAIT_OPTIONS } from '@odradek/client/retry';
 import type { AbortSignalLike } from '@odradek/ports';
 import { checkOptions, rejectBadOptions } from '@odradek/ports/options';
 import type { RefusedWrite, Room } from '@odradek/rooms/client';

@@ -1,7 +1,7 @@
 /** The entry point `odradek/broker` for browsers. A page uses this module to start a broker in a web worker. */
 import { makeWorker } from '#worker-maker';
 import { connect, type Bus, type ConnectOptions } from '@odradek/client';
-import { connectOptions } from '@odradek/client/option-tables';
+import { connectOptions } from '@odradek/client/bus';
 import { asyncDispose } from '@odradek/ports';
 import { checkOptions, rejectBadOptions } from '@odradek/ports/options';
 import { startBrokerOptions } from '../option-tables.ts';

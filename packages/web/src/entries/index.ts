@@ -4,7 +4,7 @@
  */
 import { connect as connectWith } from '@odradek/client';
 import type { Bus, ClientHost, ConnectOptions as HostedConnectOptions } from '@odradek/client';
-import { connectOptions } from '@odradek/client/option-tables';
+import { connectOptions } from '@odradek/client/bus';
 import { checkOptions, pickOptions, type OptionTable } from '@odradek/ports/options';
 import type { RoomClient, RoomClientOptions } from '@odradek/rooms/client';
 import { loaded } from '../bus/loaded.ts';

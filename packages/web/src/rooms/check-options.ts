@@ -11,7 +11,7 @@ export const OPEN_ROOMS_OPTIONS: OptionTable<OpenRoomsOptions> = {
   onError: 'function',
   persist: 'truthy',
   storage: 'any',
-  debug: 'object',
+  debug: 'any',
   headers: 'object',
   '*': 'refused',
 };

@@ -53,12 +53,12 @@ export function keepOffline(
   topic: Readable<unknown>,
   options: { readonly last?: number } = {},
 ): LiveStore<Loading> {
-  checkOptions('keepOffline', options, LAST_OPTIONS);
   const { front, presence } = room as FrontRoom;
   if (!front || typeof options !== 'object')
     throw new RangeError(
       'use keepOffline(rooms.room(name), topic) or keepOffline(room, topic, { last })',
     );
+  checkOptions('keepOffline', options, LAST_OPTIONS);
   const { last } = options;
   const described = front.topicOf(topic);
   const { name, keep } = described;

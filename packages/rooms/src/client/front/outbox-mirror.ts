@@ -1,7 +1,7 @@
 /** What a front knows of the outbox: what the session has told it, and what it has stored itself since. */
 import type { WaitOptions } from '@odradek/client';
 import { ClientClosed, OutcomeUnknown } from '@odradek/client/client-errors';
-import { WAIT_OPTIONS } from '@odradek/client/option-tables';
+import { WAIT_OPTIONS } from '@odradek/client/retry';
 import { checkOptions } from '@odradek/ports/options';
 import type { RoomsSnapshot, WriteOutcome } from '../api.ts';
 import type { Delay, WritesChange } from '../link.ts';

@@ -2,8 +2,8 @@
 import type { WaitOptions } from '@odradek/client';
 import { ClientClosed, OutcomeUnknown } from '@odradek/client/client-errors';
 import type { MaybePromise } from '@odradek/client/maybe-promise';
-import { WAIT_OPTIONS } from '@odradek/client/option-tables';
 import { OutboxFull } from '@odradek/client/outbox-full';
+import { WAIT_OPTIONS } from '@odradek/client/retry';
 import type { Clock, Random } from '@odradek/ports';
 import { checkOptions } from '@odradek/ports/options';
 import type { RoomWrite } from '../api.ts';
