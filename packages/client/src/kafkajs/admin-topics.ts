@@ -85,7 +85,9 @@ export class AdminTopics<B extends Uint8Array> {
       );
     return this.#session.run(async (cluster) => {
       for (const { topic, count } of topicPartitions)
-        await new Administrator(cluster).createPartitions(topic, count, { validateOnly });
+        await new Administrator(cluster).createPartitions(topic, count, {
+          validateOnly: Boolean(validateOnly),
+        });
       return true;
     }, TRIED_ONCE);
   }

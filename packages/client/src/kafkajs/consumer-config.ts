@@ -1,6 +1,7 @@
 /** Validates a consumer's configuration and fills in the defaults, as KafkaJS does when it creates a consumer. */
 import { PartitionAssigners } from './assigners.ts';
 import { KafkaJSNonRetriableError } from './errors.ts';
+import { likeDefault } from './loose-values.ts';
 import type { ConsumerConfig, PartitionAssigner } from './types.ts';
 
 const DEFAULTS = {
@@ -25,12 +26,15 @@ export type ConsumerSettings = typeof DEFAULTS & {
 export function readConsumerConfig(config: ConsumerConfig): ConsumerSettings {
   const { groupId, partitionAssigners = [PartitionAssigners.roundRobin] } = config;
   if (!groupId) throw new KafkaJSNonRetriableError('Consumer groupId must be a non-empty string.');
-  const given = Object.entries(config).filter(([, value]) => value !== undefined);
-  const options: typeof DEFAULTS = { ...DEFAULTS, ...Object.fromEntries(given) };
+  const converted = Object.entries(DEFAULTS).map(([name, usual]) => [
+    name,
+    likeDefault(config[name as keyof typeof DEFAULTS], usual),
+  ]);
+  const options = Object.fromEntries(converted) as typeof DEFAULTS;
   const { heartbeatInterval, sessionTimeout } = options;
   if (heartbeatInterval >= sessionTimeout)
     throw new KafkaJSNonRetriableError(
       `Consumer heartbeatInterval (${heartbeatInterval}) must be lower than sessionTimeout (${sessionTimeout}). It is recommended to set heartbeatInterval to approximately a third of the sessionTimeout.`,
     );
-  return { ...options, groupId, partitionAssigners };
+  return { ...config, ...options, groupId: String(groupId), partitionAssigners };
 }

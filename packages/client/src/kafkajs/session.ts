@@ -14,6 +14,7 @@ import { KafkaJSConnectionError, KafkaJSNonRetriableError } from './errors.ts';
 import { afterCall, afterRetries } from './error-mapping.ts';
 import type { Emitter } from './events.ts';
 import type { KafkaJSHost } from './host.ts';
+import { likeDefault } from './loose-values.ts';
 import { observeDial } from './network-events.ts';
 import type { RetryPlan } from './retry-plan.ts';
 import { saslOptionsOf } from './sasl.ts';
@@ -108,8 +109,8 @@ export class Session<B extends Uint8Array> {
         { ...host, dial: this.#dial(host.dial) },
         {
           bootstrap,
-          clientId: config.clientId ?? CLIENT_ID,
-          requestTimeoutMs: this.requestTimeoutMs,
+          clientId: likeDefault(config.clientId, CLIENT_ID),
+          requestTimeoutMs: Number(this.requestTimeoutMs),
           retry: this.plan.policy,
           ...(config.sasl && { sasl: saslOptionsOf(config) }),
         },

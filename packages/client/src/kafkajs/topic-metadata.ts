@@ -42,7 +42,7 @@ export class PartitionCache {
 
   async #load(topic: string): Promise<PartitionMetadata[]> {
     try {
-      const found = await this.#cluster.topic(topic, { mayCreate: this.#mayCreate });
+      const found = await this.#cluster.topic(topic, { mayCreate: Boolean(this.#mayCreate) });
       const partitions = toPartitions(found);
       const untilMs = this.#cluster.host.clock.monotonicMs() + this.#maxAgeMs;
       this.#known.set(topic, { partitions, untilMs });

@@ -110,8 +110,8 @@ export class ProducerTransactions<B extends Uint8Array> {
       this.#cluster = cluster;
       this.#transactions = new Transactions(cluster, {
         id,
-        mayCreateTopics: allowAutoTopicCreation,
-        ...(timeoutMs !== undefined && { timeoutMs }),
+        mayCreateTopics: Boolean(allowAutoTopicCreation),
+        ...(timeoutMs !== undefined && { timeoutMs: Number(timeoutMs) }),
       });
     }
     return this.#transactions;

@@ -54,8 +54,8 @@ export class Move {
 
   /** Creates missing topics at the target, and continues an earlier move. */
   static async start(source: Cluster, target: Cluster, given: MoveOptions): Promise<Move> {
-    const from = new Admin(source, given);
-    const to = new Admin(target, given);
+    const from = new Admin(source, { signal: given.signal });
+    const to = new Admin(target, { signal: given.signal });
     const { clusterId } = await from.describeCluster();
     if ((await to.describeCluster()).clusterId === clusterId)
       throw new MoveRefused('both addresses belong to the same cluster');

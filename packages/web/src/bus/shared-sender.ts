@@ -102,7 +102,7 @@ export class SharedSender {
   }
 
   #receive(message: SenderMessage): void {
-    if (message.type === 'resume') this.#sender?.resume(message);
+    if (message.type === 'resume') this.#sender?.resume({ acceptCluster: message.acceptCluster });
     if (message.type === 'whoSends' && this.#sender !== undefined)
       this.#channel.post({ type: 'sends', ...this.problems });
     if (message.type !== 'sends') return;

@@ -197,7 +197,7 @@ export class TabBus extends LateBus {
     if (this.#leaving !== undefined) return;
     // An application calls this after a login, which may be that of another user.
     if (this.#rooms === undefined) this.#data.guard.check();
-    uplink?.sender.resume(options);
+    uplink?.sender.resume({ acceptCluster: options?.acceptCluster });
     this.#rooms?.resume();
   }
 
