@@ -79,7 +79,9 @@ export class AdminConfigs<B extends Uint8Array> {
             ...set.map((entry): [string, null] => [entry.name, null]),
             ...configEntries.map((entry): [string, string] => [entry.name, entry.value]),
           ]);
-          await administrator.alterConfig(resource, changes, { validateOnly });
+          await administrator.alterConfig(resource, changes, {
+            validateOnly: Boolean(validateOnly),
+          });
         }
         return {
           resources: resources.map(({ type, name }) => ({

@@ -49,11 +49,13 @@ export class AdminTopics<B extends Uint8Array> {
       const failures: KafkaJSCreateTopicError[] = [];
       await Promise.all(
         topics.map((each) =>
-          administrator.createTopic(toNewTopic(each), { validateOnly }).catch((error: unknown) => {
-            if (!(error instanceof BrokerError)) throw error;
-            const info = protocolInfo(error.code, error, error.message);
-            failures.push(new KafkaJSCreateTopicError(info, each.topic));
-          }),
+          administrator
+            .createTopic(toNewTopic(each), { validateOnly: Boolean(validateOnly) })
+            .catch((error: unknown) => {
+              if (!(error instanceof BrokerError)) throw error;
+              const info = protocolInfo(error.code, error, error.message);
+              failures.push(new KafkaJSCreateTopicError(info, each.topic));
+            }),
         ),
       );
       if (failures.some(({ code }) => code !== ErrorCode.TOPIC_ALREADY_EXISTS))

@@ -198,7 +198,7 @@ class BatchSender<B extends Uint8Array> {
       accumulator = new Accumulator(cluster, {
         acks: ACKS.get(acks)!,
         ...(codec !== undefined && { compression: codec }),
-        mayCreateTopics: allowAutoTopicCreation,
+        mayCreateTopics: Boolean(allowAutoTopicCreation),
         deliveryTimeoutMs: deliveryTimeoutMs(plan, requestTimeoutMs),
         maxBlockMs: Math.max(plan.policy.timeoutMs, requestTimeoutMs),
       });
