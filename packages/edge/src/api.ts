@@ -1,7 +1,6 @@
 /** What an app passes to `defineObject` and `route`, and what it gets. */
 import type { Durable } from '@odradek/actors/on-demand';
 import type { Logger } from '@odradek/ports';
-import type { OptionTable } from '@odradek/ports/options';
 import type { App } from '@odradek/rooms/app';
 import type { OnlineMember, RoomServer, ServerRoom } from '@odradek/rooms/server';
 import type { KafkaEntrance } from './kafka-entrance.ts';
@@ -31,16 +30,6 @@ export interface ObjectOptions {
   /** By default warnings and errors go to the console, and so to Cloudflare's logs. */
   readonly logger?: Logger;
 }
-
-export const OBJECT_OPTIONS: OptionTable<ObjectOptions> = {
-  app: 'any',
-  actors: 'list',
-  path: 'string',
-  config: 'object',
-  address: 'string',
-  sleepAfterMs: 'number',
-  logger: ['object', 'function'],
-};
 
 /** What the function that is given to `defineObject` learns about its object. */
 export interface ObjectContext {

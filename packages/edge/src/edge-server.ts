@@ -14,10 +14,11 @@ import {
 import { SUBPROTOCOL, frameHead } from '@odradek/rooms/wire';
 import { PING_TEXT, PONG_TEXT } from '@odradek/transport/to-the-edge';
 import { answerAlarm } from './alarm-retries.ts';
-import { OBJECT_OPTIONS, type EdgeRoom, type EdgeRooms, type ObjectOptions } from './api.ts';
+import type { EdgeRoom, EdgeRooms, ObjectOptions } from './api.ts';
 import { consoleLogger } from './console-logger.ts';
 import { kafkaEntranceOf } from './kafka-entrance.ts';
 import { Notes } from './notes.ts';
+import { OBJECT_OPTIONS } from './object-options.ts';
 import { attachmentOf } from './pages/attachments.ts';
 import { closeSocket } from './pages/page-socket.ts';
 import { DEFAULT_PATH } from './route.ts';

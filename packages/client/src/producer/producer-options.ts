@@ -22,8 +22,8 @@ export interface ProducerRecord {
 }
 
 export const RECORD_OPTIONS: OptionTable<ProducerRecord> = {
-  key: ['object', 'list'],
-  value: ['object', 'list'],
+  key: 'bytes',
+  value: 'bytes',
   headers: 'list',
   timestampMs: 'number',
   partition: 'numeric',

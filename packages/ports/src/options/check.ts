@@ -28,10 +28,13 @@ export function checkOptions(
     return onNoObject(subject, options, table, logger);
   for (const name in options) {
     const value = (options as Given)[name];
+    const expected = table[name];
+    // Most keys of a record or a message end here.
+    if (expected === 'any' || (expected === 'bytes' && typeof value === 'object')) continue;
     if (name === '*' || !Object.hasOwn(table, name))
       onUnknown(subject, options as Given, name, table, logger);
     else if (value !== undefined && value !== null)
-      checkValue(subject, name, value, table[name] as Expected, logger);
+      checkValue(subject, name, value, expected as Expected, logger);
   }
 }
 

@@ -7,6 +7,7 @@
  * - `truthy`: a boolean, or one of 0, 1, '', '1' and 'true'. Use it only where the code tests for truthiness.
  * - `list`: an array, or another iterable object
  * - `object`: an object that is not an array
+ * - `bytes`: a Uint8Array. Other objects pass too, because lists of numbers work.
  * - `url`: a string or a URL object
  * - `any`: every value, because the function takes all values or checks this one itself
  */
@@ -19,6 +20,7 @@ export type ValueKind =
   | 'function'
   | 'list'
   | 'object'
+  | 'bytes'
   | 'url'
   | 'any';
 

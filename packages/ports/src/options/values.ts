@@ -12,6 +12,7 @@ const WORDS: Readonly<Record<ValueKind, string>> = {
   function: 'a function',
   list: 'a list',
   object: 'an object',
+  bytes: 'a Uint8Array',
   url: 'a string',
   any: 'any value',
 };
@@ -38,6 +39,8 @@ export function isOfKind(value: unknown, kind: ValueKind | AnyTable): boolean {
       return typeof value === 'function' || value === false;
     case 'list':
       return typeof value === 'object' ? Symbol.iterator in value! : value === false;
+    case 'bytes':
+      return typeof value === 'object' || value === '';
     case 'url':
       return typeof value === 'string' || typeof (value as { href?: unknown }).href === 'string';
     default:

@@ -5,12 +5,8 @@ import { connectPort, type MessagePortLike } from '@odradek/transport/message-po
 import { PeerPorts } from '../cluster/peer-ports.ts';
 import { createBrowserClock } from '../host.ts';
 import { failureOf, statusOf, type BrokerControl, type Failure } from './control.ts';
-import {
-  HOST_OPTIONS,
-  hostBroker,
-  type BrokerEntryPoints,
-  type HostedBroker,
-} from './host-broker.ts';
+import { hostBroker, type BrokerEntryPoints, type HostedBroker } from './host-broker.ts';
+import { HOST_OPTIONS } from './host-options.ts';
 import { preloadWorker } from './preload.ts';
 
 const clock = createBrowserClock();

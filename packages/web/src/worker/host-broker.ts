@@ -22,7 +22,7 @@ import type { Credentials } from '../credentials/token-source.ts';
 import { createBrowserClock, createBrowserRandom } from '../host.ts';
 import type { Wishes } from '../mirror/all-wishes.ts';
 import { LateMirror } from '../mirror/late-mirror.ts';
-import { isWantedBy, MIRROR_OPTIONS } from '../mirror/selection.ts';
+import { isWantedBy } from '../mirror/selection.ts';
 import type { MirrorOptions } from '../mirror/selection.ts';
 import { within } from '../timing.ts';
 import { placeOfData, type StorageKind } from './data-place.ts';
@@ -36,6 +36,7 @@ import {
   toEntries,
 } from './host-config.ts';
 import { EPOCH_FILE, nextEpoch, type HostEpoch } from './host-epoch.ts';
+import { HOST_OPTIONS } from './host-options.ts';
 import { loaded } from './loaded.ts';
 import { StorageWatch } from './storage-watch.ts';
 
@@ -112,24 +113,7 @@ export interface HostBrokerOptions {
   readonly onListening?: (entryPoints: BrokerEntryPoints) => void;
 }
 
-export const HOST_OPTIONS: OptionTable<HostBrokerOptions> = {
-  name: 'string',
-  storage: 'string',
-  durability: 'string',
-  config: 'object',
-  logger: ['object', 'function'],
-  zstdWasm: 'url',
-  lockWaitMs: 'numeric',
-  takeOver: 'truthy',
-  mirror: MIRROR_OPTIONS,
-  wishes: 'object',
-  credentials: 'function',
-  epochSeen: 'number',
-  endpoint: 'object',
-  dialPeer: 'function',
-  secure: 'truthy',
-  onListening: 'function',
-};
+const OPTIONS: OptionTable<HostBrokerOptions> = HOST_OPTIONS;
 
 /** Accepts connections for a broker, also while the broker starts. */
 export interface BrokerEntryPoints {
@@ -184,7 +168,7 @@ const SERVERS_TIMEOUT_MS = 10_000;
  * @throws ClusterUnreachableError when the broker is a member of a cluster of servers, and none of them accepts it
  */
 export async function hostBroker(options: HostBrokerOptions): Promise<HostedBroker> {
-  checkOptions('hostBroker', options, HOST_OPTIONS, options?.logger);
+  checkOptions('hostBroker', options, OPTIONS, options?.logger);
   const voters = options.dialPeer === undefined ? options.config?.[VOTERS_KEY] : undefined;
   const member =
     voters === undefined ? undefined : await loaded('a cluster', import('./dial-servers.ts'));

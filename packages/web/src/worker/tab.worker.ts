@@ -8,7 +8,8 @@ import type { Credentials } from '../credentials/token-source.ts';
 import type { AllWishes } from '../mirror/all-wishes.ts';
 import type { LedHost } from '../tabs/leadership.ts';
 import { statusOf, type StartOptions } from './control.ts';
-import { HOST_OPTIONS, hostBroker, type HostedBroker } from './host-broker.ts';
+import { hostBroker, type HostedBroker } from './host-broker.ts';
+import { HOST_OPTIONS } from './host-options.ts';
 import { preloadWorker } from './preload.ts';
 import { exposeTab } from './tab-control.ts';
 

@@ -1,0 +1,12 @@
+import type { OptionTable } from '@odradek/ports/options';
+import type { ObjectOptions } from './api.ts';
+
+export const OBJECT_OPTIONS: OptionTable<ObjectOptions> = {
+  app: 'any',
+  actors: 'list',
+  path: 'string',
+  config: 'object',
+  address: 'string',
+  sleepAfterMs: 'number',
+  logger: ['object', 'function'],
+};
