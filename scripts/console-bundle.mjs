@@ -39,7 +39,8 @@ export async function consoleBundle() {
     logLevel: 'warning',
   });
   const outputs = esbuildChunks(built).map(({ code, ...chunk }) => ({ ...chunk, contents: code }));
-  const nameOf = (entry) => outputs.find(({ name }) => name.startsWith(`${entry}-`)).name;
+  const nameOf = (entry) =>
+    outputs.find(({ name }) => name.startsWith(`${entry}-`) && name.endsWith('.js')).name;
   const style = source('page.css');
   const icon = source('icon.svg');
   const styleName = hashed('page.css', style);
