@@ -1,5 +1,4 @@
 /** For the packages that stand on the client, such as servers that send Produce and Fetch requests themselves. */
-export { callers } from './bus/callers.ts';
 export { runningWorkOf } from './bus/running-work.ts';
 export { configsOf } from './bus/topic-settings.ts';
 export { createAsAllowed, isForbiddenSetting } from './admin/create-as-allowed.ts';

@@ -1,6 +1,10 @@
 /** Tests that a refusal without `return` refuses its own call and no other, on real event loops. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { mutation, topic } from '@odradek/rooms';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createNodeAsyncContext } from '../../../packages/node/src/rooms/async-context.ts';
 import { refuse } from '../../../packages/rooms/src/app/refusal.ts';
 import { runDraft } from '../../../packages/rooms/src/mutations/draft.ts';
@@ -36,13 +40,13 @@ describe.each([
     expect([rule.mock.calls.length, warnings]).toEqual([4, []]);
   });
 
-  it('a function that has slipped is reported once, and not repeated any more', async () => {
+  it('a function that has slipped is reported once, and is not repeated', async () => {
     const { guard, warnings } = guardWith(contextOf());
     let runCount = 0;
     const rule = (): Promise<boolean> => (runCount++, slipped());
     for (let count = 0; count < 3; count++)
       expect(await guard.call(slipped, rule)).toEqual({ refused: 'no' });
-    expect([runCount, warnings]).toEqual([4, [{ name: 'slipped', reason: 'no' }]]);
+    expect([runCount, warnings]).toEqual([3, [{ name: 'slipped', reason: 'no' }]]);
   });
 
   it('a user who keeps hitting a slip does not hold up another', async () => {
@@ -73,13 +77,40 @@ describe.each([
   });
 
   it('a constant of a module that a rule imports does not refuse', async () => {
-    let constant: unknown;
+    const folder = mkdtempSync(join(tmpdir(), 'odradek-refusals-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const path = join(folder, 'reasons.cjs');
+    writeFileSync(path, "exports.NO = globalThis.refuseInTest('for later');");
+    vi.stubGlobal('refuseInTest', refuse);
+    onTestFinished(() => void vi.unstubAllGlobals());
     const rule = async (): Promise<boolean> => {
       await io();
-      constant ??= refuse('for later');
-      return true;
+      return createRequire(path)(path).NO.refused === 'for later';
     };
     expect(await guardWith(contextOf()).guard.call(rule, rule)).toBe(true);
+  });
+
+  it('a call is refused whose helper would not refuse again, because it caches its result', async () => {
+    let cached: Promise<unknown> | undefined;
+    const helper = async (): Promise<unknown> => (await io(), refuse('no'));
+    const rule = async (): Promise<boolean> => {
+      await (cached ??= helper());
+      return true;
+    };
+    expect(await guardWith(contextOf()).guard.call(rule, rule)).toEqual({ refused: 'no' });
+  });
+
+  it('a function that has answered at once is refused when it later slips in a promise', async () => {
+    const { guard } = guardWith(contextOf());
+    const subject = {};
+    expect(guard.call(subject, () => true)).toBe(true);
+    expect(await guard.call(subject, slipped)).toEqual({ refused: 'no' });
+  });
+
+  it('a refusal without a reason is a returned one like any other', () => {
+    const { guard, warnings } = guardWith(contextOf());
+    const rule = (): unknown => refuse(undefined as never);
+    expect([guard.call(rule, rule), warnings]).toEqual([{ refused: 'this is not allowed' }, []]);
   });
 
   it('a refusal in a callback that has lost the context does not allow', async () => {

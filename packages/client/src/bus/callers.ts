@@ -10,12 +10,15 @@ export interface Caller {
   readonly name: string | null;
   /** Where the function begins. It tells functions without a name apart. */
   readonly place: string;
+  /** True if it only awaits the result, and is not running. */
+  readonly isAwaiting: boolean;
 }
 
 /** The part of V8's stack trace API that is used here. */
 interface CallSite {
   getFunctionName(): string | null;
   getFileName(): string | null | undefined;
+  isAsync(): boolean;
   getEnclosingLineNumber?(): number | null;
   getEnclosingColumnNumber?(): number | null;
 }
@@ -43,6 +46,7 @@ export function callers(): readonly Caller[] | undefined {
     .map((site) => ({
       name: site.getFunctionName(),
       place: `${site.getFileName()}:${site.getEnclosingLineNumber?.()}:${site.getEnclosingColumnNumber?.()}`,
+      isAwaiting: site.isAsync(),
     }));
 }
 

@@ -13,7 +13,8 @@ export interface Refusal {
  * that has called it is refused even without `return`, so call it only when you have decided.
  */
 export function refuse(reason: string): Refusal {
-  const refusal = { refused: reason };
+  // A program without types may pass no reason, or an error whose message is not meant for the page.
+  const refusal = { refused: typeof reason === 'string' ? reason : 'this is not allowed' };
   noteMade(refusal);
   return refusal;
 }

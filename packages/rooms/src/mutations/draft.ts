@@ -74,6 +74,8 @@ export interface DraftHost {
   readonly timeoutMs: number;
   /** The function has used `tx` after its verdict, without effect. */
   onLateUse(error: Error): void;
+  /** The call is refused for another reason, which a read that was never awaited may have caused. */
+  onForgottenRead?(error: Error): void;
 }
 
 /** Rejects only if `stored` does. */
@@ -121,6 +123,9 @@ async function runOnce(
     });
   } catch (cause) {
     if (cause instanceof ReadFailed) throw cause.cause;
+    const hasOtherReason = own || cause instanceof RoomError || cause instanceof SchemaMismatch;
+    const forgotten = hasOtherReason && steps.forgottenRead();
+    if (forgotten) host?.onForgottenRead?.(forgotten);
     if (cause instanceof RoomError)
       return { errorName: cause.errorName as RefusalName, reason: cause.reason };
     if (!(cause instanceof SchemaMismatch)) return own ?? failureOf(name, cause);

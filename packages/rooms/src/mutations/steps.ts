@@ -73,10 +73,16 @@ export class Steps {
     if (this.#state === 'running') this.#state = 'returned';
     await this.#last;
     await grace();
-    const forgotten = this.#earlyReads.find(({ step }) => !step.isAwaited);
-    if (forgotten) this.fail(readNotAwaited(forgotten.method));
+    const forgotten = this.forgottenRead();
+    if (forgotten) this.fail(forgotten);
     if (this.#state === 'returned') this.#state = 'done';
     return result;
+  }
+
+  /** Returns an error that names the first read that is done and has not been awaited, if there is one. */
+  forgottenRead(): Error | undefined {
+    const forgotten = this.#earlyReads.find(({ step }) => !step.isAwaited);
+    return forgotten && readNotAwaited(forgotten.method);
   }
 
   fail(error: unknown): void {

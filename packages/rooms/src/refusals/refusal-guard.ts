@@ -1,9 +1,9 @@
 /**
  * Refuses a call of the app's code that has called `refuse(…)` and dropped the result, as in `if (isGuest) refuse('no')`.
  *
- * A refusal in the synchronous part of a call is known to be its own. To know that of a later one is expensive, so an
- * asynchronous call first runs without it. If a refusal was dropped while it ran, by whatever code, its answer is in
- * doubt, and it runs again under the tracer. Rules and mutations may run several times anyway.
+ * A refusal in the synchronous part of a call is known to be its own. The tracer attributes later ones, which costs time,
+ * so a function that has always answered at once runs without it. If a refusal was dropped during a run and its maker is
+ * unknown, the answer is in doubt, and the call runs again. Rules and mutations may run several times anyway.
  */
 import { isThenable, type MaybePromise } from '@odradek/client/maybe-promise';
 import type { Clock } from '@odradek/ports';
@@ -32,8 +32,7 @@ export class DroppedRefusal implements Refusal {
   readonly refused: string;
 
   constructor(refusal: Refusal) {
-    // A program without types may pass anything, and must be refused all the same.
-    this.refused = String(refusal.refused);
+    this.refused = refusal.refused;
   }
 }
 
@@ -87,8 +86,8 @@ export class RefusalGuard {
   readonly #options: GuardOptions;
   readonly #tracer: Tracer;
   readonly #reported = new WeakSet<object>();
-  /** The functions that have dropped a refusal after an `await`. They are traced from their first run on. */
-  readonly #suspects = new WeakSet<object>();
+  /** For each function that has been called, whether it has ever returned a promise. */
+  readonly #isAsynchronous = new WeakMap<object, boolean>();
 
   constructor(options: GuardOptions) {
     this.#options = options;
@@ -117,7 +116,9 @@ export class RefusalGuard {
     runNumber: number,
   ): MaybePromise<T | DroppedRefusal> {
     const tracer = this.#tracer;
-    const trace = tracer.begin(runNumber > 1 || this.#suspects.has(subject));
+    const isAsynchronous = this.#isAsynchronous.get(subject);
+    // The first run must be traced, too. A second run would not show a refusal whose maker has cached its result.
+    const trace = tracer.begin(runNumber > 1 || (tracer.hasContext && isAsynchronous !== false));
     const straysBefore = strayCount();
     if (runNumber > 1) void tracer.keepAlone(trace!);
     const outer = beginCollecting();
@@ -130,9 +131,11 @@ export class RefusalGuard {
     }
     const collected = endCollecting(outer);
     if (isThenable(answer)) {
+      if (!isAsynchronous) this.#isAsynchronous.set(subject, true);
       const call = { subject, work, refuses, runNumber };
       return this.#await(call, answer as PromiseLike<T>, { trace, straysBefore, collected });
     }
+    if (isAsynchronous === undefined) this.#isAsynchronous.set(subject, false);
     if (trace) tracer.end(trace, straysBefore);
     if (!failure && (!collected || refuses(answer as T))) return answer as T;
     const outcome = failure ?? { result: answer as T };
@@ -153,7 +156,6 @@ export class RefusalGuard {
       if (!collected && !trace?.refusals.length && since === strayCount()) return resultOf(outcome);
       const traced = trace?.refusals ?? [];
       const strays = straysSince(since);
-      // A first run may have imported a module with `const NO = refuse(…)`, so it is judged only if it is a suspect's.
       return this.#judge(
         call,
         outcome,
@@ -176,10 +178,7 @@ export class RefusalGuard {
     // Other calls may be about to return them, also those that this run has made for a whole batch of calls.
     if (own.some(isDropped) || doubtful?.some(isDropped)) await grace();
     const dropped = own.find(isDropped);
-    if (dropped) {
-      if (runNumber > 1) this.#suspects.add(subject);
-      return this.#refuse(subject, dropped);
-    }
+    if (dropped) return this.#refuse(subject, dropped);
     const stray = doubtful?.findLast(isDropped);
     if (doubtful && !stray) return resultOf(outcome);
     if (runNumber < RUNS_MAX) {

@@ -2,7 +2,7 @@
  * An async context for a host that has none. V8's stack traces continue through `await`, so a function with a name of its
  * own awaits each run, and a stack trace shows that name. The value is lost in callbacks, and in other engines.
  */
-import { callers } from '@odradek/client/internals';
+import { callers } from '@odradek/client/callers';
 import { isThenable } from '@odradek/client/maybe-promise';
 import type { AsyncContext } from '@odradek/ports';
 

@@ -1,4 +1,5 @@
 /** Finds out which asynchronous call makes a refusal. It costs nothing while no call has asked for that. */
+import { callers } from '@odradek/client/callers';
 import type { AsyncContext, Clock } from '@odradek/ports';
 import type { Refusal } from '../app/refusal.ts';
 import { grace } from './grace.ts';
@@ -24,6 +25,15 @@ export interface Contexts {
   readonly isReliable: boolean;
 }
 
+/** A module that a rule imports runs in the rule's context. Its `const NO = refuse(…)` is no decision of the rule. */
+function isInModuleBody(): boolean {
+  return (
+    callers()?.some(
+      ({ place, isAwaiting }) => !isAwaiting && place.startsWith('node:internal/modules/'),
+    ) ?? false
+  );
+}
+
 export class Tracer {
   readonly #contexts: Contexts | undefined;
   readonly #clock: Clock;
@@ -36,6 +46,10 @@ export class Tracer {
   constructor(clock: Clock, contexts: Contexts | undefined) {
     this.#clock = clock;
     this.#contexts = contexts;
+  }
+
+  get hasContext(): boolean {
+    return this.#contexts !== undefined;
   }
 
   /**
@@ -99,7 +113,7 @@ export class Tracer {
     this.#giveUpOld();
     const trace = this.#contexts?.context.current() ?? this.#alone;
     if (trace?.isOpen && trace.refusals.length < REFUSALS_MAX) {
-      trace.refusals.push(refusal);
+      if (!isInModuleBody()) trace.refusals.push(refusal);
       return true;
     }
     if (this.#contexts?.isReliable) void this.#ageStrays();

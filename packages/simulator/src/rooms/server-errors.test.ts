@@ -114,6 +114,7 @@ describe('a string for a number in `where`', () => {
         reason: `a query of cards: ${reason}`,
       });
     }
+    if (described === cards) await world.until(() => page.errors.length === 2);
   });
 
   it('is a warning without a schema, once the rows have another type', async () => {

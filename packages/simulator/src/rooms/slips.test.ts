@@ -131,6 +131,28 @@ it('a misspelt field of `tx.update` is logged', async () => {
   expect(await logged('the schema lacks')).toEqual([expect.stringContaining('copys')]);
 });
 
+it("a misspelt field of a server's `update` is logged", async () => {
+  const { world, room, logged } = await start({});
+  await world.result(room.publish(books, { key: 'a', value: { copies: 1, extra: 1 } as never }));
+  await world.result(room.update(books, 'a', { copys: 2 } as never));
+  expect(await logged('the schema lacks')).toEqual([expect.stringContaining('copys')]);
+});
+
+it('a read without `await` is logged if it makes a mutation refuse', async () => {
+  const add = mutation('add', {
+    topic: books,
+    run(tx) {
+      const existing: unknown = tx.get('a');
+      return existing ? refuse('the book exists') : tx.set('a', { copies: 1 });
+    },
+  });
+  const { world, room, logged } = await start({ mutations: [add] });
+  await expect(
+    world.result(room.mutate(add, undefined, { user: { id: 'bob' } })),
+  ).rejects.toMatchObject({ reason: 'the book exists' });
+  expect(await logged('has not awaited')).toHaveLength(1);
+});
+
 it('a near miss of an option of a topic or a table throws', () => {
   expect(() => topic('loose', { keep: 'latest', schema: Book } as never)).toThrow('`value`?');
   expect(() => table(books, 'b', { index: {} } as never)).toThrow('`indexes`?');

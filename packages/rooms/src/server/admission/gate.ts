@@ -234,10 +234,12 @@ async function dropUnknown(it: Validation): Promise<Validated | Refused> {
         'a schema renames too many fields to find all unknown ones: use a strict schema',
         { topic: topic.name },
       );
-    if (dropped.value !== undefined && it.policy.unknownFields === 'dropAndWarn') {
+    // An update names its fields one by one, so an unknown one is a slip of any writer.
+    const isSlip = it.policy.unknownFields === 'dropAndWarn' || write.removed !== undefined;
+    if (dropped.value !== undefined && isSlip) {
       const fields = namesOf(written).filter((name) => fieldOf(dropped.value, name) === undefined);
       origin.services.warnings.warn(
-        'a mutation has written fields that the schema lacks, which are dropped',
+        'a mutation or an update has written fields that the schema lacks, which are dropped',
         { topic: topic.name, fields: fields.join(', ').slice(0, FIELDS_LENGTH_MAX) },
       );
     }

@@ -14,7 +14,7 @@ export function createServerGuard(
     contexts: { context: ofHost ?? createStackContext(), isReliable: ofHost !== undefined },
     onDropped(subject, reason) {
       logger.warn(
-        'a rule or a mutation has called refuse() without returning it. Its call is refused all the same: write `return refuse(…)`',
+        'a rule or a mutation has called refuse() without returning it. Its call is refused all the same: write `return refuse(…)`, and call it only when the call must be refused',
         { name: (subject as { readonly name?: string }).name, reason },
       );
     },

@@ -67,6 +67,9 @@ function failedStoreOf<Snapshot extends Loading>(
   const name = `failed ${Object.keys(empty).join()} ${reason}`;
   return (room as FrontRoom).storeOf(topic, name, () => {
     const error = new RoomError({ errorName: 'InvalidRequest', reason }, room.name);
+    // Few components show the error of a store. This may be called during a render, so the report comes later.
+    const { clock, report } = (room as FrontRoom).host;
+    clock.setTimeout(() => report(error), 0);
     const snapshot = { ...empty, isReady: true, error } as unknown as Snapshot;
     const getSnapshot = (): Snapshot => snapshot;
     const subscribe = subscribeOf(getSnapshot, () => () => {});

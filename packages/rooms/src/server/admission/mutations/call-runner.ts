@@ -111,6 +111,8 @@ export class CallRunner {
       timeoutMs: app.limits.ruleTimeoutMs,
       onLateUse: (error: unknown) =>
         warn('a mutation has used `tx` after its end, without effect', error),
+      onForgottenRead: (error: unknown) =>
+        warn('a mutation that was refused has not awaited one of its reads', error),
     };
     const drafted = await this.#ask(calling, (args) =>
       runDraft(mutation, args, context, read, watch).then((it) =>
