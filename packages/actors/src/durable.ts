@@ -18,7 +18,7 @@ const OPTIONS: OptionTable<DurableOptions<AnyStateMachine>> = {
   input: 'function',
   migrate: 'function',
   removeAfterMs: 'any',
-  promises: 'object',
+  promises: 'record',
   view: 'any',
   '*': 'refused',
 };

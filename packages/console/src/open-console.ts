@@ -27,7 +27,7 @@ export interface OpenConsoleOptions {
 }
 
 const CONSOLE_OPTIONS: OptionTable<OpenConsoleOptions> = {
-  brokers: 'string',
+  brokers: ['string', 'list'],
   into: 'object',
   navigation: 'object',
   schemasPath: 'string',

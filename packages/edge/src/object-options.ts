@@ -5,7 +5,7 @@ export const OBJECT_OPTIONS: OptionTable<ObjectOptions> = {
   app: 'any',
   actors: 'list',
   path: 'string',
-  config: 'object',
+  config: 'record',
   address: 'string',
   sleepAfterMs: 'number',
   logger: ['object', 'function'],

@@ -41,7 +41,7 @@ export interface BrokerOptions {
 const BROKER_OPTIONS: OptionTable<BrokerOptions> = {
   storage: 'object',
   address: 'string',
-  config: 'object',
+  config: 'record',
   sleepAfterMs: 'number',
   logger: ['object', 'function'],
 };

@@ -1,6 +1,7 @@
-import { topic } from '@odradek/client';
+import { Cluster, readTopic, topic } from '@odradek/client';
 import { silentLogger, type Logger } from '@odradek/ports';
 import { afterEach, expect, it, vi } from 'vitest';
+import { createClientHost } from './client-host.ts';
 import { BrokerConfigError, startBroker, type BrokerOptions } from './entries/broker.ts';
 
 afterEach(() => {
@@ -46,4 +47,35 @@ it("passing Odradek's own objects on gives no warning, and an extra key only one
     break;
   }
   expect(warn.mock.calls).toEqual([[expect.stringContaining('connect: `region`')]]);
+});
+
+it('values that have their intended effect pass although the types forbid them', async () => {
+  await using broker = await startBroker();
+  const options = { producer: { compression: false }, closeTimeoutMs: '5000', onError: '' };
+  await using bus = await broker.connect(options as object);
+  await bus.admin.createTopic({ name: 'notes', partitions: 1 });
+  await bus.producer.send('notes', { key: 'a', value: '"é"' } as never);
+  for await (const message of bus.consume('notes', { from: 'earliest' })) {
+    expect(message).toMatchObject({ key: 'a', value: 'é' });
+    break;
+  }
+  const sasl = { mechanism: 'plain', username: 7, password: Buffer.from('secret') } as never;
+  const bootstrap = [{ host: '127.0.0.1', port: 1 }];
+  new Cluster(createClientHost({ tls: 'true' as never }), { bootstrap, sasl }).close();
+  const tree = await bus.coordination();
+  await tree.join('/workers', { name: 42 as never });
+  expect(await tree.children('/workers')).toEqual(['42']);
+  await bus.close({ timeoutMs: '5000' as never });
+});
+
+it('options that would be lost are refused', async () => {
+  await expect(startBroker(Promise.resolve({ dataDir: 'data' }) as object)).rejects.toThrow(
+    'are a promise',
+  );
+  await using broker = await startBroker();
+  await using bus = await broker.connect();
+  const headers = new Headers({ trace: '1' }) as never;
+  await expect(bus.send('notes', { value: 1, headers })).rejects.toThrow('instance of Headers');
+  const reading = readTopic(bus.cluster, { topic: 'notes', from: { timestamp: 1 } as never });
+  await expect(reading.next()).rejects.toThrow('Did you mean `timestampMs`?');
 });

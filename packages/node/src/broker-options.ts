@@ -48,6 +48,6 @@ export const BROKER_OPTIONS: OptionTable<BrokerOptions> = {
   host: 'string',
   port: 'numeric',
   httpPort: ['numeric', 'boolean'],
-  config: 'object',
+  config: 'record',
   logger: ['object', 'function'],
 };

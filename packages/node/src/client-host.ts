@@ -21,7 +21,7 @@ export interface ClientHostOptions {
   readonly tls?: boolean | ClientTls;
 }
 
-const HOST_OPTIONS: OptionTable<ClientHostOptions> = { tls: ['boolean', TLS_OPTIONS] };
+const HOST_OPTIONS: OptionTable<ClientHostOptions> = { tls: ['truthy', TLS_OPTIONS] };
 
 /**
  * Returns the environment of a client in Node: TCP connections, the clock, random numbers, compression and checksums.
@@ -65,7 +65,7 @@ export interface WebSocketHostOptions {
 const WEB_SOCKET_OPTIONS: OptionTable<WebSocketHostOptions> = {
   path: 'string',
   secure: 'truthy',
-  tls: ['boolean', TLS_OPTIONS],
+  tls: ['truthy', TLS_OPTIONS],
 };
 
 /**

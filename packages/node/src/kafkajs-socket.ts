@@ -29,7 +29,7 @@ export interface WebSocketSocketFactoryOptions {
 const FACTORY_OPTIONS: OptionTable<WebSocketSocketFactoryOptions> = {
   url: ['url', 'function'],
   protocols: ['list', 'string'],
-  headers: 'object',
+  headers: 'record',
   connectTimeoutMs: 'numeric',
 };
 

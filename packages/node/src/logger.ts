@@ -33,7 +33,7 @@ export interface NodeLoggerOptions {
 
 const LOGGER_OPTIONS: OptionTable<NodeLoggerOptions> = {
   level: 'string',
-  format: 'string',
+  format: 'choice',
   colors: 'truthy',
   write: 'function',
 };

@@ -20,8 +20,8 @@ export interface NodeRoomOptions {
 }
 
 const NODE_OPTIONS: OptionTable<NodeRoomOptions> = {
-  headers: 'object',
-  tls: ['boolean', TLS_OPTIONS],
+  headers: 'record',
+  tls: ['truthy', TLS_OPTIONS],
 };
 
 export async function connectInNode(

@@ -35,7 +35,8 @@ export function useQuery<In, Out, I extends Indexes>(
   of: Queryable<In, Out, I>,
   options?: NoInfer<QueryOptions<In, I>> & RowsOptions,
 ): QueryView<Out> {
-  checkOptions('useQuery', options, { ...QUERY_OPTIONS, ...ROWS_OPTIONS });
+  // Components write `user && { where }`, and pass no room until there is a user.
+  checkOptions('useQuery', options || undefined, { ...QUERY_OPTIONS, ...ROWS_OPTIONS });
   const { preloaded, ...rest }: RowsOptions = options ?? {};
   const asked = rest as never;
   const store =
@@ -58,6 +59,6 @@ export function useCount<In, I extends Indexes>(
   of: Queryable<In, unknown, I>,
   filter?: NoInfer<Filter<In, I>>,
 ): CountSnapshot {
-  checkOptions('useCount', filter, QUERY_OPTIONS);
+  checkOptions('useCount', filter || undefined, QUERY_OPTIONS);
   return useStore(room && count<In, I>(room, of, filter), NO_COUNT);
 }

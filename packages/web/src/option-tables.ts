@@ -7,10 +7,10 @@ import type { ShareBrokerOptions } from './worker/share-broker.ts';
 import type { StartBrokerOptions } from './worker/start-broker.ts';
 
 const COMMON = {
-  name: 'string',
-  storage: 'string',
-  durability: 'string',
-  config: 'object',
+  name: ['string', 'number'],
+  storage: 'choice',
+  durability: 'choice',
+  config: 'record',
   secure: 'truthy',
   zstdWasm: 'url',
   worker: 'function',

@@ -12,7 +12,7 @@ export const NEW_TOPIC: OptionTable<NewTopic> = {
   partitions: 'number',
   replicationFactor: 'number',
   assignments: 'list',
-  configs: 'object',
+  configs: 'record',
   '*': OF_TOPIC,
 };
 

@@ -76,7 +76,7 @@ export function connectOptions(): OptionTable<ConnectOptions> {
     brokers: ['string', 'list'],
     producer: PRODUCER_OPTIONS,
     signal: 'object',
-    closeTimeoutMs: 'number',
+    closeTimeoutMs: 'numeric',
   };
 }
 

@@ -6,4 +6,4 @@ export interface CloseOptions {
   readonly timeoutMs?: number;
 }
 
-export const CLOSE_OPTIONS: OptionTable<CloseOptions> = { timeoutMs: 'number' };
+export const CLOSE_OPTIONS: OptionTable<CloseOptions> = { timeoutMs: 'numeric' };

@@ -31,7 +31,7 @@ export interface OutgoingMessage<K, V> {
 export const MESSAGE_OPTIONS: OptionTable<OutgoingMessage<unknown, unknown>> = {
   key: 'any',
   value: 'any',
-  headers: ['object', 'list'],
+  headers: ['record', 'array'],
   timestampMs: 'number',
   partition: 'numeric',
   '*': RECEIVED,

@@ -90,7 +90,7 @@ export class RunningWork {
     this.#endIfIdle();
     if (this.#over.aborted) return closed;
     const found = callers();
-    this.#limitTo(timeoutMs ?? (found === undefined ? BLIND_TIMEOUT_MS : TIMEOUT_MS));
+    this.#limitTo(Number(timeoutMs ?? (found === undefined ? BLIND_TIMEOUT_MS : TIMEOUT_MS)));
     const calling = [...this.#activities].filter((activity) => activity.isAmong(found ?? []));
     if (calling.length === 0) return closed;
     return whenAwaited(closed, () => {

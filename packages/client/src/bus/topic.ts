@@ -101,7 +101,7 @@ export const TOPIC_OPTIONS: OptionTable<TopicOptions<Format, Format, undefined>>
   partitions: 'any',
   tombstones: 'truthy',
   merge: 'any',
-  indexes: 'object',
+  indexes: 'record',
   version: 'any',
   migrate: 'any',
 };

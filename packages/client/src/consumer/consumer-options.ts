@@ -176,7 +176,7 @@ export const CONSUMER_OPTIONS: OptionTable<ConsumerOptions> = {
   assignors: 'list',
   groupInstanceId: 'string',
   from: ['string', 'object', 'function'],
-  isolation: 'string',
+  isolation: 'choice',
   rackId: 'string',
   sessionTimeoutMs: 'number',
   heartbeatIntervalMs: 'numeric',

@@ -39,7 +39,7 @@ export const LOCK_OPTIONS: OptionTable<LockOptions> = {
 export const ELECTION_OPTIONS: OptionTable<ElectionOptions> = { name: 'string', signal: 'object' };
 
 export const JOIN_OPTIONS: OptionTable<JoinOptions & WaitingOptions> = {
-  name: 'string',
+  name: ['string', 'number'],
   value: ['string', 'object'],
   signal: 'object',
 };

@@ -105,7 +105,7 @@ export interface ProducerOptions {
 }
 
 export const PRODUCER_OPTIONS: OptionTable<ProducerOptions> = {
-  compression: 'string',
+  compression: 'choice',
   mayCreateTopics: 'truthy',
   acks: ['string', 'number'],
   idempotent: 'truthy',

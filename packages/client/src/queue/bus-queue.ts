@@ -43,7 +43,7 @@ export const QUEUE_OPTIONS: OptionTable<QueueOptions> = {
   group: 'string',
   from: 'string',
   maxRecords: 'numeric',
-  maxWaitMs: 'number',
+  maxWaitMs: 'numeric',
   fetchMaxBytes: 'numeric',
   rackId: 'string',
   signal: 'object',

@@ -22,11 +22,17 @@ const READER_CONNECTION = 'reader';
 const EARLIEST = -2;
 const LATEST = -1;
 
+const STARTING_POINT: OptionTable<StartingPoint> = {
+  at: 'string',
+  offset: 'any',
+  timestampMs: 'any',
+};
+
 const READ_OPTIONS: OptionTable<ReadOptions> = {
   topic: 'string',
   partitions: 'list',
-  from: 'object',
-  until: 'object',
+  from: STARTING_POINT,
+  until: STARTING_POINT,
   signal: 'object',
   maxWaitMs: 'number',
   maxBytes: 'numeric',

@@ -42,7 +42,7 @@ export interface TransactionsOptions {
 const TRANSACTIONS_OPTIONS: OptionTable<TransactionsOptions> = {
   id: 'string',
   timeoutMs: 'number',
-  compression: 'string',
+  compression: 'choice',
   mayCreateTopics: 'truthy',
   partitioner: 'function',
 };

@@ -15,7 +15,7 @@ interface Options extends NodeRoomOptions {
 }
 
 export async function openRooms(options?: Options): Promise<unknown> {
-  checkOptions('openRooms', options, { ...OPEN_ROOMS_OPTIONS, tls: ['boolean', TLS_OPTIONS] });
+  checkOptions('openRooms', options, { ...OPEN_ROOMS_OPTIONS, tls: ['truthy', TLS_OPTIONS] });
   if (options?.storage?.openRooms === undefined)
     throw new Error(
       'openRooms needs a browser, or as `storage` a result of fileStorage() or defineStorage() of `odradek/storage`. In a page, call it after the first rendering. On a server, use `room` of the broker, or connect() of `odradek`.',

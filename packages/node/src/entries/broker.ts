@@ -163,8 +163,8 @@ const GATEWAY_OPTIONS: OptionTable<GatewayOptions> = {
   app: 'any',
   dataDir: 'string',
   sasl: SASL_OPTIONS,
-  tls: ['boolean', TLS_OPTIONS],
-  config: 'object',
+  tls: ['truthy', TLS_OPTIONS],
+  config: 'record',
   logger: ['object', 'function'],
 };
 

@@ -38,7 +38,7 @@ export interface ConnectOptions extends Omit<HostedConnectOptions, 'host'> {
 
 const nodeConnectOptions = (): OptionTable<ConnectOptions> => ({
   ...connectOptions(),
-  tls: ['boolean', TLS_OPTIONS],
+  tls: ['truthy', TLS_OPTIONS],
   credentials: 'function',
 });
 

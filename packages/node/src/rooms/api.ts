@@ -33,7 +33,11 @@ export interface FetchOptions extends AttachOptions {
   readonly remoteAddress?: string | undefined;
 }
 
-export const FETCH_OPTIONS: OptionTable<FetchOptions> = { path: 'string', remoteAddress: 'string' };
+/** The address only goes to the log, and Bun and Deno give it as an object. */
+export const FETCH_OPTIONS: OptionTable<FetchOptions> = {
+  path: 'string',
+  remoteAddress: ['string', 'object', 'list'],
+};
 
 /** What the app's server code can do with its rooms, on a broker or a gateway. */
 export interface HostedRooms {

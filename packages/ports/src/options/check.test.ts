@@ -86,7 +86,7 @@ describe('a value', () => {
     [{ timeoutMs: '5' }, '`timeoutMs` must be a number, but is a string'],
     [{ port: 'http' }, '`port` must be a number, but is a string'],
     [{ secure: 'false' }, '`secure` must be true or false, but is a string'],
-    [{ tls: [] }, '`tls` must be true or false or an object, but is a list'],
+    [{ tls: ['a'] }, '`tls` must be true or false or an object, but is a list'],
   ])('of the wrong type throws without being printed: %j', (options, message) => {
     expect(() => checkOptions('start', options, TABLE)).toThrow(
       new RangeError(`start: ${message}`),
@@ -103,6 +103,73 @@ describe('a value', () => {
       datadir: undefined,
     };
     expect(warningsOf('lenient', TABLE, options, undefined, null)).toEqual([]);
+  });
+});
+
+describe('a value of another type than declared', () => {
+  const table: AnyTable = {
+    markRead: 'truthy',
+    value: 'bytes',
+    compression: 'choice',
+    onError: 'function',
+    retry: { timeoutMs: 'number' },
+    config: 'record',
+    headers: ['record', 'array'],
+  };
+
+  it.each([
+    { compression: false },
+    { onError: '' },
+    { onError: 0 },
+    { headers: 0 },
+    { config: [] },
+    { config: Object.create(null) },
+  ])('passes if it is the result of a failed condition, or is empty: %j', (options) => {
+    expect(warningsOf('empty', table, options)).toEqual([]);
+  });
+
+  it.each([3, 'yes', '--dry-run', { id: 'ann' }])(
+    'warns once if it counts as true: %j',
+    (markRead) => {
+      expect(
+        warningsOf(`true ${JSON.stringify(markRead)}`, table, { markRead }, { markRead }),
+      ).toEqual([expect.stringContaining('which counts as true')]);
+    },
+  );
+
+  it.each([
+    ['markRead', 'No'],
+    ['markRead', '0'],
+    ['markRead', () => false],
+    ['markRead', Promise.resolve(false)],
+    ['compression', true],
+    ['value', { a: 1 }],
+    ['retry', 0],
+    ['retry', Promise.resolve({})],
+    ['config', new Map([['a', 1]])],
+    ['config', ['a=1']],
+    ['headers', new Map([['a', 'b']])],
+    ['headers', new Set([{ key: 'a' }])],
+  ])('throws if it would not have its intended effect: %s %s', (name, value) => {
+    expect(() => checkOptions('start', { [name]: value }, table)).toThrow(`\`${name}\` must be`);
+  });
+});
+
+describe('in place of the options', () => {
+  it('a promise or a Map throws', () => {
+    expect(() => checkOptions('start', Promise.resolve({}), TABLE)).toThrow('are a promise');
+    expect(() => checkOptions('start', new Map(), TABLE)).toThrow('are an instance of Map');
+  });
+
+  it('an AbortSignal warns', () => {
+    expect(warningsOf('wait', { signal: 'object' }, Object.create({ aborted: false }))).toEqual([
+      expect.stringContaining('pass { signal }'),
+    ]);
+  });
+
+  it("a listener's argument and the result of a failed condition are silent", () => {
+    const event = { isTrusted: true, preventDefault() {} };
+    expect(warningsOf('listener', TABLE, 'SIGTERM', event, false, '')).toEqual([]);
   });
 });
 

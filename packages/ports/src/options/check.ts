@@ -4,7 +4,7 @@
  */
 import { meantOption } from './near-miss.ts';
 import { type AnyTable, type Expected, namesIn, type OtherKeys, type ValueKind } from './table.ts';
-import { describeKind, describeValue, isOfKind } from './values.ts';
+import { describeKind, describeValue, isFailedCondition, isOfKind, mayMeanTrue } from './values.ts';
 import { NESTED, OptionWarnings, shortened, type WarningLogger } from './warnings.ts';
 
 type Given = Readonly<Record<string, unknown>>;
@@ -26,11 +26,14 @@ export function checkOptions(
   if (options === undefined) return;
   if (typeof options !== 'object' || options === null)
     return onNoObject(subject, options, table, logger);
+  // Neither has keys, so all options would be ignored. A forgotten `await` is the usual cause.
+  if (options instanceof Promise || options instanceof Map)
+    throw new RangeError(`${subject}: ${noObject(options, table)}`);
   for (const name in options) {
     const value = (options as Given)[name];
     const expected = table[name];
     // Most keys of a record or a message end here.
-    if (expected === 'any' || (expected === 'bytes' && typeof value === 'object')) continue;
+    if (expected === 'any' || (expected === 'bytes' && value instanceof Uint8Array)) continue;
     if (name === '*' || !Object.hasOwn(table, name))
       onUnknown(subject, options as Given, name, table, logger);
     else if (value !== undefined && value !== null)
@@ -71,6 +74,10 @@ function checkValue(
 ): void {
   const kind = kindFor(value, expected);
   if (kind === undefined) {
+    if (expected === 'truthy' && mayMeanTrue(value)) {
+      const problem = `\`${name}\` should be true or false, but is ${describeValue(value)}, which counts as true`;
+      return warnings.report(subject, `the value of ${name}`, null, problem, logger);
+    }
     const wanted = new Set([expected].flat().map(describeKind));
     throw new RangeError(
       `${subject}: \`${name}\` must be ${[...wanted].join(' or ')}, but is ${describeValue(value)}`,
@@ -97,10 +104,14 @@ function onUnknown(
   logger: WarningLogger | undefined,
 ): void {
   // An inherited key belongs to the object's class, as those of an event do.
-  if (!Object.hasOwn(options, name)) return;
+  if (!Object.hasOwn(options, name)) {
+    if (name === 'aborted' && 'signal' in table)
+      warnings.report(subject, '', null, 'an AbortSignal is ignored here: pass { signal }', logger);
+    return;
+  }
   const others = table['*'] as OtherKeys | undefined;
   if (others === 'refused') throw refusal(subject, name, namesIn(table));
-  if (options[name] === undefined) return;
+  if (options[name] === undefined || isForListener(options)) return;
   if (others !== undefined && others.marker in options && others.keys.includes(name)) return;
 
   const reported = warnings.resemblanceOf(subject, name);
@@ -114,16 +125,26 @@ function onUnknown(
   warnings.report(subject, name, meant, problem, logger);
 }
 
-/** Most functions only warn, because callers such as `names.map(topic)` and `process.on('SIGINT', close)` add an argument. */
+/** Whether this is what a listener gets, as in `process.on('SIGINT', close)` and `onClick={signOut}`. */
+function isForListener(argument: unknown): boolean {
+  if (typeof argument === 'string') return /^SIG[A-Z\d]+$/.test(argument);
+  return typeof (argument as Given)['preventDefault'] === 'function';
+}
+
+const noObject = (options: unknown, table: AnyTable): string =>
+  `the options must be an object, but are ${describeValue(options)}: use { ${namesIn(table).join(', ')} }`;
+
+/** Most functions only warn, because callers such as `names.map(topic)` add an argument. */
 function onNoObject(
   subject: string,
   options: unknown,
   table: AnyTable,
   logger: WarningLogger | undefined,
 ): void {
-  const problem = `the options must be an object, but are ${describeValue(options)}: use { ${namesIn(table).join(', ')} }`;
+  const problem = noObject(options, table);
   if (table['*'] === 'refused') throw new RangeError(`${subject}: ${problem}`);
-  if (options !== null) warnings.report(subject, '', null, problem, logger);
+  if (options === null || isFailedCondition(options) || isForListener(options)) return;
+  warnings.report(subject, '', null, problem, logger);
 }
 
 function refusal(subject: string, name: string, names: readonly string[]): RangeError {

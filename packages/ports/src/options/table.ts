@@ -4,22 +4,29 @@
  * What the value of an option may be. Most kinds are what `typeof` says. The others are:
  *
  * - `numeric`: a number, or a string that is one, such as `process.env.PORT`. Use it only where such a string works.
- * - `truthy`: a boolean, or one of 0, 1, '', '1' and 'true'. Use it only where the code tests for truthiness.
+ * - `truthy`: a boolean, or one of 0, 1, '', '1' and 'true'. Most other values only warn, because they count as true.
+ *   Use it only where the code tests for truthiness.
+ * - `choice`: a string, or `false` as in `isProduction && 'gzip'`. Use it only where `false` works.
  * - `list`: an array, or another iterable object
+ * - `array`: an array, for code that would take another iterable for an empty object
  * - `object`: an object that is not an array
- * - `bytes`: a Uint8Array. Other objects pass too, because lists of numbers work.
+ * - `record`: an object whose keys are read. A Map, a Headers object and a promise have none, so they are refused.
+ * - `bytes`: a Uint8Array. Strings and lists of numbers pass too, because they can be encoded.
  * - `url`: a string or a URL object
  * - `any`: every value, because the function takes all values or checks this one itself
  */
 export type ValueKind =
   | 'string'
+  | 'choice'
   | 'number'
   | 'numeric'
   | 'boolean'
   | 'truthy'
   | 'function'
   | 'list'
+  | 'array'
   | 'object'
+  | 'record'
   | 'bytes'
   | 'url'
   | 'any';

@@ -23,7 +23,7 @@ export function roomClientOptions({ rooms }: RoomClientOptions): AnyTable {
 
 export const MESSAGE_OPTIONS: OptionTable<
   Pick<OutgoingMessage<string, unknown>, 'key' | 'value' | 'headers'>
-> = { key: 'any', value: 'any', headers: ['object', 'list'], '*': RECEIVED };
+> = { key: 'any', value: 'any', headers: ['record', 'array'], '*': RECEIVED };
 
 export const FOLLOW_OPTIONS: OptionTable<FollowOptions> = {
   from: 'any',

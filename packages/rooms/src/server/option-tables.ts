@@ -17,7 +17,7 @@ import type {
 export const MESSAGE_OPTIONS: OptionTable<ServerMessage<unknown>> = {
   key: 'any',
   value: 'any',
-  headers: ['object', 'list'],
+  headers: ['record', 'array'],
   author: 'any',
   idempotencyKey: 'any',
   '*': RECEIVED,
@@ -36,7 +36,7 @@ export const READ_OPTIONS: OptionTable<RoomReadOptions> = {
 export const PRELOAD_OPTIONS: OptionTable<PreloadOptions & { query: object }> = {
   user: 'any',
   last: 'any',
-  query: 'object',
+  query: 'record',
 };
 
 export const LIST_OPTIONS: OptionTable<NonNullable<Parameters<RoomServer['listRooms']>[1]>> = {

@@ -88,7 +88,7 @@ const COLLECTION_OPTIONS: OptionTable<
   room: 'string',
   topic: ['string', 'object'],
   getKey: 'function',
-  id: 'string',
+  id: ['string', 'number'],
   syncMode: 'string',
   version: ['string', 'number'],
   onRefused: 'function',

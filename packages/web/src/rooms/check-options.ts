@@ -12,7 +12,7 @@ export const OPEN_ROOMS_OPTIONS: OptionTable<OpenRoomsOptions> = {
   persist: 'truthy',
   storage: 'any',
   debug: 'any',
-  headers: 'object',
+  headers: 'record',
   '*': 'refused',
 };
 

@@ -2,10 +2,10 @@ import { MIRROR_OPTIONS } from '../mirror/selection.ts';
 
 /** The options of `hostBroker`, for `checkOptions`. The workers use them too, and host-broker.ts is an entry point. */
 export const HOST_OPTIONS = {
-  name: 'string',
-  storage: 'string',
-  durability: 'string',
-  config: 'object',
+  name: ['string', 'number'],
+  storage: 'choice',
+  durability: 'choice',
+  config: 'record',
   logger: ['object', 'function'],
   zstdWasm: 'url',
   lockWaitMs: 'numeric',
