@@ -1,5 +1,6 @@
 import { Cluster, readTopic, topic } from '@odradek/client';
 import { silentLogger, type Logger } from '@odradek/ports';
+import { defineApp } from '@odradek/rooms/app';
 import { afterEach, expect, it, vi } from 'vitest';
 import { createClientHost } from './client-host.ts';
 import { BrokerConfigError, startBroker, type BrokerOptions } from './entries/broker.ts';
@@ -20,6 +21,11 @@ it('a broker in memory warns in production, and only there', async () => {
   expect(await warningsOf({})).toEqual([]);
   vi.stubEnv('NODE_ENV', 'production');
   expect(await warningsOf({})).toEqual([expect.stringMatching(/in memory.*`dataDir`/)]);
+});
+
+it('an app in place of the options is refused', async () => {
+  const app = defineApp({ topics: [], authenticate() {}, rooms: { a: { read: () => true } } });
+  await expect(startBroker(app as BrokerOptions)).rejects.toThrow('pass { app }');
 });
 
 it('a port may be a string, and an extra key goes to the log', async () => {

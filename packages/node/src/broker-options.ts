@@ -51,3 +51,9 @@ export const BROKER_OPTIONS: OptionTable<BrokerOptions> = {
   config: 'record',
   logger: ['object', 'function'],
 };
+
+/** Throws a RangeError for `startBroker(app)`. That broker would run without its rooms, and in memory. */
+export function refuseBareApp(subject: string, options: unknown): void {
+  if (typeof (options as Partial<App> | null | undefined)?.rulesOf === 'function')
+    throw new RangeError(`${subject}: the app is one of the options: pass { app }`);
+}

@@ -1,5 +1,6 @@
 import type { Logger } from '@odradek/ports';
 import { checkOptions, type AnyTable } from '@odradek/ports/options';
+import { refuseBareApp } from './broker-options.ts';
 import { BrokerConfigError } from './running-broker.ts';
 
 /** Options are a part of the configuration, so a wrong one is a BrokerConfigError, as a wrong key in `config` is. */
@@ -9,6 +10,7 @@ export function checkConfiguration(
   table: AnyTable,
 ): void {
   try {
+    refuseBareApp(subject, options);
     checkOptions(subject, options, table, options?.logger);
   } catch (error) {
     throw error instanceof RangeError ? new BrokerConfigError(error.message) : error;

@@ -102,7 +102,7 @@ export const TOPIC_OPTIONS: OptionTable<TopicOptions<Format, Format, undefined>>
   tombstones: 'truthy',
   merge: 'any',
   indexes: 'record',
-  version: 'any',
+  version: 'number',
   migrate: 'any',
 };
 

@@ -1,7 +1,7 @@
 /** The module `odradek/vite`. It runs an app's rooms in Vite's server, and hides their data from it. */
 import { resolve } from 'node:path';
 import { checkOptions, type OptionTable } from '@odradek/ports/options';
-import { BROKER_OPTIONS } from '../broker-options.ts';
+import { BROKER_OPTIONS, refuseBareApp } from '../broker-options.ts';
 import { hideFromFileServer, isWithin, type ResolvedViteConfig } from '../vite/hidden-folder.ts';
 import { serveRooms, type VitePluginOptions, type ViteServer } from '../vite/rooms-in-vite.ts';
 
@@ -36,6 +36,7 @@ export interface VitePlugin {
  * ```
  */
 export function odradek(options: VitePluginOptions = {}): VitePlugin {
+  refuseBareApp('the plugin odradek', options);
   checkOptions('the plugin odradek', options, pluginOptions(), options?.logger);
   const dataDir = resolve(options.dataDir ?? '.odradek');
   const isData = isWithin(dataDir);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { checkNames, checkOptions, rejectBadOptions } from './check.ts';
+import { checkNames, checkNoOptions, checkOptions, rejectBadOptions } from './check.ts';
 import { meantOption } from './near-miss.ts';
 import { pickOptions, type AnyTable, type OptionTable } from './table.ts';
 import { OptionWarnings, WARNINGS_MAX } from './warnings.ts';
@@ -41,6 +41,7 @@ describe('a near miss', () => {
     ['form', 'from'],
     ['vaule', 'value'],
     ['vale', 'value'],
+    ['pth', 'path'],
     ['user', 'author'],
     ['ssl', 'tls'],
   ])('%s means %s', (name, meant) => expect(meantOption(name, NAMES)).toBe(meant));
@@ -225,6 +226,17 @@ it('the index that `map` passes in place of options only warns, once', () => {
 it('a function that returns a promise can reject', async () => {
   expect(rejectBadOptions('start', { port: 1 }, TABLE)).toBeUndefined();
   await expect(rejectBadOptions('start', { Port: 1 }, TABLE)).rejects.toThrow('`port`');
+});
+
+it('options in an argument that the function does not have are reported', () => {
+  const check = (argument: unknown): void => checkNoOptions('list', argument, TABLE, 'move it');
+  expect(() => check({ port: 1 })).toThrow('list: `port` is not an option in this place: move it');
+  for (const harmless of [undefined, 0, ['of', 'map'], { port: undefined }])
+    expect(() => check(harmless)).not.toThrow();
+});
+
+it('a filter of ACLs with a word for its resource throws, because it would select all', () => {
+  expect(meantOption('topic', ['resourceType', 'resourceName'])).toBe('resourceName');
 });
 
 it('only known options are passed on', () => {

@@ -59,6 +59,27 @@ export function rejectBadOptions(
   }
 }
 
+/**
+ * Checks an argument that a function does not have, but where programs are likely to put options. `table` describes the
+ * options that belong elsewhere, and `remedy` says where. These throw a RangeError, and other keys are treated as the
+ * table says.
+ */
+export function checkNoOptions(
+  subject: string,
+  argument: unknown,
+  table: AnyTable,
+  remedy: string,
+): void {
+  if (typeof argument !== 'object' || argument === null || Array.isArray(argument)) return;
+  for (const [name, value] of Object.entries(argument)) {
+    if (value === undefined) continue;
+    const problem = `\`${shortened(name)}\` is not an option in this place: ${remedy}`;
+    if (table['*'] === 'refused' || Object.hasOwn(table, name))
+      throw new RangeError(`${subject}: ${problem}`);
+    warnings.report(subject, name, null, problem, undefined);
+  }
+}
+
 /** Throws a RangeError if `object` has a key that is not among `names`. For keys that an app chooses, such as its topics. */
 export function checkNames(subject: string, object: object, names: readonly string[]): void {
   const unknown = Object.keys(object).find((name) => !names.includes(name));

@@ -11,6 +11,7 @@ const CONFUSIONS: Readonly<Record<string, readonly string[]>> = {
   directory: ['dataDir'],
   filter: ['where'],
   fromBeginning: ['from'],
+  group: ['resourceName'],
   groupId: ['group'],
   hostname: ['host'],
   idempotency: ['idempotencyKey'],
@@ -18,15 +19,18 @@ const CONFUSIONS: Readonly<Record<string, readonly string[]>> = {
   indices: ['indexes'],
   limit: ['last', 'count'],
   logDir: ['dataDir'],
+  name: ['resourceName'],
   numPartitions: ['partitions'],
   orderBy: ['order'],
+  resource: ['resourceName'],
   retention: ['keep'],
   schema: ['value', 'args'],
   sort: ['order'],
   ssl: ['tls'],
   token: ['credentials'],
+  topic: ['resourceName'],
   transactionalId: ['id'],
-  user: ['author', 'username'],
+  user: ['author', 'username', 'principal'],
   userId: ['user', 'author'],
 };
 
@@ -52,6 +56,7 @@ const SHORT_FORMS: Readonly<Record<string, string>> = {
 const UNITS = /^(ms|millis|milliseconds|secs?|seconds|bytes|size)$/;
 /** A name may have one wrong letter for each five. So a shorter name, which is near to many words, may have none. */
 const LETTERS_PER_MISTAKE = 5;
+const SHORT_NAME_LENGTH_MIN = 3;
 
 /** Returns the option that `name` is a near miss of, or undefined. */
 export function meantOption(name: string, options: readonly string[]): string | undefined {
@@ -87,9 +92,9 @@ export function nearest(name: string, names: readonly string[]): string | undefi
 
 const lettersOf = (name: string): string => name.toLowerCase().replace(/[-_. ]/g, '');
 
-/** In a name of four letters only swapped letters (`form`) and a missing one (`vaue`) count. `post` is no `port`. */
+/** In a name of three or four letters only swapped letters (`form`) and a missing one (`kep`) count. `post` is no `port`. */
 function isSlipInShortName(letters: string, candidate: string): boolean {
-  if (letters.length !== LETTERS_PER_MISTAKE - 1 || editDistance(letters, candidate) !== 1)
+  if (letters.length < SHORT_NAME_LENGTH_MIN || editDistance(letters, candidate) !== 1)
     return false;
   return candidate.length > letters.length || sorted(letters) === sorted(candidate);
 }

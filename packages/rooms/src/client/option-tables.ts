@@ -31,11 +31,11 @@ export const FOLLOW_OPTIONS: OptionTable<FollowOptions> = {
   signal: 'object',
 };
 
-/** The function checks the count itself. */
-export const LAST_OPTIONS: OptionTable<{ last?: number }> = { last: 'any' };
+/** The function checks the range itself. */
+export const LAST_OPTIONS: OptionTable<{ last?: number }> = { last: 'number' };
 
 /** Only the handles of actors pass `keep`. */
 export const TIMELINE_OPTIONS: OptionTable<{ last?: number }> = {
-  last: 'any',
+  last: 'number',
   '*': { marker: 'keep', keys: ['keep'] },
 };

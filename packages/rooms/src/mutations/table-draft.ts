@@ -1,10 +1,12 @@
 /** One table as a run of a mutation sees it: the stored rows, with the run's own changes on top. */
+import { checkNoOptions } from '@odradek/ports/options';
 import { SchemaMismatch, messageOf } from '@odradek/client/client-errors';
 import { serdes } from '@odradek/client/serdes';
 import { lifted, withVersion, type Valued } from '@odradek/client/versions';
 import { RoomError } from '../client/errors.ts';
 import type { QueryOptions } from '../queries/api.ts';
 import { selectedOf } from '../queries/selected-rows.ts';
+import { QUERY_OPTIONS } from '../queries/option-tables.ts';
 import { selectionOf, type Selection } from '../queries/selection.ts';
 import { keyInTable, splitName, storedKeyOf, tableOfKey } from '../queries/tables.ts';
 import { problemOfKey } from '../records/keys.ts';
@@ -152,7 +154,11 @@ export function draftOf(
 
   return {
     get: (key) => steps.add('get', () => get(checked(key))),
-    list: () => steps.add('list', () => query()),
+    list: (...extra: unknown[]) =>
+      steps.add('list', () => {
+        checkNoOptions('tx.list', extra[0], QUERY_OPTIONS, 'use tx.query to get only some rows');
+        return query();
+      }),
     query: (options) => steps.add('query', () => query(options)),
     count: (options) => steps.add('count', () => count(options)),
     set: (key, value) => steps.add('write', () => set(checked(key), value)),

@@ -7,6 +7,6 @@ export const QUERY_OPTIONS: OptionTable<QueryOptions> = {
   where: 'any',
   key: 'any',
   order: 'any',
-  limit: 'any',
+  limit: 'number',
   '*': 'refused',
 };

@@ -2,7 +2,7 @@
 import { SchemaMismatch, type Topic } from '@odradek/client';
 import { lifted } from '@odradek/client/versions';
 import { messageOf, rethrowAppError } from '@odradek/ports/errors';
-import { checkOptions } from '@odradek/ports/options';
+import { checkNoOptions, checkOptions } from '@odradek/ports/options';
 import type { AnyTopic, User } from '../app/rules.ts';
 import { isEventTable, storingTopicOf, topicOrTable } from '../app/tables.ts';
 import type { Mutation } from '../mutations/api.ts';
@@ -84,7 +84,9 @@ export class TrustedRoom implements ServerRoom {
   async publish<V>(
     to: Topic<string, V, unknown, unknown> | string,
     message: ServerMessage<NoInfer<V>>,
+    ...extra: unknown[]
   ): Promise<{ readonly offset: number }> {
+    checkNoOptions('room.publish', extra[0], MESSAGE_OPTIONS, 'put it beside `value`');
     checkOptions('room.publish of a server', message, MESSAGE_OPTIONS, this.#services.warnings);
     const { serverWriter } = this.#services;
     const topic = topicOf(this.#services, to);

@@ -4,6 +4,7 @@ import { mutation, table } from '@odradek/rooms';
 import { defineApp, refuse, type AnyTopic, type App, type RoomRules } from '@odradek/rooms/app';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
+import { ClientPage } from '../testing/client-page.ts';
 import { hostJobs } from '../testing/host-jobs.ts';
 import { numbers } from '../testing/test-app.ts';
 import { WirePage } from '../testing/wire-page.ts';
@@ -151,6 +152,26 @@ it('a read without `await` is logged if it makes a mutation refuse', async () =>
     world.result(room.mutate(add, undefined, { user: { id: 'bob' } })),
   ).rejects.toMatchObject({ reason: 'the book exists' });
   expect(await logged('has not awaited')).toHaveLength(1);
+});
+
+it('options are refused where a function has none', async () => {
+  const clear = mutation('clear', {
+    topic: books,
+    async run(tx) {
+      for (const key of (await tx.list(...([{ prefix: 'old/' }] as never as []))).keys())
+        await tx.delete(key);
+    },
+  });
+  const { world, room, logged } = await start({ mutations: [clear] });
+  const message = { key: 'a', value: { copies: 1 } };
+  const publish = Reflect.apply(room.publish, room, [books, message, { idempotencyKey: 'k' }]);
+  await expect(world.result(publish)).rejects.toThrow('put it beside `value`');
+  await expect(
+    world.result(room.mutate(clear, undefined, { user: { id: 'bob' } })),
+  ).rejects.toMatchObject({ errorName: 'MutationFailed' });
+  expect(await logged('use tx.query')).toHaveLength(1);
+  const inPage = new ClientPage(world, 'ann').front().room(ROOM);
+  expect(() => Reflect.apply(inPage.rows, inPage, [books, { where: {} }])).toThrow('use query()');
 });
 
 it('a near miss of an option of a topic or a table throws', () => {

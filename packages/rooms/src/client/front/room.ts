@@ -1,8 +1,9 @@
 import type { OutgoingMessage, WaitOptions } from '@odradek/client';
 import { whenKnown, type MaybePromise } from '@odradek/client/maybe-promise';
-import { checkOptions } from '@odradek/ports/options';
+import { checkNoOptions, checkOptions } from '@odradek/ports/options';
 import type { Mutation } from '../../mutations/api.ts';
 import type { PublicUser } from '../../wire/messages.ts';
+import { QUERY_OPTIONS } from '../../queries/option-tables.ts';
 import type * as api from '../api.ts';
 import { FOLLOW_OPTIONS, MESSAGE_OPTIONS, TIMELINE_OPTIONS } from '../option-tables.ts';
 import { FollowLoop, lastOf } from './follow.ts';
@@ -169,7 +170,8 @@ export class FrontRoom implements api.Room {
     return replay.subscribe(() => listener(replay.compose()));
   }
 
-  rows<V>(of: api.Readable<V>): api.Rows<NonNullable<V>> {
+  rows<V>(of: api.Readable<V>, ...extra: unknown[]): api.Rows<NonNullable<V>> {
+    checkNoOptions('room.rows', extra[0], QUERY_OPTIONS, 'use query() to get only some rows');
     const topic = this.#topicWith('rows', of);
     return this.storeOf(
       topic,
