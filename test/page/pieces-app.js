@@ -53,7 +53,7 @@ const app = {
     await bus.admin.createTopic({
       name: 'made',
       partitions: 2,
-      config: { 'retention.ms': '5000' },
+      configs: { 'retention.ms': '5000' },
     });
     const made = (await bus.admin.listTopics()).some(({ name }) => name === 'made');
     const config = await bus.admin.topicConfig('made');

@@ -77,9 +77,15 @@ type SharedTransaction<In, Out, U, I extends Indexes> = [keyof U, Caller] extend
  *
  * @example
  * ```ts
+ * import { mutation, refuse, topic, type TransactionOf } from 'odradek/app';
+ * import { z } from 'zod';
+ *
+ * type Account = { id: string; role: string };
+ * const orders = topic('orders', { keep: 'latest', value: z.object({ done: z.boolean() }) });
+ *
  * const finish = (tx: TransactionOf<typeof orders>, id: string) => tx.update(id, { done: true });
  *
- * const approve = mutation('approve', {
+ * export const approve = mutation('approve', {
  *   topic: orders,
  *   args: z.string(),
  *   run(tx: TransactionOf<typeof orders, Account>, id) {
