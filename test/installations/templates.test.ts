@@ -126,7 +126,12 @@ describe.each(Object.keys(TEMPLATES).filter((name) => name !== 'edge'))('%s', (t
     await using server = await runScript(app, 'dev');
     expect(await server.text('/')).toContain('/@vite/client');
     const worker = join(READER, 'node_modules/odradek/dist/lib/page/tab-worker.js');
-    expect((await fetch(`${server.url}/@fs/${worker}`)).status).toBe(200);
+    const response = await fetch(`${server.url}/@fs/${worker}`);
+    // A long body that nobody reads would keep its socket open.
+    expect([response.status, await response.text()]).toEqual([
+      200,
+      expect.stringContaining('tab.worker.ts'),
+    ]);
     expect(await leaksOf(server, app)).toEqual([]);
   });
 });
