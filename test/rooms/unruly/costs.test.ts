@@ -60,7 +60,7 @@ it('charges at least what the heap grows by', async () => {
     room: [join, COSTS.room + COSTS.question],
     follow: [request({ type: 'follow', last: 10 }), COSTS.request],
     query: [query, QUERY_BYTES],
-    count: [request({ type: 'count' }), COSTS.request],
+    count: [request({ type: 'count' }), COSTS.request + COSTS.count],
   });
   await measure('stuck', { write: [write, COSTS.write] });
   expect(Object.entries(ratios).filter(([, ratio]) => ratio > 1)).toEqual([]);

@@ -57,7 +57,7 @@ export class PageReads implements ReadOwner {
     if (query && 'reason' in query) return fail(query.errorName, query.reason);
     const problem =
       whyTooMany(membership, query !== undefined) ??
-      account.whyFull(COSTS.request + (query?.bytes ?? 0));
+      account.whyFull(costOf(message.type === 'count') + (query?.bytes ?? 0));
     if (problem !== undefined) return fail('TooManyRequests', problem);
     if (partition.hasRows && message.type !== 'follow')
       return fail('InvalidRequest', `${topic} has rows, so it has no older or unread events`);
@@ -105,7 +105,7 @@ export class PageReads implements ReadOwner {
 
   onEnd(request: Request, { id, membership }: ReadParts): void {
     if (this.#requests.get(id) !== request) return;
-    this.#page.account.heldBytes -= COSTS.request;
+    this.#page.account.heldBytes -= costOf(request instanceof UnreadCount);
     this.#requests.delete(id);
     membership.requests.delete(id);
   }
@@ -127,7 +127,7 @@ export class PageReads implements ReadOwner {
     create: (parts: ReadParts) => Request,
   ): void {
     const request = create({ id, membership, partition, owner: this });
-    this.#page.account.heldBytes += COSTS.request;
+    this.#page.account.heldBytes += costOf(request instanceof UnreadCount);
     this.#requests.set(id, request);
     membership.requests.set(id, request);
   }
@@ -140,3 +140,5 @@ function whyTooMany({ requests }: Membership, isQuery: boolean): string | undefi
     ? `a page may have ${most} ${isQuery ? 'queries' : 'requests'} in a room`
     : undefined;
 }
+
+const costOf = (isCount: boolean): number => COSTS.request + (isCount ? COSTS.count : 0);

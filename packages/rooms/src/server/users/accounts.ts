@@ -8,13 +8,15 @@ import { Turns } from './turns.ts';
 
 /**
  * About what these need in the heap at their largest, which is while they wait for a rule or a slow page. A room needs
- * `question` on top while its read rule is asked. test/rooms/unruly/costs.test.ts measures them.
+ * `question` on top while its read rule is asked. test/rooms/unruly/costs.test.ts measures them. Before Node 24,
+ * each promise is larger while an asynchronous rule runs (refusals/tracer.ts).
  */
 export const COSTS = {
   room: 1536,
-  question: 4096,
+  question: 5120,
   request: 4096,
-  /** On top of `request`. */
+  /** A count of unread events and a query need these on top of `request`. */
+  count: 1024,
   query: 4096,
   range: 256,
   windowRow: 192,
