@@ -1,6 +1,8 @@
 import { topic } from '@odradek/client';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
+import { z as z3 } from 'zod/v3';
+import { partOf, valueOfPart } from './index-key.ts';
 import { checkedSelectionOf, mismatchIn, type Indexed } from './selection.ts';
 
 const SAMPLES = { boolean: true, number: -1.5, string: 'a b!' };
@@ -85,3 +87,33 @@ describe('the types that a query may use', () => {
     expect([mismatch, mismatchIn(of, selection)]).toEqual([undefined, undefined]);
   });
 });
+
+describe('a schema without JSON Schema', () => {
+  it.each<[z3.ZodTypeAny, unknown, string | undefined]>([
+    [z3.number(), '1', 'number'],
+    [z3.number().optional(), '-1.5', 'number'],
+    [z3.boolean(), 'true', 'boolean'],
+    [z3.string(), -7.25, 'string'],
+    [z3.string(), true, 'string'],
+    [z3.number(), 1, undefined],
+    [z3.number().min(5), 1, undefined],
+    [z3.enum(['open']), '1', undefined],
+    [z3.coerce.number(), '1', undefined],
+    [z3.union([z3.number(), z3.string()]), '1', undefined],
+  ])('is tried with the value, in a page and on the server (%#)', (x, value, type) => {
+    const of = topicOf(z3.object({ first: z3.string(), x }) as never);
+    const expected = type && expect.stringContaining(`x has the type ${type} in the schema`);
+    for (const condition of [value, { in: [value] }, { gte: value }, { lte: value }]) {
+      const options = { index: 'two', where: { first: 'a', x: condition } };
+      const { selection, mismatch } = checkedSelectionOf(of, options as never);
+      expect([mismatch, mismatchIn(of, selection)]).toEqual([expected, expected]);
+    }
+  });
+});
+
+it.each([null, true, false, 0, 1, -1.5, 1e300, -Infinity, '', 'a b!\n', 'é\u00a0'])(
+  'the part of an index key gives back %j',
+  (value) => {
+    expect(valueOfPart(partOf(value)!)).toBe(value);
+  },
+);

@@ -5,6 +5,8 @@ import type { StandardSchema } from '@odradek/client';
 export const INDEX_TYPES = ['null', 'boolean', 'number', 'string'] as const;
 export type IndexType = (typeof INDEX_TYPES)[number];
 
+export type IndexValue = null | boolean | number | string;
+
 export interface JsonSchema {
   readonly type?: string | readonly string[];
   readonly enum?: readonly unknown[];
@@ -68,27 +70,60 @@ export function jsonSchemaOf({ schema }: RowFormat): JsonSchema | undefined {
 }
 
 /** It has only fields of indexes, so it is small. */
-const typesByFormat = /*@__PURE__*/ new WeakMap<RowFormat, Map<string, Types>>();
+const typesByFormat = /*@__PURE__*/ new WeakMap<RowFormat, Map<string, Types | 'untold'>>();
 
 /** Says why no row can have a value of this type in the field. It looks at no row, so it reveals none. */
 export function problemOfType(
   format: RowFormat | undefined,
   field: string,
-  type: IndexType,
+  value: IndexValue,
 ): string | undefined {
   // Null is no confusion of types. Programs ask for it to get no rows, as in `owner: user?.id ?? null`.
-  if (type === 'null') return undefined;
+  if (value === null) return undefined;
+  const type = typeof value;
   if (format?.schema === undefined || format.format?.serde !== 'json') return undefined;
   if (!typesByFormat.has(format)) typesByFormat.set(format, new Map());
   const known = typesByFormat.get(format)!;
   if (!known.has(field)) {
     const root = jsonSchemaOf(format);
-    known.set(field, root && typesOfField(root, field));
+    known.set(field, root ? typesOfField(root, field) : 'untold');
   }
-  const types = known.get(field);
+  const told = known.get(field);
+  const types = told === 'untold' ? typesByTrial(format.schema, field, value) : told;
   // Without any type, the schema lacks the field. The server warns of that at its start.
   if (types === undefined || types.length === 0 || types.includes(type)) return undefined;
   return `${field} has the type ${types.join(' or ')} in the schema, so it cannot be compared with a ${type}`;
+}
+
+/**
+ * For a schema without JSON Schema. If it rejects `'1'` in the field and accepts `1`, the field takes numbers. A value that
+ * is only out of range, or not in an enum, is rejected in both spellings.
+ */
+function typesByTrial(
+  schema: StandardSchema,
+  field: string,
+  value: string | number | boolean,
+): Types {
+  const respelt = typeof value === 'string' ? valueSpeltBy(value) : String(value);
+  if (respelt === undefined || isRejected(schema, field, value) !== true) return undefined;
+  return isRejected(schema, field, respelt) === false ? [typeof respelt] : undefined;
+}
+
+function valueSpeltBy(text: string): number | boolean | undefined {
+  if (text === 'true' || text === 'false') return text === 'true';
+  return /^-?\d+(\.\d+)?$/.test(text) ? Number(text) : undefined;
+}
+
+/** Tries a row that has only this field. Undefined if the schema does not answer at once, or rejects the row as a whole. */
+function isRejected(schema: StandardSchema, field: string, value: unknown): boolean | undefined {
+  try {
+    const result = schema['~standard'].validate({ [field]: value });
+    if (result instanceof Promise) return void result.catch(() => {});
+    const names = (result.issues ?? []).map(({ path }) => Object(path?.[0]).key ?? path?.[0]);
+    return names.includes(undefined) ? undefined : names.includes(field);
+  } catch {
+    return undefined;
+  }
 }
 
 function typesOfField(root: JsonSchema, field: string): Types {

@@ -38,6 +38,23 @@ export function partOf(value: unknown): string | undefined {
   return `2${wordAt(0, 1 << 31)}${wordAt(4, 0)}`.replace(/0*$/, ' ');
 }
 
+/** The reverse of `partOf`, except for a long text. A part that has only its digit gives some value of its type. */
+export function valueOfPart(part: string): null | boolean | number | string {
+  const text = part.slice(1).replace(/ $/, '');
+  if (part[0] === '0') return null;
+  if (part[0] === '1') return text === '1';
+  if (part[0] !== '2')
+    return text.replace(/!(.)/g, (_, unit: string) => String.fromCharCode(unit.charCodeAt(0) - 35));
+  const digits = text.padEnd(16, '0');
+  const high = Number.parseInt(digits.slice(0, 8), 16);
+  const low = Number.parseInt(digits.slice(8, 16), 16);
+  const isNegative = high < 2 ** 31;
+  const bits = (scratch ??= new DataView(new ArrayBuffer(8)));
+  bits.setInt32(0, isNegative ? ~high : high ^ (1 << 31));
+  bits.setInt32(4, isNegative ? ~low : low);
+  return bits.getFloat64(0);
+}
+
 /** `key` is the one within the table. Undefined if the row is not in the index. Without fields, every row is. */
 export function indexKeyOf(
   fields: readonly string[],

@@ -1,8 +1,14 @@
 /** A query in the form that stores and the wire use: ranges of index keys. */
 import { checkOptions } from '@odradek/ports/options';
 import type { Indexes, QueryOptions } from './api.ts';
-import { INDEX_TYPES, problemOfType, type IndexType, type RowFormat } from './field-types.ts';
-import { ABOVE, partOf, partOfKey } from './index-key.ts';
+import {
+  INDEX_TYPES,
+  problemOfType,
+  type IndexType,
+  type IndexValue,
+  type RowFormat,
+} from './field-types.ts';
+import { ABOVE, partOf, partOfKey, valueOfPart } from './index-key.ts';
 import { QUERY_OPTIONS } from './option-tables.ts';
 import { splitName } from './tables.ts';
 
@@ -102,14 +108,16 @@ export function checkedSelectionOf(
         ? typeof value === 'string' && partOfKey(value)
         : partOf(isDate(value) ? (value.toJSON() ?? NaN) : value);
       check(part, `${name} cannot be compared with ${String(value)}, of the type ${typeof value}`);
-      types.add(INDEX_TYPES[Number((part as string)[0])]!);
+      const type = INDEX_TYPES[Number((part as string)[0])]!;
+      if (!isByKey && !types.has(type))
+        mismatch ??= problemOfType(of.value, name, valueOfPart(part as string));
+      types.add(type);
       return [start + part, start + part + ABOVE];
     };
     const condition = conditions[name];
     const isEqual = !condition || typeof condition !== 'object' || isDate(condition);
     const found = isEqual ? [equal(condition)] : rangesOf(condition, start, equal);
     check(found, `${name} takes gt, gte, lt and lte, or \`in\` with at most ${RANGES_MAX} values`);
-    if (!isByKey) for (const type of types) mismatch ??= problemOfType(of.value, name, type);
     if (types.size > 1 && !Object.hasOwn(condition as object, 'in'))
       mismatch ??= `the bounds of ${name} must have one type, but have ${[...types].join(' and ')}`;
     ranges = found!;
@@ -132,6 +140,8 @@ const PART = /0|1[01]?|[23][^ ]* ?/gy;
 export interface Comparison {
   readonly field: string;
   readonly type: IndexType;
+  /** One of the values, or a bound. */
+  readonly value: IndexValue;
   /** The beginning of an index key, with the values of the earlier fields. */
   readonly prefix: string;
 }
@@ -139,11 +149,14 @@ export interface Comparison {
 /** Reads the comparisons back from the ranges. There is one for each field and type. */
 export function comparisonsIn({ fields, ranges }: Selection): Comparison[] {
   const found = new Map<string, Comparison>();
-  for (const [from] of ranges) {
+  for (const [from, to] of ranges) {
     let prefix = '';
     for (const [at, part] of (from.match(PART) ?? []).slice(0, fields.length).entries()) {
       const type = INDEX_TYPES[Number(part[0])]!;
-      found.set(`${at} ${type}`, { field: fields[at]!, type, prefix });
+      // A range without a lower bound has its value in the upper one.
+      const upper = part.length === 1 ? to.match(PART)?.[at] : undefined;
+      const value = valueOfPart(upper?.[0] === part ? upper : part);
+      found.set(`${at} ${type}`, { field: fields[at]!, type, value, prefix });
       prefix += part;
     }
   }
@@ -152,8 +165,8 @@ export function comparisonsIn({ fields, ranges }: Selection): Comparison[] {
 
 /** The `mismatch` of a selection that a page has sent. The page may describe the topic without its schema. */
 export function mismatchIn(of: Indexed, selection: Selection): string | undefined {
-  for (const { field, type } of comparisonsIn(selection)) {
-    const problem = problemOfType(of.value, field, type);
+  for (const { field, value } of comparisonsIn(selection)) {
+    const problem = problemOfType(of.value, field, value);
     if (problem !== undefined) return `a query of ${of.name}: ${problem}`;
   }
   return undefined;
