@@ -18,6 +18,7 @@ import { createNodeClock } from '../../packages/node/src/host.ts';
 import { createNodeAsyncContext } from '../../packages/node/src/rooms/async-context.ts';
 import { guardedRun } from '../../packages/rooms/src/mutations/draft.ts';
 import { RefusalGuard } from '../../packages/rooms/src/refusals/refusal-guard.ts';
+import { createStackContext } from '../../packages/rooms/src/refusals/stack-context.ts';
 import { blocksOf } from '../readme/blocks.ts';
 import { freePort } from '../support/free-port.ts';
 import { startPostgres, type PostgresServer } from '../support/postgres-server.ts';
@@ -88,7 +89,11 @@ const FAILED = { errorName: 'MutationFailed' };
 
 describe('forgotten keywords', () => {
   it('roll back the call that has dropped a refusal, and commit the one beside it once', async () => {
-    const contexts = { context: createNodeAsyncContext<never>(), isReliable: true };
+    const contexts = {
+      context: createNodeAsyncContext<never>(),
+      isReliable: true,
+      lateContext: createStackContext<never>(),
+    };
     const guard = new RefusalGuard({ clock: createNodeClock(), contexts });
     const options: Options = { guarded: (run) => guardedRun(guard, {} as never, run) };
     let hasBegun = false;

@@ -8,4 +8,9 @@ export interface AsyncContext<Value> {
   current(): Value | undefined;
   /** No value is needed until the next `run`. A host whose contexts slow down all promises can turn them off. */
   rest(): void;
+  /**
+   * Reports the value of each `run` whose code continues and starts further asynchronous work, until the returned
+   * function is called. Not every host can tell.
+   */
+  watch?(onContinued: (value: Value) => void): () => void;
 }

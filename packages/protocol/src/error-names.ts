@@ -1,4 +1,4 @@
-/** A file of its own, because a broker in a page starts without the names of the errors. */
+/** Finds the name of an error code. */
 import { ErrorCode, type ErrorName } from './error-codes.ts';
 
 /** Unknown codes return UNKNOWN_SERVER_ERROR, as in Kafka's clients. */

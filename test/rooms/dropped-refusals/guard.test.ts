@@ -107,35 +107,66 @@ describe.each([
     expect(await guard.call(subject, slipped)).toEqual({ refused: 'no' });
   });
 
+  it('a function that has answered at once is refused when its helper slips and caches', async () => {
+    const { guard } = guardWith(contextOf());
+    let cached: Promise<unknown> | undefined;
+    const slow = async (): Promise<boolean> => (await (cached ??= slipped()), true);
+    const subject = {};
+    expect(guard.call(subject, () => true)).toBe(true);
+    expect(await guard.call(subject, slow)).toEqual({ refused: 'no' });
+    expect(claimants().size).toBe(0);
+  });
+
   it('a refusal without a reason is a returned one like any other', () => {
     const { guard, warnings } = guardWith(contextOf());
     const rule = (): unknown => refuse(undefined as never);
     expect([guard.call(rule, rule), warnings]).toEqual([{ refused: 'this is not allowed' }, []]);
   });
 
-  it('a refusal in a callback that has lost the context does not allow', async () => {
-    const callbacks: (() => void)[] = [];
-    const connection = setInterval(() => callbacks.shift()?.(), 1);
-    const rule = (): Promise<boolean> =>
-      new Promise((resolve) => callbacks.push(() => (refuse('no'), resolve(true))));
-    const verdict = Promise.resolve(guardWith(contextOf()).guard.call(rule, rule));
-    await expect(verdict.finally(() => clearInterval(connection))).rejects.toMatchObject({
-      message: expect.stringContaining('refuse("no")'),
-      retriable: true,
-    });
-  });
+  it.each([0, 2])(
+    'a refusal in a pooled callback, %i reads before the end, does not allow',
+    async (reads) => {
+      const callbacks: (() => void)[] = [];
+      const connection = setInterval(() => callbacks.shift()?.(), 1);
+      const rule = async (): Promise<boolean> => {
+        await new Promise<void>((resolve) => callbacks.push(() => (refuse('no'), resolve())));
+        for (let read = 0; read < reads; read++) await io();
+        return true;
+      };
+      const verdict = Promise.resolve(guardWith(contextOf()).guard.call(rule, rule));
+      await expect(verdict.finally(() => clearInterval(connection))).rejects.toMatchObject({
+        message: expect.stringContaining('refuse("no")'),
+        retriable: true,
+      });
+    },
+  );
 });
 
 it('a route that refuses during every run does not hold up a call on Node', async () => {
   const requests: (() => void)[] = [];
   const route = setInterval(() => requests.shift()?.(), 1);
   const rule = async (): Promise<boolean> => {
-    await new Promise<void>((resolve) => requests.push(() => (refuse('of a route'), resolve())));
+    await new Promise<void>((resolve) => requests.push(() => void refuse('of a route'), resolve));
     await io();
     return true;
   };
   const verdict = Promise.resolve(guardWith(createNodeAsyncContext()).guard.call(rule, rule));
   expect(await verdict.finally(() => clearInterval(route))).toBe(true);
+});
+
+it('a steady stream of refusals from a route holds up a call only until the route is known', async () => {
+  // An earlier test's doubt has started the learning, which would know the route between two runs.
+  delete Reflect.get(globalThis, Symbol.for('odradek.refusals')).isOtherCode;
+  const { guard } = guardWith(undefined);
+  const requests: (() => void)[] = [];
+  const route = setInterval(() => (refuse('of a route'), requests.shift()?.()), 1);
+  onTestFinished(() => clearInterval(route));
+  const nextRequest = (): Promise<void> => new Promise((resolve) => requests.push(resolve));
+  const rule = async (): Promise<boolean> => (await nextRequest(), true);
+  await expect(guard.call(rule, rule)).rejects.toMatchObject({ retriable: true });
+  await nextRequest();
+  expect(await guard.call(rule, rule)).toBe(true);
+  expect(await guard.call(slipped, slipped)).toEqual({ refused: 'no' });
 });
 
 it('a page, which has no context, tells predictions apart that run in step', async () => {

@@ -29,6 +29,8 @@ interface Ledger {
   readonly strays: Refusal[];
   strayCount: number;
   readonly returned: WeakSet<Refusal>;
+  /** Says whether the running code is known to belong to no call. Its refusal is no stray then. */
+  isOtherCode?: () => boolean;
 }
 
 const KEY: unique symbol = /*@__PURE__*/ Symbol.for('odradek.refusals');
@@ -59,6 +61,7 @@ export function noteMade(refusal: Refusal): void {
     return;
   }
   for (const claim of it.claimants) if (claim(refusal)) return;
+  if (it.isOtherCode?.()) return;
   it.strays[it.strayCount % REFUSALS_MAX] = refusal;
   it.strayCount++;
 }
@@ -87,6 +90,11 @@ export function endCollecting(outer: Collected): Refusal[] | undefined {
 }
 
 export const claimants = (): Set<Claimant> => ledger().claimants;
+
+/** The first function that is given stays in use. */
+export function screenStrays(isOtherCode: () => boolean): void {
+  ledger().isOtherCode ??= isOtherCode;
+}
 
 export const strayCount = (): number => ledger().strayCount;
 

@@ -2,7 +2,7 @@
  * Refuses a call of the app's code that has called `refuse(…)` and dropped the result, as in `if (isGuest) refuse('no')`.
  *
  * A refusal in the synchronous part of a call is known to be its own. The tracer attributes later ones, which costs time,
- * so a function that has always answered at once runs without it. If a refusal was dropped during a run and its maker is
+ * so a function that has always answered at once begins without it. If a refusal was dropped during a run and its maker is
  * unknown, the answer is in doubt, and the call runs again. Rules and mutations may run several times anyway.
  */
 import { isThenable, type MaybePromise } from '@odradek/client/maybe-promise';
@@ -22,7 +22,7 @@ export class RefusalInDoubt extends Error {
   constructor(reason: string | undefined) {
     const call = reason === undefined ? 'refuse(…)' : `refuse(${JSON.stringify(reason)})`;
     super(
-      `${call} was called without \`return\` whenever this call ran, and it is unknown by whom. In a rule or a mutation, write \`return refuse(…)\`. At the edge, the flag nodejs_compat tells other code from them.`,
+      `${call} was called without \`return\` whenever this call ran, and it is unknown by whom. In a rule or a mutation, write \`return refuse(…)\`.`,
     );
   }
 }
@@ -41,6 +41,8 @@ export interface GuardOptions {
   readonly contexts?: Contexts | undefined;
   /** It is called once for each function. */
   onDropped?(subject: object, reason: string): void;
+  /** It is called before each `RefusalInDoubt`. */
+  onDoubt?(): void;
 }
 
 /** Whether a result is a refusal that the function has returned. */
@@ -55,7 +57,7 @@ interface GuardedCall<T> {
 
 /** A run whose synchronous part is over. */
 interface Begun {
-  readonly trace: Trace | undefined;
+  readonly trace: Trace;
   readonly straysBefore: number;
   readonly collected: readonly Refusal[] | undefined;
 }
@@ -133,6 +135,11 @@ export class RefusalGuard {
     if (isThenable(answer)) {
       if (!isAsynchronous) this.#isAsynchronous.set(subject, true);
       const call = { subject, work, refuses, runNumber };
+      if (!trace) {
+        const late = tracer.adopt(answer as PromiseLike<T>);
+        return this.#await(call, late.answer, { trace: late.trace, straysBefore, collected });
+      }
+      if (!trace.isComplete) tracer.complete(trace);
       return this.#await(call, answer as PromiseLike<T>, { trace, straysBefore, collected });
     }
     if (isAsynchronous === undefined) this.#isAsynchronous.set(subject, false);
@@ -149,17 +156,17 @@ export class RefusalGuard {
     { trace, straysBefore, collected }: Begun,
   ): Promise<T | DroppedRefusal> {
     const end = (outcome: Outcome<T>): MaybePromise<T | DroppedRefusal> => {
-      const since = trace ? this.#tracer.end(trace, straysBefore) : straysBefore;
+      const since = this.#tracer.end(trace, straysBefore);
       if ('result' in outcome && call.refuses(outcome.result)) return outcome.result;
       const thrown = thrownIn(outcome);
       if (thrown) return thrown;
-      if (!collected && !trace?.refusals.length && since === strayCount()) return resultOf(outcome);
-      const traced = trace?.refusals ?? [];
+      if (!collected && !trace.refusals.length && since === strayCount()) return resultOf(outcome);
+      const traced = trace.refusals;
       const strays = straysSince(since);
       return this.#judge(
         call,
         outcome,
-        trace?.isComplete
+        trace.isComplete
           ? { own: [...(collected ?? []), ...traced], doubtful: strays }
           : { own: collected ?? [], doubtful: strays && [...traced, ...strays] },
       );
@@ -186,6 +193,7 @@ export class RefusalGuard {
       return this.#run(subject, work, refuses, runNumber + 1);
     }
     if ('error' in outcome || !outcome.result) return resultOf(outcome);
+    this.#options.onDoubt?.();
     throw new RefusalInDoubt(stray && reasonIn(new DroppedRefusal(stray)));
   }
 

@@ -17,12 +17,16 @@ export interface Trace {
   /** What it has made after its synchronous part. */
   readonly refusals: Refusal[];
   isOpen: boolean;
+  /** The strays from this count on may be its own, however old they are. */
+  doubtFrom: number;
 }
 
 export interface Contexts {
   readonly context: AsyncContext<Trace>;
   /** False if the context is often lost, so that a refusal outside of it may still be that of a traced run. */
   readonly isReliable: boolean;
+  /** It can still take a run whose synchronous part is over. It may be the same as `context`. */
+  readonly lateContext: AsyncContext<Trace>;
 }
 
 /** A module that a rule imports runs in the rule's context. Its `const NO = refuse(…)` is no decision of the rule. */
@@ -42,6 +46,8 @@ export class Tracer {
   #alone: Trace | undefined;
   /** The strays below this count were made in an earlier turn of the event loop, or long ago in this one. */
   #oldStrayCount = 0;
+  /** Whether a run has been adopted since tracing was last off. */
+  #hasAdopted = false;
 
   constructor(clock: Clock, contexts: Contexts | undefined) {
     this.#clock = clock;
@@ -60,12 +66,24 @@ export class Tracer {
     if (this.#open.size > 0) this.#giveUpOld();
     if (!isComplete && this.#open.size === 0) return undefined;
     this.#alone = undefined;
-    const trace: Trace = { isComplete, refusals: [], isOpen: true };
-    if (isComplete) {
-      this.#open.set(trace, this.#clock.monotonicMs());
-      claimants().add(this.#claim);
-    }
+    const trace: Trace = { isComplete, refusals: [], isOpen: true, doubtFrom: Infinity };
+    if (isComplete) this.complete(trace);
     return trace;
+  }
+
+  /** Keeps tracing on until this run ends. */
+  complete(trace: Trace): void {
+    trace.isComplete = true;
+    this.#open.set(trace, this.#clock.monotonicMs());
+    claimants().add(this.#claim);
+  }
+
+  /** Traces the rest of a run that began without a trace. Await the returned promise in place of `answer`. */
+  adopt<Result>(answer: PromiseLike<Result>): { trace: Trace; answer: PromiseLike<Result> } {
+    const trace: Trace = { isComplete: true, refusals: [], isOpen: true, doubtFrom: 0 };
+    this.complete(trace);
+    this.#hasAdopted = true;
+    return { trace, answer: this.#contexts?.lateContext.run(trace, () => answer) ?? answer };
   }
 
   run<Result>(trace: Trace, work: () => Result): Result {
@@ -89,8 +107,7 @@ export class Tracer {
     trace.isOpen = false;
     if (!trace.isComplete) return straysBefore;
     this.#release(trace);
-    // Even a reliable context is lost in the callback of a pooled connection. Such a callback also ends the run.
-    return this.#contexts?.isReliable ? Math.max(straysBefore, this.#oldStrayCount) : straysBefore;
+    return Math.max(straysBefore, Math.min(this.#oldStrayCount, trace.doubtFrom));
   }
 
   #release(trace: Trace): void {
@@ -98,6 +115,7 @@ export class Tracer {
     if (this.#open.size > 0) return;
     claimants().delete(this.#claim);
     this.#contexts?.context.rest();
+    this.#hasAdopted = false;
   }
 
   #giveUpOld(): void {
@@ -109,22 +127,37 @@ export class Tracer {
     }
   }
 
+  #current(): Trace | undefined {
+    const trace = this.#contexts?.context.current();
+    if (trace?.isOpen) return trace;
+    return (this.#hasAdopted ? this.#contexts?.lateContext.current() : undefined) ?? this.#alone;
+  }
+
   readonly #claim = (refusal: Refusal): boolean => {
     this.#giveUpOld();
-    const trace = this.#contexts?.context.current() ?? this.#alone;
+    const trace = this.#current();
     if (trace?.isOpen && trace.refusals.length < REFUSALS_MAX) {
       if (!isInModuleBody()) trace.refusals.push(refusal);
       return true;
     }
-    if (this.#contexts?.isReliable) void this.#ageStrays();
+    if (this.#contexts?.context.watch) void this.#ageStray(this.#contexts.context);
     return false;
   };
 
-  async #ageStrays(): Promise<void> {
+  /**
+   * Even a reliable context is lost in the callback of a pooled connection. But such a callback lets its run continue or
+   * end, so the stray casts doubt only on the runs that do so at once.
+   */
+  async #ageStray(context: AsyncContext<Trace>): Promise<void> {
+    const position = strayCount();
+    const stopWatching = context.watch!((trace) => {
+      trace.doubtFrom = Math.min(trace.doubtFrom, position);
+    });
     // The ledger counts the new stray after its claimants have declined it.
     await undefined;
     const count = strayCount();
     await grace();
+    stopWatching();
     this.#oldStrayCount = count;
   }
 }

@@ -43,7 +43,7 @@ export interface RoomServerOptions {
   /** The server closes them. */
   readonly stores: Stores;
   readonly logger: Logger;
-  /** With it, the server can always tell which of its concurrent calls has called `refuse(…)` without `return`. */
+  /** It tells which of several concurrent calls has called `refuse(…)` without `return`. By default stack traces do, less often. */
   readonly createAsyncContext?: (<Value>() => AsyncContext<Value> | undefined) | undefined;
   /** For the topics that the server creates. By default the cluster decides. */
   readonly replicationFactor?: number | undefined;

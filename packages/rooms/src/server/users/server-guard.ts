@@ -1,5 +1,6 @@
 /** Creates the guard through which a room server calls the app's rules and mutations. */
 import type { AsyncContext, Clock, Logger } from '@odradek/ports';
+import { learnOtherCode } from '../../refusals/other-code.ts';
 import { RefusalGuard } from '../../refusals/refusal-guard.ts';
 import { createStackContext } from '../../refusals/stack-context.ts';
 import type { Trace } from '../../refusals/tracer.ts';
@@ -9,9 +10,11 @@ export function createServerGuard(
   logger: Logger,
   ofHost: AsyncContext<Trace> | undefined,
 ): RefusalGuard {
+  const lateContext = createStackContext<Trace>();
   return new RefusalGuard({
     clock,
-    contexts: { context: ofHost ?? createStackContext(), isReliable: ofHost !== undefined },
+    contexts: { context: ofHost ?? lateContext, isReliable: ofHost !== undefined, lateContext },
+    onDoubt: learnOtherCode,
     onDropped(subject, reason) {
       logger.warn(
         'a rule or a mutation has called refuse() without returning it. Its call is refused all the same: write `return refuse(…)`, and call it only when the call must be refused',
