@@ -18,7 +18,10 @@ let scratch: DataView | undefined;
 
 /** A space ends it, so a space and all that is lower follow a `!`. */
 export const partOfKey = (text: string): string =>
-  `3${text.replace(/[^"-\uffff]/g, (unit) => `!${String.fromCharCode(unit.charCodeAt(0) + 35)}`)} `;
+  `3${text.search(LOW_UNIT) < 0 ? text : text.replace(LOW_UNIT, escaped)} `;
+
+const LOW_UNIT = /[^"-\uffff]/g;
+const escaped = (unit: string): string => `!${String.fromCharCode(unit.charCodeAt(0) + 35)}`;
 
 /** Undefined for a value without an order. */
 export function partOf(value: unknown): string | undefined {
@@ -33,9 +36,15 @@ export function partOf(value: unknown): string | undefined {
   if (typeof value !== 'number' || Number.isNaN(value)) return undefined;
   const bits = (scratch ??= new DataView(new ArrayBuffer(8)));
   bits.setFloat64(0, value + 0);
-  const wordAt = (at: number, flipped: number): string =>
-    ((bits.getInt32(at) ^ (value < 0 ? -1 : flipped)) >>> 0).toString(16).padStart(8, '0');
-  return `2${wordAt(0, 1 << 31)}${wordAt(4, 0)}`.replace(/0*$/, ' ');
+  let high = bits.getInt32(0) ^ (value < 0 ? -1 : 1 << 31);
+  let low = bits.getInt32(4) ^ (value < 0 ? -1 : 0);
+  // The 64 bits in hexadecimal, without the zeros at their end.
+  let part = '2';
+  for (; high !== 0 || low !== 0; low <<= 4) {
+    part += '0123456789abcdef'[high >>> 28];
+    high = (high << 4) | (low >>> 28);
+  }
+  return `${part} `;
 }
 
 /** The reverse of `partOf`, except for a long text. A part that has only its digit gives some value of its type. */

@@ -5,7 +5,7 @@ import type { IndexFiles } from './upgrade/index-files.ts';
 import { OldIndexes, type CheckpointTest } from './upgrade/old-indexes.ts';
 import { WriteBehind } from './write-behind.ts';
 
-const MEMORY_BYTES = 16 * 1024 * 1024;
+const MEMORY_BYTES = 32 * 1024 * 1024;
 
 export interface StoresOptions {
   /** It is closed with the stores. */
@@ -15,7 +15,7 @@ export interface StoresOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** The most that all stores together use for changes that are not written yet. 16 MiB by default. */
+  /** The most that all stores together use for changes that are not written yet. 32 MiB by default. */
   readonly memoryBytes?: number | undefined;
   /** Asked for each changed store at the end. Without it all are written. The next start reads the rest again. */
   readonly isWorthStoring?: (unwrittenLogBytes: number) => boolean;

@@ -1,9 +1,26 @@
 /** Keeps each table in a sorted map. The tables outlive `close`, so another server can go on with them. */
+import { OrderedMap } from '@js-sdsl/ordered-map';
 import { SCAN_BYTES, type Engine, type Entry, type Put, type Scan, type Table } from './port.ts';
-import { createSortedMap, entriesIn } from './sorted-map.ts';
+
+/** The map must not change meanwhile. */
+function* entriesIn(
+  map: OrderedMap<string, Uint8Array>,
+  { from, to, isBackward }: Scan,
+): Generator<Entry, undefined> {
+  const cursor = isBackward ? map.reverseUpperBound(to) : map.lowerBound(from);
+  const [first, end] = [map.begin(), map.end()];
+  while (!cursor.equals(end)) {
+    const { 0: key, 1: value } = cursor.pointer;
+    if (key < from || key >= to) return;
+    yield [key, value];
+    if (!isBackward) cursor.next();
+    else if (cursor.equals(first)) return;
+    else cursor.pre();
+  }
+}
 
 class MemoryTable implements Table {
-  readonly #map = createSortedMap<Uint8Array>();
+  readonly #map = new OrderedMap<string, Uint8Array>();
 
   get(key: string): Uint8Array | undefined {
     return this.#map.getElementByKey(key);
@@ -24,7 +41,8 @@ class MemoryTable implements Table {
     const all = [...puts];
     for (const [key, value] of all)
       if (value === undefined) this.#map.eraseElementByKey(key);
-      else this.#map.setElement(key, value);
+      // The value may be a view of a large buffer.
+      else this.#map.setElement(key, value.slice());
   }
 
   async erase(): Promise<void> {}

@@ -45,6 +45,9 @@ const isSameIndex = (one: IndexName, other: IndexName): boolean =>
 const isPlain = (index: StoredIndex, row: RoomRecord): boolean =>
   versionOf(row) >= firstVersionOf(index) && versionOf(row) <= index.version;
 
+const storedJsonOf = (name: string, row: RoomRecord): object | undefined =>
+  jsonOf({ name, value: {}, version: versionOf(row) }, row);
+
 export class IndexEntries {
   readonly #shared: Shared;
   /** Those with indexes. */
@@ -106,9 +109,8 @@ export class IndexEntries {
     const [name, key] = [tableOfKey(storedKey), keyInTable(storedKey)];
     if (key === '') return;
     const described = this.#tables.get(name)!;
-    const [earlierJson, json] = [before, after].map(
-      (row) => row && jsonOf({ name, value: {}, version: versionOf(row) }, row),
-    );
+    const earlierJson = before && storedJsonOf(name, before);
+    const json = after && storedJsonOf(name, after);
     let migrated: object | undefined;
     for (const index of indexes) {
       if (index.table !== name) continue;
@@ -187,7 +189,7 @@ export class IndexEntries {
       if (row.offset < newerFrom) this.#update(index.id, { newerFrom: row.offset });
       return table.put(prefix + OF_INDEX.newer + at, PRESENT, BYTES);
     }
-    if (indexKey) table.put(prefix + OF_INDEX.migrated + at, indexKey, TEXT, indexKey.length);
+    if (indexKey) table.put(prefix + OF_INDEX.migrated + at, indexKey, TEXT);
     if (index.migrations === undefined)
       this.#update(index.id, {
         migrations: hashOfMigrations(this.#tables.get(index.table)!, index),

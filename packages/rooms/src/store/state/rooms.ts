@@ -95,7 +95,7 @@ export class Rooms {
   }
 
   put(name: string, room: Room): Room {
-    this.#shared.table.put(keyOf(name), room, ROOM);
+    this.#shared.table.hold(keyOf(name), room, ROOM);
     return this.#remember(name, room);
   }
 

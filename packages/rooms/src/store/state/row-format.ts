@@ -1,5 +1,5 @@
 /** A row is stored as pages get it, so a join encodes nothing. What only servers know follows as JSON. */
-import { utf8Decode, utf8Length, utf8Write } from '@odradek/protocol/utf8';
+import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
 import type { RoomRecord } from '../../records/room-record.ts';
 import { readRecord, recordReader } from '../../wire/records.ts';
 
@@ -10,13 +10,7 @@ export interface StoredRow {
   readonly notes: unknown;
 }
 
-export function encodeRow({ encoded, notes }: StoredRow): Uint8Array {
-  const text = JSON.stringify(notes);
-  const bytes = new Uint8Array(encoded.length + utf8Length(text));
-  bytes.set(encoded);
-  utf8Write(text, bytes, encoded.length);
-  return bytes;
-}
+export const encodeNotes = ({ notes }: StoredRow): Uint8Array => utf8Encode(JSON.stringify(notes));
 
 export function decodeRow(bytes: Uint8Array): StoredRow {
   const reader = recordReader(bytes);

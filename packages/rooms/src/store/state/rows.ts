@@ -22,7 +22,7 @@ import type { IndexEntries } from './index-entries.ts';
 import { NO_AUTHOR } from './keyed-hash.ts';
 import { OF_ROOM, SPACES, stampOf, type Shared } from './layout.ts';
 import type { Room, Rooms } from './rooms.ts';
-import { decodeRow, encodeRow, type StoredRow } from './row-format.ts';
+import { decodeRow, encodeNotes, type StoredRow } from './row-format.ts';
 
 const ROWS_PER_STEP = 128;
 
@@ -113,8 +113,8 @@ export class Rows {
       ...versions,
     ];
     table.put(placeKey, place, PLACE);
-    table.insert(recordKeyOf(room.key, place), encodeRow(row));
-    this.#rooms.put(name, { ...this.#counted(room, place, 1), lastRowAt: offset });
+    table.insert(recordKeyOf(room.key, place), row.encoded, encodeNotes(row));
+    this.#rooms.put(name, this.#counted(room, place, 1, offset));
     if (isFollowed) this.#changed(name, room.key, before, row);
   }
 
@@ -271,14 +271,20 @@ export class Rows {
     return this.#counted(room, place, -1);
   }
 
-  #counted(room: Room, place: Place, sign: 1 | -1): Room {
-    if (place[3] === 0) return room;
+  #counted(room: Room, place: Place, sign: 1 | -1, lastRowAt: number = room.lastRowAt): Room {
+    if (place[3] === 0) return { ...room, lastRowAt };
     this.#charge(place, sign);
+    // A spread would take several times as long.
     return {
-      ...room,
+      id: room.id,
+      key: room.key,
+      deletedAt: room.deletedAt,
+      changedAt: room.changedAt,
+      erasedAt: room.erasedAt,
       rows: room.rows + sign,
       digest: toggleRow(room.digest, place[0], place[1]),
       rowBytes: room.rowBytes + sign * place[3],
+      lastRowAt,
     };
   }
 

@@ -1,32 +1,10 @@
-/** A table whose changes wait in memory, where reads see them at once. A value that changes often is encoded once. */
-import { SCAN_BYTES, type Put, type Table } from '../engine/port.ts';
-import { createSortedMap, entriesIn } from '../engine/sorted-map.ts';
+/** A table whose changes wait in memory, where reads see them at once. */
+import { SCAN_BYTES, type Table } from '../engine/port.ts';
+import { Changes } from './changes.ts';
 import { BYTES, type Codec } from './codecs.ts';
 import { keyAfter, keysUnder, type KeyRange } from './keys.ts';
 
-/** What a slot, its key and its places in two maps need in memory, roughly. */
-const SLOT_BYTES = 300;
 const SCAN_COUNT_MAX = 512;
-
-interface Slot {
-  /** Undefined for a deletion. */
-  value: unknown;
-  codec: Codec<unknown>;
-  bytes: number;
-  /** Whether no earlier buffer can have had the key. */
-  isNew: boolean;
-}
-
-class Changes {
-  readonly slots = new Map<string, Slot>();
-  readonly sorted = createSortedMap<Slot>();
-  bytes = 0;
-
-  *puts(): Generator<Put, undefined> {
-    for (const [key, { value, codec }] of this.sorted)
-      yield [key, value === undefined ? undefined : codec.encode(value)];
-  }
-}
 
 export interface Page<Value> {
   readonly entries: readonly (readonly [key: string, value: Value])[];
@@ -54,39 +32,45 @@ export class BufferedTable {
     return this.#open.bytes + (this.#sealed?.bytes ?? 0);
   }
 
-  /** A value that was put may be changed in place until `listener` is called. */
+  /** A held value may be changed in place until `listener` is called. */
   whenSealed(listener: () => void): void {
     this.#onSealed.push(listener);
   }
 
   get<Value>(key: string, codec: Codec<Value>): Value | undefined {
-    const slot = this.#open.slots.get(key) ?? this.#sealed?.slots.get(key);
-    if (slot !== undefined) return slot.value as Value | undefined;
+    let address = this.#open.find(key);
+    if (address >= 0) return this.#open.valueAt(address, codec);
+    address = this.#sealed?.find(key) ?? -1;
+    if (address >= 0) return this.#sealed!.valueAt(address, codec);
     const bytes = this.#inUse.get(key);
     return bytes && codec.decode(bytes);
   }
 
-  /** @param bytes - what the value needs in memory, unless that is little */
-  put<Value>(key: string, value: Value, codec: Codec<Value>, bytes = 0): void {
-    this.#set(key, value, codec, bytes);
+  put<Value>(key: string, value: Value, codec: Codec<Value>): void {
+    this.#changes.store(key, false, codec.encode(value));
   }
 
-  /** For a key that the table has never had. If it is deleted soon, the engine never hears of it. */
-  insert(key: string, value: Uint8Array): void {
-    this.#set(key, value, BYTES, SLOT_BYTES + value.length).isNew = true;
+  /**
+   * For a value that changes often. It is encoded once, when it is written.
+   *
+   * @param bytes - what it needs in memory, unless that is little
+   */
+  hold<Value>(key: string, value: Value, codec: Codec<Value>, bytes = 0): void {
+    this.#changes.hold(key, value, codec, bytes);
   }
 
-  /** A value has grown in place. */
+  /** For a key that the table has never had. If it is deleted soon, the engine never hears of it. The value has two parts. */
+  insert(key: string, head: Uint8Array, tail?: Uint8Array): void {
+    this.#changes.store(key, true, head, tail);
+  }
+
+  /** A held value has grown in place. */
   addBytes(bytes: number): void {
     this.#open.bytes += bytes;
   }
 
   delete(key: string): void {
-    const slot = this.#set(key, undefined, BYTES, 0);
-    if (!slot.isNew) return;
-    this.#open.slots.delete(key);
-    this.#open.sorted.eraseElementByKey(key);
-    this.#open.bytes -= slot.bytes;
+    this.#changes.delete(key);
   }
 
   /** The first entries of the range, for about the work of `count`. There can be none although more follow. */
@@ -101,9 +85,10 @@ export class BufferedTable {
     const changed = new Map<string, unknown>();
     for (const changes of this.#sealed ? [this.#sealed, this.#open] : [this.#open]) {
       let taken = 0;
-      for (const [key, { value }] of entriesIn(changes.sorted, range)) {
+      for (const address of changes.within(range, count)) {
+        const key = changes.keyAt(address);
         if (isBeyond(key)) break;
-        changed.set(key, value);
+        changed.set(key, changes.valueAt(address, codec));
         if (++taken === count) last = key;
       }
     }
@@ -160,7 +145,8 @@ export class BufferedTable {
   async write(beforeSealing: () => void, hasTime?: () => boolean): Promise<void> {
     if (this.#sealed !== undefined) await this.#inUse.write(this.#sealed.puts());
     beforeSealing();
-    [this.#sealed, this.#open] = [this.#open, new Changes()];
+    this.#sealed = this.#open;
+    this.#open = new Changes(1.125 * this.#sealed.bytes);
     for (const listener of this.#onSealed) listener();
     await this.#inUse.write(this.#sealed.puts(), hasTime);
     this.#sealed = undefined;
@@ -181,20 +167,9 @@ export class BufferedTable {
     return this.#table;
   }
 
-  #set(key: string, value: unknown, codec: Codec<unknown>, valueBytes: number): Slot {
+  get #changes(): Changes {
     if (this.isRetired) throw retired();
-    const changes = this.#open;
-    let slot = changes.slots.get(key);
-    if (slot === undefined) {
-      changes.slots.set(key, (slot = { value, codec, bytes: 0, isNew: false }));
-      changes.sorted.setElement(key, slot);
-    }
-    const bytes = SLOT_BYTES + key.length + valueBytes;
-    changes.bytes += bytes - slot.bytes;
-    slot.value = value;
-    slot.codec = codec;
-    slot.bytes = bytes;
-    return slot;
+    return this.#open;
   }
 }
 

@@ -1,6 +1,6 @@
 import { Reader } from '@odradek/protocol/reader';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
-import { varlongBytes, writeVarlong } from '@odradek/protocol/varint';
+import { writeVarlong } from '@odradek/protocol/varint';
 
 export interface Codec<Value> {
   encode(value: Value): Uint8Array;
@@ -14,14 +14,18 @@ export const jsonCodec = <Value>(): Codec<Value> => ({
   decode: (bytes) => JSON.parse(utf8Decode(bytes)) as Value,
 });
 
+const VARLONG_BYTES_MAX = 10;
+let scratch = new Uint8Array(0);
+
 /** Stores each integer as its difference from the one that is `width` places earlier. That must be a safe integer. */
 export const integersCodec = <Value extends readonly number[]>(width: number): Codec<Value> => ({
   encode(numbers) {
-    const deltas = numbers.map((it, at) => (at < width ? it : it - numbers[at - width]!));
-    const bytes = new Uint8Array(deltas.reduce((sum, it) => sum + varlongBytes(it), 0));
-    let at = 0;
-    for (const delta of deltas) at = writeVarlong(bytes, at, delta);
-    return bytes;
+    if (scratch.length < VARLONG_BYTES_MAX * numbers.length)
+      scratch = new Uint8Array(VARLONG_BYTES_MAX * numbers.length);
+    let end = 0;
+    for (let at = 0; at < numbers.length; at++)
+      end = writeVarlong(scratch, end, numbers[at]! - (at < width ? 0 : numbers[at - width]!));
+    return scratch.slice(0, end);
   },
   decode(bytes) {
     const reader = new Reader(bytes);

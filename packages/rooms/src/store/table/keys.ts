@@ -11,12 +11,10 @@ const BASE = 64;
 
 /** Its length, and its digits. Takes a safe integer that is not negative. */
 export function numberKey(value: number): string {
-  const codes: number[] = [];
+  let digits = '';
   for (let rest = value; rest > 0; rest = Math.floor(rest / BASE))
-    codes.push(DIGIT_ZERO + (rest % BASE));
-  codes.push(DIGIT_ZERO + codes.length);
-  codes.reverse();
-  return String.fromCharCode(...codes);
+    digits = String.fromCharCode(DIGIT_ZERO + (rest % BASE)) + digits;
+  return String.fromCharCode(DIGIT_ZERO + digits.length) + digits;
 }
 
 /** The index behind the `numberKey` that begins at `at`. */
@@ -28,10 +26,10 @@ const [UNFIT, ESCAPED] = [/[^\u0002-\ud7fd]/g, /[\u0001\ud7fe](.{4})/g];
 
 /** Only the last part of a key can be a text. */
 export const textKey = (text: string): string =>
-  text.replace(
-    UNFIT,
-    (unit) => (unit < ' ' ? '\u0001' : '\ud7fe') + unit.charCodeAt(0).toString(16).padStart(4, '0'),
-  );
+  text.search(UNFIT) < 0 ? text : text.replace(UNFIT, escaped);
+
+const escaped = (unit: string): string =>
+  (unit < ' ' ? '\u0001' : '\ud7fe') + unit.charCodeAt(0).toString(16).padStart(4, '0');
 
 export const textIn = (part: string): string =>
   part.replace(ESCAPED, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));

@@ -185,7 +185,7 @@ export class Lists<Item extends readonly [number, ...number[]]> {
   }
 
   #putBlock(key: string, numbers: number[]): number[] {
-    this.#table.put(key, numbers, this.#codec, NUMBER_BYTES * numbers.length);
+    this.#table.hold(key, numbers, this.#codec, NUMBER_BYTES * numbers.length);
     return numbers;
   }
 
