@@ -17,6 +17,7 @@ import { betweenMarks, queriesTable, withFigures } from './generate/readme-figur
 import { loadSources } from './generate/load.mjs';
 import { sizing } from './generate/sizing.mjs';
 import { sourceTables } from './generate/source-tables.mjs';
+import { sqliteThread } from './generate/sqlite-thread.mjs';
 import { statechart } from './generate/statechart.mjs';
 import { zookeeperTests } from './generate/zookeeper-tests.mjs';
 import { filesBelow, packageFolders, root } from './tree.mjs';
@@ -48,6 +49,7 @@ async function makePages() {
     ['docs/reference/api-coverage.md', apiCoverage(broker.handlers, gateway.servedApis)],
     ['docs/reference/command.md', command(cli)],
     ['docs/reference/zookeeper-tests.md', zookeeperTests(recordOf('kazoo'), recordOf('curator'))],
+    sqliteThread(),
     ...(await apiReference()),
   ]);
   const measurements = linesIn('benchmarks.jsonl');

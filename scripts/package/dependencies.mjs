@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 const LOADERS = join(import.meta.dirname, 'loaders');
 /** These read what comes from the network, so users must be able to update them without a new Odradek. */
 const IN_NODE = ['@node-rs/crc32', 'jose', 'protobufjs', 're2js', 'ws'];
-const OPTIONAL = ['libsql', 'libsql/promise'];
+const OPTIONAL = ['libsql'];
 const WITH_LOADER = ['jose', 'ws'];
 
 /** Durable actors run the application's machines, and so they use its XState. */

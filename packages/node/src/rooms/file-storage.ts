@@ -5,11 +5,10 @@ import { join } from 'node:path';
 import { messageOf } from '@odradek/ports/errors';
 import { sqliteStorage, type ClosableStorage, type StorageAdapter } from '@odradek/rooms/adapters';
 import { FolderInUse, flushFolder, openNodeVolume } from '@odradek/storage/node';
-import { PAGE_BYTES } from './sqlite/block.ts';
-import { Connection } from './sqlite/connections.ts';
 import { loadDriver } from './sqlite/driver.ts';
-import { inSlices } from './sqlite/in-slices.ts';
-import { PAGES_MAX, scrub } from './sqlite/scrub.ts';
+import type { Statement } from './sqlite/entries.ts';
+import { PAGE_BYTES, PAGES_MAX } from './sqlite/pages.ts';
+import { WritingThread, type Writer } from './sqlite/thread/thread.ts';
 
 /** What was removed stays in the files for this long. */
 const CHECKPOINT_MS = 1_000;
@@ -20,6 +19,9 @@ const SETTINGS = `
   pragma file.max_page_count = ${PAGES_MAX};
   pragma wal_autocheckpoint = 0;
   pragma fullfsync = on`;
+
+/** All storages of a process share it. A server's stores have another, whose long commits would hold these up. */
+let thread: WritingThread | undefined;
 
 export function filesIn(folder: string): StorageAdapter {
   const folderOf = (name: string): string => {
@@ -57,11 +59,10 @@ async function openIn(directory: string): Promise<ClosableStorage> {
     // It stays open, because closing any descriptor of a file releases SQLite's locks on it.
     const file = await open(path, 'r+');
     undoings.push(() => file.close());
-    const connection = new Connection(loadDriver()());
-    undoings.push(() => connection.close());
-    connection.attach(path, 'wal');
-    undoings.push(() => connection.exec('detach file'));
-    connection.exec(SETTINGS);
+    thread ??= new WritingThread(loadDriver());
+    const connection = await thread.connect(path);
+    undoings.push(() => connection({ type: 'close' }));
+    await connection({ type: 'exec', sql: SETTINGS });
     // SQLite goes on writing to a file that has lost its name.
     const isDeleted = (): boolean => fstatSync(file.fd).nlink === 0;
     const runCheckpoint = async (): Promise<void> =>
@@ -82,13 +83,14 @@ async function openIn(directory: string): Promise<ClosableStorage> {
 }
 
 async function withCheckpoints(
-  connection: Connection,
+  connection: Writer,
   runCheckpoint: () => Promise<void>,
   release: () => Promise<void>,
 ): Promise<ClosableStorage> {
   let timer: NodeJS.Timeout | undefined;
   // A process that was killed has left its WAL.
   let isDue = true;
+  const statements: Statement[] = [];
   const becomeDue = (): void => {
     [timer, isDue] = [undefined, true];
     // Only the end of a transaction is a moment at which no other one runs.
@@ -98,9 +100,11 @@ async function withCheckpoints(
     schema: 'file',
     async query(sql, parameters) {
       if (sql === 'begin immediate') timer ??= setTimeout(becomeDue, CHECKPOINT_MS).unref();
-      if (sql !== 'commit') return connection.run(sql, ...parameters);
-      await connection.execInBackground(sql);
-      if (!isDue) return undefined;
+      statements.push([sql, ...parameters]);
+      // Changes have no result, so they go to the thread together with the commit.
+      if (/^(replace|delete) /.test(sql)) return undefined;
+      const row = await connection({ type: 'run', statements: statements.splice(0) });
+      if (sql !== 'commit' || !isDue) return row;
       isDue = false;
       // The transaction has succeeded, and the next change tries again.
       return runCheckpoint().catch((error: unknown) =>
@@ -116,11 +120,15 @@ async function withCheckpoints(
 }
 
 /** Moves the WAL into the file, and leaves nothing in either that was removed. */
-async function checkpoint(connection: Connection, file: FileHandle, path: string): Promise<void> {
-  await connection.execInBackground('pragma file.wal_checkpoint(full)');
+async function checkpoint(connection: Writer, file: FileHandle, path: string): Promise<void> {
   const wal = await open(`${path}-wal`, 'r');
-  await inSlices(scrub(file.fd, wal.fd)).finally(() => wal.close());
+  await connection({ type: 'checkpoint', database: file.fd, wal: wal.fd }).finally(() =>
+    wal.close(),
+  );
   await file.datasync();
-  // The cache still has the pages as they were before the scrub.
-  await connection.execInBackground('pragma file.wal_checkpoint(truncate); pragma shrink_memory');
+  // The cache still has the pages as they were before their gaps were cleared.
+  await connection({
+    type: 'exec',
+    sql: 'pragma file.wal_checkpoint(truncate); pragma shrink_memory',
+  });
 }

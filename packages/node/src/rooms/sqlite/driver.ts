@@ -1,34 +1,24 @@
-/** Finds a library with SQLite, and hides how the libraries differ. */
+/** Finds a library with SQLite. */
 import { createRequire } from 'node:module';
 import { messageOf } from '@odradek/ports/errors';
+import { openerOf, type NativeClass, type Opener } from './connection.ts';
 
-export type Parameter = Uint8Array | string | number;
-export type Row = Readonly<Record<string, unknown>>;
-/** Returns the first row. */
-export type Statement = (parameters: readonly Parameter[]) => Row | undefined;
-
-export interface Database {
-  prepare(sql: string): Statement;
-  exec(sql: string): void;
-  /** Uses another thread if the library can. Meanwhile every other call would block. */
-  execInBackground(sql: string): Promise<void>;
-  close(): void;
+export interface Driver {
+  readonly open: Opener;
+  /** What another thread must require to get the same library. Undefined if that is unknown. */
+  readonly library: string | undefined;
 }
 
-/** Opens a database in memory. */
-export type Driver = () => Database;
-
-interface NativeDatabase {
-  prepare(sql: string): { get(...parameters: unknown[]): unknown };
-  exec(sql: string): unknown;
-  close(): unknown;
+/** From these versions on `node:sqlite` is a release candidate. Before, it prints a warning. */
+function isBuiltInDependable(): boolean {
+  if (process.versions['bun'] || process.versions['deno']) return false;
+  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
+  return major > 25 || (major === 25 && minor >= 7) || (major === 24 && minor >= 15);
 }
-type NativeClass = new (path: string) => NativeDatabase;
 
-/** libsql comes first, because it commits and checkpoints in the background. */
 export function loadDriver(): Driver {
   const reasons: string[] = [];
-  for (const load of [loadLibsql, loadBuiltIn])
+  for (const load of isBuiltInDependable() ? [loadBuiltIn, loadLibsql] : [loadLibsql, loadBuiltIn])
     try {
       return load();
     } catch (error) {
@@ -40,17 +30,16 @@ export function loadDriver(): Driver {
 declare const __webpack_require__: unknown;
 declare const __non_webpack_require__: NodeJS.Require;
 
-function requireLibsql(): readonly [plain: NativeClass, withPromises: NativeClass] {
+function requireLibsql(): NativeClass {
   try {
-    const load = createRequire(import.meta.url);
-    return [load('libsql'), load('libsql/promise')];
+    return createRequire(import.meta.url)('libsql');
   } catch (error) {
     // Next.js finds and ships only what a plain `require` names, but webpack alone would fail on the native files.
     // Within `try`, bundlers accept that the package is missing.
     try {
       return typeof __webpack_require__ === 'function'
-        ? [__non_webpack_require__('libsql'), __non_webpack_require__('libsql/promise')]
-        : [require('libsql'), require('libsql/promise')];
+        ? __non_webpack_require__('libsql')
+        : require('libsql');
     } catch {
       throw error;
     }
@@ -58,22 +47,11 @@ function requireLibsql(): readonly [plain: NativeClass, withPromises: NativeClas
 }
 
 function loadLibsql(): Driver {
-  const [Libsql, WithPromises] = requireLibsql();
-  // Only one of the two classes prepares at once, and only the other runs in the background. They wrap the same handle.
-  const { exec } = WithPromises.prototype as NativeDatabase;
-  return () => {
-    const database = new Libsql(':memory:');
-    return {
-      prepare(sql) {
-        const statement = database.prepare(sql);
-        // A lone Buffer in place of the array would abort the process.
-        return (parameters) => statement.get(parameters) as Row | undefined;
-      },
-      exec: (sql) => void database.exec(sql),
-      execInBackground: async (sql) => void (await exec.call(database, sql)),
-      close: () => void database.close(),
-    };
-  };
+  const Libsql = requireLibsql();
+  // Bundlers rewrite `require.resolve`, but the cache of modules knows where the library came from.
+  const { cache } = createRequire(process.execPath);
+  const library = Object.keys(cache).find((path) => cache[path]?.exports === Libsql);
+  return { open: openerOf(Libsql, 'array'), library };
 }
 
 function loadBuiltIn(): Driver {
@@ -81,22 +59,5 @@ function loadBuiltIn(): Driver {
     | { readonly DatabaseSync: NativeClass }
     | undefined;
   if (sqlite === undefined) throw new Error('this runtime has no node:sqlite');
-  return () => {
-    const database = new sqlite.DatabaseSync(':memory:');
-    return {
-      prepare(sql) {
-        const statement = database.prepare(sql);
-        return (parameters) => statement.get(...parameters) as Row | undefined;
-      },
-      exec: (sql) => void database.exec(sql),
-      execInBackground: async (sql) => void database.exec(sql),
-      close: () => void database.close(),
-    };
-  };
-}
-
-/** SQLite's primary result code, if the error comes from SQLite. */
-export function resultCodeOf(error: unknown): number | undefined {
-  const { rawCode, errcode = rawCode } = error as { rawCode?: number; errcode?: number };
-  return errcode === undefined ? undefined : errcode & 0xff;
+  return { open: openerOf(sqlite.DatabaseSync, 'arguments'), library: 'node:sqlite' };
 }

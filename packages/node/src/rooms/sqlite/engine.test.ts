@@ -1,12 +1,13 @@
-import { existsSync, mkdirSync, readdirSync, readlinkSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readlinkSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import type { Put } from '@odradek/rooms/store';
+import { DamagedStore, type Put } from '@odradek/rooms/store';
 import { ALL_KEYS } from '@odradek/rooms/testing/engine';
-import { expect, it } from 'vitest';
-import { PAGE_BYTES } from './block.ts';
-import { READERS_MAX } from './connections.ts';
-import { driverWith, filesIn, openIn, temporaryFolder } from './folder.testing.ts';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { loadSqlite } from './engine.ts';
+import { filesIn, openIn, temporaryFolder, withJobs } from './folder.testing.ts';
+import { READERS_MAX } from './readers.ts';
+import { WritingThread } from './thread/thread.ts';
 
 const ONE = Uint8Array.of(1);
 const rows = (count: number, value: Uint8Array): Put[] =>
@@ -72,27 +73,58 @@ it('can be read at every turn of the event loop during a write', async () => {
   await engine.close();
 });
 
-it('reads little more than it is asked for, also after deletions', async () => {
-  let bytes = 0;
-  const load = driverWith((real) => ({
-    prepare(sql) {
-      const statement = real.prepare(sql);
-      return (parameters) => {
-        const row = statement(parameters);
-        bytes += (row?.['data'] as Uint8Array | undefined)?.length ?? 0;
-        return row;
-      };
-    },
-  }));
+it('passes many entries in one call, and reads little more than it is asked for', async () => {
+  const calls = { written: 0, read: 0, readBytes: 0 };
+  const { driver, thread } = withJobs((job, writer) => {
+    if (job.type === 'run') calls.written += job.statements.length;
+    return writer(job);
+  })();
+  const open: typeof driver.open = () => {
+    const real = driver.open();
+    const run: typeof real.run = (sql, parameters) => {
+      const row = real.run(sql, parameters);
+      calls.read++;
+      calls.readBytes += (row?.['data'] as Uint8Array | undefined)?.length ?? 0;
+      return row;
+    };
+    return { ...real, run };
+  };
+  const load = () => ({ driver: { ...driver, open }, thread });
   const engine = await openIn(temporaryFolder(), { load });
   const table = await engine.open('a');
-  const all = rows(600, new Uint8Array(1100));
+  const all = rows(6000, new Uint8Array(100));
   await table.write([...all, ['z', new Uint8Array(2 ** 20)]]);
+  expect(calls.written).toBeLessThan(20);
   await table.write(all.filter((_, at) => at % 3 > 0).map(([key]) => [key, undefined]));
-  bytes = 0;
   expect(table.get('za')).toBeUndefined();
-  expect(bytes).toBeLessThan(PAGE_BYTES);
-  expect(table.scan({ from: 'row', to: 's', count: 999 })).toHaveLength(200);
-  expect(bytes).toBeLessThan(3 * 200 * 1100);
+  Object.assign(calls, { read: 0, readBytes: 0 });
+  expect(table.scan({ from: 'row', to: 'zz', count: 2000 })).toHaveLength(2000);
+  expect(calls.read).toBe(1);
+  expect(calls.readBytes).toBeLessThan(2000 * 120);
+  await engine.close();
+});
+
+it('finds that its folder was removed, and makes it again', async () => {
+  const directory = await folderWith('a');
+  const engine = await openIn(directory);
+  const table = await engine.open('a');
+  rmSync(directory, { recursive: true });
+  await expect(table.write([['other', ONE]])).rejects.toThrow(DamagedStore);
+  await table.clear();
+  await table.write([['other', ONE]]);
+  expect(table.scan({ ...ALL_KEYS, count: 9 })).toEqual([['other', ONE]]);
+  await engine.close();
+});
+
+it('warns and writes in the serving thread if the other one cannot load SQLite', async () => {
+  const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warned.mockRestore());
+  const driver = { ...loadSqlite().driver, library: 'a-missing-library' };
+  const load = () => ({ driver, thread: new WritingThread(driver) });
+  const engine = await openIn(temporaryFolder(), { load });
+  const table = await engine.open('a');
+  await table.write([['key', ONE]]);
+  expect(table.get('key')).toEqual(ONE);
+  expect(warned.mock.calls).toEqual([[expect.stringContaining('a-missing-library')]]);
   await engine.close();
 });

@@ -2,32 +2,49 @@
 import { join } from 'node:path';
 import type { Crc32c, Logger } from '@odradek/ports';
 import { messageOf } from '@odradek/ports/errors';
-import { createMemoryEngine, type Engine } from '@odradek/rooms/store';
+import { createMemoryEngine, DamagedStore, type Engine } from '@odradek/rooms/store';
 import { Semaphore } from '@odradek/storage/node';
-import { Connections } from './connections.ts';
 import { loadDriver, type Driver } from './driver.ts';
-import { fileNameOf, listTables, removeTables } from './files.ts';
-import { inSlices } from './in-slices.ts';
+import { FORMAT } from './entries.ts';
+import { fileNameOf, listTables, MARKERS, removeFiles, removeTables, WAL } from './files.ts';
+import { Readers } from './readers.ts';
 import { SqliteTable, type Shared } from './table.ts';
+import { WritingThread } from './thread/thread.ts';
+import { BLOCKS_FORMAT } from './upgrade/blocks.ts';
+import { convert } from './upgrade/convert.ts';
 
 /** Node has four threads for files, and the log's flushes must not wait for one. */
 const WRITES_AT_ONCE = 2;
+
+export interface Sqlite {
+  readonly driver: Driver;
+  readonly thread: Pick<WritingThread, 'connect'>;
+}
 
 export interface SqliteEngineOptions {
   /** The caller holds its lock. Files and folders of others stay as they are. */
   readonly directory: string;
   readonly crc32c: Crc32c;
   readonly logger: Logger;
-  /** Tests replace it. */
-  readonly load?: () => Driver;
+  /** Tests replace these two. */
+  readonly load?: () => Sqlite;
+  readonly stepBytes?: number;
+}
+
+let loaded: Sqlite | undefined;
+
+/** All servers of a process share one thread. */
+export function loadSqlite(): Sqlite {
+  const driver = loaded?.driver ?? loadDriver();
+  return (loaded ??= { driver, thread: new WritingThread(driver) });
 }
 
 /** Where SQLite cannot be loaded, it warns, and the tables are in memory. */
 export async function openSqliteEngine(options: SqliteEngineOptions): Promise<Engine> {
-  const { directory, crc32c, logger, load = loadDriver } = options;
-  let connections: Connections;
+  const { directory, logger, load = loadSqlite } = options;
+  let sqlite: Sqlite;
   try {
-    connections = new Connections(load());
+    sqlite = load();
   } catch (error) {
     logger.warn(
       'SQLite cannot be loaded, so all rows of rooms are kept in memory, and each start reads their whole log: install the optional dependency libsql, or use Node 24',
@@ -37,22 +54,49 @@ export async function openSqliteEngine(options: SqliteEngineOptions): Promise<En
     await removeTables(directory);
     return createMemoryEngine();
   }
-  const thread = new Semaphore(1);
   const shared: Shared = {
-    connections,
-    crc32c,
-    logger,
+    readers: new Readers(sqlite.driver.open),
+    thread: sqlite.thread,
     turns: new Semaphore(WRITES_AT_ONCE),
-    run: (steps, hasTime) => thread.run(() => inSlices(steps, hasTime)),
+    checks: new Semaphore(1),
   };
   const unopened = await listTables(directory);
   const tables = new Map<string, SqliteTable>();
+
+  async function loadFile(
+    table: SqliteTable,
+    suffixes: readonly string[],
+    onDamage: ((error: DamagedStore) => void) | undefined,
+  ): Promise<void> {
+    try {
+      if (MARKERS.some((it) => suffixes.includes(it)) && !suffixes.includes(WAL))
+        throw new DamagedStore('the WAL of an unfinished write is missing');
+      await removeFiles(table.path, MARKERS);
+      const format = await table.load();
+      if (format === BLOCKS_FORMAT) return await convert(table, { ...options, shared });
+      if (format !== FORMAT) throw new DamagedStore(`its format is ${format}, not ${FORMAT}`);
+      await table.check(onDamage);
+    } catch (error) {
+      if (!(error instanceof DamagedStore)) throw error;
+      logger.warn('a store of rooms cannot be used, and is built again from the log', {
+        file: table.path,
+        reason: error.message,
+      });
+      await table.clear();
+    }
+  }
+
   return {
-    async open(name) {
+    async open(name, onDamage) {
       const file = fileNameOf(name);
       if (tables.has(file)) throw new Error(`the table ${name} is open already`);
       const table = new SqliteTable(shared, join(directory, file));
-      if (unopened.has(file)) await table.load(unopened.get(file)!);
+      try {
+        if (unopened.has(file)) await loadFile(table, unopened.get(file)!, onDamage);
+      } catch (error) {
+        table.close();
+        throw error;
+      }
       unopened.delete(file);
       tables.set(file, table);
       return table;
@@ -69,7 +113,6 @@ export async function openSqliteEngine(options: SqliteEngineOptions): Promise<En
     },
     async close() {
       for (const table of tables.values()) table.close();
-      connections.close();
     },
   };
 }

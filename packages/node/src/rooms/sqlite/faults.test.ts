@@ -6,8 +6,8 @@ import { seededRandom, seeds } from '@odradek/ports/testing';
 import { DamagedStore, type Put, type Table } from '@odradek/rooms/store';
 import { ALL_KEYS, inOrder, TableModel } from '@odradek/rooms/testing/engine';
 import { afterEach, expect, it, vi } from 'vitest';
-import { PAGE_BYTES } from './block.ts';
-import { driverWith, filesIn, openIn, temporaryFolder, type Files } from './folder.testing.ts';
+import { filesIn, openIn, temporaryFolder, withJobs, type Files } from './folder.testing.ts';
+import { PAGE_BYTES } from './pages.ts';
 
 const handle = await open(import.meta.filename);
 const handles = Object.getPrototypeOf(handle) as FileHandle;
@@ -69,9 +69,7 @@ async function stagesOfWrite(): Promise<{ seen: Files; flushed: Files; flushedNa
       if (fs.statSync(join(directory, name)).ino === fs.fstatSync(file.fd).ino)
         flushed = { ...flushed, [name]: bytes };
   });
-  const load = driverWith((real) => ({
-    execInBackground: (sql) => real.execInBackground(sql).then(note),
-  }));
+  const load = withJobs((job, writer) => writer(job).finally(note));
   const engine = await openIn(directory, { load });
   const table = await engine.open('a');
   await table.write(OLD);
@@ -107,13 +105,17 @@ it.each(seeds(1))('has all or nothing of a write after a power cut (seed %i)', a
 
 it('opens empty if a WAL is lost, the file is cut, or the format is unknown', async () => {
   const stages = (await stagesOfWrite()).map(({ seen }) => seen);
-  const { 'a.sqlite-wal': wal, ...copying } = stages.find((it) => 'a.sqlite-copying' in it)!;
   const whole = stages.at(-1)!['a.sqlite']!;
+  const wal = stages.findLast((it) => 'a.sqlite-wal' in it)!['a.sqlite-wal']!;
+  // A checkpoint has copied the last page of the WAL, and no other.
+  const copying = Buffer.from(stages[0]!['a.sqlite']!);
+  const frame = wal.subarray(-(24 + PAGE_BYTES));
+  frame.copy(copying, (frame.readUInt32BE(0) - 1) * PAGE_BYTES, 24);
+  expect(await stateOf({ 'a.sqlite': copying, 'a.sqlite-wal': wal })).toBe('new');
   const cases: Files[] = [
-    copying,
-    { ...copying, 'a.sqlite-wal': wal!.subarray(0, -1) },
-    { 'a.sqlite-wal': wal! },
-    { 'a.sqlite': whole, 'a.sqlite-writing': Buffer.of() },
+    { 'a.sqlite': copying },
+    { 'a.sqlite': copying, 'a.sqlite-wal': wal.subarray(0, -1) },
+    { 'a.sqlite-wal': wal },
     { 'a.sqlite': whole.subarray(0, -PAGE_BYTES) },
     { 'a.sqlite': Buffer.of() },
     { 'a.sqlite': Buffer.alloc(9000, 'other') },
@@ -143,6 +145,8 @@ it.each(seeds(1))('never answers wrongly from a damaged file (seed %i)', async (
     fs.writeFileSync(join(directory, 'a.sqlite'), bytes);
     const engine = await openIn(directory);
     const table = await engine.open('a');
+    noticed += engine.warnings.length;
+    expect(engine.warnings).toHaveLength(bytes.equals(whole) ? 0 : 1);
     const expected = engine.warnings.length > 0 ? [] : NEW;
     const uses = [
       () => expect(contentOf(table)).toBe(textOf(expected)),
@@ -167,16 +171,52 @@ it.each(seeds(1))('never answers wrongly from a damaged file (seed %i)', async (
   expect(noticed).toBeGreaterThan(0);
 });
 
+it('reports damage in a large file without a read, and writes nothing to it', async () => {
+  const directory = temporaryFolder();
+  let engine = await openIn(directory);
+  await (await engine.open('a')).write([...NEW, ['large', new Uint8Array(5 * 2 ** 20)]]);
+  await engine.close();
+  const bytes = filesIn(directory)['a.sqlite']!;
+  bytes[bytes.length - 9]! ^= 1;
+  fs.writeFileSync(join(directory, 'a.sqlite'), bytes);
+  engine = await openIn(directory);
+  const onDamage = vi.fn<(error: DamagedStore) => void>();
+  const table = await engine.open('a', onDamage);
+  await expect(table.write(OLD)).rejects.toThrow(DamagedStore);
+  expect(onDamage.mock.calls).toEqual([[expect.any(DamagedStore)]]);
+  await engine.close();
+});
+
+it.each(['key-130', 'new textnew text'])(
+  'notices that %j changes in an open file',
+  async (text) => {
+    const directory = temporaryFolder();
+    const engine = await openIn(directory);
+    const table = await engine.open('a');
+    await table.write(NEW);
+    const bytes = filesIn(directory)['a.sqlite']!;
+    for (let at = 0; (at = bytes.indexOf(text, at)) >= 0;) bytes[at + text.length - 1]! ^= 1;
+    fs.writeFileSync(join(directory, 'a.sqlite'), bytes);
+    expect(() => contentOf(table)).toThrow(DamagedStore);
+    await engine.close();
+  },
+);
+
 it('goes on after a full disk or a lack of descriptors, but not after a failed flush', async () => {
   let isFull = false;
-  const load = driverWith((real) => ({
-    exec: (sql) => real.exec(isFull ? sql.replace(/(max_page_count = )\d+/, '$1 8') : sql),
-  }));
+  const load = withJobs((job, writer) =>
+    writer(
+      isFull && job.type === 'exec'
+        ? { ...job, sql: job.sql.replace(/(max_page_count = )\d+/, '$1 8') }
+        : job,
+    ),
+  );
   const engine = await openIn(temporaryFolder(), { load });
   const table = await engine.open('a');
   const model = new TableModel(1);
   for (let round = 0; round < 2; round++) {
-    const puts = model.puts(200);
+    // The file must grow, however much the puts delete.
+    const puts = inOrder([...model.puts(200), [`large-${round}`, new Uint8Array(2 ** 20)]]);
     isFull = true;
     await expect(table.write(puts)).rejects.toMatchObject({
       name: 'Error',
@@ -211,12 +251,13 @@ it.each(seeds(1).flatMap((seed) => [[false, seed] as const, [true, seed] as cons
     const values = new Map<string, string>();
     let directory = temporaryFolder();
     let afterCheckpoint: Files = {};
-    const load = driverWith((real) => ({
-      async execInBackground(sql) {
-        await real.execInBackground(sql);
-        if (isKilled && sql.includes('checkpoint')) afterCheckpoint = filesIn(directory);
-      },
-    }));
+    const load = withJobs(async (job, writer) => {
+      if (isKilled && job.type === 'checkpoint') {
+        await writer({ type: 'exec', sql: 'pragma file.wal_checkpoint' });
+        afterCheckpoint = filesIn(directory);
+      }
+      return writer(job);
+    });
     const word = (): string => `<${1e10 + random.uint32()}>`;
     let engine = await openIn(directory, { load });
     let table = await engine.open('a');

@@ -1,16 +1,17 @@
 /** The files of the tables in a folder. An earlier version removes them, because their names are valid in a volume. */
 import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { flushFolder } from '@odradek/storage/node';
 
 export const WAL = '-wal';
-/** An empty file. The WAL is being written, and the database is as it was. */
-export const WRITING = '-writing';
-/** The same file, renamed. The WAL is on the disk, and the database is incomplete without it. */
-export const COPYING = '-copying';
-/** The database comes first, because it must not be found without its marker. */
-const SUFFIXES = ['', WAL, '-shm', WRITING, COPYING];
+/** Earlier versions marked an unfinished write with one of these empty files. */
+export const MARKERS: readonly string[] = ['-writing', '-copying'];
+/** The file into which a table is being converted. To earlier versions it is an unused table, which they remove. */
+export const DRAFT = '.new.sqlite';
+/** The database comes first, because it must not be found without its WAL. */
+const SUFFIXES = ['', WAL, '-shm', ...MARKERS, DRAFT, DRAFT + WAL];
 const NAME_LENGTH_MAX = 200;
 
 /** File systems limit the length of a name, and some ignore its case. */
@@ -30,8 +31,10 @@ export async function removeFiles(
 /** The suffixes of the files that exist, by the name of their database. */
 export async function listTables(directory: string): Promise<Map<string, string[]>> {
   const tables = new Map<string, string[]>();
+  if (!existsSync(directory)) return tables;
   for (const entry of await readdir(directory, { withFileTypes: true })) {
-    const [, name, suffix] = /^(.+\.sqlite)(|-[a-z]+)$/.exec(entry.name) ?? [];
+    const [, name, suffix] =
+      /^(.+?\.sqlite)((?:\.new\.sqlite)?(?:-[a-z]+)?)$/.exec(entry.name) ?? [];
     if (name !== undefined && entry.isFile())
       tables.set(name, [...(tables.get(name) ?? []), suffix!]);
   }

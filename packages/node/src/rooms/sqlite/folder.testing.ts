@@ -5,8 +5,9 @@ import { silentLogger } from '@odradek/ports';
 import type { Engine } from '@odradek/rooms/store';
 import { onTestFinished } from 'vitest';
 import { createNodeCrc32c } from '../../host.ts';
-import { loadDriver, type Database, type Driver } from './driver.ts';
-import { openSqliteEngine, type SqliteEngineOptions } from './engine.ts';
+import { loadSqlite, openSqliteEngine, type Sqlite, type SqliteEngineOptions } from './engine.ts';
+import type { Job } from './thread/jobs.ts';
+import type { Writer } from './thread/thread.ts';
 
 export type Files = Record<string, Buffer>;
 
@@ -22,10 +23,16 @@ export function temporaryFolder(files: Files = {}): string {
 export const filesIn = (directory: string): Files =>
   Object.fromEntries(readdirSync(directory).map((it) => [it, readFileSync(join(directory, it))]));
 
-export const driverWith = (change: (real: Database) => Partial<Database>) => (): Driver => () => {
-  const real = loadDriver()();
-  return { ...real, ...change(real) };
-};
+/** Lets a test change or watch the jobs of the writing thread. */
+export const withJobs =
+  (intercept: (job: Job, writer: Writer) => ReturnType<Writer>) => (): Sqlite => {
+    const { driver, thread } = loadSqlite();
+    const connect = async (path: string): Promise<Writer> => {
+      const writer = await thread.connect(path);
+      return (job) => intercept(job, writer);
+    };
+    return { driver, thread: { connect } };
+  };
 
 export async function openIn(
   directory: string,

@@ -1,95 +1,90 @@
-/**
- * A table in one file of SQLite. Each write is one transaction in a WAL of its own, which is then copied and removed. SQLite
- * never flushes, because that would block. This module does, in an order that survives a power cut.
- */
-import { open, rename, writeFile, type FileHandle } from 'node:fs/promises';
+/** A table in one file of SQLite. The serving thread reads it, and the writing thread changes it. */
+import { existsSync } from 'node:fs';
+import { mkdir, open, stat, writeFile, type FileHandle } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { setTimeout } from 'node:timers/promises';
-import type { Crc32c, Logger } from '@odradek/ports';
 import { messageOf } from '@odradek/ports/errors';
 import { DamagedStore, type Entry, type Put, type Scan, type Table } from '@odradek/rooms/store';
 import { FILE_MODE, flushFolder, type Semaphore } from '@odradek/storage/node';
-import { BlockReader } from './block-reader.ts';
-import { BlockWriter } from './block-writer.ts';
-import { FORMAT, PAGE_BYTES } from './block.ts';
-import type { Connection, Connections, Mode } from './connections.ts';
-import { COPYING, removeFiles, WAL, WRITING } from './files.ts';
-import type { Steps } from './in-slices.ts';
-import { PAGES_MAX, scrub } from './scrub.ts';
+import { damaged, type Connection, type Mode } from './connection.ts';
+import { getEntry, scanEntries, SCHEMA } from './entries.ts';
+import { removeFiles, WAL } from './files.ts';
+import { emptyDatabase, findDamagedPage } from './pages.ts';
+import type { Readers } from './readers.ts';
+import type { Writer, WritingThread } from './thread/thread.ts';
+import { applyPuts, BEGIN, checkpoint, reserveSpace, withDescriptor } from './write.ts';
 
-const NEW_FILE = `
-  pragma file.page_size = ${PAGE_BYTES};
-  pragma file.auto_vacuum = none;
-  pragma file.journal_mode = memory;
-  pragma file.journal_mode = wal`;
-const BEGIN = `
-  pragma wal_autocheckpoint = 0;
-  pragma cell_size_check = on;
-  pragma file.secure_delete = on;
-  pragma file.max_page_count = ${PAGES_MAX};
-  begin immediate`;
-const DESCRIPTOR_ATTEMPTS = 200;
-const DESCRIPTOR_PAUSE_MS = 50;
-const ZEROS = Buffer.alloc(16 * PAGE_BYTES);
+/** A larger file is read from while its pages are being checked. */
+const CHECKED_FIRST_BYTES_MAX = 4 * 1024 * 1024;
 
 export interface Shared {
-  readonly connections: Connections;
+  readonly readers: Readers;
+  readonly thread: Pick<WritingThread, 'connect'>;
   /** A turn may open a connection and a few files. */
   readonly turns: Semaphore;
-  readonly crc32c: Crc32c;
-  readonly logger: Logger;
-  run(steps: Steps, hasTime?: () => boolean): Promise<void>;
+  /** For checks of large files. */
+  readonly checks: Semaphore;
 }
 
+/** How the file is read, or why it cannot be. */
+type State = 'absent' | Mode | Error;
+
 export class SqliteTable implements Table {
+  readonly path: string;
   readonly #shared: Shared;
-  readonly #path: string;
-  /** How the file is read, or why it cannot be. */
-  #state: 'absent' | Mode | Error = 'absent';
-  #blocks: BlockReader | undefined;
+  #state: State = 'absent';
+  /** Resolves when the check of the pages has ended. A write waits for it, because it would seal a damaged page. */
+  #checked: Promise<void> | undefined;
 
   constructor(shared: Shared, path: string) {
     this.#shared = shared;
-    this.#path = path;
+    this.path = path;
   }
 
-  /** @param suffixes - of the files that exist */
-  async load(suffixes: readonly string[]): Promise<void> {
-    try {
-      await this.#shared.turns.run(() => this.#recover(suffixes));
-      this.#enter('immutable');
-      const reader = this.#shared.connections.reader(this.#path, 'immutable');
-      const format = reader.run('pragma file.user_version')?.['user_version'];
-      if (format !== FORMAT) throw new Error(`its format is ${String(format)}, not ${FORMAT}`);
-      this.get('');
-    } catch (error) {
-      this.#shared.logger.warn('a store of rooms cannot be used, and is built again from the log', {
-        file: this.#path,
-        reason: messageOf(error),
+  /** Begins to use a file that exists, and finishes the write that a crash has cut. Resolves with the file's format. */
+  async load(): Promise<unknown> {
+    this.#enter('immutable');
+    if (existsSync(this.path + WAL))
+      await this.#shared.turns.run(() => this.#withWriter((...it) => this.#checkpoint(...it)));
+    return this.reader()!.run('pragma file.user_version')?.['user_version'];
+  }
+
+  /** Checks all pages. Damage in a small file rejects, and in a large one it is reported later. */
+  async check(onDamage?: (error: DamagedStore) => void): Promise<void> {
+    if ((await stat(this.path)).size <= CHECKED_FIRST_BYTES_MAX)
+      return this.#shared.turns.run(() => this.#checkPages());
+    this.#checked = this.#shared.checks
+      .run(() => this.#checkPages())
+      .catch((error: unknown) => {
+        if (this.#state !== 'immutable') return;
+        const damage = error instanceof DamagedStore ? error : damaged(this.path, messageOf(error));
+        this.#enter(damage);
+        onDamage?.(damage);
       });
-      await this.clear();
-    }
   }
 
   get(key: string): Uint8Array | undefined {
-    return this.#reader()?.get(key);
+    const reader = this.reader();
+    return reader && getEntry(reader, key);
   }
 
   scan(scan: Scan): Entry[] {
-    return this.#reader()?.scan(scan) ?? [];
+    const reader = this.reader();
+    return reader ? scanEntries(reader, scan) : [];
   }
 
-  write(puts: Iterable<Put>, hasTime?: () => boolean): Promise<void> {
-    return this.#shared.turns.run(async () => {
+  async write(puts: Iterable<Put>, hasTime?: () => boolean): Promise<void> {
+    await this.#checked;
+    await this.#shared.turns.run(async () => {
       const isNew = this.#usableState() === 'absent';
       try {
-        if (isNew) await writeFile(this.#path, '', { mode: FILE_MODE });
+        if (isNew) await mkdir(dirname(this.path), { recursive: true, mode: 0o700 });
+        if (isNew) await writeFile(this.path, emptyDatabase(), { mode: FILE_MODE });
         await this.#withWriter(async (writer, file) => {
           await this.#commit(writer, file, puts, hasTime);
-          await this.#checkpoint(writer, file, WRITING);
+          await this.#checkpoint(writer, file);
         });
       } catch (error) {
-        if (isNew || this.#state instanceof DamagedStore) await removeFiles(this.#path);
+        if (isNew || this.#state instanceof DamagedStore) await removeFiles(this.path);
         throw error;
       }
     });
@@ -98,25 +93,36 @@ export class SqliteTable implements Table {
   /** Every write has cleaned the file. Only the removal of its WAL may not be on the disk yet. */
   async erase(): Promise<void> {
     this.#usableState();
-    await this.#shared.turns.run(() => flushFolder(dirname(this.#path)));
+    await this.#shared.turns.run(async () => {
+      if (existsSync(dirname(this.path))) await flushFolder(dirname(this.path));
+    });
   }
 
   async clear(): Promise<void> {
     if (!(this.#state instanceof DamagedStore)) this.#usableState();
-    this.#enter(new DamagedStore(`${this.#path} is not cleared yet`));
-    await removeFiles(this.#path);
+    this.#enter(new DamagedStore(`${this.path} is not cleared yet`));
+    await removeFiles(this.path);
     this.#enter('absent');
     await this.erase();
   }
 
   close(): void {
-    this.#enter(new Error(`${this.#path} is closed`));
+    this.#enter(new Error(`${this.path} is closed`));
   }
 
-  #enter(state: 'absent' | Mode | Error): void {
+  /** Undefined while there is no file. */
+  reader(): Connection | undefined {
+    const state = this.#usableState();
+    try {
+      return state === 'absent' ? undefined : this.#shared.readers.of(this.path, state);
+    } catch (error) {
+      throw this.#explained(error);
+    }
+  }
+
+  #enter(state: State): void {
     this.#state = state;
-    this.#blocks = undefined;
-    this.#shared.connections.closeReader(this.#path);
+    this.#shared.readers.close(this.path);
   }
 
   #usableState(): 'absent' | Mode {
@@ -124,109 +130,61 @@ export class SqliteTable implements Table {
     return this.#state;
   }
 
-  #reader(): BlockReader | undefined {
-    const { connections, crc32c } = this.#shared;
-    const state = this.#usableState();
-    if (state === 'absent') return undefined;
-    return (this.#blocks ??= new BlockReader(() => connections.reader(this.#path, state), crc32c));
+  #explained(error: unknown): unknown {
+    return existsSync(this.path) ? error : new DamagedStore(`${this.path} is missing`);
   }
 
-  async #recover(suffixes: readonly string[]): Promise<void> {
-    if (suffixes.includes(COPYING))
-      return this.#withWriter((writer, file) => this.#checkpoint(writer, file, COPYING));
-    if (suffixes.includes(WAL)) return removeFiles(this.#path, [WRITING, WAL]);
-    // When its thread is ended, SQLite copies the WAL by itself, and neither flushes nor scrubs.
-    if (suffixes.includes(WRITING)) throw new Error('the WAL of an unfinished write is missing');
+  async #checkPages(): Promise<void> {
+    const file = await withDescriptor(() => open(this.path));
+    const isWanted = (): boolean => this.#state === 'immutable';
+    const page = await findDamagedPage(file, isWanted).finally(() => file.close());
+    if (page !== undefined) throw damaged(this.path, `the page ${page} has a wrong checksum`);
   }
 
-  async #withWriter(use: (writer: Connection, file: FileHandle) => Promise<void>): Promise<void> {
-    const { connections } = this.#shared;
-    const file = await open(this.#path, 'r+').catch((cause: NodeJS.ErrnoException) => {
-      throw cause.code === 'ENOENT' ? new DamagedStore(`${this.#path} is missing`) : cause;
-    });
+  /** The file stays open for longer than the connection, because closing any descriptor releases SQLite's locks. */
+  async #withWriter(use: (writer: Writer, file: FileHandle) => Promise<void>): Promise<void> {
+    let file: FileHandle | undefined;
     try {
-      const writer = connections.take(this.#path, 'wal');
-      await use(writer, file).finally(() => connections.releaseWriter(writer));
+      file = await open(this.path, 'r+');
+      const writer = await this.#shared.thread.connect(this.path);
+      await use(writer, file).finally(() => writer({ type: 'close' }));
+    } catch (error) {
+      throw this.#explained(error);
     } finally {
-      await file.close();
+      await file?.close();
     }
   }
 
-  /** Changes only the WAL, so reads go on as before. */
   async #commit(
-    writer: Connection,
+    writer: Writer,
     file: FileHandle,
     puts: Iterable<Put>,
     hasTime: (() => boolean) | undefined,
   ): Promise<void> {
-    const blocks = new BlockWriter(writer, this.#shared.crc32c);
-    const isNew = this.#state === 'absent';
-    if (isNew) writer.exec(NEW_FILE);
+    const before = this.#usableState();
     const { size } = await file.stat();
     try {
-      writer.exec(BEGIN);
-      await writeFile(this.#path + WRITING, '', { mode: FILE_MODE });
-      if (isNew) blocks.createTables();
-      await this.#shared.run(blocks.write(puts), hasTime);
-      // A full disk must show now, while the write can still be undone.
-      await extend(
-        file,
-        size,
-        Number(writer.run('pragma file.page_count')!['page_count']) * PAGE_BYTES,
-      );
-      await writer.execInBackground('commit');
+      await writer({ type: 'exec', sql: before === 'absent' ? `${BEGIN}; ${SCHEMA}` : BEGIN });
+      await applyPuts(writer, puts, hasTime);
+      await reserveSpace(writer, file, size);
+      await writer({ type: 'exec', sql: 'commit' });
     } catch (error) {
-      writer.rollBack();
       await file.truncate(size);
-      await removeFiles(this.#path, [WRITING]);
       throw error;
     }
   }
 
-  async #checkpoint(writer: Connection, file: FileHandle, marker: string): Promise<void> {
-    const path = this.#path;
-    let wal: FileHandle | undefined;
+  async #checkpoint(writer: Writer, file: FileHandle): Promise<void> {
     try {
-      wal = await withDescriptor(() => open(path + WAL, 'r+'));
-      await wal.datasync();
-      await rename(path + marker, path + COPYING);
-      await withDescriptor(() => flushFolder(dirname(path)));
       this.#enter('wal');
-      await writer.execInBackground('pragma file.wal_checkpoint');
-      // Only a call in this thread has a result. Nothing is left for it to copy.
-      const { busy, log, checkpointed } = writer.run('pragma file.wal_checkpoint')!;
-      if (busy !== 0 || log !== checkpointed || (marker === COPYING && log === 0))
-        throw new Error('its WAL was not copied');
+      // If the process exits now, the writer must not be the last connection, which would copy the WAL without sealing.
+      await withDescriptor(async () => this.reader());
+      await checkpoint(writer, file, this.path);
       this.#enter('immutable');
-      await this.#shared.run(scrub(file.fd, wal.fd));
-      await file.datasync();
-      await removeFiles(path, [COPYING]);
     } catch (cause) {
       // After a failed flush, nobody knows what is on the disk.
-      this.#enter(writer.damaged(messageOf(cause), cause));
+      this.#enter(damaged(this.path, messageOf(cause), cause));
       throw this.#state;
-    } finally {
-      await wal?.close();
     }
-  }
-}
-
-/** A burst of sockets can use up the descriptors, which should not cost the table. */
-async function withDescriptor<T>(use: () => Promise<T>): Promise<T> {
-  for (let attempt = 1; ; attempt++)
-    try {
-      return await use();
-    } catch (error) {
-      const { code } = error as NodeJS.ErrnoException;
-      if ((code !== 'EMFILE' && code !== 'ENFILE') || attempt === DESCRIPTOR_ATTEMPTS) throw error;
-      await setTimeout(DESCRIPTOR_PAUSE_MS);
-    }
-}
-
-async function extend(file: FileHandle, size: number, newSize: number): Promise<void> {
-  for (let at = size; at < newSize;) {
-    const rest = newSize - at;
-    const zeros = Array.from({ length: Math.floor(rest / ZEROS.length) }, () => ZEROS);
-    at += (await file.writev([...zeros, ZEROS.subarray(0, rest % ZEROS.length)], at)).bytesWritten;
   }
 }

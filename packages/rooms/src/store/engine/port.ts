@@ -9,8 +9,9 @@ export interface Engine {
    * doubtful. A name is opened once, unless its table was removed since.
    *
    * @param name - a valid segment of a file name
+   * @param onDamage - called if the engine finds damage by itself, after the table was opened
    */
-  open(name: string): Promise<Table>;
+  open(name: string, onDamage?: (error: DamagedStore) => void): Promise<Table>;
   /** Removes all other tables, open or not, and leaves none of their bytes. None of them is being written. */
   keepOnly(names: readonly string[]): Promise<void>;
   /** No table is being written. */

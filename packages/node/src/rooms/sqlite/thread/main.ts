@@ -1,0 +1,32 @@
+/** The writing thread. `npm run generate` bundles it into source.generated.ts, so that a bundled server has it, too. */
+import { createRequire } from 'node:module';
+import { parentPort, workerData } from 'node:worker_threads';
+import { messageOf } from '@odradek/ports/errors';
+import { DamagedStore } from '@odradek/rooms/store';
+import { openerOf, type Row } from '../connection.ts';
+import { createJobs, type Job } from './jobs.ts';
+
+export interface Reply {
+  readonly row?: Row | undefined;
+  readonly failure?: string;
+  readonly isDamage?: boolean;
+}
+
+const library = createRequire(process.execPath)(workerData);
+const doJob = createJobs(
+  workerData === 'node:sqlite'
+    ? openerOf(library.DatabaseSync, 'arguments')
+    : openerOf(library, 'array'),
+);
+
+function replyTo(id: number, job: Job): Reply {
+  try {
+    return { row: doJob(id, job) };
+  } catch (error) {
+    return { failure: messageOf(error), isDamage: error instanceof DamagedStore };
+  }
+}
+
+// oxlint-disable unicorn/require-post-message-target-origin -- the port of a thread has no origin
+parentPort!.on('message', ([id, job]: [number, Job]) => parentPort!.postMessage(replyTo(id, job)));
+parentPort!.postMessage({});
