@@ -48,7 +48,11 @@ export function settingsOf({ address, config, logger, hasApp }: SettingsOptions)
       ...(address === undefined ? HOSTED_ENDPOINT : endpointOf(address)),
     },
     needsLogin: withLogin !== undefined,
-    host: { ...host, compression: withinBudget(host.compression) },
+    host: {
+      ...host,
+      clock: { ...host.clock, isFrozenDuringWork: true },
+      compression: withinBudget(host.compression),
+    },
     logger,
   };
 }

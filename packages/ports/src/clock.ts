@@ -14,6 +14,11 @@ export interface Clock {
   /** Milliseconds since an arbitrary origin, possibly with a fraction. Never decreases. */
   monotonicMs(): number;
   /**
+   * True if the time advances only between events, as on Cloudflare. Such a clock cannot measure how long code has run,
+   * so long work has to count its steps to know when to pause.
+   */
+  readonly isFrozenDuringWork?: boolean;
+  /**
    * Calls `callback` once after `delayMs` milliseconds, never from within this call. Delays of more than 24 days must
    * work too: `longTimers` provides them over a host's own timers.
    */

@@ -2,25 +2,30 @@ import { expect, it } from 'vitest';
 import { WorkSlices, type Task } from './work-slices.ts';
 
 /** Only the tasks move the time. */
-function setUp() {
+function setUp(isFrozenDuringWork = false) {
   let nowMs = 0;
   const timers: (() => void)[] = [];
+  const delaysMs: number[] = [];
   const work = new WorkSlices({
     wallTimeMs: () => nowMs,
-    monotonicMs: () => nowMs,
-    setTimeout: (callback) => timers.push(callback),
+    monotonicMs: () => (isFrozenDuringWork ? 0 : nowMs),
+    isFrozenDuringWork,
+    setTimeout(callback, delayMs) {
+      delaysMs.push(delayMs);
+      return timers.push(callback);
+    },
     clearTimeout() {},
   });
   const taskOf =
-    (steps: number): Task =>
-    () => ((nowMs += 0.125), --steps > 0);
+    (steps: number, stepMs = 0.125): Task =>
+    () => ((nowMs += stepMs), --steps > 0);
   /** Returns for how long the slice has blocked the event loop. */
   const runSlice = (): number => {
     const beforeMs = nowMs;
     timers.shift()!();
     return nowMs - beforeMs;
   };
-  return { work, timers, taskOf, runSlice, nowMs: () => nowMs };
+  return { work, timers, delaysMs, taskOf, runSlice, nowMs: () => nowMs };
 }
 
 it('runs short work at once, without a timer', () => {
@@ -29,11 +34,14 @@ it('runs short work at once, without a timer', () => {
   expect([nowMs(), timers.length]).toEqual([1, 0]);
 });
 
-it('finishes long work in short slices, however many tasks there are', () => {
-  const { work, timers, taskOf, runSlice, nowMs } = setUp();
+it.each([
+  ['runs', false],
+  ['is frozen', true],
+])('finishes many long tasks in short slices if the clock %s', (_, isFrozen) => {
+  const { work, timers, taskOf, runSlice, nowMs } = setUp(isFrozen);
   for (let count = 0; count < 50; count++) work.run(taskOf(800));
-  expect(nowMs()).toBeLessThanOrEqual(25);
-  while (timers.length > 0) expect(runSlice()).toBeLessThanOrEqual(25);
+  expect(nowMs()).toBeLessThanOrEqual(7);
+  while (timers.length > 0) expect(runSlice()).toBeLessThanOrEqual(7);
   expect(nowMs()).toBe(5_000);
 });
 
@@ -46,4 +54,20 @@ it('gives a small task its turn within two slices', async () => {
   runSlice();
   expect(hasRun).toBe(true);
   expect(await result).toBe(true);
+});
+
+it('lets no occasional short task wait', () => {
+  const { work, timers, taskOf, runSlice, nowMs } = setUp();
+  for (let count = 1; count <= 50; count++) {
+    work.run(taskOf(8));
+    expect(nowMs()).toBe(count);
+    if (timers.length > 0) runSlice();
+  }
+});
+
+it('pauses after a step that has taken very long', () => {
+  const { work, timers, delaysMs, taskOf, runSlice } = setUp();
+  work.run(taskOf(2, 60));
+  while (timers.length > 0) runSlice();
+  expect(delaysMs.filter((delayMs) => delayMs > 0)).toEqual([30]);
 });

@@ -8,9 +8,14 @@ import type { Clock } from './clock.ts';
 export type Task = () => boolean;
 
 /** After this much work of all tasks together, the event loop gets a turn. */
-const SLICE_MS = 20;
+const SLICE_MS = 5;
 /** After this much work of one task, the other tasks get a turn. */
-const TURN_MS = 5;
+const TURN_MS = 2;
+/** What a step counts as if the clock cannot measure it. */
+const ASSUMED_STEP_MS = 0.5;
+/** Other clients need several turns of the event loop for one response, so a pause follows a slice of this length. */
+const OVERLONG_SLICE_MS = 40;
+const PAUSE_MS_MAX = 100;
 
 export class WorkSlices {
   readonly #clock: Clock;
@@ -49,33 +54,42 @@ export class WorkSlices {
     const workedMs = this.#workedMs;
     // The more tasks wait, the shorter their turns. So a small task has its turn within about one slice.
     const turnMs = Math.min(TURN_MS, SLICE_MS / this.#waiting.size);
-    for (let hasMore = true; hasMore;) {
+    const stepMsMin = this.#clock.isFrozenDuringWork ? ASSUMED_STEP_MS : 0;
+    for (let hasMore = true, steps = 1; hasMore; steps++) {
       hasMore = task();
-      const tookMs = this.#clock.monotonicMs() - startMs;
+      const tookMs = Math.max(this.#clock.monotonicMs() - startMs, steps * stepMsMin);
       this.#workedMs = workedMs + tookMs;
       if (hasMore && tookMs >= turnMs) return void this.#waiting.add(task);
     }
   }
 
+  /**
+   * A timer takes at least a millisecond, so it is set in the middle of a slice, and is due by its end. Then the thread
+   * is not idle between two slices, and occasional short tasks get a new slice before any of them has to wait.
+   */
   #schedule(): void {
-    if (this.#isScheduled || this.#waiting.size === 0) return;
+    if (this.#isScheduled || (this.#waiting.size === 0 && this.#workedMs < SLICE_MS / 2)) return;
     this.#isScheduled = true;
-    // Other clients need several turns of the event loop for one response, so a longer pause follows a long step.
-    const pauseMs = this.#workedMs < 2 * SLICE_MS ? 0 : Math.min(this.#workedMs / 2, 5 * SLICE_MS);
-    this.#clock.setTimeout(() => this.#runSlice(), pauseMs);
+    this.#clock.setTimeout(() => this.#endSlice(), 0);
+  }
+
+  #endSlice(): void {
+    if (this.#workedMs < OVERLONG_SLICE_MS || this.#waiting.size === 0) return this.#runSlice();
+    this.#clock.setTimeout(() => this.#runSlice(), Math.min(this.#workedMs / 2, PAUSE_MS_MAX));
   }
 
   #runSlice(): void {
     this.#workedMs = 0;
+    this.#isScheduled = false;
     try {
       // The loop also visits the tasks that are added again.
       for (const task of this.#waiting) {
         if (this.#workedMs >= SLICE_MS) break;
         this.#waiting.delete(task);
         this.#giveTurn(task);
+        this.#schedule();
       }
     } finally {
-      this.#isScheduled = false;
       this.#schedule();
     }
   }

@@ -4,6 +4,8 @@ import type { Clock } from '@odradek/ports';
 const SLICE_MS = 10;
 /** A short mutation never pauses. */
 const FREE_STEPS = 256;
+/** The length of a slice if the clock cannot measure it. */
+const SLICE_STEPS = 512;
 
 /** Returns a promise if the next step has to wait. */
 export type Pace = (spentSteps: number) => Promise<void> | undefined;
@@ -14,11 +16,16 @@ export type Pace = (spentSteps: number) => Promise<void> | undefined;
  */
 export function pacing(clock: Clock, timeoutMs: number): Pace {
   let resumedMs = clock.monotonicMs();
+  let resumedSteps = 0;
   const endMs = resumedMs + timeoutMs / 2;
   return (spentSteps) => {
     if (spentSteps < FREE_STEPS) return undefined;
     const nowMs = clock.monotonicMs();
-    if (nowMs - resumedMs < SLICE_MS || nowMs > endMs) return undefined;
+    const isSliceOver = clock.isFrozenDuringWork
+      ? spentSteps - resumedSteps >= SLICE_STEPS
+      : nowMs - resumedMs >= SLICE_MS;
+    if (!isSliceOver || nowMs > endMs) return undefined;
+    resumedSteps = spentSteps;
     return new Promise((resolve) => {
       clock.setTimeout(() => {
         resumedMs = clock.monotonicMs();
