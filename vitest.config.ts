@@ -69,7 +69,7 @@ const SYSTEM_FILES_AT_ONCE = isSuite ? 4 : 3;
 const REFUSE_LEFTOVERS = 'test/support/refuse-leftovers.ts';
 const PARSER_TESTS = 'test/fuzz/{harness,parsers}/*.test.ts';
 const TIMER_TESTS =
-  'test/{edge/{debts,failures,hibernation,light-waking,sleeping-queries,store,streams},compatibility/edge}.test.ts';
+  'test/{edge/{debts,failures,hibernation,light-waking,pacing,sleeping-queries,store,streams},compatibility/edge}.test.ts';
 
 export default defineConfig({
   test: {

@@ -131,3 +131,17 @@ describe.each(FIXTURES)('with the data of %s,', async (name) => {
     expect(await (await workerd.fetch('/dump')).text()).not.toMatch(OLD_FILE);
   });
 });
+
+it.each([
+  ['after a clean stop', []],
+  ['after a crash', ["DELETE FROM odradek_files WHERE name = '.kafka_cleanshutdown'"]],
+])('a Durable Object that is full knows the writes of 2050c415 %s', async (_, changes) => {
+  const { edge, wallTimeMs } = await storedData<Stored>('room-state-2050c415');
+  const statements = [...edge.statements, ...changes];
+  await using workerd = await startWorkerd({
+    entry: new URL('room-state/worker.js', import.meta.url),
+    objects: { TENANTS: 'Tenant' },
+    variables: { STORED: { statements, agoMs: Date.now() - wallTimeMs, isFull: true } },
+  });
+  await expectRemembered(workerd.port, edge.writes);
+});

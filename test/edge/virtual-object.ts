@@ -77,7 +77,7 @@ export class VirtualObject {
   readonly logged: string[] = [];
   readonly values = new Map<string, unknown>();
   readonly timers = new Set<unknown>();
-  readonly #options: Options;
+  #options: Options;
   readonly storage: TestStorage;
   /** For everything but the object. */
   readonly #clock: Clock;
@@ -156,6 +156,12 @@ export class VirtualObject {
   crash(): void {
     for (const timer of this.timers) clearTimeout(timer as NodeJS.Timeout);
     this.#server = undefined;
+  }
+
+  /** The next event creates an instance with these options. */
+  deploy(options: Options): void {
+    this.crash();
+    this.#options = { ...this.#options, ...options };
   }
 
   setAlarm(atMs: number | undefined): void {

@@ -4,11 +4,13 @@
  * A start and a stop rewrite a dozen files, to tell the next start what it could as well find out from the end of each
  * log. So a waking begins *light*: those files change only in memory, and new records are appended to the files of the
  * last clean stop. Any other change stores all that is held in one transaction, and from then on nothing is held.
+ *
+ * A start that finds the database full holds all its changes in the same way, so that the object can still be read.
  */
 import type { FileEntry } from '@odradek/ports';
 import { joinedCopy } from '@odradek/ports/joined';
 import { batchesIn, utf8Decode, utf8Encode } from '@odradek/protocol';
-import { HeldTables, type Tables } from '@odradek/storage/durable-object';
+import { HeldTables, isStorageFull, type Tables } from '@odradek/storage/durable-object';
 
 /**
  * An append that enters another stretch of this size in its file ends a light waking. So no start reads more of a log
@@ -40,6 +42,8 @@ export class LightWaking implements Tables {
   /** Undefined unless the waking is light. */
   #held: HeldTables | undefined;
   #cleanStop: CleanStop | undefined;
+  /** Whether the start has found the database full. Then any file may be held, so no change may pass the held ones. */
+  #wasFull = false;
 
   /** `beforeWrite` is called before each change of `stored`, in the same turn. */
   constructor(stored: Tables, beforeWrite: () => void) {
@@ -72,24 +76,24 @@ export class LightWaking implements Tables {
   }
 
   create(name: string): void {
-    this.#tablesFor(name).create(name);
+    this.#change(name, (tables) => tables.create(name));
   }
 
   append(name: string, sizeBytes: number, chunks: readonly Uint8Array[]): number {
     const held = this.#held;
-    if (held === undefined || !name.endsWith('.log'))
-      return this.#tablesFor(name).append(name, sizeBytes, chunks);
+    const append = (tables: Tables): number => tables.append(name, sizeBytes, chunks);
+    if (held === undefined || !name.endsWith('.log')) return this.#change(name, append);
     const isMetadata = name.startsWith(METADATA);
-    if (isMetadata && this.isStarting) return held.append(name, sizeBytes, chunks);
-    if (isMetadata || !isLightAppend(this.#stored, name, sizeBytes, chunks))
-      return this.#withNothingHeld().append(name, sizeBytes, chunks);
+    if (isMetadata && this.isStarting) return append(held);
+    if (isMetadata || this.#wasFull || !isLightAppend(this.#stored, name, sizeBytes, chunks))
+      return append(this.#withNothingHeld());
     this.#beforeWrite();
     this.#markGrown();
-    return this.#stored.append(name, sizeBytes, chunks);
+    return append(this.#stored);
   }
 
   truncate(name: string, sizeBytes: number): void {
-    this.#tablesFor(name).truncate(name, sizeBytes);
+    this.#change(name, (tables) => tables.truncate(name, sizeBytes));
   }
 
   replace(name: string, bytes: Uint8Array): void {
@@ -99,23 +103,31 @@ export class LightWaking implements Tables {
       sortedLines(textOf(this, name)) === sortedLines(utf8Decode(bytes))
     )
       return this.#held.replace(name, bytes);
-    if (!name.endsWith(ERASURE_CHECKPOINT)) return this.#tablesFor(name).replace(name, bytes);
+    if (this.#wasFull || !name.endsWith(ERASURE_CHECKPOINT))
+      return this.#change(name, (tables) => tables.replace(name, bytes));
     this.#beforeWrite();
     this.#stored.replace(name, bytes);
   }
 
   remove(name: string): void {
-    if (this.sizeOf(name) !== undefined) this.#tablesFor(name).remove(name);
+    if (this.sizeOf(name) !== undefined) this.#change(name, (tables) => tables.remove(name));
   }
 
   get #current(): Tables {
     return this.#held ?? this.#stored;
   }
 
-  #tablesFor(name: string): Tables {
-    return this.#held !== undefined && BOOKKEEPING.test(name)
-      ? this.#held
-      : this.#withNothingHeld();
+  #change<T>(name: string, change: (tables: Tables) => T): T {
+    const mayBeHeld = BOOKKEEPING.test(name) || (this.isStarting && this.#wasFull);
+    if (this.#held !== undefined && mayBeHeld) return change(this.#held);
+    try {
+      return change(this.#withNothingHeld());
+    } catch (error) {
+      if (!this.isStarting || !isStorageFull(error)) throw error;
+      this.#wasFull = true;
+      this.#held ??= new HeldTables(this.#stored);
+      return change(this.#held);
+    }
   }
 
   #withNothingHeld(): Tables {

@@ -15,6 +15,7 @@ import { EDGE_BUDGETS } from './budgets.ts';
 import { LightWaking, STRETCH_BYTES } from './light-waking.ts';
 import type { Notes } from './notes.ts';
 import { PageSockets } from './pages/page-sockets.ts';
+import { createReadPace } from './read-pace.ts';
 import { localEnds, runBroker } from './running-broker.ts';
 import type { HibernatingSocket, ObjectState } from './runtime.ts';
 import type { Settings } from './settings.ts';
@@ -64,7 +65,7 @@ export class RunningApp implements Wakeful {
   private constructor(options: RunningAppOptions) {
     const { state, settings } = options;
     this.#options = options;
-    this.#alarm = new WakingAlarm(state.storage, settings.host.clock, (error) => {
+    this.#alarm = new WakingAlarm(state.storage, settings.host.clock, settings.logger, (error) => {
       settings.logger.error('the alarm cannot be set, so the object starts again', { error });
       state.abort('the alarm cannot be set');
     });
@@ -126,6 +127,7 @@ export class RunningApp implements Wakeful {
       settings,
       openDurableObjectVolume(state.storage, {
         quota: EDGE_BUDGETS.quota,
+        paceRead: createReadPace(clock),
         through: (stored) => (waking = new LightWaking(stored, () => this.#alarm.beforeWrite())),
         mayGrowAfterStop: true,
       }),

@@ -11,6 +11,7 @@ import type { DurableObjectStorageLike } from '@odradek/storage/durable-object';
 import { createMemoryVolume } from '@odradek/storage/memory';
 import { EDGE_BUDGETS } from './budgets.ts';
 import { kafkaEntranceOf, type KafkaEntrance } from './kafka-entrance.ts';
+import { createReadPace } from './read-pace.ts';
 import { runBroker } from './running-broker.ts';
 import { SLEEP_AFTER_MS, settingsOf } from './settings.ts';
 import { Sleeper } from './sleeper.ts';
@@ -88,7 +89,10 @@ export const startBroker = async (options: BrokerOptions = {}): Promise<Embedded
       const volume =
         storage === undefined
           ? createMemoryVolume({ random })
-          : openDurableObjectVolume(storage, { quota: EDGE_BUDGETS.quota });
+          : openDurableObjectVolume(storage, {
+              quota: EDGE_BUDGETS.quota,
+              paceRead: createReadPace(clock),
+            });
       const running = await runBroker(settings, volume);
       const prepareSleep = async (): Promise<boolean> => {
         const { hasSessions, nextDueAtMs = Infinity } = await runUpkeep(running.broker);

@@ -6,14 +6,27 @@ import { removeRecords } from './removals.js';
 
 const { now } = Date;
 
+/** As in a database at its size limit, where only reading and deleting work. workerd has no setting for that limit. */
+function refuseWrites(storage) {
+  const full = () => new Error('database or disk is full: SQLITE_FULL');
+  const exec = storage.sql.exec.bind(storage.sql);
+  storage.sql.exec = (query, ...bindings) => {
+    if (/^(INSERT|UPDATE|CREATE(?! TABLE IF NOT EXISTS))/.test(query)) throw full();
+    return exec(query, ...bindings);
+  };
+  storage.put = () => Promise.reject(full());
+  storage.setAlarm = () => Promise.reject(full());
+}
+
 export class Tenant extends defineObject(() => ({ app: appOf(rooms), sleepAfterMs: 300 })) {
   constructor(ctx, env) {
     super(ctx, env);
-    const { statements = [], agoMs = 0 } = env.STORED ?? {};
+    const { statements = [], agoMs = 0, isFull = false } = env.STORED ?? {};
     Date.now = () => now() - agoMs;
     const setAlarm = ctx.storage.setAlarm.bind(ctx.storage);
     ctx.storage.setAlarm = (atMs) => setAlarm(atMs + agoMs);
     if (this.#schema().length === 0) for (const each of statements) ctx.storage.sql.exec(each);
+    if (isFull) refuseWrites(ctx.storage);
   }
 
   async fetch(request) {

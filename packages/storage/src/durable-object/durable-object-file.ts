@@ -7,6 +7,7 @@ import type { Tables } from './file-tables.ts';
 export interface FileHost {
   readonly tables: Tables;
   readonly location: string;
+  readonly paceRead: ((sizeBytes: number) => Promise<void> | undefined) | undefined;
   hasRoom(name: string): boolean;
   /** Resolves when all written data is durable. */
   sync(name: string): Promise<void>;
@@ -51,11 +52,16 @@ export class DurableObjectFile implements AppendFile {
     this.#assertCount('length', length);
     const availableBytes = Math.min(length, this.#sizeBytes - position);
     if (availableBytes <= 0) return new Uint8Array(0);
+    let bytes: Uint8Array;
     try {
-      return this.#host.tables.read(this.name, position, availableBytes);
+      bytes = this.#host.tables.read(this.name, position, availableBytes);
     } catch (error) {
       throw storageError(error, `read of ${this.#path}`, this.name);
     }
+    // The pause comes after the read, because the file may be truncated or closed during it.
+    const pause = this.#host.paceRead?.(availableBytes);
+    if (pause !== undefined) await pause;
+    return bytes;
   }
 
   async truncate(sizeBytes: number): Promise<void> {
@@ -113,10 +119,14 @@ export class DurableObjectFile implements AppendFile {
   }
 }
 
+/** Tells whether an error of the storage says that the database has reached its size limit. */
+export const isStorageFull = (error: unknown): boolean =>
+  /SQLITE_FULL|is full|limit/i.test(String(error));
+
 /** Translates an error of the storage. `what` names the operation: "append to topic-0/0.log". */
 export function storageError(error: unknown, what: string, file: string): VolumeError {
   if (error instanceof VolumeError) return error;
-  const isFull = /SQLITE_FULL|is full|limit/i.test(String(error));
+  const isFull = isStorageFull(error);
   return new VolumeError(
     isFull ? 'full' : 'failed',
     `${what}: ${String(error)}; ${isFull ? 'shorten the retention' : 'open the volume again, or remove the file'}`,

@@ -31,6 +31,8 @@ export interface DurableObjectVolumeOptions {
   readonly quota?: { readonly bytes: number; appliesTo(name: string): boolean };
   /** Returns the tables that the volume uses in place of the stored ones. */
   readonly through?: (stored: Tables) => Tables;
+  /** A read waits for the result. Reads of SQLite are synchronous, so without this they never let other events run. */
+  readonly paceRead?: FileHost['paceRead'];
   /** As in `VolumeTraits`. */
   readonly mayGrowAfterStop?: boolean;
 }
@@ -72,6 +74,7 @@ export class DurableObjectVolume implements Volume {
       location: this.traits.location,
       hasRoom: (name) =>
         quota?.appliesTo(name) !== true || (storage.sql.databaseSize ?? 0) <= quota.bytes,
+      paceRead: options.paceRead,
       sync: (name) => this.#sync(name),
       syncFailureOf: (name) => this.#syncFailures.get(name),
       closed: (name) => void this.#open.delete(name),

@@ -15,3 +15,4 @@ export const openDurableObjectVolume = (
   storage: DurableObjectStorageLike,
   options: DurableObjectVolumeOptions = {},
 ): Volume => new DurableObjectVolume(storage, options);
+export { isStorageFull } from './durable-object-file.ts';
