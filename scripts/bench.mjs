@@ -6,7 +6,8 @@
 //
 // test/bench/main.ts lists the scenarios. --out writes the results as lines of JSON. With --keep, the file keeps the
 // results that this run does not repeat. --room-seconds is the window of the scenario `rooms`. With --beside, the
-// scenario `start` also compares the package with another one that `npm pack` has written, such as the last release.
+// scenarios `start`, `row-cost` and `row-reads` also compare the package with another one that `npm pack` has written,
+// such as the last release.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -53,6 +54,7 @@ const { outputFiles } = await build({
     'mutation-server',
     'mutation-load',
     'rows-server',
+    'row-cost-step',
     'query-load',
     'profiler',
     'raw-server',

@@ -4,6 +4,7 @@ import { table } from './markdown.mjs';
 
 const ROOMS = '10,000 clients in 2,500 rooms';
 const ROWS = '1,000,000 rows';
+const INDEXED = '200,000 rows with two indexes';
 const CURSORS = '1,000 members move a cursor once a second';
 const SQL_WRITES = 'Postgres: writes of 32 clients';
 /** By their keys in figures/edge.json. */
@@ -75,6 +76,26 @@ const GOALS = [
     peer: `${side}, small room`,
     atMost: 1.25,
   })),
+  ...[
+    { name: 'insert, CPU time for a row', peer: 'bare SQLite', atMost: 5 },
+    { name: 'update, CPU time for a row', peer: 'bare SQLite', atMost: 3.5 },
+    { name: 'rebuild, CPU time for a row', peer: 'bare SQLite', atMost: 2.5 },
+    { name: 'written for an updated row', atMost: 12 },
+    { name: 'sent to the disk for an updated row', atMost: 12 },
+    ...['join of 200', 'query of 50'].map((read) => ({
+      name: `${read}, CPU time`,
+      peer: 'other package',
+      atMost: 1.2,
+    })),
+    ...['insert', 'update', 'rebuild', 'join of 200', 'query of 50'].map((work) => ({
+      name: `${work}, longest stall`,
+      atMost: 20,
+    })),
+    ...['insert', 'update', 'rebuild', 'reads'].map((work) => ({
+      name: `${work}, highest memory`,
+      atMost: 300,
+    })),
+  ].map((goal) => ({ ...goal, name: `${INDEXED}: ${goal.name}` })),
   ...[
     { name: 'download of a first visit', atMost: 25 },
     { name: "the page's heap", atMost: 5 },

@@ -255,6 +255,20 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
   CPU times are those of all threads, and bytes those of system calls. No room has its first join twice, but \`tx.list\` reads
   the same room each time. A reconnect includes the new connection. A stall is a delay of the server's event loop. A deletion counts until
   the server has left its files alone for five seconds. A rebuild lasts from the creation of the process until all rooms are listed.
+- **200,000 rows with two indexes** (\`--only row-cost,row-reads --beside TARBALL\`; \`BENCH_ROWS\` sets another number). A row has
+  about 250 bytes and a random key. \`other package\` is the one that \`--beside\` names, here that of commit 2050c415. The servers
+  have default settings, and may use all cores. CPU times are those of all threads.
+  - For *insert* and *update*, server code publishes 1,000 rows at a time to one room. There are as many updates as rows. Each goes to a
+    random row, and moves it in both indexes. A *rebuild* starts without the store, and reads the inserts and the updates from
+    the log. Each of the three runs in a process of its own, ends with a query, and includes the server's start and stop.
+  - \`bare SQLite\` is libsql with one table and the same indexes, in transactions of 10,000 rows. It has a write-ahead log,
+    \`secure_delete\` and a cache of 32 MB, and does not flush. Its figure for a rebuild is the sum of its inserts and updates.
+  - *Written* is what the process passes to system calls (\`wchar\` in \`/proc/self/io\`). *Sent to the disk* is what the
+    kernel has to store for that (\`write_bytes\`). Both include the log.
+  - A *stall* is a delay of the server's event loop, between its start and its stop. The 1,000 calls of \`publish\` are made in
+    one turn of that loop, so their own time counts. The *memory* is the highest resident size.
+  - For the *join* and the *query*, the rows are in rooms of 200. The server starts again before the reads, with its files in
+    the page cache, and no room is read twice. A page joins, and server code queries an index.
 - **Open queries** (\`--only open-queries\`). Two servers have the same room with 10,000 lists of three rows, and 100 users. Each user
   follows the two newest rows of one list, or of 100 lists. Server code adds one row after the other, each to the next list that is
   followed. The CPU time is that of all threads of the server, and includes storing the row.

@@ -42,6 +42,7 @@ import {
   roomsRate,
   roomsReconnect,
 } from './rooms-scenario.ts';
+import { rowCost, rowReads } from './row-cost-scenario.ts';
 import { coldStart, idleMemory } from './start-scenario.ts';
 import { round } from './statistics.ts';
 import { streams, streamsReads } from './streams-scenario.ts';
@@ -106,6 +107,8 @@ const SCENARIOS: Readonly<Record<string, (context: Context) => Promise<Measureme
   'rooms-clients': roomsClients,
   'million-rooms': millionRooms,
   'million-rows': millionRows,
+  'row-cost': rowCost,
+  'row-reads': rowReads,
   'open-queries': openQueries,
   streams,
   'streams-reads': streamsReads,

@@ -13,22 +13,16 @@ import {
   SMALL_ROWS,
   smallRoom,
 } from './rows-data.ts';
+import { expectRows, inTurns, TURNS, WARMUP_TURNS, type Costs } from './rows-reads.ts';
 import { BareSqlite, RowsServer, type RowsSide } from './rows-sides.ts';
 import { round } from './statistics.ts';
 import { costOf, type Usage } from './usage.ts';
 
 const NAME = `${ROWS.toLocaleString('en')} rows`;
-const TURNS = 20;
-const WARMUP_TURNS = 5;
 /** No room is joined twice. */
 const JOINS_PER_TURN = Math.min(20, Math.floor(SMALL_ROOMS / (TURNS + WARMUP_TURNS)));
 const VALUE_BYTES = JSON.stringify(rowOf(ROWS / 2).value).length;
 const STORE_FOLDER = join(DERIVED_FOLDER, 'rooms');
-
-interface Costs {
-  readonly side: string;
-  readonly costs: Usage[];
-}
 
 const table = (title: string, unit: string, sides: Parameters<typeof compare>[2]): Measurement[] =>
   compare(`${NAME}: ${title}`, unit, sides).map((it) => ({
@@ -45,25 +39,6 @@ const memory = (when: string, servers: readonly RowsServer[]): Measurement[] =>
     'MB',
     servers.map(({ side, highestMB }) => ({ side, samples: [highestMB] })),
   );
-
-async function expectRows(count: number, reading: Promise<number>): Promise<void> {
-  const got = await reading;
-  if (got !== count) throw new Error(`${got} rows have come instead of ${count}`);
-}
-
-/** The turns are short, so that a busy moment of the machine hits all sides. */
-async function inTurns<Side extends { readonly side: string }>(
-  sides: readonly Side[],
-  measure: (side: Side, turn: number) => Promise<Usage>,
-): Promise<Costs[]> {
-  const all = sides.map(({ side }): Costs => ({ side, costs: [] }));
-  for (let turn = 0; turn < WARMUP_TURNS + TURNS; turn++)
-    for (const [at, side] of sides.entries()) {
-      const cost = await measure(side, turn);
-      if (turn >= WARMUP_TURNS) all[at]!.costs.push(cost);
-    }
-  return all;
-}
 
 async function reads(sides: readonly RowsSide[]): Promise<Measurement[]> {
   const tables = (title: string, rows: number, all: readonly Costs[]): Measurement[] => [

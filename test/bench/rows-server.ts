@@ -1,16 +1,15 @@
 /**
- * The server of the scenarios `million-rows` and `open-queries`.
+ * The server of the scenarios `million-rows`, `row-reads` and `open-queries`.
  * Its arguments are a path from which the package is found, its data folder, and the indexes as JSON.
  */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
-import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type * as Strict from '@odradek/rooms/strict';
 import type * as Brokers from 'odradek/broker';
 import { shuffledRows, TOPIC, type Row } from './rows-data.ts';
+import { watchStalls } from './stalls.ts';
 import { ownUsage } from './usage.ts';
 
 const WRITES_AT_ONCE = 200;
@@ -36,7 +35,7 @@ const server = createServer();
 broker.attach(server);
 await once(server.listen(0, '127.0.0.1'), 'listening');
 
-let delays = monitorEventLoopDelay();
+let longestStall: () => Promise<number>;
 
 const commands = {
   usage: ownUsage,
@@ -48,6 +47,8 @@ const commands = {
   },
   list: async (room: string) => (await broker.room(room).mutate(list, null)).value,
   read: async (room: string) => (await broker.room(room).read(issues)).length,
+  query: async ({ room, query }: { room: string; query: object }) =>
+    [...(await broker.room(room).query(issues, query as never))].length,
   /** Returns the number of their rows. */
   async listRooms(): Promise<number> {
     for (let rows = 0, after: string | undefined; ;) {
@@ -58,16 +59,10 @@ const commands = {
   },
   delete: (room: string) => broker.room(room).delete(),
   erase: (author: string) => broker.eraseAuthor(author, { rows: { [TOPIC]: 'erase' } }),
-  /** The monitor sees a stall only between two of its ticks. */
   async watchStalls(): Promise<void> {
-    (delays = monitorEventLoopDelay({ resolution: 1 })).enable();
-    await sleep(5);
+    longestStall = await watchStalls();
   },
-  async longestStallMs(): Promise<number> {
-    await sleep(5);
-    delays.disable();
-    return delays.max / 1e6;
-  },
+  longestStallMs: () => longestStall(),
   stop: () => broker.stop(),
 };
 

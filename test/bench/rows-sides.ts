@@ -96,15 +96,17 @@ export class RowsServer implements RowsSide {
   readonly side: 'written' | 'imported';
   readonly folder: string;
   readonly #program: string;
+  readonly #command: string;
   readonly #page = new RowsPage();
   #process: ChildProcess | undefined;
   #exited!: AbortSignal;
   #address!: { readonly port: number; readonly brokers: readonly string[] | string };
 
-  constructor({ folder, tools }: Context, side: RowsServer['side']) {
+  constructor({ folder, tools, command = COMMAND }: Context, side: RowsServer['side']) {
     this.side = side;
     this.folder = join(folder, side);
     this.#program = join(tools, 'rows-server.mjs');
+    this.#command = command;
   }
 
   get port(): number {
@@ -117,7 +119,7 @@ export class RowsServer implements RowsSide {
 
   async start(indexes: object = {}): Promise<void> {
     const exit = new AbortController();
-    this.#process = fork(this.#program, [COMMAND, this.folder, JSON.stringify(indexes)]).once(
+    this.#process = fork(this.#program, [this.#command, this.folder, JSON.stringify(indexes)]).once(
       'exit',
       (code) => exit.abort(`the server has exited with ${code}`),
     );
