@@ -149,8 +149,11 @@ export class ClientPage {
 
 const ahead = (clock: Clock, aheadMs: number): Clock =>
   new Proxy(clock, {
-    get: (_, name: keyof Clock) =>
-      name === 'wallTimeMs' ? () => clock.wallTimeMs() + aheadMs : clock[name]?.bind(clock),
+    get(_, name: keyof Clock) {
+      if (name === 'wallTimeMs') return () => clock.wallTimeMs() + aheadMs;
+      const member = clock[name];
+      return typeof member === 'function' ? member.bind(clock) : member;
+    },
   });
 
 function messagesIn(frame: Frame): FromPage[] {
