@@ -265,8 +265,9 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
     \`secure_delete\` and a cache of 32 MB, and does not flush. Its figure for a rebuild is the sum of its inserts and updates.
   - *Written* is what the process passes to system calls (\`wchar\` in \`/proc/self/io\`). *Sent to the disk* is what the
     kernel has to store for that (\`write_bytes\`). Both include the log.
-  - A *stall* is a delay of the server's event loop, between its start and its stop. The 1,000 calls of \`publish\` are made in
-    one turn of that loop, so their own time counts. The *memory* is the highest resident size.
+  - A *stall* is a delay of the server's event loop, between its start and its stop. A rebuild is part of the start, and
+    counts from when the store's folder is created. The 1,000 calls of \`publish\` are made in one turn of the loop,
+    so their own time counts. The *memory* is the highest resident size.
   - For the *join* and the *query*, the rows are in rooms of 200. The server starts again before the reads, with its files in
     the page cache, and no room is read twice. A page joins, and server code queries an index.
 - **Open queries** (\`--only open-queries\`). Two servers have the same room with 10,000 lists of three rows, and 100 users. Each user

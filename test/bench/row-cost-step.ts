@@ -2,10 +2,13 @@
  * Does one step of the scenario `row-cost`, and prints its cost as JSON. Its arguments are the step, the data folder, and
  * a path from which the package is found. Without that path it measures bare SQLite.
  */
+import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type * as Strict from '@odradek/rooms/strict';
+import { DERIVED_FOLDER } from '@odradek/storage/node';
 import type * as Brokers from 'odradek/broker';
+import { until } from '../support/until.ts';
 import { residentMiB } from './processes.ts';
 import { INDEXES, issueAt, QUERY, ROWS, type Change } from './row-cost-data.ts';
 import { watchStalls } from './stalls.ts';
@@ -65,8 +68,11 @@ function inOdradek(step: Step, dataDir: string, command: string): Work {
     rooms: { tracker: { read: () => true } },
   });
   return async () => {
-    const broker = await startBroker({ app, dataDir, port: 0, httpPort: 0 });
+    const starting = startBroker({ app, dataDir, port: 0, httpPort: 0 });
+    // A start waits for the rebuild, so the stalls of that count from when the store has its folder again.
+    await (step === 'rebuild' ? until(() => existsSync(join(dataDir, DERIVED_FOLDER))) : starting);
     const longestStall = await watchStalls();
+    const broker = await starting;
     const room = broker.room('tracker');
     for (let from = 0; step !== 'rebuild' && from < ROWS; from += WRITES_AT_ONCE) {
       const writes: Promise<unknown>[] = [];
