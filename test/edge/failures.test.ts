@@ -136,3 +136,30 @@ describe('sockets that do not sign in', () => {
     expect(await openSilently(object)).toBe(false);
   });
 });
+
+it.each([0, 2, 5])(
+  'reads after a crash if the database is full after %i changes, and writes when it has room again',
+  async (changes) => {
+    const object = await VirtualObject.start({ app });
+    const publish = (value: string): Promise<unknown> =>
+      object.result(object.server.rooms.room('a').publish(brief, { value }));
+    const read = async (): Promise<unknown[]> =>
+      (await object.result(object.server.rooms.room('a').read(brief))).map(({ value }) => value);
+    await publish('before');
+    object.crash();
+
+    const { exec } = object.storage.sql;
+    let leftChanges = changes;
+    const full = vi.spyOn(object.storage.sql, 'exec').mockImplementation((query, ...bindings) => {
+      if (/^(INSERT|UPDATE)/.test(query) && leftChanges-- <= 0) throw new Error('SQLITE_FULL');
+      return exec(query, ...bindings);
+    });
+    expect(await read()).toEqual(['before']);
+    expect(leftChanges).toBeLessThan(0);
+
+    full.mockRestore();
+    await publish('after');
+    object.crash();
+    expect(await read()).toEqual(['before', 'after']);
+  },
+);
