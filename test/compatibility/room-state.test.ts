@@ -30,7 +30,7 @@ interface Stored {
 }
 
 /** The first has an index. */
-const FIXTURES = ['room-state-c8019ccf', 'room-state-98145086'];
+const FIXTURES = ['c8019ccf', '98145086', '2050c415', 'c46ff575'].map((it) => `room-state-${it}`);
 const OLD_FILE = /\/manifest|\.run/;
 
 async function expectRemembered(port: number, writes: readonly Write[]): Promise<void> {

@@ -167,18 +167,24 @@ export class SqliteTable implements Table {
       await writer({ type: 'exec', sql: before === 'absent' ? `${BEGIN}; ${SCHEMA}` : BEGIN });
       await applyPuts(writer, puts, hasTime);
       await reserveSpace(writer, file, size);
+      if (before !== 'absent') await this.#readFromWal();
       await writer({ type: 'exec', sql: 'commit' });
     } catch (error) {
+      this.#enter(before);
       await file.truncate(size);
       throw error;
     }
   }
 
+  /** The reader opens at once. If the process exits, a writer that is the last connection copies the WAL without sealing. */
+  async #readFromWal(): Promise<void> {
+    if (this.#state !== 'wal') this.#enter('wal');
+    await withDescriptor(async () => this.reader());
+  }
+
   async #checkpoint(writer: Writer, file: FileHandle): Promise<void> {
     try {
-      this.#enter('wal');
-      // If the process exits now, the writer must not be the last connection, which would copy the WAL without sealing.
-      await withDescriptor(async () => this.reader());
+      await this.#readFromWal();
       await checkpoint(writer, file, this.path);
       this.#enter('immutable');
     } catch (cause) {
