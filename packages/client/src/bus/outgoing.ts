@@ -56,22 +56,28 @@ export function toRecord<K, V>(
     );
   if (key == null && keep === 'latest')
     throw new SchemaMismatch(`${name} keeps the latest record of each key: give the message a key`);
-  const rest = {
-    ...(headers !== undefined && { headers: toHeaders(headers) }),
-    ...(version > 1 &&
-      value !== null && { headers: withVersion(toHeaders(headers ?? []), version) }),
-    ...(timestampMs !== undefined && { timestampMs }),
-    ...(partition !== undefined && { partition }),
+  const record: { -readonly [Name in keyof ProducerRecord]: ProducerRecord[Name] } = {
+    key: null,
+    value: null,
   };
+  if (version > 1 && value !== null)
+    record.headers = withVersion(toHeaders(headers ?? []), version);
+  else if (headers !== undefined) record.headers = toHeaders(headers);
+  if (timestampMs !== undefined) record.timestampMs = timestampMs;
+  if (partition !== undefined) record.partition = partition;
   const encodedKey = key == null ? null : keys.encode(key, atOnce);
+  // If the value throws, nobody waits for the key.
+  if (encodedKey instanceof Promise) encodedKey.catch(() => {});
   const encodedValue = value === null ? null : values.encode(value, atOnce);
-  return encodedKey instanceof Promise || encodedValue instanceof Promise
-    ? Promise.all([encodedKey, encodedValue]).then((both) => ({
-        key: both[0],
-        value: both[1],
-        ...rest,
-      }))
-    : { key: encodedKey, value: encodedValue, ...rest };
+  if (encodedKey instanceof Promise || encodedValue instanceof Promise)
+    return Promise.all([encodedKey, encodedValue]).then((both) => ({
+      ...record,
+      key: both[0],
+      value: both[1],
+    }));
+  record.key = encodedKey;
+  record.value = encodedValue;
+  return record;
 }
 
 /** A topic that is given by name has strings as keys and JSON as values, and allows tombstones. */

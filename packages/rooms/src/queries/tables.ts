@@ -9,6 +9,7 @@ const PREFIX = /^\u001f([\w.-]{1,64})\u001f/;
 
 /** Takes `TOPIC/TABLE`, or the name of a topic. */
 export function splitName(name: string): [topic: string, table: string] {
+  if (!name.includes('/')) return [name, ''];
   const [topic, table = ''] = name.split('/');
   return [topic!, table];
 }

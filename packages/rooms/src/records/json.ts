@@ -34,9 +34,16 @@ export function shapeOf(bytes: Uint8Array): JsonShape {
 
 /** What other readers would fail on, although JavaScript parses it. */
 export function problemOfJson(bytes: Uint8Array, depthMax: number): string | undefined {
-  if (!isUtf8(bytes)) return 'the value is not UTF-8';
-  const mayBeDeep = bytes.length > depthMax;
-  return mayBeDeep && shapeOf(bytes).depth > depthMax
+  // One simple pass shows that most values are ASCII, and have too few brackets to be deep.
+  let allBits = 0;
+  let brackets = 0;
+  for (let at = 0; at < bytes.length; at++) {
+    const byte = bytes[at]!;
+    allBits |= byte;
+    if (byte === OPEN_ARRAY || byte === OPEN_OBJECT) brackets++;
+  }
+  if (allBits >= 0x80 && !isUtf8(bytes)) return 'the value is not UTF-8';
+  return brackets > depthMax && shapeOf(bytes).depth > depthMax
     ? `JSON may be nested ${depthMax} levels deep (limits.jsonDepth)`
     : undefined;
 }

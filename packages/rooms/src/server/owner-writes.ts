@@ -47,8 +47,21 @@ export function ownerWrites(services: Services): Call<RoomWrite, Written> {
       if (attempt !== undefined) ownTopic(app, request);
       rechecks.expectRecord();
       const log = logs.of(splitName(topic)[0], room);
-      const decision = decisionOf(services, log.partition, request);
-      const decided = { room, key, author, idempotencyKey, ...decision };
+      const { needsPrevious, scope, dependsOn, decide } = decisionOf(
+        services,
+        log.partition,
+        request,
+      );
+      const decided = {
+        room,
+        key,
+        author,
+        idempotencyKey,
+        needsPrevious,
+        scope,
+        dependsOn,
+        decide,
+      };
       return ticket === undefined
         ? serverWriter.submit(log, bytes, decided)
         : serverWriter.submitOnce(log, bytes, decided, ticket, attempt!.isRepeated);

@@ -3,6 +3,7 @@ import type { Cluster } from '@odradek/client';
 import { checkOptions } from '@odradek/ports/options';
 import type { RecheckOptions, RoomServer } from './api.ts';
 import { CallTracer } from './call-errors.ts';
+import { CallOrder } from './call-order.ts';
 import { authorEraser } from './erasure/erase-author.ts';
 import { storeEraser } from './erasure/stores.ts';
 import type { Handlers } from './handlers/handlers.ts';
@@ -28,12 +29,13 @@ export function serverCodeOf(
   services: Services,
   { cluster, ready, listRooms, recheck, handlers }: Parts,
 ): Pick<RoomServer, 'room' | 'listRooms' | 'eraseAuthor' | 'recheck' | 'failures'> {
+  const order = new CallOrder(ready, services.clock);
   const tracer = new CallTracer();
   const eraseStores = storeEraser(services);
   const eraseAuthor = authorEraser(services, cluster, eraseStores);
   const owner = roomOwner(services, cluster, eraseStores);
   return {
-    room: (name) => new TracedRoom(tracer, name, services, owner, ready),
+    room: (name) => new TracedRoom(tracer, name, services, owner, order, ready),
     listRooms: (topic, options = {}) =>
       tracer.run({ method: 'listRooms', topic: nameOfTopic(topic) }, async () => {
         checkOptions('listRooms', options, LIST_OPTIONS, services.warnings);

@@ -4,7 +4,7 @@ import { lifted } from '@odradek/client/versions';
 import { messageOf, rethrowAppError } from '@odradek/ports/errors';
 import { checkNoOptions, checkOptions } from '@odradek/ports/options';
 import type { AnyTopic, User } from '../app/rules.ts';
-import { isEventTable, storingTopicOf, topicOrTable } from '../app/tables.ts';
+import { isEventTable, topicOrTable } from '../app/tables.ts';
 import type { Mutation } from '../mutations/api.ts';
 import type { Preloaded } from '../preload/format.ts';
 import { keyInTable } from '../queries/tables.ts';
@@ -32,14 +32,14 @@ import { admitMessage, valueIn } from './admission/app-writes.ts';
 import {
   appendEvent,
   callMutation,
-  checkAuthor,
   getRow,
-  storedKeyIn,
+  publishRecord,
   updateRow,
   type Place,
 } from './server-rows.ts';
 import { checkUser, selectRows } from './server-queries.ts';
 import type { RoomRecord } from '../records/room-record.ts';
+import type { CallOrder } from './call-order.ts';
 import { shapeOf } from './calls/same-topic.ts';
 import type { Accepted } from './log/writes/write.ts';
 import { convertInSteps, readRoom } from './owner-reads.ts';
@@ -61,23 +61,25 @@ function checkLast(last: number): void {
     throw new RangeError(`\`last\` is ${last}: use 1 to ${PAGE_RECORDS_MAX}`);
 }
 
-/** Listeners may get and keep this very value, and the app may reuse its own. */
-const copyOf = ({ value, headers }: Accepted): Accepted => ({
-  value: value && new Uint8Array(value),
-  headers,
-});
-
 export class TrustedRoom implements ServerRoom {
   readonly name: string;
   readonly #services: Services;
   readonly #owner: RoomOwner;
+  readonly #order: CallOrder;
   readonly #ready: Promise<void>;
 
-  constructor(name: string, services: Services, owner: RoomOwner, ready: Promise<void>) {
+  constructor(
+    name: string,
+    services: Services,
+    owner: RoomOwner,
+    order: CallOrder,
+    ready: Promise<void>,
+  ) {
     checkRoomName(name);
     this.name = name;
     this.#services = services;
     this.#owner = owner;
+    this.#order = order;
     this.#ready = ready;
   }
 
@@ -88,28 +90,9 @@ export class TrustedRoom implements ServerRoom {
   ): Promise<{ readonly offset: number }> {
     checkNoOptions('room.publish', extra[0], MESSAGE_OPTIONS, 'put it beside `value`');
     checkOptions('room.publish of a server', message, MESSAGE_OPTIONS, this.#services.warnings);
-    const { serverWriter } = this.#services;
-    const topic = topicOf(this.#services, to);
-    if (isEventTable(topic) && valueIn(message.value) != null)
-      return { offset: (await appendEvent(this.#placeOf(topic), message)).offset };
-    const { name } = storingTopicOf(topic);
-    const { author = null, idempotencyKey } = message;
-    const key = storedKeyIn(topic, message.key ?? null);
-    const content = await serverWriter.inOrder(
-      `${name}|${this.name}`,
-      admitMessage(this.#services, topic, this.name, { ...message, key }),
-    );
-    checkAuthor(author);
-    await this.#ready;
-    const { offset } = await this.#owner.write({
-      room: this.name,
-      topic: name,
-      key,
-      author,
-      idempotencyKey,
-      bytes: content.value?.length ?? 0,
-      change: { type: 'record', content: copyOf(content) },
-    });
+    const place = this.#placeOf(to);
+    const isEventOfTable = isEventTable(place.topic) && valueIn(message.value) != null;
+    const { offset } = await (isEventOfTable ? appendEvent : publishRecord)(place, message);
     return { offset };
   }
 
@@ -229,7 +212,7 @@ export class TrustedRoom implements ServerRoom {
   ): Promise<boolean> {
     const topic = topicOf(this.#services, of);
     if (edited === null) throw new SchemaMismatch('an edit needs a value');
-    const content = await admitMessage(this.#services, topic, this.name, { value: edited });
+    const content = await admitMessage(this.#services, topic, this.name, null, { value: edited });
     return this.#change(topic, event, content);
   }
 
@@ -253,7 +236,7 @@ export class TrustedRoom implements ServerRoom {
     content: Accepted,
   ): Promise<boolean> {
     const event = await this.#named(topic, named);
-    const mark = await this.#owner.markFor({ ...event, content: copyOf(content) });
+    const mark = await this.#owner.markFor({ ...event, content });
     if (mark === undefined) return false;
     const { offset } = await this.#owner.write({
       ...{ room: this.name, topic: topic.name, key: null, author: null },
@@ -289,6 +272,7 @@ export class TrustedRoom implements ServerRoom {
     return {
       services,
       owner: this.#owner,
+      order: this.#order,
       room: this.name,
       topic: topicOf(services, topic),
       ready: this.#ready,

@@ -1,4 +1,4 @@
-/** The app's server code reads rows, changes their fields, adds an event to a table, or calls a mutation. */
+/** The app's server code publishes a record, reads a row, changes its fields, or calls a mutation. */
 import { lifted } from '@odradek/client/versions';
 import type { AnyTopic } from '../app/rules.ts';
 import { storingTopicOf } from '../app/tables.ts';
@@ -11,24 +11,26 @@ import type { MutateOptions, ServerMessage, ServerRecord, ServerWriteOptions } f
 import type { Services } from './services.ts';
 import { admitMessage, encodeUpdate } from './admission/app-writes.ts';
 import type { Written } from './log/writes/server-writer.ts';
+import type { CallOrder } from './call-order.ts';
 import { shapeOf } from './calls/same-topic.ts';
 import type { RoomOwner } from './room-owner.ts';
 
 export interface Place {
   readonly services: Services;
   readonly owner: RoomOwner;
+  readonly order: CallOrder;
   readonly room: string;
   /** It may be a table. */
   readonly topic: AnyTopic;
   readonly ready: Promise<void>;
 }
 
-export function checkAuthor(author: unknown): void {
+function checkAuthor(author: unknown): void {
   if (author !== null && typeof author !== 'string')
     throw new RangeError('`author` must be the id of a user');
 }
 
-export function storedKeyIn({ name, keep }: AnyTopic, key: string | null): string | null {
+function storedKeyIn({ name, keep }: AnyTopic, key: string | null): string | null {
   if (keep !== 'latest') return key;
   const [, table] = splitName(name);
   if (table === '' && tableOfKey(key) !== '')
@@ -60,68 +62,85 @@ export async function getRow<V>(
   return { offset, timestampMs, author, key, value };
 }
 
-export async function updateRow(
-  { services, owner, room, topic, ready }: Place,
+export function publishRecord(
+  { services, owner, order, room, topic }: Place,
+  message: ServerMessage<unknown>,
+): Promise<Written> {
+  const { name } = storingTopicOf(topic);
+  const { author = null, idempotencyKey } = message;
+  const key = storedKeyIn(topic, message.key ?? null);
+  checkAuthor(author);
+  return order.run(name, room, admitMessage(services, topic, room, key, message), (content) =>
+    owner.write({
+      room,
+      topic: name,
+      key,
+      author,
+      idempotencyKey,
+      bytes: content.value?.length ?? 0,
+      change: { type: 'record', content },
+    }),
+  );
+}
+
+export function updateRow(
+  { owner, order, room, topic }: Place,
   given: string,
   fields: unknown,
   { author = null, idempotencyKey }: ServerWriteOptions & { readonly author?: string | null },
 ): Promise<Written> {
-  const { serverWriter } = services;
   const key = checkedKey(topic, given);
   const { name } = storingTopicOf(topic);
   checkAuthor(author);
-  const encoded = encodeUpdate(topic, room, key, fields);
-  const update = await serverWriter.inOrder(`${name}|${room}`, encoded);
-  await ready;
-  return owner.write({
-    ...{ room, key, author, idempotencyKey, topic: topic.name, shape: shapeOf(topic) },
-    bytes: update.value!.length,
-    change: { type: 'update', update },
-  });
+  return order.run(name, room, encodeUpdate(topic, room, key, fields), (update) =>
+    owner.write({
+      room,
+      topic: topic.name,
+      shape: shapeOf(topic),
+      key,
+      author,
+      idempotencyKey,
+      bytes: update.value!.length,
+      change: { type: 'update', update },
+    }),
+  );
 }
 
-export async function appendEvent(
-  { services, owner, room, topic, ready }: Place,
+export function appendEvent(
+  { services, owner, order, room, topic }: Place,
   message: ServerMessage<unknown>,
 ): Promise<Written> {
-  const { serverWriter } = services;
   const { key = null, author = null, idempotencyKey } = message;
   if (key !== null)
     throw new RangeError(`${topic.name} makes the keys of its events: leave out \`key\``);
   checkAuthor(author);
   const [name, table] = splitName(topic.name);
-  const admitted = admitMessage(services, topic, room, {
-    ...message,
-    key: storedKeyOf(table, '0'),
-  });
-  const { value, headers } = await serverWriter.inOrder(`${name}|${room}`, admitted);
-  // The app may reuse its bytes.
-  const content = { value: new Uint8Array(value!), headers };
-  await ready;
-  return owner.write({
-    ...{ room, key: null, author, idempotencyKey, topic: topic.name },
-    bytes: content.value.length,
-    change: { type: 'event of table', content },
-  });
+  const admitted = admitMessage(services, topic, room, storedKeyOf(table, '0'), message);
+  return order.run(name, room, admitted, (content) =>
+    owner.write({
+      ...{ room, key: null, author, idempotencyKey, topic: topic.name },
+      bytes: content.value!.length,
+      change: { type: 'event of table', content },
+    }),
+  );
 }
 
-export async function callMutation(
-  { services, owner, room, topic, ready }: Place,
+export function callMutation(
+  { services, owner, order, room, topic }: Place,
   mutation: Mutation,
   args: unknown,
   { user, idempotencyKey }: MutateOptions,
 ): Promise<Written> {
-  const { serverWriter } = services;
   if (user !== undefined && (typeof user?.id !== 'string' || user.id === ''))
     throw new TypeError('`user` must be a user with an `id`, as `authenticate` returns it');
-  const { body } = await serverWriter.inOrder(`${topic.name}|${room}`, mutation.encode(args));
-  const call: Call = callOf(decodeRecords(body)[0]!)!;
-  await ready;
   const author = user?.id ?? null;
   const unlisted = services.app.mutations?.has(mutation.name) ? undefined : mutation;
-  return owner.write({
-    ...{ room, key: null, author, idempotencyKey, topic: topic.name, shape: shapeOf(topic) },
-    bytes: body.length,
-    change: { type: 'mutation', call, user, unlisted },
+  return order.run(topic.name, room, mutation.encode(args), ({ body }) => {
+    const call: Call = callOf(decodeRecords(body)[0]!)!;
+    return owner.write({
+      ...{ room, key: null, author, idempotencyKey, topic: topic.name, shape: shapeOf(topic) },
+      bytes: body.length,
+      change: { type: 'mutation', call, user, unlisted },
+    });
   });
 }

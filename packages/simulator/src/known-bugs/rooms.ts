@@ -18,8 +18,8 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
     what: 'updates of server code, backends and mutations store fields that the schema lacks',
     seed: 2112,
     file: `${ROOMS}/server/admission/gate.ts`,
-    find: 'if (!showsAll(written, seen)) {',
-    replace: 'if (!PLANTED && !showsAll(written, seen)) {',
+    find: 'if (!showsAll(written, seen)) return',
+    replace: 'if (!PLANTED && !showsAll(written, seen)) return',
   },
   {
     name: 'rooms.oversizedRow',

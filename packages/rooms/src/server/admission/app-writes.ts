@@ -1,15 +1,16 @@
 /** Encodes what the app's server code or a backend writes, and takes it through the gate. */
 import { RecordTooLarge, SchemaMismatch, toRecord, type OutgoingMessage } from '@odradek/client';
+import { whenKnown, type MaybePromise } from '@odradek/client/maybe-promise';
 import type { AnyTopic } from '../../app/rules.ts';
 import { storingTopicOf } from '../../app/tables.ts';
 import { encodePatch } from '../../client/front/messages.ts';
 import { keyInTable } from '../../queries/tables.ts';
 import { decodeRecords } from '../../wire/records.ts';
-import type { LogRecord } from '../log/log-record.ts';
+import { NO_HEADERS, type LogRecord } from '../log/log-record.ts';
 import type { Accepted, Refused } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
 import { ParsedJson, withNumbersOf } from './exact-numbers.ts';
-import { validate, type Candidate } from './gate.ts';
+import { validate, type Candidate, type Validated } from './gate.ts';
 import { isJson, refused } from './validate-form.ts';
 import { WRITERS } from './writers.ts';
 
@@ -21,31 +22,45 @@ const exact = (topic: AnyTopic, given: unknown, bytes: Uint8Array | null): Uint8
     ? withNumbersOf(given.source, bytes)
     : bytes;
 
-/** Takes a stored key. Rejects with `SchemaMismatch` or `RecordTooLarge`. */
-export async function admitMessage(
+/**
+ * Takes a stored key. Fails with `SchemaMismatch` or `RecordTooLarge`. The result needs a promise only if the schema does.
+ * Its value is not the app's array, because listeners may keep it, and the app may reuse its own.
+ */
+export function admitMessage(
   services: Services,
   topic: AnyTopic,
   room: string,
-  { key = null, value: given, headers: named }: OutgoingMessage<string, unknown>,
-): Promise<Accepted> {
-  const { value = null, headers = [] } = await toRecord(topic, {
-    key,
-    value: valueIn(given),
-    headers: named,
-  });
-  return admitEncoded(services, {
-    topic: storingTopicOf(topic).name,
-    room,
-    key,
-    value: exact(topic, given, value),
-    headers,
-  });
+  key: string | null,
+  { value: given, headers: named }: Pick<OutgoingMessage<string, unknown>, 'value' | 'headers'>,
+): MaybePromise<Accepted> {
+  const record = toRecord(topic, { key, value: valueIn(given), headers: named }, true);
+  return whenKnown(record, ({ value = null, headers = NO_HEADERS }) =>
+    admitEncoded(services, {
+      topic: storingTopicOf(topic).name,
+      room,
+      key,
+      value: exact(topic, given, owned(topic, value)),
+      headers,
+    }),
+  );
+}
+
+/** The serdes of JSON and text make a new array each time. */
+function owned({ value: codec }: AnyTopic, bytes: Uint8Array | null): Uint8Array | null {
+  const serde = codec.format?.serde;
+  return bytes === null || serde === 'json' || serde === 'string' ? bytes : new Uint8Array(bytes);
 }
 
 /** As `admitMessage`, for a value that the topic's codec has made. */
-export async function admitEncoded(services: Services, encoded: Candidate): Promise<Accepted> {
-  const write = { ...encoded, isEncoded: true };
-  const verdict = await validate(WRITERS.app, { services, isUntimed: true }, write);
+export function admitEncoded(
+  services: Services,
+  { topic, room, key, value, headers }: Candidate,
+): MaybePromise<Accepted> {
+  const write = { topic, room, key, value, headers, isEncoded: true };
+  return whenKnown(validate(WRITERS.app, { services, isUntimed: true }, write), acceptedIn);
+}
+
+function acceptedIn(verdict: Validated | Refused): Accepted {
   if ('reason' in verdict)
     throw new (verdict.errorName === 'RecordTooLarge' ? RecordTooLarge : SchemaMismatch)(
       verdict.reason,
@@ -54,12 +69,12 @@ export async function admitEncoded(services: Services, encoded: Candidate): Prom
 }
 
 /** Takes a stored key. */
-export async function encodeUpdate(
+export function encodeUpdate(
   topic: AnyTopic,
   room: string,
   key: string,
   fields: unknown,
-): Promise<Candidate> {
+): Candidate {
   const { body, removed } = encodePatch(topic, keyInTable(key), valueIn(fields));
   const { value, headers } = decodeRecords(body!)[0]!;
   return {

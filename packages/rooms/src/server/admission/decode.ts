@@ -75,7 +75,7 @@ export function decoded(
 ): MaybePromise<Decoded> {
   if (bytes === null) return { value: null };
   try {
-    const value = topic.value.decode(bytes);
+    const value = topic.value.decode(bytes, true);
     return value instanceof Promise ? decodedInTime(services, topic, value, options) : { value };
   } catch (error) {
     return refusalOf(services, topic, error, options?.isProbe);

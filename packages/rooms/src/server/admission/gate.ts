@@ -222,34 +222,40 @@ function refuseUnknown(it: Validation): Verdict {
 const unlessHidden = (it: Validation, reason: string | undefined): Verdict =>
   reason === undefined ? it : refused('SchemaMismatch', reason);
 
-async function dropUnknown(it: Validation): Promise<Validated | Refused> {
-  const { origin, write, topic, value, seen } = it;
-  let { content } = it;
+function dropUnknown(it: Validation): Verdict {
+  const { write, topic, value, seen } = it;
   const mayHide = value !== null && isJson(topic) && topic.value.format!.hasSchema;
   const written = mayHide ? writtenPart(it, parse(write.value)) : undefined;
-  if (!showsAll(written, seen)) {
-    const dropped = await withoutHidden(topic, suspectsIn(it, written));
-    if (!dropped.isComplete)
-      origin.services.warnings.warn(
-        'a schema renames too many fields to find all unknown ones: use a strict schema',
-        { topic: topic.name },
-      );
-    // An update names its fields one by one, so an unknown one is a slip of any writer.
-    const isSlip = it.policy.unknownFields === 'dropAndWarn' || write.removed !== undefined;
-    if (dropped.value !== undefined && isSlip) {
-      const fields = namesOf(written).filter((name) => fieldOf(dropped.value, name) === undefined);
-      origin.services.warnings.warn(
-        'a mutation or an update has written fields that the schema lacks, which are dropped',
-        { topic: topic.name, fields: fields.join(', ').slice(0, FIELDS_LENGTH_MAX) },
-      );
-    }
-    if (dropped.value !== undefined)
-      content = {
-        value: withNumbersOf(content.value!, utf8Encode(JSON.stringify(dropped.value))),
-        headers: withVersion(content.headers, topic.version ?? 1),
-      };
+  if (!showsAll(written, seen)) return andThen(withoutUnknown(it, written), it, unlessTooLarge);
+  return unlessTooLarge(it, it.content);
+}
+
+const unlessTooLarge = (
+  { policy, origin, write, row, seen }: Validation,
+  content: Valued,
+): Verdict => whyTooLarge(policy, origin.services.app, write, content, row) ?? { content, seen };
+
+async function withoutUnknown(it: Validation, written: unknown): Promise<Valued> {
+  const { origin, write, topic, content } = it;
+  const dropped = await withoutHidden(topic, suspectsIn(it, written));
+  if (!dropped.isComplete)
+    origin.services.warnings.warn(
+      'a schema renames too many fields to find all unknown ones: use a strict schema',
+      { topic: topic.name },
+    );
+  if (dropped.value === undefined) return content;
+  // An update names its fields one by one, so an unknown one is a slip of any writer.
+  if (it.policy.unknownFields === 'dropAndWarn' || write.removed !== undefined) {
+    const fields = namesOf(written).filter((name) => fieldOf(dropped.value, name) === undefined);
+    origin.services.warnings.warn(
+      'a mutation or an update has written fields that the schema lacks, which are dropped',
+      { topic: topic.name, fields: fields.join(', ').slice(0, FIELDS_LENGTH_MAX) },
+    );
   }
-  return whyTooLarge(it.policy, origin.services.app, write, content, it.row) ?? { content, seen };
+  return {
+    value: withNumbersOf(content.value!, utf8Encode(JSON.stringify(dropped.value))),
+    headers: withVersion(content.headers, topic.version ?? 1),
+  };
 }
 
 /** What the writer has sent, as the schema gets it. */

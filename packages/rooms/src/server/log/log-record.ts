@@ -135,12 +135,12 @@ export const NO_HEADERS: readonly HeaderInput[] = [];
 
 const NO_TOPIC: TopicFormat = { hasRows: false, seals: new TopicSeals('') };
 
+type RareNotes = Partial<
+  Pick<LogRecord, 'acceptedMs' | 'isSealed' | 'group' | 'firstOffset' | 'proof'>
+>;
+
 /** What servers know of a row beyond what pages get. Most rows end after the sequence. */
-type RowNotes = readonly [
-  writer: string | null,
-  sequence: number,
-  rare?: Partial<Pick<LogRecord, 'acceptedMs' | 'isSealed' | 'group' | 'firstOffset' | 'proof'>>,
-];
+type RowNotes = readonly [writer: string | null, sequence: number, rare?: RareNotes];
 
 interface RowOfRoom {
   readonly room: string;
@@ -275,15 +275,13 @@ export class LogRecord implements RoomRecord {
   /** A tombstone outlives an erasure, so it is stored without its result. */
   toRow(): StoredRow {
     const { writer = null, sequence, acceptedMs, isSealed, group, firstOffset, proof } = this;
-    const rare: RowNotes[2] = {
-      ...(acceptedMs !== this.timestampMs && { acceptedMs }),
-      ...(!isSealed && { isSealed }),
-      ...(group && { group: this.value === null ? { ...group, result: undefined } : group }),
-      ...(Number.isFinite(firstOffset) && { firstOffset }),
-      ...(proof !== undefined && { proof }),
-    };
-    const notes: RowNotes =
-      Object.keys(rare).length > 0 ? [writer, sequence, rare] : [writer, sequence];
+    let rare: { -readonly [Name in keyof RareNotes]: RareNotes[Name] } | undefined;
+    if (acceptedMs !== this.timestampMs) rare = { acceptedMs };
+    if (!isSealed) (rare ??= {}).isSealed = false;
+    if (group) (rare ??= {}).group = this.value === null ? { ...group, result: undefined } : group;
+    if (Number.isFinite(firstOffset)) (rare ??= {}).firstOffset = firstOffset;
+    if (proof !== undefined) (rare ??= {}).proof = proof;
+    const notes: RowNotes = rare ? [writer, sequence, rare] : [writer, sequence];
     return { record: this, encoded: this.encoded, notes };
   }
 

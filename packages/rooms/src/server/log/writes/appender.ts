@@ -17,8 +17,10 @@ import { changeIn } from '../change-marks.ts';
 import { CALLER_WRITER, claimOfEvent, parseProof, type LogRecord } from '../log-record.ts';
 import type { RightOfWay, Traffic } from './right-of-way.ts';
 import type { RareWarnings } from '../../rare-warnings.ts';
+import { Queue } from '../../queue.ts';
 import { SmallMap } from '../../small-map.ts';
 import { Later, retryPauseMs } from '../../waiting.ts';
+import { WorkBudget } from '../../work-budget.ts';
 import { BatchSender, READ_BACK_MS } from './batch-sender.ts';
 import { DecidedLanes, type Batch } from './decided-lanes.ts';
 import { Lane, claimOf, type LaneOptions } from './lane.ts';
@@ -55,7 +57,7 @@ export class Appender {
   readonly #traffic: Traffic;
   readonly #sender: BatchSender;
   readonly #lanes = new SmallMap<string, Lane>();
-  readonly #undecided: Lane[] = [];
+  readonly #undecided = new Queue<Lane>();
   readonly #decided = new DecidedLanes();
   readonly #work = new Later(() => this.#step());
   #pipeline: Pipeline | undefined;
@@ -79,6 +81,8 @@ export class Appender {
     this.#laneOptions = {
       partition,
       rows: new RowQueues(({ lane }) => lane.wake()),
+      budget: new WorkBudget(this.#clock),
+      onBudget: this.#work.request,
       onUndecided: (lane) => {
         this.#undecided.push(lane);
         this.#work.request();
@@ -100,15 +104,13 @@ export class Appender {
   submit(write: Write): Submitted {
     const name = `${write.writer.key}|${write.room}`;
     let lane = this.#lanes.get(name);
-    if (lane !== undefined) lane.add(write);
-    else this.#lanes.set(name, (lane = new Lane(name, write, this.#laneOptions)));
-    return lane.writes.at(-1)!;
+    if (lane === undefined) this.#lanes.set(name, (lane = new Lane(name, this.#laneOptions)));
+    return lane.add(write);
   }
 
   close(): void {
     if (this.#watchdog !== undefined) this.#clock.clearTimeout(this.#watchdog);
-    for (const lane of this.#lanes.values())
-      while (lane.writes.length > 0) lane.end(lane.writes.at(-1)!);
+    for (const lane of this.#lanes.values()) while (lane.last !== undefined) lane.end(lane.last);
   }
 
   /** Returns whether the record has ended a write of this server. */
@@ -130,7 +132,7 @@ export class Appender {
     const { mark } = record;
     if (mark === 'deleted' || mark === 'closed' || mark === 'erased' || mark === 'purged')
       for (const lane of this.#lanes.values())
-        if (lane.writes[0]!.write.room === record.room) lane.decideAgain();
+        if (lane.first!.write.room === record.room) lane.decideAgain();
     return (this.#isOwnBatch = isOwn);
   }
 
@@ -161,7 +163,8 @@ export class Appender {
   #step(): void {
     const partition = this.#partition;
     try {
-      while (this.#undecided.length > 0) this.#undecided.shift()!.decideAll();
+      const { budget } = this.#laneOptions;
+      while (this.#undecided.size > 0 && !budget.isExhausted) this.#undecided.shift()!.decideAll();
       if (this.#isSending || partition.changes.isClosed || this.#fillPipeline()) return;
     } catch (error) {
       partition.doubt(error);
@@ -186,7 +189,7 @@ export class Appender {
     const partition = this.#partition;
     const port = partition.client.direct;
     if (port?.isFlushing) this.#watchdog ??= this.#watch(partition.nextOffset);
-    if (port?.isFlushing || this.#decided.current().length === 0) return true;
+    if (port?.isFlushing || this.#decided.isEmpty()) return true;
     if (port === undefined || this.#restarts !== partition.restarts) return false;
     if (!partition.isCurrent || (!isTurn && this.#waitMs() > 0)) return false;
     if (this.#isDrained) this.#pipeline = new Pipeline(port, partition.nextSequence ?? 0);
@@ -208,7 +211,7 @@ export class Appender {
   #watch(readOffset: number): TimerHandle {
     return this.#clock.setTimeout(() => {
       this.#watchdog = undefined;
-      if (this.#decided.current().length === 0) return;
+      if (this.#decided.isEmpty()) return;
       const { nextOffset } = this.#partition;
       if (nextOffset > readOffset) this.#watchdog = this.#watch(nextOffset);
       else this.#beginSending();
@@ -288,11 +291,9 @@ export class Appender {
   #gatherMs(): number {
     const sinceMs = this.#clock.monotonicMs() - this.#lastRequest.startMs;
     if (sinceMs >= REQUEST_INTERVAL_MS || this.#partition.client.direct !== undefined) return 0;
-    const lanes = this.#decided.current();
-    const hasLastWriter = lanes.some(({ writes }) =>
-      this.#lastRequest.writers.has(writes[0]!.write.writer),
-    );
-    return lanes.length === 0 || hasLastWriter ? 0 : REQUEST_INTERVAL_MS - sinceMs;
+    const { writers } = this.#lastRequest;
+    const mustWait = !this.#decided.isEmpty() && !this.#decided.hasWriteOf(writers);
+    return mustWait ? REQUEST_INTERVAL_MS - sinceMs : 0;
   }
 
   async #send(batch: Batch): Promise<void> {
@@ -305,7 +306,7 @@ export class Appender {
     if (!(await this.#sender.send(batch))) return;
     const tookMs = this.#clock.monotonicMs() - startMs;
     const first = batch.writes[0]!;
-    this.#losses = first.lane.writes[0] === first ? this.#losses + 1 : 0;
+    this.#losses = first.lane.first === first ? this.#losses + 1 : 0;
     if (this.#losses === 0) rightOfWay.sawOwn(this.#traffic, tookMs);
     else if (this.#losses >= LOSSES_BEFORE_ASKING) rightOfWay.askFor(this.#traffic, tookMs);
   }

@@ -1,7 +1,10 @@
 /** The lanes that may have something to append. Puts batches together from them, in rotation. */
+import { Queue } from '../../queue.ts';
+import { RECORDS_PER_TURN } from '../../work-budget.ts';
 import type { OwnRecord } from '../log-record.ts';
 import type { Lane } from './lane.ts';
 import type { Pending } from './pending.ts';
+import type { Writer } from './write.ts';
 import type { TopicSeals } from '@odradek/protocol/seal';
 
 const BATCH_BYTES_MAX = 512 * 1024;
@@ -16,48 +19,57 @@ export class DecidedLanes {
   /** Lowered if the topic takes only smaller batches. */
   batchBytesMax = BATCH_BYTES_MAX;
   /** A lane stays until its writes have ended, because a batch may have to be sent again. */
-  readonly #lanes: Lane[] = [];
+  readonly #lanes = new Queue<Lane>();
 
   add(lane: Lane): void {
     if (!lane.isListed) this.#lanes.push(lane);
     lane.isListed = true;
   }
 
-  /** Only those whose first write is decided. */
-  current(): readonly Lane[] {
+  /** Whether no lane begins with a decided write. */
+  isEmpty(): boolean {
     const lanes = this.#lanes;
-    let count = 0;
-    for (const lane of lanes) {
-      lane.isListed = lane.writes[0]?.content !== undefined;
-      if (lane.isListed) lanes[count++] = lane;
+    for (let lane = lanes.first; lane !== undefined; lane = lanes.first) {
+      if (lane.first?.content !== undefined) return false;
+      lanes.shift();
+      lane.isListed = false;
     }
-    // To set the length to 0 would give up the array's memory.
-    while (lanes.length > count) lanes.pop();
-    return lanes;
+    return true;
   }
 
-  /** Leaves out the writes that are in `pipeline`. Undefined if there are no others. */
+  hasWriteOf(writers: ReadonlySet<Writer>): boolean {
+    return this.#lanes.some(
+      ({ first }) => first?.content !== undefined && writers.has(first.write.writer),
+    );
+  }
+
+  /**
+   * Leaves out the writes that are in `pipeline`. Undefined if there are no others. The records of a batch are applied
+   * without a pause, so their number is limited too. Only a single write may exceed the limits.
+   */
   nextBatch(timestampMs: number, seals: TopicSeals, pipeline?: object): Batch | undefined {
-    const lanes = this.current();
+    const lanes = this.#lanes;
     let batch: { readonly writes: Pending[]; readonly records: OwnRecord[] } | undefined;
     let bytes = 0;
-    for (let at = 0; at < lanes.length; at++)
-      for (const pending of lanes[at]!.writes) {
-        if (pending.content === undefined) break;
+    for (let left = lanes.size; left > 0; left--) {
+      const lane = lanes.shift()!;
+      lane.isListed = lane.first?.content !== undefined;
+      if (lane.isListed) lanes.push(lane);
+      for (let pending = lane.first; pending?.content !== undefined; pending = pending.next) {
         if (pipeline !== undefined && pending.pipeline === pipeline) continue;
         const records = pending.recordsAt(timestampMs, seals);
         for (const record of records) bytes += sizeOf(record);
-        const isTooMuch = bytes > this.batchBytesMax && batch !== undefined;
         if (batch === undefined) batch = { writes: [pending], records };
-        else if (!isTooMuch) {
+        else {
+          const count = batch.records.length + records.length;
+          if (bytes > this.batchBytesMax || count > RECORDS_PER_TURN) return batch;
           batch.writes.push(pending);
           for (const record of records) batch.records.push(record);
         }
         // The writes behind a deletion must see the empty room.
-        if (!isTooMuch && pending.write.key !== '') continue;
-        for (const served of this.#lanes.splice(0, at + 1)) this.#lanes.push(served);
-        return batch;
+        if (pending.write.key === '') return batch;
       }
+    }
     return batch;
   }
 }

@@ -7,6 +7,7 @@ import { assert } from '../../invariants.ts';
 import type { FollowedPartition } from '../followed-partition.ts';
 import type { LogRecord } from '../log-record.ts';
 import { andThen, retryPauseMs, type MaybePromise } from '../../waiting.ts';
+import type { WorkBudget } from '../../work-budget.ts';
 import { Pending } from './pending.ts';
 import type { Claim, RowQueues } from './row-queues.ts';
 import { noteAnswer, noteFailure, watchTurns } from './turn-limit.ts';
@@ -33,6 +34,9 @@ const REFUSAL_MARK: Accepted = { value: null, headers: [], mark: 'refused' };
 export interface LaneOptions {
   readonly partition: FollowedPartition;
   readonly rows: RowQueues<Pending>;
+  /** Each decision takes one unit. `onBudget` is called when an exhausted budget has been renewed. */
+  readonly budget: WorkBudget;
+  readonly onBudget: () => void;
   /** Asks for a call of `decideAll`, but not at once: the follower may be in the middle of a batch. */
   readonly onUndecided: (lane: Lane) => void;
   readonly onDecided: (lane: Lane) => void;
@@ -48,52 +52,67 @@ export const claimOf = ({ scope, key, claim }: Write): Claim =>
 
 export class Lane {
   readonly name: string;
-  readonly writes: Pending[];
+  /** The ends of the list of its writes. A lane can have 100,000, and an array would move them all whenever one ends. */
+  first: Pending | undefined;
+  last: Pending | undefined;
   /** Whether the appender has it among the lanes with decided writes. */
   isListed = false;
   readonly #options: LaneOptions;
-  /** How many of the writes have content. */
-  #decidedCount = 0;
+  /** The writes in front of it have content. Those behind it have neither content nor the turn of a row. */
+  #firstUndecided: Pending | undefined;
   #state: 'idle' | 'due' | 'waiting' = 'idle';
   /** What the state 'waiting' waits for, if that is a decision. */
   #awaited: Promise<Decision> | undefined;
   #awaitedWrite: Pending | undefined;
 
-  constructor(name: string, first: Write, options: LaneOptions) {
+  constructor(name: string, options: LaneOptions) {
     this.name = name;
     this.#options = options;
-    this.writes = [new Pending(first, this)];
-    this.wake();
   }
 
-  add(write: Write): void {
-    this.writes.push(new Pending(write, this));
+  add(write: Write): Pending {
+    const pending = new Pending(write, this);
+    pending.previous = this.last;
+    if (this.last === undefined) this.first = pending;
+    else this.last.next = pending;
+    this.last = pending;
+    this.#firstUndecided ??= pending;
     this.wake();
+    return pending;
   }
 
   /** Without an outcome the write is cancelled. A batch that is on its way may still contain it. */
   end(pending: Pending, outcome?: Outcome): void {
-    const at = this.writes.indexOf(pending);
-    if (at < 0) return;
-    if (at === 0) this.writes.shift();
-    else this.writes.splice(at, 1);
-    if (at < this.#decidedCount) this.#decidedCount--;
+    if (pending.hasEnded) return;
+    pending.hasEnded = true;
+    const { previous, next } = pending;
+    if (previous === undefined) this.first = next;
+    else previous.next = next;
+    if (next === undefined) this.last = previous;
+    else next.previous = previous;
+    pending.previous = undefined;
+    pending.next = undefined;
+    if (this.#firstUndecided === pending) this.#firstUndecided = next;
     pending.undecide();
     this.#leaveRow(pending);
-    if (this.writes.length === 0) this.#options.onEmpty(this);
+    if (this.first === undefined) this.#options.onEmpty(this);
     else this.wake();
     if (outcome !== undefined) pending.write.onOutcome(outcome);
   }
 
   /** Voids the decision of a write, by default the first, and those of all later ones. The write keeps its turn. */
-  decideAgain(from = this.writes[0]): void {
-    const at = this.writes.indexOf(from!);
-    if (at < 0) return;
-    if (from!.write.refusal !== undefined && this.#refuse(from!)) return;
-    this.#decidedCount = Math.min(this.#decidedCount, at);
-    for (const pending of this.writes.slice(at)) {
-      pending.undecide();
-      if (pending !== from) this.#leaveRow(pending);
+  decideAgain(from = this.first): void {
+    if (from === undefined || from.hasEnded) return;
+    const wasDecided = from.content !== undefined;
+    if (from.write.refusal !== undefined && this.#refuse(from)) return;
+    from.undecide();
+    if (wasDecided) {
+      const untouched = this.#firstUndecided?.next;
+      this.#firstUndecided = from;
+      for (let later = from.next; later !== untouched; later = later!.next) {
+        later!.undecide();
+        this.#leaveRow(later!);
+      }
     }
     this.wake();
   }
@@ -101,23 +120,30 @@ export class Lane {
   /** A record of this writer is in the log. Returns false if that shows that another server serves the writer, too. */
   landed(sequence: number, record: LogRecord): boolean {
     const { offset, acceptedMs, mark, proof, result: value } = record;
-    let at = 0;
-    while (at < this.writes.length && this.writes[at]!.write.sequence !== sequence) at++;
-    const pending = this.writes[at];
+    let pending = this.first;
+    while (pending !== undefined && pending.write.sequence !== sequence) pending = pending.next;
     if (pending === undefined) return false;
+    const wasFirst = pending === this.first;
     pending.pipeline = undefined;
     const refusal = mark === 'refused' ? (pending.refusal ?? REFUSED_EARLIER) : undefined;
     this.end(pending, refusal ?? { offset, acceptedMs, value, proof });
-    return at === 0;
+    return wasFirst;
   }
 
-  /** Decides the writes in their order, without a promise as long as the rules answer at once. */
+  /**
+   * Decides the writes in their order, without a promise as long as the rules answer at once. If the budget runs out, the
+   * lane asks for a further call, which comes after those of the other lanes.
+   */
   decideAll(): void {
-    const { partition } = this.#options;
+    const { partition, budget, onBudget } = this.#options;
     this.#state = 'waiting';
-    while (this.#decidedCount < this.writes.length && !partition.changes.isClosed) {
+    while (this.#firstUndecided !== undefined && !partition.changes.isClosed) {
       if (!partition.isCurrent) return this.#goOnAfter(this.#whenCurrent());
-      const pending = this.writes[this.#decidedCount]!;
+      if (!budget.take(1, onBudget)) {
+        this.#state = 'idle';
+        return this.wake();
+      }
+      const pending = this.#firstUndecided;
       const { version } = pending;
       let decision: MaybePromise<Decision>;
       try {
@@ -193,7 +219,7 @@ export class Lane {
 
   async #whenCurrent(): Promise<void> {
     if (!(await this.#options.partition.whenCurrent(NOTICE_AFTER_MS)))
-      this.writes[0]?.write.onDelay('ClusterUnavailable', undefined);
+      this.first?.write.onDelay('ClusterUnavailable', undefined);
   }
 
   #failed(pending: Pending, version: number, error: unknown): void {
@@ -219,8 +245,8 @@ export class Lane {
       this.end(pending, decision);
       return true;
     }
-    assert(this.writes[this.#decidedCount] === pending, 'writes are decided in their order');
-    this.#decidedCount++;
+    assert(this.#firstUndecided === pending, 'writes are decided in their order');
+    this.#firstUndecided = pending.next;
     if ('marks' in decision) {
       [pending.content, pending.refusal] = [REFUSAL_MARK, decision.marks];
       pending.write.onMark?.();
@@ -289,21 +315,30 @@ export class Lane {
       : pending.write.decide(undefined);
   }
 
-  async #admitInTurn(pending: Pending, version: number): Promise<Verdict> {
-    const { partition } = this.#options;
+  #admitInTurn(pending: Pending, version: number): MaybePromise<Verdict> {
     const { write, wasSent } = pending;
-    const decide = async (): Promise<Verdict> => {
-      if (!this.#hasTurn(pending, version)) return undefined;
-      const { room, key, needsPrevious, scope } = write;
-      return write.decide(
-        needsPrevious && scope === undefined ? await partition.row(room, key!) : undefined,
-      );
-    };
-    const verdict = await (write.inTurn === undefined ? decide() : write.inTurn(decide));
-    if (verdict === undefined || !write.needsPrevious) return verdict;
-    const isFinal = 'offset' in verdict || ('reason' in verdict && !wasSent && !write.isRepeated);
+    const verdict =
+      write.inTurn === undefined
+        ? this.#decideWithTurn(pending, version)
+        : write.inTurn(async () => this.#decideWithTurn(pending, version));
+    return write.needsPrevious ? this.#confirmed(verdict, wasSent || write.isRepeated) : verdict;
+  }
+
+  #decideWithTurn(pending: Pending, version: number): MaybePromise<Verdict> {
+    if (!this.#hasTurn(pending, version)) return undefined;
+    const { write } = pending;
+    return write.needsPrevious && write.scope === undefined
+      ? this.#options.partition.row(write.room, write.key!).then((row) => write.decide(row))
+      : write.decide(undefined);
+  }
+
+  /** For a verdict that depends on a row. */
+  async #confirmed(decided: MaybePromise<Verdict>, needsMark: boolean): Promise<Verdict> {
+    const verdict = await decided;
+    if (verdict === undefined) return verdict;
+    const isFinal = 'offset' in verdict || ('reason' in verdict && !needsMark);
     // No append proves that this was the latest row. A newer one voids the decision.
-    if (isFinal) await partition.sync();
+    if (isFinal) await this.#options.partition.sync();
     return verdict;
   }
 }

@@ -21,7 +21,7 @@ export interface Submitted {
 
 /** What a write needs of its lane (lane.ts). */
 interface OwnLane {
-  readonly writes: readonly Pending[];
+  readonly first: Pending | undefined;
   end(pending: Pending, outcome?: Outcome): void;
   decideAgain(from: Pending): void;
   wake(): void;
@@ -30,6 +30,11 @@ interface OwnLane {
 export class Pending implements Submitted {
   readonly write: Write;
   readonly lane: OwnLane;
+  /** Its neighbours in the lane. */
+  previous: Pending | undefined;
+  next: Pending | undefined;
+  /** Whether it has left the lane. */
+  hasEnded = false;
   /** What to append. The writes that have it are the first of their lane. */
   content: Accepted | Prepared | undefined;
   /** Set if `content` is a mark that makes this refusal final. */

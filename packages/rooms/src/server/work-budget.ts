@@ -1,0 +1,52 @@
+/**
+ * Limits how many records some work handles before the event loop gets a turn.
+ *
+ * `WorkSlices` measures the time of synchronous tasks. The work on records continues in promises, where no task could
+ * measure it, so it is counted here. Counting also needs no clock, which keeps it cheap for a lone message.
+ */
+import type { Clock } from '@odradek/ports';
+
+/** So many rows take about 10 ms on their way into a store. */
+export const RECORDS_PER_TURN = 512;
+
+export class WorkBudget {
+  readonly #clock: Clock;
+  readonly #waiting = new Set<() => void>();
+  #spent = 0;
+  #isRenewalDue = false;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Whether somebody waits for the next turn. */
+  get isExhausted(): boolean {
+    return this.#waiting.size > 0;
+  }
+
+  /**
+   * Returns true if the caller may handle `count` records now. Otherwise `retry` is called in a later turn of the event
+   * loop. It must not throw. An untouched budget allows any count.
+   */
+  take(count: number, retry: () => void): boolean {
+    const isAllowed = this.#spent === 0 || this.#spent + count <= RECORDS_PER_TURN;
+    if (isAllowed) this.#spent += count;
+    else this.#waiting.add(retry);
+    // The renewal begins early, so that occasional work never has to wait for it.
+    if (!this.#isRenewalDue && (!isAllowed || this.#spent >= RECORDS_PER_TURN / 2)) {
+      this.#isRenewalDue = true;
+      this.#clock.setTimeout(() => this.#renew(), 0);
+    }
+    return isAllowed;
+  }
+
+  #renew(): void {
+    this.#spent = 0;
+    this.#isRenewalDue = false;
+    const [first, ...others] = this.#waiting;
+    this.#waiting.clear();
+    // The first to wait is usually the one who has used up the budget, so the others come before it.
+    for (const retry of others) retry();
+    first?.();
+  }
+}
