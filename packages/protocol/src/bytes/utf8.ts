@@ -2,6 +2,9 @@
  * Converts strings to UTF-8 and back in plain JavaScript. The conversion is optimized for short, mostly ASCII strings,
  * such as names. TextEncoder and TextDecoder are not used, because they are APIs of Node and browsers, not part of the
  * JavaScript language.
+ *
+ * V8 has many kinds of strings, and the loops here meet all of them. It would then look up `text.length` and
+ * `text.charCodeAt` for each character, which doubles the time. So the loops do not read a property of the text.
  */
 
 const REPLACEMENT = 0xfffd;
@@ -14,9 +17,11 @@ const REUSED_MAX = 512;
 
 /** The number of bytes of `text` in UTF-8. */
 export function utf8Length(text: string): number {
-  let length = text.length;
-  for (let i = 0; i < text.length; i++) {
-    const unit = text.charCodeAt(i);
+  const units = text.length;
+  if (units > 0 && typeof text !== 'string') throw new TypeError('expected a string');
+  let length = units;
+  for (let i = 0; i < units; i++) {
+    const unit = String.prototype.charCodeAt.call(text, i);
     if (unit < 0x80) continue;
     if (unit < 0x800) {
       length += 1;
@@ -34,8 +39,9 @@ export function utf8Length(text: string): number {
  * enough. An unpaired surrogate becomes U+FFFD.
  */
 export function utf8Write(text: string, target: Uint8Array, position: number): number {
-  for (let i = 0; i < text.length; i++) {
-    let point = text.charCodeAt(i);
+  const units = text.length;
+  for (let i = 0; i < units; i++) {
+    let point = String.prototype.charCodeAt.call(text, i);
     if (point < 0x80) {
       target[position++] = point;
       continue;
