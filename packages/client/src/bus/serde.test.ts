@@ -14,8 +14,17 @@ describe('JSON', () => {
     ['an error', new Error('lost'), 'is an Error'],
     ['a Date', { at: new Date(0) }, 'at is a Date'],
     ['undefined in a list', [undefined], 'would come back as null'],
+    ['a hole in a list', Object.assign([], { 1: 'x' }), 'item 0 is undefined'],
+    ['NaN deep in plain objects', { a: [{ b: NaN }] }, 'b is NaN'],
+    ['NaN from toJSON', Object.assign([], { toJSON: () => NaN }), 'the value is NaN'],
   ])('rejects %s, which JSON would not keep', (_, value, message) => {
     expect(() => serdes.json.serialize(value)).toThrow(message);
+  });
+
+  it('rejects a cycle', () => {
+    const node: { next?: unknown[] } = {};
+    node.next = [node, node];
+    expect(() => serdes.json.serialize(node)).toThrow('circular');
   });
 
   it('accepts values that stay the same, and objects with toJSON', () => {

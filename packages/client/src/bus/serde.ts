@@ -33,12 +33,30 @@ const string: Serde<string> = {
 
 const json: Serde<unknown> = {
   serialize(value) {
-    const written = JSON.stringify(value, faithful);
+    const written = JSON.stringify(value, isPlainData(value, 0) ? undefined : faithful);
     if (written === undefined) throw new TypeError(`JSON has no ${typeof value}`);
     return utf8Encode(written);
   },
   deserialize: (value) => JSON.parse(utf8Decode(value)) as unknown,
 };
+
+/** A value that is deeper, or has a cycle, is left to `faithful`. */
+const PLAIN_DEPTH_MAX = 32;
+
+/** Whether `faithful` would certainly find nothing. With a replacer, `JSON.stringify` takes about twice as long. */
+function isPlainData(value: unknown, depth: number): boolean {
+  if (typeof value === 'number') return Number.isFinite(value);
+  if (typeof value === 'string' || typeof value === 'boolean' || value === null) return true;
+  if (typeof value !== 'object' || depth > PLAIN_DEPTH_MAX || 'toJSON' in value) return false;
+  if (Array.isArray(value)) {
+    for (const item of value) if (!isPlainData(item, depth + 1)) return false;
+    return true;
+  }
+  if (Object.getPrototypeOf(value) !== Object.prototype) return false;
+  for (const field of Object.values(value))
+    if (field !== undefined && !isPlainData(field, depth + 1)) return false;
+  return true;
+}
 
 /** Throws for values that JSON would change silently. (JSON.stringify itself throws for a BigInt.) */
 function faithful(this: unknown, key: string, value: unknown): unknown {
