@@ -11,8 +11,12 @@ import { textHeader } from '../server/log/log-record.ts';
 import type { CarriedRecord } from './carried-record.ts';
 import type { RoomPart } from './whole-rooms.ts';
 
-/** A server or an export fetches a whole batch to read one of its records. */
-const BATCH_BYTES = 8 * 1024;
+/** A server or an export fetches a whole batch to read one of its records, so rooms that alternate need small batches. */
+const SMALL_BATCH_BYTES = 8 * 1024;
+/** Each batch costs the broker a request and a flush, so long runs of one room's records get large ones. */
+const LARGE_BATCH_BYTES = 128 * 1024;
+/** The average number of a room's consecutive records from which a run counts as long. */
+const LONG_RUN_RECORDS = 200;
 /** As server/admission/event-keys.ts makes them: an offset, and digits that keep apart those of one offset. */
 const EVENT_KEY = /^([\da-z]{11})([\da-z]{9})$/;
 const NO_SUFFIX = '0'.repeat(9);
@@ -32,17 +36,18 @@ interface Partition {
 
 export class ImportWriter {
   readonly #app: App;
-  readonly #producer: Producer;
+  readonly #smallBatches: Producer;
+  readonly #largeBatches: Producer;
   /** By `TOPIC|NUMBER`, and by `TOPIC|ROOM`. */
   readonly #partitions = new Map<string, Partition>();
   readonly #ofRooms = new Map<string, Partition>();
 
   constructor(cluster: Cluster, app: App) {
     this.#app = app;
-    this.#producer = new Producer(cluster, {
-      batchBytes: BATCH_BYTES,
-      deliveryTimeoutMs: cluster.retry.timeoutMs,
-    });
+    const producerOf = (batchBytes: number): Producer =>
+      new Producer(cluster, { batchBytes, deliveryTimeoutMs: cluster.retry.timeoutMs });
+    this.#smallBatches = producerOf(SMALL_BATCH_BYTES);
+    this.#largeBatches = producerOf(LARGE_BATCH_BYTES);
   }
 
   /** Only a server knows a room's partition, because partitions may have been added. Call this before the first `write`. */
@@ -53,20 +58,30 @@ export class ImportWriter {
     this.#ofRooms.set(`${topic}|${room}`, partition);
   }
 
-  /** Resolves when all are stored. The records of a room and topic keep their order. */
+  /** Resolves when all are stored. The records of a room and topic keep their order. One call must end before the next. */
   async write(records: readonly CarriedRecord[]): Promise<void> {
-    const byTopic = new Map<string, { seals: TopicSeals; list: ProducerRecord[] }>();
+    const byTopic = new Map<string, CarriedRecord[]>();
     for (const record of records) {
       const [topic] = splitName(record.topic);
-      if (!byTopic.has(topic)) byTopic.set(topic, { seals: new TopicSeals(topic), list: [] });
-      const { seals, list } = byTopic.get(topic)!;
-      list.push(this.#kafkaRecordOf(record, seals));
+      if (!byTopic.has(topic)) byTopic.set(topic, []);
+      byTopic.get(topic)!.push(record);
     }
-    await Promise.all(Array.from(byTopic, ([topic, { list }]) => this.#producer.send(topic, list)));
+    await Promise.all(Array.from(byTopic, ([topic, list]) => this.#send(topic, list)));
   }
 
-  close(): Promise<void> {
-    return this.#producer.close();
+  async close(): Promise<void> {
+    await Promise.all([this.#smallBatches.close(), this.#largeBatches.close()]);
+  }
+
+  #send(topic: string, records: readonly CarriedRecord[]): Promise<unknown> {
+    const seals = new TopicSeals(topic);
+    const runs = records.filter(({ room }, at) => room !== records[at - 1]?.room).length;
+    const hasLongRuns = records.length >= runs * LONG_RUN_RECORDS;
+    const producer = hasLongRuns ? this.#largeBatches : this.#smallBatches;
+    return producer.send(
+      topic,
+      records.map((record) => this.#kafkaRecordOf(record, seals)),
+    );
   }
 
   #kafkaRecordOf(record: CarriedRecord, seals: TopicSeals): ProducerRecord {
