@@ -23,6 +23,7 @@ import { Quotas, hasQuotas } from './users/quotas.ts';
 import { RuleCalls } from './users/rule-calls.ts';
 import { createServerGuard } from './users/server-guard.ts';
 import { ServerWriter } from './log/writes/server-writer.ts';
+import { WorkBudget } from './work-budget.ts';
 import type { Writer } from './log/writes/write.ts';
 
 /** The pages and the streams, which are created afterwards. */
@@ -48,7 +49,11 @@ export function createServices(
   warnOfSlips(app, logger);
   const warnings = new RareWarnings(logger, clock);
   const counters = new Counters(app.topics.keys(), clock);
-  const brokers = { leaders: new LeaderWatch(cluster), localBroker };
+  const brokers = {
+    leaders: new LeaderWatch(cluster),
+    localBroker,
+    commitBudget: new WorkBudget(clock),
+  };
   const control = new PartitionClient(brokers, controlTopicOf(app.name), 0);
   const channel = new ControlChannel(serverId, control, warnings);
   const rechecks = isAlone ? localRechecks(recheck) : new LeasedRechecks(channel, clock, recheck);

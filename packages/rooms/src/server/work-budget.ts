@@ -12,6 +12,8 @@ export const RECORDS_PER_TURN = 512;
 export class WorkBudget {
   readonly #clock: Clock;
   readonly #waiting = new Set<() => void>();
+  /** Those who have had a part of this turn's budget. */
+  readonly #served = new Set<() => void>();
   #spent = 0;
   #isRenewalDue = false;
 
@@ -31,7 +33,7 @@ export class WorkBudget {
   take(count: number, retry: () => void): boolean {
     const isAllowed = this.#spent === 0 || this.#spent + count <= RECORDS_PER_TURN;
     if (isAllowed) this.#spent += count;
-    else this.#waiting.add(retry);
+    (isAllowed ? this.#served : this.#waiting).add(retry);
     // The renewal begins early, so that occasional work never has to wait for it.
     if (!this.#isRenewalDue && (!isAllowed || this.#spent >= RECORDS_PER_TURN / 2)) {
       this.#isRenewalDue = true;
@@ -43,10 +45,11 @@ export class WorkBudget {
   #renew(): void {
     this.#spent = 0;
     this.#isRenewalDue = false;
-    const [first, ...others] = this.#waiting;
+    const waiting = [...this.#waiting];
+    const unserved = waiting.filter((retry) => !this.#served.has(retry));
+    const served = waiting.filter((retry) => this.#served.has(retry));
     this.#waiting.clear();
-    // The first to wait is usually the one who has used up the budget, so the others come before it.
-    for (const retry of others) retry();
-    first?.();
+    this.#served.clear();
+    for (const retry of [...unserved, ...served]) retry();
   }
 }

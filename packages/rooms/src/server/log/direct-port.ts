@@ -8,6 +8,7 @@ import type { LocalLeader } from '@odradek/ports';
 import { joined } from '@odradek/ports/joined';
 import { ErrorCode, type RecordWithTexts } from '@odradek/protocol';
 import { Changes, Later } from '../waiting.ts';
+import { WorkBudget } from '../work-budget.ts';
 import {
   APPEND_TIMEOUT_MS,
   batchOf,
@@ -20,6 +21,8 @@ import type { OwnRecord } from './log-record.ts';
 
 /** Far more than a round trip to the followers needs. */
 const HELD_MAX = 32;
+/** A batch with at most so many records does not wait behind the large ones of other partitions. */
+const SMALL_BATCH_RECORDS = 16;
 
 /** A batch of this server that is in the leader's log. Its records have their final offsets and timestamps. */
 export interface HeldBatch {
@@ -40,6 +43,7 @@ export class DirectPort implements LogPort {
   readonly #place: Place;
   readonly #cluster: Cluster;
   readonly #handler: DirectHandler;
+  readonly #budget: WorkBudget;
   readonly #changes: Changes;
   readonly #held: HeldBatch[] = [];
   #unflushed = 0;
@@ -49,11 +53,19 @@ export class DirectPort implements LogPort {
     this.#handler.onProgress();
   });
 
-  constructor(leader: LocalLeader, place: Place, cluster: Cluster, handler: DirectHandler) {
+  /** All partitions share `budget` for their held batches, because one flush can commit a batch of each. */
+  constructor(
+    leader: LocalLeader,
+    place: Place,
+    cluster: Cluster,
+    handler: DirectHandler,
+    budget: WorkBudget = new WorkBudget(cluster.host.clock),
+  ) {
     this.leader = leader;
     this.#place = place;
     this.#cluster = cluster;
     this.#handler = handler;
+    this.#budget = budget;
     this.#changes = new Changes(cluster.host.clock);
     leader.watch(this.#changed.request);
   }
@@ -123,6 +135,9 @@ export class DirectPort implements LogPort {
       try {
         while (this.isOpen && offset < this.leader.lastStableOffset) {
           const batch = this.#heldAt(offset);
+          const count = batch?.records.length ?? 0;
+          if (count > SMALL_BATCH_RECORDS && !this.#budget.take(count, this.#changed.request))
+            break;
           if (!batch || !this.#handler.onCommitted(batch, this.leader.logStartOffset)) return true;
           offset += this.#held.shift()!.records.length;
         }

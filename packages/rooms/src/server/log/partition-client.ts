@@ -2,6 +2,7 @@
 import type { BrokerError, Cluster } from '@odradek/client';
 import type { LocalBroker } from '@odradek/ports';
 import { ErrorCode, type RecordWithTexts } from '@odradek/protocol';
+import type { WorkBudget } from '../work-budget.ts';
 import { DirectPort, type DirectHandler } from './direct-port.ts';
 import { KafkaPort } from './kafka-port.ts';
 import type { DescribedTopic, LeaderWatch } from './leader-watch.ts';
@@ -11,6 +12,8 @@ export interface Brokers {
   readonly leaders: LeaderWatch;
   /** The one in this process. */
   readonly localBroker: LocalBroker | undefined;
+  /** For the committed batches that the local broker hands over. */
+  readonly commitBudget: WorkBudget;
 }
 
 export class PartitionClient implements LogPort, Place {
@@ -20,18 +23,20 @@ export class PartitionClient implements LogPort, Place {
   readonly handler: DirectHandler = { onCommitted: () => false, onProgress() {} };
   readonly #leaders: LeaderWatch;
   readonly #kafka: KafkaPort;
+  readonly #commitBudget: WorkBudget;
   #localBroker: LocalBroker | undefined;
   #direct: DirectPort | undefined;
   #followed: LogPort | undefined;
   /** The latest leader epoch that the cluster has described. A broker that is cut off may still lead an earlier one. */
   #describedEpoch = -1;
 
-  constructor({ leaders, localBroker }: Brokers, topic: string, partition: number) {
+  constructor({ leaders, localBroker, commitBudget }: Brokers, topic: string, partition: number) {
     this.cluster = leaders.cluster;
     this.topic = topic;
     this.partition = partition;
     this.#leaders = leaders;
     this.#localBroker = localBroker;
+    this.#commitBudget = commitBudget;
     this.#kafka = new KafkaPort(leaders, topic, partition);
   }
 
@@ -107,6 +112,7 @@ export class PartitionClient implements LogPort, Place {
     if (leader === undefined || leader.epoch < this.#describedEpoch) return this.#kafka;
     // A fetch may still wait at a former leader that does not answer.
     this.#kafka.stopFollowing();
-    return (this.#direct = new DirectPort(leader, this, this.cluster, this.handler));
+    this.#direct = new DirectPort(leader, this, this.cluster, this.handler, this.#commitBudget);
+    return this.#direct;
   }
 }

@@ -1,0 +1,32 @@
+import { expect, it } from 'vitest';
+import { TurnClock } from './turn-clock.testing.ts';
+import { RECORDS_PER_TURN, WorkBudget } from './work-budget.ts';
+
+it('gives each turn of the event loop to another of those who wait', () => {
+  const clock = new TurnClock();
+  const budget = new WorkBudget(clock);
+  let served = '';
+  for (const name of 'abc') {
+    const work = (): void => {
+      while (budget.take(RECORDS_PER_TURN, work)) served += name;
+    };
+    work();
+  }
+  for (let turn = 0; turn < 5; turn++) clock.turn();
+  expect(served).toBe('abcabc');
+});
+
+it('never delays occasional work', () => {
+  const clock = new TurnClock();
+  const budget = new WorkBudget(clock);
+  for (let n = 0; n < 3 * RECORDS_PER_TURN; n++) {
+    expect(budget.take(1, () => {})).toBe(true);
+    clock.turn();
+  }
+});
+
+it('allows work that is larger than the budget, but only by itself', () => {
+  const budget = new WorkBudget(new TurnClock());
+  expect(budget.take(2 * RECORDS_PER_TURN, () => {})).toBe(true);
+  expect(budget.take(1, () => {})).toBe(false);
+});
