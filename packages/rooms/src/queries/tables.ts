@@ -22,10 +22,11 @@ export const storedKeyOf = (table: string, key: string): string =>
   table ? TABLE_MARK + table + TABLE_MARK + key : key;
 
 export const tableOfKey = (storedKey: string | null): string =>
-  PREFIX.exec(storedKey ?? '')?.[1] ?? '';
+  storedKey?.[0] === TABLE_MARK ? (PREFIX.exec(storedKey)?.[1] ?? '') : '';
 
 /** The key that the app knows. */
-export const keyInTable = (storedKey: string): string => storedKey.replace(PREFIX, '');
+export const keyInTable = (storedKey: string): string =>
+  storedKey[0] === TABLE_MARK ? storedKey.replace(PREFIX, '') : storedKey;
 
 /** Event keys begin with a number, such as the end of the log, so that they lie in the order of the events. */
 export const sortableNumber = (value: number, digits = 11): string =>

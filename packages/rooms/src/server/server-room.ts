@@ -41,6 +41,7 @@ import { checkUser, selectRows } from './server-queries.ts';
 import type { RoomRecord } from '../records/room-record.ts';
 import type { CallOrder } from './call-order.ts';
 import { shapeOf } from './calls/same-topic.ts';
+import type { Written } from './log/writes/server-writer.ts';
 import type { Accepted } from './log/writes/write.ts';
 import { convertInSteps, readRoom } from './owner-reads.ts';
 import { checkRoomName } from './room-calls.ts';
@@ -60,6 +61,8 @@ function checkLast(last: number): void {
   if (!(Number.isInteger(last) && last >= 1 && last <= PAGE_RECORDS_MAX))
     throw new RangeError(`\`last\` is ${last}: use 1 to ${PAGE_RECORDS_MAX}`);
 }
+
+const onlyOffset = ({ offset }: Written): { readonly offset: number } => ({ offset });
 
 export class TrustedRoom implements ServerRoom {
   readonly name: string;
@@ -83,7 +86,8 @@ export class TrustedRoom implements ServerRoom {
     this.#ready = ready;
   }
 
-  async publish<V>(
+  /** It is not `async`, which saves memory in each of many open calls. `TracedRoom` turns what it throws into a rejection. */
+  publish<V>(
     to: Topic<string, V, unknown, unknown> | string,
     message: ServerMessage<NoInfer<V>>,
     ...extra: unknown[]
@@ -92,8 +96,7 @@ export class TrustedRoom implements ServerRoom {
     checkOptions('room.publish of a server', message, MESSAGE_OPTIONS, this.#services.warnings);
     const place = this.#placeOf(to);
     const isEventOfTable = isEventTable(place.topic) && valueIn(message.value) != null;
-    const { offset } = await (isEventOfTable ? appendEvent : publishRecord)(place, message);
-    return { offset };
+    return (isEventOfTable ? appendEvent : publishRecord)(place, message).then(onlyOffset);
   }
 
   async get<V>(

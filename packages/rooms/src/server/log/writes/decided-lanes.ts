@@ -38,9 +38,9 @@ export class DecidedLanes {
   }
 
   hasWriteOf(writers: ReadonlySet<Writer>): boolean {
-    return this.#lanes.some(
-      ({ first }) => first?.content !== undefined && writers.has(first.write.writer),
-    );
+    return this.#lanes
+      .values()
+      .some(({ first }) => first?.content !== undefined && writers.has(first.write.writer));
   }
 
   /**

@@ -3,8 +3,14 @@ import { SmallMap } from '../../small-map.ts';
 /** A row's key, or undefined for all rows of the room. */
 export type Claim = string | null | undefined;
 
+interface RowQueue<Waiter> {
+  holder: Waiter;
+  /** In their order. It is never empty, and most rows have none. */
+  others: Set<Waiter> | undefined;
+}
+
 interface RoomQueues<Waiter> {
-  readonly rows: SmallMap<string | null, Set<Waiter>>;
+  readonly rows: SmallMap<string | null, RowQueue<Waiter>>;
   /** Begins with a waiter for the whole room. Whoever comes later stands behind it. */
   line: Map<Waiter, Claim> | undefined;
 }
@@ -28,7 +34,7 @@ export class RowQueues<Waiter> {
     let queues = this.#rooms.get(room);
     if (queues === undefined)
       this.#rooms.set(room, (queues = { rows: new SmallMap(), line: undefined }));
-    if (claim !== undefined && (queues.line === undefined || queues.rows.get(claim)?.has(waiter)))
+    if (claim !== undefined && (queues.line === undefined || isIn(queues.rows.get(claim), waiter)))
       return joinRow(queues, claim, waiter);
     (queues.line ??= new Map()).set(waiter, claim);
     return this.holder(room, undefined) === waiter;
@@ -43,7 +49,7 @@ export class RowQueues<Waiter> {
     const queues = this.#rooms.get(room);
     if (queues === undefined) return undefined;
     if (queues.rows.size === 0) return queues.line?.keys().next().value;
-    return claim === undefined ? undefined : queues.rows.get(claim)?.values().next().value;
+    return claim === undefined ? undefined : queues.rows.get(claim)?.holder;
   }
 
   leave(room: string, claim: Claim, waiter: Waiter): void {
@@ -51,9 +57,8 @@ export class RowQueues<Waiter> {
     if (queues === undefined) return;
     const hadTurn = this.holder(room, claim) === waiter;
     const row = claim === undefined ? undefined : queues.rows.get(claim);
-    if (row?.delete(waiter)) {
-      if (row.size === 0) queues.rows.delete(claim!);
-    } else if (queues.line?.delete(waiter)) this.#advanceLine(queues);
+    if (isIn(row, waiter)) leaveRow(queues, claim as string | null, row!, waiter);
+    else if (queues.line?.delete(waiter)) this.#advanceLine(queues);
     if (queues.rows.size === 0 && queues.line === undefined) this.#rooms.delete(room);
     const next = hadTurn ? this.holder(room, claim) : undefined;
     if (next !== undefined) this.#onTurn(next);
@@ -78,8 +83,10 @@ export class RowQueues<Waiter> {
     if (queues === undefined) return [];
     const { rows, line } = queues;
     if (rows.size === 0) return line!.size > 1 ? [this.holder(room, undefined)!] : [];
-    const wanted = rows.values().filter((queue) => line !== undefined || queue.size > 1);
-    return wanted.map((queue) => queue.values().next().value!);
+    const wanted = rows
+      .values()
+      .filter((queue) => line !== undefined || queue.others !== undefined);
+    return wanted.map((queue) => queue.holder);
   }
 
   #advanceLine(queues: RoomQueues<Waiter>): void {
@@ -98,7 +105,26 @@ function joinRow<Waiter>(
   key: string | null,
   waiter: Waiter,
 ): boolean {
-  const queue = rows.get(key) ?? new Set();
-  rows.set(key, queue.add(waiter));
-  return queue.values().next().value === waiter;
+  const queue = rows.get(key);
+  if (queue === undefined) rows.set(key, { holder: waiter, others: undefined });
+  else if (queue.holder !== waiter) (queue.others ??= new Set()).add(waiter);
+  return queue === undefined || queue.holder === waiter;
+}
+
+const isIn = <Waiter>(queue: RowQueue<Waiter> | undefined, waiter: Waiter): boolean =>
+  queue !== undefined && (queue.holder === waiter || queue.others?.has(waiter) === true);
+
+function leaveRow<Waiter>(
+  { rows }: RoomQueues<Waiter>,
+  key: string | null,
+  queue: RowQueue<Waiter>,
+  waiter: Waiter,
+): void {
+  const { others } = queue;
+  if (others === undefined) return rows.delete(key);
+  if (queue.holder === waiter) {
+    queue.holder = others.values().next().value!;
+    others.delete(queue.holder);
+  } else others.delete(waiter);
+  if (others.size === 0) queue.others = undefined;
 }

@@ -3,10 +3,11 @@ import { RecordTooLarge } from '@odradek/client';
 import { messageOf } from '@odradek/ports/errors';
 import { RoomError } from '../../../client/errors.ts';
 import type { DelayName } from '../../../wire/messages.ts';
+import type { Link } from '../../queue.ts';
 import { CALLER_WRITER, type LogRecord } from '../log-record.ts';
 import type { RoomLog } from './appender.ts';
 import type { Pending } from './pending.ts';
-import type { UnansweredWrites } from './unanswered-writes.ts';
+import type { UnansweredWrite, UnansweredWrites } from './unanswered-writes.ts';
 import { LateInLine, type Outcome, type Refused, type Write, type Writer } from './write.ts';
 
 const APP_FAILED: Refused = {
@@ -38,9 +39,10 @@ export interface Written {
   readonly value?: unknown;
 }
 
-export class ServerSubmission implements Write {
+export class ServerSubmission implements Write, UnansweredWrite {
   readonly log: RoomLog;
   readonly bytes: number;
+  readonly startMs: number;
   readonly written: Promise<Written>;
   readonly room: string;
   readonly key: string | null;
@@ -58,6 +60,8 @@ export class ServerSubmission implements Write {
   readonly #write: DecidedWrite;
   readonly #unanswered: UnansweredWrites;
   readonly #pending: Pending;
+  /** Undefined once it has ended. */
+  #link: Link<UnansweredWrite> | undefined;
   #resolve!: (written: Written) => void;
   #reject!: (error: Error) => void;
 
@@ -72,6 +76,7 @@ export class ServerSubmission implements Write {
   ) {
     this.log = log;
     this.bytes = bytes;
+    this.startMs = log.partition.client.cluster.host.clock.monotonicMs();
     this.written = new Promise((resolve, reject) => {
       this.#resolve = resolve;
       this.#reject = reject;
@@ -89,13 +94,13 @@ export class ServerSubmission implements Write {
     this.needsOwnId = writer.id.startsWith(CALLER_WRITER);
     this.#write = write;
     this.#unanswered = unanswered;
-    unanswered.add(this);
+    this.#link = unanswered.add(this);
     this.#pending = log.appender.submit(this) as Pending;
   }
 
   decide(previous: LogRecord | undefined): ReturnType<Write['decide']> {
     const { writer, sequence } = this;
-    const hasEnded = (): boolean => !this.#unanswered.has(this);
+    const hasEnded = (): boolean => this.#link === undefined;
     return this.#write.decide(previous, { writer, sequence, hasEnded });
   }
 
@@ -111,7 +116,7 @@ export class ServerSubmission implements Write {
   }
 
   onOutcome(outcome: Outcome): void {
-    this.#unanswered.delete(this);
+    this.#end();
     if ('offset' in outcome) this.#resolve(outcome);
     else if (outcome.errorName === 'RecordTooLarge')
       this.#reject(new RecordTooLarge(outcome.reason));
@@ -119,9 +124,14 @@ export class ServerSubmission implements Write {
   }
 
   giveUp(error: Error): void {
-    this.#unanswered.delete(this);
+    this.#end();
     this.#pending.cancel();
     this.#reject(error);
+  }
+
+  #end(): void {
+    if (this.#link !== undefined) this.#unanswered.delete(this.#link);
+    this.#link = undefined;
   }
 
   /** The server's code has one lane in a room, whomever it serves. So a write may wait for the app's code only alone. */

@@ -1,6 +1,7 @@
 /** Limits how many writes of the server wait for their outcome, and for how long. One timer serves all of them. */
 import { OutcomeUnknown } from '@odradek/client';
 import type { Clock, TimerHandle } from '@odradek/ports';
+import { Queue, type Link } from '../../queue.ts';
 import type { RoomLog } from './appender.ts';
 
 const COUNT_MAX = 100_000;
@@ -12,6 +13,8 @@ const TIMEOUT_MS = 120_000;
 export interface UnansweredWrite {
   readonly log: RoomLog;
   readonly bytes: number;
+  /** When it was submitted, by the monotonic clock. */
+  readonly startMs: number;
   /** Why it was last delayed. */
   readonly cause: unknown;
   /** It must call `delete`. */
@@ -26,8 +29,8 @@ interface Load {
 export class UnansweredWrites {
   readonly #clock: Clock;
   readonly #bytesMax: number;
-  /** When each write has begun to wait. The oldest comes first. */
-  readonly #startsMs = new Map<UnansweredWrite, number>();
+  /** The oldest comes first. */
+  readonly #writes = new Queue<UnansweredWrite>();
   readonly #loads = new WeakMap<RoomLog, Load>();
   #bytes = 0;
   /** Runs while any write waits, and ends no later than the time of the oldest. */
@@ -39,36 +42,33 @@ export class UnansweredWrites {
   }
 
   hasRoomFor(log: RoomLog): boolean {
-    if (this.#startsMs.size < COUNT_MAX && this.#bytes <= this.#bytesMax) return true;
+    if (this.#writes.size < COUNT_MAX && this.#bytes <= this.#bytesMax) return true;
     const { count, bytes } = this.#loadOf(log);
     return count < COUNT_MAX * RESERVED_SHARE && bytes <= this.#bytesMax * RESERVED_SHARE;
   }
 
-  has(write: UnansweredWrite): boolean {
-    return this.#startsMs.has(write);
+  all(): UnansweredWrite[] {
+    return this.#writes.values();
   }
 
-  /** The oldest comes first. */
-  all(): Iterable<UnansweredWrite> {
-    return this.#startsMs.keys();
-  }
-
-  add(write: UnansweredWrite): void {
+  /** Returns what `delete` needs. */
+  add(write: UnansweredWrite): Link<UnansweredWrite> {
     const load = this.#loadOf(write.log);
     load.count++;
     load.bytes += write.bytes;
     this.#bytes += write.bytes;
-    this.#startsMs.set(write, this.#clock.monotonicMs());
     this.#timer ??= this.#clock.setTimeout(this.#giveUpLate, TIMEOUT_MS);
+    return this.#writes.push(write);
   }
 
-  delete(write: UnansweredWrite): void {
-    if (!this.#startsMs.delete(write)) return;
+  delete(link: Link<UnansweredWrite>): void {
+    const write = link.item;
+    this.#writes.remove(link);
     const load = this.#loadOf(write.log);
     load.count--;
     load.bytes -= write.bytes;
     this.#bytes -= write.bytes;
-    if (this.#startsMs.size > 0) return;
+    if (this.#writes.size > 0) return;
     this.#clock.clearTimeout(this.#timer!);
     this.#timer = undefined;
   }
@@ -81,8 +81,8 @@ export class UnansweredWrites {
 
   readonly #giveUpLate = (): void => {
     const nowMs = this.#clock.monotonicMs();
-    for (const [write, startMs] of this.#startsMs) {
-      const leftMs = Math.round(startMs + TIMEOUT_MS - nowMs);
+    for (let write = this.#writes.first; write !== undefined; write = this.#writes.first) {
+      const leftMs = Math.round(write.startMs + TIMEOUT_MS - nowMs);
       if (leftMs > 0) {
         this.#timer = this.#clock.setTimeout(this.#giveUpLate, leftMs);
         return;
