@@ -11,16 +11,12 @@ export interface Link<Item> {
  */
 export class Queue<Item extends object> {
   size = 0;
-  #first: Link<Item> | undefined;
+  first: Link<Item> | undefined;
   #last: Link<Item> | undefined;
-
-  get first(): Item | undefined {
-    return this.#first?.item;
-  }
 
   push(item: Item): Link<Item> {
     const link = { item, previous: this.#last, next: undefined };
-    if (this.#last === undefined) this.#first = link;
+    if (this.#last === undefined) this.first = link;
     else this.#last.next = link;
     this.#last = link;
     this.size++;
@@ -28,7 +24,7 @@ export class Queue<Item extends object> {
   }
 
   shift(): Item | undefined {
-    const link = this.#first;
+    const link = this.first;
     if (link !== undefined) this.remove(link);
     return link?.item;
   }
@@ -36,7 +32,7 @@ export class Queue<Item extends object> {
   /** The link must be in the queue. */
   remove(link: Link<Item>): void {
     const { previous, next } = link;
-    if (previous === undefined) this.#first = next;
+    if (previous === undefined) this.first = next;
     else previous.next = next;
     if (next === undefined) this.#last = previous;
     else next.previous = previous;
@@ -49,7 +45,7 @@ export class Queue<Item extends object> {
   /** A copy, in the order of the queue. */
   values(): Item[] {
     const items: Item[] = [];
-    for (let link = this.#first; link !== undefined; link = link.next) items.push(link.item);
+    for (let link = this.first; link !== undefined; link = link.next) items.push(link.item);
     return items;
   }
 }

@@ -6,10 +6,12 @@
  */
 import type { Clock } from '@odradek/ports';
 
-/** So many rows take about 10 ms on their way into a store. */
+/** So many rows with two indexes take about 8 ms on their way into a store. */
 export const RECORDS_PER_TURN = 512;
 
 export class WorkBudget {
+  /** Whether somebody waits for the next turn. */
+  isExhausted = false;
   readonly #clock: Clock;
   readonly #waiting = new Set<() => void>();
   /** Those who have had a part of this turn's budget. */
@@ -21,11 +23,6 @@ export class WorkBudget {
     this.#clock = clock;
   }
 
-  /** Whether somebody waits for the next turn. */
-  get isExhausted(): boolean {
-    return this.#waiting.size > 0;
-  }
-
   /**
    * Returns true if the caller may handle `count` records now. Otherwise `retry` is called in a later turn of the event
    * loop. It must not throw. An untouched budget allows any count.
@@ -33,6 +30,7 @@ export class WorkBudget {
   take(count: number, retry: () => void): boolean {
     const isAllowed = this.#spent === 0 || this.#spent + count <= RECORDS_PER_TURN;
     if (isAllowed) this.#spent += count;
+    else this.isExhausted = true;
     (isAllowed ? this.#served : this.#waiting).add(retry);
     // The renewal begins early, so that occasional work never has to wait for it.
     if (!this.#isRenewalDue && (!isAllowed || this.#spent >= RECORDS_PER_TURN / 2)) {
@@ -44,6 +42,7 @@ export class WorkBudget {
 
   #renew(): void {
     this.#spent = 0;
+    this.isExhausted = false;
     this.#isRenewalDue = false;
     const waiting = [...this.#waiting];
     const unserved = waiting.filter((retry) => !this.#served.has(retry));

@@ -29,9 +29,10 @@ export class DecidedLanes {
   /** Whether no lane begins with a decided write. */
   isEmpty(): boolean {
     const lanes = this.#lanes;
-    for (let lane = lanes.first; lane !== undefined; lane = lanes.first) {
+    while (lanes.first !== undefined) {
+      const lane = lanes.first.item;
       if (lane.first?.content !== undefined) return false;
-      lanes.shift();
+      lanes.remove(lanes.first);
       lane.isListed = false;
     }
     return true;
@@ -50,7 +51,7 @@ export class DecidedLanes {
   nextBatch(timestampMs: number, seals: TopicSeals, pipeline?: object): Batch | undefined {
     const lanes = this.#lanes;
     let batch: { readonly writes: Pending[]; readonly records: OwnRecord[] } | undefined;
-    let bytes = 0;
+    let bytes: number | undefined;
     for (let left = lanes.size; left > 0; left--) {
       const lane = lanes.shift()!;
       lane.isListed = lane.first?.content !== undefined;
@@ -58,9 +59,10 @@ export class DecidedLanes {
       for (let pending = lane.first; pending?.content !== undefined; pending = pending.next) {
         if (pipeline !== undefined && pending.pipeline === pipeline) continue;
         const records = pending.recordsAt(timestampMs, seals);
-        for (const record of records) bytes += sizeOf(record);
         if (batch === undefined) batch = { writes: [pending], records };
         else {
+          // A lone write is never measured.
+          bytes = (bytes ?? sizeOf(batch.records)) + sizeOf(records);
           const count = batch.records.length + records.length;
           if (bytes > this.batchBytesMax || count > RECORDS_PER_TURN) return batch;
           batch.writes.push(pending);
@@ -78,8 +80,11 @@ export class DecidedLanes {
 const bytesOf = (field: Uint8Array | string | null | undefined): number =>
   (field?.length ?? 0) * (typeof field === 'string' ? 3 : 1);
 
-function sizeOf({ key, value, headers }: OwnRecord): number {
-  let bytes = RECORD_OVERHEAD_BYTES + bytesOf(key) + bytesOf(value);
-  for (const header of headers!) bytes += bytesOf(header.key) + bytesOf(header.value);
+function sizeOf(records: readonly OwnRecord[]): number {
+  let bytes = 0;
+  for (const { key, value, headers } of records) {
+    bytes += RECORD_OVERHEAD_BYTES + bytesOf(key) + bytesOf(value);
+    for (const header of headers!) bytes += bytesOf(header.key) + bytesOf(header.value);
+  }
   return bytes;
 }

@@ -272,7 +272,8 @@ export class Lane {
     const { write, wasSent } = pending;
     if (write.isRepeated || write.writer.mayBeRepeated || write.needsOwnId)
       return this.#decideRepeated(pending, version);
-    return andThen(this.#admit(pending, version), wasSent, concluded);
+    const verdict = this.#admit(pending, version);
+    return wasSent ? andThen(verdict, true, concluded) : verdict;
   }
 
   async #decideRepeated(pending: Pending, version: number): Promise<Decision> {

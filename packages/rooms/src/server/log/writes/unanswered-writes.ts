@@ -81,7 +81,8 @@ export class UnansweredWrites {
 
   readonly #giveUpLate = (): void => {
     const nowMs = this.#clock.monotonicMs();
-    for (let write = this.#writes.first; write !== undefined; write = this.#writes.first) {
+    while (this.#writes.first !== undefined) {
+      const write = this.#writes.first.item;
       const leftMs = Math.round(write.startMs + TIMEOUT_MS - nowMs);
       if (leftMs > 0) {
         this.#timer = this.#clock.setTimeout(this.#giveUpLate, leftMs);
