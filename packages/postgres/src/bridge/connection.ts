@@ -17,9 +17,15 @@ export const bookkeeping = (...statements: string[]): string =>
    ${statements.join(';\n')}; commit;`;
 
 /** The snapshot is taken after the lock, so it has what the last holder did. */
-export const inTurn = (...statements: string[]): string =>
+export const inTurn = (...statements: string[]): string => lockingTurn('exclusive', statements);
+
+/** The two weaker modes exclude `inTurn`, but not each other. */
+export const lockingTurn = (
+  mode: 'exclusive' | 'row exclusive' | 'row share',
+  statements: readonly string[],
+): string =>
   `begin isolation level repeatable read; set local statement_timeout = 0; set local lock_timeout = ${TURN_LOCK_MS};
-   lock table odradek.turn in exclusive mode; set local lock_timeout = ${TABLE_LOCK_MS};
+   lock table odradek.turn in ${mode} mode; set local lock_timeout = ${TABLE_LOCK_MS};
    ${statements.join(';\n')}; commit;`;
 
 const lost = new WeakSet<PoolClient>();

@@ -1,8 +1,10 @@
 /** A log's rows in `odradek.cursors`, and the proof that the log still has what they say. */
+import { WorkSlices } from '@odradek/ports';
 import type { BridgePort, SourceLog, Witness } from '@odradek/rooms/bridges';
 import { literal } from '../pool.ts';
 import type { Reconciliation } from './api.ts';
 import { bookkeeping, json, texts, type ReservedConnection } from './connection.ts';
+import { BULK_NOTES, LAST_NOTE } from './partial-rounds.ts';
 import type { Progress } from './progress.ts';
 import { watching } from './watch.ts';
 
@@ -40,6 +42,12 @@ export interface Polled {
   readonly cursors: readonly Cursor[];
 }
 
+/** A result of `Cursors.poll`. */
+export interface Surveyed extends Polled {
+  /** False if too few notes wait for a bulk change. */
+  readonly mayHaveBulk: boolean;
+}
+
 export const isDue = ({ generation, goal }: Cursor): boolean => generation < goal;
 
 /** The bridge has to register again. */
@@ -49,12 +57,15 @@ export class Cursors {
   readonly sql: ReservedConnection;
   readonly port: BridgePort;
   readonly log: SourceLog;
+  /** Those of the app, and `RECHECKS`. */
+  readonly topics: readonly string[];
+  /** Paces the work on the rows of a step. */
+  readonly slices: WorkSlices;
   /** The log and its topics, as the arguments of a function and as a condition. */
   readonly args: string;
   readonly own: string;
   readonly polling: string;
   readonly #id: string;
-  readonly #topics: readonly string[];
   readonly #restarts: number;
   /** The position of the last witness that the log had, by `TOPIC/PARTITION`. */
   readonly #verified = new Map<string, number>();
@@ -65,16 +76,22 @@ export class Cursors {
     this.port = port;
     this.log = log;
     this.#id = id;
-    this.#topics = [RECHECKS, ...port.app.topics.keys()];
+    this.topics = [RECHECKS, ...port.app.topics.keys()];
     this.#restarts = port.restarts();
-    this.args = `${literal(id)}, ${texts(this.#topics)}`;
-    this.own = `log = ${literal(id)} and topic = any(${texts(this.#topics)})`;
+    this.slices = new WorkSlices(port.clock);
+    this.args = this.argsFor(this.topics);
+    this.own = `log = ${literal(id)} and topic = any(${texts(this.topics)})`;
     this.polling = `select odradek.poll(${this.args}) as answer`;
   }
 
   /** Whether the server has read the log anew since these were made. */
   get hasLogRestarted(): boolean {
     return this.port.restarts() !== this.#restarts;
+  }
+
+  /** As `args`, for some of the topics. */
+  argsFor(topics: readonly string[]): string {
+    return `${literal(this.#id)}, ${texts(topics)}`;
   }
 
   /** A new log begins with what no other has. */
@@ -86,7 +103,7 @@ export class Cursors {
         this.updating("keeps = 'all', seen_at = now()"),
         `insert into odradek.cursors (log, topic, position, reason)
          select ${literal(this.#id)}, name, coalesce((select max(position) from odradek.cursors where topic = name), 0), 'the log is new'
-         from unnest(${texts(this.#topics.toSorted())}) as name on conflict do nothing`,
+         from unnest(${texts(this.topics.toSorted())}) as name on conflict do nothing`,
       ),
     );
     if (lost.length > 0)
@@ -122,14 +139,17 @@ export class Cursors {
   }
 
   /** Waits up to `waitMs` for something to collect. */
-  async poll(waitMs = 0): Promise<Polled> {
+  async poll(waitMs = 0): Promise<Surveyed> {
     const first = waitMs > 0 ? [watching(this.args, waitMs)] : [];
-    const [polled] = await this.sql.run<[Polled]>(bookkeeping(...first, this.polling));
-    return this.verified(polled);
+    const [polled, lastNote] = await this.sql.run<[Polled, number]>(
+      bookkeeping(...first, this.polling, `select ${LAST_NOTE}::text as answer`),
+    );
+    const mayHaveBulk = polled.note !== null && lastNote - polled.note >= BULK_NOTES;
+    return { ...(await this.verified(polled)), mayHaveBulk };
   }
 
   async verified(polled: Polled): Promise<Polled> {
-    if (polled.cursors.length < this.#topics.length)
+    if (polled.cursors.length < this.topics.length)
       throw new CursorsOutdated('the database has no cursor for this log');
     if (this.hasLogRestarted || (await this.#hasNewId()))
       throw new CursorsOutdated('the log has changed');

@@ -3,6 +3,18 @@ import { utf8Encode } from '@odradek/protocol/utf8';
 import type { Effect, OutsideChange, Witness } from '@odradek/rooms/bridges';
 import { bookkeeping, inTurn, json, texts } from './connection.ts';
 import type { Cursors } from './cursors.ts';
+import type { Place } from './step-queries.ts';
+
+/** So many changes, or characters of their values, are validated without a pause. */
+const VALIDATED_MAX = 64;
+const VALIDATED_CHARACTERS_MAX = 64 * 1024;
+
+/** The server takes the rows of one write into its store without a pause. */
+const PORTION_ROWS = 250;
+/** A row that replaces none costs the store about half as much. */
+const PORTION_NEW_ROWS = 500;
+/** A write to a room costs about as much as so many rows. */
+const LANE_ROWS = 8;
 
 /** A change as the database has it. */
 export interface Collected extends Omit<OutsideChange, 'value'> {
@@ -12,10 +24,20 @@ export interface Collected extends Omit<OutsideChange, 'value'> {
   readonly problem: string | null;
 }
 
+/** A change as the log takes it, or the reason why it does not. */
+type Verdict = OutsideChange | string;
+
+export interface Comparison extends Record<Effect, number> {
+  /** The places of all changes but those that add a row where the rooms and this step had none. */
+  readonly occupied: readonly Place[];
+}
+
 interface Lane {
   readonly room: string;
   readonly topic: string;
   changes: OutsideChange[];
+  /** Set if a comparison has found that all changes add a row. */
+  isNew?: boolean;
 }
 
 /** What the metrics count. */
@@ -30,6 +52,7 @@ export class Delivery {
   readonly witnesses: Map<string, Witness[]> = new Map();
   readonly #cursors: Cursors;
   readonly #lanes = new Map<string, Lane>();
+  #lastLane: Lane | undefined;
 
   private constructor(cursors: Cursors) {
     this.#cursors = cursors;
@@ -37,30 +60,39 @@ export class Delivery {
 
   static async of(cursors: Cursors, all: readonly Collected[]): Promise<Delivery> {
     const delivery = new Delivery(cursors);
-    for (const it of all) {
-      const value = it.value === null ? null : utf8Encode(it.value);
-      let change = it.problem ?? cursors.port.validate(it.room, it.topic, { ...it, value });
-      if (change instanceof Promise) change = await change;
-      if (typeof change === 'string') change = await delivery.#reject(it, change);
-      if (typeof change !== 'string') delivery.#laneOf(it).changes.push(change);
+    const { port, slices } = cursors;
+    const validate = (it: Collected): Verdict | Promise<Verdict> =>
+      it.problem ?? port.validate(it.room, it.topic, changeOf(it));
+    for (let from = 0; from < all.length;) {
+      const verdicts = await slices.step(() => validateSome(all, from, validate));
+      for (let verdict of verdicts) {
+        const it = all[from++]!;
+        if (verdict instanceof Promise) verdict = await verdict;
+        if (typeof verdict === 'string') verdict = await delivery.#reject(it, verdict);
+        if (typeof verdict !== 'string') delivery.#laneOf(it).changes.push(verdict);
+      }
     }
     return delivery;
   }
 
   /** Drops the changes that would leave their rows as they are, and counts all. */
-  async compare(): Promise<Record<Effect, number>> {
+  async compare(): Promise<Comparison> {
     const counts = { added: 0, changed: 0, deleted: 0, none: 0 };
+    const occupied: Place[] = [];
     // Rooms that are compared at once share their reads of the log.
-    const comparing = Array.from(this.#lanes, async ([name, lane]) => {
-      const last = new Map(lane.changes.map((it) => [it.key, it]));
-      const changes = lane.changes.filter((it) => !it.isVoid && last.get(it.key) === it);
+    await this.#forEachLane(async (lane) => {
+      const changes = lastOfEachKey(lane.changes, (key) => occupied.push([lane.room, key]));
       const effects = await this.#cursors.log.effectsOf(lane.room, lane.topic, changes);
-      for (const effect of effects) counts[effect]++;
-      lane.changes = changes.filter((_, at) => effects[at] !== 'none');
-      if (lane.changes.length === 0) this.#lanes.delete(name);
+      lane.changes = changes.filter(({ key }, at) => {
+        const effect = effects[at]!;
+        counts[effect]++;
+        if (effect !== 'added') occupied.push([lane.room, key!]);
+        return effect !== 'none';
+      });
+      lane.isNew = effects.every((effect) => effect === 'added');
+      if (lane.changes.length === 0) this.#lanes.delete(nameOf(lane));
     });
-    await Promise.all(comparing);
-    return counts;
+    return { ...counts, occupied };
   }
 
   /** Whether a room has later changes already. */
@@ -74,25 +106,45 @@ export class Delivery {
   async write(tallies: Tallies): Promise<boolean> {
     await this.#setAside(tallies);
     let ahead = 0;
-    const results = await Promise.allSettled(
-      Array.from(this.#lanes.values(), async ({ room, topic, changes }) => {
-        const witness = await this.#cursors.log.write(room, topic, changes);
+    await this.#forEachLane(async ({ room, topic, changes, isNew }) => {
+      for (const portion of portionsOf(changes, isNew ? PORTION_NEW_ROWS : PORTION_ROWS)) {
+        const witness = await this.#cursors.log.write(room, topic, portion);
         if (!this.witnesses.has(topic)) this.witnesses.set(topic, []);
-        const { position } = changes.at(-1)!;
-        if (witness.position >= changes[0]!.position) this.witnesses.get(topic)!.push(witness);
-        if (witness.position > position) ahead = Math.max(ahead, witness.position);
-        else tallies.written.add(topic, changes.length);
-      }),
-    );
-    for (const result of results) if (result.status === 'rejected') throw result.reason;
+        const { position } = portion.at(-1)!;
+        if (witness.position >= portion[0]!.position) this.witnesses.get(topic)!.push(witness);
+        // Another bridge may only be some portions ahead in the same changes.
+        if (witness.position > changes.at(-1)!.position) ahead = Math.max(ahead, witness.position);
+        else if (witness.position <= position) tallies.written.add(topic, portion.length);
+      }
+    });
     if (ahead > 0) await this.#pass(ahead);
     return ahead === 0;
   }
 
+  /** Works on all lanes at once, but starts only some in each turn of the event loop. It fails only when all have ended. */
+  async #forEachLane(work: (lane: Lane) => Promise<void>): Promise<void> {
+    const { clock } = this.#cursors.port;
+    const errors: unknown[] = [];
+    const running: Promise<unknown>[] = [];
+    let rows = 0;
+    for (const lane of this.#lanes.values()) {
+      if (rows >= PORTION_ROWS) {
+        await new Promise<void>((resolve) => clock.setTimeout(resolve, 0));
+        rows = 0;
+      }
+      rows += LANE_ROWS + lane.changes.length;
+      running.push(work(lane).catch((error: unknown) => errors.push(error)));
+    }
+    await Promise.all(running);
+    if (errors.length > 0) throw errors[0];
+  }
+
   #laneOf({ room, topic }: Collected): Lane {
-    const name = `${topic}|${room}`;
+    if (this.#lastLane?.room === room && this.#lastLane.topic === topic) return this.#lastLane;
+    const name = nameOf({ room, topic });
     let lane = this.#lanes.get(name);
     if (lane === undefined) this.#lanes.set(name, (lane = { room, topic, changes: [] }));
+    this.#lastLane = lane;
     return lane;
   }
 
@@ -146,4 +198,56 @@ export class Delivery {
         'Postgres was restored, and its clock is behind: rooms may lack what odradek.publish has sent since',
       );
   }
+}
+
+const nameOf = ({ room, topic }: Pick<Lane, 'room' | 'topic'>): string => `${topic}|${room}`;
+
+/** Divides the rows of a copy or a bulk change. Published changes and calls stay together, and so do rounds that fit. */
+function portionsOf(changes: readonly OutsideChange[], rows: number): (readonly OutsideChange[])[] {
+  if (changes.length <= rows || !changes.every((it) => it.isOfTable)) return [changes];
+  const portions: OutsideChange[][] = [];
+  for (let from = 0; from < changes.length; from += portions.at(-1)!.length) {
+    const most = changes.slice(from, from + rows);
+    portions.push(most.slice(0, most.findLastIndex((it) => !it.hasMore) + 1 || undefined));
+  }
+  return portions;
+}
+
+function changeOf(it: Collected): OutsideChange {
+  const { position, transaction, key, version, author, isOfTable, hasMore, call } = it;
+  const value = it.value === null ? null : utf8Encode(it.value);
+  const change = { position, transaction, key, value, version, author, isOfTable, hasMore };
+  return call ? { ...change, call } : change;
+}
+
+/** A verdict that is a promise comes last, so that a slow schema gets one value at a time. */
+function validateSome(
+  all: readonly Collected[],
+  from: number,
+  validate: (it: Collected) => Verdict | Promise<Verdict>,
+): (Verdict | Promise<Verdict>)[] {
+  const verdicts: (Verdict | Promise<Verdict>)[] = [];
+  let characters = 0;
+  for (const it of all.slice(from, from + VALIDATED_MAX)) {
+    const verdict = validate(it);
+    verdicts.push(verdict);
+    characters += it.value?.length ?? 0;
+    if (verdict instanceof Promise || characters >= VALIDATED_CHARACTERS_MAX) break;
+  }
+  return verdicts;
+}
+
+/** Leaves out void changes, too. */
+function lastOfEachKey(
+  changes: readonly OutsideChange[],
+  onRepeated: (key: string) => void,
+): OutsideChange[] {
+  const last = new Map<string | null, OutsideChange>();
+  for (const it of changes) last.set(it.key, it);
+  return changes.filter((it) => {
+    if (it.isVoid) return false;
+    if (last.get(it.key) === it) return true;
+    onRepeated(it.key!);
+    return false;
+  });
 }

@@ -15,6 +15,10 @@ export interface Progress {
   readonly idsAtOnce: number;
   /** Of the fastest step of this walk. */
   readonly leastMs?: number;
+  /** Set if `odradek.shown` was right when the run began. Then no second walk is needed. */
+  readonly skipsShown?: boolean;
+  /** Set while the rooms can have no row that the tables lack or repeat. Then they need not be read. */
+  readonly skipsRooms?: boolean;
   readonly report: Reconciliation;
 }
 

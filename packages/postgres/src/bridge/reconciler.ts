@@ -3,13 +3,13 @@
  * the outbox up to there. Then the rooms should have just what it has read, and it writes the difference.
  */
 import { tableOfKey, type StoredRow, type Witness } from '@odradek/rooms/bridges';
-import { literal } from '../pool.ts';
 import type { Reconciliation } from './api.ts';
-import { bookkeeping, inTurn, json } from './connection.ts';
 import type { Cursor, Cursors } from './cursors.ts';
 import { Delivery, type Collected, type Tallies } from './delivery.ts';
 import { emptyReport, type Progress } from './progress.ts';
 import { relay } from './relay.ts';
+import { checking, hasDuplicates, readSnapshot, sweeping, walking } from './step-queries.ts';
+import type { Continuation, Misfit, Place, Snapshot, Wanted } from './step-queries.ts';
 
 const IDS_FIRST = 200;
 /** Larger steps need more memory, which the process keeps afterwards. They pay only if every step is slow. */
@@ -17,28 +17,15 @@ const IDS_USUAL = 1000;
 const IDS_MAX = 4000;
 /** No change is collected during a step. */
 const STEP_MS_WANTED = 250;
-const CHARACTERS_WANTED = 4 * 1024 * 1024;
+/** The answer of a step is parsed in one piece, while the server does nothing else. */
+const CHARACTERS_WANTED = 1024 * 1024;
 
-type Wanted = readonly [
-  room: string,
-  key: string,
-  value: string | null,
-  version: number,
-  problem: string | null,
-];
-
-/** What a step has read. */
-interface Snapshot<Row> {
-  /** The end of the outbox. A position for each row is reserved behind it. */
-  readonly position: number;
-  readonly rows: readonly Row[];
-  readonly revision: number;
-  readonly audiences: readonly {
-    id: number;
-    name: string;
-    isExclusive: boolean;
-    hasProblem: boolean;
-  }[];
+/** A snapshot that has not reached the rooms yet. */
+interface Read<Row> extends Snapshot<Row> {
+  /** The result of `nameOf` for its step. */
+  readonly step: string;
+  /** How long it took, or else the step during which it was read, if that took longer. */
+  readonly ms: number;
 }
 
 export interface Step {
@@ -48,10 +35,17 @@ export interface Step {
   readonly hasDrifted?: boolean;
 }
 
+interface Applied extends Step {
+  /** The places that were not simply empty. */
+  readonly occupied: readonly Place[];
+}
+
 export class Reconciler {
   readonly #cursors: Cursors;
   readonly #tallies: Tallies;
   readonly #isDry: boolean;
+  /** What the next step uses in place of a new read. It was read ahead, or waits for earlier changes to be relayed. */
+  #kept: Read<unknown> | undefined;
   /** A bridge that takes over reads the rooms from their start. `taken` stays until its step has succeeded. */
   #sweep:
     | {
@@ -65,6 +59,11 @@ export class Reconciler {
     this.#cursors = cursors;
     this.#tallies = tallies;
     this.#isDry = isDry;
+  }
+
+  /** Whether the next step has been read. If later changes of the topic were relayed first, it would have to be read again. */
+  get hasRead(): boolean {
+    return this.#kept !== undefined;
   }
 
   /** `progress`, unless a new run has to begin. */
@@ -87,44 +86,72 @@ export class Reconciler {
 
   /** A step that has to be repeated resolves with the same progress. */
   step(progress: Progress, skipsLocked: boolean): Promise<Step> {
-    return progress.report.phase === 'tables'
-      ? this.#walk(progress, skipsLocked)
-      : this.#sweepRooms(progress, skipsLocked);
+    if (this.#kept?.step !== nameOf(progress)) this.#kept = undefined;
+    if (progress.report.phase !== 'tables') return this.#sweepRooms(progress, skipsLocked);
+    return progress.audience === 0 && !this.#isDry
+      ? this.#begin(progress, skipsLocked)
+      : this.#walk(progress, skipsLocked);
+  }
+
+  /** Finds out whether anything from before this run can be wrong. In a first copy nothing is, which saves two passes. */
+  async #begin(progress: Progress, skipsLocked: boolean): Promise<Step> {
+    const query = checking(progress, skipsLocked);
+    const read = await this.#readAndRelay<Place | null>(progress, skipsLocked, query);
+    if (read === undefined) return { progress };
+    const confirmed = read.rows.filter((it) => it !== null);
+    const checked: Progress = {
+      ...progress,
+      skipsShown: confirmed.length === read.rows.length,
+      skipsRooms: await this.#roomsHaveOnly(progress.report.topic, confirmed),
+    };
+    return { progress: { ...checked, ...nextWalk(checked, read.audiences) } };
+  }
+
+  async #roomsHaveOnly(topic: string, places: readonly Place[]): Promise<boolean> {
+    const known = new Set(places.map((place) => JSON.stringify(place)));
+    for await (const rows of this.#cursors.log.rows(topic, known.size + 1))
+      for (const { room, key, isOfTable } of rows)
+        if (!isOfTable || !known.has(JSON.stringify([room, key]))) return false;
+    return true;
   }
 
   async #walk(progress: Progress, skipsLocked: boolean): Promise<Step> {
-    const { walk, after, idsAtOnce, report } = progress;
-    const { app, clock } = this.#cursors.port;
-    const { recordBytes } = app.limits;
-    const startMs = clock.monotonicMs();
-    const read = await this.#read<[room: string | null, ...rest: unknown[]]>(
-      progress,
-      skipsLocked,
-      `select json_build_array(room, key, case when bytes <= ${recordBytes} then value end, version,
-         case when bytes > ${recordBytes} then format('the value has %s bytes, and may have ${recordBytes}', bytes) else problem end, is_new)
-       from (
-         select audiences as source from odradek.audiences join odradek.topics using (topic)
-         where topic = ${literal(report.topic)} and revision = ${progress.revision} and id = ${progress.audience} and problem is null
-       ) as it, odradek.walk(
-         source, ${walk === 'table'}, ${after === null ? null : literal(after)}, ${idsAtOnce}, ${this.#isDry}, ${skipsLocked}
-       ), octet_length(value) as bytes`,
-    );
-    if (read.revision !== progress.revision) return { progress };
-    const present = read.rows.filter((it) => it[0] !== null) as unknown as Wanted[];
+    const { sql, port } = this.#cursors;
+    const { walk, report } = progress;
+    const options = { recordBytes: port.app.limits.recordBytes, isDry: this.#isDry, skipsLocked };
+    const query = walking(progress, options);
+    const read = await this.#readAndRelay<Wanted | Continuation>(progress, skipsLocked, query);
+    if (read === undefined) return { progress };
+    const present = read.rows.filter((it) => it[0] !== null);
     // A dry run leaves `odradek.shown` as it is, so its second walk meets the differences of the first again.
     const wanted = this.#isDry ? present.filter((it) => (walk === 'table') === isRow(it)) : present;
     const rows = walk === 'table' ? wanted.filter(isRow).length : 0;
-    const step = await this.#apply(progress, read.position, wanted, { rows });
-    const hasDrifted = read.rows.some((it) => it.at(-1) === true);
-    if (step.progress === progress) return { ...step, hasDrifted };
     const end = read.rows.find((it) => it[0] === null);
-    const next = end
-      ? {
-          after: end[1] as string,
-          ...paceAfter(progress, wanted, Math.ceil(clock.monotonicMs() - startMs)),
-        }
-      : nextWalk(step.progress, read.audiences);
-    return { ...step, hasDrifted, progress: { ...step.progress, ...next } };
+    const next = end && { ...progress, after: end[1], ...paceAfter(progress, wanted, read.ms) };
+
+    // Postgres reads the next rows of a table while these are written.
+    const startMs = port.clock.monotonicMs();
+    const readsAhead = next !== undefined && walk === 'table' && !this.#isDry;
+    const [applied, ahead] = await both(
+      this.#apply(progress, read.position, wanted, { rows }),
+      readsAhead
+        ? this.#read<Wanted | Continuation>(next, skipsLocked, walking(next, options))
+        : undefined,
+    );
+    const hasDrifted = read.rows.some(isNew) || ahead?.rows.some(isNew) === true;
+    const { witnesses, occupied } = applied;
+    if (applied.progress === progress) return { progress, witnesses, hasDrifted };
+
+    const stepMs = Math.ceil(port.clock.monotonicMs() - startMs);
+    const counted: Progress = {
+      ...(next ?? progress),
+      report: applied.progress.report,
+      // Only the pass over the rooms counts duplicates.
+      skipsRooms: !!progress.skipsRooms && !(await hasDuplicates(sql, report.topic, occupied)),
+    };
+    this.#kept = ahead && { ...ahead, ms: stepMs };
+    const result = next ? counted : { ...counted, ...nextWalk(counted, read.audiences) };
+    return { progress: result, witnesses, hasDrifted };
   }
 
   async #sweepRooms(progress: Progress, skipsLocked: boolean): Promise<Step> {
@@ -139,22 +166,14 @@ export class Reconciler {
     const done: Step = { progress: { ...progress, report: { ...report, phase: 'done' } } };
     const stored = (sweep.taken ??= (await sweep.rows.next()).value);
     if (!stored) return done;
-    // Postgres has no NUL in a text, and no table's row has this character in its place.
-    const places = stored.map(({ room, key, isOfTable }) => [
-      ...[room, key].map((it) => it.replaceAll('\0', '\u0001')),
-      !isOfTable && !this.#isDry,
-    ]);
-    const read = await this.#read<[at: number, owners: number, isAdopted: boolean]>(
-      progress,
-      skipsLocked,
-      `select json_build_array(at, owners, is_adopted) from odradek.sweep(${literal(report.topic)}, ${json(places)})`,
-    );
-    if (read.revision !== progress.revision) return { progress };
+    const query = sweeping(report.topic, stored, this.#isDry);
+    const read = await this.#readAndRelay<Misfit>(progress, skipsLocked, query);
+    if (read === undefined) return { progress };
     // Its rows would look as if no table had them. Its repair starts another run.
     if (read.audiences.some(({ hasProblem }) => hasProblem)) return done;
     const audiencesAt = (at: number): typeof read.audiences =>
       read.audiences.filter(({ name }) => tableOfKey(name) === tableOfKey(stored[at]!.key));
-    const goes = ([at, , isAdopted]: (typeof read.rows)[number]): boolean =>
+    const goes = ([at, , isAdopted]: Misfit): boolean =>
       isAdopted || stored[at]!.isOfTable || audiencesAt(at).some((it) => it.isExclusive);
     const strays = read.rows.filter(([, owners]) => owners === 0);
     const wanted = strays
@@ -168,28 +187,36 @@ export class Reconciler {
     return step;
   }
 
-  /** The result is fetched after the commit, so that a bridge on a slow link does not keep the turn. */
-  async #read<Row>(
-    { report }: Progress,
+  async #read<Row>(progress: Progress, skipsLocked: boolean, query: string): Promise<Read<Row>> {
+    const { port } = this.#cursors;
+    const startMs = port.clock.monotonicMs();
+    const snapshot = await readSnapshot<Row>(this.#cursors, progress, skipsLocked, query);
+    const ms = Math.ceil(port.clock.monotonicMs() - startMs);
+    return { ...snapshot, step: nameOf(progress), ms };
+  }
+
+  /**
+   * Resolves with the step's snapshot once the rooms have all changes up to it. Resolves with undefined if the plan has
+   * changed, or if so many changes wait that other topics have their turn first.
+   */
+  async #readAndRelay<Row>(
+    progress: Progress,
     skipsLocked: boolean,
     query: string,
-  ): Promise<Snapshot<Row>> {
-    const topic = literal(report.topic);
-    const [snapshot] = await this.#cursors.sql.run<[Snapshot<Row>]>(
-      `${inTurn(
-        `select odradek.collect(${skipsLocked})`,
-        `declare odradek_step no scroll cursor with hold for select json_build_object(
-           'rows', coalesce(json_agg(found), '[]'),
-           'position', setval('odradek.positions', nextval('odradek.positions') + count(*)) - count(*),
-           'revision', (select revision from odradek.topics where topic = ${topic}),
-           'audiences', array(
-             select json_build_object('id', id, 'name', name, 'isExclusive', is_exclusive, 'hasProblem', problem is not null)
-             from odradek.audiences where topic = ${topic} order by id
-           )
-         )::text as answer from (${query}) as it (found)`,
-      )} ${bookkeeping('fetch odradek_step', 'close odradek_step')}`,
-    );
-    return snapshot;
+  ): Promise<Read<Row> | undefined> {
+    const { topic } = progress.report;
+    const kept = this.#kept as Read<Row> | undefined;
+    this.#kept = undefined;
+    const read = kept ?? (await this.#read<Row>(progress, skipsLocked, query));
+    if (read.revision !== progress.revision) return undefined;
+    const options = { topics: [topic], lastPosition: read.position };
+    while (!read.isRelayed && (await relay(this.#cursors, this.#tallies, options)).length > 0) {
+      if (this.#isDry) continue;
+      this.#kept = read;
+      return undefined;
+    }
+    await this.#cursors.log.sync(topic);
+    return read;
   }
 
   async #apply(
@@ -197,31 +224,29 @@ export class Reconciler {
     lastPosition: number,
     wanted: readonly Wanted[],
     { rows = 0, foreign = 0, duplicates = 0 }: Partial<Reconciliation>,
-  ): Promise<Step> {
+  ): Promise<Applied> {
     const { report } = progress;
     const { topic } = report;
-    while (await relay(this.#cursors, this.#tallies, { lastPosition }));
-    await this.#cursors.log.sync(topic);
-    const changes = wanted.map(([room, key, value, version, problem], at): Collected => ({
+    const changes = wanted.map((it, at): Collected => ({
       position: lastPosition + 1 + at,
       transaction: '0',
-      room,
+      room: it[0],
       topic,
-      key,
-      value,
-      version,
+      key: it[1],
+      value: it[2],
+      version: it[3],
       author: null,
       isOfTable: true,
       hasMore: false,
-      problem,
+      problem: it[4],
     }));
     const delivery = await Delivery.of(this.#cursors, changes);
-    const { added, changed, deleted } = await delivery.compare();
+    const { added, changed, deleted, occupied } = await delivery.compare();
     const isInTime = this.#isDry
       ? !(await delivery.isOvertaken())
       : await delivery.write(this.#tallies);
     const witnesses = delivery.witnesses.get(topic);
-    if (!isInTime) return { progress, witnesses };
+    if (!isInTime) return { progress, witnesses, occupied };
     const counted: Reconciliation = {
       ...report,
       rows: report.rows + rows,
@@ -232,11 +257,22 @@ export class Reconciler {
       foreign: report.foreign + foreign,
       duplicates: report.duplicates + duplicates,
     };
-    return { progress: { ...progress, report: counted }, witnesses };
+    return { progress: { ...progress, report: counted }, witnesses, occupied };
   }
 }
 
-const isRow = ([, , value, , problem]: Wanted): boolean => value !== null || problem !== null;
+/** Unlike `Promise.all`, it leaves nothing running when one of them fails. */
+async function both<A, B>(first: Promise<A>, second: Promise<B> | B): Promise<[A, B]> {
+  await Promise.allSettled([first, second]);
+  return [await first, await second];
+}
+
+const nameOf = ({ run, audience, walk, after, report }: Progress): string =>
+  JSON.stringify([run, report.phase, audience, walk, after]);
+
+const isRow = (it: Wanted): boolean => it[2] !== null || it[4] !== null;
+
+const isNew = (it: Wanted | Continuation): boolean => it[5] === true;
 
 const idsMaxOf = (leastMs = 0): number => (2 * leastMs > STEP_MS_WANTED ? IDS_MAX : IDS_USUAL);
 
@@ -245,7 +281,7 @@ function paceAfter(
   wanted: readonly Wanted[],
   ms: number,
 ): Partial<Progress> {
-  const characters = wanted.reduce((sum, [, , value]) => sum + (value?.length ?? 0), 1);
+  const characters = wanted.reduce((sum, it) => sum + (it[2]?.length ?? 0), 1);
   const least = after === null ? ms : Math.min(leastMs, ms);
   // If each step scans the table, or the link is slow, smaller ones would not be faster.
   const wantedMs = Math.max(STEP_MS_WANTED, 2 * least);
@@ -255,13 +291,13 @@ function paceAfter(
 }
 
 function nextWalk(
-  { audience, walk, report }: Progress,
+  { audience, walk, report, skipsShown, skipsRooms }: Progress,
   all: Snapshot<unknown>['audiences'],
 ): Partial<Progress> {
-  if (walk === 'table' && all.some(({ id }) => id === audience))
+  if (walk === 'table' && !skipsShown && all.some(({ id }) => id === audience))
     return { walk: 'shown', after: null };
   const next = all.find(({ id }) => id > audience);
   return next
     ? { audience: next.id, walk: 'table', after: null, idsAtOnce: IDS_FIRST }
-    : { report: { ...report, phase: 'rooms' } };
+    : { report: { ...report, phase: skipsRooms ? 'done' : 'rooms' } };
 }

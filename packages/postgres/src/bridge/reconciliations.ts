@@ -24,6 +24,11 @@ export class Reconciliations {
     this.#tallies = tallies;
   }
 
+  /** See `Reconciler.hasRead`. */
+  hasRead(topic: string): boolean {
+    return this.#topics.get(topic)?.reconciler.hasRead === true;
+  }
+
   async step(cursor: Cursor, skipsLocked: boolean): Promise<void> {
     const [cursors, { topic }] = [this.#cursors, cursor];
     const ofTopic = this.#topics.get(topic) ?? {

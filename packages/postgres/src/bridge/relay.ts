@@ -1,11 +1,14 @@
 /** Takes the outbox to the rooms, and moves the log's cursors. */
 import type { BridgePort } from '@odradek/rooms/bridges';
+import { literal } from '../pool.ts';
 import { bookkeeping } from './connection.ts';
 import { RECHECKS, type Cursors, type Polled } from './cursors.ts';
 import { Delivery, type Collected, type Tallies } from './delivery.ts';
 
 /** More become one recheck of everybody. */
 const RECHECKS_MAX = 100;
+/** The most changes in a step for a single topic. The other topics wait for that step. */
+const ROWS_OF_ONE_TOPIC = 1000;
 
 /** A result of `odradek.read`. */
 interface Read {
@@ -29,23 +32,34 @@ interface Read {
 interface RelayOptions {
   /** A transaction that is sent in the same message, in front. */
   readonly first?: string;
+  readonly topics: readonly string[];
   readonly lastPosition?: number;
 }
 
-/** Resolves with whether more changes wait. */
+/**
+ * Takes one step. Resolves with the topics of which more changes may wait.
+ *
+ * Topics may overtake each other, but never a recheck: it has to precede all later changes, and a rule may read the rows of
+ * any earlier one. So while a recheck waits, the step is for all topics, in the order of their positions.
+ */
 export async function relay(
   cursors: Cursors,
   tallies: Tallies,
-  { first = '', lastPosition = Number.MAX_SAFE_INTEGER }: RelayOptions,
-): Promise<boolean> {
+  { first = '', topics, lastPosition = Number.MAX_SAFE_INTEGER }: RelayOptions,
+): Promise<string[]> {
   const { sql, port } = cursors;
-  const reading = `select odradek.read(${cursors.args}, ${lastPosition}, ${port.app.limits.recordBytes}) as answer`;
   const [read, polled] = await sql.run<[Read, Polled]>(
-    first + bookkeeping(reading, cursors.polling),
+    first + bookkeeping(reading(cursors, topics, lastPosition), cursors.polling),
   );
   await cursors.verified(polled);
-  if (read.rows.length === 0) return false;
-  const taken = wholeTransactionsOf(read);
+  const waiting = polled.cursors
+    .filter(({ change }) => change !== null && change <= lastPosition)
+    .map(({ topic }) => topic);
+  if (waiting.includes(RECHECKS) && topics.length < cursors.topics.length)
+    return relay(cursors, tallies, { topics: cursors.topics, lastPosition });
+  if (read.rows.length === 0) return [];
+  const isAll = read.isAll && (topics.length > 1 || read.rows.length < ROWS_OF_ONE_TOPIC);
+  const taken = wholeTransactionsOf({ ...read, isAll });
   const changes = taken.filter(({ topic }) => topic !== RECHECKS);
   const rechecks = taken.filter(({ topic }) => topic === RECHECKS);
   const delivery = await Delivery.of(cursors, changes);
@@ -61,7 +75,19 @@ export async function relay(
       cursors.advancing(topic, reached.get(topic)!, delivery.witnesses.get(topic) ?? []),
     );
   await sql.run(bookkeeping(...advancing));
-  return !read.isAll;
+  return isAll ? [] : waiting.filter((topic) => topics.includes(topic));
+}
+
+function reading(cursors: Cursors, topics: readonly string[], lastPosition: number): string {
+  const endOfStep = `(
+    select it.position from odradek.cursors, lateral (
+      select position from odradek.outbox where topic = cursors.topic and position > cursors.position
+      order by position offset ${ROWS_OF_ONE_TOPIC - 1} limit 1
+    ) as it where ${cursors.own} and topic = ${literal(topics[0]!)}
+  )`;
+  const last = topics.length === 1 ? `least(${lastPosition}, ${endOfStep})` : lastPosition;
+  const { recordBytes } = cursors.port.app.limits;
+  return `select odradek.read(${cursors.argsFor(topics)}, ${last}, ${recordBytes}) as answer`;
 }
 
 /** Leaves to the next step what belongs to changes that were not read. */

@@ -4,6 +4,7 @@ import { watchTables } from '../tables/watch.ts';
 import type { ReconcileOptions, Reconciliation } from './api.ts';
 import { bookkeeping, inTurn, texts } from './connection.ts';
 import { RECHECKS, type Cursor, type Cursors, type Polled } from './cursors.ts';
+import { isBulkRunning } from './partial-rounds.ts';
 import type { Progress } from './progress.ts';
 import { Reconciler } from './reconciler.ts';
 import { reportOf, statusOf } from './status.ts';
@@ -27,6 +28,7 @@ export async function caughtUp(
   const { sql, port, log } = cursors;
   while (await renewNoteLimit(sql)) await changes.pause(POLL_MS_MAX);
   while ((await watchTables(sql, port.logger)) === 'blocked') await changes.pause(POLL_MS_MAX);
+  while (await isBulkRunning(sql)) await changes.pause(POLL_MS_MAX);
   const [position, first] = await sql.run<[number, Polled]>(
     inTurn('select odradek.collect(false)::text as answer', cursors.polling),
   );

@@ -4,6 +4,7 @@ import { watchTables } from '../tables/watch.ts';
 import type { BridgeStatus } from './api.ts';
 import { bookkeeping, inTurn, type ReservedConnection } from './connection.ts';
 import type { Cursors } from './cursors.ts';
+import { isBulkRunning } from './partial-rounds.ts';
 import { statusOf, type BridgeMetrics } from './status.ts';
 
 const PURGE_MS = 60_000;
@@ -11,7 +12,8 @@ const PURGE_MS = 60_000;
 /** Resolves with whether there was something to do. */
 export async function renewNoteLimit(sql: ReservedConnection): Promise<boolean> {
   const [isDue] = await sql.run<[boolean]>(bookkeeping(`select ${IS_LIMIT_DUE}::text as answer`));
-  if (isDue) await sql.run(inTurn('select odradek.renew_note_limit()'));
+  if (isDue && !(await isBulkRunning(sql)))
+    await sql.run(inTurn('select odradek.renew_note_limit()'));
   return isDue;
 }
 

@@ -4,10 +4,9 @@ import type { BridgePort, Changes } from '@odradek/rooms/bridges';
 import { inTransaction, literal, type Pool } from '../pool.ts';
 import { install, sourceOf } from '../schema/install.ts';
 import { upgradeTriggers } from '../upgrade/first-triggers.ts';
-import { ReservedConnection, bookkeeping, inTurn } from './connection.ts';
+import { ReservedConnection, bookkeeping } from './connection.ts';
 import { Cursors, isDue, type Polled } from './cursors.ts';
-import { Reconciliations } from './reconciliations.ts';
-import { relay } from './relay.ts';
+import { Rotation } from './rotation.ts';
 import { BridgeMetrics } from './status.ts';
 import { WATCH_MS_MAX } from './watch.ts';
 
@@ -32,7 +31,7 @@ export class Worker {
   readonly #changes: Changes;
   readonly #pollMs: number;
   readonly #name: string;
-  #reconciliations: Reconciliations | undefined;
+  #rotation: Rotation | undefined;
   /** Settles when the step that is running has ended. */
   #lastStep: Promise<unknown> = Promise.resolve();
   #wakeups = 0;
@@ -76,7 +75,7 @@ export class Worker {
       await sql.run(bookkeeping(cursors.requesting('rejected rows may fit now', 'has_rejects')));
     }
     this.metrics.setSource(source);
-    this.#reconciliations = new Reconciliations(cursors, this.metrics);
+    this.#rotation = new Rotation(cursors, this.metrics);
     this.cursors = cursors;
   }
 
@@ -112,6 +111,7 @@ export class Worker {
   /** Resolves when another bridge has taken the turn. */
   async lead(signal: AbortSignalLike, onHealthy: () => void): Promise<void> {
     const cursors = this.cursors!;
+    const rotation = this.#rotation!;
     let busyMs = this.#nowMs();
     /** A snapshot in which there was nothing to do.  */
     let idle: string | undefined;
@@ -125,7 +125,7 @@ export class Worker {
         const isIdle = workOf(polled) === '';
         if (isIdle) idle = snapshot;
         else busyMs = this.#nowMs();
-        const hasMore = await this.step((skipsLocked) => this.#work(cursors, polled, skipsLocked));
+        const hasMore = await this.step((skipsLocked) => rotation.run(polled, skipsLocked));
         onHealthy();
         // After work comes the usual pause, in which the commits of a busy database gather for one round.
         isWatching = isIdle && this.#mayWatch(busyMs);
@@ -152,18 +152,6 @@ export class Worker {
           : Infinity),
     );
     return step;
-  }
-
-  /** Resolves with whether there is more to do at once. */
-  async #work(cursors: Cursors, polled: Polled, skipsLocked: boolean): Promise<boolean> {
-    // While the outbox has changes, the notes wait. So those of one row merge, and a slow log gets less to write.
-    const isBehind = polled.cursors.some(({ change }) => change !== null);
-    const first = isBehind ? '' : inTurn(`select odradek.collect(${skipsLocked})`);
-    if ((isBehind || polled.note !== null) && (await relay(cursors, this.metrics, { first })))
-      return true;
-    const due = polled.cursors.filter(isDue);
-    for (const cursor of due) await this.#reconciliations!.step(cursor, skipsLocked);
-    return due.length > 0 || (isBehind && polled.note !== null);
   }
 
   #mayWatch(busyMs: number): boolean {

@@ -90,6 +90,48 @@ exception when others then
 end $$;
 `;
 
+/**
+ * A statement of PL/pgSQL that adds the rows of a round to the outbox. It reads the variables `tags`, `oldest` and
+ * `skips_locked`. `isChosen` is a condition on the topic of a published change.
+ */
+export const intoOutbox = (position: string, isChosen = 'true'): string => `
+  with commits as (
+    select transaction, max(sequence) as sequence from odradek.new_notes() where tag = 0 and 0 = any(tags) group by 1
+  ), published as (
+    delete from odradek.changes where transaction = any(array(select transaction from commits)) and ${isChosen} returning *
+  ), of_tables as (
+    select distinct on (3, 2, 1) topic collate "C", room collate "C", key collate "C", value, it.version, it.problem,
+      transaction, sequence
+    from (
+      select audiences as source, topic, array(select tag from unnest(tags) as tag where finders ? tag::text) as own
+      from odradek.audiences where problem is null and finders ?| tags::text[] offset 0
+    ) as affected, lateral odradek.changed_rows(source, own, skips_locked) as it
+    order by 3, 2, 1, value is null, sequence desc
+  ), collected as (
+    select it.*, coalesce(commits.sequence, it.sequence) as turn from (
+      select *, null::bigint as id, null::text as author, null::json as call from of_tables
+      union all
+      -- No topic has so long a name, and the index of the outbox might not take it.
+      select left(topic, 256), room, key, value, version, null, transaction, sequence, id, author, call from published
+    ) as it full join commits using (transaction) offset 0
+  )
+  insert into odradek.outbox
+    (position, transaction, noted_at, version, is_of_table, has_more, topic, room, key, value, author, call, change, problem)
+  select ${position}, transaction, oldest, version, id is null, has_more, topic, room, key, value, author, call,
+    case when call is not null then id end, problem
+  from (
+    -- A row has the effects of all these transactions, so none of them may be shown alone.
+    select *, lead(transaction) over lane is not null
+      and (lead(transaction) over lane = transaction or bool_or(id is null) over lane) as has_more
+    from collected
+    where id is not null or topic = any(array(select topic from odradek.cursors where keeps = 'all'))
+    window lane as (
+      partition by room, topic order by turn, sequence, id, key rows between unbounded preceding and unbounded following
+    )
+    order by room, topic, turn, sequence, id, key offset 0
+  ) as it
+  where case when random() < 0.001 and not skips_locked then odradek.give_way() else true end;`;
+
 const COLLECT = `
 -- Needs repeatable read, and the lock on odradek.turn. Returns a position that is behind the whole outbox.
 create function odradek.collect(skips_locked boolean) returns bigint language plpgsql ${ON_OWN_TABLES} as $$
@@ -111,42 +153,7 @@ begin
   from (select tag, min(noted_at) as noted_at from odradek.new_notes() group by tag) as it;
 
   if tags is not null then
-    with commits as (
-      select transaction, max(sequence) as sequence from odradek.new_notes() where tag = 0 and 0 = any(tags) group by 1
-    ), published as (
-      delete from odradek.changes where transaction = any(array(select transaction from commits)) returning *
-    ), of_tables as (
-      select distinct on (3, 2, 1) topic collate "C", room collate "C", key collate "C", value, it.version, it.problem,
-        transaction, sequence
-      from (
-        select audiences as source, topic, array(select tag from unnest(tags) as tag where finders ? tag::text) as own
-        from odradek.audiences where problem is null and finders ?| tags::text[] offset 0
-      ) as affected, lateral odradek.changed_rows(source, own, skips_locked) as it
-      order by 3, 2, 1, value is null, sequence desc
-    ), collected as (
-      select it.*, coalesce(commits.sequence, it.sequence) as turn from (
-        select *, null::bigint as id, null::text as author, null::json as call from of_tables
-        union all
-        -- No topic has so long a name, and the index of the outbox might not take it.
-        select left(topic, 256), room, key, value, version, null, transaction, sequence, id, author, call from published
-      ) as it full join commits using (transaction) offset 0
-    )
-    insert into odradek.outbox
-      (position, transaction, noted_at, version, is_of_table, has_more, topic, room, key, value, author, call, change, problem)
-    select first + row_number() over (), transaction, oldest, version, id is null, has_more, topic, room, key, value, author, call,
-      case when call is not null then id end, problem
-    from (
-      -- A row has the effects of all these transactions, so none of them may be shown alone.
-      select *, lead(transaction) over lane is not null
-        and (lead(transaction) over lane = transaction or bool_or(id is null) over lane) as has_more
-      from collected
-      where id is not null or topic = any(array(select topic from odradek.cursors where keeps = 'all'))
-      window lane as (
-        partition by room, topic order by turn, sequence, id, key rows between unbounded preceding and unbounded following
-      )
-      order by room, topic, turn, sequence, id, key offset 0
-    ) as it
-    where case when random() < 0.001 and not skips_locked then odradek.give_way() else true end;
+    ${intoOutbox('first + row_number() over ()')}
     get diagnostics added = row_count;
     for ended in select * from odradek.new_transactions() loop
       delete from odradek.notes where transaction between ended.low and ended.high;

@@ -9,16 +9,20 @@ export const FIXED_SETTINGS: readonly string[] = [
   "bytea_output = 'hex'",
 ];
 
+const ALWAYS = ['search_path = pg_catalog, pg_temp', 'jit = off'];
+
 const clauses = (...settings: string[]): string =>
-  ['search_path = pg_catalog, pg_temp', 'jit = off', ...settings]
-    .map((it) => `set ${it}`)
-    .join(' ');
+  [...ALWAYS, ...settings].map((it) => `set ${it}`).join(' ');
 
 /** A plan that was made while a queue was empty would go on scanning it when it is full. */
-export const ON_OWN_TABLES: string = clauses(
-  'enable_seqscan = off',
-  'plan_cache_mode = force_generic_plan',
-);
+const FOR_QUEUES = ['enable_seqscan = off', 'plan_cache_mode = force_generic_plan'];
+
+export const ON_OWN_TABLES: string = clauses(...FOR_QUEUES);
+
+/** The same as statements, for the rest of a transaction. */
+export const LOCALLY_ON_OWN_TABLES: string = [...ALWAYS, ...FOR_QUEUES]
+  .map((it) => `set local ${it}`)
+  .join('; ');
 
 /** With `row_security` off, a policy that would hide rows is an error. */
 export const ON_APP_TABLES: string = clauses(

@@ -1,0 +1,177 @@
+/**
+ * Collects a bulk change beside the changes of other topics.
+ *
+ * A *full round* collects all topics, and locks `odradek.turn` against all other rounds. A *partial round* collects some
+ * topics, also from one snapshot. It locks the turn only against full rounds, and takes an advisory lock for each of its
+ * topics. So one partial round can spend seconds on a bulk change, while short ones bring the other topics up to date.
+ *
+ * Partial rounds are statements of the bridge and no functions of the schema, so they work with every schema of format 2.
+ */
+import type { BridgePort } from '@odradek/rooms/bridges';
+import { literal } from '../pool.ts';
+import { intoOutbox } from '../schema/collector.ts';
+import { LOCALLY_ON_OWN_TABLES } from '../schema/settings.ts';
+import { bookkeeping, inTurn, lockingTurn, texts, type ReservedConnection } from './connection.ts';
+
+/** So many notes of one table, or published changes of one topic, are a *bulk change*. */
+export const BULK_NOTES = 4000;
+/** Only a full round deletes the notes of commits, and moves the snapshot behind which new notes are sought. */
+const BULK_ROUNDS_IN_A_ROW_MAX = 8;
+const PAUSE_MS_MAX = 1000;
+/** The first key of the advisory locks. The second is the hash of a topic. */
+const TOPIC_LOCKS = 0x6f647274;
+
+/** Notes are numbered in one sequence, so the distance from the first that waits to this is a cheap estimate of their count. */
+export const LAST_NOTE = "coalesce(pg_sequence_last_value('odradek.note_numbers'), 0)";
+
+const IS_BULK_RUNNING = `exists (
+  select from pg_locks where relation = 'odradek.turn'::regclass and mode = 'RowExclusiveLock'
+    and database = (select oid from pg_database where datname = current_database())
+)`;
+
+/** A recheck has to be ordered among the changes of all topics, and a restart of Postgres concerns all of them. */
+const NEEDS_FULL_ROUND = `(
+  exists (select from odradek.changes where topic = '')
+  or (select incarnation is distinct from odradek.incarnation() from odradek.collector)
+)`;
+
+/**
+ * `wanted` has the topics for which something waits, except the `busy` ones, and `bulk` has those of them with a bulk
+ * change. Topics that read the same changed table share its notes, so each of the two sets takes all of them or none.
+ */
+const surveying = (busy: readonly string[]): string => `
+  with recursive noted as materialized (
+    select tag, count(*) as count, min(noted_at) as noted_at from odradek.new_notes() group by tag
+  ), readers as (
+    select topic, tag, count from noted join odradek.audiences on finders ? tag::text
+  ), waiting as (
+    select topic, count from readers
+    union all
+    select topic, count(*) from odradek.changes where topic in (select topic collate "default" from odradek.cursors) group by topic
+  ), wanted as (
+    select topic from waiting where topic <> all(${texts(busy)})
+    union
+    select other.topic from wanted join readers using (topic) join readers as other using (tag)
+  ), bulk as (
+    select topic from waiting join wanted using (topic) where count >= ${BULK_NOTES}
+    union
+    select other.topic from bulk join readers using (topic) join readers as other using (tag)
+  )`;
+
+/** It does nothing if another partial round has one of its topics. */
+function partialRound(isForBulk: boolean, busy: readonly string[], skipsLocked: boolean): string {
+  const block = `declare
+    skips_locked boolean := ${skipsLocked};
+    topics text[];
+    tags integer[];
+    oldest timestamptz;
+    ended record;
+  begin
+    if ${NEEDS_FULL_ROUND} then return; end if;
+    ${surveying(busy)}, chosen as (
+      select topic from wanted where (topic in (select topic from bulk)) = ${isForBulk}
+    )
+    select array(select topic from chosen), array_agg(tag), min(noted_at) into topics, tags, oldest
+    from noted where tag = 0 or tag in (select tag from readers join chosen using (topic));
+    if (select bool_and(pg_try_advisory_xact_lock(${TOPIC_LOCKS}, hashtext(it))) from unnest(topics) as it) is not true then
+      return;
+    end if;
+    -- A crash must not take back positions that a log has.
+    if current_setting('synchronous_commit') = 'off' then set local synchronous_commit = on; end if;
+    ${intoOutbox("nextval('odradek.positions')", 'topic = any(topics)')}
+    -- The notes of commits stay for the next full round, because their transactions may have published to other topics.
+    -- If a round with these topics has ended between the snapshot and the locks, this one fails to serialize.
+    for ended in select * from odradek.new_transactions() loop
+      delete from odradek.notes where transaction between ended.low and ended.high and tag = any(tags) and tag <> 0;
+    end loop;
+  end`;
+  const mode = isForBulk ? 'row exclusive' : 'row share';
+  return lockingTurn(mode, [LOCALLY_ON_OWN_TABLES, `do ${literal(block)}`]);
+}
+
+/** With `avoidsBulk` it does nothing if a bulk change may have committed since the last poll. */
+export function fullRound(skipsLocked: boolean, avoidsBulk: boolean): string {
+  const areFew = `${LAST_NOTE} - coalesce((select sequence from odradek.new_notes() limit 1), ${LAST_NOTE}) < ${BULK_NOTES}`;
+  return inTurn(
+    LOCALLY_ON_OWN_TABLES,
+    `select odradek.collect(${skipsLocked}) where ${avoidsBulk ? areFew : true}`,
+  );
+}
+
+/** Whoever waited for the turn meanwhile would hold up the short rounds, because Postgres grants locks in order. */
+export async function isBulkRunning(sql: ReservedConnection): Promise<boolean> {
+  const [isRunning] = await sql.run<[boolean]>(`select ${IS_BULK_RUNNING}::text as answer`);
+  return isRunning;
+}
+
+/** 'bulk': some bridge is collecting a bulk change. 'backlog': the notes of some topics wait. 'usual': a full round may run. */
+export type Situation = 'usual' | 'backlog' | 'bulk';
+
+export class PartialRounds {
+  readonly #sql: ReservedConnection;
+  readonly #port: BridgePort;
+  /** Of this bridge's round for a bulk change. After 'failed' comes a full round, which handles or reports each error. */
+  #state: 'idle' | 'running' | 'failed' = 'idle';
+  #bulkRoundsInARow = 0;
+  /** Each short round passes over all notes that wait, so a pause of its own length follows it. */
+  #pause: { readonly untilMs: number; readonly situation: Situation } | undefined;
+
+  constructor(sql: ReservedConnection, port: BridgePort) {
+    this.#sql = sql;
+    this.#port = port;
+  }
+
+  /**
+   * Unless the situation is usual, it collects for the topics that are not `busy`. A bulk change goes on in the
+   * background, on a connection of its own.
+   */
+  async collect(
+    mayHaveBulk: boolean,
+    busy: readonly string[],
+    skipsLocked: boolean,
+  ): Promise<Situation> {
+    const { clock } = this.#port;
+    const startMs = clock.monotonicMs();
+    if (!mayHaveBulk && this.#state === 'failed') this.#state = 'idle';
+    if (mayHaveBulk && this.#pause && startMs < this.#pause.untilMs) return this.#pause.situation;
+    const hasBulk = this.#state === 'running' || (mayHaveBulk && (await this.#findBulk(busy)));
+    if (!hasBulk && busy.length === 0) {
+      this.#bulkRoundsInARow = 0;
+      return 'usual';
+    }
+    await this.#sql.run(partialRound(false, busy, skipsLocked));
+    const situation = hasBulk ? 'bulk' : 'backlog';
+    const endMs = clock.monotonicMs();
+    this.#pause = { untilMs: endMs + Math.min(endMs - startMs, PAUSE_MS_MAX), situation };
+    return situation;
+  }
+
+  /** Starts a round if a bulk change waits. Resolves with whether this or another bridge is collecting one. */
+  async #findBulk(busy: readonly string[]): Promise<boolean> {
+    const mayStart = this.#state === 'idle' && this.#bulkRoundsInARow < BULK_ROUNDS_IN_A_ROW_MAX;
+    const [found] = await this.#sql.run<['running' | 'waiting' | 'none']>(
+      bookkeeping(
+        LOCALLY_ON_OWN_TABLES,
+        `select case
+           when ${IS_BULK_RUNNING} then '"running"'
+           when ${mayStart} and not ${NEEDS_FULL_ROUND} and exists (${surveying(busy)} select from bulk) then '"waiting"'
+           else '"none"'
+         end as answer`,
+      ),
+    );
+    if (found === 'waiting') void this.#collectBulk(busy);
+    return found !== 'none';
+  }
+
+  async #collectBulk(busy: readonly string[]): Promise<void> {
+    this.#state = 'running';
+    this.#bulkRoundsInARow++;
+    try {
+      await this.#sql.run(partialRound(true, busy, false));
+      this.#state = 'idle';
+    } catch (error) {
+      this.#state = 'failed';
+      this.#port.logger.debug('a bulk change is left to a round for all topics', { error });
+    }
+  }
+}
