@@ -201,6 +201,8 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
   shows the 50 newest open issues of one table in Postgres, whose rows have about 300 bytes. Odradek has them all in one room.
   Zero 1.11.3 has one sync worker, no telemetry, and otherwise its defaults. The products run one after the other on all cores,
   each with a new database without \`fsync\`, in a network namespace that has only loopback. \`BENCH_POSTGRES_ROWS\` sets another size.
+  - The *first copy* includes \`syncTable\`. Its *stall* is a delay of the server's event loop, and its *memory* is the highest resident
+    size. \`--beside TARBALL\` adds that package of Odradek as \`other package\`.
   - A *visit* or a *reload* lasts from the navigation until the DOM has the right rows. Each first visit has a new profile.
   - The *download* is what the WebSocket receives until a second after the page has loaded. The *heap* is read after a full
     collection, and includes buffers. The *scripts* are all that the page has loaded. Only Odradek's page has a mutation.

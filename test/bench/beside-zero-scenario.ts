@@ -12,10 +12,15 @@ const ZERO = '@rocicorp/zero@1.11.3';
 const ROWS = Number(process.env['BENCH_POSTGRES_ROWS'] ?? 1_000_000);
 const VISITS_PER_ROUND = 3;
 
+/** The other package is the Odradek that `--beside` names. */
+type Side = Task['side'] | 'other package';
+
 export async function besideZero(context: Context): Promise<Measurement[]> {
   if (!(ROWS >= 250 && ROWS % 5 === 0))
     throw new Error('BENCH_POSTGRES_ROWS must be a multiple of 5, from 250 on');
-  const sides: Task['side'][] = context.peers.has('zero') ? ['zero', 'odradek'] : ['odradek'];
+  const sides: Side[] = ['odradek'];
+  if (context.otherCommand !== undefined) sides.unshift('other package');
+  if (context.peers.has('zero')) sides.unshift('zero');
   const all: { side: string; results: Samples }[] = [];
   for (const side of sides)
     all.push({ side, results: await inOwnFolder(context, async (own) => measure(own, side)) });
@@ -29,25 +34,27 @@ export async function besideZero(context: Context): Promise<Measurement[]> {
 }
 
 /** The folder whose `node_modules` has the side's packages. */
-function installed(context: Context, side: Task['side']): string {
+function installed(context: Context, side: Side): string {
   if (side === 'zero') {
     if (Number.parseInt(process.versions.node) < 22) throw new Error('--peer zero needs Node 22');
     return join(installWithNpm(context, ZERO), '..');
   }
-  const modules = join(process.env['TEST_COMMAND']!, '../../../..');
+  const command = side === 'odradek' ? process.env['TEST_COMMAND'] : context.otherCommand;
+  const modules = join(command!, '../../../..');
   if (!existsSync(join(modules, 'pg')))
     symlinkSync(join(context.root, 'node_modules/pg'), join(modules, 'pg'));
   return join(modules, '..');
 }
 
 /** Zero listens on all interfaces. So each side runs in a network namespace that has only loopback. */
-function measure(context: Context, side: Task['side']): Samples {
+function measure(context: Context, side: Side): Samples {
   const { root, tools, folder, rounds, progress } = context;
   const apps = join(installed(context, side), 'apps');
   cpSync(join(root, 'test/bench/beside-zero/apps'), apps, { recursive: true });
   writeFileSync(join(apps, 'package.json'), '{ "type": "module" }\n');
   progress(`   ${side}`);
-  const task: Task = { side, apps, folder, rows: ROWS, visits: VISITS_PER_ROUND * rounds };
+  const product = side === 'zero' ? side : 'odradek';
+  const task: Task = { side: product, apps, folder, rows: ROWS, visits: VISITS_PER_ROUND * rounds };
   const args = [
     ...(process.getuid!() === 0 ? [] : ['--map-current-user', '--keep-caps']),
     ...['--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'],

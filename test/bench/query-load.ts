@@ -32,6 +32,12 @@ async function measure(): Promise<void> {
   const startMs = performance.now();
   await servers.start(task, database.urlOf(), sql);
   note('start and first copy', 's', (performance.now() - startMs) / 1000);
+  if (task.side === 'odradek') {
+    const answer = await fetch(`http://127.0.0.1:${PORTS.api}/`);
+    const { stallMs, peakBytes } = (await answer.json()) as { stallMs: number; peakBytes: number };
+    note('first copy, longest stall', 'ms', stallMs);
+    note('first copy, highest memory', 'MB', peakBytes / 1e6);
+  }
   note("the servers' memory after the copy", 'MB', servers.memoryBytes / 1e6);
   // Otherwise autovacuum would run during some of the visits.
   await sql.query('vacuum analyze');

@@ -75,6 +75,7 @@ export class Servers implements Disposable {
         `${PORTS.sync}`,
         join(folder, 'data'),
         url,
+        `${PORTS.api}`,
       ]);
       const copied = 'select from odradek.cursors join odradek.topics using (topic, generation)';
       return until(async () => (await sql.query(copied)).rowCount === 1, COPY_MS_MAX);
