@@ -47,6 +47,7 @@ export class DirectPort implements LogPort {
   readonly #changes: Changes;
   readonly #held: HeldBatch[] = [];
   #unflushed = 0;
+  #isInterrupted = false;
   /** The broker calls in the middle of its own work, which must not run the app's code or fail with it. */
   readonly #changed = new Later(() => {
     this.#changes.notify();
@@ -124,6 +125,7 @@ export class DirectPort implements LogPort {
   /** The result begins behind the batches that the handler has taken meanwhile. */
   async follow(from: number, maxBytes: number, waitMs: number): Promise<FetchedData | undefined> {
     this.#checkOpen();
+    this.#isInterrupted = false;
     // Only a read tells whether an offset behind the committed ones is in the log.
     if (waitMs === 0 || from > this.leader.lastStableOffset) {
       const data = await this.read(from, maxBytes);
@@ -141,7 +143,7 @@ export class DirectPort implements LogPort {
           if (!batch || !this.#handler.onCommitted(batch, this.leader.logStartOffset)) return true;
           offset += this.#held.shift()!.records.length;
         }
-        return !this.isOpen;
+        return this.#isInterrupted || !this.isOpen;
       } catch (error) {
         failure = { error };
         return true;
@@ -150,6 +152,12 @@ export class DirectPort implements LogPort {
     await this.#changes.until(hasOthers, waitMs);
     if (failure !== undefined) throw failure.error;
     return this.read(offset, maxBytes);
+  }
+
+  /** Ends the wait of `follow`. */
+  interruptFollow(): void {
+    this.#isInterrupted = true;
+    this.#changed.request();
   }
 
   async offsetAt(end: 'start' | 'end'): Promise<number> {
