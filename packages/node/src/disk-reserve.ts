@@ -1,7 +1,7 @@
 /**
  * A start has to write: the lock, the metadata, and what recovery repairs. So a standalone broker keeps a file whose
- * space it gives up if it finds the disk full. It then refuses new records until there is room again, because a failed
- * write would take their partition offline for readers, too.
+ * space it gives up if it finds the disk full. It then refuses new records until there is room again, because they
+ * would use up that space.
  */
 import { randomBytes } from 'node:crypto';
 import { mkdir, rm, stat, statfs, truncate, writeFile } from 'node:fs/promises';

@@ -7,7 +7,8 @@ import { newAssignment, replica } from './partition-replica.setup.ts';
 
 /**
  * The log has failed or is damaged, and the replica answers requests with `KAFKA_STORAGE_ERROR`. If the disk was
- * full or file descriptors ran out, the replica can reopen its log once the shortage is over. If the log is
+ * full or file descriptors ran out, the replica can reopen its log once the shortage is over. Until then, a broker
+ * without peers still serves the committed records to readers. If the log is
  * damaged, the replica can set it aside and copy the records again from a leader on another broker. After any other
  * failure the replica stays offline until the broker restarts, because after a failed flush the content of the disk
  * is unknown.

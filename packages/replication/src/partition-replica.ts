@@ -37,6 +37,7 @@ import {
   accessError,
   assignmentOf,
   leadershipOf,
+  readError,
   type ReplicaSettings,
   type ReplicaState,
   type Role,
@@ -248,9 +249,13 @@ export class PartitionReplica {
     holdReads(this.#state);
   }
 
-  goOffline(reason: string): void {
-    this.leadership?.end();
-    this.#state.role = { kind: 'offline', reason };
+  /** After a shortage of disk space or file descriptors, a broker without peers goes on serving reads. */
+  goOffline(reason: string, isShortage = false): void {
+    const { leadership } = this;
+    const servesReads = isShortage && this.#state.cluster === ALONE;
+    const servedAs = servesReads ? leadership?.assignment : undefined;
+    leadership?.end();
+    this.#state.role = { kind: 'offline', reason, servedAs };
     this.#abandon(ErrorCode.KAFKA_STORAGE_ERROR);
   }
 
@@ -264,6 +269,11 @@ export class PartitionReplica {
   /** NONE if a client with this leader epoch (-1: any epoch) may use this replica. */
   leaderError(currentLeaderEpoch: number, mayReadFollower = false): ErrorCode {
     return accessError(this.#state, currentLeaderEpoch, mayReadFollower);
+  }
+
+  /** As `leaderError`, for a request that changes nothing. */
+  readError(currentLeaderEpoch: number): ErrorCode {
+    return readError(this.#state, currentLeaderEpoch, false);
   }
 
   /**

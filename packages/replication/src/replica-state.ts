@@ -23,7 +23,12 @@ export type Role =
   | { readonly kind: 'loading' }
   | { readonly kind: 'leader'; readonly leadership: Leadership }
   | { readonly kind: 'follower'; readonly assignment: PartitionAssignment }
-  | { readonly kind: 'offline'; readonly reason: string };
+  | {
+      readonly kind: 'offline';
+      readonly reason: string;
+      /** Set if clients may still read the committed records: the assignment in which the replica has led. */
+      readonly servedAs?: PartitionAssignment | undefined;
+    };
 
 export interface ReplicaState {
   readonly topic: string;
@@ -80,4 +85,23 @@ export const accessError = (
   return role.kind === 'leader' || mayReadFollower || mirror?.areReadsHeld === false
     ? ErrorCode.NONE
     : ErrorCode.NOT_LEADER_OR_FOLLOWER;
+};
+
+/**
+ * As `accessError`, for a client that only reads. A leader whose log has run out of disk space takes no records, but
+ * serves the committed ones if no other broker can.
+ */
+export const readError = (
+  replica: ReplicaState,
+  currentLeaderEpoch: number,
+  mayReadFollower: boolean,
+): ErrorCode => {
+  const { role, log } = replica;
+  // A log that was closed in order to be opened again has no failure.
+  const isServed =
+    role.kind === 'offline' &&
+    role.servedAs !== undefined &&
+    log?.failure !== undefined &&
+    (currentLeaderEpoch < 0 || currentLeaderEpoch === role.servedAs.leaderEpoch);
+  return isServed ? ErrorCode.NONE : accessError(replica, currentLeaderEpoch, mayReadFollower);
 };

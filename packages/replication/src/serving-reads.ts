@@ -15,7 +15,13 @@ import {
   type ReadRequest,
   type ReplicaReader,
 } from './reading.ts';
-import { accessError, assignmentOf, leadershipOf, type ReplicaState } from './replica-state.ts';
+import {
+  accessError,
+  assignmentOf,
+  leadershipOf,
+  readError,
+  type ReplicaState,
+} from './replica-state.ts';
 
 const UNKNOWN_EPOCH_END: EpochEnd = { epoch: -1, endOffset: -1 };
 
@@ -26,7 +32,8 @@ export const readPartition = (
   const { log, mirror } = replica;
   const { fetchOffset, lastFetchedEpoch, replica: follower } = request;
   const mayReadFollower = request.mayReadFollower === true && follower === undefined;
-  const error = accessError(replica, request.currentLeaderEpoch, mayReadFollower);
+  const errorOf = follower === undefined ? readError : accessError;
+  const error = errorOf(replica, request.currentLeaderEpoch, mayReadFollower);
   if (error !== ErrorCode.NONE || log === undefined) return unavailableRead(error);
   if (follower !== undefined) {
     const problem = followerError(replica, follower, request.currentLeaderEpoch);
@@ -107,9 +114,10 @@ const failedRead = (
  */
 export const endOffsetForEpoch = (replica: ReplicaState, epoch: number): EpochEnd => {
   const { log, mirror, role } = replica;
-  const current = assignmentOf(replica)?.leaderEpoch ?? -1;
+  const servedAs = role.kind === 'offline' ? role.servedAs : undefined;
+  const current = (servedAs ?? assignmentOf(replica))?.leaderEpoch ?? -1;
   if (log === undefined || epoch < 0) return UNKNOWN_EPOCH_END;
-  const leads = role.kind === 'leader' || mirror !== undefined;
+  const leads = role.kind === 'leader' || servedAs !== undefined || mirror !== undefined;
   if (epoch <= log.latestEpoch || epoch > current || !leads) {
     return log.endOffsetForEpoch(leaderEpoch(epoch));
   }

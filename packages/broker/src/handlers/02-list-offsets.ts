@@ -96,7 +96,7 @@ const lookUp = async (
 ): Promise<Found> => {
   const found = findPartition(broker, null, topic, requested.partitionIndex);
   if (!found.ok) return notFound(found.errorCode);
-  const error = found.replica.leaderError(requested.currentLeaderEpoch);
+  const error = found.replica.readError(requested.currentLeaderEpoch);
   const log = found.replica.log;
   if (error !== ErrorCode.NONE || log === undefined) return notFound(error);
   const since = NAME_VERSION_MIN.get(requested.timestamp);

@@ -32,7 +32,7 @@ const endOf = (
   const unknown = (errorCode: ErrorCode) => ({ errorCode, leaderEpoch: -1, endOffset: -1 });
   const found = findPartition(broker, null, topic, requested.partition);
   if (!found.ok) return unknown(found.errorCode);
-  const error = found.replica.leaderError(requested.currentLeaderEpoch);
+  const error = found.replica.readError(requested.currentLeaderEpoch);
   if (error !== ErrorCode.NONE) return unknown(error);
   const { epoch, endOffset } = found.replica.endOffsetForEpoch(requested.leaderEpoch);
   return { errorCode: ErrorCode.NONE, leaderEpoch: epoch, endOffset };

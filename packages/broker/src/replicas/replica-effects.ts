@@ -96,7 +96,7 @@ export const replicaMachineWithEffects = (
         const offline = hostedOf(key);
         const { replica } = offline;
         offline.opening = undefined;
-        replica.goOffline(reason ?? 'unknown');
+        replica.goOffline(reason ?? 'unknown', isShortage);
         if (isShortage) shortages.onShortage();
         logger.error(`partition ${key.topic}-${key.partition} is offline: ${reason}`);
         onRoleChange(key.topic, key.partition, replica);

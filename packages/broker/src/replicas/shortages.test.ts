@@ -34,6 +34,8 @@ it('a partition on a full disk comes back when there is space again, with every 
   }
   expect(acknowledged).toBeGreaterThan(10);
   expect(broker.broker.problems()).toEqual([expect.stringContaining('words-0 is offline')]);
+  const last = await fetchFrom(broker.connect(), 'words', acknowledged - 1);
+  expect(last.values).toEqual([`${acknowledged - 1}${large}`]);
   disk.capacityBytes = 64 * MEBIBYTE;
   expect(await produceWhenBack(broker, 'words')).toBe(acknowledged);
   // A client may have read records that were never acknowledged. Their offsets now belong to other records.
