@@ -23,7 +23,8 @@ async function machineWith(fixture = 'long-index-c8019ccf', isVolatile = false) 
   const oldIndexes = { volume, crc32c: host.crc32c };
   async function start(memoryBytes = 1000) {
     const stores = openStores({ ...host, engine, logger, oldIndexes, memoryBytes });
-    const store = await stores.open('events', false);
+    const store = stores.storeOf('events', false);
+    await store.load();
     await stores.keepOnly(['events']);
     await stores.upgrade(store, async () => true);
     onTestFinished(() => stores.close());

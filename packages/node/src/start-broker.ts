@@ -106,7 +106,7 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
       const folder = options.memory ? undefined : dataFolder(parsed.config);
       await rooms.openInBroker({ broker, peerClients, listener: advertised }, folder);
       // The app's topics may need members of the cluster that start later.
-      if (!broker.isMember) await Promise.race([rooms.ready, broker.stopped]);
+      if (!broker.isMember) await Promise.race([rooms.serving(), broker.stopped]);
     }
   } catch (error) {
     for (const server of [servers.rooms, servers.amqp, servers.zookeeper]) await server?.close();

@@ -170,7 +170,10 @@ const GATEWAY_OPTIONS: OptionTable<GatewayOptions> = {
 
 /** The rooms of an app within this process, in front of a cluster. Leaving the scope of `await using` stops them. */
 export interface EmbeddedGateway extends HostedRooms, Monitored {
-  /** Resolves when the gateway has read the app's topics. Pages wait until then. If it rejects, the gateway stops. */
+  /**
+   * Resolves when the gateway has read the app's topics. Until then, the rooms whose store is not built wait. If it
+   * rejects, the gateway stops.
+   */
   readonly ready: Promise<void>;
   /** Disconnects the pages, and writes the store. Further calls return the same promise. */
   stop(): Promise<void>;

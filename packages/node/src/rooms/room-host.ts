@@ -122,6 +122,11 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
     return this.#open(cluster, place, layers.given.has(key) ? config[key] : undefined);
   }
 
+  /** Resolves without waiting for the stores that need long to catch up. Rejects as `ready` does. */
+  async serving(): Promise<void> {
+    await this.#server.serving.catch(() => this.ready);
+  }
+
   /** Resolves before the topics are read, which can take long. Rejects as `ready` does. */
   async hasTopics(): Promise<void> {
     await this.#server.hasTopics.catch(() => this.ready);

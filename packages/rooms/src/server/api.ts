@@ -91,10 +91,15 @@ export interface RoomServer {
    * Rejects if waiting cannot help, for example because a topic has the wrong `cleanup.policy`.
    */
   readonly ready: Promise<void>;
-  /** Comes before `ready`: the topics exist and fit the app, so `recheck` works. Rejects as `ready` does. */
+  /**
+   * Resolves when the server takes pages and calls. That is before `ready` if a store needs long to catch up, and then
+   * only the rooms of that store wait. Rejects as `ready` does.
+   */
+  readonly serving: Promise<void>;
+  /** Comes before `serving`: the topics exist and fit the app, so `recheck` works. Rejects as `ready` does. */
   readonly hasTopics: Promise<unknown>;
   /**
-   * Serves a page. The host has checked its origin. Pages that come before `ready` wait. From `request`,
+   * Serves a page. The host has checked its origin. Pages that come before `serving` wait. From `request`,
    * `peers.identify` makes the same `identify` on other servers.
    */
   accept(connection: Connection, identify: Identify, request?: string): void;
@@ -118,8 +123,8 @@ export interface RoomServer {
   ): Promise<{ readonly rooms: readonly ListedRoom[]; readonly next: string | undefined }>;
   /**
    * Erases a user's events and rows in all rooms, browsers and files. It reads all of the app's topics. If it is
-   * interrupted, call it again. Rejects with `UnclearOwnership`, before it changes anything, if a row may not be the
-   * user's alone and `rows` does not say what becomes of it.
+   * interrupted, a server finishes it, unless `rows` has a function: then call it again. Rejects with
+   * `UnclearOwnership`, before it changes anything, if a row may not be the user's alone and `rows` does not say what becomes of it.
    */
   eraseAuthor(author: string, options?: EraseOptions): Promise<AuthorErasure>;
   /** Throws RangeError if the app has no such handler. */

@@ -57,19 +57,18 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     },
   });
   const { logs, presence, rechecks, serverWriter, warnings } = services;
-  const lookups = lookupsOf(services, roomLister(services));
-  const desk = new QuestionDesk(channel, services, (question) =>
-    answer(pages, lookups, server, question),
-  );
+  const listRooms = roomLister(services);
+  const lookups = lookupsOf(services, listRooms);
+  const desk = new QuestionDesk(channel, services, (it) => answer(pages, lookups, server, it));
   const handlers: Handlers = new Handlers(options, services, {
     serverId,
     room: (name) => server.room(name),
-    ready: () => ready,
+    ready: () => serving,
   });
 
   // `recheck` needs only the control topic, so it does not wait until the store is built.
   const topicsExist = whenTopicsExist(options, channel.changes, warnings);
-  const ready = topicsExist.then(async (topics) => {
+  const serving = topicsExist.then(async (topics) => {
     void channel.run(() => createControlTopic(app, cluster, options.replicationFactor, logger));
     const first = isAlone ? 0 : channel.send();
     const state = topics.find(({ name }) => name === stateTopicOf(app.name))!;
@@ -84,10 +83,12 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     desk.isReady = true;
     services.calls?.open();
   });
+  // A server with peers needs no partition of its own to be ready.
+  const ready = serving.then(() => (shares ? undefined : logs.whenUpToDate()));
   // The host decides what a failed start means.
   ready.catch(() => {});
-  const pages: Pages = new Pages(services, serverId, ready);
-  const streams = new Streams(services, serverId, ready, options.budgets, peers?.forwardVisits);
+  const pages: Pages = new Pages(services, serverId, serving);
+  const streams = new Streams(services, serverId, serving, options.budgets, peers?.forwardVisits);
   peers?.startRelay(pages, channel);
 
   const isStandalone = isAlone || options.localBroker?.isStandalone === true;
@@ -122,13 +123,14 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
   const server: RoomServer = {
     app,
     ready,
+    serving,
     hasTopics: topicsExist,
     streams,
     accept: (connection, identify, request) => void pages.accept(connection, identify, request),
     acceptPeer: (connection) => (shares ? shares.links.accept(connection) : connection.destroy()),
     sendAway: (isLeaving) => pages.sendAway(isLeaving),
     suspension: suspensionOf(pages, handlers, channel.changes),
-    ...serverCodeOf(services, { cluster, ready, listRooms: lookups.listRooms, recheck, handlers }),
+    ...serverCodeOf(services, { cluster, serving, listRooms, recheck, handlers }),
     bridgePort: () => bridges.port,
     metrics: () => roomMetrics(pages).concat(measured.flatMap((it) => it?.metrics() ?? [])),
     async writeProblems() {

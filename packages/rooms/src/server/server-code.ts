@@ -19,7 +19,7 @@ const LISTED_ROOMS_DEFAULT = 100;
 
 interface Parts {
   readonly cluster: Cluster;
-  readonly ready: Promise<void>;
+  readonly serving: Promise<void>;
   readonly listRooms: ListRooms;
   readonly recheck: (selection: RecheckOptions, isOfBridge: boolean) => Promise<void>;
   readonly handlers: Handlers;
@@ -27,7 +27,7 @@ interface Parts {
 
 export function serverCodeOf(
   services: Services,
-  { cluster, ready, listRooms, recheck, handlers }: Parts,
+  { cluster, serving: ready, listRooms, recheck, handlers }: Parts,
 ): Pick<RoomServer, 'room' | 'listRooms' | 'eraseAuthor' | 'recheck' | 'failures'> {
   const order = new CallOrder(ready, services.clock);
   const tracer = new CallTracer();

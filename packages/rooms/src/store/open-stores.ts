@@ -1,5 +1,5 @@
 import { WorkSlices, assertFileName, type Clock, type Logger, type Random } from '@odradek/ports';
-import { DamagedStore, type Engine } from './engine/port.ts';
+import type { Engine } from './engine/port.ts';
 import { PartitionStore, type StoreContent } from './partition-store.ts';
 import type { IndexFiles } from './upgrade/index-files.ts';
 import { OldIndexes, type CheckpointTest } from './upgrade/old-indexes.ts';
@@ -24,16 +24,16 @@ export interface StoresOptions {
 /** The stores of one server. They are derived from the log, and written behind it. */
 export interface Stores {
   /**
-   * Opens the store of a partition as it was at some checkpoint. It is empty if it is missing or damaged.
+   * The store of a partition. Its owner calls `load`, which opens its table and can take long.
    *
    * @param name - a valid segment of a file name
    */
-  open(
+  storeOf(
     name: string,
     hasRows: boolean,
     hasQuotas?: boolean,
     tables?: StoreContent['tables'],
-  ): Promise<PartitionStore>;
+  ): PartitionStore;
   /** Imports the index of an earlier version, if there is one. It comes before the first record is applied. */
   upgrade(store: PartitionStore, isValid: CheckpointTest): Promise<void>;
   /** Removes all other stores, open or not. */
@@ -46,29 +46,16 @@ export function openStores(options: StoresOptions): Stores {
   if (!(memoryBytes > 0)) throw new RangeError(`memoryBytes is ${memoryBytes}: use more than 0`);
   const writeBehind = new WriteBehind(clock, logger, memoryBytes);
   const parts = { clock, logger, random, writeBehind, slices: new WorkSlices(clock) };
-  const stores = new Map<string, Promise<PartitionStore>>();
+  const stores = new Map<string, PartitionStore>();
   const old =
     options.oldIndexes && new OldIndexes(options.oldIndexes, logger, engine.isVolatile === true);
   let closed: Promise<void> | undefined;
 
-  async function load(name: string, content: StoreContent): Promise<PartitionStore> {
-    const store = new PartitionStore(parts, name, await engine.open(name), content);
-    try {
-      await store.load();
-    } catch (error) {
-      if (!(error instanceof DamagedStore)) throw error;
-      logger.warn('the store of rooms is built again', { store: name, cause: error.message });
-      await store.clear();
-    }
-    return store;
-  }
-
   async function closeAllBut(names: readonly string[]): Promise<void> {
-    for (const [name, opened] of stores) {
+    for (const [name, store] of stores) {
       if (names.includes(name)) continue;
       stores.delete(name);
-      // Whoever has opened it has got the error.
-      await (await opened.catch(() => undefined))?.close();
+      await store.close();
     }
   }
 
@@ -79,16 +66,14 @@ export function openStores(options: StoresOptions): Stores {
   }
 
   return {
-    async open(name, hasRows, hasQuotas = false, tables = []) {
+    storeOf(name, hasRows, hasQuotas = false, tables = []) {
       if (closed !== undefined) throw new Error('the stores of rooms are closed');
       assertFileName(name);
       if (name.includes('/')) throw new RangeError(`the name of the store ${name} contains "/"`);
-      if (!stores.has(name)) stores.set(name, load(name, { hasRows, hasQuotas, tables }));
-      return stores.get(name)!.catch((error: unknown) => {
-        // So that it can be tried again.
-        stores.delete(name);
-        throw error;
-      });
+      const content = { hasRows, hasQuotas, tables };
+      if (!stores.has(name))
+        stores.set(name, new PartitionStore(parts, name, () => engine.open(name), content));
+      return stores.get(name)!;
     },
     upgrade: async (store, isValid) => old?.importInto(store, isValid),
     async keepOnly(names) {

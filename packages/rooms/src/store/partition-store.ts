@@ -49,41 +49,48 @@ interface Waiter {
 
 export class PartitionStore implements Buffered {
   readonly name: string;
-  /** `clear` replaces it. */
+  /** `load` and `clear` replace it. */
   state!: RoomStore;
   /** The store is of no use until its owner has called `load` or `clear`. */
   onFailure: (error: unknown) => void = () => {};
   /** The build of an index has come further. */
   onBuildStep: () => void = () => {};
+  onFull: Buffered['onFull'] = () => {};
   unwrittenLogBytes = 0;
+  /** Whether it needs `load` or `clear`. */
+  isRetired = true;
   readonly #parts: StoreParts;
-  readonly #engineTable: Table;
+  readonly #openTable: () => Promise<Table>;
   readonly #hasRows: boolean;
   readonly #hasQuotas: boolean;
   readonly #tables: readonly IndexedTable[];
-  #table: BufferedTable;
+  /** The first `load` or `clear` that succeeds sets these. */
+  #engineTable!: Table;
+  #table!: BufferedTable;
   #header!: Header;
   /** The engine's table takes one change at a time. Never rejects. */
   #changing: Promise<unknown> = Promise.resolve();
+  #isClosed = false;
   #tidying: Promise<void> | undefined;
   /** The state whose indexes are built, or are being built. */
   #indexed: RoomStore | undefined;
   /** Set while an erasure is wanted that has not begun. */
   #erasure: Waiter[] | undefined;
 
-  constructor(parts: StoreParts, name: string, table: Table, content: StoreContent) {
+  constructor(parts: StoreParts, name: string, open: () => Promise<Table>, content: StoreContent) {
     this.#parts = parts;
     this.name = name;
-    this.#engineTable = table;
+    this.#openTable = open;
     this.#hasRows = content.hasRows;
     this.#hasQuotas = content.hasQuotas;
     this.#tables = content.tables;
-    this.#table = new BufferedTable(table);
   }
 
   /** Begins with what was last written. Rejects with `DamagedStore` if the table has to be cleared. */
   async load(): Promise<void> {
-    await this.#changing;
+    this.#retire();
+    await this.#inTurn(() => this.#open());
+    if (this.#isClosed) throw retired();
     const written = new BufferedTable(this.#engineTable);
     const header = written.get(SPACES.header, HEADER);
     if (header === undefined && !written.hasKeysUnder('')) return this.#begin(this.#newHeader());
@@ -95,7 +102,7 @@ export class PartitionStore implements Buffered {
     if (!header.needsErasure) return;
     if (header.hasGarbage) return this.requestErasure();
     // If this fails, the next write says why.
-    await this.#engineTable.erase().then(
+    await this.#inTurn(() => this.#engineTable.erase()).then(
       () => (header.needsErasure = false),
       () => this.requestErasure(),
     );
@@ -115,11 +122,11 @@ export class PartitionStore implements Buffered {
   }
 
   get bufferedBytes(): number {
-    return this.#table.bufferedBytes;
+    return this.isRetired ? 0 : this.#table.bufferedBytes;
   }
 
   get isUrgent(): boolean {
-    return this.#erasure !== undefined && !this.#header.hasGarbage && !this.#table.isRetired;
+    return this.#erasure !== undefined && !this.#header.hasGarbage && !this.isRetired;
   }
 
   /** Comes before a record is applied. False if it has been, which happens when a batch was broken off. */
@@ -138,7 +145,7 @@ export class PartitionStore implements Buffered {
    * caller awaits the result before it applies more. If the memory is used up, that takes until a write has succeeded.
    */
   advance(checkpoint: unknown, logBytes: number): Promise<void> | undefined {
-    if (this.#table.isRetired) return undefined;
+    if (this.isRetired) return undefined;
     this.#header.checkpoint = checkpoint;
     this.unwrittenLogBytes += logBytes;
     this.#tidy();
@@ -154,7 +161,7 @@ export class PartitionStore implements Buffered {
 
   /** Resolves when they have. Rejects if the table cannot be written; the store goes on trying. */
   whenErased(): Promise<void> {
-    if (this.#table.isRetired) return Promise.reject(retired());
+    if (this.isRetired) return Promise.reject(retired());
     return new Promise((resolve, reject) => {
       this.requestErasure();
       this.#erasure!.push({ resolve, reject });
@@ -191,13 +198,13 @@ export class PartitionStore implements Buffered {
   /** Forgets everything. With the key of an earlier index, the state can inherit from that. */
   async clear(hashKey?: HashKey): Promise<void> {
     this.#retire();
-    await this.#inTurn(() => this.#engineTable.clear());
+    await this.#inTurn(() => this.#open().then(() => this.#engineTable.clear()));
     this.#begin(this.#newHeader(hashKey));
   }
 
   /** For when a change may have been made in part. Nothing more is written. */
   fail(error: unknown): void {
-    if (this.#table.isRetired || error instanceof StoreRetired) return;
+    if (this.isRetired || error instanceof StoreRetired) return;
     this.#retire();
     this.onFailure(error);
   }
@@ -208,8 +215,13 @@ export class PartitionStore implements Buffered {
 
   /** Writes nothing more. */
   async close(): Promise<void> {
+    this.#isClosed = true;
     this.#retire();
     await this.#changing;
+  }
+
+  async #open(): Promise<void> {
+    this.#engineTable ??= await this.#openTable();
   }
 
   async #write(hasTime: (() => boolean) | undefined): Promise<void> {
@@ -242,6 +254,8 @@ export class PartitionStore implements Buffered {
   }
 
   #retire(): void {
+    if (this.isRetired) return;
+    this.isRetired = true;
     this.#table.retire();
     this.unwrittenLogBytes = 0;
     for (const waiter of this.#erasure?.splice(0) ?? []) waiter.reject(retired());
@@ -252,7 +266,7 @@ export class PartitionStore implements Buffered {
   #tidy(): void {
     const { hasGarbage, rowsStart, logStart } = this.#header;
     const isDue = hasGarbage || (this.#hasRows && rowsStart < logStart);
-    if (!isDue || this.#tidying !== undefined || this.#table.isRetired) return;
+    if (!isDue || this.#tidying !== undefined || this.isRetired) return;
     const steps = hasGarbage ? this.state.collectGarbage() : this.state.rows.followLogStart();
     this.#tidying = this.#inBackground(steps).then(() => {
       this.#tidying = undefined;
@@ -303,6 +317,7 @@ export class PartitionStore implements Buffered {
   #begin(header: Header): void {
     const { clock, slices } = this.#parts;
     this.#header = header;
+    this.isRetired = false;
     this.#table = new BufferedTable(this.#engineTable);
     this.state = new RoomStore({
       ...{ table: this.#table, header, clock, slices, hasRows: this.#hasRows },

@@ -115,7 +115,7 @@ describe('server code', () => {
     const { world, room, fill, deploy } = await start(
       appWith([], { work: plain, parts: table(plain, 'parts') }),
     );
-    await fill(3000);
+    await fill(5000);
     await deploy(appWith());
     const filter = { index: 'byOwner', where: { owner: 'ann' } };
     const counting = mutation('counting', { topic: work, run: (tx) => tx.count(filter) });
@@ -126,8 +126,8 @@ describe('server code', () => {
     const called = room().mutate(counting, undefined, { idempotencyKey: 'one' });
     await world.result(room().publish(work, { key: 'o0', value: null }));
     expect(isAnswered).toBe(false);
-    expect(await world.result(counted)).toBe(1499);
-    expect((await world.result(called)).value).toBe(1499);
+    expect(await world.result(counted)).toBe(2499);
+    expect((await world.result(called)).value).toBe(2499);
   });
 });
 

@@ -2,7 +2,7 @@
  * Where a simulated server keeps its store. A change happens at one moment of virtual time, and is answered at a later
  * one. So a kill can come before it or between the two, and a run is the same on every engine.
  */
-import { createMemoryEngine, type Engine, type Table } from '@odradek/rooms/store';
+import { DamagedStore, createMemoryEngine, type Engine, type Table } from '@odradek/rooms/store';
 import type { SeededRandom } from '../seeded-random.ts';
 import type { Process } from '../time/process.ts';
 import type { Scheduler } from '../time/scheduler.ts';
@@ -23,6 +23,10 @@ export class VirtualStore {
   /** So many of the next writes fail. */
   failingWrites = 0;
   onOpen: (name: string, table: Table) => void = () => {};
+  /** An `open` waits for the result, and fails with it. */
+  beforeOpen: (name: string) => Promise<void> | undefined = () => undefined;
+  /** The open tables whose files were removed. */
+  readonly #missing = new Set<Table>();
   readonly #scheduler: Scheduler;
   readonly #random: SeededRandom;
   readonly #newStorage: NewStorage;
@@ -41,19 +45,26 @@ export class VirtualStore {
     this.#openEngine = this.#newStorage();
   }
 
+  /** Removes the files of the open tables under the running process. It notices when it next uses one. */
+  removeFiles(isRemoved: (name: string) => boolean = () => true): void {
+    for (const [name, table] of this.tables) if (isRemoved(name)) this.#missing.add(table);
+  }
+
   mount(process: Process): Engine {
     const engine = async (): Promise<Engine> => {
       if (this.#opened?.process !== process) await this.close();
       return (this.#opened ??= { engine: await this.#openEngine(), process }).engine;
     };
     return {
-      open: (name) =>
-        this.#paced(process, async () => {
+      open: async (name) => {
+        await this.beforeOpen(name);
+        return this.#paced(process, async () => {
           const table = await (await engine()).open(name);
           this.tables.set(name, table);
           this.onOpen(name, table);
           return this.#tableIn(process, table);
-        }),
+        });
+      },
       keepOnly: (names) =>
         this.#paced(process, async () => {
           for (const name of this.tables.keys())
@@ -65,23 +76,33 @@ export class VirtualStore {
   }
 
   async close(): Promise<void> {
+    for (const table of this.tables.values()) if (this.#missing.has(table)) await table.clear();
+    this.#missing.clear();
     await this.#opened?.engine.close();
     this.#opened = undefined;
     this.tables.clear();
   }
 
   #tableIn(process: Process, table: Table): Table {
+    const present = (): Table => {
+      if (this.#missing.has(table)) throw new DamagedStore('its simulated file is missing');
+      return table;
+    };
     return {
-      get: (key) => table.get(key),
-      scan: (scan) => table.scan(scan),
+      get: (key) => present().get(key),
+      scan: (scan) => present().scan(scan),
       write: (puts) =>
-        this.#paced(process, () => {
-          if (this.failingWrites === 0) return table.write(puts);
+        this.#paced(process, async () => {
+          if (this.failingWrites === 0) return present().write(puts);
           this.failingWrites--;
-          return table.write(failingAfter(puts));
+          return present().write(failingAfter(puts));
         }),
-      erase: () => this.#paced(process, () => table.erase()),
-      clear: () => this.#paced(process, () => table.clear()),
+      erase: () => this.#paced(process, async () => present().erase()),
+      clear: () =>
+        this.#paced(process, () => {
+          this.#missing.delete(table);
+          return table.clear();
+        }),
     };
   }
 

@@ -47,12 +47,22 @@ export async function eventOfPage(
 }
 
 /** Only with `timestampMs` can an event be told from one that has got its offset after a restore. */
-export async function eventOfServer(
+export const eventOfServer = (
   partition: FollowedPartition,
   room: string,
-  { offset, timestampMs }: { readonly offset: number; readonly timestampMs?: unknown },
+  named: NamedByServer,
+): Promise<LogRecord | undefined> => partition.whenSynced(() => findEvent(partition, room, named));
+
+interface NamedByServer {
+  readonly offset: number;
+  readonly timestampMs?: unknown;
+}
+
+async function findEvent(
+  partition: FollowedPartition,
+  room: string,
+  { offset, timestampMs }: NamedByServer,
 ): Promise<LogRecord | undefined> {
-  await partition.sync();
   if (typeof timestampMs !== 'number') return currentEvent(partition, room, offset);
   const named = await eventAt(partition, room, { offset, timestampMs });
   if (named !== undefined) return named;

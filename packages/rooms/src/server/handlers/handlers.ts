@@ -20,6 +20,7 @@ import type { StandIns } from './stand-ins.ts';
 
 /** How long a server that stops tries to store the progress. */
 const LAST_SAVE_MS = 1000;
+const RETRY_MS = 1000;
 
 interface HandlersOptions {
   readonly logger: Logger;
@@ -89,6 +90,10 @@ export class Handlers {
     let ends: readonly LogEnds[] | undefined;
     for (const place of allPartitionsOf(logs, topic)) {
       const partition = logs.at(topic, place.partition)?.partition;
+      if (partition?.isUpToDate === false) {
+        void this.#fixPlaceLater(parts, partition);
+        continue;
+      }
       try {
         if (partition !== undefined)
           await new PartitionHandler(parts, partition, this.#holder).open();
@@ -100,6 +105,21 @@ export class Handlers {
       ends ??= await endsOf(logs, topic);
       await row.replace(undefined, firstProgress(handler, ends[place.partition]!));
     }
+  }
+
+  /** While a store catches up, only the writes to its own partition wait for the handler. Never rejects. */
+  async #fixPlaceLater(parts: HandlerParts, partition: FollowedPartition): Promise<void> {
+    const { name } = parts.calls.handler;
+    const release = partition.holdWrites(`the handler ${name} has not found its place in the log`);
+    while (!partition.changes.isClosed)
+      try {
+        await new PartitionHandler(parts, partition, this.#holder).open();
+        return release();
+      } catch (error) {
+        if (partition.changes.isClosed) return;
+        this.#services.warnings.warn('a handler cannot go on now', { handler: name, error });
+        await partition.changes.pause(RETRY_MS).catch(() => {});
+      }
   }
 
   /** One that stops gives its claim back, and only then can it start here again. */

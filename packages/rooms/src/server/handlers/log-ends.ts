@@ -5,9 +5,11 @@ import type { RoomLogs } from '../log/room-logs.ts';
 
 export type LogEnds = Pick<FollowedPartition, 'topicId' | 'logStart' | 'nextOffset'>;
 
-/** By partition. For those of other servers it asks the cluster, because their owners may be starting, too. */
+/** By partition. It asks the cluster for those whose store is catching up, and for those of other servers, which may be starting, too. */
 export async function endsOf(logs: RoomLogs, topic: string): Promise<LogEnds[]> {
-  const own = allPartitionsOf(logs, topic).map((it) => logs.at(topic, it.partition)?.partition);
+  const own = allPartitionsOf(logs, topic)
+    .map((it) => logs.at(topic, it.partition)?.partition)
+    .map((it) => (it?.isUpToDate ? it : undefined));
   if (own.every((it) => it !== undefined)) return own;
   const admin = new Admin(logs.state.partition.client.cluster);
   const starts = await admin.listOffsets(topic, 'earliest');

@@ -82,7 +82,7 @@ export class PartitionHandler {
   async #progress(): Promise<Progress> {
     for (;;) {
       // A partition that this server has just taken may not be read to its end.
-      await this.#partition.whenCurrent();
+      await this.#partition.whenUpToDate();
       const first = firstProgress(this.#parts.calls.handler, this.#partition);
       const progress = (await this.#row.read()) ?? (await this.#row.replace(undefined, first));
       if (progress !== undefined) return progress;
@@ -181,7 +181,7 @@ export class PartitionHandler {
   /** The topic may have been created again, or restored from a backup. */
   async #placeOf({ topicId, next, open }: Progress): Promise<Pick<Progress, 'next' | 'open'>> {
     const partition = this.#partition;
-    await partition.whenCurrent();
+    await partition.whenUpToDate();
     const end = partition.nextOffset;
     if (topicId === partition.topicId && (await partition.reach(next - 1))) return { next, open };
     if (topicId !== partition.topicId) return { next: 0, open: [] };

@@ -201,15 +201,12 @@ describe('writing behind the log', () => {
     expect(partition.state.rooms.get('r').rows).toBe(2);
   });
 
-  it('begins anew with a table of another format', async () => {
+  it('takes a table of another format for damaged', async () => {
     const partition = await new Partition(true).open();
     await partition.table.write([['H', bytes('{"version":99,"checkpoint":5}')]]);
-    await partition.open();
-    expect([partition.store.checkpoint, partition.written(), partition.logged]).toEqual([
-      undefined,
-      [],
-      ['the store of rooms is built again'],
-    ]);
+    await expect(partition.open()).rejects.toThrow(DamagedStore);
+    await partition.store.clear();
+    expect([partition.store.checkpoint, partition.written()]).toEqual([undefined, []]);
   });
 
   it('erases a deleted room, also if it is killed before the engine has', async () => {

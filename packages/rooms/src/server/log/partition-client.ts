@@ -68,6 +68,12 @@ export class PartitionClient implements LogPort, Place {
     return (this.#followed = this.#port()).follow(offset, maxBytes, waitMs);
   }
 
+  /** Makes a `follow` that waits for a commit resolve or reject soon. */
+  interruptFollow(): void {
+    this.#direct?.interruptFollow();
+    this.#kafka.stopFollowing();
+  }
+
   offsetAt(end: 'start' | 'end'): Promise<number> {
     return this.#port().offsetAt(end);
   }

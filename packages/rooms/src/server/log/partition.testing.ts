@@ -60,7 +60,8 @@ export class Partition {
     const logger = { ...silentLogger, info: log, warn: log, error: log };
     const { engine, clock } = this;
     this.stores = openStores({ engine, clock, random: seededRandom(1), logger, memoryBytes });
-    this.store = await this.stores.open('t-0', this.hasRows, hasQuotas, this.tables);
+    this.store = this.stores.storeOf('t-0', this.hasRows, hasQuotas, this.tables);
+    await this.store.load();
     this.table = await engine.open('t-0');
     return this;
   }

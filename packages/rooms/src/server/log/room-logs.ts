@@ -76,7 +76,7 @@ export class RoomLogs {
     return this.#lineage!.secret;
   }
 
-  /** Resolves when all partitions are read to their end. */
+  /** Resolves when all partitions are read to their end, except those that need long for it. */
   async open(
     state: TopicFacts,
     topics: readonly TopicFacts[],
@@ -85,11 +85,15 @@ export class RoomLogs {
     this.#stateTopic = state.name;
     this.#writer = writer;
     await this.#follow(state, state.id, 1, (id) => Promise.resolve(id));
-    await this.state.partition.whenCurrent();
+    await this.state.partition.whenUpToDate();
     this.#lineage = await noteLineage(writer, this.state, topics);
     for (const topic of topics) await this.#followRooms(topic);
     if (!this.#options.isShared) await this.#inTurn(() => this.#removeUnusedStores());
-    await Promise.all(this.all().map(({ partition }) => partition.whenCurrent()));
+    await Promise.all(this.all().map(({ partition }) => partition.started));
+  }
+
+  async whenUpToDate(): Promise<void> {
+    await Promise.all(this.all().map(({ partition }) => partition.whenUpToDate()));
   }
 
   /** Leaves the other partitions at once. Resolves when their stores are gone, and the wanted ones are being read. */
@@ -112,10 +116,8 @@ export class RoomLogs {
   /** The topics with which any server of the app has ever started. */
   async declared(): Promise<string[]> {
     const { partition } = this.state;
-    await partition.sync();
-    const names = (await readRows(partition, PARTITION_COUNTS)).flatMap(({ key }) =>
-      key!.split('/', 1),
-    );
+    const rows = await partition.whenSynced(() => readRows(partition, PARTITION_COUNTS));
+    const names = rows.flatMap(({ key }) => key!.split('/', 1));
     return [...new Set(names)].sort();
   }
 
@@ -292,13 +294,13 @@ export class RoomLogs {
     for (let number = 0; number < partitionCount; number++) {
       if (logs[number] !== undefined || !this.#wants(topic, number)) continue;
       await this.#whenLeft();
-      const store = await this.#options.stores.open(
+      if (this.#topics.get(name) !== topic || !this.#wants(topic, number)) continue;
+      const store = this.#options.stores.storeOf(
         storeNameOf(name, number),
         hasRows,
         onSized !== undefined,
         hasRows ? this.#options.tablesOf(name) : [],
       );
-      if (this.#topics.get(name) !== topic || !this.#wants(topic, number)) continue;
       const client = new PartitionClient(this.#options.brokers, name, number);
       const options = { ...this.#options, client, store, hasRows, partitionCount, tombstonesMs };
       const partition = new FollowedPartition({

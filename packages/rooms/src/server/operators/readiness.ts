@@ -107,6 +107,7 @@ export class Readiness {
 
 function problemsOfLog({ partition, appender }: RoomLog): string[] {
   const name = `${partition.client.topic}-${partition.client.partition}`;
-  if (appender.failure !== undefined) return [`writes to ${name} wait: ${appender.failure}`];
+  const obstacle = appender.failure ?? partition.hold;
+  if (obstacle !== undefined) return [`writes to ${name} wait: ${obstacle}`];
   return partition.isCurrent ? [] : [`the server has not read ${name} to its end`];
 }

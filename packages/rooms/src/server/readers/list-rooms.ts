@@ -1,4 +1,5 @@
 /** Lists the rooms of a topic that have records, by partition and name. */
+import type { RoomStore } from '../../store/state/room-store.ts';
 import { atPartition, type InPartition } from '../calls/api.ts';
 import { logAt } from '../calls/partitions.ts';
 import type { Services } from '../services.ts';
@@ -43,8 +44,7 @@ async function roomsIn(
   wanted: Wanted,
 ): Promise<{ rooms: ListedRoom[]; hasMore: boolean }> {
   const { partition } = logAt(logs, wanted);
-  await partition.sync();
-  return partition.ask(async (store) => {
+  const list = async (store: RoomStore): ReturnType<typeof roomsIn> => {
     const rooms: ListedRoom[] = [];
     for (const room of store.rooms.names(wanted.last)) {
       const summary = await store.summary(room);
@@ -53,5 +53,6 @@ async function roomsIn(
       rooms.push({ room, ...summary });
     }
     return { rooms, hasMore: false };
-  });
+  };
+  return partition.whenSynced(() => partition.ask(list));
 }

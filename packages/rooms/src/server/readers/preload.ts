@@ -35,13 +35,14 @@ export interface PreloadRequest {
 type Content = Pick<Preloaded, 'kind' | 'topic' | 'hasOlder' | 'hasChanges' | 'records'>;
 
 export async function preload(services: Services, request: PreloadRequest): Promise<Preloaded> {
-  const { room, user, last } = request;
+  const { room, from, user, last } = request;
+  const { partition } = services.logs.of(splitName(from.name)[0], room);
   return {
     version: PRELOADED_VERSION,
     user: escaped(user.id),
     room: escaped(room),
     last,
-    ...(await contentOf(services, request)),
+    ...(await partition.despiteDamage(() => contentOf(services, request))),
     atMs: services.clock.wallTimeMs(),
   };
 }

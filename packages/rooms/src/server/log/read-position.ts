@@ -1,0 +1,62 @@
+/** How far a server has come in the log of a partition. */
+import type { Clock } from '@odradek/ports';
+import { SHARED_PRODUCER_ID, incrementSequence } from '@odradek/protocol';
+import { MarkOfBatch, NOTHING_READ, type BatchHeader, type Checkpoint } from './checkpoint.ts';
+
+export class ReadPosition {
+  /** The store has everything below its `nextOffset`. */
+  checkpoint: Checkpoint = NOTHING_READ;
+  /** The sequence number that the next batch of a room server must have. Undefined if no such batch was seen. */
+  nextSequence: number | undefined;
+  /** Retention has removed the records below. */
+  logStart = 0;
+  readonly #clock: Clock;
+  /** How far the index of an earlier version had come. */
+  #inherited: Checkpoint | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** The store knows each record that the log has ever had from this offset on. */
+  get wholeFrom(): number {
+    return this.checkpoint.wholeFrom ?? this.checkpoint.nextOffset;
+  }
+
+  moveTo(checkpoint: Checkpoint, inherited: Checkpoint | undefined): void {
+    this.checkpoint = checkpoint;
+    this.#inherited = inherited;
+    const known = inherited?.nextOffset === checkpoint.nextOffset ? inherited : checkpoint;
+    this.nextSequence = known.nextSequence;
+  }
+
+  /** Retention has removed the records below `start` before this server read them. */
+  skipTo(start: number): void {
+    const { topicId, wallTimeMs } = this.checkpoint;
+    const checkpoint = {
+      ...NOTHING_READ,
+      topicId,
+      wallTimeMs,
+      nextOffset: start,
+      wholeFrom: start,
+    };
+    this.moveTo(checkpoint, this.#inherited);
+  }
+
+  /** The batch has been applied up to `nextOffset`, which has taken `count` more records. */
+  pass(batch: BatchHeader, nextOffset: number, count: number): void {
+    const before = this.checkpoint;
+    const checkpoint = {
+      topicId: before.topicId,
+      nextOffset,
+      wholeFrom: count < nextOffset - before.nextOffset ? nextOffset : this.wholeFrom,
+      nextSequence:
+        batch.producerId === SHARED_PRODUCER_ID
+          ? incrementSequence(batch.baseSequence, batch.lastOffsetDelta + 1)
+          : this.nextSequence,
+      lastBatch: new MarkOfBatch(batch),
+      wallTimeMs: this.#clock.wallTimeMs(),
+    };
+    this.moveTo(checkpoint, this.#inherited);
+  }
+}
