@@ -7,7 +7,7 @@ import { Model, ROOMS, USERS } from './model.ts';
 import { READERS, SHARED_READERS, type Reading } from './readers.ts';
 import { LAYOUTS, Site, type SiteOptions } from './site.ts';
 import { settle, type Operation, type Pair, type Step } from './step.ts';
-import { BUFFER_BYTES, failWrites, killAServer } from './store-faults.ts';
+import { BUFFER_BYTES, failWrites, killAServer, removeFiles } from './store-faults.ts';
 import { SHARED_LAYOUTS, TROUBLES, beginTrouble } from './troubles.ts';
 import { CHANGES, FLAWS, WRITERS, writeWith } from './writers.ts';
 
@@ -18,9 +18,12 @@ const FACTORS = [0, 0, 0, 1, 1, 1, 4];
 /** Reading costs more than writing, and reading after each operation would keep all caches warm. */
 const COMPARED_SHARE = 0.3;
 const KILLED_SHARE = 0.15;
+const REMOVED_SHARE = 0.1;
 const TROUBLED_SHARE = 0.3;
 /** Besides the writers. The other operations need all servers, or stop some themselves. */
 const TROUBLED = ['lost right', 'regained right', 'cancel in a race', 'online', 'reload'];
+/** They outlast a few failed writes of a store. */
+const ERASURES = ['erasure with a decision', 'deletion of the room'];
 /** Before each attempt to read. A reader may be late, as a handler is after a kill. */
 const WAITS_MS = [200, 2000, 20_000];
 /** They end every run, so that all that waits arrives and is compared. */
@@ -169,9 +172,8 @@ async function perform(run: Run, name: string, id: number, seed: number): Promis
   if (id > 0) ids.push(id);
   const step = { ...run, id, user, room, random, say };
   const faults = run.hasStoreFaults ? new SeededRandom(seed, `faults ${id}`) : undefined;
-  // An erasure would rightly report that it could not write.
-  const endFailures =
-    faults && (name in WRITERS || name === 'kill') ? failWrites(run, faults) : undefined;
+  const mayFail = name in WRITERS || name === 'kill' || ERASURES.includes(name);
+  const endFailures = faults && mayFail ? failWrites(run, faults) : undefined;
   const troubles = new SeededRandom(seed, `troubles ${id}`);
   const mayBeTroubled = site.isShared && id > 0 && (name in WRITERS || TROUBLED.includes(name));
   if (mayBeTroubled && troubles.happens(TROUBLED_SHARE)) await runInTrouble(name, step, troubles);
@@ -185,6 +187,7 @@ async function perform(run: Run, name: string, id: number, seed: number): Promis
     await killAServer({ ...step, random: faults });
     await settle(run);
   }
+  if (faults?.happens(REMOVED_SHARE)) removeFiles({ ...step, random: faults });
   if (isCompared) await expectAgreement(run);
 }
 

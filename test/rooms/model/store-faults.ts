@@ -8,6 +8,7 @@ import type { Pair, Step } from './step.ts';
 export const STORE_ENTRIES = [
   'failed write',
   'lost store',
+  'removed files',
   'store behind messages',
   'store behind tasks',
 ];
@@ -30,6 +31,15 @@ export function failWrites(
     count('failed write');
     await world.wait(RETRIES_MS);
   };
+}
+
+/** The server goes on running, and whatever it does next may find the files missing. */
+export function removeFiles({ site, random, say, count }: Step): void {
+  const { machine, store } = random.pick(site.world.servers);
+  const prefix = random.pick(['', 'messages', 'tasks']);
+  say(`Then the files ${prefix}* of the store of ${machine} are removed.`);
+  store.removeFiles((name) => name.startsWith(prefix));
+  count('removed files');
 }
 
 export async function killAServer({ site, random, say, count }: Step): Promise<void> {

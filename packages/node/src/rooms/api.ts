@@ -73,8 +73,8 @@ export interface HostedRooms {
   recheck(options?: RecheckOptions): Promise<void>;
   /**
    * Erases a user's events and rows in all rooms, browsers and files. It reads all of the app's topics. If it is
-   * interrupted, call it again. Rejects with `UnclearOwnership`, before it changes anything, if a row may not be the
-   * user's alone and `rows` does not say what becomes of it.
+   * interrupted, a server finishes it, unless `rows` has a function: then call it again. Rejects with
+   * `UnclearOwnership`, before it changes anything, if a row may not be the user's alone and `rows` does not say what becomes of it.
    */
   eraseAuthor(author: string, options?: EraseOptions): Promise<AuthorErasure>;
   /** The writes that a handler has given up. Throws RangeError if the app has no such handler. */

@@ -95,6 +95,7 @@ export function createServices(
     shares,
     calls,
     otherTopics,
+    logger,
     counters,
     refusals: new Refusals(counters, clock, logger),
     explainUnmatched: options.explainUnmatched,

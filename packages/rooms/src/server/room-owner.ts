@@ -6,9 +6,10 @@ import type { RoomRecord } from '../records/room-record.ts';
 import { eventOfServer } from './admission/event-lookup.ts';
 import { atRoom, type Call, type InRoom } from './calls/api.ts';
 import { ownTopic, type InTopic } from './calls/same-topic.ts';
-import { deleteRoom } from './erasure/delete-room.ts';
+import { deleteRoom, finishDeletion } from './erasure/delete-room.ts';
 import { eraseEvent } from './erasure/erase-event.ts';
 import type { EraseStores } from './erasure/stores.ts';
+import type { EventErasure, RoomDeletion, UnfinishedErasures } from './erasure/unfinished.ts';
 import { changeMark } from './log/change-marks.ts';
 import type { RoomLog } from './log/writes/appender.ts';
 import type { Written } from './log/writes/server-writer.ts';
@@ -42,16 +43,21 @@ export interface RoomOwner {
   >;
   readonly erase: Call<NamedEvent, { readonly isFound: boolean; readonly isErased: boolean }>;
   readonly delete: Call<InRoom, { readonly isErased: boolean }>;
+  /** Finishes a `delete` or an `erase` that was cut off. */
+  readonly finish: Call<RoomDeletion | EventErasure, unknown>;
 }
 
 export function roomOwner(
   services: Services,
   cluster: Cluster,
   eraseStores: EraseStores,
+  unfinished: UnfinishedErasures,
 ): RoomOwner {
   const { app, logs } = services;
   const logOf = (request: InTopic): RoomLog => logs.of(ownTopic(app, request).name, request.room);
-  const remove = atRoom(services, 'delete', ({ room }) => deleteRoom(services, cluster, room));
+  const remove = atRoom(services, 'delete', ({ room }) =>
+    deleteRoom(services, cluster, unfinished, room),
+  );
   return {
     write: ownerWrites(services),
     get: atRoom(services, 'get', (request) => {
@@ -75,8 +81,16 @@ export function roomOwner(
       return event && { content: changeMark(event, request.content), eventOffset: event.offset };
     }),
     erase: atRoom(services, 'erase event', (request) =>
-      eraseEvent(services, logOf(request), request.room, request),
+      eraseEvent(services, unfinished, logOf(request), request.room, request),
     ),
+    finish: atRoom(services, 'finish erasure', async (erasure) => {
+      const topics = await services.otherTopics.followAll();
+      if (erasure.type === 'room') return finishDeletion(services, cluster, erasure, topics);
+      const { topic, room } = erasure;
+      // An operator may have deleted the topic since.
+      if (!topics.includes(topic)) return undefined;
+      return eraseEvent(services, undefined, logs.of(topic, room), room, erasure);
+    }),
     async delete(request) {
       const result = await remove(request);
       await eraseStores(request);

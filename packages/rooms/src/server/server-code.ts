@@ -6,6 +6,7 @@ import { CallTracer } from './call-errors.ts';
 import { CallOrder } from './call-order.ts';
 import { authorEraser } from './erasure/erase-author.ts';
 import { storeEraser } from './erasure/stores.ts';
+import { UnfinishedErasures, type Finish } from './erasure/unfinished.ts';
 import type { Handlers } from './handlers/handlers.ts';
 import { LIST_OPTIONS } from './option-tables.ts';
 import type { ListRooms } from './readers/list-rooms.ts';
@@ -32,8 +33,16 @@ export function serverCodeOf(
   const order = new CallOrder(ready, services.clock);
   const tracer = new CallTracer();
   const eraseStores = storeEraser(services);
-  const eraseAuthor = authorEraser(services, cluster, eraseStores);
-  const owner = roomOwner(services, cluster, eraseStores);
+  const unfinished = new UnfinishedErasures(services);
+  const authors = authorEraser(services, cluster, eraseStores, unfinished);
+  const owner = roomOwner(services, cluster, eraseStores, unfinished);
+  const finish: Finish = (erasure, isStillWanted) => {
+    if (erasure.type === 'author') return authors.finish(erasure, isStillWanted);
+    if (erasure.type === 'room' || erasure.type === 'event') return owner.finish(erasure);
+    throw new Error('a later version has begun it');
+  };
+  // It rejects only if the server does not start, or when it closes.
+  ready.then(() => unfinished.watch(finish)).catch(() => {});
   return {
     room: (name) => new TracedRoom(tracer, name, services, owner, order, ready),
     listRooms: (topic, options = {}) =>
@@ -49,7 +58,7 @@ export function serverCodeOf(
     eraseAuthor: (author, chosen = {}) =>
       tracer.run({ method: 'eraseAuthor' }, async () => {
         await ready;
-        return eraseAuthor(author, chosen);
+        return authors.erase(author, chosen);
       }),
     recheck: (selection = {}) =>
       tracer.run({ method: 'recheck', room: selection?.room }, () => recheck(selection, false)),

@@ -1,5 +1,5 @@
 /** What all parts of a room server share. */
-import type { Clock, Random } from '@odradek/ports';
+import type { Clock, Logger, Random } from '@odradek/ports';
 import type { App } from '../app/rules.ts';
 import type { RefusalGuard } from '../refusals/refusal-guard.ts';
 import type { PageLimits } from '../wire/messages.ts';
@@ -26,6 +26,7 @@ export interface Services {
   readonly pageLimits: PageLimits;
   readonly clock: Clock;
   readonly random: Random;
+  readonly logger: Logger;
   readonly warnings: RareWarnings;
   readonly counters: Counters;
   readonly refusals: Refusals;

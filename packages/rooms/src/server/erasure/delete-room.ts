@@ -5,6 +5,8 @@ import { removeActor } from './remove-actor.ts';
 import type { Services } from '../services.ts';
 import { erasesRows, requestErasure } from './files.ts';
 import { eraseErrors } from './stored-errors.ts';
+import type { RoomDeletion, UnfinishedErasures } from './unfinished.ts';
+import type { Accepted } from '../log/writes/write.ts';
 import { rowsIn } from '../log/room-rows.ts';
 
 const ROWS_PER_STEP = 500;
@@ -12,25 +14,60 @@ const ROWS_PER_STEP = 500;
 export async function deleteRoom(
   services: Services,
   cluster: Cluster,
+  unfinished: UnfinishedErasures,
   room: string,
 ): Promise<{ readonly isErased: boolean }> {
-  const { logs, otherTopics } = services;
-  const topics = await otherTopics.followAll();
+  const topics = await services.otherTopics.followAll();
   await removeActor(services, topics, room);
-  const all = [...topics.map((topic) => logs.of(topic, room)), logs.state];
-  const erased = await Promise.all(all.map((log) => deleteIn(services, cluster, log, room)));
+  const ends = await Promise.all(
+    logsOf(services, topics, room).map(async ({ partition }) => {
+      await partition.sync();
+      const { client, topicId, nextOffset } = partition;
+      return { topic: client.topic, topicId, offset: nextOffset };
+    }),
+  );
+  const deletion: RoomDeletion = { type: 'room', room, ends };
+  return unfinished.during(deletion, () => finishDeletion(services, cluster, deletion, topics));
+}
+
+/** It can be repeated at any time, because it leaves alone each topic in which the room was deleted since it began. */
+export async function finishDeletion(
+  services: Services,
+  cluster: Cluster,
+  { room, ends }: RoomDeletion,
+  topics: readonly string[],
+): Promise<{ readonly isErased: boolean }> {
+  const all = logsOf(services, topics, room);
+  const erased = await Promise.all(
+    all.map((log) => {
+      const { client, topicId } = log.partition;
+      const end = ends.find((it) => it.topic === client.topic && it.topicId === topicId);
+      return end === undefined || deleteIn(services, cluster, log, room, end.offset);
+    }),
+  );
   const errors = await eraseErrors(services, (failure) => failure.room === room);
-  const mayHaveResults = topics.some((topic) => logs.of(topic, room).partition.hasRows);
+  const mayHaveResults = topics.some((topic) => services.logs.of(topic, room).partition.hasRows);
   if (errors > 0 || mayHaveResults) erased.push(await erasesRows(cluster));
+  // The stores come last, so that one that cannot be written leaves nothing in the log.
+  await Promise.all(all.map(({ partition }) => partition.whenErased()));
   return { isErased: erased.every(Boolean) };
 }
 
-/** Resolves with false if the cluster cannot erase records. */
+const logsOf = ({ logs }: Services, topics: readonly string[], room: string): RoomLog[] => [
+  ...topics.map((topic) => logs.of(topic, room)),
+  logs.state,
+];
+
+/**
+ * Writes nothing once the room has a deletion mark at the offset `since` or later. Resolves with false if the cluster
+ * cannot erase records. The store erases its rows soon afterwards.
+ */
 export async function deleteIn(
   services: Services,
   cluster: Cluster,
   log: RoomLog,
   room: string,
+  since = Infinity,
 ): Promise<boolean> {
   const { serverWriter } = services;
   const { partition } = log;
@@ -42,7 +79,7 @@ export async function deleteIn(
     },
     onDeleted() {},
   });
-  await markDeleted(services, log, room).finally(unlisten);
+  await partition.whenSynced(() => markDeleted(services, log, room, since)).finally(unlisten);
   const keys = [...written];
   while (keys.length > 0)
     await Promise.all(
@@ -52,28 +89,32 @@ export async function deleteIn(
           serverWriter.change(log, room, key, (value) => (value === undefined ? null : undefined)),
         ),
     );
-  const isErased = await requestErasure(cluster, partition.client.topic);
-  await partition.whenErased();
-  return isErased;
+  return requestErasure(cluster, partition.client.topic);
 }
 
-async function markDeleted(services: Services, log: RoomLog, room: string): Promise<void> {
-  const { serverWriter } = services;
+async function markDeleted(
+  { serverWriter }: Services,
+  log: RoomLog,
+  room: string,
+  since: number,
+): Promise<void> {
   const { partition } = log;
-  await partition.sync();
+  const isDeleted = (): Promise<boolean> =>
+    partition.ask(({ rooms }) => rooms.get(room).deletedAt >= since);
+  // Another server's deletion mark makes the writer decide again.
+  const append = (key: string | null, content: Accepted): Promise<unknown> =>
+    serverWriter.submit(log, 0, {
+      room,
+      key,
+      author: null,
+      needsPrevious: false,
+      decide: async () => ((await isDeleted()) ? { offset: -1 } : content),
+    });
+  if (await isDeleted()) return;
   // Kafka programs and compaction know only tombstones. They come first, so that repeating a broken deletion finds the rest.
   for await (const records of partition.hasRows ? rowsIn(partition, room) : []) {
-    const tombstone = { value: null, headers: [] };
     // A Kafka program's row whose key is only the room has the key '' here.
-    await Promise.all(
-      records.map(({ key }) =>
-        serverWriter.append(log, { room, key: key || null, author: null }, tombstone),
-      ),
-    );
+    await Promise.all(records.map(({ key }) => append(key || null, { value: null, headers: [] })));
   }
-  await serverWriter.append(
-    log,
-    { room, key: '', author: null },
-    { value: null, headers: [], mark: 'deleted' },
-  );
+  await append('', { value: null, headers: [], mark: 'deleted' });
 }

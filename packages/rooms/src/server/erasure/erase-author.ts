@@ -23,6 +23,7 @@ import { atPartition, type Call, type InPartition } from '../calls/api.ts';
 import { allPartitionsOf, isInPartition, logAt } from '../calls/partitions.ts';
 import { inSteps } from './steps.ts';
 import { eraseErrors } from './stored-errors.ts';
+import type { ErasureOfAuthor, UnfinishedErasures } from './unfinished.ts';
 import { noteErasure } from '../log/history.ts';
 
 const OPTIONS: OptionTable<EraseOptions> = {
@@ -58,11 +59,23 @@ interface Plan extends Findings, InPartition {
 
 type Remaining = AuthorErasure['remaining'][number];
 
+/** Comes when everything is decided. It calls `carryOutAll`, unless the erasure is no longer wanted. */
+type Begin = (
+  erasure: ErasureOfAuthor,
+  carryOutAll: () => Promise<AuthorErasure>,
+) => Promise<AuthorErasure>;
+
+export interface AuthorEraser {
+  erase(author: string, options: EraseOptions): Promise<AuthorErasure>;
+  finish(erasure: ErasureOfAuthor, isStillWanted: () => Promise<boolean>): Promise<unknown>;
+}
+
 export function authorEraser(
   services: Services,
   cluster: Cluster,
   eraseStores: EraseStores,
-): (author: string, options: EraseOptions) => Promise<AuthorErasure> {
+  unfinished: UnfinishedErasures,
+): AuthorEraser {
   const { logs } = services;
   const parts: Parts = {
     ...{ services, cluster, eraseStores },
@@ -75,11 +88,23 @@ export function authorEraser(
       return record && { owner: ownerOf(record), key: record.key };
     }),
   };
-  return (author, options) => {
+  const run = (author: string, options: EraseOptions, begin: Begin): Promise<AuthorErasure> => {
     const plans: Plan[] = [];
-    return eraseAuthor(parts, plans, author, options).finally(() => {
+    return eraseAuthor(parts, plans, author, options, begin).finally(() => {
       for (const plan of plans) plan.decide(false);
     });
+  };
+  return {
+    erase: (author, options) =>
+      run(author, options, (erasure, carryOutAll) => unfinished.during(erasure, carryOutAll)),
+    async finish({ author, except, rows }, isStillWanted) {
+      if (rows === undefined)
+        throw new Error('a function decides about its rows: call eraseAuthor again');
+      // If the first call has ended meanwhile, the plans may include what the user has written since.
+      return run(author, { except, rows }, async (_, carryOutAll) =>
+        (await isStillWanted()) ? carryOutAll() : { isErased: false, records: 0, remaining: [] },
+      );
+    },
   };
 }
 
@@ -88,8 +113,9 @@ async function eraseAuthor(
   plans: Plan[],
   author: string,
   options: EraseOptions,
+  begin: Begin,
 ): Promise<AuthorErasure> {
-  const { services, cluster } = parts;
+  const { services } = parts;
   if (typeof author !== 'string' || author === '')
     throw new RangeError('eraseAuthor takes the id of a user, as a string');
   const topics = await services.otherTopics.followAll();
@@ -104,6 +130,22 @@ async function eraseAuthor(
     return { isErased: false, records, remaining: [], rows };
   }
   rejectUnclear(plans);
+  const hasFunctions = [...policies.values()].some((policy) => typeof policy === 'function');
+  const rows = hasFunctions ? undefined : (Object.fromEntries(policies) as ErasureOfAuthor['rows']);
+  const erasure: ErasureOfAuthor = { type: 'author', author, except: spared, rows };
+  return begin(erasure, async () => {
+    const remaining = await eraseEverywhere(parts, erasure, chosen, plans);
+    return { isErased: remaining.length === 0, records, remaining };
+  });
+}
+
+async function eraseEverywhere(
+  parts: Parts,
+  { author, except: spared }: ErasureOfAuthor,
+  chosen: readonly string[],
+  plans: readonly Plan[],
+): Promise<Remaining[]> {
+  const { services, cluster } = parts;
   await inSteps(chosen, (topic) =>
     noteErasure(services.logs, services.serverWriter, topic, author),
   );
@@ -118,8 +160,12 @@ async function eraseAuthor(
   const { topic } = services.logs.state.partition.client;
   const until = errors > 0 ? await eraseFromFiles(cluster, topic, true) : undefined;
   if (until !== undefined) remaining.push({ topic, records: errors, until });
+  // The stores come last, so that one that cannot be written leaves nothing in the log.
+  const changed = plans.filter(({ keys }) => keys.size > 0);
+  await inSteps(changed, (it) => parts.whenErased({ topic: it.topic, partition: it.partition }));
+  if (errors > 0) await services.logs.state.partition.whenErased();
   await parts.eraseStores({});
-  return { isErased: remaining.length === 0, records, remaining };
+  return remaining;
 }
 
 /** A misspelt option would erase what it was meant to save. */
@@ -215,7 +261,7 @@ function rejectUnclear(plans: readonly Plan[]): void {
 }
 
 async function carryOut(
-  { cluster, whenErased }: Parts,
+  { cluster }: Parts,
   topic: string,
   all: readonly Plan[],
 ): Promise<Remaining[]> {
@@ -230,7 +276,6 @@ async function carryOut(
     isSettled &&= erased.isSettled;
   }
   const until = await eraseFromFiles(cluster, topic, needsRows);
-  await inSteps(plans, ({ partition }) => whenErased({ topic, partition }));
   if (!isSettled)
     return [{ topic, records, until: 'you erase again, because others have just changed a row' }];
   return until === undefined ? [] : [{ topic, records, until }];

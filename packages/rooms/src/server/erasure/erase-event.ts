@@ -12,26 +12,51 @@ import type { Services } from '../services.ts';
 import { erasesEvents, requestErasure } from './files.ts';
 import { inSteps } from './steps.ts';
 import { eraseErrors } from './stored-errors.ts';
+import type { UnfinishedErasures } from './unfinished.ts';
 
 type Named = Parameters<typeof eventOfServer>[2];
 
+interface Erased {
+  readonly isFound: boolean;
+  readonly isErased: boolean;
+}
+
+/** @param unfinished - undefined if the erasure has its note already */
 export async function eraseEvent(
   services: Services,
+  unfinished: UnfinishedErasures | undefined,
   log: RoomLog,
   room: string,
   named: Named,
-): Promise<{ readonly isFound: boolean; readonly isErased: boolean }> {
+): Promise<Erased> {
+  const { partition } = log;
+  const shown = await eventOfServer(partition, room, named);
+  const event =
+    shown ?? (await partition.despiteDamage(() => removedEvent(partition, room, named)));
+  if (event === undefined) return { isFound: false, isErased: false };
+  const work = (): Promise<Erased> => eraseFound(services, log, event, shown !== undefined);
+  if (unfinished === undefined) return work();
+  // With a time, the note cannot name another event that gets this offset after a restore.
+  const timestampMs = typeof named.timestampMs === 'number' ? named.timestampMs : event.timestampMs;
+  const { topic } = partition.client;
+  return unfinished.during({ type: 'event', topic, room, offset: named.offset, timestampMs }, work);
+}
+
+async function eraseFound(
+  services: Services,
+  log: RoomLog,
+  event: LogRecord,
+  isShown: boolean,
+): Promise<Erased> {
   const { partition } = log;
   const { topic, cluster } = partition.client;
+  const { room } = event;
   const append = (mark: Accepted): Promise<number> =>
     services.serverWriter.append(log, { room, key: null, author: null }, mark);
-  const shown = await eventOfServer(partition, room, named);
-  const event = shown ?? (await removedEvent(partition, room, named));
-  if (event === undefined) return { isFound: false, isErased: false };
   // A broker that is upgraded after it has passed over the marks does not come back to them.
   const canErase = await erasesEvents(cluster);
-  if (shown !== undefined) await append(changeMark(shown, { value: null, headers: [] }));
-  const edits = await editsOf(partition, event);
+  if (isShown) await append(changeMark(event, { value: null, headers: [] }));
+  const edits = await partition.despiteDamage(() => editsOf(partition, event));
   // The event's mark comes last, because it would take the edits without their traces.
   await inSteps(edits.marks, append);
   await append(purgeMark(event));
@@ -41,8 +66,11 @@ export async function eraseEvent(
     services,
     (it) => it.room === room && topicOfFailure(it) === topic && offsets.has(it.offset),
   );
-  if (errors > 0)
-    requests.push(await requestErasure(cluster, services.logs.state.partition.client.topic));
+  if (errors > 0) {
+    const state = services.logs.state.partition;
+    requests.push(await requestErasure(cluster, state.client.topic));
+    await state.whenErased();
+  }
   return { isFound: true, isErased: canErase && requests.every(Boolean) };
 }
 

@@ -1,6 +1,7 @@
 /** The part of `eraseAuthor` that runs where a partition is. A new owner plans it again, and finds what is left. */
 import type { InPartition } from '../calls/api.ts';
 import { logAt } from '../calls/partitions.ts';
+import type { RoomLog } from '../log/writes/appender.ts';
 import type { Services } from '../services.ts';
 import { erasureMarks } from './files.ts';
 import { RowPlan, type Policies } from './row-plan.ts';
@@ -30,12 +31,8 @@ export async function erasePartition(
   services: Services,
   request: PartitionErasure,
 ): Promise<ErasedPartition | undefined> {
-  const survey = await surveyOf(services, logAt(services.logs, request), request.author);
-  const rows: RowPlan[] = [];
-  for (const [room, found] of survey.rooms)
-    for (const key of found.rows.keys())
-      rows.push(new RowPlan(services, survey, room, key, request));
-  await inSteps(rows, (row) => row.decide());
+  const log = logAt(services.logs, request);
+  const { survey, rows } = await log.partition.despiteDamage(() => planOf(services, log, request));
   const isApproved = await request.approve({
     records: survey.records,
     hasResults: survey.hasResults,
@@ -43,6 +40,20 @@ export async function erasePartition(
     keys: new Map(Array.from(survey.rooms, ([room, { keys }]) => [room, keys])),
   });
   return isApproved ? carryOut(services, survey, rows) : undefined;
+}
+
+async function planOf(
+  services: Services,
+  log: RoomLog,
+  request: PartitionErasure,
+): Promise<{ readonly survey: Survey; readonly rows: readonly RowPlan[] }> {
+  const survey = await surveyOf(services, log, request.author);
+  const rows: RowPlan[] = [];
+  for (const [room, found] of survey.rooms)
+    for (const key of found.rows.keys())
+      rows.push(new RowPlan(services, survey, room, key, request));
+  await inSteps(rows, (row) => row.decide());
+  return { survey, rows };
 }
 
 async function carryOut(

@@ -17,7 +17,10 @@ import { inSteps, visitAt } from './steps.ts';
 /** A mark needs an author. Failures have none, so it takes only the rows that it names. */
 const NOBODY = '-';
 
-/** Resolves with the number of errors that it has marked. The caller requests the erasure of the state topic. */
+/**
+ * Resolves with the number of errors that it has marked. The caller requests the erasure of the state topic, and then
+ * waits for its store.
+ */
 export async function eraseErrors(
   services: Services,
   isAffected: (failure: StoredFailure) => boolean | Promise<boolean>,
@@ -25,7 +28,8 @@ export async function eraseErrors(
   const byRoom = new Map<string, Set<string>>();
   let count = 0;
   const { partition } = services.logs.state;
-  await visitAt(partition, await failuresIn(partition), async ({ room, key, value }) => {
+  const offsets = await partition.whenSynced(() => failuresIn(partition));
+  await visitAt(partition, offsets, async ({ room, key, value }) => {
     const failure = value && parseFailure(value);
     if (failure === null || failure.error === ERASED_ERROR) return;
     if (!(await isAffected(failure))) return;
@@ -53,12 +57,10 @@ export async function eraseErrorsOf(
   );
   for (const mark of erasureMarks(0, new Map(ids.map((id) => [id, before]))))
     await serverWriter.append(state, { room, key: null, author: NOBODY }, mark);
-  await state.partition.whenErased();
 }
 
 /** The offsets of all versions, also of discarded failures. */
 async function failuresIn(state: FollowedPartition): Promise<ReadonlySet<number>> {
-  await state.sync();
   const offsets = new Set<number>();
   await state.ask(async (store) => {
     for (const room of store.rooms.names(FAILURES_ROOM)) {

@@ -1,0 +1,138 @@
+/**
+ * Finishes the erasures that a kill or an error has cut off. An erasure takes many records in several topics. So it first
+ * leaves a note in the state topic, and removes the note when it is done. Each server takes up the notes that it finds at
+ * its start, and later those that stay for a minute.
+ *
+ * The server that has written a note may still be at work. So finishing must not harm what was written after that server
+ * was done.
+ */
+import { backoffMs } from '@odradek/ports';
+import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
+import { countRows, readRows } from '../log/room-rows.ts';
+import type { Services } from '../services.ts';
+
+/** A room of the state topic that no page can name. */
+const NOTES = '\u0000unfinished';
+const PAUSES = { firstMs: 60_000, maxMs: 3_600_000 };
+
+export interface RoomDeletion {
+  readonly type: 'room';
+  readonly room: string;
+  /** Where the room's partition of each topic ended when the deletion began. */
+  readonly ends: readonly { topic: string; topicId: string; offset: number }[];
+}
+
+export interface EventErasure {
+  readonly type: 'event';
+  readonly topic: string;
+  readonly room: string;
+  readonly offset: number;
+  readonly timestampMs: number;
+}
+
+export interface ErasureOfAuthor {
+  readonly type: 'author';
+  readonly author: string;
+  readonly except: readonly string[];
+  /** Missing if a function decides about rows, because that cannot be stored. */
+  readonly rows?: Readonly<Record<string, 'erase' | 'keep'>> | undefined;
+}
+
+export type Erasure = RoomDeletion | EventErasure | ErasureOfAuthor;
+
+/** `isStillWanted` resolves with false if the erasure has ended, or another call has taken its place. */
+export type Finish = (erasure: Erasure, isStillWanted: () => Promise<boolean>) => Promise<unknown>;
+
+/** A call that is repeated replaces the note of the earlier one. */
+function keyOf(erasure: Erasure): string {
+  if (erasure.type === 'author') return `author|${erasure.author}`;
+  if (erasure.type === 'room') return `room|${erasure.room}`;
+  return `event|${erasure.topic}|${erasure.room}|${erasure.offset}`;
+}
+
+export class UnfinishedErasures {
+  readonly #services: Services;
+  /** The notes of the calls that are running on this server. */
+  readonly #running = new Set<string>();
+
+  constructor(services: Services) {
+    this.#services = services;
+  }
+
+  /** Runs `work`, which carries out the erasure. If it does not succeed, some server finishes the erasure later. */
+  async during<T>(erasure: Erasure, work: () => Promise<T>): Promise<T> {
+    const { logs, serverWriter, random } = this.#services;
+    // The id tells two calls with the same arguments apart.
+    const note = JSON.stringify({ ...erasure, id: random.uint32() });
+    this.#running.add(note);
+    try {
+      await serverWriter.change(logs.state, NOTES, keyOf(erasure), () => utf8Encode(note));
+      const result = await work();
+      await this.#remove(keyOf(erasure), note);
+      return result;
+    } finally {
+      this.#running.delete(note);
+    }
+  }
+
+  /** Runs until the server closes, and then rejects. The logs must be open. */
+  async watch(finish: Finish): Promise<never> {
+    const { partition } = this.#services.logs.state;
+    const { changes } = partition;
+    let hasNewNotes = false;
+    partition.listen(NOTES, {
+      onRecord: ({ value }) => void (hasNewNotes ||= value !== null),
+      onDeleted() {},
+    });
+    let before = Infinity;
+    for (let failures = 0; ;) {
+      hasNewNotes = false;
+      const outcome = await partition
+        .despiteDamage(() => this.#finishAll(finish, before))
+        .catch((error: unknown) => {
+          this.#warn({ error });
+          return 'failed' as const;
+        });
+      failures = outcome === 'failed' ? failures + 1 : 0;
+      if (outcome === 'done') await changes.until(() => hasNewNotes);
+      before = partition.nextOffset;
+      await changes.pause(backoffMs(PAUSES, Math.max(0, failures - 1)));
+    }
+  }
+
+  /** Leaves out the notes from the offset `before` on, whose calls are probably still running. */
+  async #finishAll(finish: Finish, before: number): Promise<'done' | 'left' | 'failed'> {
+    const { partition } = this.#services.logs.state;
+    if ((await countRows(partition, NOTES)) === 0) return 'done';
+    let outcome: 'left' | 'failed' = 'left';
+    for (const { key, value, offset } of await readRows(partition, NOTES)) {
+      const note = utf8Decode(value!);
+      if (offset >= before || this.#running.has(note)) continue;
+      const isStillWanted = async (): Promise<boolean> =>
+        (await partition.whenSynced(() => partition.row(NOTES, key!)))?.offset === offset;
+      try {
+        if (!(await isStillWanted())) continue;
+        await finish(JSON.parse(note) as Erasure, isStillWanted);
+        await this.#remove(key!, note);
+        this.#services.logger.info('an interrupted erasure is finished', { erasure: key });
+      } catch (error) {
+        this.#warn({ erasure: key, error });
+        outcome = 'failed';
+      }
+    }
+    return (await countRows(partition, NOTES)) === 0 ? 'done' : outcome;
+  }
+
+  #remove(key: string, note: string): Promise<void> {
+    const { logs, serverWriter } = this.#services;
+    return serverWriter.change(logs.state, NOTES, key, (value) =>
+      value !== undefined && utf8Decode(value) === note ? null : undefined,
+    );
+  }
+
+  #warn(fields: { erasure?: string | null; error: unknown }): void {
+    const { logs, logger } = this.#services;
+    if (logs.state.partition.changes.isClosed) return;
+    logger.warn('an interrupted erasure cannot be finished now', fields);
+  }
+}
