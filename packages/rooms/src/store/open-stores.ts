@@ -1,5 +1,5 @@
 import { WorkSlices, assertFileName, type Clock, type Logger, type Random } from '@odradek/ports';
-import type { Engine } from './engine/port.ts';
+import type { Engine, Table } from './engine/port.ts';
 import { PartitionStore, type StoreContent } from './partition-store.ts';
 import type { IndexFiles } from './upgrade/index-files.ts';
 import { OldIndexes, type CheckpointTest } from './upgrade/old-indexes.ts';
@@ -71,9 +71,11 @@ export function openStores(options: StoresOptions): Stores {
       assertFileName(name);
       if (name.includes('/')) throw new RangeError(`the name of the store ${name} contains "/"`);
       const content = { hasRows, hasQuotas, tables };
-      if (!stores.has(name))
-        stores.set(name, new PartitionStore(parts, name, () => engine.open(name), content));
-      return stores.get(name)!;
+      const open = (): Promise<Table> => engine.open(name, (damage) => store.fail(damage));
+      const store: PartitionStore =
+        stores.get(name) ?? new PartitionStore(parts, name, open, content);
+      stores.set(name, store);
+      return store;
     },
     upgrade: async (store, isValid) => old?.importInto(store, isValid),
     async keepOnly(names) {

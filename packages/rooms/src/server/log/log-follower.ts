@@ -74,6 +74,8 @@ export class LogFollower {
   readonly #progress: ReadProgress;
   /** Set while the store has no memory for further records. */
   #backpressure: Promise<void> | undefined;
+  /** Whether the last fetch has reached the end of the log. */
+  #wasAtEnd = false;
 
   constructor(options: FollowerOptions, parts: FollowParts) {
     this.#options = options;
@@ -107,23 +109,30 @@ export class LogFollower {
     const bytes = data.records?.length ?? 0;
     await this.#backpressure;
     if (bytes > 0) await beforeDelivery();
-    const from = position.checkpoint.nextOffset;
+    const end = data.lastStableOffset < 0 ? data.highWatermark : data.lastStableOffset;
+    if (!life.hasCaughtUp && this.#bytesLeft(data, end) > SHORT_READ_BYTES) this.#parts.onSlow();
     const applied = await this.#applyInSteps(data);
     if (applied === undefined) return false;
     const { nextOffset } = position.checkpoint;
-    const end = data.lastStableOffset < 0 ? data.highWatermark : data.lastStableOffset;
     this.fetchedMs = fetchedMs;
-    if (nextOffset >= end) {
+    this.#wasAtEnd = nextOffset >= end;
+    if (this.#wasAtEnd) {
       reader.remember(applied.records, bytes + applied.unpackedBytes);
       if (!life.hasCaughtUp) life.send({ type: 'end.reached' });
-    } else if (bytes * (end - nextOffset) > SHORT_READ_BYTES * (nextOffset - from))
-      this.#parts.onSlow();
+    }
     this.#progress.note(nextOffset, data.logStartOffset, life.hasCaughtUp ? nextOffset : end);
     await this.#advance(bytes);
     this.#backpressure = undefined;
     // The log ends with a gap that compaction has left, or a quota holds records back.
     if (bytes === 0 && nextOffset < end) await changes.pause(GAP_PAUSE_MS);
     return true;
+  }
+
+  /** Estimates how much of the log is not applied yet, by the density of what has just been fetched. */
+  #bytesLeft({ records }: FetchedData, end: number): number {
+    const from = this.#parts.position.checkpoint.nextOffset;
+    const last = [...batchesIn(records ?? new Uint8Array(0))].at(-1);
+    return last === undefined ? 0 : (records!.length * (end - from)) / (last.nextOffset - from);
   }
 
   /** Resolves with undefined if the store must not take the rest. */
@@ -146,7 +155,7 @@ export class LogFollower {
       return 'more';
     };
     // A new message does not stand in line behind long reads.
-    let outcome = life.hasCaughtUp ? step() : await store.state.step(step);
+    let outcome = this.#wasAtEnd ? step() : await store.state.step(step);
     while (outcome === 'more') {
       await this.#backpressure;
       outcome = await store.state.step(step);
