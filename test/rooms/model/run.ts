@@ -7,7 +7,13 @@ import { Model, ROOMS, USERS } from './model.ts';
 import { READERS, SHARED_READERS, type Reading } from './readers.ts';
 import { LAYOUTS, Site, type SiteOptions } from './site.ts';
 import { settle, type Operation, type Pair, type Step } from './step.ts';
-import { BUFFER_BYTES, failWrites, killAServer, removeFiles } from './store-faults.ts';
+import {
+  BUFFER_BYTES,
+  failWrites,
+  findMissingFiles,
+  killAServer,
+  removeFiles,
+} from './store-faults.ts';
 import { SHARED_LAYOUTS, TROUBLES, beginTrouble } from './troubles.ts';
 import { CHANGES, FLAWS, WRITERS, writeWith } from './writers.ts';
 
@@ -172,6 +178,7 @@ async function perform(run: Run, name: string, id: number, seed: number): Promis
   if (id > 0) ids.push(id);
   const step = { ...run, id, user, room, random, say };
   const faults = run.hasStoreFaults ? new SeededRandom(seed, `faults ${id}`) : undefined;
+  if (name === 'stream') await findMissingFiles(run);
   const mayFail = name in WRITERS || name === 'kill' || ERASURES.includes(name);
   const endFailures = faults && mayFail ? failWrites(run, faults) : undefined;
   const troubles = new SeededRandom(seed, `troubles ${id}`);

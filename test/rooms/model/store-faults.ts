@@ -42,6 +42,12 @@ export function removeFiles({ site, random, say, count }: Step): void {
   count('removed files');
 }
 
+/** A request for a stream that meets missing files rightly gets 503. So the engines find them before such a write. */
+export async function findMissingFiles({ site: { world } }: Pair): Promise<void> {
+  const found = world.servers.filter(({ store }) => store.reportMissing());
+  if (found.length > 0) await world.wait(RETRIES_MS);
+}
+
 export async function killAServer({ site, random, say, count }: Step): Promise<void> {
   const { world } = site;
   const server = random.pick(world.servers);

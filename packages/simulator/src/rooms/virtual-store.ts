@@ -27,6 +27,7 @@ export class VirtualStore {
   beforeOpen: (name: string) => Promise<void> | undefined = () => undefined;
   /** The open tables whose files were removed. */
   readonly #missing = new Set<Table>();
+  readonly #onDamage = new WeakMap<Table, () => void>();
   readonly #scheduler: Scheduler;
   readonly #random: SeededRandom;
   readonly #newStorage: NewStorage;
@@ -50,17 +51,26 @@ export class VirtualStore {
     for (const [name, table] of this.tables) if (isRemoved(name)) this.#missing.add(table);
   }
 
+  /** Tells the process of the removed files, as an engine's background check does. Returns false if there are none. */
+  reportMissing(): boolean {
+    for (const table of this.#missing) this.#onDamage.get(table)!();
+    return this.#missing.size > 0;
+  }
+
   mount(process: Process): Engine {
     const engine = async (): Promise<Engine> => {
       if (this.#opened?.process !== process) await this.close();
       return (this.#opened ??= { engine: await this.#openEngine(), process }).engine;
     };
     return {
-      open: async (name) => {
+      open: async (name, onDamage) => {
         await this.beforeOpen(name);
         return this.#paced(process, async () => {
           const table = await (await engine()).open(name);
           this.tables.set(name, table);
+          this.#onDamage.set(table, () =>
+            this.#scheduler.after(0, process, 'store', () => onDamage?.(missingFile())),
+          );
           this.onOpen(name, table);
           return this.#tableIn(process, table);
         });
@@ -85,7 +95,7 @@ export class VirtualStore {
 
   #tableIn(process: Process, table: Table): Table {
     const present = (): Table => {
-      if (this.#missing.has(table)) throw new DamagedStore('its simulated file is missing');
+      if (this.#missing.has(table)) throw missingFile();
       return table;
     };
     return {
@@ -119,6 +129,8 @@ export class VirtualStore {
     );
   }
 }
+
+const missingFile = (): DamagedStore => new DamagedStore('its simulated file is missing');
 
 /** The engine has to undo what it has taken. */
 function* failingAfter<T>(items: Iterable<T>): Generator<T> {

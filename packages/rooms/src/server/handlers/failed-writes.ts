@@ -89,14 +89,14 @@ export class FailedWrites implements HandlerFailures {
   }
 
   async list(): Promise<FailedWrite[]> {
-    return (await readRows(await this.#state(), this.#room))
+    return (await this.#read((state) => readRows(state, this.#room)))
       .map(({ value }) => parseFailure(value!))
       .map(({ id, room, error, failedMs }) => ({ id, room, error, failedMs }))
       .toSorted((a, b) => a.failedMs - b.failedMs);
   }
 
   async retry(id: string): Promise<boolean> {
-    const row = await (await this.#state()).row(this.#room, id);
+    const row = await this.#read((state) => state.row(this.#room, id));
     if (row === undefined) return false;
     await this.#deliver(parseFailure(row.value!));
     await this.discard(id);
@@ -113,16 +113,15 @@ export class FailedWrites implements HandlerFailures {
 
   async discard(id: string): Promise<boolean> {
     const { logs, serverWriter } = this.#services;
-    if ((await (await this.#state()).row(this.#room, id)) === undefined) return false;
+    if ((await this.#read((state) => state.row(this.#room, id))) === undefined) return false;
     await serverWriter.change(logs.state, this.#room, id, (value) => value && null);
     return true;
   }
 
-  async #state(): Promise<FollowedPartition> {
+  async #read<T>(read: (state: FollowedPartition) => Promise<T>): Promise<T> {
     await this.#ready();
     const { partition } = this.#services.logs.state;
-    await partition.sync();
-    return partition;
+    return partition.whenSynced(() => read(partition));
   }
 
   async #recount(): Promise<void> {
@@ -132,7 +131,7 @@ export class FailedWrites implements HandlerFailures {
     try {
       do {
         this.#counting = 'running';
-        await partition.whenCurrent();
+        await partition.whenUpToDate();
         this.count = await countRows(partition, this.#room);
       } while (this.#counting !== 'running');
     } catch (error) {

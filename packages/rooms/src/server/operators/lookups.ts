@@ -35,18 +35,24 @@ export function lookupsOf(services: Services, listRooms: ListRooms): Lookups {
     listRooms,
     summaries: atPartition(services, 'summaries', async (request) => {
       const { partition } = logAt(logs, request);
-      await partition.sync();
-      const summaries: Summary[] = [];
-      for (const room of request.rooms)
-        summaries.push(await partition.ask((store) => store.summary(room)));
-      return summaries;
+      return partition.whenSynced(async () => {
+        const summaries: Summary[] = [];
+        for (const room of request.rooms)
+          summaries.push(await partition.ask((store) => store.summary(room)));
+        return summaries;
+      });
     }),
     revision: atRoom(services, 'revision', async (request) => {
       const partition = await partitionOf(request);
-      const { changedAt, digest } = await partition.ask(({ rooms }) => rooms.get(request.room));
+      const { changedAt, digest } = await partition.despiteDamage(() =>
+        partition.ask(({ rooms }) => rooms.get(request.room)),
+      );
       return `${changedAt}:${digest}`;
     }),
-    offsets: atRoom(services, 'offsets', async (it) => lastOffsets(await partitionOf(it), it)),
+    offsets: atRoom(services, 'offsets', async (request) => {
+      const partition = await partitionOf(request);
+      return partition.whenSynced(() => lastOffsets(partition, request));
+    }),
   };
 }
 
@@ -55,7 +61,6 @@ async function lastOffsets(
   { room, topic, before, count }: Wanted,
 ): Promise<Exchanges['offsets']['answer']> {
   const [, table] = splitName(topic);
-  await partition.sync();
   const { nextOffset } = partition;
   const range = { after: -1, before: Math.min(before, nextOffset) };
   const rows =
