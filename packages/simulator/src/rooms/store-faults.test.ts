@@ -4,7 +4,7 @@ import { expect, it, vi } from 'vitest';
 import { numbers, startTestWorld, tasks } from '../testing/test-app.ts';
 
 async function start() {
-  const { world, bus } = await startTestWorld();
+  const { world, bus } = await startTestWorld({ stores: { memoryBytes: 4096 } });
   const node = world.servers[0]!;
   const room = node.server!.room('news');
   const put = (key: number): Promise<unknown> =>

@@ -121,7 +121,7 @@ describe('a full disk stops writers, but not readers', () => {
     node.store.failingWrites = Infinity;
     let count = 0;
     const writing = (async () => {
-      for (; count < 100; count++) await put(count);
+      for (; count < 100; count++) await put(count, 'x'.repeat(500));
     })();
     await world.wait(70_000);
     expect(count).toBeLessThan(100);
