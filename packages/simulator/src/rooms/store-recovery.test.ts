@@ -70,7 +70,8 @@ describe('other topics do not wait', () => {
     restart();
     await chatWorks();
     const waiting = put('new');
-    await world.wait(20_000);
+    // This is longer than a write may otherwise take.
+    await world.wait(130_000);
     expect(node.isReady).toBe(false);
     isFull = false;
     await run(waiting);

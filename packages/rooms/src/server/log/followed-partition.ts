@@ -54,6 +54,8 @@ export class FollowedPartition {
   restarts = 0;
   /** Counts the steps in which the store builds indexes. `changes` is notified of each. */
   buildSteps = 0;
+  /** When the store first caught up, by the monotonic clock. Infinity until then. */
+  firstReadMs = Infinity;
   readonly #options: FollowOptions;
   readonly #life: PartitionLife;
   readonly #position: ReadPosition;
@@ -99,7 +101,9 @@ export class FollowedPartition {
       this.buildSteps++;
       this.changes.notify();
     };
-    this.whenUpToDate().then(this.#onStarted, this.#onStarted);
+    this.whenUpToDate()
+      .then(() => void (this.firstReadMs = clock.monotonicMs()))
+      .then(this.#onStarted, this.#onStarted);
   }
 
   /** Its id where it was created. It changes if the topic is created again, but not by a move or a link. */

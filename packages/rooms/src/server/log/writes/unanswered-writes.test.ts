@@ -4,8 +4,8 @@ import { expect, it } from 'vitest';
 import type { RoomLog } from './appender.ts';
 import { UnansweredWrites } from './unanswered-writes.ts';
 
-const busy = {} as RoomLog;
-const quiet = {} as RoomLog;
+const busy = { partition: { firstReadMs: -Infinity } } as RoomLog;
+const quiet = { partition: { firstReadMs: -Infinity } } as RoomLog;
 
 function start(bytesMax?: number) {
   const clock = new ManualClock();

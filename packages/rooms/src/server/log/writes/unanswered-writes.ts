@@ -79,17 +79,20 @@ export class UnansweredWrites {
     return load;
   }
 
+  /** The time does not count in which a partition is read for the first time, because a rebuild can take much longer. */
   readonly #giveUpLate = (): void => {
     const nowMs = this.#clock.monotonicMs();
-    while (this.#writes.first !== undefined) {
-      const write = this.#writes.first.item;
-      const leftMs = Math.round(write.startMs + TIMEOUT_MS - nowMs);
-      if (leftMs > 0) {
-        this.#timer = this.#clock.setTimeout(this.#giveUpLate, leftMs);
-        return;
-      }
-      const message = `the cluster has not confirmed the record within ${TIMEOUT_MS} ms`;
-      write.giveUp(new OutcomeUnknown(message, { cause: write.cause }));
+    const late: UnansweredWrite[] = [];
+    let nextMs = TIMEOUT_MS;
+    for (let link = this.#writes.first; link !== undefined; link = link.next) {
+      const { startMs, log } = link.item;
+      const leftMs = Math.round(Math.max(startMs, log.partition.firstReadMs) + TIMEOUT_MS - nowMs);
+      if (leftMs > 0) nextMs = Math.min(nextMs, leftMs);
+      else late.push(link.item);
+      if (leftMs > 0 && startMs >= log.partition.firstReadMs) break;
     }
+    this.#timer = this.#clock.setTimeout(this.#giveUpLate, nextMs);
+    const message = `the cluster has not confirmed the record within ${TIMEOUT_MS} ms`;
+    for (const write of late) write.giveUp(new OutcomeUnknown(message, { cause: write.cause }));
   };
 }
