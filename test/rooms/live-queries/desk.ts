@@ -55,7 +55,7 @@ export class Desk {
   ): Promise<Desk> {
     const desk = new Desk();
     desk.world = await startBoard(desk.app(limits), {
-      stores: { memoryBytes: 2 ** 20 },
+      stores: { memoryBytes: 2 ** 18 },
       ...options,
     });
     return desk;

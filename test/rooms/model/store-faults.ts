@@ -14,7 +14,7 @@ export const STORE_ENTRIES = [
 ];
 
 /** From a write after each record to one after about ten. */
-export const BUFFER_BYTES = [2048, 8192, 8192, 24_576];
+export const BUFFER_BYTES = [1024, 2048, 4096, 8192];
 const RETRIES_MS = 4000;
 
 /** Returns the function that ends the failures. */

@@ -19,7 +19,7 @@ import { VirtualStore, type NewStorage } from './virtual-store.ts';
 export const ROOMS_PORT = 9100;
 export const PEERS_PORT = 9101;
 /** So little that a short run writes its stores. */
-const MEMORY_BYTES = 16 * 1024;
+const MEMORY_BYTES = 4 * 1024;
 
 export interface StoreOptions {
   readonly newStorage?: NewStorage | undefined;
