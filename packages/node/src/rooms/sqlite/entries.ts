@@ -44,11 +44,13 @@ const PUT_LARGE = 'insert into large values (cast(? as blob), ?)';
 const placeOf = (start: number, keyBytes: number, valueBytes: number): number =>
   keyBytes * 2 ** 29 + valueBytes * 2 ** 19 + start;
 
+let scratch: Buffer | undefined;
+
 export type Statement = readonly [sql: string, ...parameters: Parameter[]];
 
 /** Takes up to `count` puts, and returns the statements that apply them. There are none at the end of the puts. */
 export function takeBatch(puts: Iterator<Put>, count: number): Statement[] {
-  let bytes = Buffer.allocUnsafe(BATCH_BYTES + FRAME_BYTES_MAX);
+  let bytes = (scratch ??= Buffer.allocUnsafe(BATCH_BYTES + 2 * FRAME_BYTES_MAX));
   const written: number[] = [];
   const deleted: number[] = [];
   const large: Statement[] = [];

@@ -38,7 +38,7 @@ export interface Scan {
 /** A scan may end with the entry by which its values have this size. */
 export const SCAN_BYTES: number = 256 * 1024;
 
-/** Values can be as large as a record. Neither side changes one that it has passed or received. */
+/** Values can be as large as a record. Nobody changes one that a read has returned. */
 export interface Table {
   get(key: string): Uint8Array | undefined;
   /** With fewer than `count` entries, and less than `SCAN_BYTES`, the range has no more. */
@@ -47,7 +47,7 @@ export interface Table {
    * Writes all or nothing, also across a crash, and holds the thread only briefly at a time. Until it settles, reads may
    * see any part of it, and no other call changes the table.
    *
-   * @param puts - in the order of their keys. Each is encoded when it is taken.
+   * @param puts - in the order of their keys. Each is encoded when it is taken, and its bytes may change after the write.
    * @param hasTime - while it holds, nobody waits, and the write should leave the processor to others
    */
   write(puts: Iterable<Put>, hasTime?: () => boolean): Promise<void>;

@@ -149,6 +149,7 @@ export class BufferedTable {
     this.#open = new Changes(1.125 * this.#sealed.bytes);
     for (const listener of this.#onSealed) listener();
     await this.#inUse.write(this.#sealed.puts(), hasTime);
+    this.#sealed?.release();
     this.#sealed = undefined;
   }
 

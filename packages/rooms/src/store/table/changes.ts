@@ -33,6 +33,8 @@ interface Held {
 
 /** The key of the latest search. All buffers share it. */
 const sought = { text: '', words: new Uint32Array(64), length: 1 };
+/** The array of written changes. Using it again saves memory, because only a full collection would free it. */
+let spare: WeakRef<Uint32Array<ArrayBuffer>> | undefined;
 let scratch = new Uint8Array(256);
 
 function setSought(key: string): void {
@@ -185,6 +187,11 @@ export class Changes {
         yield [this.keyAt(run[index]!), this.#encodedAt(run[index]!)];
   }
 
+  /** They are written, and nobody reads them or their values any more. */
+  release(): void {
+    if (this.#words.length > (spare?.deref()?.length ?? 0)) spare = new WeakRef(this.#words);
+  }
+
   /** Adds a change of the key that was just sought, with the result `found`. Returns the byte at which its value begins. */
   #append(found: number, kind: number, number: number, valueBytes: number): number {
     const address = this.#end + 1;
@@ -201,7 +208,11 @@ export class Changes {
 
   #grow(end: number): void {
     const ample = Math.min(8 * end, this.#expectedBytes >> 2);
-    const words = new Uint32Array(Math.max(WORDS_MIN, 2 * end, ample));
+    const length = Math.max(WORDS_MIN, 2 * end, ample);
+    let words = spare?.deref();
+    if (words !== undefined && words.length >= 2 * end && words.length <= 8 * length)
+      spare = undefined;
+    else words = new Uint32Array(length);
     words.set(this.#words);
     this.#words = words;
     this.#wordBytes = new Uint8Array(words.buffer);
