@@ -74,6 +74,8 @@ export class PartitionStore implements Buffered {
   #tidying: Promise<void> | undefined;
   /** The state whose indexes are built, or are being built. */
   #indexed: RoomStore | undefined;
+  /** The state whose indexes have been postponed. */
+  #postponed: RoomStore | undefined;
   /** Set while an erasure is wanted that has not begun. */
   #erasure: Waiter[] | undefined;
 
@@ -151,6 +153,23 @@ export class PartitionStore implements Buffered {
     this.#tidy();
     if (this.#indexed !== this.state) void this.#buildIndexes();
     return this.#parts.writeBehind.changed(this);
+  }
+
+  /** An empty store takes a long log without its indexes. To build them afterwards is cheaper than to follow each update. */
+  postponeIndexes(): void {
+    if (this.#header.end > 0 || this.#header.indexes === undefined) return;
+    this.state.indexEntries.postpone();
+    this.#postponed = this.state;
+  }
+
+  /** Begins to build the postponed indexes, if there are any. Returns whether none is left to wait for. */
+  catchUpIndexes(): boolean {
+    if (this.#postponed !== this.state) return true;
+    if (this.#header.indexes === undefined && !this.isRetired) {
+      this.state.indexEntries.declare(this.#tables);
+      void this.#buildIndexes();
+    }
+    return this.state.indexEntries.unbuilt.length === 0;
   }
 
   /** The rows that were deleted or replaced so far are to leave the files soon. */

@@ -215,12 +215,13 @@ export class FollowedPartition {
   async #readUpTo(end: number): Promise<void> {
     const isReached = (): boolean => this.#life.hasCaughtUp && this.nextOffset >= end;
     // A rebuild, an import or a conversion can take longer.
+    const progress = (): number => this.nextOffset + this.buildSteps;
     for (
-      let from = this.nextOffset;
+      let from = progress();
       !(await this.changes.until(isReached, SILENCE_MS_MAX));
-      from = this.nextOffset
+      from = progress()
     )
-      if (this.nextOffset === from && !this.#life.isLoading)
+      if (progress() === from && !this.#life.isLoading)
         throw this.client.error(
           ErrorCode.REQUEST_TIMED_OUT,
           'the server has not read the latest records',

@@ -23,6 +23,8 @@ const FETCH_BYTES = 512 * 1024;
 const APPLIED_BYTES_MAX = 8 * FETCH_BYTES;
 const FETCH_WAIT_MS = 10_000;
 const GAP_PAUSE_MS = 200;
+/** While a new store builds its indexes, it fetches this often. */
+const INDEXES_WAIT_MS = 1000;
 /** A leader that is cut off from its cluster answers fetches as if nothing was written. A check reveals it. */
 const CHECK_INTERVAL_MS = 30_000;
 /** So many rows take a few milliseconds. Other work can get the thread between two steps. */
@@ -100,7 +102,7 @@ export class LogFollower {
 
   /** Resolves with false if it was broken off. */
   async #fetch(): Promise<boolean> {
-    const { client, beforeDelivery } = this.#options;
+    const { client, store, beforeDelivery } = this.#options;
     const { life, position, reader, changes } = this.#parts;
     const waitMs = life.hasCaughtUp ? FETCH_WAIT_MS : 0;
     const data = await client.follow(position.checkpoint.nextOffset, FETCH_BYTES, waitMs);
@@ -110,19 +112,24 @@ export class LogFollower {
     await this.#backpressure;
     if (bytes > 0) await beforeDelivery();
     const end = data.lastStableOffset < 0 ? data.highWatermark : data.lastStableOffset;
-    if (!life.hasCaughtUp && this.#bytesLeft(data, end) > SHORT_READ_BYTES) this.#parts.onSlow();
+    if (!life.hasCaughtUp && this.#bytesLeft(data, end) > SHORT_READ_BYTES) {
+      this.#parts.onSlow();
+      if (life.isSound) store.postponeIndexes();
+    }
     const applied = await this.#applyInSteps(data);
     if (applied === undefined) return false;
     const { nextOffset } = position.checkpoint;
     this.fetchedMs = fetchedMs;
     this.#wasAtEnd = nextOffset >= end;
+    const lacksIndexes = this.#wasAtEnd && !life.hasCaughtUp && !store.catchUpIndexes();
     if (this.#wasAtEnd) {
       reader.remember(applied.records, bytes + applied.unpackedBytes);
-      if (!life.hasCaughtUp) life.send({ type: 'end.reached' });
+      if (!life.hasCaughtUp && !lacksIndexes) life.send({ type: 'end.reached' });
     }
     this.#progress.note(nextOffset, data.logStartOffset, life.hasCaughtUp ? nextOffset : end);
     await this.#advance(bytes);
     this.#backpressure = undefined;
+    if (lacksIndexes) await changes.until(() => store.catchUpIndexes(), INDEXES_WAIT_MS);
     // The log ends with a gap that compaction has left, or a quota holds records back.
     if (bytes === 0 && nextOffset < end) await changes.pause(GAP_PAUSE_MS);
     return true;

@@ -57,7 +57,7 @@ export class IndexEntries {
     this.#shared = shared;
   }
 
-  /** Compares the stored indexes with the app's, before any record is applied. */
+  /** Compares the stored indexes with the app's, before any record is applied or after `postpone`. */
   declare(tables: readonly IndexedTable[]): void {
     const { header } = this.#shared;
     const [stored, dropped] = [this.#all, header.droppedIndexes ?? []];
@@ -78,6 +78,12 @@ export class IndexEntries {
     // Their entries are not kept current, so an erasure has to wait until they are gone.
     if (unused.length > 0) header.hasGarbage = header.needsErasure = true;
     this.#note(indexes, [...dropped, ...unused]);
+  }
+
+  /** Forgets the indexes of an empty store, until `declare` is called again. */
+  postpone(): void {
+    this.#tables.clear();
+    this.#note([], this.#shared.header.droppedIndexes ?? []);
   }
 
   find(name: IndexName): StoredIndex | undefined {
