@@ -6,8 +6,21 @@
  */
 import type { Clock } from '@odradek/ports';
 
-/** So many rows with two indexes take about 8 ms on their way into a store. */
+/** So many events take a few milliseconds on their way into a store. */
 export const RECORDS_PER_TURN = 512;
+/** A batch with at most so many records does not wait behind the large ones of other partitions, and is not measured. */
+export const SMALL_BATCH_RECORDS = 16;
+const TURN_MS = 5;
+const WEIGHT_MAX = 8;
+
+/**
+ * How many events a partition's record counts for. A row costs by its indexes, and by whether it replaces another, so the
+ * weight follows the time that the last batches took.
+ */
+export function weightAfter(weight: number, recordCount: number, tookMs: number): number {
+  const measured = ((tookMs / recordCount) * RECORDS_PER_TURN) / TURN_MS;
+  return Math.min(WEIGHT_MAX, Math.max(1, (3 * weight + measured) / 4));
+}
 
 export class WorkBudget {
   /** Whether somebody waits for the next turn. */

@@ -8,7 +8,7 @@ import type { LocalLeader } from '@odradek/ports';
 import { joined } from '@odradek/ports/joined';
 import { ErrorCode, type RecordWithTexts } from '@odradek/protocol';
 import { Changes, Later } from '../waiting.ts';
-import { WorkBudget } from '../work-budget.ts';
+import { SMALL_BATCH_RECORDS, WorkBudget } from '../work-budget.ts';
 import {
   APPEND_TIMEOUT_MS,
   batchOf,
@@ -21,8 +21,6 @@ import type { OwnRecord } from './log-record.ts';
 
 /** Far more than a round trip to the followers needs. */
 const HELD_MAX = 32;
-/** A batch with at most so many records does not wait behind the large ones of other partitions. */
-const SMALL_BATCH_RECORDS = 16;
 
 /** A batch of this server that is in the leader's log. Its records have their final offsets and timestamps. */
 export interface HeldBatch {
@@ -36,6 +34,8 @@ export interface DirectHandler {
   onCommitted(batch: HeldBatch, logStartOffset: number): boolean;
   /** The leader has flushed or committed batches, or has ended. */
   onProgress(): void;
+  /** A result of `weightAfter`. 1 by default. */
+  recordWeight?: number;
 }
 
 export class DirectPort implements LogPort {
@@ -138,8 +138,8 @@ export class DirectPort implements LogPort {
         while (this.isOpen && offset < this.leader.lastStableOffset) {
           const batch = this.#heldAt(offset);
           const count = batch?.records.length ?? 0;
-          if (count > SMALL_BATCH_RECORDS && !this.#budget.take(count, this.#changed.request))
-            break;
+          const cost = count * (this.#handler.recordWeight ?? 1);
+          if (count > SMALL_BATCH_RECORDS && !this.#budget.take(cost, this.#changed.request)) break;
           if (!batch || !this.#handler.onCommitted(batch, this.leader.logStartOffset)) return true;
           offset += this.#held.shift()!.records.length;
         }

@@ -6,6 +6,7 @@ import type { PartitionStore } from '../../store/partition-store.ts';
 import { assert } from '../invariants.ts';
 import type { Counters } from '../monitoring/counters.ts';
 import type { Changes } from '../waiting.ts';
+import { SMALL_BATCH_RECORDS, weightAfter } from '../work-budget.ts';
 import type { BatchHeader } from './checkpoint.ts';
 import type { HeldBatch } from './direct-port.ts';
 import type { FetchedData } from './log-port.ts';
@@ -218,8 +219,14 @@ export class LogFollower {
       'a batch is committed only if its server has seen all earlier ones',
     );
     this.#setLogStart(logStart);
-    this.#options.counters.noteTime(this.#clock.monotonicMs());
+    const startMs = this.#clock.monotonicMs();
+    this.#options.counters.noteTime(startMs);
     for (const record of records) this.#route(new LogRecord(record, format));
+    if (format.hasRows && records.length > SMALL_BATCH_RECORDS) {
+      const { handler } = this.#options.client;
+      const tookMs = this.#clock.monotonicMs() - startMs;
+      handler.recordWeight = weightAfter(handler.recordWeight ?? 1, records.length, tookMs);
+    }
     const header = {
       baseOffset,
       lastOffsetDelta: records.length - 1,

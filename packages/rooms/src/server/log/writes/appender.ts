@@ -222,6 +222,7 @@ export class Appender {
     const batch = this.#decided.nextBatch(
       this.#clock.wallTimeMs(),
       this.#partition.seals,
+      this.#partition.client.handler.recordWeight ?? 1,
       pipeline,
     );
     if (batch !== undefined && this.#partition.hasRows)

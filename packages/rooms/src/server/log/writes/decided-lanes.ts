@@ -48,7 +48,12 @@ export class DecidedLanes {
    * Leaves out the writes that are in `pipeline`. Undefined if there are no others. The records of a batch are applied
    * without a pause, so their number is limited too. Only a single write may exceed the limits.
    */
-  nextBatch(timestampMs: number, seals: TopicSeals, pipeline?: object): Batch | undefined {
+  nextBatch(
+    timestampMs: number,
+    seals: TopicSeals,
+    recordWeight: number,
+    pipeline?: object,
+  ): Batch | undefined {
     const lanes = this.#lanes;
     let batch: { readonly writes: Pending[]; readonly records: OwnRecord[] } | undefined;
     let bytes: number | undefined;
@@ -64,7 +69,7 @@ export class DecidedLanes {
           // A lone write is never measured.
           bytes = (bytes ?? sizeOf(batch.records)) + sizeOf(records);
           const count = batch.records.length + records.length;
-          if (bytes > this.batchBytesMax || count > RECORDS_PER_TURN) return batch;
+          if (bytes > this.batchBytesMax || count * recordWeight > RECORDS_PER_TURN) return batch;
           batch.writes.push(pending);
           for (const record of records) batch.records.push(record);
         }
