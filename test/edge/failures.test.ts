@@ -157,9 +157,16 @@ it.each([0, 2, 5])(
     expect(await read()).toEqual(['before']);
     expect(leftChanges).toBeLessThan(0);
 
+    const waiting = object.server.rooms.room('a').publish(brief, { value: 'waiting' });
+    const refusedChanges = leftChanges;
+    await object.wait(5000);
+    expect(leftChanges).toBeLessThan(refusedChanges);
+    expect(await read()).toEqual(['before']);
+
     full.mockRestore();
+    await object.result(waiting);
     await publish('after');
     object.crash();
-    expect(await read()).toEqual(['before', 'after']);
+    expect(await read()).toEqual(['before', 'waiting', 'after']);
   },
 );
