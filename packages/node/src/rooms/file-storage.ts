@@ -66,7 +66,7 @@ async function openIn(directory: string): Promise<ClosableStorage> {
     // SQLite goes on writing to a file that has lost its name.
     const isDeleted = (): boolean => fstatSync(file.fd).nlink === 0;
     const runCheckpoint = async (): Promise<void> =>
-      isDeleted() ? undefined : checkpoint(connection, file, path);
+      isDeleted() ? undefined : checkpoint(connection, file);
     const storage = await withCheckpoints(connection, runCheckpoint, release);
     return {
       async transact(mode, work) {
@@ -120,11 +120,8 @@ async function withCheckpoints(
 }
 
 /** Moves the WAL into the file, and leaves nothing in either that was removed. */
-async function checkpoint(connection: Writer, file: FileHandle, path: string): Promise<void> {
-  const wal = await open(`${path}-wal`, 'r');
-  await connection({ type: 'checkpoint', database: file.fd, wal: wal.fd }).finally(() =>
-    wal.close(),
-  );
+async function checkpoint(connection: Writer, file: FileHandle): Promise<void> {
+  await connection({ type: 'checkpoint' });
   await file.datasync();
   // The cache still has the pages as they were before their gaps were cleared.
   await connection({

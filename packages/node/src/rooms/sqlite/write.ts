@@ -60,14 +60,10 @@ export async function reserveSpace(writer: Writer, file: FileHandle, size: numbe
 /** Moves the committed pages into the file. After a crash it can be repeated, as long as the WAL exists. */
 export async function checkpoint(writer: Writer, file: FileHandle, path: string): Promise<void> {
   const wal = await withDescriptor(() => open(path + WAL, 'r+'));
-  try {
-    await wal.datasync();
-    await withDescriptor(() => flushFolder(dirname(path)));
-    await writer({ type: 'checkpoint', database: file.fd, wal: wal.fd });
-    await file.datasync();
-  } finally {
-    await wal.close();
-  }
+  await wal.datasync().finally(() => wal.close());
+  await withDescriptor(() => flushFolder(dirname(path)));
+  await withDescriptor(() => writer({ type: 'checkpoint' }));
+  await file.datasync();
 }
 
 /** A burst of sockets can use up the descriptors, which should not cost the table. */
@@ -76,8 +72,9 @@ export async function withDescriptor<T>(use: () => Promise<T>): Promise<T> {
     try {
       return await use();
     } catch (error) {
+      // An error of SQLite or of the other thread has only its message.
       const { code, message } = error as NodeJS.ErrnoException;
-      const isShortage = code === 'EMFILE' || code === 'ENFILE' || /unable to open/.test(message);
+      const isShortage = /E[MN]FILE|unable to open/.test(code?.startsWith('E') ? code : message);
       if (!isShortage || attempt === DESCRIPTOR_ATTEMPTS) throw error;
       await setTimeout(DESCRIPTOR_PAUSE_MS);
     }

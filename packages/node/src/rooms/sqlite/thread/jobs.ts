@@ -1,4 +1,5 @@
 /** What the writing thread does for the serving one. */
+import { closeSync, openSync } from 'node:fs';
 import { Connection, type Opener, type Row } from '../connection.ts';
 import type { Statement } from '../entries.ts';
 import { seal } from '../pages.ts';
@@ -7,27 +8,45 @@ export type Job =
   | { readonly type: 'open'; readonly path: string }
   | { readonly type: 'exec'; readonly sql: string }
   | { readonly type: 'run'; readonly statements: readonly Statement[] }
-  /** The numbers are descriptors of the two files. */
-  | { readonly type: 'checkpoint'; readonly database: number; readonly wal: number }
+  | { readonly type: 'checkpoint' }
   | { readonly type: 'close' };
 
 /** Does a job on the connection with this id. For `run`, it returns the first row of the last statement. */
 export type DoJob = (id: number, job: Job) => Row | undefined;
 
+interface Opened {
+  readonly connection: Connection;
+  /** The thread's own, because in Deno threads share none. To close any descriptor of a file releases SQLite's locks. */
+  descriptor?: number;
+}
+
 export function createJobs(open: Opener): DoJob {
-  const connections = new Map<number, Connection>();
+  const all = new Map<number, Opened>();
   return (id, job) => {
-    if (job.type === 'open') return void connections.set(id, new Connection(open, job.path, 'wal'));
-    const connection = connections.get(id);
-    if (job.type === 'close') {
-      connections.delete(id);
-      return void connection?.close();
+    if (job.type === 'open')
+      return void all.set(id, { connection: new Connection(open, job.path, 'wal') });
+    const opened = all.get(id)!;
+    if (job.type === 'exec') return void opened.connection.exec(job.sql);
+    if (job.type === 'run') return job.statements.map((it) => opened.connection.run(...it)).at(-1);
+    if (job.type === 'checkpoint') return void checkpoint(opened);
+    all.delete(id);
+    try {
+      return void opened.connection.close();
+    } finally {
+      if (opened.descriptor !== undefined) closeSync(opened.descriptor);
     }
-    if (connection === undefined) throw new Error('the connection to SQLite is closed');
-    if (job.type === 'exec') return void connection.exec(job.sql);
-    if (job.type === 'run') return job.statements.map((it) => connection.run(...it)).at(-1);
+  };
+}
+
+function checkpoint(opened: Opened): void {
+  const { connection } = opened;
+  opened.descriptor ??= openSync(connection.path, 'r+');
+  const wal = openSync(`${connection.path}-wal`, 'r');
+  try {
     const { busy, log, checkpointed } = connection.run('pragma file.wal_checkpoint')!;
     if (busy !== 0 || log !== checkpointed) throw new Error('its WAL was not copied');
-    return void seal(job.database, job.wal, Math.max(0, Number(log)));
-  };
+    seal(opened.descriptor, wal, Math.max(0, Number(log)));
+  } finally {
+    closeSync(wal);
+  }
 }
