@@ -1,5 +1,8 @@
 // Checks that the installed `odradek` package works in Node, Bun and Deno. This program starts a broker in-process,
 // connects a client to it, and prints one result for the broker and one for the client.
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { connect } from 'odradek';
 import { startBroker } from 'odradek/broker';
 import { Kafka } from 'odradek/kafkajs';
@@ -56,10 +59,29 @@ async function throughFetch() {
   }
 }
 
+/** A worker thread writes the store when the broker stops. If that fails, the file is removed. */
+async function writesStore() {
+  const app = defineApp({
+    topics: [topic('rows', { keep: 'latest' })],
+    authenticate: () => undefined,
+    rooms: { lobby: { read: () => true } },
+  });
+  const dataDir = mkdtempSync(join(tmpdir(), 'odradek-store-'));
+  try {
+    const rooms = await startBroker({ app, dataDir, port: 0, httpPort: 0 });
+    await rooms.room('lobby').publish('rows', { key: 'a', value: 'hello' });
+    await rooms.stop();
+    return readdirSync(join(dataDir, '~derived/rooms')).some((name) => name.startsWith('rows-'));
+  } finally {
+    rmSync(dataDir, { recursive: true });
+  }
+}
+
 let broker;
 const started = await outcomeOf(async () => {
   broker = await startBroker({ httpPort: 0 });
   const { ok } = await fetch(`${broker.url}/healthz`);
+  if (!(await writesStore())) throw new Error('the store of rooms was not written');
   return ok && (await libraries.logInWithToken()) === 'hello' && throughFetch();
 });
 const client = await outcomeOf(async () => {
