@@ -199,10 +199,15 @@ it.each([
 it('reads nothing for a room in which nothing has happened', async () => {
   const { world, page, shown, write, comeBack } = await start();
   const node = world.servers[0]!;
+  // The stores are written meanwhile, so the room has left their buffers.
+  async function writeToOthers(): Promise<void> {
+    for (const at of numbers(16, 2))
+      for (const topic of ['messages', 'tasks'])
+        await world.result(node.server!.room(`team/${at}`).publish(topic, { key: 'k', value: {} }));
+  }
+  await writeToOthers();
   await comeBack();
-  for (const at of numbers(8, 2))
-    for (const topic of ['messages', 'tasks'])
-      await world.result(node.server!.room(`team/${at}`).publish(topic, { key: 'k', value: {} }));
+  await writeToOthers();
   const reads = [...node.store.tables.values()].flatMap((it) => [
     vi.spyOn(it, 'get'),
     vi.spyOn(it, 'scan'),
