@@ -6,6 +6,7 @@ import { ALL_KEYS } from '@odradek/rooms/testing/engine';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { loadSqlite } from './engine.ts';
 import { filesIn, openIn, temporaryFolder, withJobs } from './folder.testing.ts';
+import { emptyDatabase } from './pages.ts';
 import { READERS_MAX } from './readers.ts';
 import { WritingThread } from './thread/thread.ts';
 
@@ -113,6 +114,27 @@ it('finds that its folder was removed, and makes it again', async () => {
   await table.clear();
   await table.write([['other', ONE]]);
   expect(table.scan({ ...ALL_KEYS, count: 9 })).toEqual([['other', ONE]]);
+  await engine.close();
+});
+
+it('reports a removed file although nothing is written', async () => {
+  const directory = await folderWith('a');
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const engine = await openIn(directory);
+  const onDamage = vi.fn<(error: DamagedStore) => void>();
+  await engine.open('a', onDamage);
+  vi.advanceTimersToNextTimer();
+  rmSync(join(directory, 'a.sqlite'));
+  vi.advanceTimersByTime(60_000);
+  expect(onDamage.mock.calls).toEqual([[expect.any(DamagedStore)]]);
+  await engine.close();
+});
+
+it('begins empty without a warning if a kill has cut the first write', async () => {
+  const directory = temporaryFolder({ 'a.sqlite': emptyDatabase(), 'a.sqlite-wal': Buffer.of() });
+  const engine = await openIn(directory);
+  expect([(await engine.open('a')).get('key'), engine.warnings]).toEqual([undefined, []]);
   await engine.close();
 });
 

@@ -15,6 +15,8 @@ import { convert } from './upgrade/convert.ts';
 
 /** Node has four threads for files, and the log's flushes must not wait for one. */
 const WRITES_AT_ONCE = 2;
+/** A reader goes on with a file that was removed, and the next write may be far off. */
+const PRESENCE_CHECK_MS = 5000;
 
 export interface Sqlite {
   readonly driver: Driver;
@@ -47,7 +49,7 @@ export async function openSqliteEngine(options: SqliteEngineOptions): Promise<En
     sqlite = load();
   } catch (error) {
     logger.warn(
-      'SQLite cannot be loaded, so all rows of rooms are kept in memory, and each start reads their whole log: install the optional dependency libsql, or use Node 24',
+      'SQLite cannot be loaded, so all rows of rooms are kept in memory, the files of their store are removed, and each start reads their whole log: install the optional dependency libsql, or use Node 24',
       { reason: messageOf(error) },
     );
     // These files would keep what is erased from now on.
@@ -63,19 +65,21 @@ export async function openSqliteEngine(options: SqliteEngineOptions): Promise<En
   const unopened = await listTables(directory);
   const tables = new Map<string, SqliteTable>();
 
-  async function loadFile(
-    table: SqliteTable,
-    suffixes: readonly string[],
-    onDamage: ((error: DamagedStore) => void) | undefined,
-  ): Promise<void> {
+  const timer = setInterval(() => tables.forEach((it) => it.checkPresence()), PRESENCE_CHECK_MS);
+  timer.unref();
+
+  async function loadFile(table: SqliteTable, suffixes: readonly string[]): Promise<void> {
     try {
       if (MARKERS.some((it) => suffixes.includes(it)) && !suffixes.includes(WAL))
         throw new DamagedStore('the WAL of an unfinished write is missing');
       await removeFiles(table.path, MARKERS);
       const format = await table.load();
+      // A kill has cut the first write.
+      if (table.reader()!.run('pragma file.page_count')!['page_count'] === 1)
+        return await table.clear();
       if (format === BLOCKS_FORMAT) return await convert(table, { ...options, shared });
       if (format !== FORMAT) throw new DamagedStore(`its format is ${format}, not ${FORMAT}`);
-      await table.check(onDamage);
+      await table.check();
     } catch (error) {
       if (!(error instanceof DamagedStore)) throw error;
       logger.warn('a store of rooms cannot be used, and is built again from the log', {
@@ -90,9 +94,9 @@ export async function openSqliteEngine(options: SqliteEngineOptions): Promise<En
     async open(name, onDamage) {
       const file = fileNameOf(name);
       if (tables.has(file)) throw new Error(`the table ${name} is open already`);
-      const table = new SqliteTable(shared, join(directory, file));
+      const table = new SqliteTable(shared, join(directory, file), onDamage);
       try {
-        if (unopened.has(file)) await loadFile(table, unopened.get(file)!, onDamage);
+        if (unopened.has(file)) await loadFile(table, unopened.get(file)!);
       } catch (error) {
         table.close();
         throw error;
@@ -112,6 +116,7 @@ export async function openSqliteEngine(options: SqliteEngineOptions): Promise<En
       await removeTables(directory, kept);
     },
     async close() {
+      clearInterval(timer);
       for (const table of tables.values()) table.close();
     },
   };

@@ -31,11 +31,13 @@ type State = 'absent' | Mode | Error;
 export class SqliteTable implements Table {
   readonly path: string;
   readonly #shared: Shared;
+  readonly #onDamage: ((error: DamagedStore) => void) | undefined;
   #state: State = 'absent';
   /** Resolves when the check of the pages has ended. A write waits for it, because it would seal a damaged page. */
   #checked: Promise<void> | undefined;
 
-  constructor(shared: Shared, path: string) {
+  constructor(shared: Shared, path: string, onDamage?: (error: DamagedStore) => void) {
+    this.#onDamage = onDamage;
     this.#shared = shared;
     this.path = path;
   }
@@ -49,17 +51,19 @@ export class SqliteTable implements Table {
   }
 
   /** Checks all pages. Damage in a small file rejects, and in a large one it is reported later. */
-  async check(onDamage?: (error: DamagedStore) => void): Promise<void> {
+  async check(): Promise<void> {
     if ((await stat(this.path)).size <= CHECKED_FIRST_BYTES_MAX)
       return this.#shared.turns.run(() => this.#checkPages());
     this.#checked = this.#shared.checks
       .run(() => this.#checkPages())
-      .catch((error: unknown) => {
-        if (this.#state !== 'immutable') return;
-        const damage = error instanceof DamagedStore ? error : damaged(this.path, messageOf(error));
-        this.#enter(damage);
-        onDamage?.(damage);
-      });
+      .catch((error: unknown) =>
+        this.#report(error instanceof DamagedStore ? error : damaged(this.path, messageOf(error))),
+      );
+  }
+
+  checkPresence(): void {
+    if (this.#state === 'immutable' && !existsSync(this.path))
+      this.#report(new DamagedStore(`${this.path} is missing`));
   }
 
   get(key: string): Uint8Array | undefined {
@@ -125,6 +129,12 @@ export class SqliteTable implements Table {
     this.#shared.readers.close(this.path);
   }
 
+  #report(damage: DamagedStore): void {
+    if (this.#state !== 'immutable') return;
+    this.#enter(damage);
+    this.#onDamage?.(damage);
+  }
+
   #usableState(): 'absent' | Mode {
     if (typeof this.#state !== 'string') throw this.#state;
     return this.#state;
@@ -170,7 +180,7 @@ export class SqliteTable implements Table {
       if (before !== 'absent') await this.#readFromWal();
       await writer({ type: 'exec', sql: 'commit' });
     } catch (error) {
-      this.#enter(before);
+      if (this.#state === 'wal') this.#enter(before);
       await file.truncate(size);
       throw error;
     }
@@ -178,7 +188,7 @@ export class SqliteTable implements Table {
 
   /** The reader opens at once. If the process exits, a writer that is the last connection copies the WAL without sealing. */
   async #readFromWal(): Promise<void> {
-    if (this.#state !== 'wal') this.#enter('wal');
+    if (this.#usableState() !== 'wal') this.#enter('wal');
     await withDescriptor(async () => this.reader());
   }
 

@@ -52,7 +52,7 @@ export async function convert(table: SqliteTable, options: Conversion): Promise<
       reportedMs = performance.now();
       // The two files have about the same size.
       const percent = Math.min(99, Math.floor((100 * (await stat(draft.path)).size) / size));
-      logger.info('a store of rooms is being converted', { ...details, percent });
+      logger.warn('a store of rooms is being converted: its topic waits', { ...details, percent });
     }
     await draft.write([[SOURCE_KEY, undefined]]);
   } catch (cause) {
