@@ -9,7 +9,12 @@ import { ownTopic, type InTopic } from './calls/same-topic.ts';
 import { deleteRoom, finishDeletion } from './erasure/delete-room.ts';
 import { eraseEvent } from './erasure/erase-event.ts';
 import type { EraseStores } from './erasure/stores.ts';
-import type { EventErasure, RoomDeletion, UnfinishedErasures } from './erasure/unfinished.ts';
+import {
+  reasonToStop,
+  type EventErasure,
+  type RoomDeletion,
+  type UnfinishedErasures,
+} from './erasure/unfinished.ts';
 import { changeMark } from './log/change-marks.ts';
 import type { RoomLog } from './log/writes/appender.ts';
 import type { Written } from './log/writes/server-writer.ts';
@@ -44,7 +49,7 @@ export interface RoomOwner {
   readonly erase: Call<NamedEvent, { readonly isFound: boolean; readonly isErased: boolean }>;
   readonly delete: Call<InRoom, { readonly isErased: boolean }>;
   /** Finishes a `delete` or an `erase` that was cut off. */
-  readonly finish: Call<RoomDeletion | EventErasure, unknown>;
+  readonly finish: Call<RoomDeletion | EventErasure, string | undefined>;
 }
 
 export function roomOwner(
@@ -85,11 +90,12 @@ export function roomOwner(
     ),
     finish: atRoom(services, 'finish erasure', async (erasure) => {
       const topics = await services.otherTopics.followAll();
-      if (erasure.type === 'room') return finishDeletion(services, cluster, erasure, topics);
+      if (erasure.type === 'room')
+        return reasonToStop(finishDeletion(services, cluster, erasure, topics));
       const { topic, room } = erasure;
       // An operator may have deleted the topic since.
       if (!topics.includes(topic)) return undefined;
-      return eraseEvent(services, undefined, logs.of(topic, room), room, erasure);
+      return reasonToStop(eraseEvent(services, undefined, logs.of(topic, room), room, erasure));
     }),
     async delete(request) {
       const result = await remove(request);

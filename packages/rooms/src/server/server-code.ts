@@ -6,7 +6,7 @@ import { CallTracer } from './call-errors.ts';
 import { CallOrder } from './call-order.ts';
 import { authorEraser } from './erasure/erase-author.ts';
 import { storeEraser } from './erasure/stores.ts';
-import { UnfinishedErasures, type Finish } from './erasure/unfinished.ts';
+import { UnfinishedErasures, reasonToStop, type Finish } from './erasure/unfinished.ts';
 import type { Handlers } from './handlers/handlers.ts';
 import { LIST_OPTIONS } from './option-tables.ts';
 import type { ListRooms } from './readers/list-rooms.ts';
@@ -37,7 +37,7 @@ export function serverCodeOf(
   const authors = authorEraser(services, cluster, eraseStores, unfinished);
   const owner = roomOwner(services, cluster, eraseStores, unfinished);
   const finish: Finish = (erasure, isStillWanted) => {
-    if (erasure.type === 'author') return authors.finish(erasure, isStillWanted);
+    if (erasure.type === 'author') return reasonToStop(authors.finish(erasure, isStillWanted));
     if (erasure.type === 'room' || erasure.type === 'event') return owner.finish(erasure);
     throw new Error('a later version has begun it');
   };

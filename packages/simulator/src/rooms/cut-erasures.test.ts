@@ -82,6 +82,28 @@ it('keeps what is written after another server has finished it, when the first t
   expect(await counts()).toEqual([1, 1]);
 });
 
+it('spares what is written before it is finished, and says what is left', async () => {
+  const { world, node, run, room, begin, counts } = await start(2);
+  await begin(room().delete());
+  node.kill();
+  await run(room().publish(tasks, { key: '0', value: { text: 'new' } }));
+  await run(room().publish(tasks, { key: 'other', value: { text: 'new' } }));
+  await run(room().publish(notes, { value: 'new' }));
+  await world.wait(65_000);
+  expect(await counts()).toEqual([2, 2]);
+  expect(JSON.stringify(world.trace.lastLines('s2'))).toContain('call delete() again');
+});
+
+it('does not erase what an author writes before the erasure is finished', async () => {
+  const { world, node, run, room, begin, counts } = await start(2);
+  await begin(node.server!.eraseAuthor('ann', { rows: { tasks: 'erase' } }));
+  node.kill();
+  await run(room().publish(notes, { value: 'new', author: 'ann' }));
+  await world.wait(65_000);
+  expect(await counts()).toEqual([5, 2]);
+  expect(JSON.stringify(world.trace.lastLines('s2'))).toContain('call eraseAuthor again');
+});
+
 it('finishes the erasure of an event', async () => {
   const { run, room, isInFiles, begin, restart, counts } = await start(1);
   const [event] = await run(room().read(notes));

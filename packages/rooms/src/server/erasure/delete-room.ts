@@ -5,7 +5,7 @@ import { removeActor } from './remove-actor.ts';
 import type { Services } from '../services.ts';
 import { erasesRows, requestErasure } from './files.ts';
 import { eraseErrors } from './stored-errors.ts';
-import type { RoomDeletion, UnfinishedErasures } from './unfinished.ts';
+import { Overtaken, type RoomDeletion, type UnfinishedErasures } from './unfinished.ts';
 import type { Accepted } from '../log/writes/write.ts';
 import { rowsIn } from '../log/room-rows.ts';
 
@@ -27,24 +27,32 @@ export async function deleteRoom(
     }),
   );
   const deletion: RoomDeletion = { type: 'room', room, ends };
-  return unfinished.during(deletion, () => finishDeletion(services, cluster, deletion, topics));
+  return unfinished.during(deletion, () =>
+    finishDeletion(services, cluster, deletion, topics, false),
+  );
 }
 
-/** It can be repeated at any time, because it leaves alone each topic in which the room was deleted since it began. */
+/**
+ * It can be repeated at any time, because it leaves alone each topic in which the room was deleted since it began.
+ *
+ * @param isLate - nobody waits for it any more. It then takes nothing that is newer, and rejects with `Overtaken` if there is any.
+ */
 export async function finishDeletion(
   services: Services,
   cluster: Cluster,
   { room, ends }: RoomDeletion,
   topics: readonly string[],
+  isLate = true,
 ): Promise<{ readonly isErased: boolean }> {
   const all = logsOf(services, topics, room);
-  const erased = await Promise.all(
-    all.map((log) => {
-      const { client, topicId } = log.partition;
-      const end = ends.find((it) => it.topic === client.topic && it.topicId === topicId);
-      return end === undefined || deleteIn(services, cluster, log, room, end.offset);
-    }),
-  );
+  const deletions = all.map((log) => {
+    const { client, topicId } = log.partition;
+    const end = ends.find((it) => it.topic === client.topic && it.topicId === topicId);
+    return end === undefined || deleteIn(services, cluster, log, room, end.offset, isLate);
+  });
+  // A late attempt does all that it can before it reports a topic with newer records.
+  if (isLate) await Promise.allSettled(deletions);
+  const erased = await Promise.all(deletions);
   const errors = await eraseErrors(services, (failure) => failure.room === room);
   const mayHaveResults = topics.some((topic) => services.logs.of(topic, room).partition.hasRows);
   if (errors > 0 || mayHaveResults) erased.push(await erasesRows(cluster));
@@ -68,6 +76,7 @@ export async function deleteIn(
   log: RoomLog,
   room: string,
   since = Infinity,
+  isLate = false,
 ): Promise<boolean> {
   const { serverWriter } = services;
   const { partition } = log;
@@ -79,7 +88,9 @@ export async function deleteIn(
     },
     onDeleted() {},
   });
-  await partition.whenSynced(() => markDeleted(services, log, room, since)).finally(unlisten);
+  await partition
+    .whenSynced(() => markDeleted(services, log, room, since, isLate))
+    .finally(unlisten);
   const keys = [...written];
   while (keys.length > 0)
     await Promise.all(
@@ -97,18 +108,28 @@ async function markDeleted(
   log: RoomLog,
   room: string,
   since: number,
+  isLate: boolean,
 ): Promise<void> {
   const { partition } = log;
   const isDeleted = (): Promise<boolean> =>
     partition.ask(({ rooms }) => rooms.get(room).deletedAt >= since);
+  /** Whether a record that is newer than the deletion has this key. For the key of the mark, any record counts. */
+  const hasNewer = (key: string | null): Promise<boolean> =>
+    partition.ask(async ({ rows, events }) => {
+      if (key !== '') return (rows.get(room, key ?? '')?.record.offset ?? -1) >= since;
+      const later = { after: since - 1, before: Infinity };
+      if (partition.hasRows) return rows.between(room, later, { count: 1 }).rows.length > 0;
+      return (await events.offsets(room, later, 1, 'oldest')).length > 0;
+    });
   // Another server's deletion mark makes the writer decide again.
   const append = (key: string | null, content: Accepted): Promise<unknown> =>
     serverWriter.submit(log, 0, {
       room,
       key,
       author: null,
-      needsPrevious: false,
-      decide: async () => ((await isDeleted()) ? { offset: -1 } : content),
+      needsPrevious: isLate && Boolean(key),
+      decide: async () =>
+        (await isDeleted()) || (isLate && (await hasNewer(key))) ? { offset: -1 } : content,
     });
   if (await isDeleted()) return;
   // Kafka programs and compaction know only tombstones. They come first, so that repeating a broken deletion finds the rest.
@@ -117,4 +138,8 @@ async function markDeleted(
     await Promise.all(records.map(({ key }) => append(key || null, { value: null, headers: [] })));
   }
   await append('', { value: null, headers: [], mark: 'deleted' });
+  if (isLate && !(await isDeleted()))
+    throw new Overtaken(
+      `the room has newer records in ${partition.client.topic}: call delete() again to erase all`,
+    );
 }

@@ -23,7 +23,7 @@ import { atPartition, type Call, type InPartition } from '../calls/api.ts';
 import { allPartitionsOf, isInPartition, logAt } from '../calls/partitions.ts';
 import { inSteps } from './steps.ts';
 import { eraseErrors } from './stored-errors.ts';
-import type { ErasureOfAuthor, UnfinishedErasures } from './unfinished.ts';
+import { Overtaken, type ErasureOfAuthor, type UnfinishedErasures } from './unfinished.ts';
 import { noteErasure } from '../log/history.ts';
 
 const OPTIONS: OptionTable<EraseOptions> = {
@@ -97,13 +97,15 @@ export function authorEraser(
   return {
     erase: (author, options) =>
       run(author, options, (erasure, carryOutAll) => unfinished.during(erasure, carryOutAll)),
-    async finish({ author, except, rows }, isStillWanted) {
+    async finish({ author, except, rows, lastOffsets }, isStillWanted) {
       if (rows === undefined)
         throw new Error('a function decides about its rows: call eraseAuthor again');
-      // If the first call has ended meanwhile, the plans may include what the user has written since.
-      return run(author, { except, rows }, async (_, carryOutAll) =>
-        (await isStillWanted()) ? carryOutAll() : { isErased: false, records: 0, remaining: [] },
-      );
+      return run(author, { except, rows }, async (now, carryOutAll) => {
+        if (!(await isStillWanted())) return { isErased: false, records: 0, remaining: [] };
+        if (Object.entries(now.lastOffsets).some(([at, last]) => last > (lastOffsets[at] ?? -1)))
+          throw new Overtaken('the author has written since: call eraseAuthor again to erase all');
+        return carryOutAll();
+      });
     },
   };
 }
@@ -132,7 +134,12 @@ async function eraseAuthor(
   rejectUnclear(plans);
   const hasFunctions = [...policies.values()].some((policy) => typeof policy === 'function');
   const rows = hasFunctions ? undefined : (Object.fromEntries(policies) as ErasureOfAuthor['rows']);
-  const erasure: ErasureOfAuthor = { type: 'author', author, except: spared, rows };
+  const lastOffsets = Object.fromEntries(
+    plans
+      .filter((it) => it.records > 0)
+      .map((it) => [`${it.topic}/${it.partition}`, it.lastOffset]),
+  );
+  const erasure: ErasureOfAuthor = { type: 'author', author, except: spared, rows, lastOffsets };
   return begin(erasure, async () => {
     const remaining = await eraseEverywhere(parts, erasure, chosen, plans);
     return { isErased: remaining.length === 0, records, remaining };

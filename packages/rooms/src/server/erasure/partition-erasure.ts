@@ -10,7 +10,7 @@ import { surveyOf, type Survey } from './survey.ts';
 
 const SMALL_WRITES_PER_STEP = 500;
 
-export interface Findings extends Pick<Survey, 'records' | 'hasResults'> {
+export interface Findings extends Pick<Survey, 'records' | 'lastOffset' | 'hasResults'> {
   readonly rows: readonly Pick<RowPlan, 'row' | 'action'>[];
   /** For each room with records of the author, the keys of all rows that the author has written. */
   readonly keys: ReadonlyMap<string, ReadonlySet<string>>;
@@ -35,6 +35,7 @@ export async function erasePartition(
   const { survey, rows } = await log.partition.despiteDamage(() => planOf(services, log, request));
   const isApproved = await request.approve({
     records: survey.records,
+    lastOffset: survey.lastOffset,
     hasResults: survey.hasResults,
     rows: rows.map(({ row, action }) => ({ row, action })),
     keys: new Map(Array.from(survey.rooms, ([room, { keys }]) => [room, keys])),

@@ -45,6 +45,8 @@ export interface Survey {
   readonly end: number;
   readonly rooms: Map<string, RoomSurvey>;
   records: number;
+  /** Of the author's last record with a value, or -1. */
+  lastOffset: number;
   /** Whether a record without a value has a result. */
   hasResults: boolean;
 }
@@ -59,7 +61,15 @@ export async function surveyOf(
   const { partition } = log;
   await partition.sync();
   const rooms = new Map<string, RoomSurvey>();
-  const survey = { log, author, end: partition.nextOffset, rooms, records: 0, hasResults: false };
+  const survey = {
+    log,
+    author,
+    end: partition.nextOffset,
+    rooms,
+    records: 0,
+    lastOffset: -1,
+    hasResults: false,
+  };
   const offsets = new Set<number>();
   await partition.ask(({ history }) =>
     history.ofAuthor(author, ([offset]) => offset < survey.end && offsets.add(offset)),
@@ -72,6 +82,7 @@ export async function surveyOf(
   await visitAt(partition, offsets, (record) => {
     const { room, key, value, mark } = record;
     if (ownerOf(record) !== author) return;
+    if (value !== null) survey.lastOffset = Math.max(survey.lastOffset, record.offset);
     if (value !== null) survey.records++;
     else if (hasResult(record)) survey.hasResults = true;
     // A replica may have passed over an earlier mark that it did not know yet.

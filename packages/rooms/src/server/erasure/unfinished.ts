@@ -3,8 +3,8 @@
  * leaves a note in the state topic, and removes the note when it is done. Each server takes up the notes that it finds at
  * its start, and later those that stay for a minute.
  *
- * The server that has written a note may still be at work. So finishing must not harm what was written after that server
- * was done.
+ * Finishing must not harm what was written after the erasure began. The server that has written the note may be done by
+ * then, or an earlier version, which ignores notes, may have served for days.
  */
 import { backoffMs } from '@odradek/ports';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
@@ -36,12 +36,29 @@ export interface ErasureOfAuthor {
   readonly except: readonly string[];
   /** Missing if a function decides about rows, because that cannot be stored. */
   readonly rows?: Readonly<Record<string, 'erase' | 'keep'>> | undefined;
+  /** By `TOPIC/PARTITION`: the offset of the author's last record when the erasure began. */
+  readonly lastOffsets: Readonly<Record<string, number>>;
 }
+
+/** To finish the erasure would take what was written since it began. Only a new call may do that. */
+export class Overtaken extends Error {
+  override readonly name = 'Overtaken';
+}
+
+/** Resolves with the message of `Overtaken`, or else with undefined. Unlike an error's class, that can reach a peer. */
+export const reasonToStop = (finishing: Promise<unknown>): Promise<string | undefined> =>
+  finishing.then(
+    () => undefined,
+    (error: unknown) => (error instanceof Overtaken ? error.message : Promise.reject(error)),
+  );
 
 export type Erasure = RoomDeletion | EventErasure | ErasureOfAuthor;
 
-/** `isStillWanted` resolves with false if the erasure has ended, or another call has taken its place. */
-export type Finish = (erasure: Erasure, isStillWanted: () => Promise<boolean>) => Promise<unknown>;
+/** `isStillWanted` resolves with false if the erasure has ended, or another call has taken its place. The result is that of `reasonToStop`. */
+export type Finish = (
+  erasure: Erasure,
+  isStillWanted: () => Promise<boolean>,
+) => Promise<string | undefined>;
 
 /** A call that is repeated replaces the note of the earlier one. */
 function keyOf(erasure: Erasure): string {
@@ -112,9 +129,12 @@ export class UnfinishedErasures {
         (await partition.whenSynced(() => partition.row(NOTES, key!)))?.offset === offset;
       try {
         if (!(await isStillWanted())) continue;
-        await finish(JSON.parse(note) as Erasure, isStillWanted);
+        const reason = await finish(JSON.parse(note) as Erasure, isStillWanted);
         await this.#remove(key!, note);
-        this.#services.logger.info('an interrupted erasure is finished', { erasure: key });
+        const { logger } = this.#services;
+        if (reason === undefined)
+          logger.info('an interrupted erasure is finished', { erasure: key });
+        else logger.error('an interrupted erasure stays incomplete', { erasure: key, reason });
       } catch (error) {
         this.#warn({ erasure: key, error });
         outcome = 'failed';
