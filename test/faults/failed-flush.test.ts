@@ -58,8 +58,12 @@ describe.each(['EIO', 'ENOSPC'])('a write to a log that fails once with %s', (co
       expect((await produce(client, 'failing', 0, batchOf('later'))).errorCode).toBe(
         ErrorCode.KAFKA_STORAGE_ERROR,
       );
-      expect((await fetchOnce(client, 'failing', 0, 0)).errorCode).toBe(
-        ErrorCode.KAFKA_STORAGE_ERROR,
+      // After a write on a full disk, readers still get what was committed.
+      const { errorCode, records } = await fetchOnce(client, 'failing', 0, 0);
+      expect([errorCode, valuesIn(records)]).toEqual(
+        code === 'ENOSPC' && call === 'writev'
+          ? [ErrorCode.NONE, ['kept']]
+          : [ErrorCode.KAFKA_STORAGE_ERROR, []],
       );
       expect((await produce(client, 'healthy', 0, batchOf('a'))).errorCode).toBe(ErrorCode.NONE);
       expect(valuesIn((await fetchOnce(other, 'healthy', 0, 0)).records)).toEqual(['a']);
