@@ -31,12 +31,12 @@ it('allows work that is larger than the budget, but only by itself', () => {
   expect(budget.take(1, () => {})).toBe(false);
 });
 
-it('weighs a row so that a batch takes about 5 ms, and forgets a single slow one', () => {
+it('weighs a row so that a batch takes about 8 ms, and forgets a single slow one', () => {
   const after = (start: number, microseconds: number): number => {
     let weight = start;
     for (let count = 0; count < 30; count++) weight = weightAfter(weight, 100, microseconds / 10);
     return Math.round(RECORDS_PER_TURN / weight);
   };
-  expect([0, 5, 50, 5000].map((it) => after(1, it))).toEqual([512, 512, 100, 64]);
+  expect([0, 5, 50, 5000].map((it) => after(1, it))).toEqual([512, 512, 160, 64]);
   expect(after(weightAfter(1, 100, 500), 5)).toBe(512);
 });

@@ -10,7 +10,7 @@ import type { Clock } from '@odradek/ports';
 export const RECORDS_PER_TURN = 512;
 /** A batch with at most so many records does not wait behind the large ones of other partitions, and is not measured. */
 export const SMALL_BATCH_RECORDS = 16;
-const TURN_MS = 5;
+const TURN_MS = 8;
 const WEIGHT_MAX = 8;
 
 /**

@@ -77,6 +77,9 @@ export class Changes {
   /** Where the latest search has ended: at the first change whose key is not lower, or behind the last of a run. */
   #run = 0;
   #index = 1;
+  /** Its key and its result, until something changes. */
+  #searched: string | undefined;
+  #found = -1;
 
   /** Up to the expected bytes the array grows in larger steps, which saves copies. */
   constructor(expectedBytes = 0) {
@@ -86,6 +89,13 @@ export class Changes {
   /** The address of the key's change, or -1. */
   find(key: string): number {
     setSought(key);
+    // A change often follows a read of its key.
+    if (key !== this.#searched) this.#found = this.#search();
+    this.#searched = key;
+    return this.#found;
+  }
+
+  #search(): number {
     const words = this.#words;
     const fences = this.#fences;
     let low = 0;
@@ -154,6 +164,7 @@ export class Changes {
     const address = this.find(key);
     if (address < 0 || this.#kindAt(address) !== INSERTED)
       return void this.#append(address, DELETED, 0, 0);
+    this.#searched = undefined;
     const run = this.#runs[this.#run]!;
     run.copyWithin(this.#index, this.#index + 1, run[0]! + 1);
     if (--run[0]! > 0 || this.#run === 0) return;
@@ -194,6 +205,7 @@ export class Changes {
 
   /** Adds a change of the key that was just sought, with the result `found`. Returns the byte at which its value begins. */
   #append(found: number, kind: number, number: number, valueBytes: number): number {
+    this.#searched = undefined;
     const address = this.#end + 1;
     const end = address + sought.length + ((valueBytes + 3) >> 2);
     if (end > this.#words.length) this.#grow(end);
