@@ -64,7 +64,7 @@ export const EDGE_BUDGETS = {
     serverWriteBytes: 8 * MIB,
   },
   /** `memoryBytes` of the stores of rooms. Half of it is written in one transaction, which holds the thread. */
-  storeBytes: 1 * MIB,
+  storeBytes: MIB / 2,
   /** The store follows the log, so it needs more than `quota`. It too must leave room for a start. */
   storeQuotaBytes: 9.8e9,
   /** `memoryBytes` of the host of each kind of actors. */
