@@ -18,13 +18,16 @@ export const clock = {
 export const io = (delayMs = 0): Promise<void> =>
   new Promise((resolve) => setTimeout(resolve, delayMs));
 
-export function guardWith(context: AsyncContext<Trace> | undefined): {
+export function guardWith(
+  context: AsyncContext<Trace> | undefined,
+  ruleTimeoutMs = 5000,
+): {
   readonly guard: RefusalGuard;
   readonly warnings: unknown[];
 } {
   const warnings: unknown[] = [];
   const logger = { warn: (_: string, fields: unknown) => warnings.push(fields) };
-  return { guard: createServerGuard(clock, logger as never, context), warnings };
+  return { guard: createServerGuard(clock, logger as never, context, ruleTimeoutMs), warnings };
 }
 
 type Pause = () => Promise<void>;

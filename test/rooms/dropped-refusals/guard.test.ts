@@ -169,6 +169,67 @@ it('a steady stream of refusals from a route holds up a call only until the rout
   expect(await guard.call(slipped, slipped)).toEqual({ refused: 'no' });
 });
 
+describe.each([
+  ['AsyncLocalStorage alone', () => ({ ...createNodeAsyncContext<Trace>(), watch: undefined })],
+  ['stack traces', () => undefined],
+])('a server with %s that is never idle, beside a route that keeps refusing', (_, contextOf) => {
+  function startBusyServer(ruleTimeoutMs: number) {
+    delete Reflect.get(globalThis, Symbol.for('odradek.refusals')).isOtherCode;
+    const { guard } = guardWith(contextOf() as never, ruleTimeoutMs);
+    const requests: (() => void)[] = [];
+    const nextRequest = (): Promise<void> => new Promise((resolve) => requests.push(resolve));
+    const rule = async (): Promise<boolean> => (await nextRequest(), await nextRequest(), true);
+    const verdicts: unknown[] = [];
+    const calls: Promise<unknown>[] = [];
+    const note = (verdict: unknown): number => verdicts.push(verdict);
+    let isBusy = true;
+    // Each call is open for two requests, and each request begins one.
+    const route = setInterval(() => {
+      refuse('of a route');
+      if (isBusy) calls.push(Promise.resolve(guard.call(rule, rule)).then(note, note));
+      for (const resume of requests.splice(0)) resume();
+    }, 1);
+    onTestFinished(async () => {
+      isBusy = false;
+      await Promise.all(calls);
+      clearInterval(route);
+    });
+    return { guard, verdicts, nextRequest };
+  }
+
+  it('learns the route in a pause, and still refuses a slip', async () => {
+    const { guard, verdicts, nextRequest } = startBusyServer(60_000);
+    while (!verdicts.includes(true)) await nextRequest();
+    expect(verdicts[0]).toMatchObject({ name: 'RefusalInDoubt' });
+    expect(await guard.call(slipped, slipped)).toEqual({ refused: 'no' });
+  });
+
+  it('does not hold up a call that an open call waits for', async () => {
+    const { guard, verdicts, nextRequest } = startBusyServer(3_600_000);
+    const inner = async (): Promise<boolean> => true;
+    await guard.call(inner, inner);
+    const outer = async (): Promise<unknown> => {
+      while (verdicts.length === 0) await nextRequest();
+      return await guard.call(inner, inner);
+    };
+    expect(await guard.call(outer, outer)).toBe(true);
+  });
+
+  it('ends a pause although a call hangs, and learns once that has ended', async () => {
+    const { guard, verdicts, nextRequest } = startBusyServer(20);
+    let resolve!: (verdict: unknown) => void;
+    const promise = new Promise((done) => (resolve = done));
+    const hanging = guard.call(promise, () => promise);
+    while (verdicts.length === 0) await nextRequest();
+    const quick = async (): Promise<boolean> => true;
+    await guard.call(quick, quick);
+    expect(await guard.call(quick, quick)).toBe(true);
+    resolve(refuse('late'));
+    await hanging;
+    while (!verdicts.includes(true)) await nextRequest();
+  });
+});
+
 it('a page, which has no context, tells predictions apart that run in step', async () => {
   const guard = new RefusalGuard({ clock });
   const predict = async (reason: string): Promise<boolean> => {

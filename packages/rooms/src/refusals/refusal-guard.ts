@@ -36,13 +36,20 @@ export class DroppedRefusal implements Refusal {
   }
 }
 
+/** Times in which no asynchronous run begins. */
+export interface Pauses {
+  /** It resolves at the end of the pause. Undefined between pauses. */
+  readonly current: Promise<void> | undefined;
+}
+
 export interface GuardOptions {
   readonly clock: Clock;
   readonly contexts?: Contexts | undefined;
   /** It is called once for each function. */
   onDropped?(subject: object, reason: string): void;
-  /** It is called before each `RefusalInDoubt`. */
-  onDoubt?(): void;
+  readonly pauses?: Pauses | undefined;
+  /** It is called before each `RefusalInDoubt`, with the time that the repeated runs of the call have taken. */
+  onDoubt?(doubtedMs: number): void;
 }
 
 /** Whether a result is a refusal that the function has returned. */
@@ -52,7 +59,14 @@ interface GuardedCall<T> {
   readonly subject: object;
   readonly work: () => T | PromiseLike<T>;
   readonly refuses: Refuses<T>;
+  readonly repeat: Repeat | undefined;
+}
+
+/** A run that follows one in doubt. */
+interface Repeat {
   readonly runNumber: number;
+  /** When the first run ended. */
+  readonly sinceMs: number;
 }
 
 /** A run whose synchronous part is over. */
@@ -108,21 +122,27 @@ export class RefusalGuard {
     work: () => T | PromiseLike<T>,
     refuses: Refuses<T> = isRefusal,
   ): MaybePromise<T | DroppedRefusal> {
-    return this.#run(subject, work, refuses, 1);
+    return this.#run(subject, work, refuses, undefined);
   }
 
   #run<T>(
     subject: object,
     work: () => T | PromiseLike<T>,
     refuses: Refuses<T>,
-    runNumber: number,
+    repeat: Repeat | undefined,
   ): MaybePromise<T | DroppedRefusal> {
     const tracer = this.#tracer;
     const isAsynchronous = this.#isAsynchronous.get(subject);
+    const pause = isAsynchronous ? this.#options.pauses?.current : undefined;
+    // A pause waits for the open calls, so it must not hold up what they wait for.
+    if (pause && !tracer.isInRun)
+      return pause.then(() => this.#runAfterTimer(subject, work, refuses, repeat));
     // The first run must be traced, too. A second run would not show a refusal whose maker has cached its result.
-    const trace = tracer.begin(runNumber > 1 || (tracer.hasContext && isAsynchronous !== false));
+    const trace = tracer.begin(
+      repeat !== undefined || (tracer.hasContext && isAsynchronous !== false),
+    );
     const straysBefore = strayCount();
-    if (runNumber > 1) void tracer.keepAlone(trace!);
+    if (repeat) void tracer.keepAlone(trace!);
     const outer = beginCollecting();
     let answer: T | PromiseLike<T> | undefined;
     let failure: Outcome<T> | undefined;
@@ -134,7 +154,7 @@ export class RefusalGuard {
     const collected = endCollecting(outer);
     if (isThenable(answer)) {
       if (!isAsynchronous) this.#isAsynchronous.set(subject, true);
-      const call = { subject, work, refuses, runNumber };
+      const call = { subject, work, refuses, repeat };
       if (!trace) {
         const late = tracer.adopt(answer as PromiseLike<T>);
         return this.#await(call, late.answer, { trace: late.trace, straysBefore, collected });
@@ -148,6 +168,16 @@ export class RefusalGuard {
     const outcome = failure ?? { result: answer as T };
     const dropped = collected?.find(isDropped);
     return thrownIn(outcome) ?? (dropped ? this.#refuse(subject, dropped) : resultOf(outcome));
+  }
+
+  async #runAfterTimer<T>(
+    subject: object,
+    work: () => T | PromiseLike<T>,
+    refuses: Refuses<T>,
+    repeat: Repeat | undefined,
+  ): Promise<T | DroppedRefusal> {
+    await new Promise<void>((resolve) => this.#options.clock.setTimeout(resolve, 0));
+    return this.#run(subject, work, refuses, repeat);
   }
 
   #await<T>(
@@ -178,7 +208,7 @@ export class RefusalGuard {
   }
 
   async #judge<T>(
-    { subject, work, refuses, runNumber }: GuardedCall<T>,
+    { subject, work, refuses, repeat }: GuardedCall<T>,
     outcome: Outcome<T>,
     { own, doubtful }: Evidence,
   ): Promise<T | DroppedRefusal> {
@@ -188,12 +218,12 @@ export class RefusalGuard {
     if (dropped) return this.#refuse(subject, dropped);
     const stray = doubtful?.findLast(isDropped);
     if (doubtful && !stray) return resultOf(outcome);
-    if (runNumber < RUNS_MAX) {
-      await new Promise<void>((resolve) => this.#options.clock.setTimeout(resolve, 0));
-      return this.#run(subject, work, refuses, runNumber + 1);
-    }
+    const nowMs = this.#options.clock.monotonicMs();
+    const { runNumber, sinceMs } = repeat ?? { runNumber: 1, sinceMs: nowMs };
+    if (runNumber < RUNS_MAX)
+      return this.#runAfterTimer(subject, work, refuses, { runNumber: runNumber + 1, sinceMs });
     if ('error' in outcome || !outcome.result) return resultOf(outcome);
-    this.#options.onDoubt?.();
+    this.#options.onDoubt?.(nowMs - sinceMs);
     throw new RefusalInDoubt(stray && reasonIn(new DroppedRefusal(stray)));
   }
 

@@ -58,6 +58,11 @@ export class Tracer {
     return this.#contexts !== undefined;
   }
 
+  /** Whether the running code is known to belong to an open run. */
+  get isInRun(): boolean {
+    return this.#current()?.isOpen ?? false;
+  }
+
   /**
    * Undefined if the run is not traced. While any is, all new ones are: then their refusals cast no doubt on others,
    * and they do not inherit the context of a run that has caused them.

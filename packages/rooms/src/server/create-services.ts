@@ -103,7 +103,12 @@ export function createServices(
     serverWriter: new ServerWriter(serverId, clock, budgets?.serverWriteBytes),
     accounts: new Accounts(app.limits, clock),
     ruleCalls: new RuleCalls(app.limits, clock, counters),
-    refusalGuard: createServerGuard(clock, logger, options.createAsyncContext?.()),
+    refusalGuard: createServerGuard(
+      clock,
+      logger,
+      options.createAsyncContext?.(),
+      app.limits.ruleTimeoutMs,
+    ),
   };
   return { services, channel, shares };
 }
