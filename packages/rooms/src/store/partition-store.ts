@@ -57,6 +57,8 @@ export class PartitionStore implements Buffered {
   onBuildStep: () => void = () => {};
   onFull: Buffered['onFull'] = () => {};
   unwrittenLogBytes = 0;
+  /** Why the last write has failed. Undefined if it has succeeded. */
+  writeError: unknown;
   /** Whether it needs `load` or `clear`. */
   isRetired = true;
   readonly #parts: StoreParts;
@@ -252,6 +254,7 @@ export class PartitionStore implements Buffered {
         () => table.put(SPACES.header, { ...header }, HEADER),
         waiters ? undefined : hasTime,
       );
+      this.writeError = undefined;
       this.unwrittenLogBytes = Math.max(0, this.unwrittenLogBytes - logBytes);
       if (waiters === undefined) return;
       await this.#engineTable.erase();
@@ -259,6 +262,7 @@ export class PartitionStore implements Buffered {
 
       for (const waiter of waiters) waiter.resolve();
     } catch (error) {
+      this.writeError = error;
       if (waiters !== undefined) this.#erasure = [...waiters, ...(this.#erasure ?? [])];
       for (const waiter of this.#erasure?.splice(0) ?? []) waiter.reject(error);
       if (error instanceof DamagedStore) this.fail(error);
