@@ -151,3 +151,28 @@ describe('a full disk stops writers, but not readers', () => {
     await world.until(() => seen().messages.length === 2);
   });
 });
+
+describe('a write that is given up says what it has waited for', () => {
+  it('if the disk of the store is full', async () => {
+    const { node, run, put } = await start();
+    node.store.failingWrites = Infinity;
+    const writing = (async () => {
+      for (const key of numbers(100)) await put(key, 'x'.repeat(500));
+    })();
+    await expect(run(writing)).rejects.toMatchObject({
+      name: 'OutcomeUnknown',
+      message: expect.stringContaining('its store cannot be written'),
+      cause: { message: 'the simulated disk is full' },
+    });
+  });
+
+  it('if the disk of the log is full, also behind another write', async () => {
+    const { world, run, put } = await start({ servers: 0, inBrokers: true });
+    await run(put('before'));
+    world.brokers[0]!.disk.limit(0);
+    const outcomes = await run(Promise.allSettled([put('k'), put('k')]));
+    const messages = outcomes.map((it) => it.status === 'rejected' && it.reason.message);
+    const namesDisk = expect.stringMatching(/space|full/);
+    expect(messages).toEqual([namesDisk, namesDisk]);
+  });
+});

@@ -64,6 +64,7 @@ export class FollowedPartition {
   readonly #check: StoreCheck;
   readonly #keeper: StoreKeeper;
   readonly #follower: LogFollower;
+  #lastError: unknown;
   /** Resolves `started`. */
   #onStarted!: () => void;
   /** Resolves when the store has caught up, or has turned out to need long for that, or the partition is closed. */
@@ -168,6 +169,11 @@ export class FollowedPartition {
   /** Why writes are held back, if they are. */
   get hold(): string | undefined {
     return this.#life.holds[0];
+  }
+
+  /** The error that keeps the server from following the log or from writing the store, if there is one. */
+  get error(): unknown {
+    return this.#life.isFailing ? this.#lastError : this.#options.store.writeError;
   }
 
   /** Makes writes wait until the result is called. Each hold needs a reason of its own. */
@@ -316,6 +322,7 @@ export class FollowedPartition {
       pause: (failures) =>
         this.changes.pause(retryPauseMs(cluster.host.random, failures, RETRY_MS_MAX)),
       reportFailure: (error, failures) => {
+        this.#lastError = error;
         if (error instanceof BrokenInvariantError) this.doubt(error);
         if (failures < FAILURES_BEFORE_WARNING || this.changes.isClosed) return;
         const message = 'a topic with rooms cannot be read';

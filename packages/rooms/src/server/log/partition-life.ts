@@ -64,6 +64,11 @@ export class PartitionLife {
     return state.matches({ running: { work: 'loading' } }) && state.context.failures === 0;
   }
 
+  /** Whether a task has failed, and no fetch has succeeded since. */
+  get isFailing(): boolean {
+    return this.#actor.getSnapshot().context.failures > 0;
+  }
+
   /** The reasons for which writes wait. */
   get holds(): readonly string[] {
     return this.#actor.getSnapshot().context.holds;

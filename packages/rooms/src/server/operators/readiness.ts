@@ -9,6 +9,7 @@ import type { ControlChannel } from '../log/control-channel.ts';
 import type { Shares } from '../shares/api.ts';
 import { inTime } from '../waiting.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
+import { obstacleOf } from '../log/writes/obstacle.ts';
 
 /** Anybody can ask, so a result serves all who come within this time. */
 const FRESH_MS = 1000;
@@ -64,7 +65,7 @@ export class Readiness {
     const names = new Set(logs.map(({ partition }) => partition.client.topic));
     const { topics } = await this.#cluster.metadata({ topics: [...names] });
     const described = await Promise.all(topics.map((topic) => this.#problemsOf(topic)));
-    const problems = [...described.flat(), ...logs.flatMap(problemsOfLog)];
+    const problems = [...described.flat(), ...logs.flatMap((log) => obstacleOf(log) ?? [])];
     if (problems.length > 0) return problems.slice(0, PROBLEMS_MAX);
     const byLeader = new Map(
       logs.map(({ partition: { client } }) => [
@@ -103,11 +104,4 @@ export class Readiness {
         : [];
     });
   }
-}
-
-function problemsOfLog({ partition, appender }: RoomLog): string[] {
-  const name = `${partition.client.topic}-${partition.client.partition}`;
-  const obstacle = appender.failure ?? partition.hold;
-  if (obstacle !== undefined) return [`writes to ${name} wait: ${obstacle}`];
-  return partition.isCurrent ? [] : [`the server has not read ${name} to its end`];
 }

@@ -4,8 +4,9 @@ import { expect, it } from 'vitest';
 import type { RoomLog } from './appender.ts';
 import { UnansweredWrites } from './unanswered-writes.ts';
 
-const busy = { partition: { firstReadMs: -Infinity } } as RoomLog;
-const quiet = { partition: { firstReadMs: -Infinity } } as RoomLog;
+const partition = { firstReadMs: -Infinity, isCurrent: true, client: {} };
+const busy = { partition, appender: {} } as RoomLog;
+const quiet = { partition, appender: {} } as RoomLog;
 
 function start(bytesMax?: number) {
   const clock = new ManualClock();

@@ -3,6 +3,7 @@ import { OutcomeUnknown } from '@odradek/client';
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { Queue, type Link } from '../../queue.ts';
 import type { RoomLog } from './appender.ts';
+import { obstacleOf } from './obstacle.ts';
 
 const COUNT_MAX = 100_000;
 const BYTES_MAX = 64 * 1024 * 1024;
@@ -92,7 +93,14 @@ export class UnansweredWrites {
       if (leftMs > 0 && startMs >= log.partition.firstReadMs) break;
     }
     this.#timer = this.#clock.setTimeout(this.#giveUpLate, nextMs);
-    const message = `the cluster has not confirmed the record within ${TIMEOUT_MS} ms`;
-    for (const write of late) write.giveUp(new OutcomeUnknown(message, { cause: write.cause }));
+    for (const write of late) write.giveUp(timeoutOf(write));
   };
+}
+
+/** A write that waits behind others has met no error itself, so this names what holds up its partition. */
+function timeoutOf({ log, cause }: UnansweredWrite): OutcomeUnknown {
+  const message = `the cluster has not confirmed the record within ${TIMEOUT_MS} ms`;
+  const obstacle = obstacleOf(log);
+  if (obstacle === undefined) return new OutcomeUnknown(message, { cause });
+  return new OutcomeUnknown(`${message}: ${obstacle}`, { cause: log.partition.error ?? cause });
 }
