@@ -89,12 +89,14 @@ export function roomOwner(
       eraseEvent(services, unfinished, logOf(request), request.room, request),
     ),
     finish: atRoom(services, 'finish erasure', async (erasure) => {
-      const topics = await services.otherTopics.followAll();
-      if (erasure.type === 'room')
+      const { otherTopics } = services;
+      if (erasure.type === 'room') {
+        const topics = await otherTopics.followAll();
         return reasonToStop(finishDeletion(services, cluster, erasure, topics));
+      }
       const { topic, room } = erasure;
       // An operator may have deleted the topic since.
-      if (!topics.includes(topic)) return undefined;
+      if (!(await otherTopics.read(topic))) return undefined;
       return reasonToStop(eraseEvent(services, undefined, logs.of(topic, room), room, erasure));
     }),
     async delete(request) {

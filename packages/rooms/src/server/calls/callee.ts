@@ -83,7 +83,7 @@ export class Callee {
     await this.#changes.until(() => this.#isOpen);
     if (room !== undefined) await shares.whenHeld(room);
     if (topic === undefined) return;
-    if (!app.topics.has(topic)) await otherTopics.followAll();
+    if (!app.topics.has(topic)) await otherTopics.read(topic);
     await shares.whenPartitionHeld(topic, partition!);
   }
 

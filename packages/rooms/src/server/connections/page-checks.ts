@@ -61,7 +61,7 @@ export class PageChecks {
     try {
       // The room's writes wait for the answer, so it is given for the topics of other versions, too.
       const { app, otherTopics } = services;
-      if (!app.topics.has(topic) && !(await otherTopics.followAll()).includes(topic))
+      if (!app.topics.has(topic) && !(await otherTopics.read(topic)))
         return failRequest(this.#page, request, 'UnknownTopic', noSuchTopic(topic));
       const mayRead = await this.#mayRead(check.room, membership, asker);
       if (check.type !== 'review') output.send(await this.#answer(check, mayRead));

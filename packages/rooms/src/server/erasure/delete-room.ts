@@ -21,9 +21,8 @@ export async function deleteRoom(
   await removeActor(services, topics, room);
   const ends = await Promise.all(
     logsOf(services, topics, room).map(async ({ partition }) => {
-      await partition.sync();
-      const { client, topicId, nextOffset } = partition;
-      return { topic: client.topic, topicId, offset: nextOffset };
+      const offset = await partition.endOffset();
+      return { topic: partition.client.topic, topicId: partition.topicId, offset };
     }),
   );
   const deletion: RoomDeletion = { type: 'room', room, ends };
@@ -34,6 +33,7 @@ export async function deleteRoom(
 
 /**
  * It can be repeated at any time, because it leaves alone each topic in which the room was deleted since it began.
+ * The topics do not wait for each other, so a store that is being built delays only its own topic and the result.
  *
  * @param isLate - nobody waits for it any more. It then takes nothing that is newer, and rejects with `Overtaken` if there is any.
  */
@@ -48,7 +48,9 @@ export async function finishDeletion(
   const deletions = all.map((log) => {
     const { client, topicId } = log.partition;
     const end = ends.find((it) => it.topic === client.topic && it.topicId === topicId);
-    return end === undefined || deleteIn(services, cluster, log, room, end.offset, isLate);
+    // The topic is newer than the deletion. Or it was created again, and a store that was loading has just noticed.
+    if (end === undefined && isLate) return true;
+    return deleteIn(services, cluster, log, room, end?.offset, isLate);
   });
   // A late attempt does all that it can before it reports a topic with newer records.
   if (isLate) await Promise.allSettled(deletions);
@@ -80,6 +82,8 @@ export async function deleteIn(
 ): Promise<boolean> {
   const { serverWriter } = services;
   const { partition } = log;
+  // The listener would otherwise hear all the old records with which a store is built.
+  await partition.sync();
   // The mark hides the rows that are written meanwhile, too, so they also need tombstones.
   const written = new Set<string>();
   const unlisten = partition.listen(room, {
@@ -89,7 +93,7 @@ export async function deleteIn(
     onDeleted() {},
   });
   await partition
-    .whenSynced(() => markDeleted(services, log, room, since, isLate))
+    .despiteDamage(() => markDeleted(services, log, room, since, isLate))
     .finally(unlisten);
   const keys = [...written];
   while (keys.length > 0)

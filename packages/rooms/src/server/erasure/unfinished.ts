@@ -8,8 +8,10 @@
  */
 import { backoffMs } from '@odradek/ports';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
+import type { LogRecord } from '../log/log-record.ts';
 import { countRows, readRows } from '../log/room-rows.ts';
 import type { Services } from '../services.ts';
+import { inSteps } from './steps.ts';
 
 /** A room of the state topic that no page can name. */
 const NOTES = '\u0000unfinished';
@@ -121,26 +123,31 @@ export class UnfinishedErasures {
   async #finishAll(finish: Finish, before: number): Promise<'done' | 'left' | 'failed'> {
     const { partition } = this.#services.logs.state;
     if ((await countRows(partition, NOTES)) === 0) return 'done';
+    const notes = (await readRows(partition, NOTES)).filter(({ offset }) => offset < before);
     let outcome: 'left' | 'failed' = 'left';
-    for (const { key, value, offset } of await readRows(partition, NOTES)) {
-      const note = utf8Decode(value!);
-      if (offset >= before || this.#running.has(note)) continue;
-      const isStillWanted = async (): Promise<boolean> =>
-        (await partition.whenSynced(() => partition.row(NOTES, key!)))?.offset === offset;
+    // They run side by side, as their calls did, because one may wait long for a store that is being built.
+    await inSteps(notes, async (row) => {
       try {
-        if (!(await isStillWanted())) continue;
-        const reason = await finish(JSON.parse(note) as Erasure, isStillWanted);
-        await this.#remove(key!, note);
-        const { logger } = this.#services;
-        if (reason === undefined)
-          logger.info('an interrupted erasure is finished', { erasure: key });
-        else logger.error('an interrupted erasure stays incomplete', { erasure: key, reason });
+        await this.#finishOne(finish, row);
       } catch (error) {
-        this.#warn({ erasure: key, error });
+        this.#warn({ erasure: row.key, error });
         outcome = 'failed';
       }
-    }
+    });
     return (await countRows(partition, NOTES)) === 0 ? 'done' : outcome;
+  }
+
+  async #finishOne(finish: Finish, { key, value, offset }: LogRecord): Promise<void> {
+    const { logs, logger } = this.#services;
+    const { partition } = logs.state;
+    const note = utf8Decode(value!);
+    const isStillWanted = async (): Promise<boolean> =>
+      (await partition.whenSynced(() => partition.row(NOTES, key!)))?.offset === offset;
+    if (this.#running.has(note) || !(await isStillWanted())) return;
+    const reason = await finish(JSON.parse(note) as Erasure, isStillWanted);
+    await this.#remove(key!, note);
+    if (reason === undefined) logger.info('an interrupted erasure is finished', { erasure: key });
+    else logger.error('an interrupted erasure stays incomplete', { erasure: key, reason });
   }
 
   #remove(key: string, note: string): Promise<void> {

@@ -148,6 +148,11 @@ export class FollowedPartition {
     return this.#life.isExpiring;
   }
 
+  /** False while the store is being loaded or built. Until then `ask` rejects. */
+  get hasCaughtUp(): boolean {
+    return this.#life.hasCaughtUp;
+  }
+
   /** Whether the store has reached the end of the log, and the leader has answered lately. */
   get isUpToDate(): boolean {
     return this.#life.hasCaughtUp && this.#hasHeardLately();
@@ -185,6 +190,12 @@ export class FollowedPartition {
   /** Resolves when the store has everything that was acknowledged before the call, to whichever server. */
   async sync(): Promise<void> {
     await this.#readUpTo(await this.#end.ask());
+  }
+
+  /** All that was acknowledged before the call lies below the result. Unlike `sync`, it does not wait for the store. */
+  async endOffset(): Promise<number> {
+    const end = await this.#end.ask();
+    return this.hasCaughtUp ? Math.max(end, this.nextOffset) : end;
   }
 
   /** Runs `work` after `sync`, and as `despiteDamage` does. */

@@ -16,7 +16,7 @@ export class OtherTopics {
   /** Includes all that were declared before the call. */
   readonly #names = sharingRuns(() => this.#search());
 
-  /** Resolves with the names of the topics of all versions, when the server has read them. */
+  /** Resolves with the names of the topics of all versions, when the server follows them. Their stores may be behind. */
   readonly followAll: () => Promise<readonly string[]> = sharingRuns(async () => {
     const names = await this.#names();
     await this.#logs.followOthers(names, (name) => this.#factsOf(name));
@@ -27,6 +27,13 @@ export class OtherTopics {
     this.#app = app;
     this.#cluster = cluster;
     this.#logs = logs;
+  }
+
+  /** Resolves with true when the server has read the topic, and with false if no version has it. */
+  async read(topic: string): Promise<boolean> {
+    if (!(await this.followAll()).includes(topic)) return false;
+    await Promise.all(this.#logs.partitionsOf(topic).map(({ partition }) => partition.sync()));
+    return true;
   }
 
   /** Whether a request for a topic that the app lacks is worth waiting for. In doubt it is. */

@@ -9,6 +9,7 @@ import { RoomsConfigError, type TopicFacts } from './create-topics.ts';
 import { FollowedPartition, type FollowOptions } from './followed-partition.ts';
 import { PartitionClient, type Brokers } from './partition-client.ts';
 import { noteLineage, type Lineage } from './lineage.ts';
+import type { LogRecord } from './log-record.ts';
 import { NotOwner } from './not-owner.ts';
 import { readRows } from './room-rows.ts';
 
@@ -17,18 +18,13 @@ const PARTITION_COUNTS = '\u0000partitions';
 
 export type RoomLogsOptions = Pick<
   FollowOptions,
-  | 'budgets'
-  | 'counters'
-  | 'logger'
-  | 'warnings'
-  | 'beforeDelivery'
-  | 'mayDeliver'
-  | 'onGap'
-  | 'onSized'
+  'budgets' | 'counters' | 'logger' | 'warnings' | 'beforeDelivery' | 'mayDeliver' | 'onGap'
 > &
   AppenderOptions & {
     readonly brokers: Brokers;
     readonly stores: Stores;
+    /** Set if the app has quotas. Gets all records and marks of the app's topics. */
+    readonly onSized?: ((record: LogRecord, partition: FollowedPartition) => void) | undefined;
     /** Whether only the state topic is followed until `followOnly` is called. */
     readonly isShared?: boolean;
     /** The topic and its tables, as far as the app has them. */
@@ -121,7 +117,7 @@ export class RoomLogs {
     return [...new Set(names)].sort();
   }
 
-  /** Follows these topics of other versions, and no others. One call must end before the next. */
+  /** Follows these topics of other versions, and no others. It does not wait for their stores. One call must end before the next. */
   async followOthers(
     names: readonly string[],
     factsOf: (name: string) => Promise<TopicFacts>,
@@ -138,7 +134,6 @@ export class RoomLogs {
         this.#leave(name);
         throw error;
       }
-      await Promise.all(this.partitionsOf(name).map(({ partition }) => partition.sync()));
     }
   }
 
@@ -303,12 +298,12 @@ export class RoomLogs {
       );
       const client = new PartitionClient(this.#options.brokers, name, number);
       const options = { ...this.#options, client, store, hasRows, partitionCount, tombstonesMs };
-      const partition = new FollowedPartition({
+      const partition: FollowedPartition = new FollowedPartition({
         ...options,
         topicId: id,
         firstId,
         checkPartitions,
-        onSized,
+        onSized: onSized && ((record) => onSized(record, partition)),
       });
       const log = (logs[number] = { partition, appender: new Appender(partition, this.#options) });
       if (this.#isClosed) partition.changes.close();

@@ -27,7 +27,7 @@ export function lookupsOf(services: Services, listRooms: ListRooms): Lookups {
   const { app, logs, otherTopics } = services;
   const partitionOf = async ({ topic, room }: InTopic): Promise<FollowedPartition> => {
     const [name] = splitName(topic);
-    if (!app.topics.has(name)) await otherTopics.followAll();
+    if (!app.topics.has(name)) await otherTopics.read(name);
     return logs.of(name, room).partition;
   };
   return {
