@@ -46,7 +46,7 @@ export interface StoredRow {
 /** What a change would do to its row. */
 export type Effect = 'added' | 'changed' | 'deleted' | 'none';
 
-/** The log, as one database writes to it. Each method waits until the server is ready. */
+/** The log, as one database writes to it. Each method waits until the server serves, and has built the store that it needs. */
 export interface SourceLog {
   /** All servers of this log agree on it. It is made when it is first asked for, and again if it is `outdated`. */
   id(outdated?: string): Promise<string>;

@@ -10,7 +10,7 @@ import { validateChange } from './validate-change.ts';
 import type { sharedLog } from './shared-log.ts';
 
 interface Host extends Pick<BridgePort, 'logger' | 'recheck'> {
-  readonly ready: Promise<void>;
+  readonly serving: Promise<void>;
   hasReaders(): boolean;
 }
 
@@ -21,16 +21,16 @@ export interface Bridges {
 
 export function bridgesOf(services: Services, host: Host, share?: typeof sharedLog): Bridges {
   const { app, clock, random, logs, presence } = services;
-  const { logger, recheck, ready } = host;
+  const { logger, recheck, serving } = host;
   const writer = new ChangeWriter(services);
-  const shared = share?.(services, writer, ready);
+  const shared = share?.(services, writer, serving);
   const readers = new Set<() => readonly MetricFamily[]>();
   return {
     metrics: () => merged([...readers].flatMap((read) => read())),
     port: {
       ...{ app, clock, random, logger, recheck },
       logOf(source) {
-        const local = logOf(services, writer, ready, sourceOf(source));
+        const local = logOf(services, writer, serving, sourceOf(source));
         return shared?.logOf(source, local.id) ?? local;
       },
       validate: (room, topic, change) => validateChange(services, room, topic, change),
@@ -49,36 +49,42 @@ export function bridgesOf(services: Services, host: Host, share?: typeof sharedL
 function logOf(
   services: Services,
   writer: ChangeWriter,
-  ready: Promise<void>,
+  serving: Promise<void>,
   source: Source,
 ): SourceLog {
   const { logs } = services;
 
   return {
     async id(outdated) {
-      await ready;
+      await serving;
       return logIdOf(services, source.id, outdated);
     },
     async write(room, topic, changes) {
-      await ready;
+      await serving;
       return writer.write(source, room, topic, changes);
     },
     async sync(topic) {
-      await ready;
+      await serving;
       await Promise.all(logs.partitionsOf(topic).map(({ partition }) => partition.sync()));
     },
     async positionOf(room, topic) {
-      await ready;
+      await serving;
       const { partition } = logs.of(topic, room);
+      if (!partition.hasCaughtUp) await partition.sync();
       return partition.ask((store) => store.writes.last(room, source.writer));
     },
     async effectsOf(room, topic, changes) {
-      await ready;
-      return effectsOf(logs.of(topic, room).partition, room, changes);
+      await serving;
+      const { partition } = logs.of(topic, room);
+      if (!partition.hasCaughtUp) await partition.sync();
+      return effectsOf(partition, room, changes);
     },
     async *rows(topic, count) {
-      await ready;
-      for (const { partition } of logs.partitionsOf(topic)) yield* rowsOf(partition, source, count);
+      await serving;
+      for (const { partition } of logs.partitionsOf(topic)) {
+        if (!partition.hasCaughtUp) await partition.sync();
+        yield* rowsOf(partition, source, count);
+      }
     },
   };
 }
