@@ -44,3 +44,43 @@ it('keeps the store after a long sleep, and finishes and stores its expiry in a 
   await visit(object, put(object, 'a', 'light', 'y'));
   expect([isInStore(object, 'tombstone'), object.logged]).toEqual([false, []]);
 });
+
+it('serves the other topics while it cannot build the store of one', async () => {
+  const chat = topic('chat', { keep: 'forever' });
+  const tasks = topic('tasks', { keep: 'latest' });
+  const rooms = { ':name': { read: () => true, streams: true } };
+  const both = defineApp({ topics: [tasks, chat], authenticate: () => ({ id: 'ann' }), rooms });
+  const object = await VirtualObject.start({ app: both, sleepAfterMs: 100 });
+  const room = () => object.server.rooms.room('a');
+  const rows = Array.from({ length: 8 }, (_, at) => put(object, 'a', `${at}`, 'x'.repeat(200_000)));
+  await visit(object, Promise.all(rows));
+  const timeline = (await object.connect('ann')).room('a').timeline(chat);
+  const seenRows = (await object.connect('ann')).room('a').rows(tasks);
+  for (const view of [timeline, seenRows]) view.subscribe(() => {});
+  await object.until(() => seenRows.getSnapshot().isReady && object.timers.size === 0);
+
+  const { sql } = object.storage;
+  const { exec } = sql;
+  sql.exec("DELETE FROM odradek_files WHERE name = '~derived/store'");
+  // A rebuild cannot end while its store is not written.
+  sql.exec = (query, ...bindings) => {
+    if (/^INSERT.*odradek_store\/tasks-0/.test(query)) throw new Error('the gate is closed');
+    return exec(query, ...bindings);
+  };
+  let count: number | undefined;
+  void room()
+    .count(tasks)
+    .then((answer) => (count = answer));
+  await object.result(room().publish(chat, { value: 'hello' }));
+  const request = new Request('https://app.test/bus/streams/chat/a?offset=-1');
+  const response = await object.result(object.server.fetch(request));
+  expect([await object.result(response.json()), count]).toEqual([['hello'], undefined]);
+  await object.until(() => timeline.getSnapshot().messages.length === 1);
+  expect(object.links[0]!.isOpen).toBe(true);
+
+  sql.exec = exec;
+  await object.until(() => count === 8);
+  await object.result(put(object, 'a', 'later', 'x'));
+  await object.until(() => seenRows.get('later') !== undefined);
+  await object.until(() => object.timers.size === 0);
+});

@@ -174,7 +174,7 @@ export class RunningApp implements Wakeful {
       unansweredBytes: UNANSWERED_BYTES,
     }));
     this.#stops.push(() => server.close());
-    await server.ready;
+    await server.serving;
     server.suspension.resumeDebts(notes.debts);
     await this.#alarm.started();
     const maxConnections = parsed.config['max.connections'];

@@ -2,7 +2,7 @@
 import type { Identity } from '@odradek/rooms/server';
 import type { RequestHead } from './identify.ts';
 
-/** A request whose origin is allowed. The room server is ready. */
+/** A request whose origin is allowed. The room server is serving. */
 export interface Call extends RequestHead {
   /** GET, HEAD, POST, PUT or DELETE. */
   readonly method: string;

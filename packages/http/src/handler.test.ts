@@ -21,9 +21,9 @@ function setUp(
   }),
   {
     authenticate = byToken,
-    ready = Promise.resolve(),
+    serving = Promise.resolve(),
     ...options
-  }: Partial<HttpHandlerOptions & Pick<App, 'authenticate'> & Pick<RoomServer, 'ready'>> = {},
+  }: Partial<HttpHandlerOptions & Pick<App, 'authenticate'> & Pick<RoomServer, 'serving'>> = {},
 ) {
   const clock = new ManualClock();
   const app = defineApp({
@@ -35,7 +35,7 @@ function setUp(
   });
   const handler = createHttpHandler(
     {
-      server: { app, ready } as RoomServer,
+      server: { app, serving } as RoomServer,
       ...{ path: '/bus', verify: undefined, allowedHosts: ['allowed.test'], bufferBytes: 400 },
       ...{ clock, random: seededRandom(1), logger: silentLogger, ...options },
     },
@@ -167,7 +167,7 @@ describe('logins', () => {
       expect(await statusOf(setUp(undefined, { authenticate }).ask())).toBe(503),
   );
 
-  it.each([{ authenticate: never }, { ready: never() }])(
+  it.each([{ authenticate: never }, { serving: never() }])(
     'limits those who wait: %o',
     async (options) => {
       const { ask, pass, handler, clock } = setUp(undefined, options);

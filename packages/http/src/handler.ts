@@ -54,7 +54,7 @@ export function createHttpHandler(
   const pages = new HttpPages(server, front, options.random, options.bufferBytes / 2);
   const open = new Map<Responder, Exchange>();
   let [isReady, isClosed] = [false, false];
-  const started = server.ready.then(
+  const started = server.serving.then(
     () => (isReady = true),
     () => false,
   );

@@ -27,7 +27,7 @@ function setUp(options: Partial<HttpHandlerOptions> = {}, seed = 1) {
   const accept: RoomServer['accept'] = (link, identify) => void accepted.push({ link, identify });
   const handler = createHttpHandler(
     {
-      server: { app, ready: Promise.resolve(), accept } as RoomServer,
+      server: { app, serving: Promise.resolve(), accept } as RoomServer,
       ...{ path: '/bus', verify: undefined, allowedHosts: [], bufferBytes: 2 ** 26 },
       ...{ clock, random, logger: silentLogger, ...options },
     },

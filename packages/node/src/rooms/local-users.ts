@@ -37,7 +37,7 @@ export class LocalUsers {
     if (typeof user?.id !== 'string')
       throw new TypeError("connectAs takes a user such as { id: 'ann' }");
     const request = this.#hasPeers ? PACKED_USER + serialize(user).toString('base64') : '';
-    await this.#server.ready;
+    await this.#server.serving;
     const client = await connectToRooms({
       address: 'this process',
       clock: createNodeClock(),

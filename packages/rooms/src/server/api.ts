@@ -66,7 +66,7 @@ export interface Sharing {
   startRelay(pages: Pages, channel: ControlChannel): void;
 }
 
-/** For a host that stops its server while nothing happens, and keeps the pages' connections. All of it needs `ready`. */
+/** For a host that stops its server while nothing happens, and keeps the pages' connections. All of it needs `serving`. */
 export interface Suspension {
   /** When a page has last sent anything but a heartbeat, on the monotonic clock. */
   readonly usedMs: number;

@@ -70,10 +70,11 @@ export class PageReads implements ReadOwner {
     });
   }
 
-  /** Throws if the log has changed since the request was saved. */
+  /** Throws if the log has changed since the request was saved, or its store is being built. */
   resume(saved: SavedRequest, membership: Membership): void {
     const { services } = this.#page;
     const { partition } = services.logs.of(saved.topic, membership.room);
+    if (!partition.hasCaughtUp) throw new Error(`the store of ${saved.topic} is being built`);
     if (partition.nextOffset !== saved.nextOffset)
       throw new Error(`${saved.topic} has changed while the page was suspended`);
     this.#add(saved.id, membership, partition, (parts) => {
