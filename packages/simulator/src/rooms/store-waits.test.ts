@@ -1,0 +1,206 @@
+/** Tests the work that spans topics while the store of one of them, `archive`, is being built again. */
+import { Bus, topic } from '@odradek/client';
+import { utf8Encode } from '@odradek/protocol/core';
+import { defineApp, type LimitOptions } from '@odradek/rooms/app';
+import type { OutsideChange } from '@odradek/rooms/bridges';
+import { describe, expect, it } from 'vitest';
+import { numbers } from '../testing/test-app.ts';
+import { startBoard } from '../testing/test-board.ts';
+import { verdictOn } from '../testing/user-world.ts';
+import { WirePage } from '../testing/wire-page.ts';
+import { startClient } from '../workload/client-host.ts';
+
+const archive = topic('archive', { keep: 'latest', partitions: 1 });
+const chat = topic('chat', { keep: 'forever', partitions: 1 });
+
+const appWith = (topics: (typeof archive | typeof chat)[], limits: LimitOptions) =>
+  defineApp({
+    topics,
+    authenticate: () => ({ id: 'ann' }),
+    rooms: {
+      ':name': {
+        read: () => true,
+        write: Object.fromEntries(topics.map(({ name }) => [name, () => true])),
+      },
+    },
+    limits,
+  });
+
+async function start(limits: LimitOptions = {}) {
+  const world = await startBoard(appWith([archive, chat], limits));
+  const node = world.servers[0]!;
+  const run = <T>(work: Promise<T>): Promise<T> => world.result(work);
+  const room = (name = 'a') => node.server!.room(name);
+  const said = async (name = 'a'): Promise<unknown[]> =>
+    (await run(room(name).read(chat))).map(({ value }) => value);
+
+  /** Starts the server without its stores. That of `archive` cannot be built until the result is called. */
+  async function holdRebuild(): Promise<() => void> {
+    let release!: () => void;
+    const gate = new Promise<void>((resolve) => (release = resolve));
+    node.kill();
+    node.store.lose();
+    node.store.beforeOpen = (name) => (name === 'archive-0' ? gate : undefined);
+    node.start();
+    await run(node.server!.serving);
+    return release;
+  }
+
+  /** Whether the work is still running after ten seconds of virtual time. */
+  async function waits(work: Promise<unknown>): Promise<boolean> {
+    let isRunning = true;
+    const end = (): boolean => (isRunning = false);
+    work.then(end, end);
+    await world.wait(10_000);
+    return isRunning;
+  }
+
+  return { world, node, run, room, said, holdRebuild, waits };
+}
+
+describe('a deletion', () => {
+  async function startWithRecords() {
+    const parts = await start();
+    const { run, room } = parts;
+    for (const name of ['a', 'b']) {
+      await run(room(name).publish(archive, { key: 'k', value: {} }));
+      await run(room(name).publish(chat, { value: 'old' }));
+    }
+    return parts;
+  }
+
+  it('empties the other topics at once, and resolves only when all are empty', async () => {
+    const { run, room, said, holdRebuild, waits } = await startWithRecords();
+    const release = await holdRebuild();
+    const deleting = room().delete();
+    expect([await waits(deleting), await said()]).toEqual([true, []]);
+    await run(room().publish(chat, { value: 'new' }));
+    release();
+    expect(await run(deleting)).toEqual({ isErased: true });
+    expect([await run(room().count(archive)), await said()]).toEqual([0, ['new']]);
+  });
+
+  it('is finished after a kill, and the erasures behind it do not wait for that', async () => {
+    const { world, node, run, room, said, holdRebuild, waits } = await startWithRecords();
+    await holdRebuild();
+    expect(await waits(room('a').delete())).toBe(true);
+    const [event] = await run(room('b').read(chat));
+    const stateLog = (): string =>
+      [...world.brokers[0]!.disk.memory.files.values()]
+        .map((file) => Buffer.from(file.read(0, file.sizeBytes)).toString('latin1'))
+        .join();
+    room('b')
+      .erase(chat, { offset: event!.offset })
+      .catch(() => {});
+    await world.until(() => stateLog().includes('event|chat|b'));
+    const release = await holdRebuild();
+    await world.wait(10_000);
+    expect([await said('a'), await said('b')]).toEqual([[], []]);
+    release();
+    await world.until(() => node.isReady);
+    await world.wait(10_000);
+    expect([await run(room('a').count(archive)), await run(room('b').count(archive))]).toEqual([
+      0, 1,
+    ]);
+  });
+
+  it('does not wait in its own topics for one that only another version of the app has', async () => {
+    const { node, run, room, said, holdRebuild, waits } = await startWithRecords();
+    node.app = appWith([chat], {});
+    const release = await holdRebuild();
+    const deletions = Promise.all([room('a').delete(), room('b').delete()]);
+    expect([await waits(deletions), await said('a'), await said('b')]).toEqual([true, [], []]);
+    expect(await waits(node.server!.eraseAuthor('bob', { except: ['archive'] }))).toBe(false);
+    release();
+    await run(deletions);
+    node.app = appWith([archive, chat], {});
+    (await holdRebuild())();
+    expect(await run(room().count(archive))).toBe(0);
+  });
+});
+
+describe.each([
+  ['a room', { roomStoredBytes: 4000 }],
+  ['a user', { user: { storedBytes: 4000 } }],
+])('the quota of %s, in which three values fit,', (_, limits) => {
+  const value = { text: 'x'.repeat(1000) };
+  const say = (page: WirePage) => verdictOn(page, page.write('a', 'chat', value));
+  const put = (page: WirePage, key: string) =>
+    verdictOn(page, page.write('a', 'archive', value, { key }));
+
+  it('holds for the other topics meanwhile', async () => {
+    const { world, holdRebuild } = await start(limits);
+    expect(await say(await WirePage.open(world, 'ann'))).toBe('ok');
+    await holdRebuild();
+    const page = await WirePage.open(world, 'ann');
+    expect([await say(page), await say(page), await say(page)]).toEqual([
+      'ok',
+      'ok',
+      'QuotaExceeded',
+    ]);
+  });
+
+  it('counts the topic again before the first write that has waited for it', async () => {
+    const { world, holdRebuild } = await start(limits);
+    const first = await WirePage.open(world, 'ann');
+    expect([await put(first, 'k'), await put(first, 'l')]).toEqual(['ok', 'ok']);
+    const release = await holdRebuild();
+    // The writes of one page to one room keep their order, so this takes two pages.
+    const [page, other] = [await WirePage.open(world, 'ann'), await WirePage.open(world, 'ann')];
+    const waiting = other.write('a', 'archive', value, { key: 'm' });
+    expect(await say(page)).toBe('ok');
+    release();
+    expect([await verdictOn(other, waiting), await say(page)]).toEqual([
+      'QuotaExceeded',
+      'QuotaExceeded',
+    ]);
+  });
+});
+
+it('counts for a quota what a Kafka program writes while a running server builds the store', async () => {
+  const { world, node, run, room, waits } = await start({ roomStoredBytes: 4000 });
+  const value = { text: 'x'.repeat(5000) };
+  // The log takes more than one fetch, so the rebuild also reads what is added meanwhile.
+  for (const key of numbers(150)) await run(room('b').publish(archive, { key: `${key}`, value }));
+  const say = async (): Promise<string> => {
+    const page = await WirePage.open(world, 'ann');
+    return verdictOn(page, page.write('a', 'chat', 'hello'));
+  };
+  expect(await say()).toBe('ok');
+  // The rebuild cannot end while its store is not written.
+  node.store.failingWrites = Infinity;
+  node.store.removeFiles((name) => name === 'archive-0');
+  node.store.reportMissing();
+  await world.wait(1000);
+  const bus = new Bus(startClient(world.environment, 'import', 'import').cluster);
+  await run(bus.send(archive, { key: 'a|k', value }));
+  const counting = room().count(archive);
+  expect(await waits(counting)).toBe(true);
+  node.store.failingWrites = 0;
+  expect(await run(counting)).toBe(1);
+  expect(await say()).toBe('QuotaExceeded');
+});
+
+it('lets a bridge start and write to other topics, and answers about this one when it is built', async () => {
+  const { node, run, said, holdRebuild, waits } = await start();
+  const change: OutsideChange = {
+    ...{ position: 7, transaction: '7', key: 'k', value: utf8Encode('"new"') },
+    ...{ version: 1, author: null, isOfTable: true, hasMore: false },
+  };
+  const logOf = () => node.server!.bridgePort().logOf('db');
+  await run(logOf().write('a', 'archive', [change]));
+  const release = await holdRebuild();
+  const log = logOf();
+  expect(await waits(log.id())).toBe(false);
+  await run(log.write('a', 'chat', [{ ...change, key: null, isOfTable: false }]));
+  await run(log.sync('chat'));
+  expect([await said(), await run(log.positionOf('a', 'chat'))]).toEqual([['new'], 7]);
+  const answers = Promise.all([
+    log.positionOf('a', 'archive'),
+    log.effectsOf('a', 'archive', [change]),
+    log.rows('archive', 10).next(),
+  ]);
+  expect(await waits(answers)).toBe(true);
+  release();
+  expect(await run(answers)).toMatchObject([7, ['none'], { value: [{ room: 'a', key: 'k' }] }]);
+});
