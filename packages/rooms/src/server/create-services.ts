@@ -72,7 +72,7 @@ export function createServices(
       quotas?.doubtAll();
       onGap();
     },
-    onSized: hasQuotas(app) ? (record, from) => quotas!.applied(record, from) : undefined,
+    onSized: hasQuotas(app) ? (record, hasRows) => quotas!.applied(record, hasRows) : undefined,
     rightOfWay: new RightOfWay(channel, clock, heardIds),
   });
   const shares = options.peers?.createShares({

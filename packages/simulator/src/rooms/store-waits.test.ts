@@ -1,14 +1,12 @@
 /** Tests the work that spans topics while the store of one of them, `archive`, is being built again. */
-import { Bus, topic } from '@odradek/client';
+import { topic } from '@odradek/client';
 import { utf8Encode } from '@odradek/protocol/core';
 import { defineApp, type LimitOptions } from '@odradek/rooms/app';
 import type { OutsideChange } from '@odradek/rooms/bridges';
 import { describe, expect, it } from 'vitest';
-import { numbers } from '../testing/test-app.ts';
 import { startBoard } from '../testing/test-board.ts';
 import { verdictOn } from '../testing/user-world.ts';
 import { WirePage } from '../testing/wire-page.ts';
-import { startClient } from '../workload/client-host.ts';
 
 const archive = topic('archive', { keep: 'latest', partitions: 1 });
 const chat = topic('chat', { keep: 'forever', partitions: 1 });
@@ -128,57 +126,20 @@ describe.each([
   const put = (page: WirePage, key: string) =>
     verdictOn(page, page.write('a', 'archive', value, { key }));
 
-  it('holds for the other topics meanwhile', async () => {
-    const { world, holdRebuild } = await start(limits);
-    expect(await say(await WirePage.open(world, 'ann'))).toBe('ok');
-    await holdRebuild();
-    const page = await WirePage.open(world, 'ann');
-    expect([await say(page), await say(page), await say(page)]).toEqual([
-      'ok',
-      'ok',
-      'QuotaExceeded',
-    ]);
-  });
-
-  it('counts the topic again before the first write that has waited for it', async () => {
+  it('is not exceeded meanwhile: a write to another topic waits for the count', async () => {
     const { world, holdRebuild } = await start(limits);
     const first = await WirePage.open(world, 'ann');
-    expect([await put(first, 'k'), await put(first, 'l')]).toEqual(['ok', 'ok']);
+    for (const key of ['k', 'l', 'm']) expect(await put(first, key)).toBe('ok');
     const release = await holdRebuild();
-    // The writes of one page to one room keep their order, so this takes two pages.
-    const [page, other] = [await WirePage.open(world, 'ann'), await WirePage.open(world, 'ann')];
-    const waiting = other.write('a', 'archive', value, { key: 'm' });
-    expect(await say(page)).toBe('ok');
+    const page = await WirePage.open(world, 'ann');
+    const waiting = page.write('a', 'chat', value);
+    await world.wait(10_000);
     release();
-    expect([await verdictOn(other, waiting), await say(page)]).toEqual([
+    expect([await verdictOn(page, waiting), await say(page)]).toEqual([
       'QuotaExceeded',
       'QuotaExceeded',
     ]);
   });
-});
-
-it('counts for a quota what a Kafka program writes while a running server builds the store', async () => {
-  const { world, node, run, room, waits } = await start({ roomStoredBytes: 4000 });
-  const value = { text: 'x'.repeat(5000) };
-  // The log takes more than one fetch, so the rebuild also reads what is added meanwhile.
-  for (const key of numbers(150)) await run(room('b').publish(archive, { key: `${key}`, value }));
-  const say = async (): Promise<string> => {
-    const page = await WirePage.open(world, 'ann');
-    return verdictOn(page, page.write('a', 'chat', 'hello'));
-  };
-  expect(await say()).toBe('ok');
-  // The rebuild cannot end while its store is not written.
-  node.store.failingWrites = Infinity;
-  node.store.removeFiles((name) => name === 'archive-0');
-  node.store.reportMissing();
-  await world.wait(1000);
-  const bus = new Bus(startClient(world.environment, 'import', 'import').cluster);
-  await run(bus.send(archive, { key: 'a|k', value }));
-  const counting = room().count(archive);
-  expect(await waits(counting)).toBe(true);
-  node.store.failingWrites = 0;
-  expect(await run(counting)).toBe(1);
-  expect(await say()).toBe('QuotaExceeded');
 });
 
 it('lets a bridge start and write to other topics, and answers about this one when it is built', async () => {

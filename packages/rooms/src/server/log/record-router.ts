@@ -26,7 +26,7 @@ export interface RouterOptions {
   readonly partitionCount: number;
   readonly warnings: RareWarnings;
   /** Set if the app has quotas. Gets all records and marks. */
-  readonly onSized?: ((record: LogRecord) => void) | undefined;
+  readonly onSized?: ((record: LogRecord, hasRows: boolean) => void) | undefined;
 }
 
 export class RecordRouter {
@@ -90,7 +90,7 @@ export class RecordRouter {
       return false;
     }
     applyRecord(store, record, hasRows);
-    onSized?.(record);
+    onSized?.(record, hasRows);
 
     if (group?.source) this.rounds.note(room, group.source.writer, group.hasMore === true);
     const isOwn = this.onApplied(record);

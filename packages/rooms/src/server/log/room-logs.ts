@@ -9,7 +9,6 @@ import { RoomsConfigError, type TopicFacts } from './create-topics.ts';
 import { FollowedPartition, type FollowOptions } from './followed-partition.ts';
 import { PartitionClient, type Brokers } from './partition-client.ts';
 import { noteLineage, type Lineage } from './lineage.ts';
-import type { LogRecord } from './log-record.ts';
 import { NotOwner } from './not-owner.ts';
 import { readRows } from './room-rows.ts';
 
@@ -18,13 +17,18 @@ const PARTITION_COUNTS = '\u0000partitions';
 
 export type RoomLogsOptions = Pick<
   FollowOptions,
-  'budgets' | 'counters' | 'logger' | 'warnings' | 'beforeDelivery' | 'mayDeliver' | 'onGap'
+  | 'budgets'
+  | 'counters'
+  | 'logger'
+  | 'warnings'
+  | 'beforeDelivery'
+  | 'mayDeliver'
+  | 'onGap'
+  | 'onSized'
 > &
   AppenderOptions & {
     readonly brokers: Brokers;
     readonly stores: Stores;
-    /** Set if the app has quotas. Gets all records and marks of the app's topics. */
-    readonly onSized?: ((record: LogRecord, partition: FollowedPartition) => void) | undefined;
     /** Whether only the state topic is followed until `followOnly` is called. */
     readonly isShared?: boolean;
     /** The topic and its tables, as far as the app has them. */
@@ -298,12 +302,12 @@ export class RoomLogs {
       );
       const client = new PartitionClient(this.#options.brokers, name, number);
       const options = { ...this.#options, client, store, hasRows, partitionCount, tombstonesMs };
-      const partition: FollowedPartition = new FollowedPartition({
+      const partition = new FollowedPartition({
         ...options,
         topicId: id,
         firstId,
         checkPartitions,
-        onSized: onSized && ((record) => onSized(record, partition)),
+        onSized,
       });
       const log = (logs[number] = { partition, appender: new Appender(partition, this.#options) });
       if (this.#isClosed) partition.changes.close();

@@ -1,21 +1,16 @@
 /**
  * Keeps rooms and users within their quotas of stored bytes. A tally is counted from the store once, and then only grows
  * with the log. It is counted again when it stands in the way of a write, and something may have been freed.
- *
- * A count omits the stores that are being built, so that writes to other topics need not wait. The quota then holds for
- * the remaining stores together. An omitted store takes no writes, and is counted before the first write after it has
- * caught up. So a quota can be exceeded only by what the omitted stores have.
  */
 import type { Clock } from '@odradek/ports';
 import type { App } from '../../app/rules.ts';
-import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
 import { storedBytesOf } from '../log/sizes.ts';
 import type { Refused } from '../log/writes/write.ts';
 import type { Allowance } from './allowance.ts';
 import { atKeeper, type Release, type Reserve } from './claims.ts';
-import { usageAtOnce, usageCounter, type Usage, type UsageOptions } from './stored-bytes.ts';
+import { usageCounter, type Usage, type UsageOptions } from './stored-bytes.ts';
 
 const TALLIES_MAX = 10_000;
 /** Retention, and what others write, free space without a tally's knowledge. */
@@ -27,10 +22,8 @@ const ownerOfRoom = (room: string): string => `room|${room}`;
 const ownerOfUser = (userId: string): string => `user|${userId}`;
 
 interface Tally {
-  /** At least what is stored in the partitions that are not omitted. */
+  /** At least what is stored. */
   bytes: number;
-  /** The partitions whose records may be missing from `bytes`, because their stores were being built. */
-  omitted: FollowedPartition[];
   /** Of accepted writes that are not in the log yet. */
   reservedBytes: number;
   /** Infinity before the first count. */
@@ -60,8 +53,6 @@ export interface Growth {
 export const hasQuotas = ({ limits }: App): boolean =>
   Math.min(limits.roomStoredBytes, limits.user.storedBytes) < Infinity;
 
-const hasCaughtUp = (partition: FollowedPartition): boolean => partition.hasCaughtUp;
-
 export class Quotas {
   readonly #app: App;
   readonly #logs: RoomLogs;
@@ -89,17 +80,15 @@ export class Quotas {
   }
 
   /** Takes each record and mark of the app's topics. */
-  applied(record: LogRecord, partition: FollowedPartition): void {
+  applied(record: LogRecord, hasRows: boolean): void {
     const { mark } = record;
     if (mark === 'deleted' || mark === 'erased') return this.doubtAll();
     if (mark !== undefined && mark !== 'edited' && mark !== 'called') return;
     for (const owner of [ownerOfRoom(record.room), record.author && ownerOfUser(record.author)]) {
       const tally = this.#tallies.get(owner ?? '');
       if (tally === undefined) continue;
-      // A rebuild also passes the records that were replaced or deleted long ago.
-      if (partition.hasCaughtUp) tally.bytes += storedBytesOf(record);
-      else if (!tally.omitted.includes(partition)) tally.omitted.push(partition);
-      tally.mayHaveShrunk ||= partition.hasRows;
+      tally.bytes += storedBytesOf(record);
+      tally.mayHaveShrunk ||= hasRows;
     }
   }
 
@@ -156,8 +145,6 @@ export class Quotas {
     const isDoubtful = isShared ? isOver() || isOld : isOver() && (tally.mayHaveShrunk || isOld);
     if (ageMs === -Infinity || isDoubtful)
       await (tally.counting ??= this.#count(tally, account, pay));
-    while (tally.omitted.some(hasCaughtUp))
-      await (tally.counting ??= this.#count(tally, account, pay));
     if (isOver()) return undefined;
     tally.reservedBytes += bytes;
     return () => {
@@ -169,7 +156,7 @@ export class Quotas {
   #tallyOf(owner: string): Tally {
     const tally = this.#tallies.get(owner) ?? {
       ...{ bytes: 0, reservedBytes: 0, countedMs: Infinity },
-      ...{ mayHaveShrunk: false, counting: undefined, omitted: [] },
+      ...{ mayHaveShrunk: false, counting: undefined },
     };
     this.#tallies.delete(owner);
     for (const [name, { reservedBytes, counting }] of this.#tallies) {
@@ -183,7 +170,7 @@ export class Quotas {
   async #usageIn(room: string): Promise<Usage[]> {
     const logs = [...this.#app.topics.keys()].map((topic) => this.#logs.of(topic, room));
     return Promise.all(
-      logs.map(({ partition }) => usageAtOnce(partition, ({ usage }) => usage.ofRoom(room))),
+      logs.map(({ partition }) => partition.ask(({ usage }) => usage.ofRoom(room))),
     );
   }
 
@@ -195,7 +182,6 @@ export class Quotas {
       pay(counts.reduce((sum, { items }) => sum + items, 0) / ITEMS_PER_WORK);
       const bytes = counts.reduce((sum, each) => sum + each.bytes, 0);
       tally.bytes += bytes - before;
-      tally.omitted = counts.flatMap(({ omitted }) => omitted ?? []);
       tally.countedMs = this.#clock.monotonicMs();
     } finally {
       tally.counting = undefined;

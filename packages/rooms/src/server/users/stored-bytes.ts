@@ -2,16 +2,12 @@
 import type { App } from '../../app/rules.ts';
 import { atAll, atPartition, type Calls, type InPartition } from '../calls/api.ts';
 import { allPartitionsOf, logAt } from '../calls/partitions.ts';
-import type { RoomStore } from '../../store/state/room-store.ts';
-import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
 import type { Shares } from '../shares/api.ts';
 
 export interface Usage {
   readonly bytes: number;
   readonly items: number;
-  /** The partition, if it was not counted because its store is being built. */
-  readonly omitted?: FollowedPartition;
 }
 
 export interface UsageOptions {
@@ -27,30 +23,14 @@ interface OfUser {
 
 const nameOf = ({ topic, partition }: InPartition): string => `${topic}/${partition}`;
 
-/** Counts in a partition of this server, and does not wait for a store that is being built. */
-export async function usageAtOnce(
-  partition: FollowedPartition,
-  count: (store: RoomStore) => Promise<Usage>,
-): Promise<Usage> {
-  return partition.hasCaughtUp ? partition.ask(count) : { bytes: 0, items: 0, omitted: partition };
-}
-
 export function usageCounter(options: UsageOptions): (userId: string) => Promise<Usage[]> {
   const { app, logs, shares } = options;
-  if (shares === undefined)
-    return (userId) =>
-      Promise.all(
-        [...app.topics.keys()]
-          .flatMap((topic) => logs.partitionsOf(topic))
-          .map(({ partition }) => usageAtOnce(partition, ({ usage }) => usage.ofUser(userId))),
-      );
-  // Among peers nothing is omitted: the keeper of a tally would not hear when a store of another server has caught up.
   const all = (): InPartition[] =>
     [...app.topics.keys()].flatMap((it) => allPartitionsOf(logs, it));
   const count = (request: InPartition & OfUser): Promise<Usage> =>
     logAt(logs, request).partition.ask(({ usage }) => usage.ofUser(request.userId));
   const isOwn = ({ topic, partition }: InPartition): boolean =>
-    shares.ownerOfPartition(topic, partition) === 'self' &&
+    shares?.ownerOfPartition(topic, partition) === 'self' &&
     logs.at(topic, partition)?.partition.isCurrent === true;
   const countOne = atPartition(options, 'usage of partition', count);
   const countOwn = atAll(options, 'usage', ({ userId }: OfUser) =>
@@ -61,7 +41,7 @@ export function usageCounter(options: UsageOptions): (userId: string) => Promise
     ),
   );
   return async (userId) => {
-    const known = new Map((await countOwn({ userId })).flat());
+    const known = new Map(shares && (await countOwn({ userId })).flat());
     // While the map changes, a partition may be in no answer.
     return Promise.all(all().map((it) => known.get(nameOf(it)) ?? countOne({ ...it, userId })));
   };
