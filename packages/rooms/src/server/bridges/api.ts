@@ -15,7 +15,7 @@ export interface OutsideChange {
   readonly value: Uint8Array | null;
   readonly version: number;
   readonly author: string | null;
-  /** Its record says so, which allows a reconciliation to delete it. */
+  /** Its record says so, which allows a reconciliation to delete it. Its value must be valid JSON. */
   readonly isOfTable: boolean;
   /** Pages show it together with the room's next change, also if that is of another transaction, or a later `write`. */
   readonly hasMore: boolean;

@@ -28,8 +28,10 @@ export function validateChange(
   const table = tableOfRecord(services.app, topic, change.key);
   if (table === undefined) return ofUnknownTable(services, topic, change);
   const key = isEventTable(table) && isNewEvent(change) ? `${change.key}0` : change.key;
+  // The value of a table's row is JSON already, so only a schema or a migration has a reason to parse it.
+  const isEncoded = change.isOfTable && isJson(table) && change.version === (table.version ?? 1);
   const check = (value: Uint8Array | null): MaybePromise<Verdict> => {
-    const write = { topic, room, key, value, headers: withVersion([], change.version) };
+    const write = { topic, room, key, value, headers: withVersion([], change.version), isEncoded };
     return andThen(validate(WRITERS.app, { services, isUntimed: true }, write), change, verdictOf);
   };
   const { value } = change;
