@@ -4,7 +4,7 @@ import { literal, type Pool, type PoolClient, type Statement } from '../pool.ts'
 /** After this the connection counts as dead. If it is not, the transaction still runs to its end. */
 const ANSWER_MS_MAX = 60_000;
 /** Well below `deadlock_timeout`, so that it is never a migration which has to give way. */
-const TABLE_LOCK_MS = 100;
+export const TABLE_LOCK_MS = 100;
 const TURN_LOCK_MS = 50_000;
 
 export const json = (value: unknown): string => literal(JSON.stringify(value));
@@ -27,6 +27,22 @@ export const lockingTurn = (
   `begin isolation level repeatable read; set local statement_timeout = 0; set local lock_timeout = ${TURN_LOCK_MS};
    lock table odradek.turn in ${mode} mode; set local lock_timeout = ${TABLE_LOCK_MS};
    ${statements.join(';\n')}; commit;`;
+
+interface AnswerRow {
+  readonly answer?: string;
+  lines?: string | null;
+}
+
+function answersIn(row: AnswerRow): unknown[] {
+  const { answer, lines } = row;
+  const answers: unknown[] = answer === undefined ? [] : [JSON.parse(answer)];
+  if (typeof lines === 'string') {
+    answers.push(lines);
+    // The result outlives the next minor garbage collection, and would keep this large text until a major one.
+    row.lines = null;
+  }
+  return answers;
+}
 
 const lost = new WeakSet<PoolClient>();
 
@@ -71,15 +87,13 @@ export class ReservedConnection implements Pool {
     };
   }
 
-  /** Resolves with the parsed texts of all columns named `answer`. */
+  /** Resolves with the parsed texts of all columns named `answer`, and with those of all columns named `lines` as they are. */
   async run<Answers extends unknown[] = []>(text: string): Promise<Answers> {
     const client = await this.connect();
     try {
-      const results: { rows: { answer?: string }[] }[] = [await client.query(text)].flat();
+      const results: { rows: AnswerRow[] }[] = [await client.query(text)].flat();
       client.release();
-      return results
-        .flatMap(({ rows }) => rows)
-        .flatMap(({ answer }) => (answer === undefined ? [] : [JSON.parse(answer)])) as Answers;
+      return results.flatMap(({ rows }) => rows).flatMap(answersIn) as Answers;
     } catch (error) {
       client.release(true);
       throw error;

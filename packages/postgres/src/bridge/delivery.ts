@@ -1,5 +1,5 @@
 /** The changes of one step: validated, sorted into their rooms, and written. */
-import { utf8Encode } from '@odradek/protocol/utf8';
+import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
 import type { Effect, OutsideChange, Witness } from '@odradek/rooms/bridges';
 import { bookkeeping, inTurn, json, texts } from './connection.ts';
 import type { Cursors } from './cursors.ts';
@@ -17,12 +17,15 @@ const PORTION_NEW_ROWS = 500;
 const LANE_ROWS = 8;
 
 /** A change as the database has it. */
-export interface Collected extends Omit<OutsideChange, 'value'> {
+export interface Collected<Value = string> extends Omit<OutsideChange, 'value'> {
   readonly room: string;
   readonly topic: string;
-  readonly value: string | null;
+  readonly value: Value | null;
   readonly problem: string | null;
 }
+
+/** A first copy has encoded its values already. */
+export type Delivered = Collected<string | Uint8Array>;
 
 /** A change as the log takes it, or the reason why it does not. */
 type Verdict = OutsideChange | string;
@@ -58,10 +61,10 @@ export class Delivery {
     this.#cursors = cursors;
   }
 
-  static async of(cursors: Cursors, all: readonly Collected[]): Promise<Delivery> {
+  static async of(cursors: Cursors, all: readonly Delivered[]): Promise<Delivery> {
     const delivery = new Delivery(cursors);
     const { port, slices } = cursors;
-    const validate = (it: Collected): Verdict | Promise<Verdict> =>
+    const validate = (it: Delivered): Verdict | Promise<Verdict> =>
       it.problem ?? port.validate(it.room, it.topic, changeOf(it));
     for (let from = 0; from < all.length;) {
       const verdicts = await slices.step(() => validateSome(all, from, validate));
@@ -139,7 +142,7 @@ export class Delivery {
     if (errors.length > 0) throw errors[0];
   }
 
-  #laneOf({ room, topic }: Collected): Lane {
+  #laneOf({ room, topic }: Delivered): Lane {
     if (this.#lastLane?.room === room && this.#lastLane.topic === topic) return this.#lastLane;
     const name = nameOf({ room, topic });
     let lane = this.#lanes.get(name);
@@ -149,9 +152,10 @@ export class Delivery {
   }
 
   /** Resolves with what takes its place: a row is deleted, so that its old value does not stay on show. */
-  async #reject(it: Collected, problem: string): Promise<OutsideChange | string> {
+  async #reject(it: Delivered, problem: string): Promise<OutsideChange | string> {
     const { port } = this.#cursors;
-    this.rejected.push({ ...it, problem: problem.replaceAll(/[\0\p{Cs}]/gu, '') });
+    const value = it.value instanceof Uint8Array ? utf8Decode(it.value) : it.value;
+    this.rejected.push({ ...it, value, problem: problem.replaceAll(/[\0\p{Cs}]/gu, '') });
     const empty = { ...it, value: null };
     const hasRows = port.app.topics.get(it.topic)!.keep === 'latest';
     const deletion = hasRows ? await port.validate(it.room, it.topic, empty) : problem;
@@ -213,18 +217,18 @@ function portionsOf(changes: readonly OutsideChange[], rows: number): (readonly 
   return portions;
 }
 
-function changeOf(it: Collected): OutsideChange {
+function changeOf(it: Delivered): OutsideChange {
   const { position, transaction, key, version, author, isOfTable, hasMore, call } = it;
-  const value = it.value === null ? null : utf8Encode(it.value);
+  const value = typeof it.value === 'string' ? utf8Encode(it.value) : it.value;
   const change = { position, transaction, key, value, version, author, isOfTable, hasMore };
   return call ? { ...change, call } : change;
 }
 
 /** A verdict that is a promise comes last, so that a slow schema gets one value at a time. */
 function validateSome(
-  all: readonly Collected[],
+  all: readonly Delivered[],
   from: number,
-  validate: (it: Collected) => Verdict | Promise<Verdict>,
+  validate: (it: Delivered) => Verdict | Promise<Verdict>,
 ): (Verdict | Promise<Verdict>)[] {
   const verdicts: (Verdict | Promise<Verdict>)[] = [];
   let characters = 0;

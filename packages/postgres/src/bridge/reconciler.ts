@@ -4,16 +4,26 @@
  */
 import { tableOfKey, type StoredRow, type Witness } from '@odradek/rooms/bridges';
 import type { Reconciliation } from './api.ts';
+import { CopyReader } from './copy-step.ts';
 import type { Cursor, Cursors } from './cursors.ts';
-import { Delivery, type Collected, type Tallies } from './delivery.ts';
+import { Delivery, type Delivered, type Tallies } from './delivery.ts';
 import { emptyReport, type Progress } from './progress.ts';
 import { relay } from './relay.ts';
-import { checking, hasDuplicates, readSnapshot, sweeping, walking } from './step-queries.ts';
-import type { Continuation, Misfit, Place, Snapshot, Wanted } from './step-queries.ts';
+import {
+  checking,
+  hasDuplicates,
+  isRow,
+  readSnapshot,
+  readWalkStep,
+  sweeping,
+} from './step-queries.ts';
+import type { Misfit, Place, Snapshot, WalkStep, Wanted } from './step-queries.ts';
 
 const IDS_FIRST = 200;
 /** Larger steps need more memory, which the process keeps afterwards. They pay only if every step is slow. */
 const IDS_USUAL = 1000;
+/** A first copy makes objects for only a piece of its step at a time. */
+const IDS_OF_COPY = 2000;
 const IDS_MAX = 4000;
 /** No change is collected during a step. */
 const STEP_MS_WANTED = 250;
@@ -21,12 +31,12 @@ const STEP_MS_WANTED = 250;
 const CHARACTERS_WANTED = 1024 * 1024;
 
 /** A snapshot that has not reached the rooms yet. */
-interface Read<Row> extends Snapshot<Row> {
+type Read<Found extends Snapshot<unknown>> = Found & {
   /** The result of `nameOf` for its step. */
   readonly step: string;
   /** How long it took, or else the step during which it was read, if that took longer. */
   readonly ms: number;
-}
+};
 
 export interface Step {
   readonly progress: Progress;
@@ -45,7 +55,9 @@ export class Reconciler {
   readonly #tallies: Tallies;
   readonly #isDry: boolean;
   /** What the next step uses in place of a new read. It was read ahead, or waits for earlier changes to be relayed. */
-  #kept: Read<unknown> | undefined;
+  #kept: Read<Snapshot<unknown>> | undefined;
+  /** Exists while a table is copied. */
+  #copyReader: CopyReader | undefined;
   /** A bridge that takes over reads the rooms from their start. `taken` stays until its step has succeeded. */
   #sweep:
     | {
@@ -96,7 +108,9 @@ export class Reconciler {
   /** Finds out whether anything from before this run can be wrong. In a first copy nothing is, which saves two passes. */
   async #begin(progress: Progress, skipsLocked: boolean): Promise<Step> {
     const query = checking(progress, skipsLocked);
-    const read = await this.#readAndRelay<Place | null>(progress, skipsLocked, query);
+    const read = await this.#readAndRelay(progress, () =>
+      readSnapshot<Place | null>(this.#cursors, progress, skipsLocked, query),
+    );
     if (read === undefined) return { progress };
     const confirmed = read.rows.filter((it) => it !== null);
     const checked: Progress = {
@@ -119,26 +133,26 @@ export class Reconciler {
     const { sql, port } = this.#cursors;
     const { walk, report } = progress;
     const options = { recordBytes: port.app.limits.recordBytes, isDry: this.#isDry, skipsLocked };
-    const query = walking(progress, options);
-    const read = await this.#readAndRelay<Wanted | Continuation>(progress, skipsLocked, query);
+    const readStep = (step: Progress): Promise<WalkStep> =>
+      isCopy(step)
+        ? (this.#copyReader ??= new CopyReader()).read(this.#cursors, step, options)
+        : readWalkStep(this.#cursors, step, options);
+    const read = await this.#readAndRelay(progress, () => readStep(progress));
     if (read === undefined) return { progress };
-    const present = read.rows.filter((it) => it[0] !== null);
-    // A dry run leaves `odradek.shown` as it is, so its second walk meets the differences of the first again.
-    const wanted = this.#isDry ? present.filter((it) => (walk === 'table') === isRow(it)) : present;
-    const rows = walk === 'table' ? wanted.filter(isRow).length : 0;
-    const end = read.rows.find((it) => it[0] === null);
-    const next = end && { ...progress, after: end[1], ...paceAfter(progress, wanted, read.ms) };
+    const next =
+      read.after === null
+        ? undefined
+        : { ...progress, after: read.after, ...paceAfter(progress, read) };
+    if (next === undefined) this.#copyReader = undefined;
 
     // Postgres reads the next rows of a table while these are written.
     const startMs = port.clock.monotonicMs();
     const readsAhead = next !== undefined && walk === 'table' && !this.#isDry;
     const [applied, ahead] = await both(
-      this.#apply(progress, read.position, wanted, { rows }),
-      readsAhead
-        ? this.#read<Wanted | Continuation>(next, skipsLocked, walking(next, options))
-        : undefined,
+      this.#applyPieces(progress, read),
+      readsAhead ? this.#read(next, () => readStep(next)) : undefined,
     );
-    const hasDrifted = read.rows.some(isNew) || ahead?.rows.some(isNew) === true;
+    const hasDrifted = read.hasNew || ahead?.hasNew === true;
     const { witnesses, occupied } = applied;
     if (applied.progress === progress) return { progress, witnesses, hasDrifted };
 
@@ -167,7 +181,9 @@ export class Reconciler {
     const stored = (sweep.taken ??= (await sweep.rows.next()).value);
     if (!stored) return done;
     const query = sweeping(report.topic, stored, this.#isDry);
-    const read = await this.#readAndRelay<Misfit>(progress, skipsLocked, query);
+    const read = await this.#readAndRelay(progress, () =>
+      readSnapshot<Misfit>(this.#cursors, progress, skipsLocked, query),
+    );
     if (read === undefined) return { progress };
     // Its rows would look as if no table had them. Its repair starts another run.
     if (read.audiences.some(({ hasProblem }) => hasProblem)) return done;
@@ -187,10 +203,13 @@ export class Reconciler {
     return step;
   }
 
-  async #read<Row>(progress: Progress, skipsLocked: boolean, query: string): Promise<Read<Row>> {
+  async #read<Found extends Snapshot<unknown>>(
+    progress: Progress,
+    fetch: () => Promise<Found>,
+  ): Promise<Read<Found>> {
     const { port } = this.#cursors;
     const startMs = port.clock.monotonicMs();
-    const snapshot = await readSnapshot<Row>(this.#cursors, progress, skipsLocked, query);
+    const snapshot = await fetch();
     const ms = Math.ceil(port.clock.monotonicMs() - startMs);
     return { ...snapshot, step: nameOf(progress), ms };
   }
@@ -199,15 +218,14 @@ export class Reconciler {
    * Resolves with the step's snapshot once the rooms have all changes up to it. Resolves with undefined if the plan has
    * changed, or if so many changes wait that other topics have their turn first.
    */
-  async #readAndRelay<Row>(
+  async #readAndRelay<Found extends Snapshot<unknown>>(
     progress: Progress,
-    skipsLocked: boolean,
-    query: string,
-  ): Promise<Read<Row> | undefined> {
+    fetch: () => Promise<Found>,
+  ): Promise<Read<Found> | undefined> {
     const { topic } = progress.report;
-    const kept = this.#kept as Read<Row> | undefined;
+    const kept = this.#kept as Read<Found> | undefined;
     this.#kept = undefined;
-    const read = kept ?? (await this.#read<Row>(progress, skipsLocked, query));
+    const read = kept ?? (await this.#read(progress, fetch));
     if (read.revision !== progress.revision) return undefined;
     const options = { topics: [topic], lastPosition: read.position };
     while (!read.isRelayed && (await relay(this.#cursors, this.#tallies, options)).length > 0) {
@@ -219,6 +237,24 @@ export class Reconciler {
     return read;
   }
 
+  async #applyPieces(progress: Progress, read: WalkStep): Promise<Applied> {
+    const witnesses: Witness[] = [];
+    const occupied: Place[] = [];
+    let counted = { ...progress };
+    let lastPosition = read.position;
+    for (const piece of read.rows) {
+      const wanted = piece();
+      const rows = progress.walk === 'table' ? wanted.filter(isRow).length : 0;
+      const applied = await this.#apply(counted, lastPosition, wanted, { rows });
+      witnesses.push(...(applied.witnesses ?? []));
+      for (const place of applied.occupied) occupied.push(place);
+      if (applied.progress === counted) return { progress, witnesses, occupied };
+      counted = applied.progress;
+      lastPosition += wanted.length;
+    }
+    return { progress: counted, witnesses, occupied };
+  }
+
   async #apply(
     progress: Progress,
     lastPosition: number,
@@ -227,7 +263,7 @@ export class Reconciler {
   ): Promise<Applied> {
     const { report } = progress;
     const { topic } = report;
-    const changes = wanted.map((it, at): Collected => ({
+    const changes = wanted.map((it, at): Delivered => ({
       position: lastPosition + 1 + at,
       transaction: '0',
       room: it[0],
@@ -270,24 +306,21 @@ async function both<A, B>(first: Promise<A>, second: Promise<B> | B): Promise<[A
 const nameOf = ({ run, audience, walk, after, report }: Progress): string =>
   JSON.stringify([run, report.phase, audience, walk, after]);
 
-const isRow = (it: Wanted): boolean => it[2] !== null || it[4] !== null;
+/** Whether `odradek.shown` had few rows when the run began, so that most rows of the tables are new to it. A dry run never knows. */
+const isCopy = ({ skipsShown }: Progress): boolean => skipsShown === true;
 
-const isNew = (it: Wanted | Continuation): boolean => it[5] === true;
+const idsMaxOf = (leastMs = 0, usual = IDS_USUAL): number =>
+  2 * leastMs > STEP_MS_WANTED ? IDS_MAX : usual;
 
-const idsMaxOf = (leastMs = 0): number => (2 * leastMs > STEP_MS_WANTED ? IDS_MAX : IDS_USUAL);
-
-function paceAfter(
-  { idsAtOnce, after, leastMs = Infinity }: Progress,
-  wanted: readonly Wanted[],
-  ms: number,
-): Partial<Progress> {
-  const characters = wanted.reduce((sum, it) => sum + (it[2]?.length ?? 0), 1);
+function paceAfter(progress: Progress, { characters, ms }: Read<WalkStep>): Partial<Progress> {
+  const { idsAtOnce, after, leastMs = Infinity } = progress;
   const least = after === null ? ms : Math.min(leastMs, ms);
   // If each step scans the table, or the link is slow, smaller ones would not be faster.
   const wantedMs = Math.max(STEP_MS_WANTED, 2 * least);
   const inTime = Math.max(IDS_FIRST / idsAtOnce, wantedMs / Math.max(1, ms));
-  const factor = Math.min(CHARACTERS_WANTED / characters, inTime);
-  return { idsAtOnce: Math.min(idsMaxOf(least), Math.ceil(idsAtOnce * factor)), leastMs: least };
+  const factor = Math.min(CHARACTERS_WANTED / (characters + 1), inTime);
+  const most = idsMaxOf(least, isCopy(progress) ? IDS_OF_COPY : IDS_USUAL);
+  return { idsAtOnce: Math.min(most, Math.ceil(idsAtOnce * factor)), leastMs: least };
 }
 
 function nextWalk(

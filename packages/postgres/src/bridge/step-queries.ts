@@ -14,14 +14,14 @@ export type Place = readonly [room: string, key: string];
 export type Wanted = readonly [
   room: string,
   key: string,
-  value: string | null,
+  value: string | Uint8Array | null,
   version: number,
   problem: string | null,
   isNew?: boolean,
 ];
 
 /** Follows the rows of a walk that has not reached its end, and has the id behind which to go on. */
-export type Continuation = readonly [room: null, after: string, ...rest: unknown[]];
+type Continuation = readonly [room: null, after: string, ...rest: unknown[]];
 
 /** A place of the rooms that no row of a table has, or several. */
 export type Misfit = readonly [at: number, owners: number, isAdopted: boolean];
@@ -42,33 +42,69 @@ export interface Snapshot<Row> {
   }[];
 }
 
-/** `query` gives one JSON value for each row. They are fetched after the commit, so that a slow link does not keep the turn. */
-export async function readSnapshot<Row>(
+/** Makes some of the rows of a step. They are written before the next piece is made. */
+export type Piece = () => readonly Wanted[];
+
+/** What a step of a walk has read. */
+export interface WalkStep extends Snapshot<Piece> {
+  /** The id behind which to go on, or null at the end of the walk. */
+  readonly after: string | null;
+  /** Whether `odradek.shown` was wrong about one of the rows. */
+  readonly hasNew: boolean;
+  /** The length of all values. */
+  readonly characters: number;
+}
+
+export interface WalkOptions {
+  readonly recordBytes: number;
+  readonly isDry: boolean;
+  readonly skipsLocked: boolean;
+}
+
+/** Arguments of `json_build_object` for the fields of a `Snapshot` that describe its step. `count` is the number of its rows. */
+export const describingStep = (topic: string, count: string): string => `
+  'position', setval('odradek.positions', nextval('odradek.positions') + ${count}) - ${count},
+  'revision', (select revision from odradek.topics where topic = ${literal(topic)}),
+  'audiences', array(
+    select json_build_object('id', id, 'name', name, 'isExclusive', is_exclusive, 'hasProblem', problem is not null)
+    from odradek.audiences where topic = ${literal(topic)} order by id
+  )`;
+
+/** `declaring` makes the cursor `odradek_step`. That is fetched after the commit, so that a slow link does not keep the turn. */
+export async function fetchStep<Answers extends unknown[]>(
   cursors: Cursors,
   { report }: Progress,
   skipsLocked: boolean,
-  query: string,
-): Promise<Snapshot<Row>> {
-  const topic = literal(report.topic);
-  const [snapshot, polled] = await cursors.sql.run<[Omit<Snapshot<Row>, 'isRelayed'>, Polled]>(
-    `${inTurn(
-      `select odradek.collect(${skipsLocked})`,
-      `declare odradek_step no scroll cursor with hold for select json_build_object(
-         'rows', coalesce(json_agg(found), '[]'),
-         'position', setval('odradek.positions', nextval('odradek.positions') + count(*)) - count(*),
-         'revision', (select revision from odradek.topics where topic = ${topic}),
-         'audiences', array(
-           select json_build_object('id', id, 'name', name, 'isExclusive', is_exclusive, 'hasProblem', problem is not null)
-           from odradek.audiences where topic = ${topic} order by id
-         )
-       )::text as answer from (${query}) as it (found)`,
-    )} ${bookkeeping('fetch odradek_step', 'close odradek_step', cursors.polling)}`,
+  declaring: string,
+): Promise<{ answers: Answers; isRelayed: boolean }> {
+  const answers = await cursors.sql.run<unknown[]>(
+    inTurn(`select odradek.collect(${skipsLocked})`, declaring) +
+      bookkeeping('fetch all odradek_step', 'close odradek_step', cursors.polling),
   );
+  const polled = answers.pop() as Polled;
   const relevant = polled.cursors.filter(
     (it) => it.topic === report.topic || it.topic === RECHECKS,
   );
   const isRelayed = relevant.length === 2 && relevant.every(({ change }) => change === null);
-  return { ...snapshot, isRelayed };
+  return { answers: answers as Answers, isRelayed };
+}
+
+/** `query` gives one JSON value for each row. */
+export async function readSnapshot<Row>(
+  cursors: Cursors,
+  progress: Progress,
+  skipsLocked: boolean,
+  query: string,
+): Promise<Snapshot<Row>> {
+  const { answers, isRelayed } = await fetchStep<[Omit<Snapshot<Row>, 'isRelayed'>]>(
+    cursors,
+    progress,
+    skipsLocked,
+    `declare odradek_step no scroll cursor with hold for select json_build_object(
+       'rows', coalesce(json_agg(found), '[]'), ${describingStep(progress.report.topic, 'count(*)')}
+     )::text as answer from (${query}) as it (found)`,
+  );
+  return { ...answers[0], isRelayed };
 }
 
 /**
@@ -92,13 +128,9 @@ export const checking = ({ report }: Progress, skipsLocked: boolean): string => 
   union all select 'null' from verdict where not is_right`;
 
 /** Gives a `Wanted` for each of the next rows, and perhaps a `Continuation`. */
-export const walking = (
+const walking = (
   { report, revision, audience, walk, after, idsAtOnce }: Progress,
-  {
-    recordBytes,
-    isDry,
-    skipsLocked,
-  }: { recordBytes: number; isDry: boolean; skipsLocked: boolean },
+  { recordBytes, isDry, skipsLocked }: WalkOptions,
 ): string => `
   select json_build_array(room, key, case when bytes <= ${recordBytes} then value end, version,
     case when bytes > ${recordBytes} then format('the value has %s bytes, and may have ${recordBytes}', bytes) else problem end, is_new)
@@ -108,6 +140,35 @@ export const walking = (
   ) as it, odradek.walk(
     source, ${walk === 'table'}, ${after === null ? null : literal(after)}, ${idsAtOnce}, ${isDry}, ${skipsLocked}
   ), octet_length(value) as bytes`;
+
+/** False if the place is only to be emptied. */
+export const isRow = (it: Wanted): boolean => it[2] !== null || it[4] !== null;
+
+export async function readWalkStep(
+  cursors: Cursors,
+  progress: Progress,
+  options: WalkOptions,
+): Promise<WalkStep> {
+  const query = walking(progress, options);
+  const read = await readSnapshot<Wanted | Continuation>(
+    cursors,
+    progress,
+    options.skipsLocked,
+    query,
+  );
+  const present = read.rows.filter((it) => it[0] !== null);
+  // A dry run leaves `odradek.shown` as it is, so its second walk meets the differences of the first again.
+  const wanted = options.isDry
+    ? present.filter((it) => (progress.walk === 'table') === isRow(it))
+    : present;
+  return {
+    ...read,
+    rows: [() => wanted],
+    after: read.rows.find((it) => it[0] === null)?.[1] ?? null,
+    hasNew: read.rows.some((it) => it[5] === true),
+    characters: wanted.reduce((sum, it) => sum + (it[2]?.length ?? 0), 0),
+  };
+}
 
 /** Gives each `Misfit` among the rows. */
 export function sweeping(topic: string, stored: readonly StoredRow[], isDry: boolean): string {

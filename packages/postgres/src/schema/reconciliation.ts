@@ -2,7 +2,7 @@
 import { ON_OWN_TABLES } from './settings.ts';
 
 /** Of the values that one step returns. */
-const BYTES_MAX = 8 * 1024 * 1024;
+export const STEP_BYTES_MAX: number = 8 * 1024 * 1024;
 
 export const RECONCILIATION: string = `
 -- Reads the next ids of a table, or of odradek.shown, and gives what their places should have. Of the latter it gives only
@@ -28,7 +28,7 @@ begin
   ids := array(select id from unnest(ids) with ordinality as it (id, at) group by id order by min(at));
   return query
   with sized as (
-    select *, sum(octet_length(value)) over (order by at range between unbounded preceding and 1 preceding) > ${BYTES_MAX} as is_over
+    select *, sum(octet_length(value)) over (order by at range between unbounded preceding and 1 preceding) > ${STEP_BYTES_MAX} as is_over
     from (
       select * from odradek.refresh(source, ids, is_dry) full join unnest(ids) with ordinality as asked (id, at) using (id) offset 0
     ) as it
