@@ -1,8 +1,10 @@
 /** Tests what a first copy costs, and that neither it nor a bulk change holds up other topics. */
-import { postgres } from '@odradek/postgres';
+import { postgres, type BridgeOptions } from '@odradek/postgres';
 import { defineApp, topic } from '@odradek/rooms';
+import type { BridgePort } from '@odradek/rooms/bridges';
 import type pg from 'pg';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { z } from 'zod';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { BULK_NOTES } from '../../packages/postgres/src/bridge/partial-rounds.ts';
 import { quietLogger } from '../support/broker-logs.ts';
@@ -12,8 +14,9 @@ import { until } from '../support/until.ts';
 
 const orders = topic<string, number>('orders', { keep: 'latest' });
 const notes = topic<string, number>('notes', { keep: 'latest' });
+const titles = topic('titles', { keep: 'latest', value: z.string().min(1) });
 const app = defineApp({
-  topics: [orders, notes],
+  topics: [orders, notes, titles],
   authenticate: () => undefined,
   rooms: { all: { read: () => true } },
 });
@@ -40,7 +43,11 @@ async function start(rows: number) {
     create sequence evaluations;
     create function watched(n int) returns jsonb language plpgsql as $$ begin
       perform nextval('evaluations');
-      if n < 0 then perform pg_advisory_xact_lock_shared(${GATE}); end if;
+      if n < 0 then
+        -- The bridge would give up after 100 ms.
+        set local lock_timeout = 0;
+        perform pg_advisory_xact_lock_shared(${GATE});
+      end if;
       return to_jsonb(n);
     end $$`);
   const db = postgres(pool);
@@ -50,7 +57,11 @@ async function start(rows: number) {
   onTestFinished(() => broker.stop());
 
   /** `before` is called with each message of the bridge, which waits for it. */
-  function startBridge(before: (text: string) => unknown = () => {}) {
+  function startBridge(
+    before: (text: string) => unknown = () => {},
+    options: BridgeOptions = {},
+    port: BridgePort = broker.bridgePort(),
+  ) {
     async function connect() {
       const client = await pool.connect();
       return {
@@ -64,7 +75,7 @@ async function start(rows: number) {
       };
     }
     const watched = { totalCount: 0, connect };
-    const bridge = postgres(watched).bridge(broker);
+    const bridge = postgres(watched).bridge({ bridgePort: () => port }, options);
     onTestFinished(() => bridge.stop());
     return bridge;
   }
@@ -74,10 +85,45 @@ async function start(rows: number) {
     Object.fromEntries((await broker.room('all').read(of)).map((it) => [it.key, it.value]));
   const expectEqualRows = async (): Promise<void> =>
     expect(await valuesOf()).toEqual(await firstOf('select json_object_agg(id, n) from orders'));
-  return { pool, db, broker, startBridge, firstOf, valuesOf, expectEqualRows };
+  /** `before` is called in front of each write to a room and each recheck, which wait for it. */
+  function watchedPort(before: (what: string) => unknown): BridgePort {
+    const port = broker.bridgePort();
+    return {
+      ...port,
+      recheck: async (selection) => (await before('recheck'), port.recheck(selection)),
+      logOf(source) {
+        const log = port.logOf(source);
+        return { ...log, write: async (...args) => (await before(args[1]), log.write(...args)) };
+      },
+    };
+  }
+  /** Runs the statements, and resolves when their evaluation waits at the gate. The result opens it. */
+  async function holdAtGate(statements: string): Promise<() => Promise<unknown>> {
+    const gate = await pool.connect();
+    onTestFinished(() => gate.release(true));
+    await gate.query(`select pg_advisory_lock(${GATE})`);
+    await pool.query(statements);
+    const blocked =
+      "select count(*)::int from pg_locks where locktype = 'advisory' and not granted";
+    await until(async () => (await firstOf(blocked)) === 1);
+    return () => gate.query(`select pg_advisory_unlock(${GATE})`);
+  }
+  return {
+    pool,
+    db,
+    broker,
+    startBridge,
+    watchedPort,
+    holdAtGate,
+    firstOf,
+    valuesOf,
+    expectEqualRows,
+  };
 }
 
-const isWalk = (text: string): boolean => /odradek\.walk\(\s+source, true/.test(text);
+const isWalk = (text: string): boolean => /odradek\.(walk\(\s+source, true|list\()/.test(text);
+const INSERT_BULK = `insert into orders select generate_series(1, ${BULK_ROWS}), -1`;
+const REPORT = "select report from odradek.cursors where topic = 'orders'";
 
 it('evaluates each row once in a first copy, and does not read the rooms again', async () => {
   const { pool, startBridge, firstOf, expectEqualRows } = await start(1000);
@@ -95,7 +141,7 @@ it('counts rows with the same key in a first copy, also across steps', async () 
   const { db, startBridge, firstOf } = await start(201);
   await db.syncTable('orders', { ...ORDERS, key: 'id % 200' });
   await startBridge().caughtUp();
-  const report = await firstOf("select report from odradek.cursors where topic = 'orders'");
+  const report = await firstOf(REPORT);
   expect(report).toMatchObject({ rows: 201, added: 200, duplicates: 1 });
 });
 
@@ -120,47 +166,238 @@ it('copies right while rows change between its steps, and after a bridge has die
   await expectEqualRows();
 });
 
+it.each(['fails', 'is overtaken by a second bridge'])(
+  'copies right if a bridge %s between the pieces of a step',
+  async (fate) => {
+    const { pool, broker, startBridge, watchedPort, expectEqualRows } = await start(3000);
+    let writes = 0;
+    let hasMetFate = false;
+    const port = watchedPort(async () => {
+      // The first step is one piece. Unless the machine is very slow, the second has several.
+      if (++writes !== 3) return;
+      await pool.query(
+        'update orders set n = 1 where id % 7 = 0; delete from orders where id % 11 = 0',
+      );
+      if (fate !== 'fails') await startBridge().caughtUp();
+      hasMetFate = true;
+      if (fate === 'fails') throw new Error('the log is away');
+    });
+    const first = startBridge(undefined, {}, port);
+    await until(() => hasMetFate);
+    await first.caughtUp();
+    await expectEqualRows();
+    expect(await first.reconcile({ topic: orders, dryRun: true })).toMatchObject([
+      { added: 0, changed: 0, deleted: 0 },
+    ]);
+    expect((await broker.listRooms('orders')).rooms).toMatchObject([{ count: 3000 - 272 }]);
+  },
+);
+
+it('copies any text, and sets aside only the rows that fail', async () => {
+  const { pool, db, broker, startBridge, firstOf } = await start(0);
+  await pool.query(`create table titles (id int primary key, title text, divisor int default 1);
+    insert into titles select n, E'ä\\n😀"\\\\' || n from generate_series(1, 1500) as n;
+    update titles set title = '' where id in (1, 700); update titles set title = null where id = 800;
+    update titles set title = repeat('x', 2000000) where id = 900`);
+  await db.syncTable('titles', {
+    topic: titles,
+    room: "'all'",
+    value: 'to_jsonb(repeat(title, 1 / divisor))',
+  });
+  await pool.query('update titles set divisor = 0 where id = 1000');
+  await startBridge().caughtUp();
+  const rows = await broker.room('all').read(titles);
+  expect(rows.length).toBe(1500 - 5);
+  expect(rows.filter(({ key, value }) => value !== `ä\n😀"\\${key}`)).toEqual([]);
+  expect(
+    await firstOf(
+      'select json_object_agg(key, json_build_array(value, problem)) from odradek.rejected',
+    ),
+  ).toEqual({
+    1: ['""', expect.any(String)],
+    700: ['""', expect.any(String)],
+    900: [null, expect.stringContaining('the value has 2000002 bytes')],
+    1000: [null, expect.stringContaining('division by zero')],
+  });
+});
+
 it.each([
-  ['waits in Postgres', ''],
-  [
-    'another log has collected',
-    'begin isolation level repeatable read; lock odradek.turn; select odradek.collect(false); commit',
-  ],
-])('lets other topics pass a bulk change, but not behind a recheck that %s', async (_, collect) => {
-  const { pool, broker, startBridge, firstOf, valuesOf, expectEqualRows } = await start(0);
-  let before = async (_text: string): Promise<void> => {};
-  const bridge = startBridge((text) => before(text));
+  ['fd9d8af2', {}, true],
+  ['ffc6fdf7', { skipsShown: true, skipsRooms: true }, false],
+])(
+  'goes on with a reconciliation whose progress has the fields of %s',
+  async (_, fields, makesAllPasses) => {
+    const { pool, broker, startBridge, firstOf, valuesOf } = await start(100);
+    const first = startBridge();
+    await first.caughtUp();
+    await first.stop();
+    await broker.room('all').publish(orders, { key: 'foreign', value: 1 });
+    // The rooms and odradek.shown have the first 100 rows, and no note tells of the others.
+    await pool.query(
+      'insert into orders select generate_series(101, 300), 0; delete from odradek.notes',
+    );
+    const counts = {
+      rows: 100,
+      added: 100,
+      changed: 0,
+      deleted: 0,
+      rejected: 0,
+      foreign: 0,
+      duplicates: 0,
+    };
+    const progress = {
+      ...{
+        run: 7,
+        steps: 2,
+        goal: 2,
+        revision: 1,
+        audience: 1,
+        walk: 'table',
+        after: '100',
+        idsAtOnce: 150,
+        leastMs: 5,
+      },
+      ...fields,
+      report: { topic: 'orders', phase: 'tables', ...counts },
+    };
+    await pool.query(
+      "update odradek.cursors set requests = 1, progress = $1 where topic = 'orders'",
+      [progress],
+    );
+    const messages: string[] = [];
+    await startBridge((text) => messages.push(text)).caughtUp();
+    expect(await firstOf(REPORT)).toMatchObject({
+      rows: 300,
+      added: 300,
+      foreign: makesAllPasses ? 1 : 0,
+    });
+    expect(
+      messages.some((it) => /odradek\.walk\(\s+source, false, null, \d+, false/.test(it)),
+    ).toBe(makesAllPasses);
+    expect(Object.keys(await valuesOf()).length).toBe(301);
+  },
+);
+
+it.each([
+  ['a changed row of another table', 'update prices set n = -1'],
+  ['a truncate', 'truncate prices'],
+])('lets other topics pass while %s affects very many rows', async (_, statement) => {
+  const { pool, db, startBridge, holdAtGate, valuesOf } = await start(BULK_NOTES);
+  await pool.query(
+    'create table prices (id int primary key, n int); insert into prices values (0, 5); create index on orders (n)',
+  );
+  const value = 'watched(coalesce((select prices.n from prices where prices.id = orders.n), -1))';
+  await db.syncTable('orders', { ...ORDERS, value });
+  const bridge = startBridge();
   await bridge.caughtUp();
-  const gate = await pool.connect();
-  onTestFinished(() => gate.release(true));
-  await gate.query(`select pg_advisory_lock(${GATE})`);
-  await pool.query(`insert into orders select generate_series(1, ${BULK_ROWS}), -1`);
-  const blocked = "select count(*)::int from pg_locks where locktype = 'advisory' and not granted";
-  await until(async () => (await firstOf(blocked)) === 1);
+  const open = await holdAtGate(statement);
+  await pool.query('insert into notes values (1, 1)');
+  await until(async () => '1' in (await valuesOf(notes)));
+  expect(new Set(Object.values(await valuesOf()))).toEqual(new Set([5]));
+  await open();
+  await bridge.caughtUp();
+  expect(Object.values(await valuesOf())).toEqual(Array.from({ length: BULK_NOTES }, () => -1));
+});
 
-  // While Postgres evaluates the bulk, this transaction reaches only the other topic.
-  await pool.query(`insert into notes values (1, 1); select odradek.publish('all', 'notes', 'a', '1');
-    update orders set n = 1 where id = 1; select odradek.publish('all', 'orders', '2', '2'); update orders set n = 3 where id = 2`);
-  await until(async () => Object.keys(await valuesOf(notes)).length === 2);
-  await until(async () => (await firstOf('select count(*)::int from odradek.outbox')) === 0);
-  expect(await valuesOf()).toEqual({});
+it('lets a recheck and what follows it pass a bulk change that no rule reads', async () => {
+  const { pool, broker, startBridge, watchedPort, holdAtGate, valuesOf, expectEqualRows } =
+    await start(0);
+  const calls: string[] = [];
+  const withRecheck = (id: number): string =>
+    `insert into notes values (${id}, 1); select odradek.recheck()`;
+  let ordersBeforeNote: number | undefined;
+  const port = watchedPort(async (what) => {
+    calls.push(what);
+    if (what === 'orders' && calls.indexOf(what) === calls.length - 1)
+      await pool.query(withRecheck(3));
+    if (what === 'notes' && calls.includes('orders'))
+      ordersBeforeNote = (await broker.listRooms('orders')).rooms[0]!.count;
+  });
+  const bridge = startBridge(undefined, { rulesRead: [notes] }, port);
+  await bridge.caughtUp();
 
-  // Two more notes commit while the bulk is relayed. For each, this has the number of orders that came before it.
-  const counts: number[] = [];
-  const commits = [
-    'insert into notes values (2, 1)',
-    `begin; insert into notes values (3, 1); select odradek.recheck(); commit; ${collect}`,
-  ];
-  before = async (text) => {
-    if (/odradek\.advance\(.*'notes'/.test(text))
-      counts.push((await broker.listRooms('orders')).rooms[0]!.count);
-    if (/odradek\.advance\(.*'orders'/.test(text) && commits.length + counts.length === 2)
-      await pool.query(commits.shift() ?? '');
-  };
-  await gate.query(`select pg_advisory_unlock(${GATE})`);
-  await until(() => counts.length === 2);
-  expect(counts[0]).toBeLessThan(BULK_ROWS - 1000);
-  expect(counts[1]).toBe(BULK_ROWS);
+  // The first recheck commits with the bulk, the second while Postgres evaluates it, and the third while it is relayed.
+  const open = await holdAtGate(`${INSERT_BULK}; ${withRecheck(1)}`);
+  await until(() => calls.length === 3);
+  await pool.query(withRecheck(2));
+  await until(() => calls.length === 6);
+  expect(calls).toEqual(['recheck', 'notes', 'recheck', 'recheck', 'notes', 'recheck']);
+  await open();
+  await until(async () => '3' in (await valuesOf(notes)));
+  expect(ordersBeforeNote).toBeLessThan(BULK_ROWS - 1000);
+  expect(calls[calls.lastIndexOf('notes') - 1]).toBe('recheck');
   await bridge.caughtUp();
   await expectEqualRows();
 });
+
+it('collects no recheck in front of a bulk change that the rules of another log may read', async () => {
+  const { pool, startBridge, holdAtGate, firstOf, valuesOf } = await start(0);
+  let rounds = 0;
+  const bridge = startBridge((text) => (rounds += Number(text.includes('in row share mode'))), {
+    rulesRead: [],
+  });
+  await bridge.caughtUp();
+  await pool.query("insert into odradek.cursors (log, topic, position) values ('other', '', 0)");
+  await holdAtGate(INSERT_BULK);
+  await pool.query('insert into notes values (1, 1); select odradek.recheck()');
+  const roundsBefore = rounds;
+  await until(() => rounds >= roundsBefore + 2);
+  expect(await firstOf('select count(*)::int from odradek.changes')).toBe(1);
+  await pool.query(
+    `update odradek.cursors set progress = '{"rulesRead": ["notes"]}' where log = 'other'`,
+  );
+  await until(async () => '1' in (await valuesOf(notes)));
+});
+
+it('refuses a name in rulesRead that is no topic of the app', async () => {
+  const { db, broker } = await start(0);
+  expect(() => db.bridge(broker, { rulesRead: ['member'] })).toThrow(
+    '`rulesRead` has "member", which is no topic of the app',
+  );
+});
+
+const COLLECT =
+  'begin isolation level repeatable read; lock odradek.turn; select odradek.collect(false); commit';
+
+it.each([
+  ['waits in Postgres', '', {}],
+  ['another log has collected', COLLECT, {}],
+  ['waits in Postgres, if rules read the bulk', '', { rulesRead: [orders] }],
+  ['another log has collected, if rules read the bulk', COLLECT, { rulesRead: ['orders'] }],
+])(
+  'lets other topics pass a bulk change, but not behind a recheck that %s',
+  async (_, collect, options) => {
+    const { pool, broker, startBridge, holdAtGate, firstOf, valuesOf, expectEqualRows } =
+      await start(0);
+    let before = async (_text: string): Promise<void> => {};
+    const bridge = startBridge((text) => before(text), options);
+    await bridge.caughtUp();
+    const open = await holdAtGate(INSERT_BULK);
+
+    // While Postgres evaluates the bulk, this transaction reaches only the other topic.
+    await pool.query(`insert into notes values (1, 1); select odradek.publish('all', 'notes', 'a', '1');
+    update orders set n = 1 where id = 1; select odradek.publish('all', 'orders', '2', '2'); update orders set n = 3 where id = 2`);
+    await until(async () => Object.keys(await valuesOf(notes)).length === 2);
+    await until(async () => (await firstOf('select count(*)::int from odradek.outbox')) === 0);
+    expect(await valuesOf()).toEqual({});
+
+    // Two more notes commit while the bulk is relayed. For each, this has the number of orders that came before it.
+    const counts: number[] = [];
+    const commits = [
+      'insert into notes values (2, 1)',
+      `begin; insert into notes values (3, 1); select odradek.recheck(); commit; ${collect}`,
+    ];
+    before = async (text) => {
+      if (/odradek\.advance\(.*'notes'/.test(text))
+        counts.push((await broker.listRooms('orders')).rooms[0]!.count);
+      if (/odradek\.advance\(.*'orders'/.test(text) && commits.length + counts.length === 2)
+        await pool.query(commits.shift() ?? '');
+    };
+    await open();
+    await until(() => counts.length === 2);
+    expect(counts[0]).toBeLessThan(BULK_ROWS - 1000);
+    expect(counts[1]).toBe(BULK_ROWS);
+    await bridge.caughtUp();
+    await expectEqualRows();
+  },
+);

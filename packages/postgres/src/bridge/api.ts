@@ -3,6 +3,11 @@
 export interface BridgeOptions {
   /** The pause between two looks at an idle database. 20 by default. */
   readonly pollMs?: number;
+  /**
+   * The topics whose rows your rules or `authenticate` read, or their names. An `odradek.recheck` waits for the earlier changes
+   * of these, and all later changes wait for it. By default all topics. Give `[]` if your rules only ask Postgres.
+   */
+  readonly rulesRead?: readonly ({ readonly name: string } | string)[];
 }
 
 /** What a reconciliation of one topic has found so far. */

@@ -1,6 +1,6 @@
 /** Assembles a bridge. */
 import { checkOptions, type OptionTable } from '@odradek/ports/options';
-import { Changes, retryPauseMs, type BridgePort } from '@odradek/rooms/bridges';
+import { Changes, retryPauseMs, splitName, type BridgePort } from '@odradek/rooms/bridges';
 import type { Pool } from '../pool.ts';
 import type { Bridge, BridgeOptions, ReconcileOptions } from './api.ts';
 import { stopped } from './connection.ts';
@@ -11,7 +11,11 @@ import { Worker } from './worker.ts';
 
 const POLL_MS = 20;
 const POLL_MS_MAX = 1000;
-const BRIDGE_OPTIONS: OptionTable<BridgeOptions> = { pollMs: 'any', '*': 'refused' };
+const BRIDGE_OPTIONS: OptionTable<BridgeOptions> = {
+  pollMs: 'any',
+  rulesRead: 'array',
+  '*': 'refused',
+};
 const RECONCILE_OPTIONS: OptionTable<ReconcileOptions> = {
   topic: ['string', 'object'],
   dryRun: 'truthy',
@@ -29,6 +33,20 @@ export interface StartedBridge {
   wake(): void;
 }
 
+/** A table stands for its topic. */
+function topicsOf(
+  { app }: BridgePort,
+  rulesRead: BridgeOptions['rulesRead'],
+): string[] | undefined {
+  const topics = rulesRead?.map((it) => {
+    const name: unknown = typeof it === 'string' ? it : it?.name;
+    const topic = typeof name === 'string' ? splitName(name)[0] : '';
+    if (app.topics.has(topic)) return topic;
+    throw new RangeError(`\`rulesRead\` has ${JSON.stringify(name)}, which is no topic of the app`);
+  });
+  return topics && [...new Set(topics)];
+}
+
 export function startBridge(
   pool: Pool,
   port: BridgePort,
@@ -40,7 +58,7 @@ export function startBridge(
   if (!(Number.isInteger(pollMs) && pollMs >= 1 && pollMs <= POLL_MS_MAX))
     throw new RangeError(`\`pollMs\` is ${pollMs}: use 1 to ${POLL_MS_MAX}`);
   const changes = new Changes(port.clock);
-  const worker = new Worker(pool, port, changes, pollMs);
+  const worker = new Worker(pool, port, changes, pollMs, topicsOf(port, options.rulesRead));
   const life = startLifeCycle(worker, port, () => changes.notify());
   const removeMetrics = port.addMetrics(() => worker.metrics.read());
 

@@ -2,9 +2,11 @@
 import { WorkSlices } from '@odradek/ports';
 import type { BridgePort, SourceLog, Witness } from '@odradek/rooms/bridges';
 import { literal } from '../pool.ts';
+import { LOCALLY_ON_OWN_TABLES } from '../schema/settings.ts';
 import type { Reconciliation } from './api.ts';
 import { bookkeeping, json, texts, type ReservedConnection } from './connection.ts';
-import { BULK_NOTES, LAST_NOTE } from './partial-rounds.ts';
+import { mayFanOut } from './fan-out.ts';
+import { BULK_NOTES, LAST_NOTE, type BulkSigns } from './partial-rounds.ts';
 import type { Progress } from './progress.ts';
 import { watching } from './watch.ts';
 
@@ -43,8 +45,8 @@ export interface Polled {
 }
 
 /** A result of `Cursors.poll`. */
-export interface Surveyed extends Polled {
-  /** False if too few notes wait for a bulk change. */
+export interface Surveyed extends Polled, BulkSigns {
+  /** Whether there is any of these signs. */
   readonly mayHaveBulk: boolean;
 }
 
@@ -59,6 +61,8 @@ export class Cursors {
   readonly log: SourceLog;
   /** Those of the app, and `RECHECKS`. */
   readonly topics: readonly string[];
+  /** `RECHECKS`, and the topics whose earlier changes a recheck waits for. */
+  readonly orderedWithRechecks: readonly string[];
   /** Paces the work on the rows of a step. */
   readonly slices: WorkSlices;
   /** The log and its topics, as the arguments of a function and as a condition. */
@@ -67,16 +71,25 @@ export class Cursors {
   readonly polling: string;
   readonly #id: string;
   readonly #restarts: number;
+  readonly #rulesRead: readonly string[] | undefined;
   /** The position of the last witness that the log had, by `TOPIC/PARTITION`. */
   readonly #verified = new Map<string, number>();
   #idAskedMs = -Infinity;
 
-  constructor(sql: ReservedConnection, port: BridgePort, log: SourceLog, id: string) {
+  constructor(
+    sql: ReservedConnection,
+    port: BridgePort,
+    log: SourceLog,
+    id: string,
+    rulesRead?: readonly string[],
+  ) {
     this.sql = sql;
     this.port = port;
     this.log = log;
     this.#id = id;
     this.topics = [RECHECKS, ...port.app.topics.keys()];
+    this.orderedWithRechecks = rulesRead ? [RECHECKS, ...rulesRead] : this.topics;
+    this.#rulesRead = rulesRead;
     this.#restarts = port.restarts();
     this.slices = new WorkSlices(port.clock);
     this.args = this.argsFor(this.topics);
@@ -119,6 +132,12 @@ export class Cursors {
       select log, topic from odradek.cursors where ${this.own} and ${condition} order by topic for update)`;
   }
 
+  /** Tells the partial rounds of all logs what this log's rules read. The cursor of rechecks has no other use for `progress`. */
+  declaringRules(): string {
+    const progress = this.#rulesRead ? json({ rulesRead: this.#rulesRead }) : 'null';
+    return this.updating(`progress = ${progress}`, `topic = ${literal(RECHECKS)}`);
+  }
+
   requesting(reason: string, condition?: string): string {
     return this.updating(`requests = requests + 1, reason = ${literal(reason)}`, condition);
   }
@@ -141,11 +160,21 @@ export class Cursors {
   /** Waits up to `waitMs` for something to collect. */
   async poll(waitMs = 0): Promise<Surveyed> {
     const first = waitMs > 0 ? [watching(this.args, waitMs)] : [];
-    const [polled, lastNote] = await this.sql.run<[Polled, number]>(
-      bookkeeping(...first, this.polling, `select ${LAST_NOTE}::text as answer`),
+    const [polled, [lastNote, hasSignOfFanOut]] = await this.sql.run<[Polled, [number, boolean]]>(
+      bookkeeping(
+        ...first,
+        this.polling,
+        LOCALLY_ON_OWN_TABLES,
+        `select json_build_array(${LAST_NOTE}, ${mayFanOut(BULK_NOTES)})::text as answer`,
+      ),
     );
-    const mayHaveBulk = polled.note !== null && lastNote - polled.note >= BULK_NOTES;
-    return { ...(await this.verified(polled)), mayHaveBulk };
+    const hasManyNotes = polled.note !== null && lastNote - polled.note >= BULK_NOTES;
+    return {
+      ...(await this.verified(polled)),
+      hasManyNotes,
+      mayFanOut: hasSignOfFanOut,
+      mayHaveBulk: hasManyNotes || hasSignOfFanOut,
+    };
   }
 
   async verified(polled: Polled): Promise<Polled> {

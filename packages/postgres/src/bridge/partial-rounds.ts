@@ -11,9 +11,11 @@ import type { BridgePort } from '@odradek/rooms/bridges';
 import { literal } from '../pool.ts';
 import { intoOutbox } from '../schema/collector.ts';
 import { LOCALLY_ON_OWN_TABLES } from '../schema/settings.ts';
-import { bookkeeping, inTurn, lockingTurn, texts, type ReservedConnection } from './connection.ts';
+import { TABLE_LOCK_MS, bookkeeping, inTurn, lockingTurn, texts } from './connection.ts';
+import type { ReservedConnection } from './connection.ts';
+import { FANNED_OUT, findingFanOuts, mayFanOut } from './fan-out.ts';
 
-/** So many notes of one table, or published changes of one topic, are a *bulk change*. */
+/** So many notes of one table, or published changes of one topic, are a *bulk change*. So are fewer notes that affect so many rows. */
 export const BULK_NOTES = 4000;
 /** Only a full round deletes the notes of commits, and moves the snapshot behind which new notes are sought. */
 const BULK_ROUNDS_IN_A_ROW_MAX = 8;
@@ -29,15 +31,31 @@ const IS_BULK_RUNNING = `exists (
     and database = (select oid from pg_database where datname = current_database())
 )`;
 
-/** A recheck has to be ordered among the changes of all topics, and a restart of Postgres concerns all of them. */
+const HAS_RECHECK = "exists (select from odradek.changes where topic = '')";
+
+/**
+ * A condition on the result of `surveying`. A restart of Postgres concerns all topics. And a recheck must not enter the outbox
+ * before earlier changes that a rule may read. All logs share the outbox, so that is each topic which one of them has not ruled out.
+ */
 const NEEDS_FULL_ROUND = `(
-  exists (select from odradek.changes where topic = '')
-  or (select incarnation is distinct from odradek.incarnation() from odradek.collector)
+  (select incarnation is distinct from odradek.incarnation() from odradek.collector)
+  or ${HAS_RECHECK} and exists (
+    select from waiting join odradek.cursors on cursors.topic = '' and keeps = 'all'
+    where (waiting.topic in (select topic from bulk) or waiting.topic not in (select topic from wanted))
+      and (waiting.topic = '' or (progress -> 'rulesRead' ? waiting.topic) is not false)
+  )
 )`;
+
+/** What a poll has seen of the notes that wait. If both are false, there is no bulk change among them. */
+export interface BulkSigns {
+  readonly hasManyNotes: boolean;
+  readonly mayFanOut: boolean;
+}
 
 /**
  * `wanted` has the topics for which something waits, except the `busy` ones, and `bulk` has those of them with a bulk
  * change. Topics that read the same changed table share its notes, so each of the two sets takes all of them or none.
+ * It has to follow `findingFanOuts` in its transaction.
  */
 const surveying = (busy: readonly string[]): string => `
   with recursive noted as materialized (
@@ -53,12 +71,15 @@ const surveying = (busy: readonly string[]): string => `
     union
     select other.topic from wanted join readers using (topic) join readers as other using (tag)
   ), bulk as (
-    select topic from waiting join wanted using (topic) where count >= ${BULK_NOTES}
+    select topic from waiting join wanted using (topic) where count >= ${BULK_NOTES} or topic = any(${FANNED_OUT})
     union
     select other.topic from bulk join readers using (topic) join readers as other using (tag)
   )`;
 
-/** It does nothing if another partial round has one of its topics. */
+/**
+ * It does nothing if another partial round has one of its topics. A round for a bulk change also does nothing while a recheck
+ * waits, because a short round has to put that in front of all later changes first.
+ */
 function partialRound(isForBulk: boolean, busy: readonly string[], skipsLocked: boolean): string {
   const block = `declare
     skips_locked boolean := ${skipsLocked};
@@ -66,13 +87,15 @@ function partialRound(isForBulk: boolean, busy: readonly string[], skipsLocked: 
     tags integer[];
     oldest timestamptz;
     ended record;
+    has_to_wait boolean;
   begin
-    if ${NEEDS_FULL_ROUND} then return; end if;
     ${surveying(busy)}, chosen as (
       select topic from wanted where (topic in (select topic from bulk)) = ${isForBulk}
     )
-    select array(select topic from chosen), array_agg(tag), min(noted_at) into topics, tags, oldest
+    select array(select topic from chosen), array_agg(tag), min(noted_at), ${NEEDS_FULL_ROUND} or ${isForBulk} and ${HAS_RECHECK}
+    into topics, tags, oldest, has_to_wait
     from noted where tag = 0 or tag in (select tag from readers join chosen using (topic));
+    if has_to_wait then return; end if;
     if (select bool_and(pg_try_advisory_xact_lock(${TOPIC_LOCKS}, hashtext(it))) from unnest(topics) as it) is not true then
       return;
     end if;
@@ -86,15 +109,20 @@ function partialRound(isForBulk: boolean, busy: readonly string[], skipsLocked: 
     end loop;
   end`;
   const mode = isForBulk ? 'row exclusive' : 'row share';
-  return lockingTurn(mode, [LOCALLY_ON_OWN_TABLES, `do ${literal(block)}`]);
+  return lockingTurn(mode, [
+    LOCALLY_ON_OWN_TABLES,
+    findingFanOuts(BULK_NOTES),
+    `do ${literal(block)}`,
+  ]);
 }
 
-/** With `avoidsBulk` it does nothing if a bulk change may have committed since the last poll. */
-export function fullRound(skipsLocked: boolean, avoidsBulk: boolean): string {
+/** It does nothing if a sign of a bulk change has appeared since the last poll, which has `seen` the others. */
+export function fullRound(skipsLocked: boolean, seen: BulkSigns): string {
   const areFew = `${LAST_NOTE} - coalesce((select sequence from odradek.new_notes() limit 1), ${LAST_NOTE}) < ${BULK_NOTES}`;
   return inTurn(
     LOCALLY_ON_OWN_TABLES,
-    `select odradek.collect(${skipsLocked}) where ${avoidsBulk ? areFew : true}`,
+    `select odradek.collect(${skipsLocked}) 
+     where ${seen.hasManyNotes || areFew} and ${seen.mayFanOut || `not ${mayFanOut(BULK_NOTES)}`}`,
   );
 }
 
@@ -106,6 +134,9 @@ export async function isBulkRunning(sql: ReservedConnection): Promise<boolean> {
 
 /** 'bulk': some bridge is collecting a bulk change. 'backlog': the notes of some topics wait. 'usual': a full round may run. */
 export type Situation = 'usual' | 'backlog' | 'bulk';
+
+/** 'running': this or another bridge is collecting a bulk change. 'waiting': this bridge may begin to. */
+type BulkState = 'running' | 'waiting' | 'none';
 
 export class PartialRounds {
   readonly #sql: ReservedConnection;
@@ -134,33 +165,36 @@ export class PartialRounds {
     const startMs = clock.monotonicMs();
     if (!mayHaveBulk && this.#state === 'failed') this.#state = 'idle';
     if (mayHaveBulk && this.#pause && startMs < this.#pause.untilMs) return this.#pause.situation;
-    const hasBulk = this.#state === 'running' || (mayHaveBulk && (await this.#findBulk(busy)));
+    let bulk: BulkState = this.#state === 'running' ? 'running' : 'none';
+    if (bulk === 'none' && mayHaveBulk) bulk = await this.#findBulk(busy);
+    const hasBulk = bulk !== 'none';
     if (!hasBulk && busy.length === 0) {
       this.#bulkRoundsInARow = 0;
       return 'usual';
     }
     await this.#sql.run(partialRound(false, busy, skipsLocked));
+    if (bulk === 'waiting') void this.#collectBulk(busy);
     const situation = hasBulk ? 'bulk' : 'backlog';
     const endMs = clock.monotonicMs();
     this.#pause = { untilMs: endMs + Math.min(endMs - startMs, PAUSE_MS_MAX), situation };
     return situation;
   }
 
-  /** Starts a round if a bulk change waits. Resolves with whether this or another bridge is collecting one. */
-  async #findBulk(busy: readonly string[]): Promise<boolean> {
+  async #findBulk(busy: readonly string[]): Promise<BulkState> {
     const mayStart = this.#state === 'idle' && this.#bulkRoundsInARow < BULK_ROUNDS_IN_A_ROW_MAX;
-    const [found] = await this.#sql.run<['running' | 'waiting' | 'none']>(
+    const [found] = await this.#sql.run<[BulkState]>(
       bookkeeping(
         LOCALLY_ON_OWN_TABLES,
+        `set local lock_timeout = ${TABLE_LOCK_MS}`,
+        findingFanOuts(BULK_NOTES),
         `select case
            when ${IS_BULK_RUNNING} then '"running"'
-           when ${mayStart} and not ${NEEDS_FULL_ROUND} and exists (${surveying(busy)} select from bulk) then '"waiting"'
+           when ${mayStart} and exists (${surveying(busy)} select from bulk where not ${NEEDS_FULL_ROUND}) then '"waiting"'
            else '"none"'
          end as answer`,
       ),
     );
-    if (found === 'waiting') void this.#collectBulk(busy);
-    return found !== 'none';
+    return found;
   }
 
   async #collectBulk(busy: readonly string[]): Promise<void> {

@@ -40,7 +40,7 @@ interface RelayOptions {
  * Takes one step. Resolves with the topics of which more changes may wait.
  *
  * Topics may overtake each other, but never a recheck: it has to precede all later changes, and a rule may read the rows of
- * any earlier one. So while a recheck waits, the step is for all topics, in the order of their positions.
+ * an earlier one. So while a recheck waits, the step also takes it and the topics that rules read, in the order of the positions.
  */
 export async function relay(
   cursors: Cursors,
@@ -55,8 +55,11 @@ export async function relay(
   const waiting = polled.cursors
     .filter(({ change }) => change !== null && change <= lastPosition)
     .map(({ topic }) => topic);
-  if (waiting.includes(RECHECKS) && topics.length < cursors.topics.length)
-    return relay(cursors, tallies, { topics: cursors.topics, lastPosition });
+  if (waiting.includes(RECHECKS)) {
+    const missing = cursors.orderedWithRechecks.filter((topic) => !topics.includes(topic));
+    if (missing.length > 0)
+      return relay(cursors, tallies, { topics: [...topics, ...missing], lastPosition });
+  }
   if (read.rows.length === 0) return [];
   const isAll = read.isAll && (topics.length > 1 || read.rows.length < ROWS_OF_ONE_TOPIC);
   const taken = wholeTransactionsOf({ ...read, isAll });

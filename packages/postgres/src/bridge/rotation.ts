@@ -52,7 +52,7 @@ export class Rotation {
     const isBehind = usual.some(({ change }) => change !== null);
     const isRoundDue = polled.note !== null && situation === 'usual' && !isOverdue;
     if (isBehind || polled.note !== null) {
-      const first = isRoundDue && !isBehind ? fullRound(skipsLocked, !polled.mayHaveBulk) : '';
+      const first = isRoundDue && !isBehind ? fullRound(skipsLocked, polled) : '';
       for (const topic of await relay(this.#cursors, this.#tallies, { first, topics }))
         if (topic !== RECHECKS && topics.includes(topic)) this.#backlogs.set(topic, this.#nowMs());
     }

@@ -30,6 +30,7 @@ export class Worker {
   readonly #port: BridgePort;
   readonly #changes: Changes;
   readonly #pollMs: number;
+  readonly #rulesRead: readonly string[] | undefined;
   readonly #name: string;
   #rotation: Rotation | undefined;
   /** Settles when the step that is running has ended. */
@@ -37,12 +38,19 @@ export class Worker {
   #wakeups = 0;
   #lockedSinceMs = Infinity;
 
-  constructor(pool: Pool, port: BridgePort, changes: Changes, pollMs: number) {
+  constructor(
+    pool: Pool,
+    port: BridgePort,
+    changes: Changes,
+    pollMs: number,
+    rulesRead: readonly string[] | undefined,
+  ) {
     this.sql = new ReservedConnection(pool);
     this.metrics = new BridgeMetrics(port);
     this.#port = port;
     this.#changes = changes;
     this.#pollMs = pollMs;
+    this.#rulesRead = rulesRead;
     this.#name = `${port.random.uint32()}-${port.random.uint32()}`;
   }
 
@@ -64,7 +72,7 @@ export class Worker {
     await upgradeTriggers(sql, this.#port.logger);
     const source = await inTransaction(sql, sourceOf);
     const log = this.#port.logOf(source);
-    const cursors = new Cursors(sql, this.#port, log, await log.id());
+    const cursors = new Cursors(sql, this.#port, log, await log.id(), this.#rulesRead);
     await cursors.register();
     await cursors.poll();
     if (this.cursors?.hasLogRestarted)
@@ -80,7 +88,9 @@ export class Worker {
   }
 
   async takeTurn(cursors: Cursors): Promise<void> {
-    await this.sql.run(bookkeeping(cursors.updating(`holder = ${literal(this.#name)}`)));
+    await this.sql.run(
+      bookkeeping(cursors.updating(`holder = ${literal(this.#name)}`), cursors.declaringRules()),
+    );
   }
 
   async leaveTurn(): Promise<void> {
