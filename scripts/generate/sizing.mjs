@@ -34,7 +34,7 @@ const PLAN = {
   /** The default of max.connections. */
   pagesOfGateway: 10_000,
   shares: 4,
-  /** rooms/src/server/peers/rechecks.ts renews a lease of 500 ms at its half. */
+  /** rooms/src/server/rechecks/rechecks.ts renews a lease of 500 ms at its half. */
   leasesPerSecond: 4,
 };
 

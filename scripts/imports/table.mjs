@@ -65,19 +65,19 @@ export const PACKAGES = {
 
 /** The folders and files of a room server, from the top down. None imports from an earlier row. */
 const ROOM_SERVER = [
-  'index|room-server|create-services|suspension|sharing',
+  'index|room-server|create-services|suspension|peers/sharing',
   'operators',
-  'api|room-api|server-room|server-rows|server-code|room-owner|owner-reads|owner-writes',
-  'relay',
+  'api|server-code',
+  'peers/relay',
   'connections|streams|handlers|bridges',
   'readers|erasure',
   'admission',
   'services',
-  'peers',
+  'presence|rechecks',
   'users',
-  'calls',
-  'shares',
-  'link',
+  'peers/calls',
+  'peers/shares',
+  'peers/link',
   'log',
   'monitoring',
 ];
@@ -88,7 +88,9 @@ const ROOM_SERVER = [
  */
 export const FOLDERS = [
   ...ROOM_SERVER.slice(1).flatMap((row, at) => {
-    const above = `(${ROOM_SERVER.slice(0, at + 1).join('|')})(/|\\.ts$)`;
+    const names = ROOM_SERVER.slice(0, at + 1).join('|');
+    // Within `peers`, an import does not name that folder.
+    const above = `(${names.replaceAll('peers/', '(peers/)?')})(/|\\.ts$)`;
     const reason = 'no import in a room server runs up';
     return [
       {

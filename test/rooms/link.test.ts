@@ -5,10 +5,10 @@ import { ManualClock } from '@odradek/ports/testing';
 import { dialTcp, listenTcp } from '@odradek/transport/tcp';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { createNodeRandom } from '../../packages/node/src/host.ts';
-import { WINDOW_BYTES } from '../../packages/rooms/src/server/link/channel.ts';
-import { Kind, encodeFrames } from '../../packages/rooms/src/server/link/frames.ts';
-import { Links, STRANGERS_MAX } from '../../packages/rooms/src/server/link/links.ts';
-import { PeerKey } from '../../packages/rooms/src/server/link/peer-key.ts';
+import { WINDOW_BYTES } from '../../packages/rooms/src/server/peers/link/channel.ts';
+import { Kind, encodeFrames } from '../../packages/rooms/src/server/peers/link/frames.ts';
+import { Links, STRANGERS_MAX } from '../../packages/rooms/src/server/peers/link/links.ts';
+import { PeerKey } from '../../packages/rooms/src/server/peers/link/peer-key.ts';
 import { RareWarnings } from '../../packages/rooms/src/server/rare-warnings.ts';
 import { until } from '../support/until.ts';
 

@@ -2,7 +2,7 @@
 import type { Topic } from '@odradek/client';
 import type { Mutation } from '../mutations/api.ts';
 import type { FieldOf, Table } from '../queries/api.ts';
-import type { ServerRoom } from '../server/room-api.ts';
+import type { ServerRoom } from '../server/server-code/room-api.ts';
 import type { LimitOptions, Limits } from './limits.ts';
 import type { ActorRecord, ShownRecord } from '../records/actors.ts';
 import type { Refusal } from './refusal.ts';

@@ -9,28 +9,28 @@ import type { Pages } from './connections/pages.ts';
 import type { ControlChannel } from './log/control-channel.ts';
 import type { SavedPage } from './connections/saved-page.ts';
 import type { AuthorErasure, EraseOptions } from './erasure/api.ts';
-import type { ServerRoom } from './room-api.ts';
-import type { ServerShares, SharesParts } from './shares/server-shares.ts';
+import type { ServerRoom } from './server-code/room-api.ts';
+import type { ServerShares, SharesParts } from './peers/shares/server-shares.ts';
 import type { RoomStreams } from './streams/api.ts';
 import type { SavedDebts } from './users/accounts.ts';
 import type { RoomBudgets } from './log/budgets.ts';
-import type { RecheckOptions } from './peers/api.ts';
+import type { RecheckOptions } from './rechecks/api.ts';
 import type { ListedRoom } from './readers/api.ts';
 import type { HandlerFailures } from './handlers/api.ts';
 import type { Identify, SuspendedPage } from './connections/api.ts';
 import type { sharedLog } from './bridges/shared-log.ts';
-import type { Calls } from './calls/api.ts';
-import type { PeerCallsOptions } from './calls/peer-calls.ts';
+import type { Calls } from './peers/calls/api.ts';
+import type { PeerCallsOptions } from './peers/calls/peer-calls.ts';
 import type { forwardVisits } from './streams/forwarded-visit.ts';
 import type { StandIns } from './handlers/stand-ins.ts';
 
 export type { Identity, Identify, SuspendedPage } from './connections/api.ts';
 export type { FailedWrite, HandlerFailures } from './handlers/api.ts';
 export type { ListedRoom } from './readers/api.ts';
-export type { RecheckOptions } from './peers/api.ts';
+export type { RecheckOptions } from './rechecks/api.ts';
 export type { RoomBudgets } from './log/budgets.ts';
 export type * from './erasure/api.ts';
-export type * from './room-api.ts';
+export type * from './server-code/room-api.ts';
 
 export interface RoomServerOptions {
   readonly app: App;

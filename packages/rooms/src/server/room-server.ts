@@ -7,7 +7,7 @@ import type { RecheckOptions, RoomServer, RoomServerOptions } from './api.ts';
 import { bridgesOf } from './bridges/bridge-port.ts';
 import { createServices } from './create-services.ts';
 import { Handlers } from './handlers/handlers.ts';
-import { RECHECK_OPTIONS } from './option-tables.ts';
+import { RECHECK_OPTIONS } from './server-code/option-tables.ts';
 import { roomLister } from './readers/list-rooms.ts';
 import {
   RoomsConfigError,
@@ -28,7 +28,7 @@ import { Streams } from './streams/streams.ts';
 import { suspensionOf } from './suspension.ts';
 import { retryPauseMs, type Changes } from './waiting.ts';
 import { lookupsOf } from './operators/lookups.ts';
-import { serverCodeOf } from './server-code.ts';
+import { serverCodeOf } from './server-code/server-code.ts';
 
 const SERVER_ID_LENGTH = 11;
 const START_RETRY_MS_MAX = 1000;

@@ -7,16 +7,16 @@ import type { OtherTopics } from './log/other-topics.ts';
 import type { RoomLogs } from './log/room-logs.ts';
 import type { Counters } from './monitoring/counters.ts';
 import type { Refusals } from './monitoring/refusals.ts';
-import type { Presence } from './peers/presence.ts';
-import type { Rechecks } from './peers/rechecks.ts';
+import type { Presence } from './presence/presence.ts';
+import type { Rechecks } from './rechecks/rechecks.ts';
 import type { RareWarnings } from './rare-warnings.ts';
-import type { Shares } from './shares/api.ts';
+import type { Shares } from './peers/shares/api.ts';
 import type { Accounts } from './users/accounts.ts';
 import type { Quotas } from './users/quotas.ts';
 import type { RuleCalls } from './users/rule-calls.ts';
 import type { ServerWriter } from './log/writes/server-writer.ts';
 import type { Refused } from './log/writes/write.ts';
-import type { Calls } from './calls/api.ts';
+import type { Calls } from './peers/calls/api.ts';
 
 export interface Services {
   readonly app: App;

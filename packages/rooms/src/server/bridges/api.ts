@@ -2,7 +2,7 @@
 import type { Clock, Logger, Random } from '@odradek/ports';
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { App } from '../../app/rules.ts';
-import type { RecheckOptions } from '../peers/api.ts';
+import type { RecheckOptions } from '../rechecks/api.ts';
 import type { MaybePromise } from '../waiting.ts';
 
 /** A change that a database has committed, or the end of a mutation's call. */

@@ -3,9 +3,9 @@
  * names the *reading* that it comes from, and another reading, also that of a new owner, counts as a restart.
  */
 import { partitionOfRoom } from '../../records/partition.ts';
-import { routed, type Call, type InPartition } from '../calls/api.ts';
-import { allPartitionsOf, logAt } from '../calls/partitions.ts';
-import type { InTopic } from '../calls/same-topic.ts';
+import { routed, type Call, type InPartition } from '../peers/calls/api.ts';
+import { allPartitionsOf, logAt } from '../peers/calls/partitions.ts';
+import type { InTopic } from '../peers/calls/same-topic.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { Services } from '../services.ts';
 import type { OutsideChange, SourceLog, StoredRow } from './api.ts';

@@ -3,7 +3,7 @@ import { utf8Encode } from '@odradek/protocol/core';
 import { problemOfJson } from '../../records/json.ts';
 import { InvalidFrame } from '../../wire/frames.ts';
 import type { FromPage, FromServer, MessageOf } from '../../wire/messages.ts';
-import { costOf } from '../peers/news.ts';
+import { costOf } from '../presence/news.ts';
 import { Asker } from '../users/asker.ts';
 import type { Membership } from './membership.ts';
 import type { Page } from './page.ts';

@@ -3,8 +3,8 @@
  * one that is slow, or whose right is in doubt, the news are gathered further and encoded later.
  */
 import type { FromPage, MessageOf } from '../../wire/messages.ts';
-import type { Audience, Part, Watcher } from '../peers/audience.ts';
-import { MEMBERS_PER_MESSAGE, News, membersMessage, type SignalBudget } from '../peers/news.ts';
+import type { Audience, Part, Watcher } from '../presence/audience.ts';
+import { MEMBERS_PER_MESSAGE, News, membersMessage, type SignalBudget } from '../presence/news.ts';
 import { SmallMap } from '../small-map.ts';
 import { COSTS } from '../users/accounts.ts';
 import type { Membership } from './membership.ts';

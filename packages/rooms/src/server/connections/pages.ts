@@ -1,7 +1,7 @@
 /** All pages that are connected to a server, by user and by writer. */
 import type { Connection } from '@odradek/ports';
 import type { Identify, Origin, SuspendedPage } from './api.ts';
-import type { RecheckOptions } from '../peers/api.ts';
+import type { RecheckOptions } from '../rechecks/api.ts';
 import type { Account } from '../users/accounts.ts';
 import type { Writer } from '../log/writes/write.ts';
 import { Alarms } from './alarms.ts';

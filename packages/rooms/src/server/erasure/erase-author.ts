@@ -19,8 +19,8 @@ import {
 } from './partition-erasure.ts';
 import { judgeRow, type RowPolicy } from './row-judge.ts';
 import type { EraseStores } from './stores.ts';
-import { atPartition, type Call, type InPartition } from '../calls/api.ts';
-import { allPartitionsOf, isInPartition, logAt } from '../calls/partitions.ts';
+import { atPartition, type Call, type InPartition } from '../peers/calls/api.ts';
+import { allPartitionsOf, isInPartition, logAt } from '../peers/calls/partitions.ts';
 import { inSteps } from './steps.ts';
 import { eraseErrors } from './stored-errors.ts';
 import { Overtaken, type ErasureOfAuthor, type UnfinishedErasures } from './unfinished.ts';

@@ -1,6 +1,6 @@
 /** The part of `eraseAuthor` that runs where a partition is. A new owner plans it again, and finds what is left. */
-import type { InPartition } from '../calls/api.ts';
-import { logAt } from '../calls/partitions.ts';
+import type { InPartition } from '../peers/calls/api.ts';
+import { logAt } from '../peers/calls/partitions.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
 import type { Services } from '../services.ts';
 import { erasureMarks } from './files.ts';

@@ -1,8 +1,8 @@
 /** A partition also has stores on its standbys, its former owners and its visitors. */
-import { atAll, type Call, type InRoom } from '../calls/api.ts';
+import { atAll, type Call, type InRoom } from '../peers/calls/api.ts';
 import type { Services } from '../services.ts';
 import { inSteps } from './steps.ts';
-import { isInPartition } from '../calls/partitions.ts';
+import { isInPartition } from '../peers/calls/partitions.ts';
 
 /** Resolves when no server of the map has erased rows in its files: of one room, or of any. */
 export type EraseStores = Call<Partial<InRoom>, unknown>;

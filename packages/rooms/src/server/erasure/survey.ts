@@ -11,7 +11,7 @@ import type { Services } from '../services.ts';
 import type { AuthoredRow } from './api.ts';
 import { visitAt } from './steps.ts';
 import { visitUnlisted } from './unlisted.ts';
-import { isInPartition } from '../calls/partitions.ts';
+import { isInPartition } from '../peers/calls/partitions.ts';
 
 const LAG_KEY = 'min.compaction.lag.ms';
 /** How far a call's records are looked for in front of a gap. */

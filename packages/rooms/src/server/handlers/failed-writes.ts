@@ -19,7 +19,7 @@ import type { Services } from '../services.ts';
 import type { Failure, HandlerCalls } from './handler-calls.ts';
 import { isWithdrawn } from './present-state.ts';
 import { countRows, readRows } from '../log/room-rows.ts';
-import { atRoom, type Call } from '../calls/api.ts';
+import { atRoom, type Call } from '../peers/calls/api.ts';
 
 const FAILURES_MAX = 10_000;
 const ERROR_LENGTH_MAX = 500;

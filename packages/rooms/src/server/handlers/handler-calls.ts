@@ -18,7 +18,7 @@ import type { LogRecord } from '../log/log-record.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
 import type { Changes } from '../waiting.ts';
 import { eventOffsetOf, isErasure, isWithdrawn, latestOf, survivorsOf } from './present-state.ts';
-import { isInPartition } from '../calls/partitions.ts';
+import { isInPartition } from '../peers/calls/partitions.ts';
 
 /** How often a call out of order is repeated because its value has changed meanwhile. */
 const ROUNDS_MAX = 10;

@@ -12,7 +12,7 @@ import { HandlerCalls } from './handler-calls.ts';
 import { handlerMetrics } from './handler-metrics.ts';
 import type { HandlerParts } from './open-writes.ts';
 import { GRACE_MS, PartitionHandler } from './partition-handler.ts';
-import { allPartitionsOf } from '../calls/partitions.ts';
+import { allPartitionsOf } from '../peers/calls/partitions.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { endsOf, type LogEnds } from './log-ends.ts';
 import { ProgressRow, firstProgress } from './progress.ts';

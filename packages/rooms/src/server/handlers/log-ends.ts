@@ -1,5 +1,5 @@
 import { Admin } from '@odradek/client';
-import { allPartitionsOf } from '../calls/partitions.ts';
+import { allPartitionsOf } from '../peers/calls/partitions.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
 

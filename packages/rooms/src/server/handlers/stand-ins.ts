@@ -2,10 +2,10 @@
  * The owner of a partition may lack a handler, or have an older version of its topic. A deploy soon ends that. If it
  * lasts, the servers that have the handler follow the partition themselves.
  */
-import { atPartition, type Call, type InPartition } from '../calls/api.ts';
-import { allPartitionsOf, isInPartition } from '../calls/partitions.ts';
+import { atPartition, type Call, type InPartition } from '../peers/calls/api.ts';
+import { allPartitionsOf, isInPartition } from '../peers/calls/partitions.ts';
 import type { Services } from '../services.ts';
-import type { Owner, Shares } from '../shares/api.ts';
+import type { Owner, Shares } from '../peers/shares/api.ts';
 import { Changes } from '../waiting.ts';
 import type { HandlerCalls } from './handler-calls.ts';
 

@@ -8,7 +8,7 @@ import {
 } from '../../operator/questions.ts';
 import type { RoomServer } from '../api.ts';
 import type { Pages } from '../connections/pages.ts';
-import { topicOf } from '../server-room.ts';
+import { topicOf } from '../server-code/server-room.ts';
 import type { Fields } from './question-desk.ts';
 import { listOnline, listStored, summariesOf } from './summaries.ts';
 import { describeUser } from './user-answer.ts';

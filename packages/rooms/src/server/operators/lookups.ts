@@ -2,9 +2,9 @@
 import type { Exchanges } from '../../operator/questions.ts';
 import { splitName } from '../../queries/tables.ts';
 import type { Summary } from '../../store/state/room-store.ts';
-import { atPartition, atRoom, type Call, type InPartition } from '../calls/api.ts';
-import { logAt } from '../calls/partitions.ts';
-import type { InTopic } from '../calls/same-topic.ts';
+import { atPartition, atRoom, type Call, type InPartition } from '../peers/calls/api.ts';
+import { logAt } from '../peers/calls/partitions.ts';
+import type { InTopic } from '../peers/calls/same-topic.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { latestOffsets } from '../readers/latest-rows.ts';
 import type { ListRooms } from '../readers/list-rooms.ts';

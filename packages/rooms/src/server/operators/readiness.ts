@@ -6,7 +6,7 @@ import { ErrorCode } from '@odradek/protocol/core';
 import type { DescribedTopic } from '../log/leader-watch.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
 import type { ControlChannel } from '../log/control-channel.ts';
-import type { Shares } from '../shares/api.ts';
+import type { Shares } from '../peers/shares/api.ts';
 import { inTime } from '../waiting.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
 import { obstacleOf } from '../log/writes/obstacle.ts';

@@ -1,7 +1,7 @@
 /** Lists the rooms of a topic that have records, by partition and name. */
 import type { RoomStore } from '../../store/state/room-store.ts';
-import { atPartition, type InPartition } from '../calls/api.ts';
-import { logAt } from '../calls/partitions.ts';
+import { atPartition, type InPartition } from '../peers/calls/api.ts';
+import { logAt } from '../peers/calls/partitions.ts';
 import type { Services } from '../services.ts';
 import type { ListedRoom } from './api.ts';
 

@@ -2,8 +2,8 @@
 import type { Writer } from '../log/writes/write.ts';
 import { FollowedStream } from './followed-stream.ts';
 import { streamWriterOf } from './stream-state.ts';
-import { atRoom, type Call } from '../calls/api.ts';
-import { ownTopic, type InTopic } from '../calls/same-topic.ts';
+import { atRoom, type Call } from '../peers/calls/api.ts';
+import { ownTopic, type InTopic } from '../peers/calls/same-topic.ts';
 import type { Services } from '../services.ts';
 
 const UNUSED_MAX = 1024;

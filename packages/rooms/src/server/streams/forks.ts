@@ -11,8 +11,8 @@ import {
   type Part,
   type StreamState,
 } from './stream-state.ts';
-import type { Call } from '../calls/api.ts';
-import type { InTopic } from '../calls/same-topic.ts';
+import type { Call } from '../peers/calls/api.ts';
+import type { InTopic } from '../peers/calls/same-topic.ts';
 import type { FollowedStreams } from './followed-streams.ts';
 import type { Lifetimes } from './lifetimes.ts';
 

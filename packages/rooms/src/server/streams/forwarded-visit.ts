@@ -3,8 +3,8 @@
  * for one step after the other. So a new owner begins a visit of its own, and gets the open step again.
  */
 import { ClientClosed } from '@odradek/client';
-import { OnlyAtCaller, atRoom, type Call } from '../calls/api.ts';
-import { ownTopic } from '../calls/same-topic.ts';
+import { OnlyAtCaller, atRoom, type Call } from '../peers/calls/api.ts';
+import { ownTopic } from '../peers/calls/same-topic.ts';
 import { NotOwner } from '../log/not-owner.ts';
 import type { Services } from '../services.ts';
 import { BYTES_PER_RECORD } from '../users/allowance.ts';

@@ -22,8 +22,8 @@ import {
   type StreamState,
 } from './stream-state.ts';
 import { rowsIn } from '../log/room-rows.ts';
-import type { Call } from '../calls/api.ts';
-import type { InTopic } from '../calls/same-topic.ts';
+import type { Call } from '../peers/calls/api.ts';
+import type { InTopic } from '../peers/calls/same-topic.ts';
 
 /** A reference without a fork counts for so long, because the fork may be about to be created. */
 const CREATION_MS_MAX = 5 * 60_000;

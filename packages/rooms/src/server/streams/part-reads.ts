@@ -1,7 +1,7 @@
 /** Reads one room's part of a stream. What a fork has inherited may be on another server. */
 import type { RoomRecord } from '../../records/room-record.ts';
-import { atHolder, type Call } from '../calls/api.ts';
-import type { InTopic } from '../calls/same-topic.ts';
+import { atHolder, type Call } from '../peers/calls/api.ts';
+import type { InTopic } from '../peers/calls/same-topic.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
 import { StreamError } from './api.ts';

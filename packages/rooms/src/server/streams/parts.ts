@@ -1,4 +1,4 @@
-import type { RecheckOptions } from '../peers/api.ts';
+import type { RecheckOptions } from '../rechecks/api.ts';
 import type { Services } from '../services.ts';
 import type { FollowedStreams } from './followed-streams.ts';
 import type { Lifetimes } from './lifetimes.ts';

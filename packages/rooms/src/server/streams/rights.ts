@@ -1,6 +1,6 @@
 /** Who has sent a request, and what the app's rules let that user do. */
 import type { MatchedRules, NewStream, StreamRules, User } from '../../app/rules.ts';
-import type { RecheckOptions } from '../peers/api.ts';
+import type { RecheckOptions } from '../rechecks/api.ts';
 import { authorizeMessage } from '../admission/authorize-message.ts';
 import type { Sender } from '../admission/authorize-write.ts';
 import type { Services } from '../services.ts';

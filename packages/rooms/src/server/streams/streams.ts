@@ -1,6 +1,6 @@
 /** Assembles what a server needs for streams. */
 import { problemOfRoom } from '../../records/keys.ts';
-import type { RecheckOptions } from '../peers/api.ts';
+import type { RecheckOptions } from '../rechecks/api.ts';
 import type { RoomBudgets } from '../log/budgets.ts';
 import type { Services } from '../services.ts';
 import { inTime } from '../waiting.ts';

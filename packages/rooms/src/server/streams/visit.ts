@@ -4,7 +4,7 @@ import type { MatchedRules } from '../../app/rules.ts';
 import { ACTOR_TOPICS } from '../../records/actors.ts';
 import { problemOfJson } from '../../records/json.ts';
 import { takeRate } from '../admission/metering.ts';
-import type { RecheckOptions } from '../peers/api.ts';
+import type { RecheckOptions } from '../rechecks/api.ts';
 import type { Services } from '../services.ts';
 import type { Account } from '../users/accounts.ts';
 import { BYTES_PER_RECORD, type RateName } from '../users/allowance.ts';

@@ -1,5 +1,5 @@
 /** Among peers, one server keeps a user's tally: the one that would own a room of that name. The others claim bytes there. */
-import { routed } from '../calls/api.ts';
+import { routed } from '../peers/calls/api.ts';
 import type { UsageOptions } from './stored-bytes.ts';
 
 export type Release = () => void;

@@ -1,9 +1,9 @@
 /** Counts what a user has stored in all partitions, each on its owner. */
 import type { App } from '../../app/rules.ts';
-import { atAll, atPartition, type Calls, type InPartition } from '../calls/api.ts';
-import { allPartitionsOf, logAt } from '../calls/partitions.ts';
+import { atAll, atPartition, type Calls, type InPartition } from '../peers/calls/api.ts';
+import { allPartitionsOf, logAt } from '../peers/calls/partitions.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
-import type { Shares } from '../shares/api.ts';
+import type { Shares } from '../peers/shares/api.ts';
 
 export interface Usage {
   readonly bytes: number;

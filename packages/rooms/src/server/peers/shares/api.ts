@@ -1,0 +1,48 @@
+/** Which server has which rooms. That is only about cost: whoever follows a partition serves it correctly. */
+import type { Connection } from '@odradek/ports';
+import type { Peer, Service } from '../link/api.ts';
+
+export type { Peer, Service } from '../link/api.ts';
+export { NotOwner } from '../../log/not-owner.ts';
+
+export interface PeerOptions {
+  /** Where the other servers reach this one. They pass it to their `dial`. */
+  readonly address: string;
+  /** The same on all servers, with at least 32 characters. Whoever has it can read and write all rooms. */
+  readonly secret: string;
+  readonly dial: (address: string) => Promise<Connection>;
+  /** How many servers follow a share besides its owner. Default: 1. */
+  readonly standbys?: number | undefined;
+  /** What the channels of one link may hold together. It must exceed the largest message. Default: 256 MiB. */
+  readonly linkBytesMax?: number | undefined;
+  /** Runs `work` at the end of this turn of the event loop. By default a link writes after the present code. */
+  readonly afterTurn?: ((work: () => void) => void) | undefined;
+}
+
+export type Owner = Peer | 'self';
+
+/** When the server is `ready`, there is a map. Each `on` returns a function that removes the listener. */
+export interface Shares {
+  /** Undefined until the first map. An owner may still be catching up: see `whenHeld`. */
+  ownerOf(room: string): Owner | undefined;
+  /** Waits for the first map. */
+  whenOwned(room: string): Promise<Owner>;
+  /** Exactly one of the servers that follow the partition. */
+  ownerOfPartition(topic: string, partition: number): Owner | undefined;
+  /** All other servers of the map. */
+  peers(): readonly Peer[];
+  /** Called after each new map, and when this server has caught up with a share or has left one. */
+  onChange(listener: () => void): () => void;
+  /** Whether this server follows the room's partitions and has caught up, as owner, former owner, standby or visitor. */
+  holds(room: string): boolean;
+  /** Waits while the server catches up, or briefly for a newer map. Otherwise rejects with `NotOwner`. */
+  whenHeld(room: string): Promise<void>;
+  /** As `whenHeld`. Afterwards `logs.at` has the partition. */
+  whenPartitionHeld(topic: string, partition: number): Promise<void>;
+  /** Called just before partitions are left. For their rooms `holds` is false already, and `logs.of` still works. */
+  onRelease(listener: (isReleased: (room: string) => boolean) => void): () => void;
+  /** Holds the room during `work`. For a foreign room that reads whole partitions, so it is the last resort. */
+  visit<T>(room: string, work: () => Promise<T>): Promise<T>;
+  /** Takes the channels that peers open for `name`. They may come before the server is `ready`. */
+  serve(name: string, service: Service): void;
+}

@@ -1,0 +1,299 @@
+/** Joins the group of the servers, acts on each map, and answers who has a room. */
+import { bytesToHex } from '@noble/hashes/utils.js';
+import type { Cluster } from '@odradek/client';
+import type { MetricFamily } from '@odradek/ports/metric-types';
+import { utf8Encode } from '@odradek/protocol/utf8';
+import { partitionOfRoom } from '../../../records/partition.ts';
+import type { LinkedPeer } from '../link/linked-peer.ts';
+import { Links } from '../link/links.ts';
+import { PeerKey } from '../link/peer-key.ts';
+import { RoomsConfigError, type TopicFacts } from '../../log/create-topics.ts';
+import type { RoomLogs } from '../../log/room-logs.ts';
+import type { RareWarnings } from '../../rare-warnings.ts';
+import { Changes } from '../../waiting.ts';
+import {
+  NotOwner,
+  type Owner,
+  type Peer,
+  type PeerOptions,
+  type Service,
+  type Shares,
+} from './api.ts';
+import { Holdings } from './holdings.ts';
+import { OtherGroups, type OtherGroupsParts } from './other-groups.ts';
+import { checkReach, unreachableAmong } from './reach.ts';
+import { ServerGroup } from './server-group.ts';
+import { NO_ROLES, rolesIn, type Claim, type ShareMap } from './share-map.ts';
+import { shareMetrics } from './share-metrics.ts';
+
+/** Of everything that peers tell each other. */
+const PROTOCOL_VERSION = 1;
+const GROUP_SUFFIX_BYTES = 6;
+const STANDBYS_DEFAULT = 1;
+/** The server that asks may have got the new map first. */
+const NEWER_MAP_MS = 1000;
+const CATCH_UP_MS = 30_000;
+const HANDOVER_MS = 5000;
+const WARN_AFTER_MS = 15_000;
+
+export interface SharesParts extends OtherGroupsParts {
+  readonly serverId: string;
+  readonly cluster: Cluster;
+  readonly logs: RoomLogs;
+  readonly warnings: RareWarnings;
+}
+
+export class ServerShares implements Shares {
+  readonly links: Links;
+  readonly #options: PeerOptions;
+  readonly #parts: SharesParts;
+  readonly #changes: Changes;
+  readonly #otherGroups: OtherGroups;
+  readonly #changeListeners = new Set<() => void>();
+  readonly #releaseListeners = new Set<(isReleased: (room: string) => boolean) => void>();
+  #count = 1;
+  #group: ServerGroup | undefined;
+  #holdings: Holdings | undefined;
+  #map: ShareMap | undefined;
+  #roles = NO_ROLES;
+  #peers = new Map<string, LinkedPeer>();
+  /** By share. */
+  #owners: readonly (LinkedPeer | 'self')[] = [];
+  /** What the last claim has called held. */
+  #toldHeld: readonly number[] = [];
+  #endNeed: (() => void) | undefined;
+  #isLeaving = false;
+  readonly #counts = { maps: 0, visits: 0 };
+
+  constructor(options: PeerOptions, parts: SharesParts) {
+    const { clock, random } = parts.cluster.host;
+    this.#options = options;
+    this.#parts = parts;
+    this.#changes = new Changes(clock);
+    this.#otherGroups = new OtherGroups(parts);
+    this.links = new Links({ ...options, ...parts, clock, random });
+  }
+
+  /** Why the server is not in its group. */
+  get failure(): string | undefined {
+    return this.#group?.failure;
+  }
+
+  /** The logs must be open. Resolves when the server has read the shares that are meant for it. */
+  async open({ name: topic, partitionCount: shareCount }: TopicFacts): Promise<void> {
+    if (this.#isLeaving) throw new NotOwner('all rooms');
+    const { cluster, logs, warnings, logger } = this.#parts;
+    const key = (this.links.key = new PeerKey(this.#options.secret, logs.secret));
+    // Servers that could not work together form separate groups. So each of these can change in a rolling deploy.
+    const signature = key.sign('group', utf8Encode(`${PROTOCOL_VERSION} ${shareCount}`));
+    const suffix = bytesToHex(signature.subarray(0, GROUP_SUFFIX_BYTES));
+    const groupId = `${topic}.${suffix}`;
+    this.#otherGroups.own = [suffix, PROTOCOL_VERSION, shareCount];
+    logger.info('the room server joins its peers', {
+      server: this.#parts.serverId,
+      group: groupId,
+      address: this.#options.address,
+    });
+    this.#count = shareCount;
+    this.#holdings = new Holdings({
+      ...{ logs, warnings, shareCount, clock: cluster.host.clock },
+      beforeRelease: (share) =>
+        this.#tell(this.#releaseListeners, (room) => this.#shareOf(room) === share),
+      onChange: () => this.#changed(),
+    });
+    const group = (this.#group = new ServerGroup({
+      ...{ cluster, warnings, key, groupId, topic, shareCount },
+      claim: () => this.#claim(),
+      onMap: (map) => this.#adopt(map),
+      onFailure: () => this.#changes.notify(),
+    }));
+    const isAnswered = (): boolean => this.#map !== undefined || group.failure !== undefined;
+    while (!(await this.#changes.until(isAnswered, WARN_AFTER_MS)))
+      warnings.warn('rooms wait for the group of their servers', { reason: group.reason });
+    if (this.#map === undefined) throw new RoomsConfigError(group.failure);
+    await this.#changes.until(() => this.#roles.due.every(this.#holds));
+  }
+
+  ownerOf(room: string): Owner | undefined {
+    return this.#owners[this.#shareOf(room)];
+  }
+
+  async whenOwned(room: string): Promise<Owner> {
+    await this.#whenMapped();
+    return this.ownerOf(room)!;
+  }
+
+  ownerOfPartition(_topic: string, partition: number): Owner | undefined {
+    return this.#owners[partition % this.#count];
+  }
+
+  peers(): readonly Peer[] {
+    return [...this.#peers.values()];
+  }
+
+  onChange(listener: () => void): () => void {
+    this.#changeListeners.add(listener);
+    return () => void this.#changeListeners.delete(listener);
+  }
+
+  onRelease(listener: (isReleased: (room: string) => boolean) => void): () => void {
+    this.#releaseListeners.add(listener);
+    return () => void this.#releaseListeners.delete(listener);
+  }
+
+  holds(room: string): boolean {
+    return this.#holds(this.#shareOf(room));
+  }
+
+  async whenHeld(room: string): Promise<void> {
+    if (this.#map === undefined) await this.#whenMapped();
+    if (!this.holds(room)) await this.#whenHeld(this.#shareOf(room));
+  }
+
+  async whenPartitionHeld(_topic: string, partition: number): Promise<void> {
+    await this.#whenMapped();
+    await this.#whenHeld(partition % this.#count);
+  }
+
+  async visit<T>(room: string, work: () => Promise<T>): Promise<T> {
+    if (this.#map === undefined) await this.#whenMapped();
+    const share = this.#shareOf(room);
+    if (!this.#holdings!.follows(share)) {
+      this.#counts.visits++;
+      this.#parts.warnings.warn(
+        "a server reads another's partitions, for work that it cannot send there",
+        { room },
+      );
+    }
+    const endNeed = this.#holdings!.need([share]);
+    try {
+      if (!this.#holds(share)) await this.#whenHeld(share);
+      return await work();
+    } finally {
+      endNeed();
+    }
+  }
+
+  serve(name: string, service: Service): void {
+    this.links.services.set(name, service);
+  }
+
+  /** Why pages should go to another server. */
+  checkReach(): readonly string[] {
+    return checkReach(this.#owners);
+  }
+
+  metrics(): readonly MetricFamily[] {
+    const servers = this.#map?.servers.length ?? 0;
+    const serversApart = this.#otherGroups.serverCount;
+    const unreachable = unreachableAmong(this.#owners).length;
+    return shareMetrics(
+      {
+        ...this.#counts,
+        servers,
+        serversApart,
+        unreachable,
+        roles: this.#roles,
+        holds: this.#holds,
+      },
+      this.links,
+    );
+  }
+
+  /** Keeps serving until others own its shares, and then leaves the group. */
+  async handOver(): Promise<void> {
+    this.#isLeaving = true;
+    const isDone = (): boolean =>
+      this.#roles.owned.length === 0 ||
+      this.#map!.servers.every((it) => it.isLeaving || it.serverId === this.#parts.serverId);
+    if (!isDone()) this.#group!.rejoin('the server stops');
+    if (!(await this.#changes.until(isDone, HANDOVER_MS)))
+      this.#parts.logger.warn('the room server stops before others have taken over its rooms', {
+        shares: this.#roles.owned.length,
+      });
+    await this.#group?.leave();
+  }
+
+  /** Comes after `handOver`. */
+  close(): void {
+    this.#changes.close();
+    this.#holdings?.close();
+    this.links.close();
+  }
+
+  #shareOf(room: string): number {
+    return partitionOfRoom(room, this.#count);
+  }
+
+  readonly #holds = (share: number): boolean => this.#holdings?.holds(share) === true;
+
+  #whenMapped(): Promise<unknown> {
+    return this.#changes.until(() => this.#map !== undefined);
+  }
+
+  async #whenHeld(share: number): Promise<void> {
+    const follows = (): boolean => this.#holdings!.follows(share);
+    await this.#changes.until(follows, NEWER_MAP_MS);
+    await this.#changes.until(() => this.#holds(share) || !follows(), CATCH_UP_MS);
+    if (!this.#holds(share)) throw new NotOwner(`share ${share} of the rooms`);
+  }
+
+  #claim(): Claim {
+    const { address, standbys = STANDBYS_DEFAULT } = this.#options;
+    const { serverId } = this.#parts;
+    const held = (this.#toldHeld = this.#holdings!.held);
+    return { ...this.#roles, serverId, address, standbys, held, isLeaving: this.#isLeaving };
+  }
+
+  #adopt(map: ShareMap): void {
+    const { serverId: ownId } = this.#parts;
+    const [former, endFormerNeed] = [this.#peers, this.#endNeed];
+    this.#peers = new Map();
+    for (const { serverId, address } of map.servers)
+      if (serverId !== ownId)
+        this.#peers.set(serverId, former.get(serverId) ?? this.links.peerAt(serverId, address));
+    this.#map = map;
+    this.#owners = map.shares.map(({ owner }) => this.#peers.get(owner) ?? 'self');
+    this.#roles = rolesIn(map, ownId, this.#roles);
+    this.#endNeed = this.#holdings!.need(this.#roles.followed);
+    endFormerNeed?.();
+    this.#counts.maps++;
+    this.#log(map);
+    this.#changed();
+    for (const [serverId, peer] of former) if (!this.#peers.has(serverId)) peer.drop();
+  }
+
+  #log({ servers, shares }: ShareMap): void {
+    const { logger, warnings } = this.#parts;
+    const { address } = this.#options;
+    const fields = { servers: servers.length, shares: shares.length };
+    logger.info('the rooms are shared anew', { ...fields, owned: this.#roles.owned.length });
+    if (servers.length > shares.length)
+      warnings.warn(
+        'some room servers own nothing, because there are too few partitions. Their number is fixed at the first start: run fewer servers, or move to an app with another name and more partitions',
+        fields,
+      );
+    if (this.peers().some((peer) => peer.address === address))
+      warnings.warn('two room servers have the same address, so one cannot be reached', {
+        address,
+      });
+  }
+
+  #changed(): void {
+    const { due, owned } = this.#roles;
+    const awaited = due.filter((share) => !owned.includes(share));
+    if (awaited.every(this.#holds) && awaited.some((share) => !this.#toldHeld.includes(share)))
+      this.#group!.rejoin('the server has caught up');
+    this.#changes.notify();
+    this.#tell(this.#changeListeners, undefined);
+  }
+
+  #tell<T>(listeners: ReadonlySet<(news: T) => void>, news: NoInfer<T>): void {
+    for (const listener of Array.from(listeners))
+      try {
+        if (listeners.has(listener)) listener(news);
+      } catch (error) {
+        this.#parts.logger.error('the room server has failed', { error });
+      }
+  }
+}

@@ -1,0 +1,125 @@
+/** The part of a write of the app's server code that needs the room's partition. Each is submitted synchronously. */
+import type { User } from '../../app/rules.ts';
+import type { Mutation } from '../../mutations/api.ts';
+import type { Call as MutationCall } from '../../mutations/call.ts';
+import { splitName, storedKeyOf, tableOfKey } from '../../queries/tables.ts';
+import { admitUpdate } from '../admission/app-writes.ts';
+import { eventKeysOf } from '../admission/event-keys.ts';
+import type { Candidate } from '../admission/gate.ts';
+import { CallRunner } from '../admission/mutations/call-runner.ts';
+import { OnlyAtCaller, routed, type Call } from '../peers/calls/api.ts';
+import { ownTopic, type InTopic } from '../peers/calls/same-topic.ts';
+import { purgedAt } from '../log/erased-events.ts';
+import type { FollowedPartition } from '../log/followed-partition.ts';
+import { noteOf } from '../log/writes/pending.ts';
+import type { DecidedWrite, ServerWrite, Ticket, Written } from '../log/writes/server-writer.ts';
+import type { Accepted } from '../log/writes/write.ts';
+import type { Services } from '../services.ts';
+
+/** Whom a mutation sees if the server names no user. No user's id is empty. */
+const NOBODY = { id: '' };
+
+type Change =
+  | { readonly type: 'record' | 'event of table'; readonly content: Accepted }
+  | { readonly type: 'mark'; readonly content: Accepted; readonly eventOffset: number }
+  | { readonly type: 'update'; readonly update: Candidate }
+  | {
+      readonly type: 'mutation';
+      readonly call: MutationCall;
+      readonly user: User | undefined;
+      /** Set if the app does not list it. Then it cannot be sent. */
+      readonly unlisted: Mutation | undefined;
+    };
+
+export interface RoomWrite extends ServerWrite, InTopic {
+  readonly bytes: number;
+  readonly change: Change;
+  readonly ticket?: Ticket;
+}
+
+export function ownerWrites(services: Services): Call<RoomWrite, Written> {
+  const { app, logs, serverWriter, rechecks, calls } = services;
+  const write = routed<RoomWrite, Written>(
+    services,
+    'write',
+    (request, attempt) => {
+      const { room, key, author, idempotencyKey, topic, ticket, bytes } = request;
+      if (attempt !== undefined) ownTopic(app, request);
+      rechecks.expectRecord();
+      const log = logs.of(splitName(topic)[0], room);
+      const { needsPrevious, scope, dependsOn, decide } = decisionOf(
+        services,
+        log.partition,
+        request,
+      );
+      const decided = {
+        room,
+        key,
+        author,
+        idempotencyKey,
+        needsPrevious,
+        scope,
+        dependsOn,
+        decide,
+      };
+      return ticket === undefined
+        ? serverWriter.submit(log, bytes, decided)
+        : serverWriter.submitOnce(log, bytes, decided, ticket, attempt!.isRepeated);
+    },
+    ({ room, topic, bytes }) => ({
+      to: { room },
+      queue: `${splitName(topic)[0]}|${room}`,
+      writtenBytes: bytes,
+    }),
+  );
+  return calls ? (request) => write({ ...request, ticket: serverWriter.nextTicket() }) : write;
+}
+
+type Decision = Omit<DecidedWrite, keyof ServerWrite>;
+
+function decisionOf(
+  services: Services,
+  partition: FollowedPartition,
+  { room, topic, author, change }: RoomWrite,
+): Decision {
+  switch (change.type) {
+    case 'record':
+      return { needsPrevious: false, decide: () => change.content };
+    case 'update':
+      return { needsPrevious: true, decide: (row) => admitUpdate(services, change.update, row) };
+    case 'mark':
+      return {
+        needsPrevious: false,
+        // An edit behind the erasure of its event would stay in the files.
+        decide: () =>
+          partition.ask((store) =>
+            purgedAt(store, room, change.eventOffset) === undefined
+              ? change.content
+              : { offset: -1 },
+          ),
+      };
+    case 'event of table': {
+      const [, table] = splitName(topic);
+      return {
+        ...{ needsPrevious: true, scope: 'room' },
+        dependsOn: (changed) => tableOfKey(changed) === table,
+        decide(_, own) {
+          const key = storedKeyOf(table, eventKeysOf(partition, own)(0));
+          return { records: [noteOf({ ...own, room, author, key }, change.content)] };
+        },
+      };
+    }
+    case 'mutation': {
+      const { call, user = NOBODY, unlisted } = change;
+      const mutation = unlisted ?? services.app.mutations?.get(call.name);
+      if (mutation?.topic.name !== topic || (mutation.args.version ?? 1) < call.version)
+        throw new OnlyAtCaller(`the owner lacks this version of the mutation ${call.name}`);
+      const runner = new CallRunner(services, partition, mutation, call);
+      return {
+        ...{ needsPrevious: true, scope: runner.scope },
+        dependsOn: (key, changed) => runner.dependsOn(key, changed),
+        decide: (_, own) => runner.decide({ ...own, room, author, user }),
+      };
+    }
+  }
+}

@@ -1,0 +1,108 @@
+/** What a `ServerRoom` asks of the server that has its room. Values are encoded and decoded by the caller. */
+import type { Cluster } from '@odradek/client';
+import type { Preloaded } from '../../preload/format.ts';
+import { QUERY_ROWS_MAX } from '../../queries/selection.ts';
+import type { RoomRecord } from '../../records/room-record.ts';
+import { eventOfServer } from '../admission/event-lookup.ts';
+import { atRoom, type Call, type InRoom } from '../peers/calls/api.ts';
+import { ownTopic, type InTopic } from '../peers/calls/same-topic.ts';
+import { deleteRoom, finishDeletion } from '../erasure/delete-room.ts';
+import { eraseEvent } from '../erasure/erase-event.ts';
+import type { EraseStores } from '../erasure/stores.ts';
+import {
+  reasonToStop,
+  type EventErasure,
+  type RoomDeletion,
+  type UnfinishedErasures,
+} from '../erasure/unfinished.ts';
+import { changeMark } from '../log/change-marks.ts';
+import type { RoomLog } from '../log/writes/appender.ts';
+import type { Written } from '../log/writes/server-writer.ts';
+import type { Accepted } from '../log/writes/write.ts';
+import { readRoom, type RoomRead } from './owner-reads.ts';
+import { ownerWrites, type RoomWrite } from './owner-writes.ts';
+import { preload, type PreloadRequest } from '../readers/preload.ts';
+import { selectOnce, type SelectRequest } from '../readers/select-once.ts';
+import type { Services } from '../services.ts';
+
+const QUERY_BYTES_MAX = 64 * 2 ** 20;
+
+export interface NamedEvent extends InTopic {
+  readonly offset: number;
+  readonly timestampMs: number | undefined;
+}
+
+export interface RoomOwner {
+  readonly write: Call<RoomWrite, Written>;
+  readonly get: Call<InTopic & { readonly key: string }, RoomRecord | undefined>;
+  readonly read: Call<RoomRead, RoomRecord[]>;
+  readonly select: Call<
+    InTopic & Pick<SelectRequest, 'selection' | 'user'>,
+    { readonly rows: readonly RoomRecord[]; readonly count: number }
+  >;
+  readonly preload: Call<InTopic & Omit<PreloadRequest, 'from'>, Preloaded>;
+  /** What edits or removes the event. Undefined if the room does not have it. */
+  readonly markFor: Call<
+    NamedEvent & { readonly content: Accepted },
+    { readonly content: Accepted; readonly eventOffset: number } | undefined
+  >;
+  readonly erase: Call<NamedEvent, { readonly isFound: boolean; readonly isErased: boolean }>;
+  readonly delete: Call<InRoom, { readonly isErased: boolean }>;
+  /** Finishes a `delete` or an `erase` that was cut off. */
+  readonly finish: Call<RoomDeletion | EventErasure, string | undefined>;
+}
+
+export function roomOwner(
+  services: Services,
+  cluster: Cluster,
+  eraseStores: EraseStores,
+  unfinished: UnfinishedErasures,
+): RoomOwner {
+  const { app, logs } = services;
+  const logOf = (request: InTopic): RoomLog => logs.of(ownTopic(app, request).name, request.room);
+  const remove = atRoom(services, 'delete', ({ room }) =>
+    deleteRoom(services, cluster, unfinished, room),
+  );
+  return {
+    write: ownerWrites(services),
+    get: atRoom(services, 'get', (request) => {
+      const { partition } = logOf(request);
+      return partition.whenSynced(() => partition.row(request.room, request.key));
+    }),
+    read: atRoom(services, 'read', (request) =>
+      readRoom(services, request, async (records) => [...records]),
+    ),
+    select: atRoom(services, 'select', async (request) => {
+      const table = ownTopic(app, request);
+      const limits = { rowsMax: QUERY_ROWS_MAX, bytesMax: QUERY_BYTES_MAX };
+      const { rows, count } = await selectOnce(services, { ...request, table, ...limits });
+      return { rows, count };
+    }),
+    preload: atRoom(services, 'preload', (request) =>
+      preload(services, { ...request, from: ownTopic(app, request) }),
+    ),
+    markFor: atRoom(services, 'mark', async (request) => {
+      const event = await eventOfServer(logOf(request).partition, request.room, request);
+      return event && { content: changeMark(event, request.content), eventOffset: event.offset };
+    }),
+    erase: atRoom(services, 'erase event', (request) =>
+      eraseEvent(services, unfinished, logOf(request), request.room, request),
+    ),
+    finish: atRoom(services, 'finish erasure', async (erasure) => {
+      const { otherTopics } = services;
+      if (erasure.type === 'room') {
+        const topics = await otherTopics.followAll();
+        return reasonToStop(finishDeletion(services, cluster, erasure, topics));
+      }
+      const { topic, room } = erasure;
+      // An operator may have deleted the topic since.
+      if (!(await otherTopics.read(topic))) return undefined;
+      return reasonToStop(eraseEvent(services, undefined, logs.of(topic, room), room, erasure));
+    }),
+    async delete(request) {
+      const result = await remove(request);
+      await eraseStores(request);
+      return result;
+    },
+  };
+}
