@@ -47,7 +47,10 @@ export async function nodeLibrary() {
     const groups = groupsOfStart(await chunksOf({}));
     const chunks = await chunksOf({ codeSplitting: { groups } });
     return {
-      files: chunks.map(({ fileName, code }) => ({ name: fileName, contents: code })),
+      files: chunks.map(({ fileName, code }) => ({
+        name: fileName,
+        contents: withPlainExports(code),
+      })),
       exportsOf: Object.fromEntries(
         chunks
           .filter(({ isEntry }) => isEntry)
@@ -58,6 +61,18 @@ export async function nodeLibrary() {
   } finally {
     await bundle.close();
   }
+}
+
+const GETTER =
+  /^Object\.defineProperty\(exports, "([\w$]+)", \{\s+enumerable: true,\s+get: function\(\) \{\s+return ([\w$]+);\s+\}\s+\}\);$/gm;
+const CONSTANT = /^(?:(?:const|class|(?:async )?function\*?) ([\w$]+)|var ([\w$]+) = class\b)/gm;
+
+/** Rolldown gives each export of a shared chunk a getter, and has no option against it. Each use would then cost a call. */
+function withPlainExports(code) {
+  const constants = new Set(Array.from(code.matchAll(CONSTANT), (it) => it[1] ?? it[2]));
+  return code.replaceAll(GETTER, (getter, name, local) =>
+    constants.has(local) ? `exports.${name} = ${local};` : getter,
+  );
 }
 
 /**

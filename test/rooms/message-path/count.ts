@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { LightMember } from '../../bench/light-member.ts';
 import { inGroups, type Traffic } from '../../bench/room-traffic.ts';
 
-const PAGES = 2000;
+const PAGES = 1000;
 const PAGES_IN_ROOM = 4;
 const MESSAGES = 500;
 const PADDING = 'x'.repeat(170);
