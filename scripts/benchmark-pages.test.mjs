@@ -25,8 +25,8 @@ describe('the page of benchmarks', () => {
   });
 
   it.each([
-    [110, '| 1.1 | at least 1.2 | **no** |'],
-    [130, '| 1.3 | at least 1.2 | yes |'],
+    [105, '| 1.05 | at least 1.1 | **no** |'],
+    [130, '| 1.3 | at least 1.1 | yes |'],
   ])('says whether a rate of %i beside 100 reaches its goal', (median, cells) => {
     const name = '10,000 clients in 2,500 rooms: highest rate';
     expect(benchmarks([row(name, 'odradek', median), row(name, 'centrifugo', 100)])).toContain(

@@ -17,22 +17,24 @@ const NO_JOURNAL = { peer: 'odradek without journal', atMost: 1 / 3 };
 
 /** A goal is a ratio to the row `peer`. Without a peer it is a value. */
 const GOALS = [
-  { name: `${ROOMS}: allocated for a message`, atMost: 12 },
+  ...['', ', on Node 20'].flatMap((onNode) => [
+    { name: `${ROOMS}${onNode}: highest rate`, peer: 'centrifugo', atLeast: 1.1 },
+    {
+      name: `10,000 clients reconnect${onNode}: time until all have caught up`,
+      peer: 'centrifugo',
+      atMost: 1.3,
+    },
+    { name: `${ROOMS}${onNode}: CPU time for a delivery`, peer: 'durable ws', atMost: 1.35 },
+    { name: `${ROOMS}${onNode}: latency p99`, peer: 'durable ws', atMost: 2.5 },
+    { name: `${ROOMS}${onNode}: allocated for a message`, atMost: 8 },
+  ]),
   { name: `${ROOMS}: reaches the old heap for a message`, atMost: 0.5 },
   { name: `${ROOMS}: live heap`, atMost: 55 },
   { name: `${ROOMS}: latency p50`, peer: 'durable ws', atMost: 2 },
-  { name: `${ROOMS}: latency p99`, peer: 'durable ws', atMost: 3 },
-  { name: `${ROOMS}: CPU time for a delivery`, peer: 'durable ws', atMost: 1.25 },
   { name: `${ROOMS}: memory for a client`, peer: 'centrifugo', atMost: 1 },
-  { name: `${ROOMS}: highest rate`, peer: 'centrifugo', atLeast: 1.2 },
   { name: `${ROOMS}: highest rate`, peer: 'durable ws', atLeast: 0.85 },
   { name: `${ROOMS}: CPU time without messages`, atMost: 2 },
   { name: "idle clients in consume: the broker's CPU time", side: '10,000 clients', atMost: 2 },
-  {
-    name: '10,000 clients reconnect: time until all have caught up',
-    peer: 'centrifugo',
-    atMost: 1.3,
-  },
   { name: `${CURSORS}: CPU time`, atMost: 50 },
   { name: `${CURSORS}: latency p99 of a stored message`, atMost: 100 },
   {

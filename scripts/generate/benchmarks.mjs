@@ -163,7 +163,9 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
   It runs as \`startBroker\` inside an app's HTTP server, without flags for V8. All servers listen with the largest backlog.
   Socket.IO and Centrifugo check nothing and write nothing to the disk. Centrifugo keeps the last 100 messages of a room in
   memory. \`raw ws\` only passes the bytes on, with the package \`ws\`. \`durable ws\` also parses each message, and flushes it
-  before it delivers it. All messages that arrive during a flush share the next one.
+  before it delivers it. All messages that arrive during a flush share the next one. The row with
+  \`schema and async rule\` checks each message with Zod, and its write rule awaits a value that is at hand. A run on a Node before
+  version 24 writes tables of its own, whose titles name the version.
   - The *latency* is measured at 1,000 messages a second. Each message is due within a certain millisecond. If the
     generator sends it later, the latency counts from the end of that millisecond. After a warm-up of 10 s, it is measured
     for 60 s (\`--room-seconds\`), so that full garbage collections count.

@@ -24,18 +24,31 @@ const RULES = `
 /** The same, and members may show a presence. */
 export const RULES_WITH_PRESENCE = RULES.replace('read:', 'presence: true, read:');
 
-const appWith = (rules: string): string => `
+/** The same, but the write rule is asynchronous. It awaits a cache, so that no database is part of the measurement. */
+export const ASYNCHRONOUS_RULES = RULES.replace(
+  `${TOPIC}: () => true`,
+  `${TOPIC}: async (user) => !(await Promise.resolve(user.id === 'banned'))`,
+);
+
+/** The options of a topic that checks each message with Zod, which is found from `root`. */
+export const withSchema = (root: string): string => `{
+  value: ((z) => z.object({ number: z.number().int(), padding: z.string().max(1000) }))(
+    createRequire(${JSON.stringify(join(root, 'package.json'))})('zod'),
+  ),
+}`;
+
+const appWith = (rules: string, topicOptions: string): string => `
 import { createRequire } from 'node:module';
 const require = createRequire(${JSON.stringify(COMMAND)});
 export default require('odradek/rooms').defineApp({
-  topics: [require('odradek').topic('${TOPIC}')],${rules}});
+  topics: [require('odradek').topic('${TOPIC}', ${topicOptions})],${rules}});
 `;
 
 export const roomName = (number: number): string => `room/${number}`;
 
-function writeApp({ folder }: Context, rules: string): string {
+function writeApp({ folder }: Context, rules: string, topicOptions = '{}'): string {
   const file = join(folder, 'app.mjs');
-  writeFileSync(file, appWith(rules));
+  writeFileSync(file, appWith(rules, topicOptions));
   return file;
 }
 
@@ -44,13 +57,16 @@ export function startAppServer(
   context: Context,
   {
     rules = RULES,
+    topicOptions,
     brokers,
     config = {},
-  }: { readonly rules?: string } & Partial<Pick<AppServerTask, 'brokers' | 'config'>> = {},
+  }: { readonly rules?: string; readonly topicOptions?: string } & Partial<
+    Pick<AppServerTask, 'brokers' | 'config'>
+  > = {},
 ): Promise<Child<string>> {
   const task: AppServerTask = {
     packages: COMMAND,
-    appFile: writeApp(context, rules),
+    appFile: writeApp(context, rules, topicOptions),
     dataDir: mkdtempSync(join(context.folder, 'data-')),
     brokers,
     config,

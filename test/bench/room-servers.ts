@@ -8,7 +8,7 @@ import { metricOfEach } from './gateway-probe.ts';
 import type { Context } from './measurement.ts';
 import { installWithGo, installWithNpm } from './peer-install.ts';
 import { freePort, spawnPinned, untilOpen, type Child } from './processes.ts';
-import { RULES_WITH_PRESENCE, startAppServer } from './room-app.ts';
+import { ASYNCHRONOUS_RULES, RULES_WITH_PRESENCE, startAppServer, withSchema } from './room-app.ts';
 
 export type Product = 'raw' | 'odradek' | 'socketIo' | 'centrifugo';
 
@@ -67,6 +67,12 @@ const durable: StartServer = async (context, recovers) => {
 
 const odradek: StartServer = async (context) => {
   const server = await startAppServer(context);
+  return { ...server, ready: { product: 'odradek', url: server.ready, hasHeapProbe: true } };
+};
+
+const odradekWithChecks: StartServer = async (context) => {
+  const app = { rules: ASYNCHRONOUS_RULES, topicOptions: withSchema(context.root) };
+  const server = await startAppServer(context, app);
   return { ...server, ready: { product: 'odradek', url: server.ready, hasHeapProbe: true } };
 };
 
@@ -162,6 +168,7 @@ export function roomServersOf(
     [limit, LIMITS[limit]],
     ['odradek', odradek],
   ]);
+  if (limit === 'durable ws') servers.set('odradek, schema and async rule', odradekWithChecks);
   if (peers.has('socket.io')) servers.set('socket.io', socketIo);
   if (peers.has('centrifugo')) servers.set('centrifugo', centrifugo);
   return servers;

@@ -13,7 +13,10 @@ import {
 } from './room-servers.ts';
 
 const MANY = { clients: 10_000, rooms: 2500, perSecond: 1000, warmupMs: 3000 };
-const NAME = '10,000 clients in 2,500 rooms';
+const NODE_MAJOR = Number.parseInt(process.versions.node);
+/** The README's tables are those of Node 24. Earlier versions have tables of their own. */
+const ON_NODE = NODE_MAJOR < 24 ? `, on Node ${NODE_MAJOR}` : '';
+const NAME = `10,000 clients in 2,500 rooms${ON_NODE}`;
 
 interface Plan<Result> {
   readonly name: string;
@@ -147,7 +150,7 @@ export async function roomsIdle(context: Context): Promise<Measurement[]> {
 
 export const roomsReconnect = (context: Context): Promise<Measurement[]> =>
   compareServers<RoomLoadResults['reconnect']>(context, {
-    name: '10,000 clients reconnect',
+    name: `10,000 clients reconnect${ON_NODE}`,
     servers: roomServersOf(context, 'durable ws'),
     tables: [
       ['totalMs', 'time until all have caught up', 'ms'],
