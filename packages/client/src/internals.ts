@@ -12,3 +12,4 @@ export { isRetriable } from './errors/errors.ts';
 export { abortable, backoffMs, pause, throwIfAborted, withRetries } from './errors/retry.ts';
 export { AbortSource } from './support/abort-source.ts';
 export { isFenced, mayRetryTransaction } from './transactions/transactional-id.ts';
+export { validated } from './bus/schema.ts';

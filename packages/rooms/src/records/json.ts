@@ -57,3 +57,14 @@ export function countFields(value: unknown): number {
     count += countFields(inner) + (isArray ? 0 : 1);
   return count;
 }
+
+/** Copies the objects and arrays in a result of `JSON.parse`, which takes less time than parsing the text again. */
+export function copyOfJson(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map(copyOfJson);
+  // Spreading keeps a field named `__proto__` an ordinary one.
+  const copy: Record<string, unknown> = { ...value };
+  for (const name of Object.keys(copy))
+    if (typeof copy[name] === 'object') copy[name] = copyOfJson(copy[name]);
+  return copy;
+}

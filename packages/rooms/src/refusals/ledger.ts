@@ -24,7 +24,7 @@ type Collected = Refusal[] | null | undefined;
 /** Other versions of this package may share it, so a change of its shape needs a new `KEY`. */
 interface Ledger {
   collected: Collected;
-  readonly claimants: Set<Claimant>;
+  claimants: Set<Claimant>;
   /** A ring of the latest ones. */
   readonly strays: Refusal[];
   strayCount: number;
@@ -90,6 +90,13 @@ export function endCollecting(outer: Collected): Refusal[] | undefined {
 }
 
 export const claimants = (): Set<Claimant> => ledger().claimants;
+
+/** A set that has lived long would leave garbage in the old heap at each change, so an empty one is replaced. */
+export function addClaimant(claimant: Claimant): void {
+  const it = ledger();
+  if (it.claimants.size === 0) it.claimants = new Set();
+  it.claimants.add(claimant);
+}
 
 /** The first function that is given stays in use. */
 export function screenStrays(isOtherCode: () => boolean): void {

@@ -116,18 +116,21 @@ export class RefusalGuard {
    *
    * @param subject - the rule or the mutation
    * @param work - calls it, and may be repeated
+   * @param input - is passed to `work`, which spares the caller a closure
    */
-  call<T>(
+  call<T, Input = void>(
     subject: object,
-    work: () => T | PromiseLike<T>,
+    work: (input: Input) => T | PromiseLike<T>,
     refuses: Refuses<T> = isRefusal,
+    input?: Input,
   ): MaybePromise<T | DroppedRefusal> {
-    return this.#run(subject, work, refuses, undefined);
+    return this.#run(subject, work, input!, refuses, undefined);
   }
 
-  #run<T>(
+  #run<T, Input>(
     subject: object,
-    work: () => T | PromiseLike<T>,
+    work: (input: Input) => T | PromiseLike<T>,
+    input: Input,
     refuses: Refuses<T>,
     repeat: Repeat | undefined,
   ): MaybePromise<T | DroppedRefusal> {
@@ -136,7 +139,10 @@ export class RefusalGuard {
     const pause = isAsynchronous ? this.#options.pauses?.current : undefined;
     // A pause waits for the open calls, so it must not hold up what they wait for.
     if (pause && !tracer.isInRun)
-      return pause.then(() => this.#runAfterTimer(subject, work, refuses, repeat));
+      return this.#runAfterTimer(
+        { subject, work: work.bind(undefined, input), refuses, repeat },
+        pause,
+      );
     // The first run must be traced, too. A second run would not show a refusal whose maker has cached its result.
     const trace = tracer.begin(
       repeat !== undefined || (tracer.hasContext && isAsynchronous !== false),
@@ -147,14 +153,14 @@ export class RefusalGuard {
     let answer: T | PromiseLike<T> | undefined;
     let failure: Outcome<T> | undefined;
     try {
-      answer = trace ? tracer.run(trace, work) : work();
+      answer = trace ? tracer.run(trace, work.bind(undefined, input)) : work(input);
     } catch (error) {
       failure = { error };
     }
     const collected = endCollecting(outer);
     if (isThenable(answer)) {
       if (!isAsynchronous) this.#isAsynchronous.set(subject, true);
-      const call = { subject, work, refuses, repeat };
+      const call = { subject, work: work.bind(undefined, input), refuses, repeat };
       if (!trace) {
         const late = tracer.adopt(answer as PromiseLike<T>);
         return this.#await(call, late.answer, { trace: late.trace, straysBefore, collected });
@@ -171,13 +177,12 @@ export class RefusalGuard {
   }
 
   async #runAfterTimer<T>(
-    subject: object,
-    work: () => T | PromiseLike<T>,
-    refuses: Refuses<T>,
-    repeat: Repeat | undefined,
+    { subject, work, refuses, repeat }: GuardedCall<T>,
+    pause?: Promise<void>,
   ): Promise<T | DroppedRefusal> {
+    if (pause) await pause;
     await new Promise<void>((resolve) => this.#options.clock.setTimeout(resolve, 0));
-    return this.#run(subject, work, refuses, repeat);
+    return this.#run(subject, work, undefined, refuses, repeat);
   }
 
   #await<T>(
@@ -193,7 +198,7 @@ export class RefusalGuard {
       if (!collected && !trace.refusals.length && since === strayCount()) return resultOf(outcome);
       const traced = trace.refusals;
       const strays = straysSince(since);
-      return this.#judge(
+      return this.#weighEvidence(
         call,
         outcome,
         trace.isComplete
@@ -207,7 +212,7 @@ export class RefusalGuard {
     );
   }
 
-  async #judge<T>(
+  async #weighEvidence<T>(
     { subject, work, refuses, repeat }: GuardedCall<T>,
     outcome: Outcome<T>,
     { own, doubtful }: Evidence,
@@ -221,7 +226,12 @@ export class RefusalGuard {
     const nowMs = this.#options.clock.monotonicMs();
     const { runNumber, sinceMs } = repeat ?? { runNumber: 1, sinceMs: nowMs };
     if (runNumber < RUNS_MAX)
-      return this.#runAfterTimer(subject, work, refuses, { runNumber: runNumber + 1, sinceMs });
+      return this.#runAfterTimer({
+        subject,
+        work,
+        refuses,
+        repeat: { runNumber: runNumber + 1, sinceMs },
+      });
     if ('error' in outcome || !outcome.result) return resultOf(outcome);
     this.#options.onDoubt?.(nowMs - sinceMs);
     throw new RefusalInDoubt(stray && reasonIn(new DroppedRefusal(stray)));

@@ -3,7 +3,7 @@ import { callers } from '@odradek/client/callers';
 import type { AsyncContext, Clock } from '@odradek/ports';
 import type { Refusal } from '../app/refusal.ts';
 import { grace } from './grace.ts';
-import { REFUSALS_MAX, claimants, strayCount } from './ledger.ts';
+import { REFUSALS_MAX, addClaimant, claimants, strayCount } from './ledger.ts';
 
 /** For so many microtasks a run can be kept alone. They take less than a millisecond. */
 const ALONE_TICKS = 10_000;
@@ -41,8 +41,8 @@ function isInModuleBody(): boolean {
 export class Tracer {
   readonly #contexts: Contexts | undefined;
   readonly #clock: Clock;
-  /** The open traces that are complete, with the times of their beginning. The oldest is first. */
-  readonly #open = new Map<Trace, number>();
+  /** The open traces that are complete, with the times of their beginning. The oldest is first. The turns of rules keep them few. */
+  readonly #open: { readonly trace: Trace; readonly startMs: number }[] = [];
   #alone: Trace | undefined;
   /** The strays below this count were made in an earlier turn of the event loop, or long ago in this one. */
   #oldStrayCount = 0;
@@ -68,8 +68,8 @@ export class Tracer {
    * and they do not inherit the context of a run that has caused them.
    */
   begin(isComplete: boolean): Trace | undefined {
-    if (this.#open.size > 0) this.#giveUpOld();
-    if (!isComplete && this.#open.size === 0) return undefined;
+    if (this.#open.length > 0) this.#giveUpOld();
+    if (!isComplete && this.#open.length === 0) return undefined;
     this.#alone = undefined;
     const trace: Trace = { isComplete, refusals: [], isOpen: true, doubtFrom: Infinity };
     if (isComplete) this.complete(trace);
@@ -79,8 +79,8 @@ export class Tracer {
   /** Keeps tracing on until this run ends. */
   complete(trace: Trace): void {
     trace.isComplete = true;
-    this.#open.set(trace, this.#clock.monotonicMs());
-    claimants().add(this.#claim);
+    if (this.#open.length === 0) addClaimant(this.#claim);
+    this.#open.push({ trace, startMs: this.#clock.monotonicMs() });
   }
 
   /** Traces the rest of a run that began without a trace. Await the returned promise in place of `answer`. */
@@ -116,8 +116,9 @@ export class Tracer {
   }
 
   #release(trace: Trace): void {
-    this.#open.delete(trace);
-    if (this.#open.size > 0) return;
+    const at = this.#open.findIndex((open) => open.trace === trace);
+    if (at >= 0) this.#open.splice(at, 1);
+    if (this.#open.length > 0) return;
     claimants().delete(this.#claim);
     this.#contexts?.context.rest();
     this.#hasAdopted = false;
@@ -125,7 +126,8 @@ export class Tracer {
 
   #giveUpOld(): void {
     const nowMs = this.#clock.monotonicMs();
-    for (const [trace, startMs] of this.#open) {
+    while (this.#open.length > 0) {
+      const { trace, startMs } = this.#open[0]!;
       if (nowMs - startMs < TRACE_MS_MAX) return;
       trace.isComplete = false;
       this.#release(trace);

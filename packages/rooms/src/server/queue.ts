@@ -1,51 +1,56 @@
-/** The place of an item in a queue. */
-export interface Link<Item> {
-  readonly item: Item;
-  previous: Link<Item> | undefined;
-  next: Link<Item> | undefined;
+/** An item has the links to its neighbours, so it can be in one queue at a time. */
+export interface Queued<Item> {
+  older?: Item | undefined;
+  newer?: Item | undefined;
 }
 
 /**
  * A first-in, first-out queue for many short-lived items. The `shift` of an array moves all its items once there are more
- * than some thousands. A long-lived `Set` keeps deleted items in memory until a full garbage collection.
+ * than some thousands. A long-lived `Set` leaves garbage that only a full collection removes.
  */
-export class Queue<Item extends object> {
+export class Queue<Item extends Queued<Item>> {
   size = 0;
-  first: Link<Item> | undefined;
-  #last: Link<Item> | undefined;
+  oldest: Item | undefined;
+  newest: Item | undefined;
 
-  push(item: Item): Link<Item> {
-    const link = { item, previous: this.#last, next: undefined };
-    if (this.#last === undefined) this.first = link;
-    else this.#last.next = link;
-    this.#last = link;
+  push(item: Item): void {
+    item.older = this.newest;
+    if (this.newest === undefined) this.oldest = item;
+    else this.newest.newer = item;
+    this.newest = item;
     this.size++;
-    return link;
   }
 
   shift(): Item | undefined {
-    const link = this.first;
-    if (link !== undefined) this.remove(link);
-    return link?.item;
+    const item = this.oldest;
+    if (item !== undefined) this.remove(item);
+    return item;
   }
 
-  /** The link must be in the queue. */
-  remove(link: Link<Item>): void {
-    const { previous, next } = link;
-    if (previous === undefined) this.first = next;
-    else previous.next = next;
-    if (next === undefined) this.#last = previous;
-    else next.previous = previous;
-    // A link that has lived long would otherwise keep its neighbours in memory.
-    link.previous = undefined;
-    link.next = undefined;
+  /** The item must not be in another queue. */
+  has(item: Item): boolean {
+    return item.older !== undefined || item === this.oldest;
+  }
+
+  /** Returns false if the item is in no queue. */
+  remove(item: Item): boolean {
+    const { older, newer } = item;
+    if (older !== undefined) older.newer = newer;
+    else if (item === this.oldest) this.oldest = newer;
+    else return false;
+    if (newer === undefined) this.newest = older;
+    else newer.older = older;
+    // An item that has lived long would otherwise keep its neighbours in memory.
+    item.older = undefined;
+    item.newer = undefined;
     this.size--;
+    return true;
   }
 
   /** A copy, in the order of the queue. */
   values(): Item[] {
     const items: Item[] = [];
-    for (let link = this.first; link !== undefined; link = link.next) items.push(link.item);
+    for (let item = this.oldest; item !== undefined; item = item.newer) items.push(item);
     return items;
   }
 }

@@ -1,25 +1,26 @@
 /** What only a page's call of a mutation has to pass: the versions, the room's list, the rate and the quotas. */
 import { withVersion } from '@odradek/client/versions';
 import { resultBytesOf } from '../log/sizes.ts';
-import type { CallRunner, CallVerdict, Calling } from './mutations/call-runner.ts';
+import type { CallRunner, CallVerdict } from './mutations/call-runner.ts';
 import type { ReadRows } from './mutations/read-rows.ts';
 import { BYTES_PER_RECORD } from '../users/allowance.ts';
-import { ServerOutdated, type Refused } from '../log/writes/write.ts';
+import { ServerOutdated, type Refused, type Write } from '../log/writes/write.ts';
 import type { Sender } from './authorize-write.ts';
 import { checkVersion } from './gate.ts';
 import { reserveSpace, type Replacement } from './metering.ts';
 import type { ChangedRow } from './mutations/validate-rows.ts';
-import { refused, type PageWrite } from './validate-form.ts';
+import { refused, type SentWrite } from './validate-form.ts';
 
 /** To read so many small rows takes about as long as a small write. */
 const READS_PER_RECORD = 16;
 
-export type CallSender = Sender & Omit<Calling, 'user' | 'admit'>;
+export type CallSender = Sender &
+  Pick<Write, 'writer' | 'sequence' | 'room' | 'author' | 'hasEnded'>;
 
 /** For a user who may read the room. `runner` is undefined if the app lacks the mutation. Rejects if the call has to wait. */
 export async function authorizeCall(
   sender: CallSender,
-  write: PageWrite,
+  write: SentWrite,
   runner: CallRunner | undefined,
 ): Promise<CallVerdict> {
   const { services, allowance, writer, sequence, room, author } = sender;
@@ -41,7 +42,7 @@ export async function authorizeCall(
     return await runner.decide({
       ...{ writer, sequence, room, author, allowance, user: await sender.user() },
       acceptedMs: write.acceptedMs,
-      hasEnded: () => sender.hasEnded(),
+      hasEnded: () => sender.hasEnded,
       admit(rows, result, read) {
         const resultBytes = resultBytesOf(result);
         const bytes = rows.reduce((sum, { value }) => sum + (value?.length ?? 0), resultBytes);

@@ -2,22 +2,25 @@
 import { changeMark } from '../log/change-marks.ts';
 import { BYTES_PER_RECORD } from '../users/allowance.ts';
 import type { Accepted, Refused } from '../log/writes/write.ts';
+import { whyRefused } from '../users/asker.ts';
 import { authorizeWrite, shownToRule, type Sender } from './authorize-write.ts';
-import { refused, type PageWrite } from './validate-form.ts';
+import { refused, type SentWrite } from './validate-form.ts';
 import { eventOfPage, type Changer } from './event-lookup.ts';
 import { checkVersion } from './gate.ts';
 import { proofHeaders, type Prover } from './proofs.ts';
+import type { WritePlan } from './write-plan.ts';
 
 export type ChangeSender = Sender & Changer & Prover;
 
 /** Fails as `authorizeWrite` does. */
 export async function authorizeChange(
   sender: ChangeSender,
-  write: PageWrite,
+  plan: WritePlan,
+  write: SentWrite,
 ): Promise<Accepted | Refused> {
-  const { services, asker, allowance } = sender;
+  const { services, allowance } = sender;
   const { room, value, headers } = write;
-  const topic = services.app.topics.get(write.topic)!;
+  const { topic } = plan;
   const rules = services.app.rulesOf(room)!;
   const verb = value === null ? 'remove' : 'edit';
   const usualReason = `you may not ${verb} this event`;
@@ -30,7 +33,8 @@ export async function authorizeChange(
   allowance.take('work', 1 + event.sizeBytes / BYTES_PER_RECORD);
   const { key } = event;
   if (value !== null) {
-    const asNew = await authorizeWrite(sender, { ...write, key }, undefined);
+    const edited = { topic: topic.name, room, key, value, headers };
+    const asNew = await authorizeWrite(sender, plan, edited, undefined);
     if ('reason' in asNew) return asNew;
   }
   const subject = {
@@ -39,9 +43,16 @@ export async function authorizeChange(
     value: value && (await shownToRule(services, topic, event.with({ value, headers }))).value,
   };
   const user = await sender.user();
-  const invoke = (): ReturnType<typeof rule> => rule(user, subject);
-  const question = { rule, room, usualReason, about: event.offset, invoke };
-  const reason = await asker.whyRefused('write', question);
+  const question = {
+    kind: 'write',
+    rule,
+    about: event.offset,
+    user,
+    subject,
+    room,
+    usualReason,
+  } as const;
+  const reason = await whyRefused(sender, question);
   if (reason !== undefined) return refused('NotAllowed', reason);
   const mark = changeMark(event, write);
   return { ...mark, headers: [...mark.headers, ...proofHeaders(sender, write, event)] };

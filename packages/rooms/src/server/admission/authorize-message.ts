@@ -7,6 +7,7 @@ import { authorizeWrite, type Sender } from './authorize-write.ts';
 import { parse, presentValue } from './decode.ts';
 import { validateWellFormed, type Candidate } from './gate.ts';
 import { isJson, problemOfContent, refused } from './validate-form.ts';
+import { planOf } from './write-plan.ts';
 import { WRITERS } from './writers.ts';
 
 export interface Destination {
@@ -26,20 +27,20 @@ export async function authorizeMessage(
   const write = { topic: name, room, key: null, value, headers: withVersion([], version ?? 1) };
   const problem = problemOfContent(app, topic, write);
   if (problem !== undefined) return refused('InvalidRecord', problem);
-  const mayBeMisread =
-    version === undefined && (topic.version ?? 1) > 1 && app.rulesOf(room)!.write.has(name);
+  const plan = planOf(sender.services, room, topic, null);
+  const mayBeMisread = version === undefined && (topic.version ?? 1) > 1 && plan.rule !== undefined;
   if (mayBeMisread && (await isAmbiguous(sender, topic, write)))
     return refused(
       'InvalidRecord',
       `the message means something else in each version of ${name}: add ?version=${topic.version} to the address, or the earlier version that you write`,
     );
-  return authorizeWrite(sender, write, undefined);
+  return authorizeWrite(sender, plan, write, undefined);
 }
 
 /** Whether a message that counts as version 1 could be of the present version, and the migrations would then spoil it. */
 async function isAmbiguous(sender: Sender, topic: AnyTopic, write: Candidate): Promise<boolean> {
   const asPresent = { ...write, headers: withVersion([], topic.version!) };
-  if ('reason' in (await validateWellFormed(WRITERS.user, sender, asPresent, undefined)))
+  if ('reason' in (await validateWellFormed(WRITERS.user, sender, topic, asPresent, undefined)))
     return false;
   const migrated = presentValue(sender.services, topic, write)!;
   if ('reason' in migrated) return true;

@@ -1,13 +1,12 @@
 /** Takes a user's write through the gate, the app's rule and the quotas. The rule sees it in the server's version. */
 import { withVersion, type Valued } from '@odradek/client/versions';
-import type { AnyTopic, MatchedRules, User, Write } from '../../app/rules.ts';
-import { isTable } from '../../app/tables.ts';
-import { keyInTable, tableOfKey } from '../../queries/tables.ts';
+import type { AnyTopic, User, Write } from '../../app/rules.ts';
+import { keyInTable } from '../../queries/tables.ts';
 import { checkActorVersion } from './actor-version.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { Accepted, Refused } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
-import type { Asker, Asking } from '../users/asker.ts';
+import { whyRefused, type Asking, type RuleCaller } from '../users/asker.ts';
 import { andThen, type MaybePromise } from '../waiting.ts';
 import { decoded, presentValue, uncheckedValue, type Decoded } from './decode.ts';
 import {
@@ -21,6 +20,7 @@ import { validateKeepingHidden } from './keep-hidden.ts';
 import { reserveSpace, workOf, type Payer } from './metering.ts';
 import { refused } from './validate-form.ts';
 import { sightOf } from './views.ts';
+import type { WritePlan } from './write-plan.ts';
 import { WRITERS } from './writers.ts';
 
 const MAY_NOT_WRITE = 'you may not write this record';
@@ -28,21 +28,23 @@ const MAY_NOT_WRITE = 'you may not write this record';
 const NO_CHANGE: Accepted = { value: null, headers: [], mark: 'called' };
 
 /** The page or the request from which a user's write comes. */
-export interface Sender extends Asking, Payer {
-  readonly asker: Asker;
+export interface Sender extends Asking, Payer, RuleCaller {
+  readonly services: Services;
 }
+
+type Previous = NonNullable<Write<unknown, never>['previous']>;
 
 /** Each step calls the next, at once if it has all that it needs. */
 interface Authorization {
   readonly sender: Sender;
   readonly write: Candidate;
   readonly topic: AnyTopic;
-  readonly rules: MatchedRules;
+  readonly plan: WritePlan;
   readonly row: LogRecord | undefined;
   content: Valued;
   /** What the rule sees of the value, and of the row. */
   seen: unknown;
-  previous: Write<unknown, never>['previous'];
+  previous: Previous | undefined;
   userId: string;
 }
 
@@ -51,14 +53,14 @@ type Verdict = MaybePromise<Accepted | Refused>;
 /** For a user who may read the room, and a write without a `problemOfContent`. Fails with `RuleFailed` or `ServerOutdated`. */
 export function authorizeWrite(
   sender: Sender,
+  plan: WritePlan,
   write: Candidate,
   row: LogRecord | undefined,
 ): Verdict {
   const { app } = sender.services;
-  const topic = tableOfWrite(app, write);
-  const rules = app.rulesOf(write.room)!;
-  checkActorVersion(app, write);
-  if (!rules.write.has(topic.name)) {
+  const topic = plan.table ?? tableOfWrite(app, write);
+  if (plan.isOfActor) checkActorVersion(app, write);
+  if (plan.rule === undefined) {
     // A newer version may have the rule.
     checkVersion(topic, write);
     checkVersion(topic, row);
@@ -68,29 +70,29 @@ export function authorizeWrite(
     sender,
     write,
     topic,
-    rules,
+    plan,
     row,
     content: write,
     seen: undefined,
     previous: undefined,
     userId: '',
   };
-  return row !== undefined && rules.view?.has(topic.name) ? underView(it, row) : inFull(it);
+  return row !== undefined && plan.hasView ? underView(it, row) : inFull(it);
 }
 
 const inFull = (it: Authorization): Verdict =>
-  andThen(validateWellFormed(WRITERS.user, it.sender, it.write, it.row), it, withValue);
+  andThen(validateWellFormed(WRITERS.user, it.sender, it.topic, it.write, it.row), it, withValue);
 
 async function underView(it: Authorization, row: LogRecord): Promise<Accepted | Refused> {
   const { sender, write, topic } = it;
   checkVersion(topic, row);
   sender.allowance.take('work', workOf(topic, row.value!));
   const user = await sender.user();
-  const see = sightOf(sender.services, user, write.room, write.topic, tableOfKey(write.key))!;
+  const see = sightOf(sender.services, user, write.room, write.topic, it.plan.tableName)!;
   const { shown, hides } = see(row) ?? {};
   if (shown !== undefined)
     return hides
-      ? withValue(it, await validateKeepingHidden(sender, write, row, { shown, hides }))
+      ? withValue(it, await validateKeepingHidden(sender, topic, write, row, { shown, hides }))
       : inFull(it);
   const asMissing = await inFull({ ...it, row: undefined });
   if ('reason' in asMissing) return asMissing;
@@ -101,34 +103,28 @@ function withValue(it: Authorization, validated: Validated | Refused): Verdict {
   if ('reason' in validated) return validated;
   it.content = validated.content;
   it.seen = validated.seen;
-  const stored = it.row === undefined ? null : presentValue(it.sender.services, it.topic, it.row);
-  if (stored !== null && 'reason' in stored) return withRow(it, stored);
-  return andThen(decoded(it.sender.services, it.topic, stored), it, withRow);
+  const { sender, topic, row } = it;
+  if (row === undefined) return withRow(it, undefined);
+  return andThen(shownToRule(sender.services, topic, row), it, withRow);
 }
 
-function withRow(it: Authorization, stored: Decoded): Verdict {
-  const { write, topic, row } = it;
-  if (row !== undefined) it.previous = previousOf(it.sender.services, topic, row, stored);
-  const problem =
-    write.key === null ? undefined : topic.problemOfRow?.(write.key, it.seen, it.previous?.value);
+function withRow(it: Authorization, previous: Previous | undefined): Verdict {
+  const { key } = it.write;
+  it.previous = previous;
+  const problem = key === null ? undefined : it.topic.problemOfRow?.(key, it.seen, previous?.value);
   if (problem !== undefined) return refused('InvalidRecord', problem);
   return andThen(it.sender.user(), it, withUser);
 }
 
 /** A stored record as a rule gets it. */
-export async function shownToRule(
+export function shownToRule(
   services: Services,
   topic: AnyTopic,
   record: LogRecord,
-): Promise<NonNullable<Authorization['previous']>> {
+): MaybePromise<Previous> {
   const value = presentValue(services, topic, record);
-  const isUnfit = value !== null && 'reason' in value;
-  return previousOf(
-    services,
-    topic,
-    record,
-    isUnfit ? value : await decoded(services, topic, value),
-  );
+  const stored = value !== null && 'reason' in value ? value : decoded(services, topic, value);
+  return andThen(stored, record, (_, known) => previousOf(services, topic, record, known));
 }
 
 /** To show the rule nothing would let anybody replace a record that does not fit. */
@@ -137,7 +133,7 @@ function previousOf(
   topic: AnyTopic,
   record: LogRecord,
   stored: Decoded,
-): NonNullable<Authorization['previous']> {
+): Previous {
   const { author, timestampMs } = record;
   const isNull = 'value' in stored && stored.value === null && record.value !== null;
   if ('value' in stored && !isNull) return { value: stored.value!, author, timestampMs };
@@ -146,16 +142,23 @@ function previousOf(
 }
 
 function withUser(it: Authorization, user: User): Verdict {
-  const { sender, topic, rules, row, seen, previous } = it;
+  const { sender, topic, plan, row, seen, previous } = it;
   const { room } = it.write;
-  const key = isTable(topic) ? keyInTable(it.write.key!) : it.write.key;
+  const key = plan.tableName ? keyInTable(it.write.key!) : it.write.key;
   const headers = topic.version ? withVersion(it.write.headers, 1) : it.write.headers;
-  const rule = rules.write.get(topic.name)!;
-  const subject = { room, params: rules.params, key, value: seen, headers, previous };
-  const invoke = (): ReturnType<typeof rule> => rule(user, subject);
-  const question = { rule, room, usualReason: MAY_NOT_WRITE, about: row?.offset, invoke };
+  // Each call gets parameters of its own, which the rule may change.
+  const subject = { room, params: { ...plan.params }, key, value: seen, headers, previous };
+  const question = {
+    kind: 'write',
+    rule: plan.rule!,
+    about: row?.offset,
+    user,
+    subject,
+    room,
+    usualReason: MAY_NOT_WRITE,
+  } as const;
   it.userId = user.id;
-  return andThen(sender.asker.whyRefused('write', question), it, withVerdict);
+  return andThen(whyRefused(sender, question), it, withVerdict);
 }
 
 function withVerdict(it: Authorization, reason: string | undefined): Verdict {

@@ -1,9 +1,11 @@
 /** Runs a topic's migrations and its schema. What they throw becomes a refusal, unless it is an outage. */
 import { SchemaMismatch } from '@odradek/client';
+import { validated } from '@odradek/client/internals';
 import { lifted, type Valued } from '@odradek/client/versions';
 import { messageOf } from '@odradek/ports/errors';
 import { utf8Decode } from '@odradek/protocol/core';
 import type { AnyTopic } from '../../app/rules.ts';
+import { copyOfJson } from '../../records/json.ts';
 import { isOutage } from '../failure-policy.ts';
 import { RuleFailed, type Refused } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
@@ -67,15 +69,31 @@ export interface DecodeOptions {
   readonly isUntimed?: boolean | undefined;
 }
 
+/** Undefined unless the topic has a schema for JSON, and the bytes are JSON. */
+export function parsedForSchema({ value: codec }: AnyTopic, bytes: Uint8Array): unknown {
+  if (codec.schema === undefined || codec.format?.serde !== 'json') return undefined;
+  try {
+    return parse(bytes);
+  } catch {
+    // `decoded` meets the same error, and reports it.
+    return undefined;
+  }
+}
+
+/** `parsed` is a result of `parsedForSchema`. The schema gets a copy of it, because some schemas change their input. */
 export function decoded(
   services: Services,
   topic: AnyTopic,
   bytes: Uint8Array | null,
   options?: DecodeOptions,
+  parsed?: unknown,
 ): MaybePromise<Decoded> {
   if (bytes === null) return { value: null };
   try {
-    const value = topic.value.decode(bytes, true);
+    const value =
+      parsed === undefined
+        ? topic.value.decode(bytes, true)
+        : validated(topic.value.schema!, copyOfJson(parsed), `${topic.name}'s value`);
     return value instanceof Promise ? decodedInTime(services, topic, value, options) : { value };
   } catch (error) {
     return refusalOf(services, topic, error, options?.isProbe);

@@ -4,7 +4,7 @@ import { currentEvent } from '../log/current-events.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { eventAt } from '../log/identity.ts';
 import { parseProof, writerKeyOf, type LogRecord, type WriteName } from '../log/log-record.ts';
-import type { PageWrite } from './validate-form.ts';
+import type { SentWrite } from './validate-form.ts';
 
 /** The lane cannot decide an earlier write again while this one waits, so the wait has to end. */
 const EARLIER_WRITE_MS = 1000;
@@ -18,7 +18,7 @@ export interface Changer {
 /** The write that has made the event, if the page knows it. */
 export function targetWriteOf(
   author: string,
-  { target, origin }: PageWrite,
+  { target, origin }: SentWrite,
 ): WriteName | undefined {
   const own = target?.own;
   if (own !== undefined) return { writer: writerKeyOf(author, own.writer), sequence: own.sequence };
@@ -29,7 +29,7 @@ export function targetWriteOf(
 export async function eventOfPage(
   changer: Changer,
   partition: FollowedPartition,
-  write: PageWrite,
+  write: SentWrite,
 ): Promise<LogRecord | undefined> {
   const { room } = write;
   const { position, own } = write.target!;

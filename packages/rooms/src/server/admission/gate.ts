@@ -19,6 +19,7 @@ import {
   decoded,
   mismatch,
   parse,
+  parsedForSchema,
   presentValue,
   refusalOf,
   uncheckedValue,
@@ -67,6 +68,8 @@ interface Validation extends Validated {
   readonly shape: JsonShape | undefined;
   /** That of `content`, in the server's version. */
   readonly value: Uint8Array | null;
+  /** The value of the write, if it has been parsed for the schema. */
+  readonly sent: unknown;
   seen: unknown;
 }
 
@@ -80,40 +83,48 @@ export function validate(
   row?: Valued,
 ): Verdict {
   const { app } = origin.services;
-  const problem = problemOfContent(app, tableOfWrite(app, write), write);
+  const topic = tableOfWrite(app, write);
+  const problem = problemOfContent(app, topic, write);
   return problem === undefined
-    ? validateWellFormed(policy, origin, write, row)
+    ? validateWellFormed(policy, origin, topic, write, row)
     : refused('InvalidRecord', problem);
 }
 
-/** As `validate`, for a user's write, whose form is checked when it arrives. */
+/** As `validate`, for a user's write, whose form is checked when it arrives. `topic` is its table, if it has one. */
 export function validateWellFormed(
   policy: WriterPolicy,
   origin: Origin,
+  topic: AnyTopic,
   write: Candidate,
   row: Valued | undefined,
 ): Verdict {
   const { services, allowance } = origin;
-  const topic = tableOfWrite(services.app, write);
-  if (policy.newer === 'wait') checkVersion(topic, write);
-  checkVersion(topic, row);
+  const isCurrent = versionOf(write) === (topic.version ?? 1);
+  if (!isCurrent && policy.newer === 'wait') checkVersion(topic, write);
+  if (row !== undefined) checkVersion(topic, row);
   const shape = policy.hasRule && write.value && isJson(topic) ? shapeOf(write.value) : undefined;
   if (policy.hasRule) {
     // An update parses the row to merge it, and again as the new value.
     const ofRow = row?.value ? workOf(topic, row.value) * (write.removed ? 2 : 1) : 0;
     allowance?.take('work', (shape?.values ?? 0) / VALUES_PER_RECORD + ofRow);
   }
-  const content = contentOf(services, topic, write, row);
+  const content = write.removed === undefined ? write : merged(services, topic, write, row);
   if ('reason' in content) return content;
   // A value that may still lose fields is measured afterwards.
   const tooLarge =
     policy.unknownFields === 'refuse' && whyTooLarge(policy, services.app, write, content, row);
   if (tooLarge) return tooLarge;
   const isUnchecked =
-    (policy.newer === 'store' && isNewer(topic, write)) ||
+    (!isCurrent && policy.newer === 'store' && isNewer(topic, write)) ||
     (write.isEncoded === true && !(isJson(topic) && topic.value.format!.hasSchema));
-  const value = isUnchecked ? null : presentValue(services, topic, content);
+  const isAsSent = isCurrent && content === write;
+  const value = isUnchecked
+    ? null
+    : isAsSent
+      ? write.value
+      : presentValue(services, topic, content);
   if (value !== null && 'reason' in value) return value;
+  const sent = isAsSent && value !== null ? parsedForSchema(topic, value) : undefined;
   const it: Validation = {
     policy,
     origin,
@@ -123,9 +134,10 @@ export function validateWellFormed(
     shape,
     content,
     value,
+    sent,
     seen: undefined,
   };
-  return andThen(decoded(services, topic, value, origin), it, withValue);
+  return andThen(decoded(services, topic, value, origin, sent), it, withValue);
 }
 
 /** The table, or else the topic. Throws `ServerOutdated` if the app lacks the table. */
@@ -143,14 +155,13 @@ export function checkVersion(topic: AnyTopic, record: Valued | undefined): void 
     throw new ServerOutdated(`${topic.name} has version ${topic.version ?? 1} on this server`);
 }
 
-function contentOf(
+/** The row that an update leaves. */
+function merged(
   services: Services,
   topic: AnyTopic,
-  write: Candidate,
+  { value, headers, removed = [] }: Candidate,
   row: Valued | undefined,
 ): Valued | Refused {
-  const { value, headers, removed } = write;
-  if (removed === undefined) return write;
   if (row === undefined && !topic.hasSets)
     return refused('RowMissing', 'the row does not exist any more');
   try {
@@ -171,7 +182,7 @@ function whyTooLarge(
   row: Valued | undefined,
 ): Refused | undefined {
   const valueBytes = content.value?.length ?? 0;
-  let bytes = valueBytes + utf8Length(write.key ?? '');
+  let bytes = valueBytes + (write.key === null ? 0 : utf8Length(write.key));
   for (const { key, value } of content.headers) bytes += utf8Length(key) + (value?.length ?? 0);
   if (bytes <= app.limits.recordBytes) return undefined;
   const grows = valueBytes > (row?.value?.length ?? 0);
@@ -210,12 +221,13 @@ function refuseUnknown(it: Validation): Verdict {
   const { write, topic, shape, value, seen } = it;
   if (shape === undefined || shape.depth === 0) return it;
   const isParsed = !topic.value.format!.hasSchema && value === write.value;
-  const sent = isParsed ? seen : parse(write.value);
+  const sent = isParsed ? seen : (it.sent ?? parse(write.value));
   const isFlatObject = shape.depth === 1 && shape.fields > 0;
   if ((isFlatObject ? Object.keys(sent as object).length : countFields(sent)) < shape.fields)
     return refused('InvalidRecord', 'an object in the value has the same name twice');
+  if (value === null || isParsed) return it;
   const written = writtenPart(it, sent);
-  if (value === null || isParsed || showsAll(written, seen)) return it;
+  if (showsAll(written, seen)) return it;
   return andThen(whyHidden(suspectsIn(it, written)), it, unlessHidden);
 }
 
@@ -225,7 +237,7 @@ const unlessHidden = (it: Validation, reason: string | undefined): Verdict =>
 function dropUnknown(it: Validation): Verdict {
   const { write, topic, value, seen } = it;
   const mayHide = value !== null && isJson(topic) && topic.value.format!.hasSchema;
-  const written = mayHide ? writtenPart(it, parse(write.value)) : undefined;
+  const written = mayHide ? writtenPart(it, it.sent ?? parse(write.value)) : undefined;
   if (!showsAll(written, seen)) return andThen(withoutUnknown(it, written), it, unlessTooLarge);
   return unlessTooLarge(it, it.content);
 }

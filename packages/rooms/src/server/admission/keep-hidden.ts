@@ -9,13 +9,7 @@ import { liftedUpdate } from '../../records/updates.ts';
 import type { Refused } from '../log/writes/write.ts';
 import { parse } from './decode.ts';
 import { withNumbersOf } from './exact-numbers.ts';
-import {
-  tableOfWrite,
-  validateWellFormed,
-  type Candidate,
-  type Origin,
-  type Validated,
-} from './gate.ts';
+import { validateWellFormed, type Candidate, type Origin, type Validated } from './gate.ts';
 import { refused } from './validate-form.ts';
 import type { Sight } from './views.ts';
 import { WRITERS } from './writers.ts';
@@ -23,14 +17,14 @@ import { WRITERS } from './writers.ts';
 /** Fails as `validate` does. */
 export async function validateKeepingHidden(
   origin: Origin,
+  table: AnyTopic,
   write: Candidate,
   row: Valued,
   { shown, hides }: Required<Sight>,
 ): Promise<Validated | Refused> {
   if (write.value === null)
     return refused('NotAllowed', 'you may not delete a row of which you see only some fields');
-  const table = tableOfWrite(origin.services.app, write);
-  const visible = await validateWellFormed(WRITERS.user, origin, write, shown);
+  const visible = await validateWellFormed(WRITERS.user, origin, table, write, shown);
   if ('reason' in visible) return visible;
   const own = presentFields(table, visible.content);
   if (own === undefined) return refused('InvalidRecord', 'the row must stay an object');
@@ -47,7 +41,7 @@ export async function validateKeepingHidden(
   ]);
   const headers = withVersion(write.headers, table.version ?? 1);
   const whole = { topic: write.topic, room: write.room, key: write.key, value, headers };
-  const verdict = await validateWellFormed(WRITERS.user, origin, whole, row);
+  const verdict = await validateWellFormed(WRITERS.user, origin, table, whole, row);
   if ('content' in verdict) return verdict;
   origin.services.warnings.warn('a write does not fit the fields that its author cannot see', {
     topic: table.name,

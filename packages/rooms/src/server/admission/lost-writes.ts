@@ -17,7 +17,7 @@ import type { Asking } from '../users/asker.ts';
 import type { MaybePromise } from '../waiting.ts';
 import { eventOfPage, targetWriteOf, type Changer } from './event-lookup.ts';
 import { provenTarget, type Prover } from './proofs.ts';
-import type { PageWrite } from './validate-form.ts';
+import type { SentWrite } from './validate-form.ts';
 import { viewOf } from './views.ts';
 
 type Verdict = Accepted | Prepared | Outcome;
@@ -26,7 +26,7 @@ type Verdict = Accepted | Prepared | Outcome;
 export interface Resent {
   readonly sender: Changer & Prover & Pick<Asking, 'user'>;
   readonly partition: FollowedPartition;
-  readonly write: PageWrite;
+  readonly write: SentWrite;
   readonly row: LogRecord | undefined;
   /** Decides about it as about a new write. */
   authorize(): MaybePromise<Verdict>;
@@ -40,7 +40,7 @@ const superseded = (since: string): Refused => ({
 });
 
 /** In a topic of events: a resent event and its lost changes are decided in turn. Undefined for other writes. */
-export function claimOfResent(sender: Changer & Prover, write: PageWrite): string | undefined {
+export function claimOfResent(sender: Changer & Prover, write: SentWrite): string | undefined {
   const { target, sequence, isRepeated, acceptedMs } = write;
   if (target === undefined)
     return isRepeated ? claimOfEvent({ writer: sender.writer.key, sequence }) : undefined;

@@ -14,7 +14,7 @@ import { SERVER_WRITER, parseProof, textHeader } from '../log/log-record.ts';
 import type { LogRecord, WriteName } from '../log/log-record.ts';
 import type { Writer } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
-import type { PageWrite } from './validate-form.ts';
+import type { SentWrite } from './validate-form.ts';
 
 const SIGNATURE_BYTES = 16;
 
@@ -23,7 +23,7 @@ export interface Prover {
   readonly writer: Writer;
 }
 
-function proofOf({ services, writer }: Prover, change: PageWrite, event: WriteName): string {
+function proofOf({ services, writer }: Prover, change: SentWrite, event: WriteName): string {
   const { topic, room, sequence, value, headers } = change;
   const name = `${event.sequence}:${event.writer}`;
   const key = JSON.stringify([topic, room, writer.key, sequence, name]);
@@ -33,14 +33,14 @@ function proofOf({ services, writer }: Prover, change: PageWrite, event: WriteNa
 }
 
 /** Empty for an event that no page would send again. */
-export function proofHeaders(prover: Prover, change: PageWrite, event: LogRecord): HeaderInput[] {
+export function proofHeaders(prover: Prover, change: SentWrite, event: LogRecord): HeaderInput[] {
   const { writer, sequence, author } = event;
   if (author === SERVER_WRITER || !writer?.startsWith(`${author}|`)) return [];
   return [textHeader(PROOF_HEADER, proofOf(prover, change, { writer, sequence }))];
 }
 
 /** The write that a lost change was allowed to change. Undefined without a valid proof. */
-export function provenTarget(prover: Prover, change: PageWrite): WriteName | undefined {
+export function provenTarget(prover: Prover, change: SentWrite): WriteName | undefined {
   const given = String(change.origin);
   const event = parseProof(given);
   if (event === undefined) return undefined;

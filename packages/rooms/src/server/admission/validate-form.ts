@@ -3,15 +3,15 @@ import { VERSION_HEADER } from '@odradek/client/versions';
 import { describeExcess } from '@odradek/ports/errors';
 import { isUtf8, utf8Decode } from '@odradek/protocol/core';
 import type { AnyTopic, App } from '../../app/rules.ts';
-import { tableOfRecord } from '../../app/tables.ts';
 import type { Call } from '../../mutations/call.ts';
 import { keyInTable } from '../../queries/tables.ts';
-import { EDITED_HEADER, REPLACES_HEADER, targetOf } from '../../records/changes.ts';
+import { REPLACES_HEADER, targetOf } from '../../records/changes.ts';
 import { problemOfJson } from '../../records/json.ts';
-import { RESERVED_HEADERS, problemOfKey, problemOfRoom } from '../../records/keys.ts';
+import { RESERVED_HEADERS, problemOfKey } from '../../records/keys.ts';
 import type { Content, Position } from '../../records/room-record.ts';
 import type { FromPage, MessageOf, RefusalName } from '../../wire/messages.ts';
 import type { Refused } from '../log/writes/write.ts';
+import type { WritePlan } from './write-plan.ts';
 
 export const HEADERS_MAX = 64;
 /** These names wait in memory with the write, but do not count among the unanswered bytes. */
@@ -23,23 +23,20 @@ export interface Target {
   readonly own: { readonly writer: string; readonly sequence: number } | undefined;
 }
 
-export type PageWrite = MessageOf<FromPage, 'write'> &
-  Content & { readonly call?: Call | undefined; readonly target?: Target };
+/** What a page has sent. */
+export type SentWrite = Omit<MessageOf<FromPage, 'write'>, 'type' | 'isCancelled'> &
+  Content & { readonly call: Call | undefined; readonly target: Target | undefined };
 
 const TARGET = /^(-1|\d{1,15})@(-?[\d.]{1,24}) (?:([\w-]{1,40}):(\d{1,15})$)?/;
 
-/** Takes the headers of a change out of a write. Malformed ones stay, and the write is refused for them. */
-export function withTarget(write: PageWrite): PageWrite {
-  if (write.headers[0]?.key !== REPLACES_HEADER) return write;
-  const [, offset, timestampMs, writer, sequence] = TARGET.exec(targetOf(write) ?? '') ?? [];
-  if (offset === undefined) return write;
+/** Undefined unless the first header names an event. A write with a malformed one is refused for its reserved name. */
+export function targetIn(content: Content): Target | undefined {
+  if (content.headers[0]?.key !== REPLACES_HEADER) return undefined;
+  const [, offset, timestampMs, writer, sequence] = TARGET.exec(targetOf(content) ?? '') ?? [];
+  if (offset === undefined) return undefined;
   return {
-    ...write,
-    headers: write.headers.slice(1).filter(({ key }) => key !== EDITED_HEADER),
-    target: {
-      position: { offset: Number(offset), timestampMs: Number(timestampMs) },
-      own: writer === undefined ? undefined : { writer, sequence: Number(sequence) },
-    },
+    position: { offset: Number(offset), timestampMs: Number(timestampMs) },
+    own: writer === undefined ? undefined : { writer, sequence: Number(sequence) },
   };
 }
 
@@ -49,9 +46,11 @@ export const isJson = (topic: AnyTopic): boolean => topic.value.format?.serde ==
 
 export const noSuchTopic = (name: string): string => `the app has no topic ${JSON.stringify(name)}`;
 
-/** For a topic of the app. */
-export function problemOfWrite(app: App, write: PageWrite): Refused | undefined {
-  const topic = app.topics.get(write.topic)!;
+export function problemOfWrite(
+  app: App,
+  { topic, table }: WritePlan,
+  write: SentWrite,
+): Refused | undefined {
   if (write.headers.length > HEADERS_MAX)
     return refused('InvalidRecord', `a record may have ${HEADERS_MAX} headers`);
   if (write.call !== undefined) return problemOfCall(app, topic, write);
@@ -59,10 +58,7 @@ export function problemOfWrite(app: App, write: PageWrite): Refused | undefined 
     return refused('InvalidRecord', `${topic.name} has rows, not events: use \`update\``);
   const isRemoval = write.target !== undefined && write.value === null;
   // A write to a table that the app lacks waits for a server that can check it.
-  const table = tableOfRecord(app, write.topic, write.key);
-  const problem =
-    problemOfRoom(write.room) ??
-    (isRemoval ? undefined : table && problemOfContent(app, table, write));
+  const problem = isRemoval ? undefined : table && problemOfContent(app, table, write);
   if (problem !== undefined) return refused('InvalidRecord', problem);
   if (write.removed !== undefined && (topic.keep !== 'latest' || write.value === null))
     return refused(
@@ -84,8 +80,8 @@ export function problemOfWrite(app: App, write: PageWrite): Refused | undefined 
   return undefined;
 }
 
-function problemOfCall(app: App, topic: AnyTopic, write: PageWrite): Refused | undefined {
-  const { room, key, value, headers, removed } = write;
+function problemOfCall(app: App, topic: AnyTopic, write: SentWrite): Refused | undefined {
+  const { key, value, headers, removed } = write;
   const { recordBytes, jsonDepth } = app.limits;
   if (value !== null && value.length > recordBytes)
     return refused(
@@ -95,8 +91,7 @@ function problemOfCall(app: App, topic: AnyTopic, write: PageWrite): Refused | u
   const problem =
     topic.keep !== 'latest' || key !== null || removed !== undefined
       ? 'a call of a mutation needs a topic of rows, and has no key'
-      : (problemOfRoom(room) ??
-        problemOfHeaders(headers.slice(1)) ??
+      : (problemOfHeaders(headers.slice(1)) ??
         (value === null ? undefined : problemOfJson(value, jsonDepth)));
   return problem === undefined ? undefined : refused('InvalidRecord', problem);
 }

@@ -1,29 +1,35 @@
-/** One write of a page on its way into the log. The lane may ask for its decision several times before it ends. */
+/** One write of a page, from its frame to its answer. Its lane may ask for its decision several times. */
 import type { User } from '../../app/rules.ts';
-import { tableOfRecord } from '../../app/tables.ts';
-import type { DelayName } from '../../wire/messages.ts';
-import type { FollowedPartition } from '../log/followed-partition.ts';
-import { claimOfResent, decideResent } from '../admission/lost-writes.ts';
-import type { LogRecord } from '../log/log-record.ts';
-import { CallRunner, type CallVerdict } from '../admission/mutations/call-runner.ts';
-import type { Allowance } from '../users/allowance.ts';
-import { Asker, RuleBroken } from '../users/asker.ts';
-import { andThen, type MaybePromise } from '../waiting.ts';
-import type { Submitted } from '../log/writes/pending.ts';
-import {
-  OverRate,
-  type Accepted,
-  type Outcome,
-  type Refused,
-  type Write,
-  type Writer,
-} from '../log/writes/write.ts';
+import { callOf, type Call } from '../../mutations/call.ts';
+import { EDITED_HEADER } from '../../records/changes.ts';
+import type { Content } from '../../records/room-record.ts';
+import type { DelayName, FromPage, MessageOf } from '../../wire/messages.ts';
 import { authorizeCall } from '../admission/authorize-call.ts';
 import { authorizeChange, type ChangeSender } from '../admission/authorize-change.ts';
 import { authorizeWrite } from '../admission/authorize-write.ts';
-import type { Page } from './page.ts';
+import { claimOfResent, decideResent } from '../admission/lost-writes.ts';
+import { CallRunner, type CallVerdict } from '../admission/mutations/call-runner.ts';
+import { targetIn, type SentWrite, type Target } from '../admission/validate-form.ts';
+import type { WritePlan } from '../admission/write-plan.ts';
+import type { FollowedPartition } from '../log/followed-partition.ts';
+import type { LogRecord } from '../log/log-record.ts';
+import { NotOwner } from '../log/not-owner.ts';
+import {
+  OverRate,
+  Write,
+  type Accepted,
+  type Outcome,
+  type Refused,
+  type Writer,
+} from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
-import type { PageWrite } from '../admission/validate-form.ts';
+import type { SmallMap } from '../small-map.ts';
+import type { Allowance } from '../users/allowance.ts';
+import { RuleBroken, whyUnreadable } from '../users/asker.ts';
+import { forgetCalls, type Caller } from '../users/rule-calls.ts';
+import { andThen, type MaybePromise } from '../waiting.ts';
+import type { Membership } from './membership.ts';
+import { NAME_BYTES, heldBytesOf, type PageEntry, type PageLedger } from './page-ledger.ts';
 
 /** A refused repeated write leaves a mark in the log, also from a user who may write nothing. So it costs more. */
 const MARK_COST = 10;
@@ -34,176 +40,207 @@ const RULE_BROKEN: Refused = {
   reason: "a rule of the app keeps failing on this write: the server's log has the cause",
 };
 
-/** Those who have the writes of a page. */
-export interface WriteOwner {
-  readonly page: Page;
+/** What a write needs of page-writes.ts. */
+export interface WriteOwner extends Pick<PageLedger<PageWrite>, 'page' | 'find' | 'delayed'> {
   readonly writer: Writer;
-  whyUnreadable(room: string, asker: Asker): MaybePromise<string | undefined>;
-  isUnanswered(sequence: number): boolean;
-  delayed(sequence: number, errorName: DelayName): void;
-  answer(sequence: number, outcome: Outcome): void;
+  readonly memberships: SmallMap<string, Membership>;
+  answer(write: PageWrite, outcome: Outcome): void;
 }
 
-export class PageAdmission implements ChangeSender, Write {
+export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>, ChangeSender {
+  declare readonly author: string;
+  readonly topic: string;
+  readonly value: Content['value'];
+  readonly headers: Content['headers'];
+  readonly removed: SentWrite['removed'];
+  readonly acceptedMs: SentWrite['acceptedMs'];
+  readonly origin: SentWrite['origin'];
+  readonly call: Call | undefined;
+  readonly target: Target | undefined;
+
+  // Its entry in the page's ledger.
+  older: PageWrite | undefined;
+  newer: PageWrite | undefined;
+  readonly bytes: number;
+  readonly heldBytes: number;
+  /** A value of `Counters.stamp`. */
+  readonly arrival: number;
+  /** False while it waits for the rate, or for a server that has its topic. */
+  isAdmitted = false;
+  isCancelled: boolean;
+  toldDelay: DelayName | undefined;
+
+  // What its decision needs.
   readonly services: Services;
   readonly allowance: Allowance;
-  readonly asker: Asker;
-  readonly writer: Writer;
-  readonly sequence: number;
-  readonly room: string;
-  readonly key: string | null;
-  readonly author: string;
-  readonly isRepeated: boolean;
-  readonly needsPrevious: boolean;
-  readonly scope: Write['scope'];
-  readonly claim: string | undefined;
-  readonly submitted: Submitted;
-  refusal: Refused | undefined;
-  /** Set for the call of a mutation that the app has. */
-  readonly #runner: CallRunner | undefined;
+  readonly who: string;
+  openCalls: Caller['openCalls'];
   readonly #owner: WriteOwner;
-  readonly #write: PageWrite;
-  readonly #partition: FollowedPartition;
-  #release: (() => void) | undefined;
-  #isEnded = false;
+  /** A write without a plan is never submitted. */
+  readonly #plan: WritePlan;
+  #partition!: FollowedPartition;
+  /** Set for the call of a mutation that the app has. */
+  #runner: CallRunner | undefined;
+  #endReservation: (() => void) | undefined;
   #wasAsked = false;
 
-  /** Hands the write to the appender of its room. */
-  constructor(owner: WriteOwner, write: PageWrite, isCancelled: boolean) {
+  constructor(
+    owner: WriteOwner,
+    message: MessageOf<FromPage, 'write'>,
+    content: Content,
+    bytes: number,
+    plan: WritePlan | undefined,
+  ) {
     const { services, allowance, account } = owner.page;
-    const { partition, appender } = services.logs.of(write.topic, write.room);
+    const { acceptedMs } = message;
+    const { headers } = content;
+    super(owner.writer, message.sequence, plan?.room ?? message.room, content.key, account.id);
+    this.topic = message.topic;
+    this.value = content.value;
+    this.headers = headers;
+    this.removed = message.removed;
+    this.acceptedMs = acceptedMs && Math.min(acceptedMs, Math.ceil(services.clock.wallTimeMs()));
+    this.origin = message.origin;
+    this.isRepeated = message.isRepeated === true;
+    this.isCancelled = message.isCancelled === true;
+    this.bytes = bytes;
+    this.heldBytes = heldBytesOf(message, bytes);
+    this.arrival = services.counters.stamp;
     this.services = services;
     this.allowance = allowance;
-    this.asker = new Asker(services, account.id, () => {
-      this.submitted.decideAgain();
-      // The lane is in the pause after its failure.
-      partition.changes.notify();
-    });
-    this.writer = owner.writer;
-    this.sequence = write.sequence;
-    this.room = write.room;
-    this.key = write.key;
-    this.author = account.id;
-    this.isRepeated = write.isRepeated === true;
-    this.needsPrevious = partition.hasRows;
+    this.who = account.id;
     this.#owner = owner;
-    this.#write = write;
+    this.#plan = plan!;
+    if (headers.length === 0) return;
+    for (const { key } of headers) this.heldBytes += NAME_BYTES + 2 * key.length;
+    this.call = callOf(content);
+    this.target = targetIn(content);
+    if (this.target) this.headers = headers.slice(1).filter(({ key }) => key !== EDITED_HEADER);
+  }
+
+  /** Hands the write to the appender of its room. */
+  submit(): void {
+    const { services, call } = this;
+    const log = services.logs.at(this.#plan.topic.name, this.#plan.partition);
+    if (log === undefined) throw new NotOwner('the room');
+    const { partition } = log;
     this.#partition = partition;
-    const { call } = write;
-    const mutation = call && services.app.mutations?.get(call.name);
-    this.#runner = mutation && new CallRunner(services, partition, mutation, call!);
-    this.scope = call && (this.#runner?.scope ?? 'room');
-    this.claim = partition.hasRows ? undefined : claimOfResent(this, write);
-    if (isCancelled && !this.#mayBeInDatabase) this.refusal = CANCELLED;
-    this.submitted = appender.submit(this);
+    this.needsOwnId = this.#plan.hasHandler;
+    this.needsPrevious = partition.hasRows;
+    if (call !== undefined) {
+      const mutation = services.app.mutations?.get(call.name);
+      this.#runner = mutation && new CallRunner(services, partition, mutation, call);
+      this.scope = this.#runner?.scope ?? 'room';
+    }
+    if (!partition.hasRows && (this.isRepeated || this.acceptedMs !== undefined))
+      this.claim = claimOfResent(this, this);
+    if (this.isCancelled && !this.#mayBeInDatabase) this.refusal = CANCELLED;
+    log.appender.submit(this);
   }
 
-  get needsOwnId(): boolean {
-    return this.services.handledTopics.has(this.#write.topic);
-  }
-
+  /** For a write that has been submitted. */
   withdraw(): void {
     if (!this.#mayBeInDatabase) this.#refuse(CANCELLED);
   }
 
-  dependsOn(key: string, change: LogRecord): boolean {
-    if (this.scope === undefined || this.#write.acceptedMs !== undefined) return true;
-    return this.#runner?.dependsOn(key, change) ?? false;
+  /** Ends its reservation in the quotas, and its calls of rules. */
+  release(): void {
+    this.#endReservation?.();
+    forgetCalls(this);
   }
 
-  hasEnded(): boolean {
-    return this.#isEnded;
+  override dependsOn(key: string, change: LogRecord): boolean {
+    if (this.scope === undefined || this.acceptedMs !== undefined) return true;
+    return this.#runner?.dependsOn(key, change) ?? false;
   }
 
   user(): MaybePromise<User> {
     return this.#owner.page.user();
   }
 
-  whyForbidden(): MaybePromise<Refused | undefined> {
-    const reason = this.#owner.whyUnreadable(this.room, this.asker);
-    return andThen(reason, this, PageAdmission.#forbidden);
+  override whyForbidden(): MaybePromise<Refused | undefined> {
+    const membership = this.#owner.memberships.get(this.room);
+    const reason = membership
+      ? membership.whyUnreadable(this)
+      : whyUnreadable(this, this, this.room);
+    return andThen(reason, this, PageWrite.#forbidden);
   }
 
   static #forbidden(
-    it: PageAdmission,
+    write: PageWrite,
     reason: string | undefined,
   ): MaybePromise<Refused | undefined> {
     if (reason !== undefined) return { errorName: 'NotAllowed', reason };
-    return it.services.whyClosed(it.#write.topic, it.room);
+    return write.#plan.hasStream ? write.services.whyClosed(write.topic, write.room) : undefined;
   }
 
-  inTurn<T>(work: () => Promise<T>): Promise<T> {
+  override inTurn<T>(work: () => Promise<T>): Promise<T> {
     const { page } = this.#owner;
-    const { app } = this.services;
-    const table = tableOfRecord(app, this.#write.topic, this.key);
-    const rule = this.#runner?.mutation ?? (table && app.rulesOf(this.room)?.write.get(table.name));
-    return page.account.rowTurnsOf(rule).run(page, () => (this.#checkRate(), work()));
+    const turns = page.account.rowTurnsOf(this.#runner?.mutation ?? this.#plan.rule);
+    return turns.run(page, () => (this.#checkRate(), work()));
   }
 
   /** Fails with `OverRate`, `RuleFailed` or `ServerOutdated`. */
   decide(row: LogRecord | undefined): MaybePromise<Accepted | CallVerdict> {
-    const write = this.#write;
     this.#checkRate();
     this.#wasAsked = true;
-    this.#release?.();
-    if (write.acceptedMs === undefined && this.claim === undefined) return this.#authorize(row);
+    this.#endReservation?.();
+    if (this.acceptedMs === undefined && this.claim === undefined) return this.#authorize(row);
     const authorize = (): MaybePromise<Accepted | CallVerdict> => (
       this.#checkRate(),
       this.#authorize(row)
     );
-    return decideResent({ sender: this, partition: this.#partition, write, row, authorize });
+    return decideResent({ sender: this, partition: this.#partition, write: this, row, authorize });
   }
 
   isUnanswered(writer: string, sequence: number): boolean {
     const isEarlier = writer === this.writer.id && sequence < this.sequence;
-    return isEarlier && this.#owner.isUnanswered(sequence);
+    return isEarlier && this.#owner.find(sequence) !== undefined;
   }
 
-  onMark(): void {
+  onLateAnswer(): void {
+    this.decideAgain();
+    // The lane is in the pause after its failure.
+    this.#partition.changes.notify();
+  }
+
+  override onMark(): void {
     this.allowance.take('recordsPerSecond', MARK_COST);
   }
 
-  onDelay(errorName: DelayName, error: unknown): void {
+  override onDelay(errorName: DelayName, error: unknown): void {
     if (error instanceof RuleBroken) this.#refuse(RULE_BROKEN);
-    else this.#owner.delayed(this.sequence, errorName);
+    else this.#owner.delayed(this, errorName);
   }
 
   onOutcome(outcome: Outcome): void {
-    this.#owner.answer(this.sequence, outcome);
+    this.#owner.answer(this, outcome);
   }
 
   onReserved(release: () => void): void {
-    this.#release = release;
-    if (this.#isEnded) release();
-  }
-
-  end(): void {
-    this.#isEnded = true;
-    this.#release?.();
-    this.asker.forget();
+    this.#endReservation = release;
+    if (this.hasEnded) release();
   }
 
   #authorize(row: LogRecord | undefined): MaybePromise<Accepted | CallVerdict> {
-    const write = this.#write;
-    if (write.call !== undefined) return authorizeCall(this, write, this.#runner);
-    return write.target ? authorizeChange(this, write) : authorizeWrite(this, write, row);
+    if (this.call !== undefined) return authorizeCall(this, this, this.#runner);
+    if (this.target !== undefined) return authorizeChange(this, this.#plan, this);
+    return authorizeWrite(this, this.#plan, this, row);
   }
 
   /** No mark in the log can take back what the app's database has committed. */
   get #mayBeInDatabase(): boolean {
-    if (this.#write.call === undefined || !(this.isRepeated || this.#wasAsked)) return false;
+    if (this.call === undefined || !(this.isRepeated || this.#wasAsked)) return false;
     if (this.#runner !== undefined) return this.scope === 'outside';
     // A server of another version may have run it.
     const known = [...(this.services.app.mutations?.values() ?? [])];
-    return (
-      this.isRepeated && known.some((it) => it.runOutside && it.topic.name === this.#write.topic)
-    );
+    return this.isRepeated && known.some((it) => it.runOutside && it.topic.name === this.topic);
   }
 
   #refuse(refusal: Refused): void {
     this.refusal = refusal;
-    this.submitted.decideAgain();
-    this.asker.forget();
+    this.decideAgain();
+    forgetCalls(this);
   }
 
   #checkRate(): void {

@@ -3,7 +3,8 @@
  * when all earlier writes to the room's other topics are answered.
  */
 interface Entry {
-  readonly write: { readonly room: string; readonly topic: string };
+  readonly room: string;
+  readonly topic: string;
 }
 
 interface RoomLine<E> {
@@ -21,7 +22,7 @@ export class RoomOrder<E extends Entry> {
   }
 
   add(entry: E): void {
-    const { room, topic } = entry.write;
+    const { room, topic } = entry;
     const line = this.#rooms.get(room) ?? { topic, turnCount: 0, waiting: new Set<E>() };
     this.#rooms.set(room, line);
     if (line.topic === topic && line.waiting.size === 0) line.turnCount++;
@@ -29,22 +30,22 @@ export class RoomOrder<E extends Entry> {
   }
 
   isWaiting(entry: E): boolean {
-    return this.#rooms.get(entry.write.room)!.waiting.has(entry);
+    return this.#rooms.get(entry.room)!.waiting.has(entry);
   }
 
   /** Returns those who get their turn by this, in their order. */
   remove(entry: E): E[] {
-    const line = this.#rooms.get(entry.write.room)!;
+    const line = this.#rooms.get(entry.room)!;
     if (!line.waiting.delete(entry)) line.turnCount--;
     const next: E[] = [];
     for (const each of line.waiting) {
-      if (line.turnCount > 0 && each.write.topic !== line.topic) break;
-      line.topic = each.write.topic;
+      if (line.turnCount > 0 && each.topic !== line.topic) break;
+      line.topic = each.topic;
       line.turnCount++;
       line.waiting.delete(each);
       next.push(each);
     }
-    if (line.turnCount === 0) this.#rooms.delete(entry.write.room);
+    if (line.turnCount === 0) this.#rooms.delete(entry.room);
     return next;
   }
 }

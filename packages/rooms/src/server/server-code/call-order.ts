@@ -3,11 +3,11 @@
  * checked first, which may take a promise. Most need none, and are submitted within their call.
  */
 import type { Clock } from '@odradek/ports';
-import { Queue } from '../queue.ts';
+import { Queue, type Queued } from '../queue.ts';
 import type { MaybePromise } from '../waiting.ts';
 import { RECORDS_PER_TURN } from '../work-budget.ts';
 
-interface WaitingCall {
+interface WaitingCall extends Queued<WaitingCall> {
   readonly prepared: unknown;
   submit(prepared: unknown): void;
   reject(error: unknown): void;
@@ -50,7 +50,7 @@ export class CallOrder {
   }
 
   #join(name: string, call: WaitingCall): void {
-    const line = this.#lines.get(name) ?? new Queue();
+    const line = this.#lines.get(name) ?? new Queue<WaitingCall>();
     line.push(call);
     if (this.#lines.has(name)) return;
     this.#lines.set(name, line);

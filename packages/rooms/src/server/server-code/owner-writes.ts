@@ -11,7 +11,7 @@ import { OnlyAtCaller, routed, type Call } from '../peers/calls/api.ts';
 import { ownTopic, type InTopic } from '../peers/calls/same-topic.ts';
 import { purgedAt } from '../log/erased-events.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
-import { noteOf } from '../log/writes/pending.ts';
+import { noteOf } from '../log/writes/write-records.ts';
 import type { DecidedWrite, ServerWrite, Ticket, Written } from '../log/writes/server-writer.ts';
 import type { Accepted } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
@@ -103,9 +103,9 @@ function decisionOf(
       return {
         ...{ needsPrevious: true, scope: 'room' },
         dependsOn: (changed) => tableOfKey(changed) === table,
-        decide(_, own) {
-          const key = storedKeyOf(table, eventKeysOf(partition, own)(0));
-          return { records: [noteOf({ ...own, room, author, key }, change.content)] };
+        decide(_, { writer, sequence }) {
+          const key = storedKeyOf(table, eventKeysOf(partition, { writer, sequence })(0));
+          return { records: [noteOf({ writer, sequence, room, author, key }, change.content)] };
         },
       };
     }
@@ -118,7 +118,17 @@ function decisionOf(
       return {
         ...{ needsPrevious: true, scope: runner.scope },
         dependsOn: (key, changed) => runner.dependsOn(key, changed),
-        decide: (_, own) => runner.decide({ ...own, room, author, user }),
+        decide(_, own) {
+          const { writer, sequence } = own;
+          return runner.decide({
+            writer,
+            sequence,
+            room,
+            author,
+            user,
+            hasEnded: () => own.hasEnded,
+          });
+        },
       };
     }
   }

@@ -5,7 +5,7 @@ import { authorizeMessage } from '../admission/authorize-message.ts';
 import type { Sender } from '../admission/authorize-write.ts';
 import type { Services } from '../services.ts';
 import type { Allowance } from '../users/allowance.ts';
-import { Asker } from '../users/asker.ts';
+import { Asker, whyRefused } from '../users/asker.ts';
 import { Late } from '../waiting.ts';
 import { StreamError, type VisitOptions } from './api.ts';
 import type { StreamProblem } from '../../wire/stream-problem.ts';
@@ -107,9 +107,13 @@ export class Rights {
     const reason =
       rule === undefined
         ? usualReason
-        : await new Asker(this.services, this.userId).whyRefused('stream', {
-            ...{ rule, room, usualReason },
-            invoke: () => rule(this.#user!, subject),
+        : await whyRefused(new Asker(this.services, this.userId), {
+            kind: 'stream',
+            rule,
+            user: this.#user!,
+            subject,
+            room,
+            usualReason,
           });
     if (reason !== undefined) throw new StreamError('NotAllowed', reason);
   }
@@ -121,7 +125,7 @@ export class Rights {
   ): Promise<void> {
     const { services } = this;
     const sender: Sender = {
-      ...{ services, allowance, asker: new Asker(services, this.userId), user: () => this.user() },
+      ...{ services, allowance, who: this.userId, user: () => this.user() },
       onReserved: (release) => this.#releases.push(release),
     };
     const destination = { topic: this.#topic, room: this.#room, version };

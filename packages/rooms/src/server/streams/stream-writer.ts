@@ -13,8 +13,13 @@ import {
 } from '../../records/keys.ts';
 import { markHeader, textHeader, type LogRecord, type StreamProducer } from '../log/log-record.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
-import type { Submitted } from '../log/writes/pending.ts';
-import type { NewRecord, Outcome, Prepared, Writer } from '../log/writes/write.ts';
+import {
+  Write,
+  type NewRecord,
+  type Outcome,
+  type Prepared,
+  type Writer,
+} from '../log/writes/write.ts';
 import { StreamError } from './api.ts';
 import { writes, type Change, type Step } from './changes.ts';
 import { positionOf, type StreamPosition } from './position.ts';
@@ -47,18 +52,37 @@ interface Waiting {
 /** By the index of the change. `last` counts the records in front of its last message. */
 type Plan = ({ readonly step: Step; readonly last: number } | { readonly error: unknown })[];
 
-interface Group {
-  readonly sequence: number;
-  readonly timer: TimerHandle;
-  readonly submitted: Submitted;
+interface GroupOwner {
+  decide(group: Group): Promise<Prepared | Outcome>;
+  answer(group: Group, outcome: Outcome): void;
+}
+
+/** The changes that become one write. */
+class Group extends Write {
+  timer!: TimerHandle;
   /** Chosen at the first decision. */
   members?: readonly Waiting[];
   /** The last decision. An earlier one cannot land, because the record that has made it void took its sequence number. */
   plan?: Plan;
-  timestampMs: number;
+  timestampMs = 0;
+  readonly #owner: GroupOwner;
+
+  constructor(owner: GroupOwner, writer: Writer, sequence: number, room: string, key: '' | null) {
+    super(writer, sequence, room, key, null);
+    this.#owner = owner;
+  }
+
+  decide(): Promise<Prepared | Outcome> {
+    return this.#owner.decide(this);
+  }
+
+  onOutcome(outcome: Outcome): void {
+    // The follower is in the middle of the batch.
+    void Promise.resolve().then(() => this.#owner.answer(this, outcome));
+  }
 }
 
-export class StreamWriter {
+export class StreamWriter implements GroupOwner {
   readonly #stream: Stream;
   readonly #log: RoomLog;
   readonly #writer: Writer;
@@ -90,7 +114,7 @@ export class StreamWriter {
     else if (record.stream || record.producer || record.mark === 'deleted') {
       // A Kafka program's record takes no sequence number, so the batch that is on its way may still land.
       if (record.writer === undefined) this.giveUp(unknownOutcome());
-      else group.submitted.decideAgain();
+      else group.decideAgain();
     }
   }
 
@@ -98,7 +122,7 @@ export class StreamWriter {
     const group = this.#group;
     if (group === undefined) return;
     this.#finish(group);
-    group.submitted.cancel();
+    group.cancel();
     for (const { reject } of [...(group.members ?? []), ...this.#waiting.splice(0)]) reject(error);
   }
 
@@ -109,26 +133,11 @@ export class StreamWriter {
 
   #submit(): void {
     const { clock } = this.#log.partition.client.cluster.host;
-    const sequence = this.#nextSequence();
-    const group: Group = {
-      sequence,
-      timestampMs: 0,
-      timer: clock.setTimeout(() => this.giveUp(unknownOutcome()), TIMEOUT_MS),
-      submitted: this.#log.appender.submit({
-        writer: this.#writer,
-        sequence,
-        room: this.#stream.room,
-        key: this.#waiting[0]!.change.sharedBytes === undefined ? '' : null,
-        author: null,
-        isRepeated: false,
-        needsPrevious: false,
-        decide: () => this.#decide(group),
-        onDelay() {},
-        // The follower is in the middle of the batch.
-        onOutcome: (outcome) => void Promise.resolve().then(() => this.#answer(group, outcome)),
-      }),
-    };
+    const key = this.#waiting[0]!.change.sharedBytes === undefined ? '' : null;
+    const group = new Group(this, this.#writer, this.#nextSequence(), this.#stream.room, key);
+    group.timer = clock.setTimeout(() => this.giveUp(unknownOutcome()), TIMEOUT_MS);
     this.#group = group;
+    this.#log.appender.submit(group);
   }
 
   #takeMembers(): Waiting[] {
@@ -141,7 +150,7 @@ export class StreamWriter {
     return this.#waiting.splice(0, Math.max(1, count));
   }
 
-  async #decide(group: Group): Promise<Prepared | Outcome> {
+  async decide(group: Group): Promise<Prepared | Outcome> {
     if (group !== this.#group) return NO_RECORD;
     group.members ??= this.#takeMembers();
     let records = await this.#plan(group);
@@ -207,7 +216,7 @@ export class StreamWriter {
     return new Map(await Promise.all(found));
   }
 
-  #answer(group: Group, outcome: Outcome): void {
+  answer(group: Group, outcome: Outcome): void {
     if (group !== this.#group) return;
     const members = group.members!;
     const { state } = this.#stream;

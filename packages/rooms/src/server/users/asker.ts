@@ -1,14 +1,19 @@
-/** Asks the app's code about one thing, such as a page's room or a write, for as long as that needs an answer. */
+/** Asks the app's rules, and turns their answers into reasons for refusals, and their failures into errors. */
 import type { Clock } from '@odradek/ports';
 import { reasonIn } from '../../app/refusal.ts';
 import type { App, User, Verdict } from '../../app/rules.ts';
 import { DroppedRefusal, type RefusalGuard } from '../../refusals/refusal-guard.ts';
 import { RuleFailures } from '../failure-policy.ts';
-import type { Counters, RuleKind } from '../monitoring/counters.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
 import { Late, andThen, type MaybePromise } from '../waiting.ts';
 import { RuleFailed } from '../log/writes/write.ts';
-import { Call, Withdrawn, type RuleCalls } from './rule-calls.ts';
+import {
+  Withdrawn,
+  forgetCalls,
+  type Caller,
+  type Invocation,
+  type RuleCalls,
+} from './rule-calls.ts';
 
 /** The same for a room that no pattern matches, so that a page learns nothing from it. */
 const MAY_NOT_READ = 'you may not read this room';
@@ -20,24 +25,28 @@ type Found = { readonly user: User } | undefined;
 const isRefusedUser = (found: Found): boolean =>
   found?.user?.id === undefined && reasonIn(found?.user) !== undefined;
 
-export interface AskerServices {
+interface RuleServices {
   readonly app: App;
   readonly explainUnmatched?: ((room: string) => string | undefined) | undefined;
   readonly clock: Clock;
   readonly warnings: RareWarnings;
-  readonly counters: Counters;
   readonly ruleCalls: RuleCalls;
   readonly refusalGuard: RefusalGuard;
 }
 
-export interface Question {
-  /** The app's function. */
-  readonly rule: object;
+/** Whoever asks rules. A write is its own, so that a rule which answers at once needs no further object. */
+export interface RuleCaller extends Caller {
+  readonly services: RuleServices;
+  /** The rule that has last thrown, and what its failures show. */
+  failedRule?: { readonly rule: object; readonly failures: RuleFailures } | undefined;
+}
+
+export interface Question<Subject> extends Invocation {
+  readonly rule: (user: User, subject: Subject) => Verdict | PromiseLike<Verdict>;
+  readonly user: User;
+  readonly subject: Subject;
   readonly room: string;
   readonly usualReason: string;
-  /** What else the answer depends on. A late answer serves only the same question. */
-  readonly about?: unknown;
-  readonly invoke: () => Verdict | PromiseLike<Verdict>;
 }
 
 /** Whose rights are in question. */
@@ -51,166 +60,136 @@ export class RuleLate extends RuleFailed {}
 /** The rule's error belongs to this write, so to ask again is in vain. */
 export class RuleBroken extends RuleFailed {}
 
-export class Asker {
-  readonly #services: AskerServices;
-  readonly #who: unknown;
-  readonly #onLateAnswer: (() => void) | undefined;
-  /** By rule. */
-  #open: Map<object, { readonly about: unknown; readonly call: Call<unknown> }> | undefined;
-  #waiterCount = 0;
-  #failed: { readonly rule: object; readonly failures: RuleFailures } | undefined;
+/** Returns the reason of a refusal, or undefined if the rule allows. Fails with `RuleFailed`. */
+export function whyRefused<Subject>(
+  caller: RuleCaller,
+  question: Question<Subject>,
+): MaybePromise<string | undefined> {
+  try {
+    const answer = caller.services.ruleCalls.call(caller, question, askGuarded);
+    return answer instanceof Promise
+      ? reasonLater(caller, question, answer)
+      : reasonOf(caller, question, answer);
+  } catch (cause) {
+    throw failureOf(caller, question, cause);
+  }
+}
 
-  /**
-   * @param who - whose turns the calls take
-   * @param onLateAnswer - without it, nobody asks a second time, and so a late call is forgotten
-   */
-  constructor(services: AskerServices, who: unknown, onLateAnswer?: () => void) {
-    this.#services = services;
-    this.#who = who;
-    this.#onLateAnswer = onLateAnswer;
+/** As `whyRefused`, for the right to read a room. */
+export function whyUnreadable(
+  caller: RuleCaller,
+  asking: Asking,
+  room: string,
+): MaybePromise<string | undefined> {
+  const rules = caller.services.app.rulesOf(room);
+  if (rules === undefined) return caller.services.explainUnmatched?.(room) ?? MAY_NOT_READ;
+  const { read: rule, params: subject } = rules;
+  return andThen(asking.user(), caller, (_, user) =>
+    whyRefused(caller, {
+      kind: 'read',
+      rule,
+      about: room,
+      user,
+      subject,
+      room,
+      usualReason: MAY_NOT_READ,
+    }),
+  );
+}
+
+/** A caller for those that are no write, such as a page's room or its login. */
+export class Asker implements RuleCaller {
+  readonly services: RuleServices;
+  readonly who: unknown;
+  readonly onLateAnswer: Caller['onLateAnswer'];
+  openCalls: Caller['openCalls'];
+
+  constructor(services: RuleServices, who: unknown, onLateAnswer?: () => void) {
+    this.services = services;
+    this.who = who;
+    this.onLateAnswer = onLateAnswer;
   }
 
-  /** Returns the reason of a refusal, or undefined if the rule allows. Fails with `RuleFailed`. */
-  whyRefused(kind: RuleKind, question: Question): MaybePromise<string | undefined> {
-    const { rule, invoke, about } = question;
-    try {
-      const guarded = (): unknown => this.#services.refusalGuard.call(rule, invoke);
-      const answer = this.call(kind, rule, guarded, about);
-      return answer instanceof Promise
-        ? this.#reasonLater(kind, question, answer)
-        : this.#reasonOf(question, answer);
-    } catch (cause) {
-      throw this.#failureOf(kind, question, cause);
-    }
-  }
-
-  /** As `whyRefused`, for the right to read a room. */
   whyUnreadable(asking: Asking, room: string): MaybePromise<string | undefined> {
-    const rules = this.#services.app.rulesOf(room);
-    if (rules === undefined) return this.#services.explainUnmatched?.(room) ?? MAY_NOT_READ;
-    const { read, params } = rules;
-    return andThen(asking.user(), this, (asker, user) => {
-      const invoke = (): ReturnType<typeof read> => read(user, params);
-      return asker.whyRefused('read', {
-        rule: read,
-        room,
-        usualReason: MAY_NOT_READ,
-        about: room,
-        invoke,
-      });
-    });
+    return whyUnreadable(this, asking, room);
   }
 
-  /** Calls `identify`, which calls `authenticate`. If that has called `refuse(…)`, nobody is signed in. Fails as `call` does. */
+  /** Calls `identify`, which calls `authenticate`. If that has called `refuse(…)`, nobody is signed in. Fails as `RuleCalls.call` does. */
   identity<T extends Found>(
     identify: () => PromiseLike<T>,
     about?: unknown,
   ): MaybePromise<T | undefined> {
-    const { app, refusalGuard } = this.#services;
+    const { app, refusalGuard, ruleCalls } = this.services;
     const guarded = async (): Promise<T | undefined> => {
       const identity = await refusalGuard.call(app.authenticate, identify, isRefusedUser);
       return identity instanceof DroppedRefusal ? undefined : identity;
     };
-    return this.call('authenticate', app.authenticate, guarded, about);
+    return ruleCalls.call(this, { kind: 'authenticate', rule: app.authenticate, about }, guarded);
   }
 
-  /** Calls any function of the app in its turn. Rejects with `Late` after `ruleTimeoutMs`, or with `Withdrawn`. */
-  call<T>(
-    kind: RuleKind,
-    rule: object,
-    invoke: () => T | PromiseLike<T>,
-    about?: unknown,
-  ): T | Promise<T> {
-    const open = this.#open?.get(rule);
-    if (open !== undefined && open.about === about)
-      return this.#await(kind, rule, open.call as Call<T>);
-    open?.call.withdraw();
-    this.#open?.delete(rule);
-    const call = this.#services.ruleCalls.start(kind, rule, this.#who, invoke);
-    if (!(call instanceof Call)) return call;
-    (this.#open ??= new Map()).set(rule, { about, call });
-    return this.#await(kind, rule, call, true);
-  }
-
-  /** No call that is open answers a later question. Those that wait for their turn are never made. */
   forget(): void {
-    const open = this.#open;
-    this.#open = undefined;
-    for (const { call } of open?.values() ?? []) call.withdraw();
+    forgetCalls(this);
   }
+}
 
-  async #reasonLater(
-    kind: RuleKind,
-    question: Question,
-    answer: Promise<unknown>,
-  ): Promise<string | undefined> {
-    try {
-      return this.#reasonOf(question, await answer);
-    } catch (cause) {
-      throw this.#failureOf(kind, question, cause);
-    }
-  }
+const askGuarded = <Subject>({ services }: RuleCaller, question: Question<Subject>): unknown =>
+  services.refusalGuard.call(question.rule, askRule<Subject>, undefined, question);
 
-  #reasonOf({ room, usualReason }: Question, verdict: unknown): string | undefined {
-    if (verdict === true) return undefined;
-    const reason = reasonIn(verdict);
-    if (reason !== undefined) return reason;
-    if (verdict)
-      this.#services.warnings.warn(
-        'a rule has returned neither true nor a refusal, so it refuses',
-        { room, type: typeof verdict },
-      );
-    return usualReason;
-  }
+const askRule = <Subject>({
+  rule,
+  user,
+  subject,
+}: Question<Subject>): Verdict | PromiseLike<Verdict> => rule(user, subject);
 
-  #failureOf(kind: RuleKind, { rule, room }: Question, cause: unknown): RuleFailed {
-    const { warnings } = this.#services;
-    if (cause instanceof Late) {
-      warnings.warn('a rule is slow, or waits for its turn', { room, error: cause });
-      return new RuleLate('a rule of the app has not answered yet', { cause });
-    }
-    if (kind === 'write' && !(cause instanceof Withdrawn) && this.#belongsToWrite(rule, cause)) {
-      warnings.warn('a rule keeps failing on one write, which is refused', { room, error: cause });
-      return new RuleBroken('a rule of the app keeps failing', { cause });
-    }
-    if (!(cause instanceof Withdrawn))
-      warnings.warn('a rule has failed, and will be asked again', { room, error: cause });
-    return new RuleFailed('a rule of the app has failed: the server tries again', { cause });
+async function reasonLater<Subject>(
+  caller: RuleCaller,
+  question: Question<Subject>,
+  answer: Promise<unknown>,
+): Promise<string | undefined> {
+  try {
+    return reasonOf(caller, question, await answer);
+  } catch (cause) {
+    throw failureOf(caller, question, cause);
   }
+}
 
-  #belongsToWrite(rule: object, error: unknown): boolean {
-    const { clock, ruleCalls } = this.#services;
-    if (this.#failed?.rule !== rule) this.#failed = { rule, failures: new RuleFailures() };
-    return this.#failed.failures.add(error, ruleCalls.healthOf(rule), clock.monotonicMs());
-  }
+function reasonOf<Subject>(
+  { services }: RuleCaller,
+  { room, usualReason }: Question<Subject>,
+  verdict: unknown,
+): string | undefined {
+  if (verdict === true) return undefined;
+  const reason = reasonIn(verdict);
+  if (reason !== undefined) return reason;
+  if (verdict)
+    services.warnings.warn('a rule has returned neither true nor a refusal, so it refuses', {
+      room,
+      type: typeof verdict,
+    });
+  return usualReason;
+}
 
-  /** Whoever waits already gets the answer, and would throw it away if they began anew. */
-  #tellLateAnswer(rule: object, call: Call<unknown>): void {
-    if (this.#open?.get(rule)?.call === call && this.#waiterCount === 0) this.#onLateAnswer!();
+function failureOf<Subject>(
+  caller: RuleCaller,
+  { kind, rule, room }: Question<Subject>,
+  cause: unknown,
+): RuleFailed {
+  const { warnings } = caller.services;
+  if (cause instanceof Late) {
+    warnings.warn('a rule is slow, or waits for its turn', { room, error: cause });
+    return new RuleLate('a rule of the app has not answered yet', { cause });
   }
+  if (kind === 'write' && !(cause instanceof Withdrawn) && belongsToWrite(caller, rule, cause)) {
+    warnings.warn('a rule keeps failing on one write, which is refused', { room, error: cause });
+    return new RuleBroken('a rule of the app keeps failing', { cause });
+  }
+  if (!(cause instanceof Withdrawn))
+    warnings.warn('a rule has failed, and will be asked again', { room, error: cause });
+  return new RuleFailed('a rule of the app has failed: the server tries again', { cause });
+}
 
-  async #await<T>(kind: RuleKind, rule: object, call: Call<T>, isFirstWait = false): Promise<T> {
-    const { app, clock, ruleCalls, counters } = this.#services;
-    let isKept = false;
-    this.#waiterCount++;
-    try {
-      return await call.within(clock, app.limits.ruleTimeoutMs);
-    } catch (error) {
-      if (!(error instanceof Late)) throw error;
-      counters.rules[kind].failures.add('Timeout');
-      isKept = this.#onLateAnswer !== undefined;
-      if (!isKept) call.withdraw();
-      else if (isFirstWait) {
-        const tell = this.#tellLateAnswer.bind(this, rule, call);
-        call.answer.then(tell, tell);
-      }
-      ruleCalls.giveUpOld();
-      throw error;
-    } finally {
-      this.#waiterCount--;
-      const isOpen = this.#open?.get(rule)?.call === call;
-      if (!isKept && isOpen && this.#open!.delete(rule) && this.#open!.size === 0)
-        this.#open = undefined;
-    }
-  }
+function belongsToWrite(caller: RuleCaller, rule: object, error: unknown): boolean {
+  const { clock, ruleCalls } = caller.services;
+  if (caller.failedRule?.rule !== rule) caller.failedRule = { rule, failures: new RuleFailures() };
+  return caller.failedRule.failures.add(error, ruleCalls.healthOf(rule), clock.monotonicMs());
 }

@@ -2,11 +2,12 @@
  * Limits how many calls of the app's code run at once, because behind most of them is the app's database. Each function
  * has turns of its own, so one that hangs holds up no other, and one that answers at once never waits.
  */
-import type { Clock } from '@odradek/ports';
+import type { Clock, TimerHandle } from '@odradek/ports';
 import type { Limits } from '../../app/limits.ts';
 import type { RuleHealth } from '../failure-policy.ts';
 import { LateInLine } from '../log/writes/write.ts';
 import type { Counters, RuleCounters, RuleKind } from '../monitoring/counters.ts';
+import { Queue } from '../queue.ts';
 import { Late, isThenable } from '../waiting.ts';
 import { Turns } from './turns.ts';
 
@@ -19,40 +20,22 @@ const IMMEDIATE_TICKS = 16;
 /** The call has left the line before it was made. */
 export class Withdrawn extends Error {}
 
-/** A call that runs, or waits for its turn. */
-export class Call<T> {
-  readonly answer: Promise<T>;
-  /** Has no effect once the call runs. */
-  readonly withdraw: () => void;
-  /** Undefined once it has settled. A reaction on `answer` for each wait could not be removed after a timeout. */
-  #waiters: readonly (() => void)[] | undefined = [];
-  readonly #wasInLine: boolean;
+/** Whoever needs answers of the app's code about one thing, such as a page's room or a write. It waits for one at a time. */
+export interface Caller {
+  /** Whose turns the calls take. */
+  readonly who: unknown;
+  /** The calls whose answers it has not taken yet. A function that answers at once never gets here. */
+  openCalls?: readonly Call[] | undefined;
+  /** A call has answered after its timeout. Without this, nobody asks a second time, and so a late call is forgotten. */
+  onLateAnswer?: (() => void) | undefined;
+}
 
-  constructor(answer: Promise<T>, withdraw: () => void, wasInLine: boolean) {
-    this.#wasInLine = wasInLine;
-    this.answer = answer;
-    this.withdraw = withdraw;
-    const settle = this.#settle.bind(this);
-    answer.then(settle, settle);
-  }
-
-  /** Rejects with `Late` after `timeoutMs`. */
-  within(clock: Clock, timeoutMs: number): Promise<T> {
-    if (this.#waiters === undefined) return this.answer;
-    return new Promise((resolve, reject) => {
-      const wake = (): void => (clock.clearTimeout(timer), resolve(this.answer));
-      const timer = clock.setTimeout(() => {
-        this.#waiters = this.#waiters?.filter((it) => it !== wake);
-        reject(new (this.#wasInLine ? LateInLine : Late)(`no answer within ${timeoutMs} ms`));
-      }, timeoutMs);
-      this.#waiters = this.#waiters!.concat(wake);
-    });
-  }
-
-  #settle(): void {
-    for (const wake of this.#waiters!) wake();
-    this.#waiters = undefined;
-  }
+export interface Invocation {
+  readonly kind: RuleKind;
+  /** The app's function. */
+  readonly rule: object;
+  /** What else the answer depends on. A late answer serves only the same question. */
+  readonly about?: unknown;
 }
 
 interface RuleState extends RuleHealth {
@@ -60,24 +43,158 @@ interface RuleState extends RuleHealth {
   turns: Turns | undefined;
 }
 
-interface Running {
-  readonly startMs: number;
-  hasWaited: boolean;
-  fail(error: Error): void;
+interface Waiter {
+  resolve(value: unknown): void;
+  reject(error: unknown): void;
+  timer: TimerHandle | undefined;
+}
+
+/** No call that is open answers a later question. Those that wait for their turn are never made. */
+export function forgetCalls({ openCalls }: Caller): void {
+  if (openCalls !== undefined) for (const call of openCalls) call.withdraw();
+}
+
+/** A call that has returned a promise, or waits for its turn. It outlives its timeout. */
+export class Call {
+  /** Its neighbours among the running calls. */
+  older: Call | undefined;
+  newer: Call | undefined;
+  readonly invocation: Invocation;
+  /** Undefined until it has its turn. */
+  startMs: number | undefined;
+  readonly #calls: RuleCalls;
+  readonly #state: RuleState;
+  readonly #caller: Caller;
+  readonly #askedMs: number;
+  readonly #leaveLine: () => boolean;
+  readonly #wasInLine: boolean;
+  /** Whether it has outlasted `IMMEDIATE_TICKS`. */
+  #hasWaited = false;
+  #waiter: Waiter | undefined;
+  /** Set if it has ended while nobody waited. */
+  #lateOutcome: { readonly hasFailed: boolean; readonly result: unknown } | undefined;
+
+  constructor(
+    calls: RuleCalls,
+    state: RuleState,
+    caller: Caller,
+    invocation: Invocation,
+    invoke: () => unknown,
+  ) {
+    this.invocation = invocation;
+    this.#calls = calls;
+    this.#state = state;
+    this.#caller = caller;
+    this.#askedMs = calls.clock.monotonicMs();
+    caller.openCalls = caller.openCalls === undefined ? [this] : [...caller.openCalls, this];
+    this.#leaveLine = state.turns!.take(caller.who, () => void this.#run(invoke));
+    this.#wasInLine = this.startMs === undefined;
+  }
+
+  /** Rejects with `Late` after `ruleTimeoutMs`, or with `Withdrawn`. */
+  wait(): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      this.#waiter = { resolve, reject, timer: undefined };
+      if (this.#lateOutcome) this.#settle(this.#lateOutcome.hasFailed, this.#lateOutcome.result);
+      else if (this.#wasInLine || this.#hasWaited) this.#startTimer();
+    });
+  }
+
+  /** A call that runs goes on, and whoever waits for it already gets its answer. */
+  withdraw(): void {
+    this.#close();
+    if (this.#leaveLine()) this.#settle(true, new Withdrawn());
+  }
+
+  /** Gives up its turn. Only the first outcome counts. */
+  end(hasFailed: boolean, result: unknown): void {
+    const { running, counters, clock } = this.#calls;
+    if (!running.remove(this)) return;
+    const { durations, failures } = counters.rules[this.invocation.kind];
+    durations.add(clock.monotonicMs() - this.#askedMs);
+    if (hasFailed) failures.add('Error');
+    else if (this.#hasWaited || !this.#state.hasWaited) this.#state.answerCount++;
+    this.#settle(hasFailed, result);
+    this.#state.turns!.give(this.#caller.who);
+  }
+
+  /** A call that answers within a few microtasks, as from a cache, needs no timer. */
+  async #run(invoke: () => unknown): Promise<void> {
+    const { running, clock } = this.#calls;
+    this.startMs = clock.monotonicMs();
+    running.push(this);
+    promiseOf(invoke).then(
+      (value) => this.end(false, value),
+      (error: unknown) => this.end(true, error),
+    );
+    for (let tick = 0; tick < IMMEDIATE_TICKS; tick++) {
+      await undefined;
+      if (!running.has(this)) return;
+    }
+    this.#hasWaited = true;
+    if (this.invocation.kind === 'write') this.#state.hasWaited = true;
+    this.#startTimer();
+  }
+
+  #startTimer(): void {
+    const { clock, limits } = this.#calls;
+    if (this.#waiter !== undefined)
+      this.#waiter.timer ??= clock.setTimeout(() => this.#timeOut(), limits.ruleTimeoutMs);
+  }
+
+  #timeOut(): void {
+    const { counters, limits } = this.#calls;
+    const message = `no answer within ${limits.ruleTimeoutMs} ms`;
+    this.#waiter!.reject(this.#wasInLine ? new LateInLine(message) : new Late(message));
+    this.#waiter = undefined;
+    counters.rules[this.invocation.kind].failures.add('Timeout');
+    if (this.#caller.onLateAnswer === undefined) this.withdraw();
+    this.#calls.giveUpOld();
+  }
+
+  #settle(hasFailed: boolean, result: unknown): void {
+    const waiter = this.#waiter;
+    if (waiter === undefined) return this.#keep(hasFailed, result);
+    this.#waiter = undefined;
+    this.#close();
+    if (waiter.timer !== undefined) this.#calls.clock.clearTimeout(waiter.timer);
+    if (hasFailed) waiter.reject(result);
+    else waiter.resolve(result);
+  }
+
+  /** A caller that waits for another call would throw that one's answer away if it began anew. */
+  #keep(hasFailed: boolean, result: unknown): void {
+    this.#lateOutcome = { hasFailed, result };
+    const open = this.#caller.openCalls;
+    if (open?.includes(this) && open.every((call) => call.#waiter === undefined))
+      this.#caller.onLateAnswer?.();
+  }
+
+  #close(): void {
+    const others = this.#caller.openCalls?.filter((call) => call !== this);
+    this.#caller.openCalls = others?.length ? others : undefined;
+  }
+}
+
+function promiseOf(invoke: () => unknown): Promise<unknown> {
+  try {
+    return Promise.resolve(invoke());
+  } catch (error) {
+    return Promise.reject(error);
+  }
 }
 
 export class RuleCalls {
-  readonly #limits: Limits;
-  readonly #clock: Clock;
-  readonly #counters: Counters;
+  readonly limits: Limits;
+  readonly clock: Clock;
+  readonly counters: Counters;
+  readonly running: Queue<Call> = new Queue();
   readonly #rules = new Map<object, RuleState>();
-  /** Oldest first. */
-  readonly #running = new Set<Running>();
 
   constructor(limits: Limits, clock: Clock, counters: Counters) {
-    this.#counters = counters;
-    this.#limits = limits;
-    this.#clock = clock;
+    this.counters = counters;
+    this.limits = limits;
+    this.clock = clock;
   }
 
   waitingFor(rule: object): number {
@@ -89,46 +206,61 @@ export class RuleCalls {
     return this.#rules.get(rule)!;
   }
 
-  /** `invoke` calls `rule`. Returns its result if that is no promise, and throws if it throws at once. */
-  start<T>(
-    kind: RuleKind,
-    rule: object,
-    who: unknown,
-    invoke: () => T | PromiseLike<T>,
-  ): T | Call<T> {
-    const counters = this.#counters.rules[kind];
+  /**
+   * Has `invoke` call the app's function in its turn, unless the caller has a late call with the same question. Answers or
+   * throws at once if the function does. Otherwise it fails as `Call.wait` does.
+   */
+  call<Who extends Caller, What extends Invocation, T>(
+    caller: Who,
+    invocation: What,
+    invoke: (caller: Who, invocation: What) => T | PromiseLike<T>,
+  ): T | Promise<T> {
+    const { rule } = invocation;
+    const late = caller.openCalls && lateCallFor(caller.openCalls, invocation);
+    if (late !== undefined) return late.wait() as Promise<T>;
     let state = this.#rules.get(rule);
     if (state === undefined)
       this.#rules.set(rule, (state = { turns: undefined, hasWaited: false, answerCount: 0 }));
-    if (state.turns?.isFreeFor(who) === false) return this.#call(state, who, invoke, counters);
-    const result = this.#invoke(invoke, counters);
-    if (!isThenable(result)) {
-      if (!state.hasWaited) state.answerCount++;
-      return result;
+    let begin: () => unknown;
+    if (state.turns?.isFreeFor(caller.who) === false)
+      begin = invoke.bind(undefined, caller, invocation);
+    else {
+      const result = this.#invoke(caller, invocation, invoke);
+      if (!isThenable(result)) {
+        if (!state.hasWaited) state.answerCount++;
+        return result;
+      }
+      const count = Math.floor(this.limits.ruleCalls);
+      state.turns ??= new Turns(count, Math.ceil(USER_SHARE * count));
+      begin = () => result;
     }
-    const count = Math.floor(this.#limits.ruleCalls);
-    state.turns ??= new Turns(count, Math.ceil(USER_SHARE * count));
-    return this.#call(state, who, () => result, counters);
+    return new Call(this, state, caller, invocation, begin).wait() as Promise<T>;
   }
 
   /** Whoever has waited in vain calls this, so it needs no timer. */
   giveUpOld(): void {
-    const ageMsMax = TIMEOUTS_MAX * this.#limits.ruleTimeoutMs;
-    const nowMs = this.#clock.monotonicMs();
-    for (const { startMs, fail } of this.#running) {
-      if (nowMs - startMs < ageMsMax) return;
-      fail(Object.assign(new Error(`no answer within ${ageMsMax} ms`), { retriable: true }));
+    const ageMsMax = TIMEOUTS_MAX * this.limits.ruleTimeoutMs;
+    const nowMs = this.clock.monotonicMs();
+    const { running } = this;
+    while (running.oldest !== undefined && nowMs - running.oldest.startMs! >= ageMsMax) {
+      const error = new Error(`no answer within ${ageMsMax} ms`);
+      running.oldest.end(true, Object.assign(error, { retriable: true }));
     }
   }
 
   /** Reading the clock allocates. So while calls answer at once, only the first in each millisecond is timed. */
-  #invoke<T>(invoke: () => T | PromiseLike<T>, ofRule: RuleCounters): T | PromiseLike<T> {
-    const counters = this.#counters;
+  #invoke<Who, What extends Invocation, Result>(
+    caller: Who,
+    invocation: What,
+    invoke: (caller: Who, invocation: What) => Result,
+  ): Result {
+    const { counters } = this;
+    const ofRule: RuleCounters = counters.rules[invocation.kind];
     const isTimed = ofRule.timedAt !== counters.stamp;
-    if (isTimed) counters.noteTime(this.#clock.monotonicMs());
+    if (isTimed) counters.noteTime(this.clock.monotonicMs());
     const began = (ofRule.timedAt = counters.stamp);
     try {
-      const result = invoke();
+      const result = invoke(caller, invocation);
       if (!isThenable(result)) ofRule.durations.add(isTimed ? counters.ageMs(began) : 0);
       return result;
     } catch (error) {
@@ -136,45 +268,12 @@ export class RuleCalls {
       throw error;
     }
   }
+}
 
-  async #noteWaiting(state: RuleState, running: Running): Promise<void> {
-    for (let tick = 0; tick < IMMEDIATE_TICKS; tick++) {
-      await undefined;
-      if (!this.#running.has(running)) return;
-    }
-    state.hasWaited = running.hasWaited = true;
-  }
-
-  #call<T>(
-    state: RuleState,
-    who: unknown,
-    invoke: () => T | PromiseLike<T>,
-    counters: RuleCounters,
-  ): Call<T> {
-    const turns = state.turns!;
-    const wasInLine = !turns.isFreeFor(who);
-    const askedMs = this.#clock.monotonicMs();
-    let withdraw!: () => void;
-    const answer = new Promise<T>((resolve, reject) => {
-      const leave = turns.take(who, () => {
-        const end = (hasFailed: boolean): void => {
-          if (!this.#running.delete(running)) return;
-          counters.durations.add(this.#clock.monotonicMs() - askedMs);
-          if (hasFailed) counters.failures.add('Error');
-          else if (running.hasWaited || !state.hasWaited) state.answerCount++;
-          turns.give(who);
-        };
-        const fail = (error: unknown): void => (reject(error), end(true));
-        const running = { startMs: this.#clock.monotonicMs(), hasWaited: false, fail };
-        this.#running.add(running);
-        new Promise<T>((done) => done(invoke())).then(
-          (value) => (resolve(value), end(false)),
-          fail,
-        );
-        if (counters === this.#counters.rules.write) void this.#noteWaiting(state, running);
-      });
-      withdraw = () => (leave() ? reject(new Withdrawn()) : undefined);
-    });
-    return new Call(answer, withdraw, wasInLine);
-  }
+/** A late call of the same rule with another question is withdrawn. */
+function lateCallFor(openCalls: readonly Call[], { rule, about }: Invocation): Call | undefined {
+  const call = openCalls.find(({ invocation }) => invocation.rule === rule);
+  if (call === undefined || call.invocation.about === about) return call;
+  call.withdraw();
+  return undefined;
 }

@@ -13,7 +13,6 @@ import { logIdOf } from '../../log/log-id.ts';
 import type { Services } from '../../services.ts';
 import { refusalOf } from '../decode.ts';
 import type { Allowance } from '../../users/allowance.ts';
-import { Asker } from '../../users/asker.ts';
 import { Late } from '../../waiting.ts';
 import { recordsOfGroup } from '../../log/writes/record-group.ts';
 import {
@@ -218,7 +217,11 @@ export class CallRunner {
         return error instanceof SchemaMismatch ? refusal : UNREADABLE;
       });
     try {
-      return await new Asker(this.#services, author).call('write', mutation, invoke);
+      return await this.#services.ruleCalls.call(
+        { who: author },
+        { kind: 'write', rule: mutation },
+        invoke,
+      );
     } catch (cause) {
       if (!(cause instanceof Late)) throw cause;
       const details = { mutation: mutation.name, room, error: cause };

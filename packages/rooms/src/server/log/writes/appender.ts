@@ -17,14 +17,13 @@ import { changeIn } from '../change-marks.ts';
 import { CALLER_WRITER, claimOfEvent, parseProof, type LogRecord } from '../log-record.ts';
 import type { RightOfWay, Traffic } from './right-of-way.ts';
 import type { RareWarnings } from '../../rare-warnings.ts';
-import { Queue } from '../../queue.ts';
+import { Queue, type Queued } from '../../queue.ts';
 import { SmallMap } from '../../small-map.ts';
 import { Later, retryPauseMs } from '../../waiting.ts';
 import { WorkBudget } from '../../work-budget.ts';
 import { BatchSender, READ_BACK_MS } from './batch-sender.ts';
 import { DecidedLanes, type Batch } from './decided-lanes.ts';
 import { Lane, claimOf, type LaneOptions } from './lane.ts';
-import type { Pending, Submitted } from './pending.ts';
 import { Pipeline } from './pipeline.ts';
 import { RowQueues } from './row-queues.ts';
 import type { Write, Writer } from './write.ts';
@@ -47,8 +46,12 @@ export interface RoomLog {
   readonly appender: Appender;
 }
 
+interface DueLane extends Queued<DueLane> {
+  readonly lane: Lane;
+}
+
 export class Appender {
-  /** Set while writes wait because appending fails again and again. */
+  /** Set while writes wait because apwrite fails again and again. */
   failure: string | undefined;
   readonly #partition: FollowedPartition;
   readonly #clock: Clock;
@@ -57,7 +60,7 @@ export class Appender {
   readonly #traffic: Traffic;
   readonly #sender: BatchSender;
   readonly #lanes = new SmallMap<string, Lane>();
-  readonly #undecided = new Queue<Lane>();
+  readonly #undecided = new Queue<DueLane>();
   readonly #decided = new DecidedLanes();
   readonly #work = new Later(() => this.#step());
   #pipeline: Pipeline | undefined;
@@ -65,6 +68,8 @@ export class Appender {
   #watchdog: TimerHandle | undefined;
   /** Whether one batch is sent at a time. */
   #isSending = false;
+  /** Set while a step decides writes. It goes on to append them, so they need no further step. */
+  #isDeciding = false;
   #restarts = 0;
   #losses = 0;
   /** Whether the batch that the follower is reading has a write of this server. */
@@ -80,20 +85,25 @@ export class Appender {
     this.#sender = new BatchSender(partition);
     this.#laneOptions = {
       partition,
-      rows: new RowQueues(({ lane }) => lane.wake()),
+      rows: new RowQueues(({ lane }) => lane!.wake()),
       budget: new WorkBudget(this.#clock),
       onBudget: this.#work.request,
       onUndecided: (lane) => {
-        this.#undecided.push(lane);
-        this.#work.request();
+        this.#undecided.push({ lane, older: undefined, newer: undefined });
+        if (!this.#isDeciding) this.#work.request();
       },
       onDecided: (lane) => {
-        this.#decided.add(lane);
-        this.#work.request();
+        if (!this.#decided.has(lane)) this.#decided.push(lane);
+        if (!this.#isDeciding) this.#work.request();
       },
-      onEmpty: ({ name }) => void this.#lanes.delete(name),
+      onEmpty: (lane) => {
+        this.#lanes.delete(lane.name);
+        this.#decided.remove(lane);
+      },
     };
-    client.handler.onProgress = () => this.#step();
+    client.handler.onProgress = () => {
+      if (this.#decided.size > 0) this.#step();
+    };
     partition.router.onApplied = (record) => this.#applied(record);
     partition.onServersBatch = () => {
       if (!this.#isOwnBatch) options.rightOfWay.sawOther(this.#traffic);
@@ -101,11 +111,11 @@ export class Appender {
     };
   }
 
-  submit(write: Write): Submitted {
+  submit(write: Write): void {
     const name = `${write.writer.key}|${write.room}`;
     let lane = this.#lanes.get(name);
     if (lane === undefined) this.#lanes.set(name, (lane = new Lane(name, this.#laneOptions)));
-    return lane.add(write);
+    lane.add(write);
   }
 
   close(): void {
@@ -117,10 +127,7 @@ export class Appender {
   #applied(record: LogRecord): boolean {
     // Before the write itself ends, because that gives the next write of the row its turn.
     const deciding = this.#holderOf(record);
-    const isItself =
-      deciding?.write.writer.key === record.writer && deciding?.write.sequence === record.sequence;
-    if ((deciding?.write.needsPrevious || deciding?.write.claim) && !isItself)
-      if (deciding.write.dependsOn?.(record.key!, record) ?? true) deciding.decideAgain();
+    if (deciding !== undefined && isVoidedBy(deciding, record)) deciding.decideAgain();
     let isOwn = record.writer !== undefined && this.#landed(record, record.writer);
     const source = record.group?.source;
     if (source !== undefined) {
@@ -132,12 +139,12 @@ export class Appender {
     const { mark } = record;
     if (mark === 'deleted' || mark === 'closed' || mark === 'erased' || mark === 'purged')
       for (const lane of this.#lanes.values())
-        if (lane.first!.write.room === record.room) lane.decideAgain();
+        if (lane.first!.room === record.room) lane.decideAgain();
     return (this.#isOwnBatch = isOwn);
   }
 
   /** The write that has the turn of the record's row or event. */
-  #holderOf(record: LogRecord): Pending | undefined {
+  #holderOf(record: LogRecord): Write | undefined {
     const { rows } = this.#laneOptions;
     const { room, mark, writer = '', sequence, proof } = record;
     if (!rows.has(room)) return undefined;
@@ -163,13 +170,24 @@ export class Appender {
   #step(): void {
     const partition = this.#partition;
     try {
-      const { budget } = this.#laneOptions;
-      while (this.#undecided.size > 0 && !budget.isExhausted) this.#undecided.shift()!.decideAll();
+      this.#decideLanes();
       if (this.#isSending || partition.changes.isClosed || this.#fillPipeline()) return;
     } catch (error) {
       partition.doubt(error);
+      if (this.#undecided.size > 0) this.#work.request();
     }
     this.#beginSending();
+  }
+
+  #decideLanes(): void {
+    const { budget } = this.#laneOptions;
+    this.#isDeciding = true;
+    try {
+      while (this.#undecided.size > 0 && !budget.isExhausted)
+        this.#undecided.shift()!.lane.decideAll();
+    } finally {
+      this.#isDeciding = false;
+    }
   }
 
   #beginSending(): void {
@@ -187,9 +205,12 @@ export class Appender {
   /** Returns true if the decided writes are in the pipeline, or follow when the leader has flushed. */
   #fillPipeline(isTurn = false): boolean {
     const partition = this.#partition;
+    if (this.#decided.isEmpty()) return true;
     const port = partition.client.direct;
-    if (port?.isFlushing) this.#watchdog ??= this.#watch(partition.nextOffset);
-    if (port?.isFlushing || this.#decided.isEmpty()) return true;
+    if (port?.isFlushing) {
+      this.#watchdog ??= this.#watch(partition.nextOffset);
+      return true;
+    }
     if (port === undefined || this.#restarts !== partition.restarts) return false;
     if (!partition.isCurrent || (!isTurn && this.#waitMs() > 0)) return false;
     if (this.#isDrained) this.#pipeline = new Pipeline(port, partition.nextSequence ?? 0);
@@ -226,21 +247,20 @@ export class Appender {
       pipeline,
     );
     if (batch !== undefined && this.#partition.hasRows)
-      for (const pending of batch.writes)
+      for (const write of batch.writes)
         assert(
-          pending.refusal !== undefined ||
-            pending.write.scope === 'outside' ||
-            this.#laneOptions.rows.holder(pending.write.room, claimOf(pending.write)) === pending,
+          write.markedRefusal !== undefined ||
+            write.scope === 'outside' ||
+            this.#laneOptions.rows.holder(write.room, claimOf(write)) === write,
           'only one write of a row is on its way',
         );
     return batch;
   }
 
-  /** How long this server should leave the partition to others. */
   #waitMs(): number {
-    const { rightOfWay } = this.#options;
-    if (this.#losses >= LOSSES_BEFORE_ASKING) return 0;
-    return rightOfWay.pauseMs(this.#traffic) || rightOfWay.untilTurnMs(this.#traffic);
+    return this.#losses >= LOSSES_BEFORE_ASKING
+      ? 0
+      : this.#options.rightOfWay.waitMs(this.#traffic);
   }
 
   /** Runs until nothing is left, or the pipeline takes over. Rejects when the server closes. */
@@ -302,12 +322,12 @@ export class Appender {
     const startMs = this.#clock.monotonicMs();
     this.#lastRequest = {
       startMs,
-      writers: new Set(batch.writes.map(({ write }) => write.writer)),
+      writers: new Set(batch.writes.map(({ writer }) => writer)),
     };
     if (!(await this.#sender.send(batch))) return;
     const tookMs = this.#clock.monotonicMs() - startMs;
     const first = batch.writes[0]!;
-    this.#losses = first.lane.first === first ? this.#losses + 1 : 0;
+    this.#losses = first.lane!.first === first ? this.#losses + 1 : 0;
     if (this.#losses === 0) rightOfWay.sawOwn(this.#traffic, tookMs);
     else if (this.#losses >= LOSSES_BEFORE_ASKING) rightOfWay.askFor(this.#traffic, tookMs);
   }
@@ -320,12 +340,19 @@ export class Appender {
       partition,
       error,
     });
-    for (const { write } of writes) write.onDelay('ClusterUnavailable', error);
+    for (const write of writes) write.onDelay?.('ClusterUnavailable', error);
   }
 
   #tooLarge({ writes }: Batch, reason: string): void {
     const first = writes[0]!;
-    if (writes.length === 1) first.lane.end(first, { errorName: 'RecordTooLarge', reason });
+    if (writes.length === 1) first.lane!.end(first, { errorName: 'RecordTooLarge', reason });
     else this.#decided.batchBytesMax /= 2;
   }
+}
+
+/** For a write that has the turn of the record's row or event. */
+function isVoidedBy(write: Write, record: LogRecord): boolean {
+  const isItself = write.writer.key === record.writer && write.sequence === record.sequence;
+  if (isItself || !(write.needsPrevious || write.claim)) return false;
+  return write.dependsOn?.(record.key!, record) ?? true;
 }

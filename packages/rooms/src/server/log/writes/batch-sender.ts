@@ -38,7 +38,7 @@ export class BatchSender {
     const { nextSequence, restarts } = partition;
     const hasMoved = (): boolean =>
       partition.nextSequence !== nextSequence || partition.restarts !== restarts;
-    for (const pending of writes) pending.wasSent = true;
+    for (const write of writes) write.wasSent = true;
     const sequence = nextSequence === this.#forgottenAt ? 0 : (nextSequence ?? 0);
     try {
       const offset = await partition.client.append(records, sequence);

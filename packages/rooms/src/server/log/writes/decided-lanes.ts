@@ -3,45 +3,33 @@ import { Queue } from '../../queue.ts';
 import { RECORDS_PER_TURN } from '../../work-budget.ts';
 import type { OwnRecord } from '../log-record.ts';
 import type { Lane } from './lane.ts';
-import type { Pending } from './pending.ts';
-import type { Writer } from './write.ts';
+import { recordsOf } from './write-records.ts';
+import type { Write, Writer } from './write.ts';
 import type { TopicSeals } from '@odradek/protocol/seal';
 
 const BATCH_BYTES_MAX = 512 * 1024;
 const RECORD_OVERHEAD_BYTES = 32;
 
 export interface Batch {
-  readonly writes: readonly Pending[];
+  readonly writes: readonly Write[];
   readonly records: readonly OwnRecord[];
 }
 
-export class DecidedLanes {
+/** A lane stays until its writes have ended, because a batch may have to be sent again. */
+export class DecidedLanes extends Queue<Lane> {
   /** Lowered if the topic takes only smaller batches. */
   batchBytesMax = BATCH_BYTES_MAX;
-  /** A lane stays until its writes have ended, because a batch may have to be sent again. */
-  readonly #lanes = new Queue<Lane>();
-
-  add(lane: Lane): void {
-    if (!lane.isListed) this.#lanes.push(lane);
-    lane.isListed = true;
-  }
 
   /** Whether no lane begins with a decided write. */
   isEmpty(): boolean {
-    const lanes = this.#lanes;
-    while (lanes.first !== undefined) {
-      const lane = lanes.first.item;
-      if (lane.first?.content !== undefined) return false;
-      lanes.remove(lanes.first);
-      lane.isListed = false;
-    }
-    return true;
+    while (this.oldest !== undefined && this.oldest.first?.content === undefined) this.shift();
+    return this.oldest === undefined;
   }
 
   hasWriteOf(writers: ReadonlySet<Writer>): boolean {
-    return this.#lanes
-      .values()
-      .some(({ first }) => first?.content !== undefined && writers.has(first.write.writer));
+    return this.values().some(
+      ({ first }) => first?.content !== undefined && writers.has(first.writer),
+    );
   }
 
   /**
@@ -54,29 +42,31 @@ export class DecidedLanes {
     recordWeight: number,
     pipeline?: object,
   ): Batch | undefined {
-    const lanes = this.#lanes;
-    let batch: { readonly writes: Pending[]; readonly records: OwnRecord[] } | undefined;
+    let batch: { readonly writes: Write[]; readonly records: OwnRecord[] } | undefined;
     let bytes: number | undefined;
-    for (let left = lanes.size; left > 0; left--) {
-      const lane = lanes.shift()!;
-      lane.isListed = lane.first?.content !== undefined;
-      if (lane.isListed) lanes.push(lane);
-      for (let pending = lane.first; pending?.content !== undefined; pending = pending.next) {
-        if (pipeline !== undefined && pending.pipeline === pipeline) continue;
-        const records = pending.recordsAt(timestampMs, seals);
-        if (batch === undefined) batch = { writes: [pending], records };
+    for (let lane = this.oldest; lane !== undefined; lane = lane.newer)
+      for (let write = lane.first; write?.content !== undefined; write = write.next) {
+        if (pipeline !== undefined && write.pipeline === pipeline) continue;
+        const records = recordsOf(write, timestampMs, seals);
+        if (batch === undefined) batch = { writes: [write], records };
         else {
           // A lone write is never measured.
           bytes = (bytes ?? sizeOf(batch.records)) + sizeOf(records);
           const count = batch.records.length + records.length;
-          if (bytes > this.batchBytesMax || count * recordWeight > RECORDS_PER_TURN) return batch;
-          batch.writes.push(pending);
+          if (bytes > this.batchBytesMax || count * recordWeight > RECORDS_PER_TURN)
+            return this.#endWith(lane, batch);
+          batch.writes.push(write);
           for (const record of records) batch.records.push(record);
         }
         // The writes behind a deletion must see the empty room.
-        if (pending.write.key === '') return batch;
+        if (write.key === '') return this.#endWith(lane, batch);
       }
-    }
+    return batch;
+  }
+
+  /** The next batch begins with the lanes that this one has not reached. */
+  #endWith(last: Lane, batch: Batch): Batch {
+    while (this.newest !== last) this.push(this.shift()!);
     return batch;
   }
 }

@@ -8,7 +8,6 @@ import type { FollowedPartition } from '../followed-partition.ts';
 import type { LogRecord } from '../log-record.ts';
 import { andThen, retryPauseMs, type MaybePromise } from '../../waiting.ts';
 import type { WorkBudget } from '../../work-budget.ts';
-import { Pending } from './pending.ts';
 import type { Claim, RowQueues } from './row-queues.ts';
 import { noteAnswer, noteFailure, watchTurns } from './turn-limit.ts';
 import {
@@ -33,7 +32,7 @@ const REFUSAL_MARK: Accepted = { value: null, headers: [], mark: 'refused' };
 
 export interface LaneOptions {
   readonly partition: FollowedPartition;
-  readonly rows: RowQueues<Pending>;
+  readonly rows: RowQueues<Write>;
   /** Each decision takes one unit. `onBudget` is called when an exhausted budget has been renewed. */
   readonly budget: WorkBudget;
   readonly onBudget: () => void;
@@ -53,58 +52,58 @@ export const claimOf = ({ scope, key, claim }: Write): Claim =>
 export class Lane {
   readonly name: string;
   /** The ends of the list of its writes. A lane can have 100,000, and an array would move them all whenever one ends. */
-  first: Pending | undefined;
-  last: Pending | undefined;
-  /** Whether the appender has it among the lanes with decided writes. */
-  isListed = false;
+  first: Write | undefined;
+  last: Write | undefined;
+  /** Its neighbours among the lanes with decided writes. */
+  older: Lane | undefined;
+  newer: Lane | undefined;
   readonly #options: LaneOptions;
   /** The writes in front of it have content. Those behind it have neither content nor the turn of a row. */
-  #firstUndecided: Pending | undefined;
+  #firstUndecided: Write | undefined;
   #state: 'idle' | 'due' | 'waiting' = 'idle';
   /** What the state 'waiting' waits for, if that is a decision. */
   #awaited: Promise<Decision> | undefined;
-  #awaitedWrite: Pending | undefined;
+  #awaitedWrite: Write | undefined;
 
   constructor(name: string, options: LaneOptions) {
     this.name = name;
     this.#options = options;
   }
 
-  add(write: Write): Pending {
-    const pending = new Pending(write, this);
-    pending.previous = this.last;
-    if (this.last === undefined) this.first = pending;
-    else this.last.next = pending;
-    this.last = pending;
-    this.#firstUndecided ??= pending;
+  add(write: Write): void {
+    write.lane = this;
+    write.previous = this.last;
+    if (this.last === undefined) this.first = write;
+    else this.last.next = write;
+    this.last = write;
+    this.#firstUndecided ??= write;
     this.wake();
-    return pending;
   }
 
   /** Without an outcome the write is cancelled. A batch that is on its way may still contain it. */
-  end(pending: Pending, outcome?: Outcome): void {
-    if (pending.hasEnded) return;
-    pending.hasEnded = true;
-    const { previous, next } = pending;
+  end(write: Write, outcome?: Outcome): void {
+    if (write.hasEnded) return;
+    write.hasEnded = true;
+    const { previous, next } = write;
     if (previous === undefined) this.first = next;
     else previous.next = next;
     if (next === undefined) this.last = previous;
     else next.previous = previous;
-    pending.previous = undefined;
-    pending.next = undefined;
-    if (this.#firstUndecided === pending) this.#firstUndecided = next;
-    pending.undecide();
-    this.#leaveRow(pending);
+    write.previous = undefined;
+    write.next = undefined;
+    if (this.#firstUndecided === write) this.#firstUndecided = next;
+    write.undecide();
+    this.#leaveRow(write);
     if (this.first === undefined) this.#options.onEmpty(this);
     else this.wake();
-    if (outcome !== undefined) pending.write.onOutcome(outcome);
+    if (outcome !== undefined) write.onOutcome(outcome);
   }
 
   /** Voids the decision of a write, by default the first, and those of all later ones. The write keeps its turn. */
   decideAgain(from = this.first): void {
     if (from === undefined || from.hasEnded) return;
     const wasDecided = from.content !== undefined;
-    if (from.write.refusal !== undefined && this.#refuse(from)) return;
+    if (from.refusal !== undefined && this.#refuse(from)) return;
     from.undecide();
     if (wasDecided) {
       const untouched = this.#firstUndecided?.next;
@@ -120,13 +119,13 @@ export class Lane {
   /** A record of this writer is in the log. Returns false if that shows that another server serves the writer, too. */
   landed(sequence: number, record: LogRecord): boolean {
     const { offset, acceptedMs, mark, proof, result: value } = record;
-    let pending = this.first;
-    while (pending !== undefined && pending.write.sequence !== sequence) pending = pending.next;
-    if (pending === undefined) return false;
-    const wasFirst = pending === this.first;
-    pending.pipeline = undefined;
-    const refusal = mark === 'refused' ? (pending.refusal ?? REFUSED_EARLIER) : undefined;
-    this.end(pending, refusal ?? { offset, acceptedMs, value, proof });
+    let write = this.first;
+    while (write !== undefined && write.sequence !== sequence) write = write.next;
+    if (write === undefined) return false;
+    const wasFirst = write === this.first;
+    write.pipeline = undefined;
+    const refusal = mark === 'refused' ? (write.markedRefusal ?? REFUSED_EARLIER) : undefined;
+    this.end(write, refusal ?? { offset, acceptedMs, value, proof });
     return wasFirst;
   }
 
@@ -137,44 +136,44 @@ export class Lane {
   decideAll(): void {
     const { partition, budget, onBudget } = this.#options;
     this.#state = 'waiting';
-    while (this.#firstUndecided !== undefined && !partition.changes.isClosed) {
-      if (!partition.isCurrent) return this.#goOnAfter(this.#whenCurrent());
+    if (this.#firstUndecided !== undefined && (partition.changes.isClosed || !partition.isCurrent))
+      return this.#goOnAfter(this.#whenCurrent());
+    while (this.#firstUndecided !== undefined) {
       if (!budget.take(1, onBudget)) {
         this.#state = 'idle';
         return this.wake();
       }
-      const pending = this.#firstUndecided;
-      const { version } = pending;
+      const write = this.#firstUndecided;
+      const { version } = write;
       let decision: MaybePromise<Decision>;
       try {
-        decision = this.#decide(pending, version);
+        decision = this.#decide(write, version);
       } catch (error) {
-        return this.#failed(pending, version, error);
+        return this.#failed(write, version, error);
       }
-      if (decision instanceof Promise) return this.#await(pending, version, decision);
-      if (!this.#take(pending, version, decision)) break;
+      if (decision instanceof Promise) return this.#await(write, version, decision);
+      if (!this.#take(write, version, decision)) break;
     }
     this.#state = 'idle';
   }
 
   /** Stops waiting for the write's rule. Returns true if it has ended, because no attempt can be on its way to the log. */
-  #refuse(pending: Pending): boolean {
-    const { write, wasSent } = pending;
-    if (pending === this.#awaitedWrite) {
-      this.#awaited = this.#awaitedWrite = undefined;
+  #refuse(write: Write): boolean {
+    if (write === this.#awaitedWrite) {
+      this.#endWait(this.#awaited);
       this.#state = 'idle';
     }
-    pending.undecide();
-    const isFinal = !wasSent && !write.isRepeated;
-    if (isFinal) this.end(pending, write.refusal);
+    write.undecide();
+    const isFinal = !write.wasSent && !write.isRepeated;
+    if (isFinal) this.end(write, write.refusal);
     // The lane may be in the pause after its failure. The follower may be in the middle of a batch.
     void Promise.resolve().then(() => this.#options.partition.changes.notify());
     return isFinal;
   }
 
-  #leaveRow(pending: Pending): void {
-    if (!this.#options.partition.hasRows && pending.write.claim === undefined) return;
-    this.#options.rows.leave(pending.write.room, claimOf(pending.write), pending);
+  #leaveRow(write: Write): void {
+    if (!this.#options.partition.hasRows && write.claim === undefined) return;
+    this.#options.rows.leave(write.room, claimOf(write), write);
   }
 
   /** There may be something to decide. */
@@ -184,24 +183,25 @@ export class Lane {
     this.#options.onUndecided(this);
   }
 
-  #await(pending: Pending, version: number, decided: Promise<Decision>): void {
+  #await(write: Write, version: number, decided: Promise<Decision>): void {
     this.#awaited = decided;
-    this.#awaitedWrite = pending;
+    this.#awaitedWrite = write;
     const take = (decision: Decision): void => {
       if (!this.#endWait(decided)) return;
-      if (this.#take(pending, version, decision)) this.decideAll();
+      if (this.#take(write, version, decision)) this.decideAll();
       else this.#state = 'idle';
     };
     const fail = (error: unknown): void => {
-      if (this.#endWait(decided)) this.#failed(pending, version, error);
+      if (this.#endWait(decided)) this.#failed(write, version, error);
     };
     this.#guard(decided.then(take, fail));
   }
 
   /** Returns false if the lane has gone on without this decision. */
-  #endWait(decided: Promise<Decision>): boolean {
+  #endWait(decided: Promise<Decision> | undefined): boolean {
     if (this.#awaited !== decided) return false;
-    this.#awaited = this.#awaitedWrite = undefined;
+    this.#awaited = undefined;
+    this.#awaitedWrite = undefined;
     return true;
   }
 
@@ -219,66 +219,66 @@ export class Lane {
 
   async #whenCurrent(): Promise<void> {
     if (!(await this.#options.partition.whenCurrent(NOTICE_AFTER_MS)))
-      this.first?.write.onDelay('ClusterUnavailable', undefined);
+      this.first?.onDelay?.('ClusterUnavailable', undefined);
   }
 
-  #failed(pending: Pending, version: number, error: unknown): void {
+  #failed(write: Write, version: number, error: unknown): void {
     const { changes, client } = this.#options.partition;
-    const isVoid = (): boolean => version !== pending.version;
+    const isVoid = (): boolean => version !== write.version;
     if (isVoid()) return this.#goOnAfter(Promise.resolve());
-    this.#leaveRow(pending);
-    noteFailure(pending);
-    pending.write.onDelay(delayOf(error), error);
-    const pauseMs = retryPauseMs(client.cluster.host.random, ++pending.failures, RETRY_MS_MAX);
+    this.#leaveRow(write);
+    noteFailure(write);
+    write.onDelay?.(delayOf(error), error);
+    const pauseMs = retryPauseMs(client.cluster.host.random, ++write.failures, RETRY_MS_MAX);
     this.#goOnAfter(
       changes.until(isVoid, pauseMs + (error instanceof OverRate ? error.waitMs : 0)),
     );
   }
 
   /** Returns false if the write has to wait for its row. */
-  #take(pending: Pending, version: number, decision: Decision): boolean {
-    if (version !== pending.version) return true;
-    if (decision === undefined) return this.#hasTurn(pending, version);
-    pending.failures = 0;
-    if (noteAnswer(pending)) return true;
+  #take(write: Write, version: number, decision: Decision): boolean {
+    if (version !== write.version) return true;
+    if (decision === undefined) return this.#hasTurn(write, version);
+    write.failures = 0;
+    if (noteAnswer(write)) return true;
     if ('offset' in decision || 'reason' in decision) {
-      this.end(pending, decision);
+      this.end(write, decision);
       return true;
     }
-    assert(this.#firstUndecided === pending, 'writes are decided in their order');
-    this.#firstUndecided = pending.next;
+    assert(this.#firstUndecided === write, 'writes are decided in their order');
+    this.#firstUndecided = write.next;
     if ('marks' in decision) {
-      [pending.content, pending.refusal] = [REFUSAL_MARK, decision.marks];
-      pending.write.onMark?.();
-    } else pending.content = decision;
+      write.content = REFUSAL_MARK;
+      write.markedRefusal = decision.marks;
+      write.onMark?.();
+    } else write.content = decision;
     this.#options.onDecided(this);
     return true;
   }
 
-  #hasTurn(pending: Pending, version: number): boolean {
-    if (version !== pending.version) return false;
+  #hasTurn(write: Write, version: number): boolean {
+    if (version !== write.version) return false;
     const { rows, partition } = this.#options;
-    const { write } = pending;
     // Of the read rule. No row has been read yet, so a lost turn voids nothing.
-    noteAnswer(pending);
-    if (rows.enter(write.room, claimOf(write), pending)) return true;
+    noteAnswer(write);
+    if (rows.enter(write.room, claimOf(write), write)) return true;
     const blockers = rows.watch(write.room);
     if (blockers !== undefined)
       this.#guard(watchTurns(partition.changes, blockers, (slow) => this.#leaveRow(slow)));
     return false;
   }
 
-  #decide(pending: Pending, version: number): MaybePromise<Decision> {
-    const { write, wasSent } = pending;
+  #decide(write: Write, version: number): MaybePromise<Decision> {
+    const { wasSent } = write;
     if (write.isRepeated || write.writer.mayBeRepeated || write.needsOwnId)
-      return this.#decideRepeated(pending, version);
-    const verdict = this.#admit(pending, version);
+      return this.#decideRepeated(write, version);
+    const verdict = this.#admit(write, version);
     return wasSent ? andThen(verdict, true, concluded) : verdict;
   }
 
-  async #decideRepeated(pending: Pending, version: number): Promise<Decision> {
+  async #decideRepeated(write: Write, version: number): Promise<Decision> {
     const { partition } = this.#options;
-    const { room, writer, sequence } = pending.write;
+    const { room, writer, sequence } = write;
     const earlier = await partition.ask((store) => store.writes.find(room, writer.key, sequence));
     if (typeof earlier === 'object') {
       const [record] = (await partition.read(room, [earlier.offset])).records;
@@ -289,45 +289,44 @@ export class Lane {
         proof: record?.proof,
       };
     }
-    if (earlier !== undefined && pending.write.scope === 'outside') return REFUSED_EARLIER;
-    const verdict = await this.#admit(pending, version);
-    const mayBeOnItsWay = pending.wasSent || pending.write.isRepeated || writer.mayBeRepeated;
+    if (earlier !== undefined && write.scope === 'outside') return REFUSED_EARLIER;
+    const verdict = await this.#admit(write, version);
+    const mayBeOnItsWay = write.wasSent || write.isRepeated || writer.mayBeRepeated;
     if (earlier === undefined || verdict === undefined) return concluded(mayBeOnItsWay, verdict);
     // The rules were asked only for the reason. To accept the write now would put it behind later ones.
     return 'reason' in verdict ? verdict : REFUSED_EARLIER;
   }
 
-  #admit(pending: Pending, version: number): MaybePromise<Verdict> {
-    const forbidden = pending.write.refusal ?? pending.write.whyForbidden?.();
+  #admit(write: Write, version: number): MaybePromise<Verdict> {
+    const forbidden = write.refusal ?? write.whyForbidden?.();
     return forbidden instanceof Promise
-      ? forbidden.then(this.#admitUnless.bind(this, pending, version))
-      : this.#admitUnless(pending, version, forbidden);
+      ? forbidden.then(this.#admitUnless.bind(this, write, version))
+      : this.#admitUnless(write, version, forbidden);
   }
 
   #admitUnless(
-    pending: Pending,
+    write: Write,
     version: number,
     forbidden: Refused | undefined,
   ): MaybePromise<Verdict> {
     if (forbidden !== undefined) return forbidden;
     const { hasRows } = this.#options.partition;
-    return (hasRows && pending.write.scope !== 'outside') || pending.write.claim !== undefined
-      ? this.#admitInTurn(pending, version)
-      : pending.write.decide(undefined);
+    return (hasRows && write.scope !== 'outside') || write.claim !== undefined
+      ? this.#admitInTurn(write, version)
+      : write.decide(undefined);
   }
 
-  #admitInTurn(pending: Pending, version: number): MaybePromise<Verdict> {
-    const { write, wasSent } = pending;
+  #admitInTurn(write: Write, version: number): MaybePromise<Verdict> {
+    const { wasSent } = write;
     const verdict =
       write.inTurn === undefined
-        ? this.#decideWithTurn(pending, version)
-        : write.inTurn(async () => this.#decideWithTurn(pending, version));
+        ? this.#decideWithTurn(write, version)
+        : write.inTurn(async () => this.#decideWithTurn(write, version));
     return write.needsPrevious ? this.#confirmed(verdict, wasSent || write.isRepeated) : verdict;
   }
 
-  #decideWithTurn(pending: Pending, version: number): MaybePromise<Verdict> {
-    if (!this.#hasTurn(pending, version)) return undefined;
-    const { write } = pending;
+  #decideWithTurn(write: Write, version: number): MaybePromise<Verdict> {
+    if (!this.#hasTurn(write, version)) return undefined;
     return write.needsPrevious && write.scope === undefined
       ? this.#options.partition.row(write.room, write.key!).then((row) => write.decide(row))
       : write.decide(undefined);

@@ -26,11 +26,11 @@ export class Pipeline {
     if (!this.port.appendAndHold(records, this.#nextSequence)) return (this.mayGrow = false);
     this.#nextSequence = incrementSequence(this.#nextSequence, records.length);
     this.endOffset = records.at(-1)!.offset + 1;
-    for (const pending of writes) {
-      pending.wasSent = true;
-      pending.pipeline = this;
+    for (const write of writes) {
+      write.wasSent = true;
+      write.pipeline = this;
     }
-    if (writes.at(-1)!.write.key === '') this.mayGrow = false;
+    if (writes.at(-1)!.key === '') this.mayGrow = false;
     return true;
   }
 }

@@ -100,18 +100,19 @@ export class RightOfWay {
     this.#channel.send();
   }
 
-  /** How long another server has asked this one to wait. */
-  pauseMs({ pausedUntilMs }: Traffic): number {
-    return pausedUntilMs === -Infinity ? 0 : Math.max(0, pausedUntilMs - this.#clock.monotonicMs());
+  /** How long this server should leave the partition to others, because they have asked for that or have their turn. */
+  waitMs(traffic: Traffic): number {
+    if (traffic.lastMs === -Infinity && traffic.pausedUntilMs === -Infinity) return 0;
+    const nowMs = this.#clock.monotonicMs();
+    return Math.max(0, traffic.pausedUntilMs - nowMs) || this.#untilTurnMs(traffic, nowMs);
   }
 
   /** How long it is until this server's turn. One batch may begin in the first half of a turn. */
-  untilTurnMs({ lastMs, gapMs, ownMs }: Traffic): number {
+  #untilTurnMs({ lastMs, gapMs, ownMs }: Traffic, nowMs: number): number {
     const peerIds = this.#peerIds();
     if (peerIds.length === 0) return 0;
     const turnMs = this.#turnMs;
     const roundMs = (peerIds.length + 1) * turnMs;
-    const nowMs = this.#clock.monotonicMs();
     if (Math.max(gapMs, nowMs - lastMs) > CROWDED_TURNS * turnMs) return 0;
     // A server that rarely writes crowds nobody, so a single busy one would not leave it its turn.
     if (nowMs - ownMs > CROWDED_TURNS * turnMs + roundMs) return 0;

@@ -12,7 +12,7 @@ import {
   type ServerWrite,
   type Written,
 } from './server-submission.ts';
-import { UnansweredWrites } from './unanswered-writes.ts';
+import { ServerLedger } from './server-ledger.ts';
 import type { Accepted, Write, Writer } from './write.ts';
 
 export type { DecidedWrite, ServerWrite, Written };
@@ -26,7 +26,7 @@ export interface Ticket {
 export class ServerWriter {
   readonly #writer: Writer;
   readonly #serverId: string;
-  readonly #unanswered: UnansweredWrites;
+  readonly #unanswered: ServerLedger;
   /** The unanswered writes with an idempotency key or a ticket. */
   readonly #keyed = new Map<string, Promise<Written>>();
   #sequence = 0;
@@ -36,7 +36,7 @@ export class ServerWriter {
     const id = SERVER_WRITER + serverId;
     this.#writer = { id, key: id, mayBeRepeated: false };
     this.#serverId = serverId;
-    this.#unanswered = new UnansweredWrites(clock, waitingBytesMax);
+    this.#unanswered = new ServerLedger(clock, waitingBytesMax);
   }
 
   /** Resolves with the offset. */
@@ -66,7 +66,7 @@ export class ServerWriter {
 
   close(): void {
     this.#isClosed = true;
-    for (const write of this.#unanswered.all())
+    for (const write of this.#unanswered.values())
       write.giveUp(
         new ClientClosed('the room server has closed: the record may be written or not'),
       );
@@ -75,7 +75,7 @@ export class ServerWriter {
   /** Gives up the writes to a partition that the server is about to leave. */
   leave(left: RoomLog): void {
     const cause = new NotOwner('the room');
-    for (const write of this.#unanswered.all())
+    for (const write of this.#unanswered.values())
       if (write.log === left)
         write.giveUp(
           new OutcomeUnknown('the room has moved: the record may be written or not', { cause }),
@@ -152,6 +152,10 @@ export class ServerWriter {
     if (log.partition.changes.isClosed) return Promise.reject(new NotOwner('the room'));
     if (!this.#unanswered.hasRoomFor(log))
       return Promise.reject(new BufferFull('too many records wait for the cluster: await publish'));
-    return new ServerSubmission(this.#unanswered, log, bytes, write, as, isRepeated).written;
+    const submission = new ServerSubmission(this.#unanswered, log, bytes, write, as);
+    submission.isRepeated = isRepeated;
+    this.#unanswered.push(submission);
+    log.appender.submit(submission);
+    return submission.written;
   }
 }

@@ -3,7 +3,7 @@
  * the write is decided again. It then keeps its turn, because otherwise faster writes would starve it.
  */
 import type { Changes } from '../../waiting.ts';
-import type { Pending } from './pending.ts';
+import type { Write } from './write.ts';
 
 const CHECK_MS = 50;
 /** A write that has failed before loses its turn at the first check. */
@@ -11,38 +11,34 @@ const CHECKS_MAX = 10;
 /** A slow rule may outlast a few timeouts. After so many the write counts as stuck again. */
 const SLOW_FAILURES_MAX = 12;
 
-/** How often a write was found in the way, until it has 'lost' its turn. Few writes are ever in here. */
-const states = /* @__PURE__ */ new WeakMap<Pending, number | 'lost' | 'slow'>();
-
 /** Runs for as long as anybody waits in one room. */
 export async function watchTurns(
   changes: Changes,
-  blockers: () => readonly Pending[],
-  takeTurn: (from: Pending) => void,
+  blockers: () => readonly Write[],
+  takeTurn: (from: Write) => void,
 ): Promise<void> {
   for (;;) {
     await changes.pause(CHECK_MS);
     const all = blockers();
     if (all.length === 0) return;
-    for (const pending of all) {
-      const checks = states.get(pending) ?? 0;
-      const waitsForApp = pending.content === undefined && pending.write.dependsOn !== undefined;
+    for (const write of all) {
+      const checks = write.turnChecks;
+      const waitsForApp = write.content === undefined && write.dependsOn !== undefined;
       if (!waitsForApp || typeof checks !== 'number') continue;
-      const isOver = pending.failures > 0 || checks >= CHECKS_MAX;
-      states.set(pending, isOver ? 'lost' : checks + 1);
-      if (isOver) takeTurn(pending);
+      const isOver = write.failures > 0 || checks >= CHECKS_MAX;
+      write.turnChecks = isOver ? 'lost' : checks + 1;
+      if (isOver) takeTurn(write);
     }
   }
 }
 
 /** The app's code has answered. Returns true if that was too late, so that the rows may have changed unseen. */
-export function noteAnswer(pending: Pending): boolean {
-  if (states.get(pending) !== 'lost') return false;
-  states.set(pending, 'slow');
+export function noteAnswer(write: Write): boolean {
+  if (write.turnChecks !== 'lost') return false;
+  write.turnChecks = 'slow';
   return true;
 }
 
-export function noteFailure(pending: Pending): void {
-  if (states.get(pending) !== 'slow' || pending.failures >= SLOW_FAILURES_MAX)
-    states.delete(pending);
+export function noteFailure(write: Write): void {
+  if (write.turnChecks !== 'slow' || write.failures >= SLOW_FAILURES_MAX) write.turnChecks = 0;
 }

@@ -44,27 +44,76 @@ export interface Prepared {
   readonly records: readonly NewRecord[];
 }
 
-export interface Write {
+/** What a write needs of its lane (lane.ts). */
+interface OwnLane {
+  readonly first: Write | undefined;
+  end(write: Write, outcome?: Outcome): void;
+  decideAgain(from: Write): void;
+  wake(): void;
+}
+
+/** One object stands for a write until its outcome. Each kind of writer extends this class, and hands it to an appender. */
+export abstract class Write {
   readonly writer: Writer;
   readonly sequence: number;
   readonly room: string;
   /** A write with the key '' ends its batch, so that later writes are decided by what it leaves. */
   readonly key: string | null;
   readonly author: string | null;
-  readonly isRepeated: boolean;
+
+  // The writer sets these before it submits the write.
+  isRepeated = false;
   /** Looks it up as if it were repeated, so that no page can give two writes the same id for a handler. */
-  readonly needsOwnId?: boolean;
+  needsOwnId = false;
   /** Whether `decide` needs the row that the write replaces. */
-  readonly needsPrevious: boolean;
+  needsPrevious = false;
   /**
    * For a write without a row of its own. 'room': it is decided and appended while no other write of the room is.
    * 'outside': `decide` has effects in a database, and the write's rows come through a bridge.
    */
-  readonly scope?: 'room' | 'outside' | undefined;
+  scope: 'room' | 'outside' | undefined;
   /** In a topic of events: the writes with this result of `claimOfEvent` are decided and appended in turn. */
-  readonly claim?: string | undefined;
+  claim: string | undefined;
   /** Takes the place of its decision, unless the log has the write already. `decideAgain` must follow a change. */
-  refusal?: Refused | undefined;
+  refusal: Refused | undefined;
+
+  // The appender and the lane keep these.
+  /** Undefined until the write is submitted. */
+  lane: OwnLane | undefined;
+  /** Its neighbours in the lane. */
+  previous: Write | undefined;
+  next: Write | undefined;
+  /** Whether it has its outcome, or is cancelled. */
+  hasEnded = false;
+  /** What to append. The writes that have it are the first of their lane. */
+  content: Accepted | Prepared | undefined;
+  /** Set if `content` is a mark that makes this refusal final. */
+  markedRefusal: Refused | undefined;
+  /** Whether it has been in a batch, which may yet be appended although the write is decided again. */
+  wasSent = false;
+  /** Set while it is in a batch that later ones may follow before its commit. */
+  pipeline: { mayGrow: boolean } | undefined;
+  /** Increases whenever a decision becomes void, also one that is still being made. */
+  version = 0;
+  /** Of the attempts to decide it. */
+  failures = 0;
+  /** How often it was found in the way of others, until it has 'lost' its turn (turn-limit.ts). */
+  turnChecks: number | 'lost' | 'slow' = 0;
+
+  constructor(
+    writer: Writer,
+    sequence: number,
+    room: string,
+    key: string | null,
+    author: string | null,
+  ) {
+    this.writer = writer;
+    this.sequence = sequence;
+    this.room = room;
+    this.key = key;
+    this.author = author;
+  }
+
   /**
    * With the scope 'room': whether this change of a row voids the decision. The writes that have it are those that the
    * app's code decides.
@@ -78,12 +127,29 @@ export interface Write {
    * Called again whenever what it has seen may be outdated. An outcome ends the write without a record. If it fails,
    * the write waits.
    */
-  decide(previous: LogRecord | undefined): MaybePromise<Accepted | Prepared | Outcome>;
+  abstract decide(previous: LogRecord | undefined): MaybePromise<Accepted | Prepared | Outcome>;
   /** Its refusal is going to be appended as a mark, perhaps even if the write is cancelled. */
   onMark?(): void;
-  onDelay(errorName: DelayName, error: unknown): void;
+  onDelay?(errorName: DelayName, error: unknown): void;
   /** Called once, unless the write is cancelled. */
-  onOutcome(outcome: Outcome): void;
+  abstract onOutcome(outcome: Outcome): void;
+
+  /** A batch that is on its way may still contain the write. */
+  cancel(): void {
+    this.lane?.end(this);
+  }
+
+  decideAgain(): void {
+    this.lane?.decideAgain(this);
+  }
+
+  undecide(): void {
+    this.version++;
+    this.content = undefined;
+    this.markedRefusal = undefined;
+    // Later decisions do not reckon with this record any more, though it may be committed.
+    if (this.pipeline !== undefined) this.pipeline.mayGrow = false;
+  }
 }
 
 /** A rule of the app has thrown or has not answered. `cause` says more, and stays on the server. */

@@ -1,8 +1,8 @@
 /** Limits how many writes of the server wait for their outcome, and for how long. One timer serves all of them. */
 import { OutcomeUnknown } from '@odradek/client';
 import type { Clock, TimerHandle } from '@odradek/ports';
-import { Queue, type Link } from '../../queue.ts';
 import type { RoomLog } from './appender.ts';
+import { Ledger, type LedgerEntry } from './ledger.ts';
 import { obstacleOf } from './obstacle.ts';
 
 const COUNT_MAX = 100_000;
@@ -11,14 +11,13 @@ const BYTES_MAX = 64 * 1024 * 1024;
 const RESERVED_SHARE = 1 / 100;
 const TIMEOUT_MS = 120_000;
 
-export interface UnansweredWrite {
+export interface UnansweredWrite extends LedgerEntry<UnansweredWrite> {
   readonly log: RoomLog;
-  readonly bytes: number;
   /** When it was submitted, by the monotonic clock. */
   readonly startMs: number;
   /** Why it was last delayed. */
   readonly cause: unknown;
-  /** It must call `delete`. */
+  /** It must call `remove`. */
   giveUp(error: Error): void;
 }
 
@@ -27,51 +26,43 @@ interface Load {
   bytes: number;
 }
 
-export class UnansweredWrites {
+export class ServerLedger extends Ledger<UnansweredWrite> {
   readonly #clock: Clock;
   readonly #bytesMax: number;
-  /** The oldest comes first. */
-  readonly #writes = new Queue<UnansweredWrite>();
   readonly #loads = new WeakMap<RoomLog, Load>();
-  #bytes = 0;
   /** Runs while any write waits, and ends no later than the time of the oldest. */
   #timer: TimerHandle | undefined;
 
   constructor(clock: Clock, bytesMax: number = BYTES_MAX) {
+    super();
     this.#clock = clock;
     this.#bytesMax = bytesMax;
   }
 
   hasRoomFor(log: RoomLog): boolean {
-    if (this.#writes.size < COUNT_MAX && this.#bytes <= this.#bytesMax) return true;
+    if (this.size < COUNT_MAX && this.bytes <= this.#bytesMax) return true;
     const { count, bytes } = this.#loadOf(log);
     return count < COUNT_MAX * RESERVED_SHARE && bytes <= this.#bytesMax * RESERVED_SHARE;
   }
 
-  all(): UnansweredWrite[] {
-    return this.#writes.values();
-  }
-
-  /** Returns what `delete` needs. */
-  add(write: UnansweredWrite): Link<UnansweredWrite> {
+  override push(write: UnansweredWrite): void {
+    super.push(write);
     const load = this.#loadOf(write.log);
     load.count++;
     load.bytes += write.bytes;
-    this.#bytes += write.bytes;
     this.#timer ??= this.#clock.setTimeout(this.#giveUpLate, TIMEOUT_MS);
-    return this.#writes.push(write);
   }
 
-  delete(link: Link<UnansweredWrite>): void {
-    const write = link.item;
-    this.#writes.remove(link);
+  override remove(write: UnansweredWrite): boolean {
+    if (!super.remove(write)) return false;
     const load = this.#loadOf(write.log);
     load.count--;
     load.bytes -= write.bytes;
-    this.#bytes -= write.bytes;
-    if (this.#writes.size > 0) return;
-    this.#clock.clearTimeout(this.#timer!);
-    this.#timer = undefined;
+    if (this.size === 0) {
+      this.#clock.clearTimeout(this.#timer!);
+      this.#timer = undefined;
+    }
+    return true;
   }
 
   #loadOf(log: RoomLog): Load {
@@ -85,11 +76,11 @@ export class UnansweredWrites {
     const nowMs = this.#clock.monotonicMs();
     const late: UnansweredWrite[] = [];
     let nextMs = TIMEOUT_MS;
-    for (let link = this.#writes.first; link !== undefined; link = link.next) {
-      const { startMs, log } = link.item;
+    for (let write = this.oldest; write !== undefined; write = write.newer) {
+      const { startMs, log } = write;
       const leftMs = Math.round(Math.max(startMs, log.partition.firstReadMs) + TIMEOUT_MS - nowMs);
       if (leftMs > 0) nextMs = Math.min(nextMs, leftMs);
-      else late.push(link.item);
+      else late.push(write);
       if (leftMs > 0 && startMs >= log.partition.firstReadMs) break;
     }
     this.#timer = this.#clock.setTimeout(this.#giveUpLate, nextMs);

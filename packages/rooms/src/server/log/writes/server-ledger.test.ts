@@ -2,7 +2,7 @@ import { OutcomeUnknown } from '@odradek/client';
 import { ManualClock } from '@odradek/ports/testing';
 import { expect, it } from 'vitest';
 import type { RoomLog } from './appender.ts';
-import { UnansweredWrites } from './unanswered-writes.ts';
+import { ServerLedger } from './server-ledger.ts';
 
 const partition = { firstReadMs: -Infinity, isCurrent: true, client: {} };
 const busy = { partition, appender: {} } as RoomLog;
@@ -10,16 +10,17 @@ const quiet = { partition, appender: {} } as RoomLog;
 
 function start(bytesMax?: number) {
   const clock = new ManualClock();
-  const writes = new UnansweredWrites(clock, bytesMax);
+  const writes = new ServerLedger(clock, bytesMax);
   const errors: Error[] = [];
   /** Returns a function that ends the write. */
   function add(log: RoomLog, bytes = 0): () => void {
-    const end = (): void => writes.delete(link);
+    const end = (): void => void writes.remove(write);
     const giveUp = (error: Error): void => {
       errors.push(error);
       end();
     };
-    const link = writes.add({ log, bytes, startMs: clock.monotonicMs(), cause: 'slow', giveUp });
+    const write = { log, bytes, startMs: clock.monotonicMs(), cause: 'slow', giveUp };
+    writes.push(write);
     return end;
   }
   return { clock, writes, errors, add };

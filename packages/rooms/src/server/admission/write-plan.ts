@@ -1,0 +1,61 @@
+/** Works out once what applies to users' writes to one room and topic, so that no write has to look it up. */
+import type { AnyTopic, Params, Rule, User, Write } from '../../app/rules.ts';
+import { tableOf } from '../../app/tables.ts';
+import { tableOfKey } from '../../queries/tables.ts';
+import { partitionOfRoom } from '../../records/partition.ts';
+import type { Services } from '../services.ts';
+import { kindOfTopic } from './actor-version.ts';
+
+export interface WritePlan {
+  readonly room: string;
+  /** The topic that stores the records. */
+  readonly topic: AnyTopic;
+  readonly partition: number;
+  /** Empty for events, and for the topic's own rows. */
+  readonly tableName: string;
+  /** What describes the values: the table, or else the topic. Undefined if the app lacks the table. */
+  readonly table: AnyTopic | undefined;
+  /** Undefined if no user may write. */
+  readonly rule: Rule<User, Write<unknown, Params<string>>> | undefined;
+  readonly params: Params<string> | undefined;
+  /** Each of the following switches on a stage that other writes do not pass. */
+  readonly hasView: boolean;
+  readonly hasHandler: boolean;
+  readonly hasStream: boolean;
+  readonly isOfActor: boolean;
+}
+
+/** For a valid room. The key matters only for the table that it names. */
+export function planOf(
+  { app, logs, handledTopics }: Services,
+  room: string,
+  topic: AnyTopic,
+  key: string | null,
+): WritePlan {
+  const tableName = topic.keep === 'latest' ? tableOfKey(key) : '';
+  const table = tableOf(app, topic.name, tableName);
+  const rules = app.rulesOf(room);
+  return {
+    room,
+    topic,
+    partition: partitionOfRoom(room, logs.partitionCountOf(topic.name)),
+    tableName,
+    table,
+    rule: table && rules?.write.get(table.name),
+    params: rules?.params,
+    hasView: table !== undefined && rules?.view?.has(table.name) === true,
+    hasHandler: handledTopics.has(topic.name),
+    hasStream: rules?.streams !== undefined,
+    isOfActor: kindOfTopic(app, topic.name) !== undefined,
+  };
+}
+
+export const isPlanFor = (
+  plan: WritePlan,
+  room: string,
+  topic: string,
+  key: string | null,
+): boolean =>
+  plan.room === room &&
+  plan.topic.name === topic &&
+  (plan.topic.keep !== 'latest' || plan.tableName === tableOfKey(key));
