@@ -10,7 +10,7 @@ import { PartitionClient } from './log/partition-client.ts';
 import { RoomLogs } from './log/room-logs.ts';
 import { Counters } from './monitoring/counters.ts';
 import { Refusals } from './monitoring/refusals.ts';
-import { pageLimitsOf } from './connections/page-writes.ts';
+import { pageLimitsOf } from './connections/page-ledger.ts';
 import type { Services } from './services.ts';
 import type { ServerShares } from './peers/shares/server-shares.ts';
 import { ControlChannel } from './log/control-channel.ts';

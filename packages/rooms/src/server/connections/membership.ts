@@ -6,7 +6,7 @@
 import type { JoinedRoom } from '../../operator/user-report.ts';
 import { SmallMap } from '../small-map.ts';
 import { COSTS } from '../users/accounts.ts';
-import { Asker, RuleLate } from '../users/asker.ts';
+import { Asker, RuleLate, whyUnreadable, type RuleCaller } from '../users/asker.ts';
 import { retryPauseMs, type MaybePromise } from '../waiting.ts';
 import { RuleFailed } from '../log/writes/write.ts';
 import type { Page } from './page.ts';
@@ -148,9 +148,9 @@ export class Membership implements RoomAccess {
   }
 
   /** Does not ask if the answer is known. */
-  whyUnreadable(asker: Asker): MaybePromise<string | undefined> {
+  whyUnreadable(caller: RuleCaller): MaybePromise<string | undefined> {
     if (this.state === 'granted') return undefined;
-    return this.state === 'denied' ? this.#reason : asker.whyUnreadable(this.page, this.room);
+    return this.state === 'denied' ? this.#reason : whyUnreadable(caller, this.page, this.room);
   }
 
   leave(): void {

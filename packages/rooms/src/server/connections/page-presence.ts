@@ -4,7 +4,7 @@ import { problemOfJson } from '../../records/json.ts';
 import { InvalidFrame } from '../../wire/frames.ts';
 import type { FromPage, FromServer, MessageOf } from '../../wire/messages.ts';
 import { costOf } from '../presence/news.ts';
-import { Asker } from '../users/asker.ts';
+import { Asker, whyRefused } from '../users/asker.ts';
 import type { Membership } from './membership.ts';
 import type { Page } from './page.ts';
 import type { SavedPresence } from './saved-page.ts';
@@ -132,9 +132,9 @@ export class PagePresence {
     const usualReason = 'you may not send this signal';
     let reason = signals ? undefined : usualReason;
     if (typeof signals !== 'boolean')
-      reason = await new Asker(services, user.id).whyRefused('signal', {
-        ...{ rule: signals, room, usualReason },
-        invoke: () => signals(user, { room, params, name, data: JSON.parse(data) }),
+      reason = await whyRefused(new Asker(services, user.id), {
+        ...{ kind: 'signal', rule: signals, user, room, usualReason },
+        subject: { room, params, name, data: JSON.parse(data) },
       });
     if (reason !== undefined) this.#drop(room, 'signal', 'NotAllowed', reason);
     else

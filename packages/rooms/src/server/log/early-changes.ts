@@ -9,7 +9,7 @@ import { changeMark } from './change-marks.ts';
 import type { FollowedPartition } from './followed-partition.ts';
 import { PRECEDING_EVENT, earlyChangesKeyOf, textHeader } from './log-record.ts';
 import type { LogRecord, WriteName } from './log-record.ts';
-import { noteOf, type NamedWrite } from './writes/pending.ts';
+import { noteOf, type NamedWrite } from './writes/write-records.ts';
 import type { Accepted, Prepared } from './writes/write.ts';
 
 export function earlyMark({ writer }: WriteName, change: Omit<Content, 'key'>): Accepted {
