@@ -1,7 +1,7 @@
 import { utf8Encode } from '@odradek/protocol/core';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { countFields, problemOfJson, shapeOf } from './json.ts';
+import { copyOfJson, countFields, problemOfJson, shapeOf } from './json.ts';
 
 const text = fc.string({ unit: fc.constantFrom(...'"\\[]{}:,aé😀') });
 const { value: anyValue } = fc.letrec((tie) => ({
@@ -38,4 +38,14 @@ it('counts more fields than JSON.parse keeps if a name is repeated', () => {
       expect(shapeOf(utf8Encode(json)).fields).toBeGreaterThan(countFields(JSON.parse(json)));
     }),
   );
+});
+
+it('copies all objects and arrays, also under the name __proto__', () => {
+  const json = '{"a":[{"b":null}],"__proto__":{"c":1}}';
+  const parsed = JSON.parse(json);
+  const copy = copyOfJson(parsed) as typeof parsed;
+  expect(JSON.stringify(copy)).toBe(json);
+  delete copy.a[0].b;
+  delete copy['__proto__'].c;
+  expect(JSON.stringify(parsed)).toBe(json);
 });

@@ -39,6 +39,7 @@ function isInModuleBody(): boolean {
 }
 
 export class Tracer {
+  readonly hasContext: boolean;
   readonly #contexts: Contexts | undefined;
   readonly #clock: Clock;
   /** The open traces that are complete, with the times of their beginning. The oldest is first. The turns of rules keep them few. */
@@ -52,10 +53,7 @@ export class Tracer {
   constructor(clock: Clock, contexts: Contexts | undefined) {
     this.#clock = clock;
     this.#contexts = contexts;
-  }
-
-  get hasContext(): boolean {
-    return this.#contexts !== undefined;
+    this.hasContext = contexts !== undefined;
   }
 
   /** Whether the running code is known to belong to an open run. */

@@ -83,7 +83,8 @@ export const andThen = <T, State, Next>(
 ): MaybePromise<Next> =>
   value instanceof Promise ? value.then(next.bind(null, state)) : next(state, value);
 
-const SETTLED = /* @__PURE__ */ Promise.resolve();
+/** A reaction to it is the cheapest microtask. */
+export const SETTLED: Promise<void> = /* @__PURE__ */ Promise.resolve();
 
 /** Runs its work once after the present synchronous code, however often that has requested it. */
 export class Later {

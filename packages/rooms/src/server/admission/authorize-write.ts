@@ -77,11 +77,9 @@ export function authorizeWrite(
     previous: undefined,
     userId: '',
   };
-  return row !== undefined && plan.hasView ? underView(it, row) : inFull(it);
+  if (row !== undefined && plan.hasView) return underView(it, row);
+  return andThen(validateWellFormed(WRITERS.user, sender, topic, write, row), it, withValue);
 }
-
-const inFull = (it: Authorization): Verdict =>
-  andThen(validateWellFormed(WRITERS.user, it.sender, it.topic, it.write, it.row), it, withValue);
 
 async function underView(it: Authorization, row: LogRecord): Promise<Accepted | Refused> {
   const { sender, write, topic } = it;
@@ -90,11 +88,11 @@ async function underView(it: Authorization, row: LogRecord): Promise<Accepted | 
   const user = await sender.user();
   const see = sightOf(sender.services, user, write.room, write.topic, it.plan.tableName)!;
   const { shown, hides } = see(row) ?? {};
+  if (shown !== undefined && hides)
+    return withValue(it, await validateKeepingHidden(sender, topic, write, row, { shown, hides }));
   if (shown !== undefined)
-    return hides
-      ? withValue(it, await validateKeepingHidden(sender, topic, write, row, { shown, hides }))
-      : inFull(it);
-  const asMissing = await inFull({ ...it, row: undefined });
+    return withValue(it, await validateWellFormed(WRITERS.user, sender, topic, write, row));
+  const asMissing = await authorizeWrite(sender, it.plan, write, undefined);
   if ('reason' in asMissing) return asMissing;
   return write.value === null ? NO_CHANGE : refused('NotAllowed', MAY_NOT_WRITE);
 }
@@ -104,8 +102,9 @@ function withValue(it: Authorization, validated: Validated | Refused): Verdict {
   it.content = validated.content;
   it.seen = validated.seen;
   const { sender, topic, row } = it;
-  if (row === undefined) return withRow(it, undefined);
-  return andThen(shownToRule(sender.services, topic, row), it, withRow);
+  if (row === undefined && topic.problemOfRow === undefined)
+    return andThen(sender.user(), it, withUser);
+  return andThen(row && shownToRule(sender.services, topic, row), it, withRow);
 }
 
 function withRow(it: Authorization, previous: Previous | undefined): Verdict {

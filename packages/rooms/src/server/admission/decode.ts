@@ -69,9 +69,9 @@ export interface DecodeOptions {
   readonly isUntimed?: boolean | undefined;
 }
 
-/** Undefined unless the topic has a schema for JSON, and the bytes are JSON. */
+/** For a topic with a schema. Undefined unless its format and the bytes are JSON. */
 export function parsedForSchema({ value: codec }: AnyTopic, bytes: Uint8Array): unknown {
-  if (codec.schema === undefined || codec.format?.serde !== 'json') return undefined;
+  if (codec.format?.serde !== 'json') return undefined;
   try {
     return parse(bytes);
   } catch {

@@ -124,7 +124,7 @@ export function validateWellFormed(
       ? write.value
       : presentValue(services, topic, content);
   if (value !== null && 'reason' in value) return value;
-  const sent = isAsSent && value !== null ? parsedForSchema(topic, value) : undefined;
+  const sent = isAsSent && value && topic.value.schema ? parsedForSchema(topic, value) : undefined;
   const it: Validation = {
     policy,
     origin,

@@ -105,7 +105,7 @@ export function problemOfContent(
     return `${topic.name} has rows, so a record needs a key`;
   if (value === null && !topic.tombstones) return `a record of ${topic.name} needs a value`;
   return (
-    problemOfHeaders(headers) ??
+    (headers.length === 0 ? undefined : problemOfHeaders(headers)) ??
     (key === null ? undefined : problemOfKey(key)) ??
     problemOfValue(app, topic, value)
   );

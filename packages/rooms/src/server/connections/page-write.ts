@@ -160,18 +160,11 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
 
   override whyForbidden(): MaybePromise<Refused | undefined> {
     const membership = this.#owner.memberships.get(this.room);
+    if (membership?.state === 'granted' && !this.#plan.hasStream) return undefined;
     const reason = membership
       ? membership.whyUnreadable(this)
       : whyUnreadable(this, this, this.room);
-    return andThen(reason, this, PageWrite.#forbidden);
-  }
-
-  static #forbidden(
-    write: PageWrite,
-    reason: string | undefined,
-  ): MaybePromise<Refused | undefined> {
-    if (reason !== undefined) return { errorName: 'NotAllowed', reason };
-    return write.#plan.hasStream ? write.services.whyClosed(write.topic, write.room) : undefined;
+    return andThen(reason, this, unlessUnreadable);
   }
 
   override inTurn<T>(work: () => Promise<T>): Promise<T> {
@@ -248,3 +241,9 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     if (waitMs > 0) throw new OverRate(waitMs);
   }
 }
+
+const unlessUnreadable = (
+  { services, topic, room }: PageWrite,
+  reason: string | undefined,
+): MaybePromise<Refused | undefined> =>
+  reason === undefined ? services.whyClosed(topic, room) : { errorName: 'NotAllowed', reason };

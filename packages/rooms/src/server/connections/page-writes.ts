@@ -15,7 +15,6 @@ import type { Membership } from './membership.ts';
 import { PageLedger, REASONS } from './page-ledger.ts';
 import { CANCELLED, PageWrite, type WriteOwner } from './page-write.ts';
 import type { Page } from './page.ts';
-import { RoomOrder } from './room-order.ts';
 
 const DESCRIBED_WRITES_MAX = 10;
 
@@ -25,8 +24,8 @@ export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
   writtenCount = 0;
   /** That of the last write, which mostly serves the next one. */
   #plan: WritePlan | undefined;
-  /** Undefined as long as all unanswered writes have the same topic. */
-  #order: RoomOrder<PageWrite> | undefined;
+  /** False as long as all unanswered writes have had the same topic. */
+  #mixesTopics = false;
 
   constructor(page: Page, writer: Writer, memberships: SmallMap<string, Membership>) {
     super(page, page);
@@ -71,9 +70,8 @@ export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
     const content = decodeContent(body, 16 * HEADERS_MAX);
     const plan = this.#planFor(room, topic, content.key);
     const write = new PageWrite(this, message, content, body.length, plan);
-    if (this.newest !== undefined && this.newest.topic !== topic)
-      this.#order ??= new RoomOrder(this.values());
-    this.#order?.add(write);
+    this.#mixesTopics =
+      this.newest !== undefined && (this.#mixesTopics || this.newest.topic !== topic);
     this.push(write);
     const problem = plan && problemOfWrite(app, plan, write);
     if (plan !== undefined && problem === undefined) {
@@ -128,14 +126,13 @@ export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
       output.send({ type: 'refused', sequence, ...outcome });
     }
     changes.notify();
-    if (this.#order === undefined) return;
-    for (const next of this.#order.remove(write)) if (next.isAdmitted) next.submit();
-    if (this.size === 0) this.#order = undefined;
+    if (this.#mixesTopics) this.#submitInOrder(room);
   }
 
   protected onAdmitted(write: PageWrite): void {
     write.isAdmitted = true;
-    if (!this.#order?.isWaiting(write)) write.submit();
+    if (this.#mixesTopics) this.#submitInOrder(write.room);
+    else write.submit();
   }
 
   protected abandon(write: PageWrite): void {
@@ -143,6 +140,17 @@ export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
     write.cancel();
     write.release();
     this.page.services.counters.countWrite(write.topic, 'Abandoned');
+  }
+
+  /** A lane keeps the order within a topic. So a write goes to its lane when all earlier writes to the room's other topics are answered. */
+  #submitInOrder(room: string): void {
+    let topic: string | undefined;
+    for (let write = this.oldest; write !== undefined; write = write.newer) {
+      if (write.room !== room) continue;
+      topic ??= write.topic;
+      if (write.topic !== topic) return;
+      if (write.isAdmitted && write.lane === undefined) write.submit();
+    }
   }
 
   /** Undefined if the app lacks the topic, or the room is invalid. */

@@ -141,17 +141,15 @@ const askRule = <Subject>({
   subject,
 }: Question<Subject>): Verdict | PromiseLike<Verdict> => rule(user, subject);
 
-async function reasonLater<Subject>(
+const reasonLater = <Subject>(
   caller: RuleCaller,
   question: Question<Subject>,
   answer: Promise<unknown>,
-): Promise<string | undefined> {
-  try {
-    return reasonOf(caller, question, await answer);
-  } catch (cause) {
-    throw failureOf(caller, question, cause);
-  }
-}
+): Promise<string | undefined> =>
+  answer.then(
+    (verdict) => reasonOf(caller, question, verdict),
+    (cause: unknown) => Promise.reject(failureOf(caller, question, cause)),
+  );
 
 function reasonOf<Subject>(
   { services }: RuleCaller,

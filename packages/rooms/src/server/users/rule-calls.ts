@@ -8,7 +8,7 @@ import type { RuleHealth } from '../failure-policy.ts';
 import { LateInLine } from '../log/writes/write.ts';
 import type { Counters, RuleCounters, RuleKind } from '../monitoring/counters.ts';
 import { Queue } from '../queue.ts';
-import { Late, isThenable } from '../waiting.ts';
+import { Late, SETTLED, isThenable } from '../waiting.ts';
 import { Turns } from './turns.ts';
 
 const USER_SHARE = 1 / 4;
@@ -87,7 +87,7 @@ export class Call {
     this.#caller = caller;
     this.#askedMs = calls.clock.monotonicMs();
     caller.openCalls = caller.openCalls === undefined ? [this] : [...caller.openCalls, this];
-    this.#leaveLine = state.turns!.take(caller.who, () => void this.#run(invoke));
+    this.#leaveLine = state.turns!.take(caller.who, this.#run.bind(this, invoke));
     this.#wasInLine = this.startMs === undefined;
   }
 
@@ -118,19 +118,17 @@ export class Call {
     this.#state.turns!.give(this.#caller.who);
   }
 
+  #run(invoke: () => unknown): void {
+    this.startMs = this.#calls.clock.monotonicMs();
+    this.#calls.running.push(this);
+    promiseOf(invoke).then(this.end.bind(this, false), this.end.bind(this, true));
+    this.#watch(IMMEDIATE_TICKS);
+  }
+
   /** A call that answers within a few microtasks, as from a cache, needs no timer. */
-  async #run(invoke: () => unknown): Promise<void> {
-    const { running, clock } = this.#calls;
-    this.startMs = clock.monotonicMs();
-    running.push(this);
-    promiseOf(invoke).then(
-      (value) => this.end(false, value),
-      (error: unknown) => this.end(true, error),
-    );
-    for (let tick = 0; tick < IMMEDIATE_TICKS; tick++) {
-      await undefined;
-      if (!running.has(this)) return;
-    }
+  #watch(ticksLeft: number): void {
+    if (!this.#calls.running.has(this)) return;
+    if (ticksLeft > 0) return void SETTLED.then(this.#watch.bind(this, ticksLeft - 1));
     this.#hasWaited = true;
     if (this.invocation.kind === 'write') this.#state.hasWaited = true;
     this.#startTimer();
@@ -171,8 +169,9 @@ export class Call {
   }
 
   #close(): void {
-    const others = this.#caller.openCalls?.filter((call) => call !== this);
-    this.#caller.openCalls = others?.length ? others : undefined;
+    const open = this.#caller.openCalls;
+    if (open?.includes(this))
+      this.#caller.openCalls = open.length > 1 ? open.filter((call) => call !== this) : undefined;
   }
 }
 

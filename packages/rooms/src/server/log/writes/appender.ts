@@ -62,7 +62,7 @@ export class Appender {
   readonly #lanes = new SmallMap<string, Lane>();
   readonly #undecided = new Queue<DueLane>();
   readonly #decided = new DecidedLanes();
-  readonly #work = new Later(() => this.#step());
+  readonly #work = new Later(this.#step.bind(this));
   #pipeline: Pipeline | undefined;
   /** Runs while the pipeline may have batches, to notice that they are never committed. */
   #watchdog: TimerHandle | undefined;
@@ -104,7 +104,7 @@ export class Appender {
     client.handler.onProgress = () => {
       if (this.#decided.size > 0) this.#step();
     };
-    partition.router.onApplied = (record) => this.#applied(record);
+    partition.router.onApplied = this.#applied.bind(this);
     partition.onServersBatch = () => {
       if (!this.#isOwnBatch) options.rightOfWay.sawOther(this.#traffic);
       this.#isOwnBatch = false;
@@ -126,7 +126,7 @@ export class Appender {
   /** Returns whether the record has ended a write of this server. */
   #applied(record: LogRecord): boolean {
     // Before the write itself ends, because that gives the next write of the row its turn.
-    const deciding = this.#holderOf(record);
+    const deciding = this.#laneOptions.rows.isEmpty ? undefined : this.#holderOf(record);
     if (deciding !== undefined && isVoidedBy(deciding, record)) deciding.decideAgain();
     let isOwn = record.writer !== undefined && this.#landed(record, record.writer);
     const source = record.group?.source;
@@ -147,7 +147,6 @@ export class Appender {
   #holderOf(record: LogRecord): Write | undefined {
     const { rows } = this.#laneOptions;
     const { room, mark, writer = '', sequence, proof } = record;
-    if (!rows.has(room)) return undefined;
     if (this.#partition.hasRows)
       return mark === undefined ? rows.holder(room, record.key) : undefined;
     if (mark === undefined) return rows.holder(room, claimOfEvent({ writer, sequence }));
@@ -250,7 +249,7 @@ export class Appender {
       for (const write of batch.writes)
         assert(
           write.markedRefusal !== undefined ||
-            write.scope === 'outside' ||
+            !write.takesTurn ||
             this.#laneOptions.rows.holder(write.room, claimOf(write)) === write,
           'only one write of a row is on its way',
         );

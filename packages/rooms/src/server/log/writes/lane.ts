@@ -6,7 +6,7 @@ import type { DelayName } from '../../../wire/messages.ts';
 import { assert } from '../../invariants.ts';
 import type { FollowedPartition } from '../followed-partition.ts';
 import type { LogRecord } from '../log-record.ts';
-import { andThen, retryPauseMs, type MaybePromise } from '../../waiting.ts';
+import { SETTLED, andThen, retryPauseMs, type MaybePromise } from '../../waiting.ts';
 import type { WorkBudget } from '../../work-budget.ts';
 import type { Claim, RowQueues } from './row-queues.ts';
 import { noteAnswer, noteFailure, watchTurns } from './turn-limit.ts';
@@ -71,6 +71,8 @@ export class Lane {
   }
 
   add(write: Write): void {
+    const { hasRows } = this.#options.partition;
+    write.takesTurn = (hasRows && write.scope !== 'outside') || write.claim !== undefined;
     write.lane = this;
     write.previous = this.last;
     if (this.last === undefined) this.first = write;
@@ -93,7 +95,7 @@ export class Lane {
     write.next = undefined;
     if (this.#firstUndecided === write) this.#firstUndecided = next;
     write.undecide();
-    this.#leaveRow(write);
+    if (write.takesTurn) this.#leaveRow(write);
     if (this.first === undefined) this.#options.onEmpty(this);
     else this.wake();
     if (outcome !== undefined) write.onOutcome(outcome);
@@ -110,7 +112,7 @@ export class Lane {
       this.#firstUndecided = from;
       for (let later = from.next; later !== untouched; later = later!.next) {
         later!.undecide();
-        this.#leaveRow(later!);
+        if (later!.takesTurn) this.#leaveRow(later!);
       }
     }
     this.wake();
@@ -160,19 +162,18 @@ export class Lane {
   /** Stops waiting for the write's rule. Returns true if it has ended, because no attempt can be on its way to the log. */
   #refuse(write: Write): boolean {
     if (write === this.#awaitedWrite) {
-      this.#endWait(this.#awaited);
+      this.#endWait();
       this.#state = 'idle';
     }
     write.undecide();
     const isFinal = !write.wasSent && !write.isRepeated;
     if (isFinal) this.end(write, write.refusal);
     // The lane may be in the pause after its failure. The follower may be in the middle of a batch.
-    void Promise.resolve().then(() => this.#options.partition.changes.notify());
+    void SETTLED.then(() => this.#options.partition.changes.notify());
     return isFinal;
   }
 
   #leaveRow(write: Write): void {
-    if (!this.#options.partition.hasRows && write.claim === undefined) return;
     this.#options.rows.leave(write.room, claimOf(write), write);
   }
 
@@ -186,35 +187,43 @@ export class Lane {
   #await(write: Write, version: number, decided: Promise<Decision>): void {
     this.#awaited = decided;
     this.#awaitedWrite = write;
-    const take = (decision: Decision): void => {
-      if (!this.#endWait(decided)) return;
-      if (this.#take(write, version, decision)) this.decideAll();
-      else this.#state = 'idle';
-    };
-    const fail = (error: unknown): void => {
-      if (this.#endWait(decided)) this.#failed(write, version, error);
-    };
-    this.#guard(decided.then(take, fail));
+    void decided.then(
+      (decision) => this.#goOnWith(decided, write, version, decision),
+      (error: unknown) => this.#goOnWith(decided, write, version, { error }),
+    );
   }
 
-  /** Returns false if the lane has gone on without this decision. */
-  #endWait(decided: Promise<Decision> | undefined): boolean {
-    if (this.#awaited !== decided) return false;
+  #goOnWith(
+    decided: Promise<Decision>,
+    write: Write,
+    version: number,
+    result: Decision | { readonly error: unknown },
+  ): void {
+    // The lane may have gone on without this decision.
+    if (this.#awaited !== decided) return;
+    this.#endWait();
+    try {
+      if (result !== undefined && 'error' in result) this.#failed(write, version, result.error);
+      else if (this.#take(write, version, result)) this.decideAll();
+      else this.#state = 'idle';
+    } catch (error) {
+      this.#onFault(error);
+    }
+  }
+
+  #endWait(): void {
     this.#awaited = undefined;
     this.#awaitedWrite = undefined;
-    return true;
   }
 
   #goOnAfter(waiting: Promise<unknown>): void {
-    this.#guard(waiting.then(() => this.decideAll()));
+    waiting.then(() => this.decideAll()).catch(this.#onFault.bind(this));
   }
 
   /** Waiting rejects when the server closes. Anything else is a fault of the server. */
-  #guard(work: Promise<void>): void {
+  #onFault(error: unknown): void {
     const { partition } = this.#options;
-    work.catch((error: unknown) =>
-      partition.changes.isClosed ? undefined : partition.doubt(error),
-    );
+    if (!partition.changes.isClosed) partition.doubt(error);
   }
 
   async #whenCurrent(): Promise<void> {
@@ -225,8 +234,8 @@ export class Lane {
   #failed(write: Write, version: number, error: unknown): void {
     const { changes, client } = this.#options.partition;
     const isVoid = (): boolean => version !== write.version;
-    if (isVoid()) return this.#goOnAfter(Promise.resolve());
-    this.#leaveRow(write);
+    if (isVoid()) return this.#goOnAfter(SETTLED);
+    if (write.takesTurn) this.#leaveRow(write);
     noteFailure(write);
     write.onDelay?.(delayOf(error), error);
     const pauseMs = retryPauseMs(client.cluster.host.random, ++write.failures, RETRY_MS_MAX);
@@ -240,7 +249,7 @@ export class Lane {
     if (version !== write.version) return true;
     if (decision === undefined) return this.#hasTurn(write, version);
     write.failures = 0;
-    if (noteAnswer(write)) return true;
+    if (write.takesTurn && noteAnswer(write)) return true;
     if ('offset' in decision || 'reason' in decision) {
       this.end(write, decision);
       return true;
@@ -264,7 +273,9 @@ export class Lane {
     if (rows.enter(write.room, claimOf(write), write)) return true;
     const blockers = rows.watch(write.room);
     if (blockers !== undefined)
-      this.#guard(watchTurns(partition.changes, blockers, (slow) => this.#leaveRow(slow)));
+      watchTurns(partition.changes, blockers, this.#leaveRow.bind(this)).catch(
+        this.#onFault.bind(this),
+      );
     return false;
   }
 
@@ -299,21 +310,21 @@ export class Lane {
 
   #admit(write: Write, version: number): MaybePromise<Verdict> {
     const forbidden = write.refusal ?? write.whyForbidden?.();
-    return forbidden instanceof Promise
-      ? forbidden.then(this.#admitUnless.bind(this, write, version))
-      : this.#admitUnless(write, version, forbidden);
+    if (forbidden instanceof Promise) return this.#admitUnless(forbidden, write, version);
+    return (
+      forbidden ?? (write.takesTurn ? this.#admitInTurn(write, version) : write.decide(undefined))
+    );
   }
 
-  #admitUnless(
+  async #admitUnless(
+    forbidden: Promise<Refused | undefined>,
     write: Write,
     version: number,
-    forbidden: Refused | undefined,
-  ): MaybePromise<Verdict> {
-    if (forbidden !== undefined) return forbidden;
-    const { hasRows } = this.#options.partition;
-    return (hasRows && write.scope !== 'outside') || write.claim !== undefined
-      ? this.#admitInTurn(write, version)
-      : write.decide(undefined);
+  ): Promise<Verdict> {
+    return (
+      (await forbidden) ??
+      (write.takesTurn ? this.#admitInTurn(write, version) : write.decide(undefined))
+    );
   }
 
   #admitInTurn(write: Write, version: number): MaybePromise<Verdict> {

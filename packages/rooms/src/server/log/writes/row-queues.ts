@@ -20,6 +20,8 @@ interface RoomQueues<Waiter> {
  * know its rows beforehand, so it waits for the turn of the whole room.
  */
 export class RowQueues<Waiter> {
+  /** Whether nobody has a turn, as nearly always in a topic of events. */
+  isEmpty = true;
   readonly #rooms = new SmallMap<string, RoomQueues<Waiter>>();
   readonly #watched = new Set<string>();
   readonly #onTurn: (waiter: Waiter) => void;
@@ -31,6 +33,7 @@ export class RowQueues<Waiter> {
 
   /** Joins the queue if the waiter is not in it. Returns whether it is its turn. */
   enter(room: string, claim: Claim, waiter: Waiter): boolean {
+    this.isEmpty = false;
     let queues = this.#rooms.get(room);
     if (queues === undefined)
       this.#rooms.set(room, (queues = { rows: new SmallMap(), line: undefined }));
@@ -38,10 +41,6 @@ export class RowQueues<Waiter> {
       return joinRow(queues, claim, waiter);
     (queues.line ??= new Map()).set(waiter, claim);
     return this.holder(room, undefined) === waiter;
-  }
-
-  has(room: string): boolean {
-    return this.#rooms.get(room) !== undefined;
   }
 
   /** Who has the turn for a row, or for its whole room. */
@@ -60,6 +59,7 @@ export class RowQueues<Waiter> {
     if (isIn(row, waiter)) leaveRow(queues, claim as string | null, row!, waiter);
     else if (queues.line?.delete(waiter)) this.#advanceLine(queues);
     if (queues.rows.size === 0 && queues.line === undefined) this.#rooms.delete(room);
+    this.isEmpty = this.#rooms.size === 0;
     const next = hadTurn ? this.holder(room, claim) : undefined;
     if (next !== undefined) this.#onTurn(next);
   }

@@ -97,6 +97,8 @@ export abstract class Write {
   version = 0;
   /** Of the attempts to decide it. */
   failures = 0;
+  /** Whether it is decided in the turn of its row, its event or its room (row-queues.ts). */
+  takesTurn = false;
   /** How often it was found in the way of others, until it has 'lost' its turn (turn-limit.ts). */
   turnChecks: number | 'lost' | 'slow' = 0;
 
