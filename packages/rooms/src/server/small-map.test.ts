@@ -19,3 +19,12 @@ it('behaves as a Map does, also in its order', () => {
     }),
   );
 });
+
+it('keeps its entries and their order while many come and go', () => {
+  const small = new SmallMap<number, { key: number }>();
+  for (let key = 0; key < 300; key++) {
+    small.set(key, { key });
+    small.delete(key - 3);
+  }
+  expect(small.values()).toEqual([{ key: 297 }, { key: 298 }, { key: 299 }]);
+});
