@@ -56,7 +56,7 @@ export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
         waitedMs: this.page.services.counters.ageMs(arrival),
         reason: delay
           ? REASONS[delay]
-          : 'it is being judged or stored, or is behind an earlier write',
+          : 'it is being checked or stored, or is behind an earlier write',
       };
     });
   }

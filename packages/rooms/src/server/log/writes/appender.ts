@@ -51,7 +51,7 @@ interface DueLane extends Queued<DueLane> {
 }
 
 export class Appender {
-  /** Set while writes wait because apwrite fails again and again. */
+  /** Set while writes wait because appending fails again and again. */
   failure: string | undefined;
   readonly #partition: FollowedPartition;
   readonly #clock: Clock;
