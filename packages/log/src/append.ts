@@ -5,9 +5,9 @@
 import { CompressionError } from '@odradek/ports';
 import { describeExcess } from '@odradek/ports/errors';
 import {
-  BatchView,
   ErrorCode,
   batchesIn,
+  completeBatchAt,
   isCrcValid,
   offset,
   setBaseOffset,
@@ -16,12 +16,11 @@ import {
   setMaxTimestamp,
   validateBatch,
 } from '@odradek/protocol';
-import type { EndTxnMarker, LeaderEpoch } from '@odradek/protocol';
+import type { BatchView, EndTxnMarker, LeaderEpoch, Offset } from '@odradek/protocol';
 import { DECOMPRESSED_BYTES_MAX, PENDING_BYTES_HARD_MAX } from './limits.ts';
-import { isCompacted } from './log-config.ts';
 import type { LogState } from './log-state.ts';
 import { markerOf } from './producer-replay.ts';
-import type { AppendOrigin } from './producer-entry.ts';
+import type { AppendOrigin, ProducerVerdict } from './producer-entry.ts';
 import { recompressed } from './recompress.ts';
 import { headerProblem } from './scan.ts';
 import type { AppendOutcome, AppendRefusal } from './append-outcome.ts';
@@ -35,12 +34,12 @@ export interface AppendAsLeaderOptions {
    * Transaction version of the producer (KIP-890). A marker has the version of the transaction that it ends. Default:
    * 0.
    */
-  readonly transactionVersion?: number;
+  readonly transactionVersion?: number | undefined;
   /** Number of the client connection that sent the batch. Later connections have higher numbers. */
   readonly connection?: number | undefined;
 }
 
-/** A batch that passed all checks, and the values to write into it. */
+/** A batch that passed the checks of its bytes, and the values to write into it. */
 interface Admitted {
   readonly batch: BatchView;
   readonly marker: EndTxnMarker | undefined;
@@ -59,57 +58,16 @@ export function appendAsLeader(
   checkLeaderEpoch(log, options.leaderEpoch);
   const closed = storageRefusal(log);
   if (closed !== undefined) return closed;
-  const { config } = log;
-  const nowMs = log.ports.clock.wallTimeMs();
-  const isLogAppendTime = config.messageTimestampType === 'LogAppendTime';
-  const admitted: Admitted[] = [];
-  try {
-    let endBytes = 0;
-    for (const batch of batchesIn(records)) {
-      if (admitted.length === 1 && options.origin === 'client')
-        return refused(
-          ErrorCode.INVALID_RECORD,
-          'a produce request must contain one batch for each partition, but this one has more',
-        );
-      const one = admit(log, batch, options, nowMs, isLogAppendTime);
-      if ('status' in one) return one;
-      admitted.push(one);
-      endBytes = batch.start + batch.sizeBytes;
-    }
-    if (admitted.length === 0)
-      return refused(ErrorCode.INVALID_RECORD, 'the request contains no batch');
-    if (endBytes !== records.length)
-      return refused(
-        ErrorCode.CORRUPT_MESSAGE,
-        `${records.length - endBytes} bytes after the last complete batch`,
-      );
-  } catch (error) {
-    return malformed(error);
-  }
+  const { config, rules, ports, logEndOffset: baseOffset } = log;
+  const nowMs = ports.clock.wallTimeMs();
+  const admitted = admitAll(log, records, options.origin, nowMs);
+  if (!Array.isArray(admitted)) return admitted;
   let sizeBytes = 0;
   for (const { batch, marker } of admitted) {
     sizeBytes += batch.sizeBytes;
     if (batch.producerId < 0) continue;
-    const verdict = log.producers.check(batch, {
-      origin: options.origin,
-      marker,
-      transactionVersion: options.transactionVersion,
-      connection: options.connection,
-    });
-    if (verdict.status === 'refused') {
-      if (verdict.errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER)
-        log.producers.noteGap(batch, options.connection);
-      return refused(verdict.errorCode, verdict.message);
-    }
-    if (verdict.status === 'accepted') continue;
-    const { lastOffset, offsetDelta, timestampMs } = verdict.batchMetadata;
-    return range(
-      'duplicate',
-      log,
-      offset(lastOffset - offsetDelta),
-      lastOffset,
-      isLogAppendTime ? timestampMs : -1,
-    );
+    const verdict = log.producers.check(batch, marker, options);
+    if (verdict.status !== 'accepted') return notAccepted(log, batch, verdict, options);
   }
   if (sizeBytes > config.segmentBytes) {
     return refused(
@@ -117,31 +75,16 @@ export function appendAsLeader(
       describeExcess('the batch', sizeBytes, 'segment.bytes', config.segmentBytes),
     );
   }
-  const baseOffset = log.logEndOffset;
   for (const { batch, marker, maxTimestampMs } of admitted) {
-    const lastOffset = offset(log.logEndOffset + batch.lastOffsetDelta);
-    const chunk = stage(
-      log,
-      batch,
-      log.logEndOffset,
-      lastOffset,
-      isLogAppendTime ? nowMs : maxTimestampMs,
-      nowMs,
-    );
-    const staged = new BatchView(chunk.bytes, chunk.used - batch.sizeBytes);
-    setBaseOffset(staged, log.logEndOffset);
-    setLeaderEpoch(staged, options.leaderEpoch);
-    if (isLogAppendTime) setLogAppendTime(staged, nowMs, log.ports.crc32c);
-    else setMaxTimestamp(staged, maxTimestampMs, log.ports.crc32c);
-    if (!commit(log, chunk, staged, marker)) return storageRefusal(log)!;
+    const chunk = stage(log, batch, log.logEndOffset, maxTimestampMs, nowMs);
+    setBaseOffset(batch, log.logEndOffset);
+    setLeaderEpoch(batch, options.leaderEpoch);
+    if (rules.isLogAppendTime) setLogAppendTime(batch, nowMs, ports.crc32c);
+    else setMaxTimestamp(batch, maxTimestampMs, ports.crc32c);
+    if (!commit(log, chunk, batch, marker)) return storageRefusal(log)!;
   }
-  return range(
-    'appended',
-    log,
-    baseOffset,
-    offset(log.logEndOffset - 1),
-    isLogAppendTime ? nowMs : -1,
-  );
+  const lastOffset = (log.logEndOffset - 1) as Offset;
+  return range('appended', log, baseOffset, lastOffset, rules.isLogAppendTime ? nowMs : -1);
 }
 
 /**
@@ -155,7 +98,7 @@ export function appendAsFollower(log: LogState, records: Uint8Array): AppendOutc
   let nextOffset = log.logEndOffset;
   try {
     for (const batch of batchesIn(records)) {
-      const problem = headerProblem(batch.bytes, batch.start, nextOffset);
+      const problem = headerProblem(batch, nextOffset);
       if (problem !== undefined) return refused(ErrorCode.CORRUPT_MESSAGE, problem);
       if (!isCrcValid(batch, log.ports.crc32c))
         return refused(
@@ -175,9 +118,8 @@ export function appendAsFollower(log: LogState, records: Uint8Array): AppendOutc
   const first = admitted[0]?.batch.baseOffset ?? log.logEndOffset;
   const nowMs = log.ports.clock.wallTimeMs();
   for (const { batch, marker, maxTimestampMs } of admitted) {
-    const chunk = stage(log, batch, batch.baseOffset, batch.lastOffset, maxTimestampMs, nowMs);
-    const staged = new BatchView(chunk.bytes, chunk.used - batch.sizeBytes);
-    if (!commit(log, chunk, staged, marker)) return storageRefusal(log)!;
+    const chunk = stage(log, batch, batch.baseOffset, maxTimestampMs, nowMs);
+    if (!commit(log, chunk, batch, marker)) return storageRefusal(log)!;
   }
   return range('appended', log, first, offset(log.logEndOffset - 1), -1);
 }
@@ -188,23 +130,58 @@ function checkLeaderEpoch(log: LogState, epoch: LeaderEpoch): void {
   else log.writer.violate(`the leader appends in epoch ${epoch} after epoch ${log.appendedEpoch}`);
 }
 
-function admit(
+/** Splits `records` into batches and checks their bytes. A client may send only one batch, and a coordinator several. */
+function admitAll(
   log: LogState,
-  batch: BatchView,
-  options: AppendAsLeaderOptions,
+  records: Uint8Array,
+  origin: AppendOrigin,
   nowMs: number,
-  isLogAppendTime: boolean,
+): Admitted[] | AppendRefusal {
+  let admitted: Admitted[] | undefined;
+  let at = 0;
+  try {
+    while (at < records.length) {
+      const batch = completeBatchAt(records, at);
+      if (batch === undefined) break;
+      if (admitted !== undefined && origin === 'client')
+        return refused(
+          ErrorCode.INVALID_RECORD,
+          'a produce request must contain one batch for each partition, but this one has more',
+        );
+      const one = admit(log, batch, origin, nowMs);
+      if ('status' in one) return one;
+      if (admitted === undefined) admitted = [one];
+      else admitted.push(one);
+      at += batch.sizeBytes;
+    }
+  } catch (error) {
+    return malformed(error);
+  }
+  if (admitted === undefined)
+    return refused(ErrorCode.INVALID_RECORD, 'the request contains no batch');
+  if (at < records.length)
+    return refused(
+      ErrorCode.CORRUPT_MESSAGE,
+      `${records.length - at} bytes after the last complete batch`,
+    );
+  return admitted;
+}
+
+function admit(
+  { config, rules, ports }: LogState,
+  batch: BatchView,
+  origin: AppendOrigin,
+  nowMs: number,
 ): Admitted | AppendRefusal {
-  const { config, ports } = log;
   if (batch.sizeBytes > config.maxMessageBytes)
     return tooLarge(batch.sizeBytes, config.maxMessageBytes);
   const validation = validateBatch(batch, {
     crc32c: ports.crc32c,
     decompress: ports.decompress,
     limitBytes: DECOMPRESSED_BYTES_MAX,
-    origin: options.origin === 'client' ? 'client' : 'coordinator',
-    requireKeys: isCompacted(config) && !batch.isControl,
-    isLogAppendTime,
+    origin: origin === 'client' ? 'client' : 'coordinator',
+    requireKeys: rules.requiresKeys && !batch.isControl,
+    isLogAppendTime: rules.isLogAppendTime,
     timestampMinMs: nowMs - config.messageTimestampBeforeMaxMs,
     timestampMaxMs: nowMs + config.messageTimestampAfterMaxMs,
   });
@@ -216,7 +193,7 @@ function admit(
       recordErrors: validation.recordErrors,
     };
   }
-  const { maxTimestampMs } = validation;
+  const maxTimestampMs = rules.isLogAppendTime ? nowMs : validation.maxTimestampMs;
   const marker = batch.isControl ? markerOf(batch, ports.decompress) : undefined;
   const wanted = config.compressionType;
   if (
@@ -238,6 +215,23 @@ function admit(
   return rewritten.sizeBytes > config.maxMessageBytes
     ? tooLarge(rewritten.sizeBytes, config.maxMessageBytes)
     : { batch: rewritten, marker, maxTimestampMs };
+}
+
+/** The outcome for a batch that is a duplicate, or that its producer may not send. */
+function notAccepted(
+  log: LogState,
+  batch: BatchView,
+  verdict: Exclude<ProducerVerdict, { status: 'accepted' }>,
+  { connection }: AppendAsLeaderOptions,
+): AppendOutcome {
+  if (verdict.status === 'refused') {
+    if (verdict.errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER)
+      log.producers.noteGap(batch, connection);
+    return refused(verdict.errorCode, verdict.message);
+  }
+  const { lastOffset, offsetDelta, timestampMs } = verdict.batchMetadata;
+  const logAppendTimeMs = log.rules.isLogAppendTime ? timestampMs : -1;
+  return range('duplicate', log, offset(lastOffset - offsetDelta), lastOffset, logAppendTimeMs);
 }
 
 function storageRefusal(log: LogState): AppendRefusal | undefined {

@@ -97,9 +97,9 @@ async function decreasingOffsetReason(
 ): Promise<string | undefined> {
   const left = segment.sizeBytes - position;
   if (left < BATCH_HEADER_BYTES) return undefined;
-  const header = await segment.file.read(position, BATCH_HEADER_BYTES);
-  if (headerProblem(header, 0, segment.baseOffset) !== undefined) return undefined;
-  const { baseOffset, sizeBytes } = new BatchView(header);
+  const header = new BatchView(await segment.file.read(position, BATCH_HEADER_BYTES));
+  if (headerProblem(header, segment.baseOffset) !== undefined) return undefined;
+  const { baseOffset, sizeBytes } = header;
   if (baseOffset >= offset || sizeBytes > left) return undefined;
   const batch = new BatchView(await segment.file.read(position, sizeBytes));
   return isCrcValid(batch, crc32c)
@@ -119,8 +119,8 @@ async function notPartialBatchReason(
   const left = segment.sizeBytes - position;
   if (left < BATCH_HEADER_BYTES) return undefined;
   const bytes = await segment.file.read(position, Math.min(left, BATCH_BYTES_MAX));
-  if (headerProblem(bytes, 0, offset) !== undefined) return 'its header is complete';
   const batch = new BatchView(bytes);
+  if (headerProblem(batch, offset) !== undefined) return 'its header is complete';
   if (batch.sizeBytes <= left) return 'all of its bytes are present';
   // The damage may be in the length field. Then the checksum matches all remaining bytes.
   const isWhole = crc32c(bytes.subarray(ATTRIBUTES_AT)) === batch.crc;
@@ -155,9 +155,8 @@ async function lastBatchFrom(
   let nextOffset = baseOffset;
   let at = from;
   while (at + BATCH_HEADER_BYTES <= sizeBytes) {
-    const header = await read(at, BATCH_HEADER_BYTES);
-    if (headerProblem(header, 0, nextOffset) !== undefined) return undefined;
-    const batch = new BatchView(header);
+    const batch = new BatchView(await read(at, BATCH_HEADER_BYTES));
+    if (headerProblem(batch, nextOffset) !== undefined) return undefined;
     at += batch.sizeBytes;
     nextOffset = batch.nextOffset;
     end = { epoch: batch.leaderEpoch, offset: batch.nextOffset };
@@ -182,9 +181,10 @@ async function findValidBatch(
     const last = bytes.length - BATCH_HEADER_BYTES;
     for (let at = 0; at <= last; at++) {
       // The cheapest check comes first.
-      if (bytes[at + MAGIC_AT] !== MAGIC_V2 || headerProblem(bytes, at, baseOffset) !== undefined)
-        continue;
-      const end = position + at + new BatchView(bytes, at).sizeBytes;
+      if (bytes[at + MAGIC_AT] !== MAGIC_V2) continue;
+      const batch = new BatchView(bytes, at);
+      if (headerProblem(batch, baseOffset) !== undefined) continue;
+      const end = position + at + batch.sizeBytes;
       if (end <= sizeBytes && (await leadsToEnd(read, position + at, end, sizeBytes, crc32c)))
         return position + at;
     }
@@ -205,9 +205,8 @@ async function leadsToEnd(
   if (!isCrcValid(first, crc32c)) return false;
   let { nextOffset } = first;
   for (let at = end; at + BATCH_HEADER_BYTES <= sizeBytes;) {
-    const header = await read(at, BATCH_HEADER_BYTES);
-    if (headerProblem(header, 0, nextOffset) !== undefined) return false;
-    const batch = new BatchView(header);
+    const batch = new BatchView(await read(at, BATCH_HEADER_BYTES));
+    if (headerProblem(batch, nextOffset) !== undefined) return false;
     at += batch.sizeBytes;
     nextOffset = batch.nextOffset;
   }

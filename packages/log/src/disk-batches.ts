@@ -47,7 +47,9 @@ export function selectBatches(
     inMemory < segment.sizeBytes
       ? batchAt(log, segment, inMemory).baseOffset
       : segmentEnd(log, segment);
-  const taken: BatchView[] = [];
+  // Where the selected batches start. Thousands of views would survive garbage collections, which is slow.
+  const taken: number[] = [];
+  const viewAt = (start: number): BatchView => new BatchView(bytes, start);
   let size = 0;
   let isPast = false;
   let hasPadding = false;
@@ -72,7 +74,7 @@ export function selectBatches(
     if (isPast) return STOP;
     if ((verify === true || !segment.isVerified) && !isCrcValid(batch, crc32c))
       return WRONG_CHECKSUM;
-    taken.push(batch);
+    taken.push(batch.start);
     size += sizeBytes;
     takenEnd = at + sizeBytes;
     return undefined;
@@ -82,7 +84,7 @@ export function selectBatches(
   // if its offset may be too high, or if its checksum reveals a wrong length.
   if (end.problem !== undefined && taken.length > 0) {
     const offsetDecreases = startsBelow(bytes, end.position - position, end.nextOffset);
-    if (offsetDecreases || !isCrcValid(taken.at(-1)!, crc32c)) taken.pop();
+    if (offsetDecreases || !isCrcValid(viewAt(taken.at(-1)!), crc32c)) taken.pop();
   }
   const missingBytes = end.bytesMissing ?? 0;
   const hasNextHeader = position + bytes.length - end.position >= BATCH_HEADER_BYTES;
@@ -94,19 +96,19 @@ export function selectBatches(
   ) {
     const unconfirmed = taken.pop()!;
     // A single unconfirmed batch is read again, together with the next header.
-    if (taken.length === 0) return { position: position + unconfirmed.start, missingBytes };
+    if (taken.length === 0) return { position: position + unconfirmed, missingBytes };
   }
-  const first = taken[0];
-  const last = taken.at(-1);
-  if (first === undefined || last === undefined) {
+  if (taken.length === 0) {
     if (end.problem !== undefined)
       return { problem: end.problem, position: end.position, missingBytes };
     return isPast
       ? { result: emptyResult(from), position: end.position, missingBytes }
       : { position: end.position, missingBytes };
   }
+  const first = viewAt(taken[0]!);
+  const last = viewAt(taken.at(-1)!);
   const records = hasPadding
-    ? joined(taken.map((batch) => unpadded(batch, log.ports).slice()))
+    ? joined(taken.map((start) => unpadded(viewAt(start), log.ports).slice()))
     : bytes.subarray(first.start, last.start + last.sizeBytes);
   const result: ReadResult = {
     status: 'ok',

@@ -61,9 +61,4 @@ export class BrokenInvariantError extends Error {
   }
 }
 
-/** For rules that protect no records. The others fail the log with `Writer.violate`. */
-export function assert(condition: boolean, rule: string): asserts condition {
-  if (!condition) throw new BrokenInvariantError(rule);
-}
-
 export { asError } from '@odradek/ports/errors';

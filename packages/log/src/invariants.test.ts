@@ -65,9 +65,8 @@ describe('a log fails', () => {
     const { log, expectBroken } = await start();
     const batch = new BatchView(batchOf(['c']), 0);
     setBaseOffset(batch, at(1));
-    const chunk = stage(log, batch, at(1), at(1), START_MS, START_MS);
-    const staged = new BatchView(chunk.bytes, chunk.used - batch.sizeBytes);
-    expect(commit(log, chunk, staged, undefined)).toBe(false);
+    const chunk = stage(log, batch, at(1), START_MS, START_MS);
+    expect(commit(log, chunk, batch, undefined)).toBe(false);
     expect(log.logEndOffset).toBe(2);
     await expectBroken('offsets 1 to 1');
   });
@@ -76,7 +75,7 @@ describe('a log fails', () => {
     const { log, append, expectBroken } = await start();
     const batch = new BatchView(batchOf(['c']), 0);
     setBaseOffset(batch, at(2));
-    log.tail.stage(activeSegment(log), batch.slice());
+    log.tail.stage(activeSegment(log), new BatchView(batch.slice()));
     expect(role === 'leader' ? append() : appendAsFollower(log, batch.slice())).toMatchObject(
       REFUSED,
     );

@@ -11,9 +11,9 @@ export const CHUNK_BYTES_MIN = 4 * 1024;
 export const OWN_BUFFER_BYTES_MIN = 256 * 1024;
 /** If a chunk took longer than this to fill, the next one is small again. */
 export const CHUNK_BUSY_MS = 2_000;
-/** Chunks whose size is a multiple of this value are kept for reuse by all logs of one LogResources. */
-export const REUSED_BYTES_MIN = 128 * 1024;
-/** Total size of the chunks that are kept for reuse. */
+/** The size of a larger chunk is rounded up to a multiple of this value, so that it can be used again. */
+export const LARGE_CHUNK_STEP_BYTES = 128 * 1024;
+/** Total size of the chunks that are kept for reuse by all logs of one LogResources. */
 export const FREE_BYTES_MAX = 16 * 1024 * 1024;
 /** Recently written bytes that one log keeps in memory for its readers. */
 export const TAIL_BYTES_PER_LOG_MAX = 4 * 1024 * 1024;

@@ -107,3 +107,16 @@ export function maxSegmentMs(config: LogConfig): number {
     ? Math.min(config.maxCompactionLagMs, config.segmentMs)
     : config.segmentMs;
 }
+
+/** What each append needs to know of a configuration. It is worked out when the configuration changes. */
+export interface AppendRules {
+  readonly requiresKeys: boolean;
+  readonly isLogAppendTime: boolean;
+  readonly maxSegmentMs: number;
+}
+
+export const appendRulesOf = (config: LogConfig): AppendRules => ({
+  requiresKeys: isCompacted(config),
+  isLogAppendTime: config.messageTimestampType === 'LogAppendTime',
+  maxSegmentMs: maxSegmentMs(config),
+});

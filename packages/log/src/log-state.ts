@@ -15,7 +15,7 @@ import type {
   Volume,
 } from '@odradek/ports';
 import type { LeaderEpochs } from './leader-epochs.ts';
-import type { LogConfig } from './log-config.ts';
+import type { AppendRules, LogConfig } from './log-config.ts';
 import { segmentFile } from './names.ts';
 import { LogFile } from './open-files.ts';
 import type { ProducerStates } from './producer-state.ts';
@@ -79,6 +79,8 @@ export interface LogContents {
 export type LogPhase = 'open' | 'truncating' | 'closing' | 'closed';
 
 export interface LogState extends LogContents {
+  /** Changes together with `config`. */
+  rules: AppendRules;
   readonly tail: Tail;
   readonly writer: Writer;
   readonly background: Serial;

@@ -30,6 +30,14 @@ describe('open files', () => {
     await expect(files[0]!.read(0, 1)).rejects.toThrow('is closed');
   });
 
+  it('give the handle of the least recently used file to the next one', async () => {
+    const volume = createMemoryVolume({ random });
+    const openFiles = new OpenFiles(3);
+    const files = ['a', 'b', 'c', 'd', 'e'].map((name) => new LogFile(name, volume, openFiles));
+    for (const n of [0, 1, 2, 0, 3, 0, 2, 4]) await files[n]!.append([bytes(n)]);
+    expect(files.filter((file) => file.isIdle).map((file) => file.name)).toEqual(['a', 'c', 'e']);
+  });
+
   it('keep the order of calls, even if the file must be opened first', async () => {
     const volume = createMemoryVolume({ random });
     const file = new LogFile('ordered', volume, new OpenFiles(5));

@@ -10,13 +10,36 @@
  *   error. So a file with unsynced bytes is synced before it is closed.
  */
 import type { AppendFile, FilePatch, Volume } from '@odradek/ports';
-import { LogClosedError, assert } from './errors.ts';
+import { BrokenInvariantError, LogClosedError } from './errors.ts';
+
+/**
+ * An entry in a circular list of files. Each write moves an entry. A Set would then replace its table again and again,
+ * and these tables would fill the old heap.
+ */
+class Entry {
+  readonly file: LogFile | undefined;
+  older: Entry = this;
+  newer: Entry = this;
+
+  constructor(file: LogFile | undefined) {
+    this.file = file;
+  }
+
+  /** Takes the entry out of its list, and puts it in front of `next` if there is one. */
+  moveBefore(next: Entry | undefined): void {
+    this.older.newer = this.newer;
+    this.newer.older = this.older;
+    this.older = next?.older ?? this;
+    this.newer = next ?? this;
+    this.older.newer = this;
+    this.newer.older = this;
+  }
+}
 
 export class OpenFiles {
   readonly #openMax: number;
-  /** The least recently used one first. */
-  readonly #open = new Set<LogFile>();
-  #latest: LogFile | undefined;
+  /** Marks both ends of the list of open files. The least recently used file follows it. */
+  readonly #ends = new Entry(undefined);
   /** Number of files that are open or opening. */
   #handles = 0;
   /** Callers that wait for a handle, in the order of their calls. */
@@ -46,22 +69,18 @@ export class OpenFiles {
     this.#wakeNext();
   }
 
-  /** Must be called when a file has lost its last user, or was closed. */
-  changed(file: LogFile): void {
-    // To move the same file again and again would leave garbage for each write.
-    if (file !== this.#latest || !file.isUnused) this.#open.delete(file);
-    this.#latest = file.isUnused ? file : undefined;
-    if (!file.isUnused) return;
-    this.#open.add(file);
-    this.#wakeNext();
+  /** Must be called when an open file has lost its last user. */
+  used(entry: Entry): void {
+    entry.moveBefore(this.#ends);
+    if (this.#waiting.length > 0) this.#wakeNext();
   }
 
   /** One with unsynced bytes only if there is no other. */
   #firstUnused(): LogFile | undefined {
     let unsynced: LogFile | undefined;
-    for (const file of this.#open)
-      if (file.isIdle) return file;
-      else if (file.isUnused) unsynced ??= file;
+    for (let entry = this.#ends.newer; entry.file !== undefined; entry = entry.newer)
+      if (entry.file.isIdle) return entry.file;
+      else if (entry.file.isUnused) unsynced ??= entry.file;
     return unsynced;
   }
 
@@ -75,6 +94,7 @@ export class LogFile {
   readonly name: string;
   readonly #volume: Volume;
   readonly #openFiles: OpenFiles;
+  readonly #entry: Entry = new Entry(this);
   /**
    * The promise is kept while the file is open. All users await it in call order, so that a sync never overtakes an
    * append.
@@ -119,11 +139,15 @@ export class LogFile {
   }
 
   append(chunks: readonly Uint8Array[], mayJournal?: boolean): Promise<void> {
-    return this.#useAtOnce((file) => file.append(chunks, mayJournal));
+    const file = this.#enterAtOnce();
+    if (file === undefined) return this.use((opened) => opened.append(chunks, mayJournal));
+    return this.#leaveAfter(file.append(chunks, mayJournal));
   }
 
   sync(): Promise<void> {
-    return this.#useAtOnce((file) => file.sync());
+    const file = this.#enterAtOnce();
+    if (file === undefined) return this.use((opened) => opened.sync());
+    return this.#leaveAfter(file.sync());
   }
 
   read(position: number, length: number): Promise<Uint8Array> {
@@ -160,7 +184,8 @@ export class LogFile {
   }
 
   unpin(): void {
-    assert(this.#pins > 0, `${this.name} was unpinned more often than it was pinned`);
+    if (this.#pins === 0)
+      throw new BrokenInvariantError(`${this.name} was unpinned more often than it was pinned`);
     this.#pins--;
   }
 
@@ -170,7 +195,7 @@ export class LogFile {
     const file = this.#file;
     if (file === undefined) return this.#closing;
     this.#file = this.#opened = undefined;
-    this.#openFiles.changed(this);
+    this.#entry.moveBefore(undefined);
     this.#closing = file
       .then((open) => open.close())
       .finally(() => {
@@ -209,18 +234,21 @@ export class LogFile {
     }
   }
 
-  /** As `use`, with fewer promises if the file is open and there is nobody to overtake. `work` must not throw. */
-  #useAtOnce(work: (file: AppendFile) => Promise<void>): Promise<void> {
-    if (this.#opened === undefined || this.#users > 0 || this.#isGone) return this.use(work);
+  /** Begins a use without waiting, if the file is open and there is nobody to overtake. */
+  #enterAtOnce(): AppendFile | undefined {
+    if (this.#opened === undefined || this.#users > 0 || this.#isGone) return undefined;
     this.#users++;
-    const done = work(this.#opened);
+    return this.#opened;
+  }
+
+  #leaveAfter(done: Promise<void>): Promise<void> {
     done.then(this.#leave, this.#leave);
     return done;
   }
 
   readonly #leave = (): void => {
     if (--this.#users > 0) return;
-    this.#openFiles.changed(this);
+    if (this.#file !== undefined) this.#openFiles.used(this.#entry);
     const waiting = this.#whenUnused;
     if (waiting.length === 0) return;
     this.#whenUnused = [];

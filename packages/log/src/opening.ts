@@ -13,6 +13,7 @@ import type { LogContents, LogHost, LogState } from './log-state.ts';
 import { folderOf } from './names.ts';
 import { recover } from './recovery.ts';
 import { LogResources } from './resources.ts';
+import { appendRulesOf } from './log-config.ts';
 import { Serial } from './serial.ts';
 import { Tail } from './tail.ts';
 import { Writer } from './writer.ts';
@@ -74,7 +75,7 @@ export function startParts(
     clock,
     retry,
     resources,
-    config: () => log.config,
+    config: contents.config,
     endOffset: logEndOffset,
     isDurable: options.cleanShutdown === true || options.files?.length === 0,
     onFlushed: (flushedOffset) => {
@@ -92,6 +93,7 @@ export function startParts(
     ports,
     folder,
     config: contents.config,
+    rules: appendRulesOf(contents.config),
     segments: contents.segments,
     epochs: contents.epochs,
     producers: contents.producers,

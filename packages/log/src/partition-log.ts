@@ -21,7 +21,7 @@ import { close, deleteLog } from './closing.ts';
 import { scheduleErasure } from './erasure-schedule.ts';
 import type { EpochEnd } from './leader-epochs.ts';
 import { PENDING_BYTES_MAX } from './limits.ts';
-import type { LogConfig } from './log-config.ts';
+import { appendRulesOf, type LogConfig } from './log-config.ts';
 import { repeatOnChange, sizeBytesOf } from './log-state.ts';
 import type { LogState } from './log-state.ts';
 import { earliestOffset, latestOffset, maxTimestampOffset, offsetForTimestamp } from './lookup.ts';
@@ -111,8 +111,11 @@ export class PartitionLog {
   }
 
   updateConfig(config: LogConfig): void {
-    this.#log.config = config;
-    scheduleErasure(this.#log);
+    const log = this.#log;
+    log.config = config;
+    log.rules = appendRulesOf(config);
+    log.writer.config = config;
+    scheduleErasure(log);
   }
 
   get logStartOffset(): Offset {
@@ -143,11 +146,11 @@ export class PartitionLog {
   /** The replica determines the high watermark. A value outside the log is replaced by its start or end. */
   setHighWatermark(highWatermark: Offset): void {
     const log = this.#log;
-    log.highWatermark = offset(
-      Math.max(log.logStartOffset, Math.min(highWatermark, log.logEndOffset)),
-    );
-    log.producers.highWatermarkMoved(log.highWatermark);
-    scheduleErasure(log);
+    const { logStartOffset, logEndOffset, producers } = log;
+    log.highWatermark = Math.max(logStartOffset, Math.min(highWatermark, logEndOffset)) as Offset;
+    if (producers.firstUnstableOffset !== undefined)
+      producers.highWatermarkMoved(log.highWatermark);
+    if (log.config.erases === true || log.isOwnerIndexDue) scheduleErasure(log);
   }
 
   /** All transactions below this offset are complete. A read_committed consumer can read up to here. */

@@ -21,8 +21,6 @@ const ACCEPTED: ProducerVerdict = { status: 'accepted' };
 
 export interface CheckOptions {
   readonly origin: AppendOrigin;
-  /** The content of a control batch. */
-  readonly marker?: EndTxnMarker | undefined;
   /** From version 2 on a marker has its own epoch, which is above the epoch of the transaction (KIP-890). */
   readonly transactionVersion?: number | undefined;
   /** Number of the client connection that sent the batch. Later connections have higher numbers. */
@@ -47,6 +45,13 @@ export class ProducerStates {
   #unreplicated: CompletedTransaction[] = [];
   /** The state covers the log up to this offset. */
   endOffset: Offset;
+  /**
+   * The last stable offset stops here: at the first offset of the oldest open transaction. Undefined if there is none.
+   *
+   * A transaction counts as open until the high watermark is above its commit or abort marker. Otherwise a reader could
+   * see the result of a transaction whose marker is lost later.
+   */
+  firstUnstableOffset: Offset | undefined;
 
   constructor(endOffset: Offset) {
     this.endOffset = endOffset;
@@ -65,20 +70,6 @@ export class ProducerStates {
   }
 
   /**
-   * The last stable offset stops here: at the first offset of the oldest open transaction. Undefined if there is none.
-   *
-   * A transaction counts as open until the high watermark is above its commit or abort marker. Otherwise a reader could
-   * see the result of a transaction whose marker is lost later.
-   */
-  get firstUnstableOffset(): Offset | undefined {
-    if (this.#open.size === 0 && this.#unreplicated.length === 0) return undefined;
-    let first = Infinity;
-    for (const start of this.#open.keys()) if (start < first) first = start;
-    for (const { firstOffset } of this.#unreplicated) if (firstOffset < first) first = firstOffset;
-    return offset(first);
-  }
-
-  /**
    * The entry of an aborted transaction in the transaction index. It contains the last stable offset after the marker.
    */
   abortedEntry({
@@ -91,10 +82,11 @@ export class ProducerStates {
     return { producerId: id, firstOffset, lastOffset, lastStableOffset: offset(stable) };
   }
 
-  /** Decides whether a batch can be appended. */
+  /** Decides whether a batch can be appended. `marker` is the content of a control batch. */
   check(
     batch: BatchView,
-    { origin, marker, transactionVersion = 0, connection }: CheckOptions,
+    marker: EndTxnMarker | undefined,
+    { origin, transactionVersion = 0, connection }: CheckOptions,
   ): ProducerVerdict {
     if (origin === 'replica') return ACCEPTED;
     const id = batch.producerId;
@@ -160,7 +152,7 @@ export class ProducerStates {
    * Returns the transaction that the marker ends.
    */
   apply(stored: BatchView, marker: EndTxnMarker | undefined): CompletedTransaction | undefined {
-    const batch = emptiedIn(stored) ?? stored;
+    const batch = stored.isControl ? (emptiedIn(stored) ?? stored) : stored;
     this.endOffset = batch.nextOffset;
     const id = batch.producerId;
     if (id < 0 || (batch.isControl && marker === undefined)) return undefined;
@@ -193,6 +185,7 @@ export class ProducerStates {
     if (batch.isTransactional && entry.txnFirstOffset < 0) {
       entry.txnFirstOffset = batch.baseOffset;
       this.#open.set(batch.baseOffset, id);
+      this.#holdBack(batch.baseOffset);
     }
     return undefined;
   }
@@ -204,12 +197,14 @@ export class ProducerStates {
       this.#producers.set(entry.producerId, entry);
       if (entry.txnFirstOffset >= 0) this.#open.set(entry.txnFirstOffset, entry.producerId);
     }
+    this.#findFirstUnstable();
   }
 
   clear(endOffset: Offset): void {
     this.#producers.clear();
     this.#open.clear();
     this.#unreplicated = [];
+    this.firstUnstableOffset = undefined;
     this.endOffset = endOffset;
   }
 
@@ -217,6 +212,7 @@ export class ProducerStates {
   highWatermarkMoved(highWatermark: Offset): void {
     if (this.#unreplicated.length === 0) return;
     this.#unreplicated = this.#unreplicated.filter(({ lastOffset }) => lastOffset >= highWatermark);
+    this.#findFirstUnstable();
   }
 
   /** Removes producers without an open transaction whose last timestamp is too old (producer.id.expiration.ms). */
@@ -225,6 +221,17 @@ export class ProducerStates {
       if (entry.txnFirstOffset < 0 && nowMs - entry.lastTimestampMs >= expirationMs)
         this.#producers.delete(entry.producerId);
     }
+  }
+
+  #holdBack(firstOffset: Offset): void {
+    if (firstOffset < (this.firstUnstableOffset ?? Infinity))
+      this.firstUnstableOffset = firstOffset;
+  }
+
+  #findFirstUnstable(): void {
+    this.firstUnstableOffset = undefined;
+    for (const firstOffset of this.#open.keys()) this.#holdBack(firstOffset);
+    for (const { firstOffset } of this.#unreplicated) this.#holdBack(firstOffset);
   }
 
   #complete(

@@ -3,13 +3,7 @@
  * the limits for a batch, the magic byte must be 2, and offsets must increase. The batch is then passed to a callback
  * (`Visit`), which checks its content, for example the CRC.
  */
-import {
-  BATCH_HEADER_BYTES,
-  BatchView,
-  LENGTH_OVERHEAD_BYTES,
-  MAGIC_V2,
-  offset,
-} from '@odradek/protocol';
+import { BATCH_HEADER_BYTES, BatchView, LENGTH_OVERHEAD_BYTES, MAGIC_V2 } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';
 import { BATCH_BYTES_MAX, SCAN_WINDOW_BYTES } from './limits.ts';
 
@@ -32,13 +26,8 @@ export interface WalkEnd {
   readonly isStopped?: boolean;
 }
 
-/** Returns why no batch can begin at `at`, or undefined if one can. The bytes must contain a complete header. */
-export function headerProblem(
-  bytes: Uint8Array,
-  at: number,
-  minOffset: number,
-): string | undefined {
-  const batch = new BatchView(bytes, at);
+/** Returns why these bytes cannot be the header of a batch, or undefined if they can. */
+export function headerProblem(batch: BatchView, minOffset: number): string | undefined {
   if (batch.magic !== MAGIC_V2) return `magic byte ${batch.magic} instead of 2`;
   const { sizeBytes } = batch;
   if (sizeBytes < BATCH_HEADER_BYTES || sizeBytes > BATCH_BYTES_MAX)
@@ -63,16 +52,16 @@ export function walk(
     const left = bytes.length - at;
     if (left < BATCH_HEADER_BYTES)
       return { position: position + at, nextOffset, bytesMissing: BATCH_HEADER_BYTES - left };
-    const problem = headerProblem(bytes, at, nextOffset);
-    if (problem !== undefined) return { position: position + at, nextOffset, problem };
     const batch = new BatchView(bytes, at);
+    const problem = headerProblem(batch, nextOffset);
+    if (problem !== undefined) return { position: position + at, nextOffset, problem };
     const { sizeBytes } = batch;
     if (sizeBytes > left)
       return { position: position + at, nextOffset, bytesMissing: sizeBytes - left };
     const verdict = visit(batch, position + at);
     if (verdict === STOP) return { position: position + at, nextOffset, isStopped: true };
     if (verdict !== undefined) return { position: position + at, nextOffset, problem: verdict };
-    nextOffset = offset(batch.nextOffset);
+    nextOffset = batch.nextOffset;
     at += sizeBytes;
   }
   return { position: position + at, nextOffset };

@@ -4,8 +4,8 @@
  * still in memory (tail.ts) and waiting to be written to the file (writer.ts).
  */
 import type { BatchView, Offset } from '@odradek/protocol';
-import { NEVER, maxSegmentMs } from './log-config.ts';
-import type { LogConfig } from './log-config.ts';
+import { NEVER } from './log-config.ts';
+import type { AppendRules, LogConfig } from './log-config.ts';
 import { SEGMENT_SPAN_MAX } from './limits.ts';
 import { OFFSET_ENTRY_BYTES, OffsetIndex } from './offset-index.ts';
 import type { LogFile } from './open-files.ts';
@@ -135,39 +135,29 @@ export class Segment {
   /** Returns true if the next batch must start a new segment. */
   mustRoll(
     batchBytes: number,
-    lastOffset: Offset,
+    lastOffset: number,
     maxTimestampMs: number,
     nowMs: number,
-    config: LogConfig,
+    { config, rules }: { readonly config: LogConfig; readonly rules: AppendRules },
   ): boolean {
-    if (this.sizeBytes > config.segmentBytes - batchBytes && this.sizeBytes > 0) return true;
     if (
       this.sizeBytes > SEGMENT_SPAN_MAX - batchBytes ||
       lastOffset - this.baseOffset > SEGMENT_SPAN_MAX
     )
       return true;
-    const { offsets, times } = this.indexes!;
-    if (
-      offsets.count > 0 &&
-      offsets.count >= Math.floor(config.segmentIndexBytes / OFFSET_ENTRY_BYTES)
-    )
-      return true;
+    if (this.sizeBytes === 0) return false;
+    if (this.sizeBytes > config.segmentBytes - batchBytes) return true;
+    const offsetEntries = this.indexes!.offsets.count;
+    const offsetEntriesMax = Math.floor(config.segmentIndexBytes / OFFSET_ENTRY_BYTES);
+    if (offsetEntries > 0 && offsetEntries >= offsetEntriesMax) return true;
+    const timeEntries = this.indexes!.times.count;
     // One entry stays free for `completeTimeIndex`.
-    if (
-      times.count >= Math.floor(config.segmentIndexBytes / TIME_ENTRY_BYTES) - 1 &&
-      times.count > 0
-    )
-      return true;
-    return (
-      this.sizeBytes > 0 &&
-      this.#ageMs(maxTimestampMs, nowMs) > maxSegmentMs(config) - this.#rollJitterMs
-    );
-  }
-
-  /** Measured by record timestamps, or by the clock if records have none. */
-  #ageMs(maxTimestampMs: number, nowMs: number): number {
-    const first = this.firstTimestampMs ?? -1;
-    return first >= 0 ? maxTimestampMs - first : nowMs - this.createdMs;
+    const timeEntriesMax = Math.floor(config.segmentIndexBytes / TIME_ENTRY_BYTES) - 1;
+    if (timeEntries > 0 && timeEntries >= timeEntriesMax) return true;
+    // The age is measured by record timestamps, or by the clock if records have none.
+    const firstMs = this.firstTimestampMs ?? -1;
+    const ageMs = firstMs >= 0 ? maxTimestampMs - firstMs : nowMs - this.createdMs;
+    return ageMs > rules.maxSegmentMs - this.#rollJitterMs;
   }
 }
 

@@ -10,10 +10,10 @@ export function duplicateOf(
   baseSequence: number,
   lastSequence: number,
 ): BatchMetadata | undefined {
-  return entry.batches.find(
-    (batchMetadata) =>
-      batchMetadata.lastSequence === lastSequence && firstSequence(batchMetadata) === baseSequence,
-  );
+  for (const earlier of entry.batches)
+    if (earlier.lastSequence === lastSequence && firstSequence(earlier) === baseSequence)
+      return earlier;
+  return undefined;
 }
 
 function firstSequence({ lastSequence, offsetDelta }: BatchMetadata): number {

@@ -11,19 +11,22 @@ import type { LogState } from './log-state.ts';
 import { roll, saveLeaderEpochsInBackground } from './sealing.ts';
 import type { TailChunk } from './tail-chunk.ts';
 
-/** Copies the batch to the end of the tail. Starts a new segment if the active one cannot take it. */
+/**
+ * Copies the batch to the end of the tail, and makes the view stand for the copy. Starts a new segment if the active
+ * one cannot take it.
+ */
 export function stage(
   log: LogState,
   batch: BatchView,
   baseOffset: Offset,
-  lastOffset: Offset,
   maxTimestampMs: number,
   nowMs: number,
 ): TailChunk {
+  const lastOffset = baseOffset + batch.lastOffsetDelta;
   let segment = activeSegment(log);
-  if (segment.mustRoll(batch.sizeBytes, lastOffset, maxTimestampMs, nowMs, log.config))
+  if (segment.mustRoll(batch.sizeBytes, lastOffset, maxTimestampMs, nowMs, log))
     segment = roll(log, baseOffset);
-  return log.tail.stage(segment, batch.slice());
+  return log.tail.stage(segment, batch);
 }
 
 /**

@@ -4,7 +4,7 @@
  * logs end up with most of the memory.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
-import { FREE_BYTES_MAX, REUSED_BYTES_MIN, TAIL_AGE_MS_MAX } from './limits.ts';
+import { FREE_BYTES_MAX, LARGE_CHUNK_STEP_BYTES, TAIL_AGE_MS_MAX } from './limits.ts';
 import type { TailChunk } from './tail-chunk.ts';
 
 export class TailBudget {
@@ -12,7 +12,10 @@ export class TailBudget {
   readonly #bytesMax: number;
   /** Oldest first. */
   readonly #chunks = new Set<TailChunk>();
-  /** Dropped chunks by size, for reuse. Allocating new memory costs more than copying into existing memory. */
+  /**
+   * Dropped chunks by size, for reuse. A chunk lives so long that only a major garbage collection could free it, and
+   * steady traffic would cause such collections if it needed new chunks.
+   */
   readonly #free = new Map<number, Uint8Array[]>();
   #freeBytes = 0;
   #sizeBytes = 0;
@@ -33,8 +36,10 @@ export class TailBudget {
 
   /** Returns a buffer of at least this length. */
   take(length: number): Uint8Array {
-    const size =
-      length <= REUSED_BYTES_MIN ? length : Math.ceil(length / REUSED_BYTES_MIN) * REUSED_BYTES_MIN;
+    const step = LARGE_CHUNK_STEP_BYTES;
+    const size = length <= step ? length : Math.ceil(length / step) * step;
+    // Chunks that are too old are dropped here, one by one, so that their memory is at hand for the new ones.
+    this.#evictOld();
     const reused = this.#free.get(size)?.pop();
     if (reused === undefined) return new Uint8Array(size);
     this.#freeBytes -= size;
@@ -53,8 +58,7 @@ export class TailBudget {
     this.#chunks.delete(chunk);
     this.#sizeBytes -= chunk.bytes.length;
     const { bytes } = chunk;
-    const isReusable =
-      !chunk.isShared && chunk.written === chunk.used && bytes.length % REUSED_BYTES_MIN === 0;
+    const isReusable = !chunk.isShared && chunk.written === chunk.used;
     if (!isReusable || this.#freeBytes + bytes.length > FREE_BYTES_MAX) return;
     this.#freeBytes += bytes.length;
     const same = this.#free.get(bytes.length);
@@ -80,6 +84,11 @@ export class TailBudget {
     }
   }
 
+  #evictOld(): void {
+    const oldestMs = this.#clock.monotonicMs() - TAIL_AGE_MS_MAX;
+    this.#evict((chunk) => chunk.openedMs <= oldestMs);
+  }
+
   #dropFree(): void {
     this.#free.clear();
     this.#freeBytes = 0;
@@ -88,8 +97,7 @@ export class TailBudget {
   /** Drops all chunks above a certain age, so that a thousand idle partitions use no memory. */
   #sweep = (): void => {
     this.#timer = undefined;
-    const oldestMs = this.#clock.monotonicMs() - TAIL_AGE_MS_MAX;
-    this.#evict((chunk) => chunk.openedMs <= oldestMs);
+    this.#evictOld();
     this.#dropFree();
     if (this.#chunks.size > 0) this.#timer = this.#clock.setTimeout(this.#sweep, TAIL_AGE_MS_MAX);
   };

@@ -1,5 +1,11 @@
 /** Reads batches from the tail of a log: the newest batches, which tail.ts keeps in memory. */
-import { BATCH_HEADER_BYTES, BatchView, offset } from '@odradek/protocol';
+import {
+  BATCH_HEADER_BYTES,
+  BatchView,
+  batchSizeAt,
+  lastOffsetAt,
+  offset,
+} from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';
 import { segmentEnd } from './log-state.ts';
 import type { LogState } from './log-state.ts';
@@ -32,7 +38,7 @@ export function readFromTail(
       log,
       segment,
       Math.max(begin, tailStart),
-      (batch) => batch.lastOffset >= from,
+      (bytes, at) => lastOffsetAt(bytes, at) >= from,
     );
     if (start === segment.sizeBytes) continue;
     return cutFromTail(log, segment, start, from, below, options);
@@ -58,7 +64,7 @@ function cutFromTail(
       log,
       segment,
       jump((offsets) => offsets.positionBefore(offset(below - 1))),
-      (batch) => batch.lastOffset >= below,
+      (bytes, at) => lastOffsetAt(bytes, at) >= below,
     );
   const limit = start + Math.max(0, maxBytes);
   if (end > limit)
@@ -66,7 +72,7 @@ function cutFromTail(
       log,
       segment,
       jump((offsets) => offsets.boundaryBefore(limit)),
-      (batch, at) => at + batch.sizeBytes > limit,
+      (_bytes, _at, endPosition) => endPosition > limit,
     );
   const first = batchAt(log, segment, start);
   if (end === start && atLeastOneBatch && first.lastOffset < below) end = start + first.sizeBytes;
@@ -88,7 +94,7 @@ function isBatchAt(
   const chunk = log.tail.chunkAt(segment, position);
   if (chunk === undefined || chunk.position + chunk.used - position < BATCH_HEADER_BYTES)
     return false;
-  return new BatchView(chunk.bytes, position - chunk.position).lastOffset === lastOffset;
+  return lastOffsetAt(chunk.bytes, position - chunk.position) === lastOffset;
 }
 
 export function batchAt(log: LogState, segment: Segment, position: number): BatchView {
@@ -98,22 +104,23 @@ export function batchAt(log: LogState, segment: Segment, position: number): Batc
 
 /**
  * Position of the first batch at or after `position` for which `isFound` is true. Without such a batch it is the end of
- * the segment.
+ * the segment. `isFound` gets the place of a batch in its chunk, and the position of its end in the segment.
  */
 function skipTo(
   log: LogState,
   segment: Segment,
   position: number,
-  isFound: (batch: BatchView, at: number) => boolean,
+  isFound: (bytes: Uint8Array, start: number, endPosition: number) => boolean,
 ): number {
   let at = position;
   while (at < segment.sizeBytes) {
     const chunk = log.tail.chunkAt(segment, at)!;
     const chunkEnd = chunk.position + chunk.used;
     while (at < chunkEnd) {
-      const batch = new BatchView(chunk.bytes, at - chunk.position);
-      if (isFound(batch, at)) return at;
-      at += batch.sizeBytes;
+      const start = at - chunk.position;
+      const end = at + batchSizeAt(chunk.bytes, start);
+      if (isFound(chunk.bytes, start, end)) return at;
+      at = end;
     }
   }
   return at;

@@ -9,6 +9,7 @@
  * - The oldest chunk is dropped first, and only when it is completely on disk.
  * - The buffer of a dropped chunk may be reused, unless a reader got a view of that buffer.
  */
+import { moveBatch, type BatchView } from '@odradek/protocol';
 import {
   CHUNK_BUSY_MS,
   CHUNK_BYTES_MAX,
@@ -32,11 +33,13 @@ export class Tail {
     this.#budget = budget;
   }
 
-  /** Copies `batch` to the end of the segment. Afterwards it is at the end of the used bytes of the chunk. */
-  stage(segment: Segment, batch: Uint8Array): TailChunk {
-    const chunk = this.#chunkFor(segment, batch.length);
-    chunk.bytes.set(batch, chunk.used);
-    chunk.used += batch.length;
+  /** Copies the batch to the end of the segment, and makes the view stand for the copy. */
+  stage(segment: Segment, batch: BatchView): TailChunk {
+    const open = this.#open;
+    const fits = open?.segment === segment && open.used + batch.sizeBytes <= open.bytes.length;
+    const chunk = fits ? open : this.#newChunk(segment, batch.sizeBytes);
+    moveBatch(batch, chunk.bytes, chunk.used);
+    chunk.used += batch.sizeBytes;
     return chunk;
   }
 
@@ -127,10 +130,8 @@ export class Tail {
     this.#budget.removed(chunk);
   }
 
-  #chunkFor(segment: Segment, length: number): TailChunk {
+  #newChunk(segment: Segment, length: number): TailChunk {
     const open = this.#open;
-    if (open !== undefined && open.segment === segment && open.bytes.length - open.used >= length)
-      return open;
     const nowMs = this.#budget.nowMs();
     if (length >= OWN_BUFFER_BYTES_MIN) {
       // The next batches must follow this one. So the room that is left in the previous chunk cannot be used.

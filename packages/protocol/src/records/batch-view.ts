@@ -1,17 +1,46 @@
 /**
- * Gives access to the header fields of one record batch. The batch can be in a Produce request, a log segment or a
- * Fetch response. Nothing is copied: each field is read from the bytes when it is used.
+ * The decoded header of one record batch, and the place of its bytes. The batch can be in a Produce request, a log
+ * segment or a Fetch response. The header is decoded once, when the view is created, and the records are not copied.
+ * To change a header, use the functions in stamps.ts, which keep the bytes and the view equal.
  */
-import { leaderEpoch, offset, producerEpoch, producerId } from '../ids.ts';
 import type { LeaderEpoch, Offset, ProducerEpoch, ProducerId } from '../ids.ts';
 import { codecName } from './codecs.ts';
 import type { CompressionName } from './codecs.ts';
 import * as at from './layout.ts';
 import { readInt16, readInt32, readInt64 } from './layout.ts';
 
+// With `declare`, each field is written once, and not first as undefined.
 export class BatchView {
-  readonly bytes: Uint8Array;
-  readonly start: number;
+  declare readonly bytes: Uint8Array;
+  declare readonly start: number;
+  /** Size of the whole batch, including the header. */
+  declare readonly sizeBytes: number;
+  declare readonly magic: number;
+  declare readonly leaderEpoch: LeaderEpoch;
+  declare readonly recordCount: number;
+
+  declare readonly baseOffset: Offset;
+  declare readonly lastOffsetDelta: number;
+  declare readonly lastOffset: Offset;
+  /** The base offset of the next batch. */
+  declare readonly nextOffset: Offset;
+
+  /**
+   * The timestamps of the records are relative to this value. If `hasDeleteHorizon` is true, it is the delete horizon
+   * (KIP-534).
+   */
+  declare readonly baseTimestampMs: number;
+  declare readonly maxTimestampMs: number;
+
+  declare readonly producerId: ProducerId;
+  declare readonly producerEpoch: ProducerEpoch;
+  declare readonly baseSequence: number;
+  declare readonly lastSequence: number;
+
+  declare readonly attributes: number;
+  declare readonly isLogAppendTime: boolean;
+  declare readonly isTransactional: boolean;
+  declare readonly isControl: boolean;
 
   /**
    * The caller must make sure that `bytes` contains the 61 header bytes and `sizeBytes` bytes in total, as
@@ -20,94 +49,41 @@ export class BatchView {
   constructor(bytes: Uint8Array, start = 0) {
     this.bytes = bytes;
     this.start = start;
+    this.sizeBytes = readInt32(bytes, start + at.LENGTH_AT) + at.LENGTH_OVERHEAD_BYTES;
+    this.magic = (bytes[start + at.MAGIC_AT]! << 24) >> 24;
+    this.leaderEpoch = readInt32(bytes, start + at.LEADER_EPOCH_AT) as LeaderEpoch;
+    this.recordCount = readInt32(bytes, start + at.RECORD_COUNT_AT);
+
+    this.baseOffset = readInt64(bytes, start + at.BASE_OFFSET_AT) as Offset;
+    this.lastOffsetDelta = readInt32(bytes, start + at.LAST_OFFSET_DELTA_AT);
+    this.lastOffset = (this.baseOffset + this.lastOffsetDelta) as Offset;
+    this.nextOffset = (this.lastOffset + 1) as Offset;
+
+    this.baseTimestampMs = readInt64(bytes, start + at.BASE_TIMESTAMP_AT);
+    this.maxTimestampMs = readInt64(bytes, start + at.MAX_TIMESTAMP_AT);
+
+    this.producerId = readInt64(bytes, start + at.PRODUCER_ID_AT) as ProducerId;
+    this.producerEpoch = readInt16(bytes, start + at.PRODUCER_EPOCH_AT) as ProducerEpoch;
+    this.baseSequence = readInt32(bytes, start + at.BASE_SEQUENCE_AT);
+    this.lastSequence =
+      this.baseSequence === at.NO_SEQUENCE
+        ? at.NO_SEQUENCE
+        : incrementSequence(this.baseSequence, this.lastOffsetDelta);
+
+    this.attributes = readInt16(bytes, start + at.ATTRIBUTES_AT);
+    this.isLogAppendTime = (this.attributes & at.LOG_APPEND_TIME_BIT) !== 0;
+    this.isTransactional = (this.attributes & at.TRANSACTIONAL_BIT) !== 0;
+    this.isControl = (this.attributes & at.CONTROL_BIT) !== 0;
   }
 
-  get baseOffset(): Offset {
-    return offset(readInt64(this.bytes, this.start + at.BASE_OFFSET_AT));
-  }
-
-  /** Size of the whole batch, including the header. */
-  get sizeBytes(): number {
-    return readInt32(this.bytes, this.start + at.LENGTH_AT) + at.LENGTH_OVERHEAD_BYTES;
-  }
-
-  get leaderEpoch(): LeaderEpoch {
-    return leaderEpoch(readInt32(this.bytes, this.start + at.LEADER_EPOCH_AT));
-  }
-
-  get magic(): number {
-    return (this.bytes[this.start + at.MAGIC_AT]! << 24) >> 24;
-  }
-
+  /** Read from the bytes, because few readers need it. */
   get crc(): number {
     return readInt32(this.bytes, this.start + at.CRC_AT) >>> 0;
-  }
-
-  get attributes(): number {
-    return readInt16(this.bytes, this.start + at.ATTRIBUTES_AT);
-  }
-
-  get lastOffsetDelta(): number {
-    return readInt32(this.bytes, this.start + at.LAST_OFFSET_DELTA_AT);
-  }
-
-  get lastOffset(): Offset {
-    return offset(this.baseOffset + this.lastOffsetDelta);
-  }
-
-  /** The base offset of the next batch. */
-  get nextOffset(): Offset {
-    return offset(this.baseOffset + this.lastOffsetDelta + 1);
-  }
-
-  /**
-   * The timestamps of the records are relative to this value. If `hasDeleteHorizon` is true, it is the delete horizon
-   * (KIP-534).
-   */
-  get baseTimestampMs(): number {
-    return readInt64(this.bytes, this.start + at.BASE_TIMESTAMP_AT);
-  }
-
-  get maxTimestampMs(): number {
-    return readInt64(this.bytes, this.start + at.MAX_TIMESTAMP_AT);
-  }
-
-  get producerId(): ProducerId {
-    return producerId(readInt64(this.bytes, this.start + at.PRODUCER_ID_AT));
-  }
-
-  get producerEpoch(): ProducerEpoch {
-    return producerEpoch(readInt16(this.bytes, this.start + at.PRODUCER_EPOCH_AT));
-  }
-
-  get baseSequence(): number {
-    return readInt32(this.bytes, this.start + at.BASE_SEQUENCE_AT);
-  }
-
-  get lastSequence(): number {
-    const base = this.baseSequence;
-    return base === at.NO_SEQUENCE ? at.NO_SEQUENCE : incrementSequence(base, this.lastOffsetDelta);
-  }
-
-  get recordCount(): number {
-    return readInt32(this.bytes, this.start + at.RECORD_COUNT_AT);
   }
 
   /** Undefined without compression. Throws MalformedBatch for an unknown codec. */
   get compression(): CompressionName | undefined {
     return codecName(this.attributes & at.CODEC_MASK);
-  }
-
-  get isLogAppendTime(): boolean {
-    return (this.attributes & at.LOG_APPEND_TIME_BIT) !== 0;
-  }
-
-  get isTransactional(): boolean {
-    return (this.attributes & at.TRANSACTIONAL_BIT) !== 0;
-  }
-
-  get isControl(): boolean {
-    return (this.attributes & at.CONTROL_BIT) !== 0;
   }
 
   get hasDeleteHorizon(): boolean {
@@ -131,6 +107,17 @@ export class BatchView {
   payload(): Uint8Array {
     return this.bytes.subarray(this.start + at.BATCH_HEADER_BYTES, this.start + this.sizeBytes);
   }
+}
+
+/** The size of the batch that begins at `start`, for a reader that skips it and so needs no view. */
+export function batchSizeAt(bytes: Uint8Array, start: number): number {
+  return readInt32(bytes, start + at.LENGTH_AT) + at.LENGTH_OVERHEAD_BYTES;
+}
+
+/** The last offset of the batch that begins at `start`, for a reader that searches for an offset. */
+export function lastOffsetAt(bytes: Uint8Array, start: number): Offset {
+  const baseOffset = readInt64(bytes, start + at.BASE_OFFSET_AT);
+  return (baseOffset + readInt32(bytes, start + at.LAST_OFFSET_DELTA_AT)) as Offset;
 }
 
 /** Sequence numbers wrap from 2^31-1 to 0. */

@@ -1,14 +1,16 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { utf8Encode } from '../bytes/utf8.ts';
 import { crc32cJs } from '../crc32c/index.ts';
 import { leaderEpoch, offset } from '../ids.ts';
-import { BatchView } from './batch-view.ts';
+import { BatchView, batchSizeAt, lastOffsetAt } from './batch-view.ts';
 import { batchesIn } from './batches.ts';
 import { buildBatch } from './build-batch.ts';
 import { MalformedBatch } from './malformed-batch.ts';
 import { recordsIn } from './records-in.ts';
 import {
   isCrcValid,
+  moveBatch,
   setBaseOffset,
   setLeaderEpoch,
   setLogAppendTime,
@@ -140,4 +142,58 @@ it('a changed bit in the bytes under the checksum is detected', () => {
     bad[at]! ^= 1 << (at % 8);
     expect(isCrcValid(new BatchView(bad), crc32cJs)).toBe(false);
   }
+});
+
+describe('a view', () => {
+  const stamps: readonly (readonly [string, (batch: BatchView) => void])[] = [
+    ['a move', (batch) => moveBatch(batch, new Uint8Array(500), 7)],
+    ['a base offset', (batch) => setBaseOffset(batch, offset(2 ** 40))],
+    ['a leader epoch', (batch) => setLeaderEpoch(batch, leaderEpoch(9))],
+    ['a maximum timestamp', (batch) => setMaxTimestamp(batch, 2 ** 41, crc32cJs)],
+    ['an append time', (batch) => setLogAppendTime(batch, 2 ** 42, crc32cJs)],
+  ];
+
+  it.each(stamps)('agrees with its bytes after %s', (_, stamp) => {
+    const batch = new BatchView(joined(batchAt(0, 1), batchAt(1, 3)), batchAt(0, 1).length);
+    stamp(batch);
+    expect(batch).toEqual(new BatchView(batch.bytes, batch.start));
+    expect(batchSizeAt(batch.bytes, batch.start)).toBe(batch.sizeBytes);
+    expect(lastOffsetAt(batch.bytes, batch.start)).toBe(batch.lastOffset);
+    expect(isCrcValid(batch, crc32cJs)).toBe(true);
+  });
+
+  it.each([0, 2 ** 31 - 1, 2 ** 31, 2 ** 32, 2 ** 53 - 1, -1, -(2 ** 31), -(2 ** 31) - 1])(
+    'decodes the 64-bit number %d',
+    (timestampMs) => {
+      const batch = new BatchView(buildBatch({ records: [{ timestampMs }], crc32c: crc32cJs }));
+      expect(batch.baseTimestampMs).toBe(timestampMs);
+    },
+  );
+});
+
+describe('a batch with texts', () => {
+  const build = (field: string | Uint8Array, scratch?: Uint8Array): Uint8Array =>
+    buildBatch({
+      records: [{ timestampMs: 1, key: field, headers: [{ key: 'h', value: field }] }],
+      crc32c: crc32cJs,
+      scratch,
+    });
+
+  it.each([0, 21, 22, 63, 64, 2730, 2731, 8191, 8192])(
+    'of %d characters has their UTF-8',
+    (count) => {
+      for (const text of ['a'.repeat(count), '€'.repeat(count)])
+        expect(build(text).join()).toBe(build(utf8Encode(text)).join());
+    },
+  );
+
+  it('is built in used scratch memory if it fits, and otherwise in its own', () => {
+    const expected = build('key');
+    for (const spareBytes of [-1, 0, 1]) {
+      const scratch = new Uint8Array(expected.length + spareBytes).fill(0xff);
+      const batch = build('key', scratch);
+      expect(batch).toEqual(expected);
+      expect(batch.buffer === scratch.buffer).toBe(spareBytes >= 0);
+    }
+  });
 });

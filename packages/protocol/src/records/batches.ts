@@ -21,17 +21,17 @@ import { MalformedBatch } from './malformed-batch.ts';
  * and for the formats 0 and 1, which Kafka 4 does not support either (KIP-724).
  */
 export function* batchesIn(bytes: Uint8Array, start = 0): Generator<BatchView, void, undefined> {
-  const end = bytes.length;
-  let at = start;
-  while (end - at >= LENGTH_OVERHEAD_BYTES) {
-    const sizeBytes = checkedSizeBytes(bytes, at);
-    if (sizeBytes > end - at) return;
-    yield new BatchView(bytes, at);
-    at += sizeBytes;
+  let batch = completeBatchAt(bytes, start);
+  while (batch !== undefined) {
+    const next = batch.start + batch.sizeBytes;
+    yield batch;
+    batch = completeBatchAt(bytes, next);
   }
 }
 
-function checkedSizeBytes(bytes: Uint8Array, at: number): number {
+/** One step of `batchesIn`. Returns undefined if the bytes end before the batch does. */
+export function completeBatchAt(bytes: Uint8Array, at: number): BatchView | undefined {
+  if (bytes.length - at < LENGTH_OVERHEAD_BYTES) return undefined;
   const length = readInt32(bytes, at + LENGTH_AT);
   if (at + MAGIC_AT < bytes.length) {
     const magic = bytes[at + MAGIC_AT]!;
@@ -47,5 +47,5 @@ function checkedSizeBytes(bytes: Uint8Array, at: number): number {
       `the batch length ${length} at byte ${at} is shorter than a batch header`,
     );
   }
-  return length + LENGTH_OVERHEAD_BYTES;
+  return at + LENGTH_OVERHEAD_BYTES + length > bytes.length ? undefined : new BatchView(bytes, at);
 }

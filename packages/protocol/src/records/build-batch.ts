@@ -1,12 +1,11 @@
 /**
  * Builds record batches for Odradek's producer, for the coordinators, and for transaction markers. The size of a batch
- * is calculated before the first byte is written, so an uncompressed batch needs only one allocation.
+ * is calculated before the first byte is written, so an uncompressed batch needs one allocation at most.
  */
 import { utf8Length, utf8Write } from '../bytes/utf8.ts';
 import type { Crc32c } from '../crc32c/crc32c.ts';
 import { NO_LEADER_EPOCH, NO_PRODUCER_ID } from '../ids.ts';
 import type { LeaderEpoch, Offset } from '../ids.ts';
-import { BatchView } from './batch-view.ts';
 import { codecId } from './codecs.ts';
 import type { Compress, CompressionName } from './codecs.ts';
 import * as at from './layout.ts';
@@ -18,10 +17,13 @@ import {
   writeInt32,
   writeInt64,
 } from './layout.ts';
-import { setCrc } from './stamps.ts';
 import { varintBytes, varlongBytes, writeVarint, writeVarlong } from './varint.ts';
 
 const NO_PRODUCER_EPOCH = -1;
+/** The length of an absent key or value. */
+const NO_FIELD = -1;
+/** A varint below this value has one byte. */
+const ONE_BYTE_LIMIT = 64;
 
 export interface RecordInput {
   readonly timestampMs: number;
@@ -59,13 +61,19 @@ export interface BatchInput {
   readonly isLogAppendTime?: boolean;
   readonly compress?: { readonly codec: CompressionName; readonly compress: Compress };
   readonly crc32c: Crc32c;
+  /**
+   * Memory in which the batch is built if it fits. The result is then valid only until the next use of this memory.
+   * It saves an allocation for a caller whose batch is copied at once.
+   */
+  readonly scratch?: Uint8Array | undefined;
 }
 
 export function buildBatch(input: BatchInput): Uint8Array {
-  const { records, compress } = input;
+  const { records, compress, scratch } = input;
   if (records.length === 0) throw new RangeError('a batch must have at least one record');
   const baseTimestampMs = records[0]!.timestampMs;
-  const bodySizes = records.map(() => 0);
+  // oxlint-disable-next-line no-new-array -- a growing array would need more memory
+  const bodySizes = new Array<number>(records.length);
   let payloadBytes = 0;
   let maxTimestampMs = baseTimestampMs;
   let lastOffsetDelta = -1;
@@ -82,7 +90,11 @@ export function buildBatch(input: BatchInput): Uint8Array {
   }
 
   const headroom = compress === undefined ? BATCH_HEADER_BYTES : 0;
-  const written = new Uint8Array(headroom + payloadBytes);
+  const sizeBytes = headroom + payloadBytes;
+  const written =
+    scratch !== undefined && sizeBytes <= scratch.length
+      ? scratch.subarray(0, sizeBytes)
+      : new Uint8Array(sizeBytes);
   let end = headroom;
   for (let index = 0; index < records.length; index++) {
     const record = records[index]!;
@@ -145,7 +157,7 @@ export function withHeader(batch: Uint8Array, fields: HeaderFields): Uint8Array 
   writeInt16(batch, at.PRODUCER_EPOCH_AT, fields.producerEpoch);
   writeInt32(batch, at.BASE_SEQUENCE_AT, fields.baseSequence);
   writeInt32(batch, at.RECORD_COUNT_AT, fields.recordCount);
-  setCrc(new BatchView(batch), fields.crc32c);
+  writeInt32(batch, at.CRC_AT, fields.crc32c(batch.subarray(at.ATTRIBUTES_AT)));
   return batch;
 }
 
@@ -203,19 +215,23 @@ function writeRecordBody(
   return at;
 }
 
-/** -1 for none. */
-const lengthOf = (field: Field | undefined): number =>
-  typeof field === 'string' ? utf8Length(field) : (field?.length ?? -1);
-
+/** The size of a key or a value together with its length. */
 function sizedBytes(field: Field | undefined): number {
-  const length = lengthOf(field);
-  return varintBytes(length) + Math.max(length, 0);
+  if (field === undefined || field === null) return 1;
+  const length = typeof field === 'string' ? utf8Length(field) : field.length;
+  return length + (length < ONE_BYTE_LIMIT ? 1 : varintBytes(length));
 }
 
 function writeSized(bytes: Uint8Array, at: number, field: Field | undefined): number {
-  at = writeVarint(bytes, at, lengthOf(field));
-  if (!field) return at;
-  if (typeof field === 'string') return utf8Write(field, bytes, at);
-  bytes.set(field, at);
-  return at + field.length;
+  if (field === undefined || field === null) return writeVarint(bytes, at, NO_FIELD);
+  if (typeof field !== 'string') {
+    const start = writeVarint(bytes, at, field.length);
+    bytes.set(field, start);
+    return start + field.length;
+  }
+  // Writing a text tells its length, so it is not measured again. A long text then moves to make room for its length.
+  const end = utf8Write(field, bytes, at + 1);
+  const length = end - (at + 1);
+  if (length >= ONE_BYTE_LIMIT) bytes.copyWithin(at + varintBytes(length), at + 1, end);
+  return writeVarint(bytes, at, length) + length;
 }

@@ -1,5 +1,5 @@
-export { BatchView, incrementSequence } from './batch-view.ts';
-export { batchesIn } from './batches.ts';
+export { BatchView, batchSizeAt, lastOffsetAt, incrementSequence } from './batch-view.ts';
+export { batchesIn, completeBatchAt } from './batches.ts';
 export { buildBatch } from './build-batch.ts';
 export type { BatchInput, HeaderInput, RecordInput, RecordWithTexts } from './build-batch.ts';
 export { endTxnMarker, parseEndTxnMarker } from './control-records.ts';
@@ -11,6 +11,7 @@ export { recordsIn } from './records-in.ts';
 export type { RecordHeader, RecordView } from './records-in.ts';
 export {
   isCrcValid,
+  moveBatch,
   setBaseOffset,
   setLeaderEpoch,
   setLogAppendTime,

@@ -57,7 +57,10 @@ export function readInt32(bytes: Uint8Array, at: number): number {
 
 /** Exact within ±2^53, and the nearest double outside this range. */
 export function readInt64(bytes: Uint8Array, at: number): number {
-  return readInt32(bytes, at) * TWO_TO_32 + (readInt32(bytes, at + 4) >>> 0);
+  const high = readInt32(bytes, at);
+  const low = readInt32(bytes, at + 4);
+  // Without a detour through doubles, V8 can store a small result unboxed.
+  return high === low >> 31 ? low : high * TWO_TO_32 + (low >>> 0);
 }
 
 export function writeInt16(bytes: Uint8Array, at: number, value: number): void {

@@ -18,20 +18,16 @@ const FNV_PRIME = 0x0100_0193;
 
 export class TopicSeals {
   readonly #ofTopic: number;
+  readonly #topicDigits: string;
 
   constructor(topic: string) {
     this.#ofTopic = withText(FNV_BASIS, topic);
+    this.#topicDigits = digitsOf(this.#ofTopic);
   }
 
   /** `key` is the key within the room. */
   sealOf(room: string, key: string | null, value: Uint8Array | null): string {
-    const ofTopic = this.#ofTopic;
-    const sum = checksumOf(room, key, value);
-    // oxfmt-ignore
-    return String.fromCharCode(
-      digit(ofTopic, 0), digit(ofTopic, 1), digit(ofTopic, 2), digit(ofTopic, 3), digit(ofTopic, 4),
-      digit(sum, 0), digit(sum, 1), digit(sum, 2), digit(sum, 3), digit(sum, 4),
-    );
+    return this.#topicDigits + digitsOf(checksumOf(room, key, value));
   }
 
   scopeOf(seal: Uint8Array, room: string, key: string | null, value: Uint8Array | null): SealScope {
@@ -41,6 +37,9 @@ export class TopicSeals {
 }
 
 const digit = (sum: number, at: number): number => ZERO + ((sum >>> (6 * at)) & 63);
+
+const digitsOf = (sum: number): string =>
+  String.fromCharCode(digit(sum, 0), digit(sum, 1), digit(sum, 2), digit(sum, 3), digit(sum, 4));
 
 function hasAt(seal: Uint8Array, start: number, sum: number): boolean {
   for (let at = 0; at < DIGITS; at++) if (seal[start + at] !== digit(sum, at)) return false;

@@ -9,24 +9,39 @@ import type { BatchView } from './batch-view.ts';
 import * as at from './layout.ts';
 import { writeInt16, writeInt32, writeInt64 } from './layout.ts';
 
+/** Only this file changes a view, and always together with its bytes. */
+type StampedBatch = { -readonly [Field in keyof BatchView]: BatchView[Field] };
+
+/** Copies the batch to `start` of `target`. From then on, the view stands for the copy. */
+export function moveBatch(batch: BatchView, target: Uint8Array, start: number): void {
+  const stamped: StampedBatch = batch;
+  target.set(batch.sizeBytes === batch.bytes.length ? batch.bytes : batch.slice(), start);
+  stamped.bytes = target;
+  stamped.start = start;
+}
+
 export function setBaseOffset(batch: BatchView, baseOffset: Offset): void {
+  const stamped: StampedBatch = batch;
   writeInt64(batch.bytes, batch.start + at.BASE_OFFSET_AT, baseOffset);
+  stamped.baseOffset = baseOffset;
+  stamped.lastOffset = (baseOffset + batch.lastOffsetDelta) as Offset;
+  stamped.nextOffset = (batch.lastOffset + 1) as Offset;
 }
 
 export function setLeaderEpoch(batch: BatchView, epoch: LeaderEpoch): void {
+  const stamped: StampedBatch = batch;
   writeInt32(batch.bytes, batch.start + at.LEADER_EPOCH_AT, epoch);
+  stamped.leaderEpoch = epoch;
 }
 
 /** For message.timestamp.type=LogAppendTime: all records of the batch get this timestamp, whatever their deltas are. */
 export function setLogAppendTime(batch: BatchView, timestampMs: number, crc32c: Crc32c): void {
   if (batch.isLogAppendTime && batch.maxTimestampMs === timestampMs) return;
-  writeInt16(
-    batch.bytes,
-    batch.start + at.ATTRIBUTES_AT,
-    batch.attributes | at.LOG_APPEND_TIME_BIT,
-  );
-  writeInt64(batch.bytes, batch.start + at.MAX_TIMESTAMP_AT, timestampMs);
-  setCrc(batch, crc32c);
+  const stamped: StampedBatch = batch;
+  stamped.attributes |= at.LOG_APPEND_TIME_BIT;
+  stamped.isLogAppendTime = true;
+  writeInt16(batch.bytes, batch.start + at.ATTRIBUTES_AT, batch.attributes);
+  writeMaxTimestamp(batch, timestampMs, crc32c);
 }
 
 /**
@@ -34,8 +49,13 @@ export function setLogAppendTime(batch: BatchView, timestampMs: number, crc32c: 
  * header is correct.
  */
 export function setMaxTimestamp(batch: BatchView, timestampMs: number, crc32c: Crc32c): void {
-  if (batch.maxTimestampMs === timestampMs) return;
+  if (batch.maxTimestampMs !== timestampMs) writeMaxTimestamp(batch, timestampMs, crc32c);
+}
+
+function writeMaxTimestamp(batch: BatchView, timestampMs: number, crc32c: Crc32c): void {
+  const stamped: StampedBatch = batch;
   writeInt64(batch.bytes, batch.start + at.MAX_TIMESTAMP_AT, timestampMs);
+  stamped.maxTimestampMs = timestampMs;
   setCrc(batch, crc32c);
 }
 

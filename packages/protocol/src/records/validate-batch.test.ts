@@ -51,8 +51,9 @@ function batchOf(
 /** A batch with changed bytes and a correct checksum. */
 function altered(batch: BatchView, alter: (view: DataView) => void): BatchView {
   alter(new DataView(batch.bytes.buffer));
-  setCrc(batch, crc32cJs);
-  return batch;
+  const changed = new BatchView(batch.bytes);
+  setCrc(changed, crc32cJs);
+  return changed;
 }
 
 function check(batch: BatchView, options: Partial<ValidationOptions> = {}) {
@@ -93,10 +94,10 @@ describe('a batch of a producer', () => {
     expect(refusal(flipped)).toBe(CORRUPT_MESSAGE);
     const long = batchOf();
     new DataView(long.bytes.buffer).setInt32(8, long.bytes.length);
-    expect(refusal(long)).toBe(CORRUPT_MESSAGE);
+    expect(refusal(new BatchView(long.bytes))).toBe(CORRUPT_MESSAGE);
     const negative = batchOf();
     new DataView(negative.bytes.buffer).setInt32(8, -5);
-    expect(refusal(negative)).toBe(CORRUPT_MESSAGE);
+    expect(refusal(new BatchView(negative.bytes))).toBe(CORRUPT_MESSAGE);
   });
 
   it.each<[string, number, (view: DataView) => void]>([

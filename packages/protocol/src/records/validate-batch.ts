@@ -95,7 +95,7 @@ function walk(batch: BatchView, payload: Payload, options: ValidationOptions): B
   const checksTime = options.isLogAppendTime !== true;
   const minMs = Math.max(options.timestampMinMs ?? -Infinity, -Number.MAX_SAFE_INTEGER);
   const maxMs = Math.min(options.timestampMaxMs ?? Infinity, Number.MAX_SAFE_INTEGER);
-  const faults = new RecordFaults();
+  let faults: RecordFaults | undefined;
   const cursor = new RecordCursor(bytes, payload.start);
   let maxTimestampMs = NO_TIMESTAMP_MS;
   let maxTimestampOffsetDelta = -1;
@@ -123,12 +123,14 @@ function walk(batch: BatchView, payload: Payload, options: ValidationOptions): B
     if (cursor.at !== recordEnd) return misframed(index, 'its parts do not match its size');
 
     if (requireKeys && keyBytes < 0) {
+      faults ??= new RecordFaults();
       faults.add(INVALID_RECORD, index, 'records of a compacted topic must have a key');
     } else if (
       checksTime &&
       timestampMs !== NO_TIMESTAMP_MS &&
       (timestampMs < minMs || timestampMs > maxMs)
     ) {
+      faults ??= new RecordFaults();
       faults.add(
         INVALID_TIMESTAMP,
         index,
@@ -144,14 +146,8 @@ function walk(batch: BatchView, payload: Payload, options: ValidationOptions): B
       INVALID_RECORD,
       `${end - cursor.at} bytes follow the last of ${recordCount} records`,
     );
-  return (
-    faults.refusal() ?? {
-      ok: true,
-      maxTimestampMs,
-      maxTimestampOffsetDelta,
-      payloadBytes: end - payload.start,
-    }
-  );
+  if (faults !== undefined) return faults.refusal();
+  return { ok: true, maxTimestampMs, maxTimestampOffsetDelta, payloadBytes: end - payload.start };
 }
 
 /** Collects well-formed records that are refused. One response contains all of them, up to a limit (KIP-467). */
@@ -166,8 +162,7 @@ class RecordFaults {
     if (this.#errors.length < RECORD_ERRORS_MAX) this.#errors.push({ batchIndex, message });
   }
 
-  refusal(): BatchRefusal | undefined {
-    if (this.#count === 0) return undefined;
+  refusal(): BatchRefusal {
     return refused(
       this.#hasBadTime ? INVALID_TIMESTAMP : INVALID_RECORD,
       `${this.#count} records of the batch are refused; record ${this.#errors[0]!.batchIndex}: ${this.#errors[0]!.message}`,

@@ -79,13 +79,8 @@ export const LOG_BUGS: readonly KnownBug[] = [
     edits: [
       {
         file: WRITER,
-        find: 'if (retry === undefined) await file.sync();',
-        replace: 'if (retry === undefined) await file.sync().catch(() => {});',
-      },
-      {
-        file: WRITER,
-        find: 'else await retry.run(() => file.sync());',
-        replace: 'else await retry.run(() => file.sync()).catch(() => {});',
+        find: 'synced.then(this.#synced, this.#syncFailed)',
+        replace: 'synced.then(this.#synced, this.#synced)',
       },
     ],
   },
