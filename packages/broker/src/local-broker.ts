@@ -70,8 +70,7 @@ class LedPartition implements LocalLeader {
     const { compressionType } = this.#log.config;
     return (this.#isLeading &&=
       !this.#broker.isStopped &&
-      this.#replica.leadership === this.#leadership &&
-      this.#replica.log === this.#log &&
+      !this.#leadership.isOver &&
       (compressionType === 'producer' || compressionType === 'uncompressed'));
   }
 
@@ -80,7 +79,8 @@ class LedPartition implements LocalLeader {
   }
 
   get highWatermark(): number {
-    return this.#replica.isHighWatermarkKnown ? this.#log.highWatermark : -1;
+    const { highWatermark } = this.#log;
+    return highWatermark >= this.#leadership.epochStartOffset ? highWatermark : -1;
   }
 
   get lastStableOffset(): number {

@@ -41,10 +41,10 @@ export class Acknowledgements {
 
   /** Everything below `upTo` is now flushed, or committed. */
   reached(upTo: Offset, errorCode: ErrorCode = ErrorCode.NONE): void {
-    while (this.size > 0 && this.#queue[this.#head]!.nextOffset <= upTo) {
+    while (this.#head < this.#queue.length && this.#queue[this.#head]!.nextOffset <= upTo) {
       this.#queue[this.#head++]!.acknowledge(errorCode);
     }
-    if (this.size === 0) {
+    if (this.#head === this.#queue.length) {
       // Unlike a new array, this keeps the memory for the next request.
       for (; this.#head > 0; this.#head--) this.#queue.pop();
     } else if (this.#head > ANSWERED_KEPT_MAX && this.#head * 2 > this.#queue.length) {

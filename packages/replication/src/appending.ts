@@ -43,8 +43,8 @@ export const append = (
       ErrorCode.NOT_LEADER_OR_FOLLOWER,
       'the topic is paused while it moves to another cluster (odradek.paused)',
     );
-  const { assignment, isr, minIsr } = role.leadership;
-  if (request.acks === -1 && isr.committed.length < minIsr) {
+  const { assignment, isr, isUnderMinIsr } = role.leadership;
+  if (request.acks === -1 && isUnderMinIsr) {
     return refused(
       ErrorCode.NOT_ENOUGH_REPLICAS,
       `${isr.committed.length} replica(s) are in sync, min.insync.replicas is ${settings.minInsyncReplicas}`,
@@ -54,7 +54,7 @@ export const append = (
     leaderEpoch: assignment.leaderEpoch,
     origin: request.origin,
     connection: request.connection,
-    ...(request.transactionVersion && { transactionVersion: request.transactionVersion }),
+    transactionVersion: request.transactionVersion,
   });
   if (outcome.status === 'refused') return outcome;
   watchers.notifyOfAppend();

@@ -9,12 +9,12 @@ import { moveHighWatermark } from './invariants.ts';
 import { assignmentOf, leadershipOf, type ReplicaState } from './replica-state.ts';
 
 export const advanceHighWatermark = (replica: ReplicaState): void => {
-  const { log, committed, watchers } = replica;
-  const leadership = leadershipOf(replica);
-  if (leadership === undefined || log === undefined) return;
+  const { role, log, committed, watchers } = replica;
+  if (role.kind !== 'leader' || log === undefined) return;
+  const { leadership } = role;
   const next = leadership.nextHighWatermark();
   if (next <= log.highWatermark || !moveHighWatermark(replica, log, next)) return;
-  reportHighWatermark(replica, log);
+  if (replica.cluster.observer !== undefined) reportHighWatermark(replica, log);
   const isEnough = leadership.isr.committed.length >= leadership.minIsr;
   committed.reached(next, isEnough ? ErrorCode.NONE : ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND);
   watchers.notify();

@@ -2,7 +2,7 @@
  * Computes the high watermark: the smallest log end offset among the in-sync replicas. The high watermark never moves
  * back (docs/internals/cluster.md, replication rule 2).
  */
-import { offset, type NodeId, type Offset } from '@odradek/protocol';
+import type { NodeId, Offset } from '@odradek/protocol';
 
 /**
  * The next high watermark of a leader. It is `current` as long as a member of the ISR has not fetched in this epoch.
@@ -21,5 +21,5 @@ export const nextHighWatermark = (
     if (end === undefined) return current;
     if (end < smallest) smallest = end;
   }
-  return smallest === Infinity || smallest <= current ? current : offset(smallest);
+  return smallest === Infinity || smallest <= current ? current : (smallest as Offset);
 };

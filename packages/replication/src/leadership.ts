@@ -20,53 +20,50 @@ export interface LeadershipOptions {
   readonly assignment: PartitionAssignment;
   readonly log: LeaderLog;
   readonly cluster: ReplicaCluster;
-  readonly minInsyncReplicas: () => number;
+  readonly minInsyncReplicas: number;
   /** The controller's answer changed the committed or the maximal ISR: the high watermark may advance. */
   readonly onIsrChanged: () => void;
 }
 
+/** Others only read the public fields. */
 export class Leadership {
   /** The log end offset when the epoch began. Records before it are of earlier epochs. */
   readonly epochStartOffset: Offset;
+  assignment: PartitionAssignment;
+  isr: IsrState;
+  /** Records are committed only while the ISR has at least this size. */
+  minIsr = 1;
+  /** The ISR is too small for the high watermark to advance. */
+  isUnderMinIsr = false;
+  /** The epoch has ended on this broker. */
+  isOver = false;
   readonly #options: LeadershipOptions;
   readonly #log: LeaderLog;
   readonly #followers = new Map<NodeId, FollowerProgress>();
-  #assignment: PartitionAssignment;
-  #isr: IsrState;
+  #minInsyncReplicas: number;
   /** The number of the last proposal: answers to older ones are ignored. */
   #proposal = 0;
   #isOutstanding = false;
-  #isOver = false;
 
   constructor(options: LeadershipOptions) {
     this.#options = options;
     this.#log = options.log;
-    this.#assignment = options.assignment;
-    this.#isr = committedIsr(options.assignment.isr);
+    this.#minInsyncReplicas = options.minInsyncReplicas;
+    this.assignment = options.assignment;
+    this.isr = committedIsr(options.assignment.isr);
     this.epochStartOffset = options.log.logEndOffset;
     this.#keepFollowers();
-  }
-
-  get assignment(): PartitionAssignment {
-    return this.#assignment;
-  }
-
-  get isr(): IsrState {
-    return this.#isr;
+    this.#compareIsr();
   }
 
   follower(nodeId: NodeId): FollowerProgress | undefined {
     return this.#followers.get(nodeId);
   }
 
-  /** Records are committed only while the ISR has at least this size. */
-  get minIsr(): number {
-    return effectiveMinIsr(this.#options.minInsyncReplicas(), this.#assignment.replicas.length);
-  }
-
-  /** The ISR is too small for the high watermark to advance. */
-  get isUnderMinIsr(): boolean {
-    return this.#isr.committed.length < this.minIsr;
+  /** The topic's settings have changed. */
+  configured(minInsyncReplicas: number): void {
+    this.#minInsyncReplicas = minInsyncReplicas;
+    this.#compareIsr();
   }
 
   /**
@@ -74,17 +71,18 @@ export class Leadership {
    * epoch fences it.
    */
   assigned(assignment: PartitionAssignment): void {
-    const known = this.#assignment.partitionEpoch;
+    const known = this.assignment.partitionEpoch;
     // An answer of the controller may have brought a newer registration already.
     if (assignment.partitionEpoch < known) return;
-    this.#assignment = assignment;
+    this.assignment = assignment;
     if (assignment.partitionEpoch > known) this.#settle(assignment.isr);
     this.#keepFollowers();
+    this.#compareIsr();
   }
 
   /** The epoch has ended on this broker: later answers are ignored. */
   end(): void {
-    this.#isOver = true;
+    this.isOver = true;
   }
 
   /**
@@ -111,32 +109,35 @@ export class Leadership {
    * the new ISR (docs/internals/cluster.md, replication rules 2 to 4).
    */
   nextHighWatermark(): Offset {
-    const { nodeId } = this.#options;
-    const { highWatermark, flushedOffset } = this.#log;
+    const { highWatermark } = this.#log;
     if (this.isUnderMinIsr) return highWatermark;
-    const next = nextHighWatermark(highWatermark, this.#isr.maximal, (member) =>
-      member === nodeId ? flushedOffset : this.#followers.get(member)?.endOffset,
-    );
-    return next === highWatermark ? next : this.#waitingForJoiners(next);
+    const next = nextHighWatermark(highWatermark, this.isr.maximal, this.#endOf);
+    const mayWait = next > highWatermark && this.#followers.size > 0;
+    return mayWait ? this.#waitingForJoiners(next) : next;
   }
+
+  readonly #endOf = (member: NodeId): Offset | undefined =>
+    member === this.#options.nodeId
+      ? this.#log.flushedOffset
+      : this.#followers.get(member)?.endOffset;
 
   /** Called periodically: proposes an ISR without the members that have lagged for too long. */
   shrinkIsr(): void {
     const { cluster, nodeId } = this.#options;
-    if (this.#isr.change !== null) {
+    if (this.isr.change !== null) {
       // The retraction was refused. Either a new registration is on its way, or the leader must propose again.
-      if (!this.#isOutstanding && this.#isr.change.kind === 'retracting') this.#propose();
+      if (!this.#isOutstanding && this.isr.change.kind === 'retracting') this.#propose();
       return;
     }
     const nowMs = cluster.clock.monotonicMs();
     const lagTimeMaxMs = cluster.lagTimeMaxMs();
-    const lagging = this.#isr.committed.filter((member) => {
+    const lagging = this.isr.committed.filter((member) => {
       if (member === nodeId) return false;
       const follower = this.#followers.get(member);
       return !follower?.isCaughtUp(this.#log.logEndOffset, nowMs, lagTimeMaxMs);
     });
     if (lagging.length === 0) return;
-    this.#isr = shrinking(this.#isr, new Set(lagging));
+    this.isr = shrinking(this.isr, new Set(lagging));
     this.#propose();
   }
 
@@ -153,7 +154,7 @@ export class Leadership {
       if (
         endOffset === undefined ||
         endOffset >= highWatermark ||
-        this.#isr.maximal.includes(nodeId)
+        this.isr.maximal.includes(nodeId)
       ) {
         continue;
       }
@@ -169,10 +170,10 @@ export class Leadership {
    */
   #expandBy(follower: FollowerProgress): void {
     const { nodeId, endOffset } = follower;
-    if (this.#isr.change !== null || this.#isr.committed.includes(nodeId)) return;
+    if (this.isr.change !== null || this.isr.committed.includes(nodeId)) return;
     if (endOffset === undefined || endOffset < this.#log.highWatermark) return;
     if (endOffset < this.epochStartOffset || !this.#isEligible(follower)) return;
-    this.#isr = expanding(this.#isr, nodeId);
+    this.isr = expanding(this.isr, nodeId);
     this.#reportJoiner(follower, endOffset);
     this.#propose();
   }
@@ -183,7 +184,7 @@ export class Leadership {
       nodeId,
       topic,
       partition,
-      leaderEpoch: this.#assignment.leaderEpoch,
+      leaderEpoch: this.assignment.leaderEpoch,
       followerId: follower.nodeId,
       brokerEpoch: follower.brokerEpoch ?? -1,
       endOffset,
@@ -196,7 +197,7 @@ export class Leadership {
    */
   #isEligible({ nodeId, brokerEpoch }: FollowerProgress): boolean {
     const { cluster } = this.#options;
-    if (offlineOf(this.#assignment).includes(nodeId)) return false;
+    if (offlineOf(this.assignment).includes(nodeId)) return false;
     const peer = cluster.broker(nodeId);
     if (peer === undefined || peer.isFenced || peer.isShuttingDown) return false;
     return brokerEpoch === -1 || brokerEpoch === peer.brokerEpoch;
@@ -210,9 +211,9 @@ export class Leadership {
       {
         topicId: this.#log.topicId,
         partition,
-        leaderEpoch: this.#assignment.leaderEpoch,
-        partitionEpoch: this.#assignment.partitionEpoch,
-        isr: this.#isr.change!.proposed.map((brokerId) => ({
+        leaderEpoch: this.assignment.leaderEpoch,
+        partitionEpoch: this.assignment.partitionEpoch,
+        isr: this.isr.change!.proposed.map((brokerId) => ({
           brokerId,
           // -1 for this broker and for members that have not fetched in this epoch: the controller has checked them
           // earlier.
@@ -221,18 +222,18 @@ export class Leadership {
         })),
       },
       (answer) => {
-        if (own === this.#proposal && !this.#isOver) this.#answered(answer);
+        if (own === this.#proposal && !this.isOver) this.#answered(answer);
       },
     );
   }
 
   #answered(answer: IsrAnswer): void {
     this.#isOutstanding = false;
-    const { leaderEpoch, partitionEpoch } = this.#assignment;
+    const { leaderEpoch, partitionEpoch } = this.assignment;
     if (answer.errorCode === ErrorCode.NONE) {
       if (answer.leaderEpoch !== leaderEpoch || answer.partitionEpoch < partitionEpoch) return;
-      this.#assignment = {
-        ...this.#assignment,
+      this.assignment = {
+        ...this.assignment,
         isr: answer.isr,
         partitionEpoch: answer.partitionEpoch,
       };
@@ -243,13 +244,13 @@ export class Leadership {
     switch (answer.errorCode) {
       case ErrorCode.INELIGIBLE_REPLICA:
       case ErrorCode.OPERATION_NOT_ATTEMPTED:
-        if (this.#isr.change?.kind === 'retracting') return;
+        if (this.isr.change?.kind === 'retracting') return;
         if (!answer.isAmbiguous) {
-          this.#isr = committedIsr(this.#isr.committed);
+          this.isr = committedIsr(this.isr.committed);
           this.#options.onIsrChanged();
           return;
         }
-        this.#isr = retracting(this.#isr);
+        this.isr = retracting(this.isr);
         this.#propose();
         return;
       default:
@@ -261,19 +262,26 @@ export class Leadership {
   #settle(isr: readonly NodeId[]): void {
     this.#proposal++;
     this.#isOutstanding = false;
-    this.#isr = committedIsr(isr);
+    this.isr = committedIsr(isr);
+    this.#compareIsr();
+  }
+
+  /** Must follow each change of the committed ISR, the replicas or min.insync.replicas. */
+  #compareIsr(): void {
+    this.minIsr = effectiveMinIsr(this.#minInsyncReplicas, this.assignment.replicas.length);
+    this.isUnderMinIsr = this.isr.committed.length < this.minIsr;
   }
 
   #keepFollowers(): void {
     const { nodeId, cluster } = this.#options;
-    const { replicas } = this.#assignment;
+    const { replicas } = this.assignment;
     for (const known of this.#followers.keys()) {
       if (!replicas.includes(known)) this.#followers.delete(known);
     }
     const nowMs = cluster.clock.monotonicMs();
     for (const replica of replicas) {
       if (replica === nodeId || this.#followers.has(replica)) continue;
-      const isInSync = this.#isr.committed.includes(replica);
+      const isInSync = this.isr.committed.includes(replica);
       this.#followers.set(
         replica,
         new FollowerProgress(replica, isInSync, this.#log.logEndOffset, nowMs),

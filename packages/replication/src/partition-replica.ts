@@ -118,6 +118,7 @@ export class PartitionReplica {
 
   set settings(settings: ReplicaSettings) {
     this.#state.settings = settings;
+    this.leadership?.configured(settings.minInsyncReplicas);
   }
 
   /** Undefined until the log is open. */
@@ -184,6 +185,7 @@ export class PartitionReplica {
 
   /** The log is closed, and another log will take its place. */
   detach(): void {
+    this.leadership?.end();
     this.#state.log = undefined;
   }
 
@@ -221,7 +223,7 @@ export class PartitionReplica {
       assignment,
       log,
       cluster,
-      minInsyncReplicas: () => state.settings.minInsyncReplicas,
+      minInsyncReplicas: state.settings.minInsyncReplicas,
       onIsrChanged: () => isrChanged(state),
     });
     state.role = { kind: 'leader', leadership };

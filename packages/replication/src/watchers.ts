@@ -7,20 +7,25 @@ export type ReadWatcher = () => void;
 export class Watchers {
   readonly #all = new Set<ReadWatcher>();
   readonly #ofAppends = new Set<ReadWatcher>();
+  /** A watcher may be added or removed during the calls, so they use a copy. It is kept until the watchers change. */
+  #copyOfAll: readonly ReadWatcher[] | undefined;
 
   add(watcher: ReadWatcher, ofAppends: boolean): void {
     this.#all.add(watcher);
     if (ofAppends) this.#ofAppends.add(watcher);
+    this.#copyOfAll = undefined;
   }
 
   delete(watcher: ReadWatcher): void {
     this.#all.delete(watcher);
     this.#ofAppends.delete(watcher);
+    this.#copyOfAll = undefined;
   }
 
   /** Called when the high watermark or the log start offset advances, or when the role of the replica changes. */
   notify(): void {
-    if (this.#all.size > 0) callAll(this.#all);
+    this.#copyOfAll ??= Array.from(this.#all);
+    for (const watcher of this.#copyOfAll) watcher();
   }
 
   /**
@@ -28,11 +33,6 @@ export class Watchers {
    * read records above the high watermark.
    */
   notifyOfAppend(): void {
-    if (this.#ofAppends.size > 0) callAll(this.#ofAppends);
+    if (this.#ofAppends.size > 0) for (const watcher of Array.from(this.#ofAppends)) watcher();
   }
 }
-
-/** A watcher may be added or removed during the calls. */
-const callAll = (watchers: ReadonlySet<ReadWatcher>): void => {
-  for (const watcher of [...watchers]) watcher();
-};

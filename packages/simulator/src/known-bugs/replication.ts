@@ -67,8 +67,8 @@ export const REPLICATION_BUGS: readonly KnownBug[] = [
     edits: [
       {
         file: LEADERSHIP,
-        find: 'this.#isr.maximal, (member)',
-        replace: `this.#isr.change?.kind === 'shrinking' ? this.#isr.change.proposed : this.#isr.maximal, (member)`,
+        find: 'this.isr.maximal, this.#endOf',
+        replace: `this.isr.change?.kind === 'shrinking' ? this.isr.change.proposed : this.isr.maximal, this.#endOf`,
       },
     ],
   },
@@ -81,8 +81,8 @@ export const REPLICATION_BUGS: readonly KnownBug[] = [
     edits: [
       {
         file: LEADERSHIP,
-        find: 'member === nodeId ? flushedOffset :',
-        replace: 'member === nodeId ? this.#log.logEndOffset :',
+        find: '? this.#log.flushedOffset',
+        replace: '? this.#log.logEndOffset',
       },
       {
         file: FOLLOWING,
@@ -104,8 +104,8 @@ export const REPLICATION_BUGS: readonly KnownBug[] = [
     edits: [
       {
         file: LEADERSHIP,
-        find: 'return this.#isr.committed.length < this.minIsr;',
-        replace: 'return false;',
+        find: 'this.isUnderMinIsr = this.isr.committed.length < this.minIsr;',
+        replace: '',
       },
     ],
   },
