@@ -14,8 +14,8 @@ export const JOURNAL_BUGS: readonly KnownBug[] = [
     edits: [
       {
         file: FILE,
-        find: '!(await this.#commit.durable())',
-        replace: '!this.#commit.durable()',
+        find: 'return this.#commit.durable().then(this.#committed);',
+        replace: 'void this.#commit.durable(); return Promise.resolve(true).then(this.#committed);',
       },
     ],
   },

@@ -1,5 +1,5 @@
 /** Collects entries in blocks, and writes one block at a time to the journal's files (group commit). */
-import { BlockBuilder, entryBytes, fileNameOf, roundUp } from './format.ts';
+import { BlockBuilder, entryBytes, fileNameOf } from './format.ts';
 import type { JournalFiles } from './journal-disk.ts';
 
 /** The entries that share one write. */
@@ -8,11 +8,27 @@ export interface Commit {
   durable(): Promise<boolean>;
 }
 
-interface Block extends Commit {
+class Block implements Commit {
   readonly lap: number;
   readonly position: number;
-  readonly settle: (isDurable: boolean) => void;
-  isWanted: boolean;
+  readonly file: string;
+  isWanted = false;
+  settle!: (isDurable: boolean) => void;
+  readonly #outcome = new Promise<boolean>((resolve) => (this.settle = resolve));
+  readonly #writer: BlockWriter;
+
+  constructor(writer: BlockWriter, lap: number, position: number, file: string) {
+    this.#writer = writer;
+    this.lap = lap;
+    this.position = position;
+    this.file = file;
+  }
+
+  durable(): Promise<boolean> {
+    this.isWanted = true;
+    this.#writer.writeNext();
+    return this.#outcome;
+  }
 }
 
 export class BlockWriter {
@@ -26,12 +42,13 @@ export class BlockWriter {
   #spare: BlockBuilder;
   #block: Block | undefined;
   #lastBlock: Block | undefined;
-  #isWriting = false;
+  #writing: Block | undefined;
   /** No block may follow one that has failed, because a replay takes a gap for damage. */
   #hasFailed = false;
   /** Where the next block begins. */
   #position = 0;
   #lap = 0;
+  #lapFile: string;
   /** The file of the latest write. */
   lastFile: string | undefined;
 
@@ -45,6 +62,7 @@ export class BlockWriter {
   ) {
     this.#files = files;
     this.#salt = salt;
+    this.#lapFile = fileNameOf(salt, this.#lap);
     this.#lapBytes = lapBytes;
     this.#blockBytes = memory.length / 2;
     this.#filling = new BlockBuilder(memory.subarray(0, this.#blockBytes));
@@ -59,6 +77,7 @@ export class BlockWriter {
 
   beginLap(): void {
     this.#lap += 1;
+    this.#lapFile = fileNameOf(this.#salt, this.#lap);
     this.#position = 0;
   }
 
@@ -71,7 +90,9 @@ export class BlockWriter {
   ): Commit | undefined {
     if (this.#filling.sizeBytes + entryBytes(name, length) > this.#blockBytes) return undefined;
     this.#filling.add(name, position, chunks, length);
-    return (this.#block ??= this.#newBlock());
+    this.#block ??= new Block(this, this.#lap, this.#position, this.#lapFile);
+    this.#lastBlock = this.#block;
+    return this.#block;
   }
 
   /** Resolves when all blocks are written or have failed. */
@@ -79,49 +100,32 @@ export class BlockWriter {
     await this.#lastBlock?.durable();
   }
 
-  #newBlock(): Block {
-    let settle!: Block['settle'];
-    const outcome = new Promise<boolean>((resolve) => (settle = resolve));
-    const block: Block = {
-      lap: this.#lap,
-      position: this.#position,
-      settle,
-      isWanted: false,
-      durable: () => {
-        block.isWanted = true;
-        this.#writeNext();
-        return outcome;
-      },
-    };
-    return (this.#lastBlock = block);
-  }
-
-  #writeNext(): void {
+  /** Writes the block that is being filled, if somebody waits for it and no other write is in progress. */
+  writeNext(): void {
     const block = this.#block;
-    if (this.#isWriting || block?.isWanted !== true) return;
-    const { lap, position } = block;
+    if (this.#writing !== undefined || block?.isWanted !== true) return;
+    const { lap, position, file } = block;
     const builder = this.#filling;
     this.#block = undefined;
     this.#filling = this.#spare;
     this.#spare = builder;
-    this.#position = position + roundUp(builder.sizeBytes, this.#files.pageBytes);
     const pages = builder.finish(this.#files, this.#salt, lap, position);
+    this.#position = position + pages.length;
     if (this.#hasFailed) return block.settle(false);
-    this.#isWriting = true;
-    this.lastFile = fileNameOf(this.#salt, lap);
-    this.#files.write(this.lastFile, position, pages).then(
-      () => this.#written(block),
-      (error: unknown) => {
-        this.#hasFailed = true;
-        this.#onFailed(error);
-        this.#written(block);
-      },
-    );
+    this.#writing = block;
+    this.lastFile = file;
+    this.#files.write(file, position, pages).then(this.#written, this.#failed);
   }
 
-  #written(block: Block): void {
-    this.#isWriting = false;
-    block.settle(!this.#hasFailed);
-    this.#writeNext();
-  }
+  readonly #written = (): void => {
+    this.#writing!.settle(!this.#hasFailed);
+    this.#writing = undefined;
+    if (this.#block !== undefined) this.writeNext();
+  };
+
+  readonly #failed = (error: unknown): void => {
+    this.#hasFailed = true;
+    this.#onFailed(error);
+    this.#written();
+  };
 }

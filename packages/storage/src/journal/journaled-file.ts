@@ -5,7 +5,7 @@ import type { Commit } from './block-writer.ts';
 import { Changes } from './changes.ts';
 import type { BlockFile } from './journal-disk.ts';
 import type { Journal } from './journal.ts';
-import { LaggingEnd } from './lagging-end.ts';
+import { LaggingEnd, type SpareBlocks } from './lagging-end.ts';
 
 const APPENDED = Promise.resolve();
 
@@ -13,6 +13,7 @@ const APPENDED = Promise.resolve();
 export interface FileHost {
   readonly journal: Journal;
   readonly removals: Changes;
+  readonly spareBlocks: SpareBlocks;
   /** As `JournalFiles.allocationBytes`. 0 while no file may lag behind the journal. */
   blockBytes(): number;
   closed(name: string): void;
@@ -43,7 +44,9 @@ export class JournaledFile implements AppendFile {
 
   constructor(file: BlockFile, host: FileHost) {
     this.name = file.name;
-    this.end = new LaggingEnd(file, (cause) => host.journal.fail(file.name, cause));
+    this.end = new LaggingEnd(file, host.spareBlocks, (cause) =>
+      host.journal.fail(file.name, cause),
+    );
     this.#file = file;
     this.#host = host;
   }
@@ -54,16 +57,20 @@ export class JournaledFile implements AppendFile {
 
   append(chunks: readonly Uint8Array[], mayJournal = false): Promise<void> {
     if (this.#closing !== undefined) return Promise.reject(closedError(this.name, this.name));
-    if (this.#held === undefined) return this.#append(chunks, mayJournal);
+    if (this.#held === undefined)
+      return mayJournal && this.#appendToJournalOnly(chunks)
+        ? APPENDED
+        : this.#appendToFile(chunks, mayJournal);
     if (this.#held.sizeBytes !== undefined)
       for (const chunk of chunks) this.#held.sizeBytes += chunk.length;
-    return this.#behindHeld(() => this.#append(chunks, false));
+    return this.#behindHeld(() => this.#appendToFile(chunks, false));
   }
 
   read(position: number, length: number): Promise<Uint8Array> {
     if (this.#closing !== undefined) return Promise.reject(closedError(this.name, this.name));
     const writing = this.end.write();
-    return writing ? this.#readEnd(writing, position, length) : this.#file.read(position, length);
+    if (writing === undefined) return this.#file.read(position, length);
+    return this.#counted(writing.then(() => this.#file.read(position, length)));
   }
 
   truncate(sizeBytes: number): Promise<void> {
@@ -90,15 +97,17 @@ export class JournaledFile implements AppendFile {
 
   sync(): Promise<void> {
     if (this.#closing !== undefined) return Promise.reject(closedError(this.name, this.name));
-    return this.#held === undefined ? this.#sync() : this.#behindHeld(() => this.#flush());
+    if (this.#held !== undefined) return this.#behindHeld(() => this.#flush());
+    if (this.#appending !== undefined)
+      return this.#counted(this.#appending.then(() => this.#sync()));
+    return this.#sync();
   }
 
   close(): Promise<void> {
     return (this.#closing ??= this.#close());
   }
 
-  #append(chunks: readonly Uint8Array[], mayJournal: boolean): Promise<void> {
-    if (mayJournal && this.#appendToJournalOnly(chunks)) return APPENDED;
+  #appendToFile(chunks: readonly Uint8Array[], mayJournal: boolean): Promise<void> {
     void this.end.write();
     if (!mayJournal || this.#truncations.areUnsynced) {
       this.#bypasses.add();
@@ -131,15 +140,15 @@ export class JournaledFile implements AppendFile {
   /** Returns false if the bytes cannot lag, or the journal refuses them. */
   #appendToJournalOnly(chunks: readonly Uint8Array[]): boolean {
     if (this.#appending !== undefined || !this.#isInJournal) return false;
-    const blockBytes = this.#host.blockBytes();
     let length = 0;
     for (const chunk of chunks) length += chunk.length;
-    if (length === 0 || length > this.end.roomIn(blockBytes)) return false;
-    const position = this.#file.sizeBytes + this.end.length;
+    const blockBytes = this.#host.blockBytes();
+    const position = this.end.positionFor(length, blockBytes);
+    if (position === undefined) return false;
     const commit = this.#host.journal.appendedIfOpen(this.name, position, chunks, length);
     if (commit === undefined) return false;
     this.#commit = commit;
-    this.end.add(chunks, blockBytes);
+    this.end.add(chunks, position + length, blockBytes);
     return true;
   }
 
@@ -152,22 +161,24 @@ export class JournaledFile implements AppendFile {
     );
   }
 
-  async #readEnd(writing: Promise<void>, position: number, length: number): Promise<Uint8Array> {
+  /** Makes the appends that have ended durable: by the journal if it has them all, and otherwise by a flush. */
+  #sync(): Promise<void> {
+    if (!this.#isInJournal || this.#commit === undefined) return this.#counted(this.#flush());
     this.#calls += 1;
-    try {
-      await writing;
-      return await this.#file.read(position, length);
-    } finally {
-      if (--this.#calls === 0) this.#whenIdle?.();
-    }
+    return this.#commit.durable().then(this.#committed);
   }
 
-  async #sync(): Promise<void> {
+  readonly #committed = (isDurable: boolean): Promise<void> | undefined => {
+    const flushed = isDurable ? undefined : this.#counted(this.#flush());
+    if (--this.#calls === 0) this.#whenIdle?.();
+    return flushed;
+  };
+
+  /** Keeps the file open until the call has ended. */
+  async #counted<T>(call: Promise<T>): Promise<T> {
     this.#calls += 1;
     try {
-      if (this.#appending !== undefined) await this.#appending;
-      if (!this.#isInJournal || this.#commit === undefined || !(await this.#commit.durable()))
-        await this.#flush();
+      return await call;
     } finally {
       if (--this.#calls === 0) this.#whenIdle?.();
     }

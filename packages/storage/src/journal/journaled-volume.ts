@@ -7,6 +7,7 @@ import { Changes } from './changes.ts';
 import type { BlockVolume, JournalDisk } from './journal-disk.ts';
 import { Journal, type JournalOptions } from './journal.ts';
 import { JournaledFile, type FileHost } from './journaled-file.ts';
+import { SpareBlocks } from './lagging-end.ts';
 
 export class JournaledVolume implements Volume {
   readonly traits: VolumeTraits;
@@ -45,6 +46,7 @@ export class JournaledVolume implements Volume {
     this.#host = {
       journal: this.#journal,
       removals: this.#removals,
+      spareBlocks: new SpareBlocks(),
       blockBytes: () => (this.#lagBans === 0 ? disk.files.allocationBytes : 0),
       closed: (name) => this.#files.delete(name),
     };

@@ -8,20 +8,38 @@ import type { VolumeError } from '@odradek/ports';
 import { roundUp } from './format.ts';
 import type { BlockFile } from './journal-disk.ts';
 
+const SPARE_BLOCKS_MAX = 256;
+
+/** Memory for lagging bytes, which the files of a volume hand on to each other. So steady traffic allocates none. */
+export class SpareBlocks {
+  readonly #blocks: Uint8Array[] = [];
+
+  take(blockBytes: number): Uint8Array {
+    const block = this.#blocks.pop();
+    return block?.length === blockBytes ? block : new Uint8Array(blockBytes);
+  }
+
+  giveBack(block: Uint8Array): void {
+    if (this.#blocks.length < SPARE_BLOCKS_MAX) this.#blocks.push(block);
+  }
+}
+
 export class LaggingEnd {
   /** Of the bytes that have not been passed to the file. */
   length = 0;
   /** The size of the file with the last bytes that have lagged. A truncation resets it. */
   reachedBytes = 0;
   readonly #file: BlockFile;
+  readonly #spares: SpareBlocks;
   readonly #fail: (cause: unknown) => VolumeError;
   #bytes: Uint8Array | undefined;
   /** The latest write, until it has succeeded. */
   #writing: Promise<void> | undefined;
 
   /** `fail` is called if the file refuses the bytes. */
-  constructor(file: BlockFile, fail: (cause: unknown) => VolumeError) {
+  constructor(file: BlockFile, spares: SpareBlocks, fail: (cause: unknown) => VolumeError) {
     this.#file = file;
+    this.#spares = spares;
     this.#fail = fail;
   }
 
@@ -29,31 +47,35 @@ export class LaggingEnd {
     return this.length === 0 && this.#writing === undefined;
   }
 
-  /** How many more bytes may lag. */
-  roomIn(blockBytes: number): number {
+  /** Returns the position in the file of the next `length` bytes, or undefined if they may not lag. */
+  positionFor(length: number, blockBytes: number): number | undefined {
+    if (length === 0 || blockBytes === 0) return undefined;
     const { sizeBytes } = this.#file;
-    return blockBytes === 0 ? 0 : roundUp(sizeBytes, blockBytes) - sizeBytes - this.length;
+    const position = sizeBytes + this.length;
+    return position + length <= roundUp(sizeBytes, blockBytes) ? position : undefined;
   }
 
-  /** Copies the chunks, for which there must be room. */
-  add(chunks: readonly Uint8Array[], blockBytes: number): void {
-    const bytes = (this.#bytes ??= new Uint8Array(this.roomIn(blockBytes)));
+  /** Copies the chunks, which `positionFor` must have allowed. `end` is the position behind them. */
+  add(chunks: readonly Uint8Array[], end: number, blockBytes: number): void {
+    const bytes = (this.#bytes ??= this.#spares.take(blockBytes));
     for (const chunk of chunks) {
       bytes.set(chunk, this.length);
       this.length += chunk.length;
     }
-    this.reachedBytes = this.#file.sizeBytes + this.length;
+    this.reachedBytes = end;
   }
 
   /** Passes the bytes to the file, ahead of any later call. Returns undefined if the file has them all. */
   write(): Promise<void> | undefined {
-    if (this.#bytes === undefined) return this.#writing;
-    const writing: Promise<void> = this.#file
-      .appendInBlock(this.#bytes.subarray(0, this.length))
-      .then(
-        () => void (this.#writing === writing && (this.#writing = undefined)),
-        (cause: unknown) => Promise.reject(this.#fail(cause)),
-      );
+    const bytes = this.#bytes;
+    if (bytes === undefined) return this.#writing;
+    const writing: Promise<void> = this.#file.appendInBlock(bytes.subarray(0, this.length)).then(
+      () => {
+        this.#spares.giveBack(bytes);
+        if (this.#writing === writing) this.#writing = undefined;
+      },
+      (cause: unknown) => Promise.reject(this.#fail(cause)),
+    );
     // `fail` has reported it.
     writing.catch(() => {});
     this.#bytes = undefined;

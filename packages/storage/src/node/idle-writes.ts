@@ -3,9 +3,7 @@
  * way to the pool and back costs about half as much CPU time as the write. Blocking harms only other work that is ready,
  * so the loop blocks for no longer than it has lately been idle.
  */
-import type { writevSync } from 'node:fs';
 import type { performance as inNode } from 'node:perf_hooks';
-import type { NodeFs } from './io.ts';
 
 /** A disk that takes longer on average gets its writes from the pool. */
 const USUAL_MS_MAX = 1;
@@ -66,24 +64,4 @@ export class IdleWrites {
         endMs + Math.min(PAUSE_FACTOR * tookMs, PAUSE_MS_MAX),
       );
   }
-}
-
-type Written = (error: unknown, bytes?: number) => void;
-
-/** Its `writev` has ended, and has called back, when it returns. `fs` stays as it is if it has no synchronous calls. */
-export function blockingWrites(
-  fs: NodeFs & { readonly writevSync?: typeof writevSync },
-): Pick<NodeFs, 'writev'> {
-  const { writevSync: write } = fs;
-  if (write === undefined) return fs;
-  const writev = (fd: number, chunks: Uint8Array[], position: number, done: Written): void => {
-    let bytes: number;
-    try {
-      bytes = write(fd, chunks, position);
-    } catch (error) {
-      return done(error);
-    }
-    done(null, bytes);
-  };
-  return { writev } as Pick<NodeFs, 'writev'>;
 }

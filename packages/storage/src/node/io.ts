@@ -191,7 +191,7 @@ function withoutFirst(chunks: readonly Uint8Array[], bytes: number): readonly Ui
   return left;
 }
 
-function isTransient(error: SystemError): boolean {
+export function isTransient(error: SystemError): boolean {
   return error.code === 'EINTR' || error.code === 'EAGAIN';
 }
 

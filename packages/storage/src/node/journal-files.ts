@@ -1,12 +1,12 @@
 /** The files of the journal (../journal/journal.ts) in a volume's folder. */
-import { constants } from 'node:fs';
+import { constants, type writevSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import type { JournalFiles } from '../journal/journal-disk.ts';
 import { createFolderDurably, syncFolder } from './create-folder.ts';
 import { volumeError } from './errors.ts';
-import { IdleWrites, blockingWrites } from './idle-writes.ts';
-import { isErrorOf, writeFully, type Io, type NodeFs } from './io.ts';
+import { IdleWrites } from './idle-writes.ts';
+import { isErrorOf, isTransient, writeFully, type Io, type SystemError } from './io.ts';
 import { FILE_MODE, JOURNAL_FOLDER } from './small-files.ts';
 
 const WASM_PAGE_BYTES = 64 * 1024;
@@ -15,6 +15,8 @@ const AHEAD_BYTES = 256 * 1024;
 
 /** The types of `statfs` for ext4, XFS and tmpfs. Btrfs, ZFS and APFS need new space for each write. */
 const OVERWRITING_FILE_SYSTEMS = [0xef53, 0x5846_5342, 0x0102_1994];
+
+const WRITTEN = Promise.resolve();
 
 interface OpenFile {
   readonly fd: number;
@@ -29,7 +31,8 @@ export class NodeJournalFiles implements JournalFiles {
   allocationBytes = 0;
   readonly checksum = (bytes: Uint8Array, seed: number): number => crc32(bytes, seed);
   readonly #io: Io;
-  readonly #blocking: Pick<NodeFs, 'writev'>;
+  /** Undefined if the file system has no synchronous calls. */
+  readonly #writevSync: typeof writevSync | undefined;
   readonly #root: string;
   readonly #confirmOwner: () => Promise<void> | undefined;
   readonly #open = new Map<string, OpenFile>();
@@ -41,7 +44,7 @@ export class NodeJournalFiles implements JournalFiles {
   /** `io` must not choose synchronous calls by their size, because a write waits for the disk. */
   constructor(io: Io, root: string, confirmOwner: () => Promise<void> | undefined) {
     this.#io = io;
-    this.#blocking = blockingWrites(io.fs);
+    this.#writevSync = (io.fs as { writevSync?: typeof writevSync }).writevSync;
     this.#root = root;
     this.#confirmOwner = confirmOwner;
     this.location = join(root, JOURNAL_FOLDER);
@@ -91,15 +94,21 @@ export class NodeJournalFiles implements JournalFiles {
     const isInFile = open !== undefined && position + bytes.length <= open.sizeBytes;
     if (!isInFile || !open.isDirect || this.#confirmOwner() !== undefined)
       return this.#writeCarefully(file, position, bytes);
-    const { fs } = this.#io;
-    const mayBlock = this.#idleWrites.begin();
-    return new Promise((resolve, reject) =>
-      writeFully(mayBlock ? this.#blocking : fs, open.fd, [bytes], position, (error) => {
-        this.#idleWrites.end();
-        if (error === null) resolve();
-        else reject(this.#writeError(error, file));
-      }),
-    );
+    if (this.#idleWrites.begin() && this.#writevSync !== undefined) {
+      try {
+        if (this.#writevSync(open.fd, [bytes], position) === bytes.length) {
+          this.#idleWrites.end();
+          return WRITTEN;
+        }
+      } catch (error) {
+        if (!isTransient(error as SystemError)) {
+          this.#idleWrites.end();
+          return Promise.reject(this.#writeError(error, file));
+        }
+      }
+    }
+    // This also repeats a blocking write that was short or interrupted.
+    return this.#writeInPool(file, open.fd, position, bytes);
   }
 
   async removeAll(first: string | undefined): Promise<void> {
@@ -122,6 +131,16 @@ export class NodeJournalFiles implements JournalFiles {
 
   async close(): Promise<void> {
     for (const file of this.#open.keys()) await this.#close(file);
+  }
+
+  #writeInPool(file: string, fd: number, position: number, bytes: Uint8Array): Promise<void> {
+    return new Promise((resolve, reject) =>
+      writeFully(this.#io.fs, fd, [bytes], position, (error) => {
+        this.#idleWrites.end();
+        if (error === null) resolve();
+        else reject(this.#writeError(error, file));
+      }),
+    );
   }
 
   async #writeCarefully(file: string, position: number, bytes: Uint8Array): Promise<void> {
