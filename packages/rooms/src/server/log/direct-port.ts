@@ -83,7 +83,7 @@ export class DirectPort implements LogPort {
   /** Appends at once, also behind batches that are not committed. False if the log has not taken the batch. */
   appendAndHold(records: readonly OwnRecord[], sequence: number): boolean {
     if (this.#held.length === HELD_MAX) return false;
-    const batch = batchOf(records, sequence, this.#cluster.host.crc32c);
+    const batch = batchOf(records, sequence, this.#cluster.host.crc32c, SCRATCH);
     const outcome = this.leader.append(batch, this.#flushed);
     if (outcome.status !== 'refused') this.#unflushed++;
     if (outcome.status !== 'appended') return false;
@@ -192,3 +192,6 @@ export class DirectPort implements LogPort {
 }
 
 const noop = (): void => {};
+
+/** The leader copies a batch at once, so all partitions can build theirs in the same memory. */
+const SCRATCH = new Uint8Array(128 * 1024);

@@ -38,13 +38,15 @@ export const batchOf = (
   records: readonly RecordWithTexts[],
   sequence: number | undefined,
   crc32c: Crc32c,
+  scratch?: Uint8Array,
 ): Uint8Array =>
   buildBatch(
     sequence === undefined
-      ? { records, crc32c }
+      ? { records, crc32c, scratch }
       : {
           records,
           crc32c,
+          scratch,
           producerId: SHARED_PRODUCER_ID,
           producerEpoch: 0,
           baseSequence: sequence,
