@@ -9,7 +9,7 @@ import { SMALL_SEGMENT_BYTES } from './limits.ts';
 import { activeSegment } from './log-state.ts';
 import type { LogContents } from './log-state.ts';
 import { loadNewestSnapshot, markerOf, replayProducers } from './producer-replay.ts';
-import { scan, walk } from './scan.ts';
+import { scan, viewAt, walk } from './scan.ts';
 import type { WalkEnd } from './scan.ts';
 import { abortedOf } from './transactions.ts';
 import type { RecoveryOptions } from './recovery-options.ts';
@@ -26,7 +26,7 @@ export async function openCleanly(log: LogContents, options: RecoveryOptions): P
   let end: WalkEnd;
   if (sizeBytes <= SMALL_SEGMENT_BYTES) {
     bytes = sizeBytes === 0 ? new Uint8Array(0) : await active.file.read(0, sizeBytes);
-    end = walk(bytes, 0, baseOffset, (batch, position) => {
+    end = walk(bytes, 0, baseOffset, viewAt, (batch, position) => {
       active.noteBatch(batch, position, log.config);
       return undefined;
     });
@@ -71,7 +71,7 @@ export async function openCleanly(log: LogContents, options: RecoveryOptions): P
   }
   // The bytes are already in memory, so they are not read again.
   if (from < baseOffset) await replayProducers(log, log.producers, from, baseOffset);
-  walk(bytes, 0, baseOffset, (batch) => {
+  walk(bytes, 0, baseOffset, viewAt, (batch) => {
     if (batch.baseOffset >= from) log.producers.apply(batch, markerOf(batch, log.ports.decompress));
     return undefined;
   });

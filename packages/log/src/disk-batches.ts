@@ -3,13 +3,13 @@
  * corruption.
  */
 import { joined } from '@odradek/ports/joined';
-import { BATCH_HEADER_BYTES, BatchView, isCrcValid } from '@odradek/protocol';
+import { BATCH_HEADER_BYTES, boundsAt, isCrcValid } from '@odradek/protocol';
 import type { Offset } from '@odradek/protocol';
 import { segmentEnd } from './log-state.ts';
 import type { LogState } from './log-state.ts';
 import type { OffsetPosition } from './offset-index.ts';
 import { emptiedIn, isHeaderNeeded, mayBePadded, unpadded } from '#in-place';
-import { STOP, walk } from './scan.ts';
+import { STOP, viewAt, walk } from './scan.ts';
 import type { Segment } from './segment.ts';
 import type { ReadOptions, ReadResult } from './read-result.ts';
 import { emptyResult } from './read-result.ts';
@@ -19,7 +19,7 @@ import { batchAt } from './tail-reader.ts';
 export const WRONG_CHECKSUM = 'a batch does not match its checksum';
 
 const startsBelow = (bytes: Uint8Array, at: number, nextOffset: Offset): boolean =>
-  at + BATCH_HEADER_BYTES <= bytes.length && new BatchView(bytes, at).baseOffset < nextOffset;
+  at + BATCH_HEADER_BYTES <= bytes.length && boundsAt(bytes, at).baseOffset < nextOffset;
 
 interface Selection {
   readonly result?: ReadResult;
@@ -47,14 +47,13 @@ export function selectBatches(
     inMemory < segment.sizeBytes
       ? batchAt(log, segment, inMemory).baseOffset
       : segmentEnd(log, segment);
-  // Where the selected batches start. Thousands of views would survive garbage collections, which is slow.
+  // Where the selected batches start. Most of them are passed on without a view.
   const taken: number[] = [];
-  const viewAt = (start: number): BatchView => new BatchView(bytes, start);
   let size = 0;
   let isPast = false;
   let hasPadding = false;
   let takenEnd = -1;
-  const end = walk(bytes, position, segment.baseOffset, (batch, at) => {
+  const end = walk(bytes, position, segment.baseOffset, boundsAt, (batch, at) => {
     const { lastOffset, sizeBytes } = batch;
     if (at === entry?.position && lastOffset !== entry.offset)
       return `the index names offset ${entry.offset} here, but the batch ends at ${lastOffset}`;
@@ -65,7 +64,7 @@ export function selectBatches(
       // Without its padding it gets a new checksum, which would hide damage.
       if (!isCrcValid(batch, crc32c)) return WRONG_CHECKSUM;
       hasPadding = true;
-      const emptied = emptiedIn(batch);
+      const emptied = emptiedIn(viewAt(bytes, batch.start));
       // Some clients make no progress if a response has only empty batches.
       if (emptied !== undefined && !isHeaderNeeded(log, emptied, segmentEnd(log, segment)))
         return undefined;
@@ -84,7 +83,7 @@ export function selectBatches(
   // if its offset may be too high, or if its checksum reveals a wrong length.
   if (end.problem !== undefined && taken.length > 0) {
     const offsetDecreases = startsBelow(bytes, end.position - position, end.nextOffset);
-    if (offsetDecreases || !isCrcValid(viewAt(taken.at(-1)!), crc32c)) taken.pop();
+    if (offsetDecreases || !isCrcValid(boundsAt(bytes, taken.at(-1)!), crc32c)) taken.pop();
   }
   const missingBytes = end.bytesMissing ?? 0;
   const hasNextHeader = position + bytes.length - end.position >= BATCH_HEADER_BYTES;
@@ -105,10 +104,10 @@ export function selectBatches(
       ? { result: emptyResult(from), position: end.position, missingBytes }
       : { position: end.position, missingBytes };
   }
-  const first = viewAt(taken[0]!);
-  const last = viewAt(taken.at(-1)!);
+  const first = viewAt(bytes, taken[0]!);
+  const last = viewAt(bytes, taken.at(-1)!);
   const records = hasPadding
-    ? joined(taken.map((start) => unpadded(viewAt(start), log.ports).slice()))
+    ? joined(taken.map((start) => unpadded(viewAt(bytes, start), log.ports).slice()))
     : bytes.subarray(first.start, last.start + last.sizeBytes);
   const result: ReadResult = {
     status: 'ok',

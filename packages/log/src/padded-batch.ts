@@ -5,8 +5,8 @@
  */
 import { CompressionError } from '@odradek/ports';
 import { joined } from '@odradek/ports/joined';
-import { BATCH_HEADER_BYTES } from '@odradek/protocol';
-import type { BatchView, Offset } from '@odradek/protocol';
+import { BATCH_HEADER_BYTES, BatchView, CONTROL_BIT } from '@odradek/protocol';
+import type { BatchBounds, Offset } from '@odradek/protocol';
 import { emptiedIn, fillerFor, mayBeFiller } from './filler-batch.ts';
 import type { LogHost, LogState } from './log-state.ts';
 import { CODEC_MASK, recompressed, withPayload } from './recompress.ts';
@@ -23,9 +23,11 @@ const hasAt = (bytes: Uint8Array, at: number, part: readonly number[]): boolean 
   part.every((byte, n) => bytes[at + n] === byte);
 
 /** Reads no records, so the batch may be damaged. */
-export const mayBePadded = (batch: BatchView): boolean => isPaddedGzip(batch) || mayBeFiller(batch);
+export const mayBePadded = (batch: BatchBounds): boolean =>
+  isPaddedGzip(batch) ||
+  ((batch.attributes & CONTROL_BIT) !== 0 && mayBeFiller(new BatchView(batch.bytes, batch.start)));
 
-const isPaddedGzip = (batch: BatchView): boolean =>
+const isPaddedGzip = (batch: BatchBounds): boolean =>
   (batch.attributes & CODEC_MASK) === GZIP &&
   hasAt(batch.bytes, batch.start + BATCH_HEADER_BYTES, HEADER);
 

@@ -4,14 +4,17 @@
  * (`Visit`), which checks its content, for example the CRC.
  */
 import { BATCH_HEADER_BYTES, BatchView, LENGTH_OVERHEAD_BYTES, MAGIC_V2 } from '@odradek/protocol';
-import type { Offset } from '@odradek/protocol';
+import type { BatchBounds, Offset } from '@odradek/protocol';
 import { BATCH_BYTES_MAX, SCAN_WINDOW_BYTES } from './limits.ts';
 
 /**
  * Called for each batch. Returns undefined to continue, or STOP to end the walk in front of this batch. If the batch is
  * not valid, returns the reason, and the walk ends in front of it, too.
  */
-export type Visit = (batch: BatchView, position: number) => string | typeof STOP | undefined;
+export type Visit<Batch = BatchView> = (
+  batch: Batch,
+  position: number,
+) => string | typeof STOP | undefined;
 export const STOP = Symbol('stop');
 
 export interface WalkEnd {
@@ -27,7 +30,7 @@ export interface WalkEnd {
 }
 
 /** Returns why these bytes cannot be the header of a batch, or undefined if they can. */
-export function headerProblem(batch: BatchView, minOffset: number): string | undefined {
+export function headerProblem(batch: BatchBounds, minOffset: number): string | undefined {
   if (batch.magic !== MAGIC_V2) return `magic byte ${batch.magic} instead of 2`;
   const { sizeBytes } = batch;
   if (sizeBytes < BATCH_HEADER_BYTES || sizeBytes > BATCH_BYTES_MAX)
@@ -39,12 +42,13 @@ export function headerProblem(batch: BatchView, minOffset: number): string | und
   return undefined;
 }
 
-/** Walks over `bytes`. They begin with a batch and come from `position` of a file. */
-export function walk(
+/** Walks over `bytes`. They begin with a batch and come from `position` of a file. `decode` reads a header. */
+export function walk<Batch extends BatchBounds>(
   bytes: Uint8Array,
   position: number,
   minOffset: Offset,
-  visit: Visit,
+  decode: (bytes: Uint8Array, start: number) => Batch,
+  visit: Visit<Batch>,
 ): WalkEnd {
   let at = 0;
   let nextOffset = minOffset;
@@ -52,7 +56,7 @@ export function walk(
     const left = bytes.length - at;
     if (left < BATCH_HEADER_BYTES)
       return { position: position + at, nextOffset, bytesMissing: BATCH_HEADER_BYTES - left };
-    const batch = new BatchView(bytes, at);
+    const batch = decode(bytes, at);
     const problem = headerProblem(batch, nextOffset);
     if (problem !== undefined) return { position: position + at, nextOffset, problem };
     const { sizeBytes } = batch;
@@ -61,11 +65,13 @@ export function walk(
     const verdict = visit(batch, position + at);
     if (verdict === STOP) return { position: position + at, nextOffset, isStopped: true };
     if (verdict !== undefined) return { position: position + at, nextOffset, problem: verdict };
-    nextOffset = batch.nextOffset;
+    nextOffset = (batch.lastOffset + 1) as Offset;
     at += sizeBytes;
   }
   return { position: position + at, nextOffset };
 }
+
+export const viewAt = (bytes: Uint8Array, start: number): BatchView => new BatchView(bytes, start);
 
 export type ReadBytes = (position: number, length: number) => Promise<Uint8Array>;
 
@@ -90,7 +96,7 @@ export async function scan(read: ReadBytes, range: ScanRange, visit: Visit): Pro
   while (position < to) {
     const length = Math.min(windowBytes, to - position);
     const bytes = await read(position, length);
-    const end = walk(bytes, position, nextOffset, visit);
+    const end = walk(bytes, position, nextOffset, viewAt, visit);
     if (end.problem !== undefined || end.isStopped === true) return end;
     const missing = end.bytesMissing ?? 0;
     if (bytes.length < length || (missing > 0 && position + bytes.length + missing > to)) {

@@ -1,12 +1,6 @@
 /** Reads batches from the tail of a log: the newest batches, which tail.ts keeps in memory. */
-import {
-  BATCH_HEADER_BYTES,
-  BatchView,
-  batchSizeAt,
-  lastOffsetAt,
-  offset,
-} from '@odradek/protocol';
-import type { Offset } from '@odradek/protocol';
+import { BATCH_HEADER_BYTES, boundsAt, offset } from '@odradek/protocol';
+import type { BatchBounds, Offset } from '@odradek/protocol';
 import { segmentEnd } from './log-state.ts';
 import type { LogState } from './log-state.ts';
 import type { OffsetIndex, OffsetPosition } from './offset-index.ts';
@@ -38,7 +32,7 @@ export function readFromTail(
       log,
       segment,
       Math.max(begin, tailStart),
-      (bytes, at) => lastOffsetAt(bytes, at) >= from,
+      (lastOffset) => lastOffset >= from,
     );
     if (start === segment.sizeBytes) continue;
     return cutFromTail(log, segment, start, from, below, options);
@@ -64,7 +58,7 @@ function cutFromTail(
       log,
       segment,
       jump((offsets) => offsets.positionBefore(offset(below - 1))),
-      (bytes, at) => lastOffsetAt(bytes, at) >= below,
+      (lastOffset) => lastOffset >= below,
     );
   const limit = start + Math.max(0, maxBytes);
   if (end > limit)
@@ -72,7 +66,7 @@ function cutFromTail(
       log,
       segment,
       jump((offsets) => offsets.boundaryBefore(limit)),
-      (_bytes, _at, endPosition) => endPosition > limit,
+      (_lastOffset, endPosition) => endPosition > limit,
     );
   const first = batchAt(log, segment, start);
   if (end === start && atLeastOneBatch && first.lastOffset < below) end = start + first.sizeBytes;
@@ -94,33 +88,32 @@ function isBatchAt(
   const chunk = log.tail.chunkAt(segment, position);
   if (chunk === undefined || chunk.position + chunk.used - position < BATCH_HEADER_BYTES)
     return false;
-  return lastOffsetAt(chunk.bytes, position - chunk.position) === lastOffset;
+  return boundsAt(chunk.bytes, position - chunk.position).lastOffset === lastOffset;
 }
 
-export function batchAt(log: LogState, segment: Segment, position: number): BatchView {
+export function batchAt(log: LogState, segment: Segment, position: number): BatchBounds {
   const chunk = log.tail.chunkAt(segment, position)!;
-  return new BatchView(chunk.bytes, position - chunk.position);
+  return boundsAt(chunk.bytes, position - chunk.position);
 }
 
 /**
  * Position of the first batch at or after `position` for which `isFound` is true. Without such a batch it is the end of
- * the segment. `isFound` gets the place of a batch in its chunk, and the position of its end in the segment.
+ * the segment.
  */
 function skipTo(
   log: LogState,
   segment: Segment,
   position: number,
-  isFound: (bytes: Uint8Array, start: number, endPosition: number) => boolean,
+  isFound: (lastOffset: Offset, endPosition: number) => boolean,
 ): number {
   let at = position;
   while (at < segment.sizeBytes) {
     const chunk = log.tail.chunkAt(segment, at)!;
     const chunkEnd = chunk.position + chunk.used;
     while (at < chunkEnd) {
-      const start = at - chunk.position;
-      const end = at + batchSizeAt(chunk.bytes, start);
-      if (isFound(chunk.bytes, start, end)) return at;
-      at = end;
+      const { lastOffset, sizeBytes } = boundsAt(chunk.bytes, at - chunk.position);
+      if (isFound(lastOffset, at + sizeBytes)) return at;
+      at += sizeBytes;
     }
   }
   return at;

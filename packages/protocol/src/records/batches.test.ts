@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { utf8Encode } from '../bytes/utf8.ts';
 import { crc32cJs } from '../crc32c/index.ts';
 import { leaderEpoch, offset } from '../ids.ts';
-import { BatchView, batchSizeAt, lastOffsetAt } from './batch-view.ts';
+import { BatchView, boundsAt } from './batch-view.ts';
 import { batchesIn } from './batches.ts';
 import { buildBatch } from './build-batch.ts';
 import { MalformedBatch } from './malformed-batch.ts';
@@ -157,8 +157,7 @@ describe('a view', () => {
     const batch = new BatchView(joined(batchAt(0, 1), batchAt(1, 3)), batchAt(0, 1).length);
     stamp(batch);
     expect(batch).toEqual(new BatchView(batch.bytes, batch.start));
-    expect(batchSizeAt(batch.bytes, batch.start)).toBe(batch.sizeBytes);
-    expect(lastOffsetAt(batch.bytes, batch.start)).toBe(batch.lastOffset);
+    expect(batch).toMatchObject(boundsAt(batch.bytes, batch.start));
     expect(isCrcValid(batch, crc32cJs)).toBe(true);
   });
 

@@ -1,11 +1,18 @@
-export { BatchView, batchSizeAt, lastOffsetAt, incrementSequence } from './batch-view.ts';
+export { BatchView, boundsAt, incrementSequence } from './batch-view.ts';
+export type { BatchBounds } from './batch-view.ts';
 export { batchesIn, completeBatchAt } from './batches.ts';
 export { buildBatch } from './build-batch.ts';
 export type { BatchInput, HeaderInput, RecordInput, RecordWithTexts } from './build-batch.ts';
 export { endTxnMarker, parseEndTxnMarker } from './control-records.ts';
 export type { EndTxnKind, EndTxnMarker } from './control-records.ts';
 export type { Compress, CompressionName, Decompress } from './codecs.ts';
-export { BATCH_HEADER_BYTES, LENGTH_OVERHEAD_BYTES, MAGIC_V2, NO_SEQUENCE } from './layout.ts';
+export {
+  BATCH_HEADER_BYTES,
+  CONTROL_BIT,
+  LENGTH_OVERHEAD_BYTES,
+  MAGIC_V2,
+  NO_SEQUENCE,
+} from './layout.ts';
 export { MalformedBatch } from './malformed-batch.ts';
 export { recordsIn } from './records-in.ts';
 export type { RecordHeader, RecordView } from './records-in.ts';

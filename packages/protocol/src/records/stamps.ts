@@ -5,9 +5,9 @@
  */
 import type { Crc32c } from '../crc32c/crc32c.ts';
 import type { LeaderEpoch, Offset } from '../ids.ts';
-import type { BatchView } from './batch-view.ts';
+import type { BatchBounds, BatchView } from './batch-view.ts';
 import * as at from './layout.ts';
-import { writeInt16, writeInt32, writeInt64 } from './layout.ts';
+import { readInt32, writeInt16, writeInt32, writeInt64 } from './layout.ts';
 
 /** Only this file changes a view, and always together with its bytes. */
 type StampedBatch = { -readonly [Field in keyof BatchView]: BatchView[Field] };
@@ -59,15 +59,15 @@ function writeMaxTimestamp(batch: BatchView, timestampMs: number, crc32c: Crc32c
   setCrc(batch, crc32c);
 }
 
-export function isCrcValid(batch: BatchView, crc32c: Crc32c): boolean {
-  return crcOf(batch, crc32c) === batch.crc;
+export function isCrcValid(batch: BatchBounds, crc32c: Crc32c): boolean {
+  return crcOf(batch, crc32c) === readInt32(batch.bytes, batch.start + at.CRC_AT) >>> 0;
 }
 
 export function setCrc(batch: BatchView, crc32c: Crc32c): void {
   writeInt32(batch.bytes, batch.start + at.CRC_AT, crcOf(batch, crc32c));
 }
 
-function crcOf(batch: BatchView, crc32c: Crc32c): number {
+function crcOf(batch: BatchBounds, crc32c: Crc32c): number {
   return crc32c(
     batch.bytes.subarray(batch.start + at.ATTRIBUTES_AT, batch.start + batch.sizeBytes),
   );
