@@ -1,5 +1,10 @@
 import type { ConnectionHandler } from '@odradek/ports';
 
+interface Source {
+  /** Called after `start`, and when the source may continue after a pause. */
+  resume(): void;
+}
+
 /**
  * Passes the received bytes of a connection to its handler. Bytes that arrive before `start` or during a pause are kept
  * for later. `push` returns false to stop the source of the bytes, for example a socket. Some bytes may still arrive
@@ -9,17 +14,17 @@ import type { ConnectionHandler } from '@odradek/ports';
  * - A WebSocket may have received several messages together, and delivers all of them.
  */
 export class Inbox {
-  readonly #resumeSource: () => void;
+  readonly #source: Source;
   #handler: ConnectionHandler | undefined;
   #isPaused = false;
   #isEnded = false;
-  #held: Uint8Array[] = [];
+  /** Undefined while nothing is held back. */
+  #held: Uint8Array[] | undefined;
   #heldBytes = 0;
   #isDelivering = false;
 
-  /** `resumeSource` is called after `start`, and when the source may continue after a pause. */
-  constructor(resumeSource: () => void) {
-    this.#resumeSource = resumeSource;
+  constructor(source: Source) {
+    this.#source = source;
   }
 
   get handler(): ConnectionHandler | undefined {
@@ -37,8 +42,8 @@ export class Inbox {
   /** Returns false if the source must stop. */
   push(chunk: Uint8Array, owned: boolean): boolean {
     if (this.#isEnded) return true;
-    if (this.#handler === undefined || this.#isPaused || this.#held.length > 0) {
-      this.#held.push(owned ? chunk : chunk.slice());
+    if (this.#handler === undefined || this.#isPaused || this.#held !== undefined) {
+      (this.#held ??= []).push(owned ? chunk : chunk.slice());
       this.#heldBytes += chunk.length;
       return false;
     }
@@ -60,8 +65,8 @@ export class Inbox {
   resume(): void {
     this.#isPaused = false;
     if (this.#handler === undefined || this.#isEnded || this.#isDelivering) return;
-    if (this.#held.length === 0) {
-      this.#resumeSource();
+    if (this.#held === undefined) {
+      this.#source.resume();
       return;
     }
     this.#isDelivering = true;
@@ -71,19 +76,20 @@ export class Inbox {
   /** Drops all bytes from now on. */
   end(): void {
     this.#isEnded = true;
-    this.#held = [];
+    this.#held = undefined;
     this.#heldBytes = 0;
   }
 
   #deliverHeld(handler: ConnectionHandler): void {
     let count = 0;
-    while (count < this.#held.length && !this.#isPaused) {
+    while (this.#held !== undefined && count < this.#held.length && !this.#isPaused) {
       const chunk = this.#held[count++]!;
       this.#heldBytes -= chunk.length;
       handler.onBytes(chunk, true);
     }
-    this.#held.splice(0, count);
+    if (count === this.#held?.length) this.#held = undefined;
+    else this.#held?.splice(0, count);
     this.#isDelivering = false;
-    if (!this.#isPaused && !this.#isEnded) this.#resumeSource();
+    if (!this.#isPaused && !this.#isEnded) this.#source.resume();
   }
 }

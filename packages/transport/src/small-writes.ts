@@ -20,20 +20,19 @@ export function writeSmall(socket: Duplex, chunks: readonly Uint8Array[]): void 
     bytes.set(chunk, size);
     size += chunk.length;
   }
-  writeNow(socket, bytes, 0, size);
+  writeNow(socket, bytes, 0, size, socket.writableLength === 0 ? descriptorOf(socket) : -1);
 }
 
-/** The descriptor to which bytes can be written at this moment, or -1 if they have to go through the stream. */
-export const freeDescriptorOf = (socket: Duplex): number =>
-  socket.writableLength === 0 ? descriptorOf(socket) : -1;
-
-/** The memory is free afterwards: the socket gets a copy of what the kernel does not take at once. */
+/**
+ * The memory is free afterwards: the socket gets a copy of what the kernel does not take at once. `descriptor` must be -1
+ * if the socket is destroyed, or has bytes that these must follow.
+ */
 export function writeNow(
   socket: Duplex,
   bytes: Uint8Array,
   start: number,
   end: number,
-  descriptor: number = freeDescriptorOf(socket),
+  descriptor: number,
 ): void {
   try {
     if (descriptor >= 0) start += writeSync(descriptor, bytes, start, end - start);
@@ -49,7 +48,9 @@ const IS_NODE = process.versions['bun'] === undefined && process.versions['deno'
  * -1 if there is none, as on Windows. Node does not document the handle. A TLS socket has a descriptor, too, but bytes
  * written to it would not be encrypted. So only the plain class counts.
  */
-function descriptorOf(socket: Duplex & { readonly _handle?: { fd?: unknown } | null }): number {
+export function descriptorOf(
+  socket: Duplex & { readonly _handle?: { fd?: unknown } | null },
+): number {
   const isPlain = IS_NODE && Object.getPrototypeOf(socket) === Socket.prototype;
   const descriptor = isPlain ? socket._handle?.fd : -1;
   return typeof descriptor === 'number' ? descriptor : -1;

@@ -32,7 +32,7 @@ export class PageSocket implements Connection {
   /** The head of the request that has opened it, for `authenticate`. */
   readonly request: string;
   readonly #pool: SocketPool;
-  readonly #inbox = new Inbox(() => this.#countHeld());
+  readonly #inbox = new Inbox({ resume: () => this.#countHeld() });
   /** The texts that the page has yet to send back, each with the bytes that it confirms. Oldest first. */
   readonly #receipts: { readonly text: string; readonly bytes: number }[] = [];
   #unconfirmedBytes = 0;

@@ -54,7 +54,7 @@ class PortConnection implements Connection {
   readonly #port: MessagePortLike;
   readonly #clock: Clock;
   readonly #closeGraceMs: number;
-  readonly #inbox = new Inbox(() => this.#closeWhenDelivered());
+  readonly #inbox = new Inbox({ resume: () => this.#closeWhenDelivered() });
   #phase: 'open' | 'closing' | 'closed' = 'open';
   #cause: Error | undefined;
   readonly #queue: ArrayBuffer[] = [];

@@ -84,7 +84,7 @@ function dial(
   const address = formatAddress(host, port);
   if (signal?.aborted) return Promise.reject(abandoned(address, signal));
   return new Promise((resolve, reject) => {
-    const inbox = new Inbox(() => socket.resume());
+    const inbox = new Inbox({ resume: () => socket.resume() });
     let socket: Socket;
     try {
       // Node creates the socket before it checks the port, and then nobody can close it.

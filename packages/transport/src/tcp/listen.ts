@@ -82,7 +82,7 @@ type Accept = (socket: Socket, remoteAddress: string, onClosed: () => void) => C
 function acceptor(reader: ReaderName, { closeGraceMs, onSent }: ListenTcpOptions): Accept {
   const shared = reader === 'onread' ? new Uint8Array(readBufferBytes) : undefined;
   return (accepted, remoteAddress, onClosed) => {
-    const inbox = new Inbox(() => socket.resume());
+    const inbox = new Inbox({ resume: () => socket.resume() });
     const moved = shared && moveToOnRead(accepted, shared, inbox);
     const socket = moved ?? accepted;
     if (moved === undefined) readByData(socket, inbox);

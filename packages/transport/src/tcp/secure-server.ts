@@ -21,7 +21,7 @@ export function createSecureServer(options: ListenTcpOptions, tls: ServerTls): S
         onRejected(remoteAddress ?? 'unknown', peerCertificate);
       return;
     }
-    const inbox = new Inbox(() => socket.resume());
+    const inbox = new Inbox({ resume: () => socket.resume() });
     readTogether(socket, inbox);
     onConnection(
       new TcpConnection(socket, inbox, remoteAddress, { closeGraceMs, onSent, peerCertificate }),

@@ -5,8 +5,6 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Clock, Connection, PeerCertificate } from '@odradek/ports';
-import type { WebSocket, WebSocketServer } from 'ws';
-import { formatAddress } from '../address.ts';
 import { createHeartbeat } from './heartbeat.ts';
 import { inBursts } from './in-bursts.ts';
 import {
@@ -15,8 +13,8 @@ import {
   isLoopback,
   type CheckResult,
 } from './request-check.ts';
-import { WebSocketServerConnection } from './server-connection.ts';
-import { loadWebSocketServer } from './ws-server.ts';
+import { WebSocketServerConnection, addressOf } from './server-connection.ts';
+import { loadWsServer, type WsServer } from './ws-server.ts';
 
 export interface WebSocketAcceptorOptions {
   /** Requests for other paths are rejected. Example: '/kafka'. */
@@ -88,16 +86,14 @@ export function createWebSocketAcceptor(options: WebSocketAcceptorOptions): WebS
     options.heartbeatIntervalMs ?? heartbeatIntervalMsDefault,
   );
   const ofConnections = { ...options, onClosed: heartbeat.remove };
-  let server: Promise<WebSocketServer> | undefined;
+  let server: WsServer | undefined;
+  let loading: Promise<WsServer> | undefined;
   const later = inBursts();
   let isClosed = false;
   let upgrading = 0;
 
-  const reject = (
-    socket: Socket,
-    rejection: Rejection,
-    remoteAddress: string = addressOf(socket),
-  ): void => {
+  const reject = (socket: Socket, rejection: Rejection): void => {
+    const remoteAddress = addressOf(socket);
     respond(socket, rejection);
     options.onRejected?.(remoteAddress, rejection.reason);
   };
@@ -113,58 +109,50 @@ export function createWebSocketAcceptor(options: WebSocketAcceptorOptions): WebS
   };
 
   const open = (
-    webSocket: WebSocket,
+    { shakeHands, receivers }: WsServer,
     request: IncomingMessage,
     socket: Socket,
-    remoteAddress: string,
-    peerCertificate: PeerCertificate | undefined,
-  ): void => {
-    const connection = new WebSocketServerConnection(
-      webSocket,
-      socket,
-      { remoteAddress, peerCertificate },
-      ofConnections,
-    );
-    heartbeat.add(connection);
-    options.onConnection(connection, request);
-  };
+    certificate: PeerCertificate | undefined,
+  ): void =>
+    shakeHands(request, socket, () => {
+      const connection = new WebSocketServerConnection(
+        socket,
+        certificate,
+        receivers,
+        ofConnections,
+      );
+      heartbeat.add(connection);
+      options.onConnection(connection, request);
+    });
 
   const upgrade = (request: IncomingMessage, socket: Socket, head: Uint8Array): void => {
     if (socket.destroyed) return;
-    const remoteAddress = addressOf(socket);
     const rejection = checkRequest(request) ?? checkCapacity();
-    if (rejection !== undefined) {
-      reject(socket, rejection, remoteAddress);
-      return;
-    }
+    if (rejection !== undefined) return reject(socket, rejection);
     const certificate = options.certificateOf?.(socket, request);
-    if (typeof certificate === 'string') {
-      reject(socket, { status: '403 Forbidden', reason: certificate }, remoteAddress);
-      return;
-    }
+    if (typeof certificate === 'string')
+      return reject(socket, { status: '403 Forbidden', reason: certificate });
     // A protocol with a heartbeat of its own notices a dead connection sooner than the kernel.
     if (options.heartbeatIntervalMs !== Infinity) socket.setKeepAlive(true, keepAliveAfterMs);
+    if (head.length > 0 && socket.readable) socket.unshift(head);
+    if (server !== undefined) return open(server, request, socket, certificate);
     upgrading++;
     // The `ws` package is loaded only when the first client connects, so that the server starts 10 ms sooner.
-    server ??= loadWebSocketServer(
-      maxPayloadBytes,
-      options.subprotocol ?? 'kafka',
-      (error, badSocket) => reject(badSocket, { status: '400 Bad Request', reason: error.message }),
+    loading ??= loadWsServer(maxPayloadBytes, options.subprotocol ?? 'kafka', (error, badSocket) =>
+      reject(badSocket, { status: '400 Bad Request', reason: error.message }),
     );
-    void server.then(
+    void loading.then(
       (loaded) => {
         upgrading--;
-        const headBuffer = Buffer.from(head.buffer, head.byteOffset, head.byteLength);
-        loaded.handleUpgrade(request, socket, headBuffer, (webSocket) =>
-          open(webSocket, request, socket, remoteAddress, certificate),
-        );
+        server = loaded;
+        open(loaded, request, socket, certificate);
       },
       (cause: unknown) => {
         upgrading--;
         // The next request tries again, because the cause may have been temporary, such as too many open files.
-        server = undefined;
+        loading = undefined;
         const reason = `WebSocket support cannot be loaded: ${String(cause)}`;
-        reject(socket, { status: '500 Internal Server Error', reason }, remoteAddress);
+        reject(socket, { status: '500 Internal Server Error', reason });
       },
     );
   };
@@ -241,8 +229,4 @@ function respond(socket: Socket, { status, reason }: Rejection): void {
     `HTTP/1.1 ${status}\r\nConnection: close\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`,
   );
   socket.destroySoon();
-}
-
-function addressOf(socket: Socket): string {
-  return formatAddress(socket.remoteAddress ?? 'unknown', socket.remotePort ?? 0);
 }

@@ -96,7 +96,7 @@ export class WebSocketClientConnection implements Connection {
     this.#closeGraceMs = options.closeGraceMs ?? 5_000;
     this.#heldBytesMax = options.heldBytesMax ?? heldBytesMaxDefault;
     this.#messageBytes = options.messageBytes ?? messageBytesMax;
-    this.#inbox = new Inbox(() => webSocket.resume?.());
+    this.#inbox = new Inbox({ resume: () => webSocket.resume?.() });
     webSocket.binaryType = 'arraybuffer';
     webSocket.addEventListener('open', () => {
       if (this.#inbox.handler === undefined) webSocket.pause?.();

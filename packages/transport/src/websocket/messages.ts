@@ -94,8 +94,5 @@ export function framed(message: readonly Uint8Array[]): Uint8Array[] {
 const sharedHeaders: (Uint8Array | undefined)[] = [];
 const SHARED_HEADERS_MAX = 1024;
 
-/** A ping without data, from a server to a client. */
-export const pingFrame = (): Uint8Array => Uint8Array.of(0x89, 0);
-
 /** The first byte of a frame: final fragment, binary data. */
 const finalBinary = 0x82;

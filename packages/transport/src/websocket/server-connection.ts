@@ -9,23 +9,24 @@ import {
   type PeerCertificate,
   type TimerHandle,
 } from '@odradek/ports';
-import type { WebSocket } from 'ws';
+import { formatAddress } from '../address.ts';
 import { sendHighWaterBytes } from '../buffer-limits.ts';
 import { connectionError } from '../errors.ts';
 import { Inbox } from '../inbox.ts';
-import { freeDescriptorOf, writeNow } from '../small-writes.ts';
+import { descriptorOf, writeNow } from '../small-writes.ts';
 import { SocketWriter } from '../socket-writer.ts';
 import { closeCause } from './close-cause.ts';
+import { closeFrame, pingFrame, pongFrame } from './control-frames.ts';
 import {
   cutIntoMessages,
   framed,
   messageBytesMax,
-  pingFrame,
   shortFrameBytesMax,
   sizeOf,
   slowLinkMessageBytes,
   writeHeaderBefore,
 } from './messages.ts';
+import type { FrameHandler, Reading, Receivers } from './receivers.ts';
 
 export interface ServerConnectionOptions {
   readonly clock: Clock;
@@ -49,26 +50,37 @@ const receiptIntervalMs = 1_000;
 /** Fewer bytes are a small request or a pong. */
 const receiptBytesMin = 2 * 1024;
 
-/** Leads from the emitters to their connection. So all connections share the listeners, and need no closures. */
+/** The close code of a connection that has ended without a close frame. */
+const abnormalClosure = 1006;
+
+/** Leads from the socket to its connection. So all connections share the listeners, and need no closures. */
 const OWNER = Symbol('connection');
-type Owned = { [OWNER]: WebSocketServerConnection };
+type Owned = Socket & { [OWNER]: WebSocketServerConnection };
+
+export const addressOf = (socket: Socket): string =>
+  formatAddress(socket.remoteAddress ?? 'unknown', socket.remotePort ?? 0);
 
 /**
- * The package `ws` reads and checks the received frames, and handles control frames. `send` does not use
- * `ws`, which accepts only one buffer for each message: the caller's chunks would have to be copied into this buffer.
- * Instead, `send` writes the frame itself, with the chunks as they are. `ws` and `send` write to the same socket, but
- * only whole frames. So the bytes of two frames are never mixed.
+ * The package `ws` reads and checks the received frames (receivers.ts). The connection writes its frames itself, with the
+ * caller's chunks as they are, because `ws` would need them copied into one buffer for each message.
  */
-export class WebSocketServerConnection implements Connection {
-  readonly remoteAddress: string;
+export class WebSocketServerConnection implements Connection, FrameHandler {
   readonly peerCertificate: PeerCertificate | undefined;
-  readonly #webSocket: WebSocket;
   readonly #socket: Socket;
+  /** It is valid while the socket is writable. -1 if all bytes have to go through the socket's stream. */
+  readonly #descriptor: number;
+  readonly #receivers: Receivers;
   readonly #inbox: Inbox;
   readonly #options: ServerConnectionOptions;
+  readonly #messageBytes: number;
+  readonly #sendsPings: boolean;
+  /** Set while a message has arrived in part. */
+  #reading: Reading | undefined;
   /** Created when it is needed. A connection without pings, which is a page's, does not keep it. */
   #writer: SocketWriter | undefined;
   #phase: 'open' | 'closing' | 'closed' = 'open';
+  /** After the client's close frame, or one that is invalid, nothing more is read. */
+  #isInputOver = false;
   #cause: Error | undefined;
   #graceTimer: TimerHandle | undefined;
   #missedHeartbeats = 0;
@@ -81,46 +93,49 @@ export class WebSocketServerConnection implements Connection {
   #unansweredBytes = 0;
   #unansweredSinceMs: number | undefined;
 
+  /** Takes a socket whose handshake is done, and whose errors destroy it. */
   constructor(
-    webSocket: WebSocket,
     socket: Socket,
-    { remoteAddress, peerCertificate }: Pick<Connection, 'remoteAddress' | 'peerCertificate'>,
+    peerCertificate: PeerCertificate | undefined,
+    receivers: Receivers,
     options: ServerConnectionOptions,
   ) {
-    this.remoteAddress = remoteAddress;
     this.peerCertificate = peerCertificate;
-    this.#webSocket = Object.assign(webSocket, { [OWNER]: this });
-    this.#socket = Object.assign(socket, { [OWNER]: this });
+    this.#socket = socket;
+    this.#receivers = receivers;
     this.#options = options;
-    this.#inbox = new Inbox(webSocket.resume.bind(webSocket));
-    // `ws` passes the frames of a message as a list and does not copy them into one buffer.
-    webSocket.binaryType = 'fragments';
-    const { onData, onMessage, onPing, onError, onClose } = WebSocketServerConnection.#listeners;
-    if (options.showsProgress) socket.on('data', onData);
-    webSocket.pause();
-    webSocket.on('message', onMessage).on('ping', onPing).on('error', onError).on('close', onClose);
+    this.#inbox = new Inbox(socket);
+    this.#messageBytes = options.showsProgress ? slowLinkMessageBytes : messageBytesMax;
+    this.#sendsPings = options.heartbeatIntervalMs !== Infinity;
+    // Only `send` puts pings between the data.
+    this.#descriptor = this.#sendsPings ? -1 : descriptorOf(socket);
+    (socket as Owned)[OWNER] = this;
+    const { onData, onClose } = WebSocketServerConnection.#listeners;
+    // The socket ends when the client has ended its side.
+    socket.allowHalfOpen = false;
+    socket.setTimeout(0);
+    socket.setNoDelay();
+    socket.pause();
+    socket.on('data', onData).on('close', onClose);
   }
 
   static readonly #listeners = {
-    onData(this: Owned, { length }: Uint8Array): void {
-      this[OWNER].#arrived(length);
+    onData(this: Owned, chunk: Uint8Array): void {
+      const connection = this[OWNER];
+      if (connection.#isInputOver) return;
+      connection.#unansweredBytes += chunk.length;
+      connection.#reading = connection.#receivers.read(chunk, connection, connection.#reading);
+      if (connection.#unansweredBytes >= receiptBytesMin) connection.#showProgress();
     },
-    onMessage(this: unknown, data: unknown, isBinary: boolean): void {
-      (this as Owned)[OWNER].#receive(data as Uint8Array[], isBinary);
-    },
-    onPing(this: unknown, data: Buffer): void {
-      const connection = (this as Owned)[OWNER];
-      // A client that sends pings and reads nothing must not fill the memory with pongs.
-      if (connection.bufferedBytes < sendHighWaterBytes) connection.#webSocket.pong(data);
-    },
-    onError(this: unknown, error: Error): void {
-      const connection = (this as Owned)[OWNER];
-      connection.#cause ??= connectionError(error, connection.remoteAddress);
-    },
-    onClose(this: unknown, code: number, reason: Buffer): void {
-      (this as Owned)[OWNER].#closed(code, reason.toString());
+    onClose(this: Owned): void {
+      this[OWNER].#closed();
     },
   };
+
+  /** It costs a system call, so it is found out on first use. The socket remembers it, but only if it was open then. */
+  get remoteAddress(): string {
+    return addressOf(this.#socket);
+  }
 
   start(handler: ConnectionHandler): void {
     this.#inbox.start(handler);
@@ -149,19 +164,14 @@ export class WebSocketServerConnection implements Connection {
     if (!this.#isWritable) return false;
     this.#unansweredBytes = 0;
     this.#unansweredSinceMs = undefined;
+    const socket = this.#socket;
+    const isFree = this.#descriptor >= 0 && !this.#writer?.isBusy;
     let at = HEADROOM_BYTES;
-    while (at < end && !this.#sendsPings && !this.#writer?.isBusy) {
-      const descriptor = freeDescriptorOf(this.#socket);
-      if (descriptor < 0) break;
+    while (at < end && isFree && socket.writableLength === 0 && socket.writable) {
       const sizeBytes = Math.min(end - at, this.#messageBytes, shortFrameBytesMax);
-      writeNow(
-        this.#socket,
-        memory,
-        writeHeaderBefore(memory, at, sizeBytes),
-        at + sizeBytes,
-        descriptor,
-      );
+      const start = writeHeaderBefore(memory, at, sizeBytes);
       at += sizeBytes;
+      writeNow(socket, memory, start, at, this.#descriptor);
     }
     return at === end || this.send([new Uint8Array(memory.subarray(at, end))]);
   }
@@ -183,26 +193,16 @@ export class WebSocketServerConnection implements Connection {
     if (this.#phase === 'open') this.#inbox.handler?.onDrain();
   }
 
-  get #messageBytes(): number {
-    return this.#options.showsProgress ? slowLinkMessageBytes : messageBytesMax;
-  }
-
-  get #sendsPings(): boolean {
-    return this.#options.heartbeatIntervalMs !== Infinity;
-  }
-
   get #isWritable(): boolean {
-    return (
-      this.#phase === 'open' &&
-      this.#webSocket.readyState === this.#webSocket.OPEN &&
-      this.#socket.writable
-    );
+    return this.#phase === 'open' && this.#socket.writable;
   }
 
   /** The sender cannot see the progress of its data, once the buffers of its kernel or of a proxy have taken it. */
-  #arrived(sizeBytes: number): void {
-    this.#unansweredBytes += sizeBytes;
-    if (this.#unansweredBytes < receiptBytesMin) return;
+  #showProgress(): void {
+    if (!this.#options.showsProgress) {
+      this.#unansweredBytes = 0;
+      return;
+    }
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs - (this.#unansweredSinceMs ??= nowMs) < receiptIntervalMs) return;
     this.#unansweredBytes = 0;
@@ -216,7 +216,7 @@ export class WebSocketServerConnection implements Connection {
 
   pause(): void {
     this.#inbox.pause();
-    if (this.#phase === 'open') this.#webSocket.pause();
+    if (this.#phase === 'open' && !this.#isInputOver) this.#socket.pause();
   }
 
   resume(): void {
@@ -232,7 +232,7 @@ export class WebSocketServerConnection implements Connection {
     if (this.#phase === 'closed') return;
     this.#phase = 'closing';
     this.#inbox.end();
-    this.#webSocket.terminate();
+    this.#socket.destroy();
   }
 
   /**
@@ -252,7 +252,7 @@ export class WebSocketServerConnection implements Connection {
     this.#lastBytesWritten = bytesWritten;
     this.#missedHeartbeats = isAlive ? 0 : this.#missedHeartbeats + 1;
     if (this.#missedHeartbeats < missedHeartbeatsMax) {
-      if (this.#ping !== 'sent' || !isAlive) this.#webSocket.ping();
+      if ((this.#ping !== 'sent' || !isAlive) && this.#isWritable) this.#socket.write(pingFrame());
       this.#ping = 'due';
       return;
     }
@@ -260,37 +260,60 @@ export class WebSocketServerConnection implements Connection {
     this.destroy();
   }
 
-  #receive(fragments: readonly Uint8Array[], isBinary: boolean): void {
-    if (!isBinary)
-      return this.#fail(
-        1003,
-        new TransportError(`${this.remoteAddress} sent a text message, and not a binary one.`),
-      );
-    for (const fragment of fragments)
-      if (!this.#inbox.push(fragment, true)) this.#webSocket.pause();
+  onBinary(fragments: readonly Uint8Array[]): void {
+    for (const fragment of fragments) if (!this.#inbox.push(fragment, true)) this.#socket.pause();
   }
 
-  #fail(code: number, cause: TransportError): void {
+  onText(): void {
     if (this.#phase !== 'open') return;
-    this.#cause ??= cause;
-    this.#close(code, cause.message);
+    const message = `${this.remoteAddress} sent a text message, and not a binary one.`;
+    this.#cause ??= new TransportError(message);
+    this.#close(1003, message);
   }
 
-  /** Queued data is sent first, because the close frame is behind it in the socket. */
+  onPing(data: Uint8Array): void {
+    // A client that sends pings and reads nothing must not fill the memory with pongs.
+    if (this.#isWritable && this.bufferedBytes < sendHighWaterBytes)
+      this.#socket.write(pongFrame(data));
+  }
+
+  onCloseFrame(code: number, reason: string): void {
+    if (this.#phase === 'open') this.#cause ??= closeCause(code, reason, this.remoteAddress);
+    this.#endInput(code);
+  }
+
+  onInvalid(code: number, error: Error): void {
+    this.#cause ??= connectionError(error, this.remoteAddress);
+    this.#endInput(code);
+  }
+
+  /** The handler still gets the bytes that are held back for it, until the socket has closed. */
+  #endInput(code: number): void {
+    this.#isInputOver = true;
+    this.#reading = undefined;
+    if (this.#phase === 'open') this.#sendCloseFrame(code, '');
+    if (this.#socket.writable) this.#socket.end();
+  }
+
   #close(code: number, reason: string): void {
     this.#phase = 'closing';
     this.#inbox.end();
-    this.#writer?.flush();
-    this.#webSocket.close(code, reason);
-    this.#webSocket.resume();
-    this.#graceTimer = this.#options.clock.setTimeout(
-      () => this.#webSocket.terminate(),
-      this.#options.closeGraceMs ?? 5_000,
-    );
+    if (!this.#isInputOver) this.#sendCloseFrame(code, reason);
   }
 
-  #closed(code: number, reason: string): void {
-    if (this.#phase === 'open') this.#cause ??= closeCause(code, reason, this.remoteAddress);
+  /** Queued data is sent first, because the close frame is behind it in the socket. */
+  #sendCloseFrame(code: number, reason: string): void {
+    const socket = this.#socket;
+    this.#writer?.flush();
+    if (socket.writable) socket.write(closeFrame(code, reason));
+    socket.resume();
+    const { clock, closeGraceMs = 5_000 } = this.#options;
+    this.#graceTimer = clock.setTimeout(() => socket.destroy(), closeGraceMs);
+  }
+
+  #closed(): void {
+    if (this.#phase === 'open' && !this.#isInputOver)
+      this.#cause ??= closeCause(abnormalClosure, '', this.remoteAddress);
     this.#phase = 'closed';
     this.#inbox.end();
     if (this.#graceTimer !== undefined) this.#options.clock.clearTimeout(this.#graceTimer);
