@@ -103,14 +103,14 @@ export class Asker {
 
   /** Calls `identify`, which calls `authenticate`. If that has called `refuse(…)`, nobody is signed in. Fails as `call` does. */
   identity<T extends Found>(
-    identify: () => PromiseLike<T>,
+    identify: () => MaybePromise<T>,
     about?: unknown,
   ): MaybePromise<T | undefined> {
     const { app, refusalGuard } = this.#services;
-    const guarded = async (): Promise<T | undefined> => {
-      const identity = await refusalGuard.call(app.authenticate, identify, isRefusedUser);
-      return identity instanceof DroppedRefusal ? undefined : identity;
-    };
+    const guarded = (): MaybePromise<T | undefined> =>
+      andThen(refusalGuard.call(app.authenticate, identify, isRefusedUser), undefined, (_, found) =>
+        found instanceof DroppedRefusal ? undefined : found,
+      );
     return this.call('authenticate', app.authenticate, guarded, about);
   }
 
