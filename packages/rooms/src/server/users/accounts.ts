@@ -48,7 +48,7 @@ export class Account {
   /** Of rooms, requests, presence and signals. */
   heldBytes = 0;
   writeBytes = 0;
-  readonly #limitBytes: number;
+  readonly #limits: Limits['user'];
   readonly #clock: Clock;
   #offsetBytes = 0;
   /** Most users never need these. */
@@ -60,7 +60,7 @@ export class Account {
   constructor(id: string, limits: Limits, clock: Clock) {
     this.id = id;
     this.allowance = new Allowance(limits.user, clock);
-    this.#limitBytes = limits.user.memoryBytes;
+    this.#limits = limits.user;
     this.#clock = clock;
   }
 
@@ -79,17 +79,18 @@ export class Account {
   }
 
   get hasTooManyWrites(): boolean {
-    return this.writeBytes > PASSING_SHARE * this.#limitBytes;
+    return this.writeBytes > PASSING_SHARE * this.#limits.memoryBytes;
   }
 
   get mayLookUp(): boolean {
-    return this.#offsetBytes <= PASSING_SHARE * this.#limitBytes;
+    return this.#offsetBytes <= PASSING_SHARE * this.#limits.memoryBytes;
   }
 
   /** Undefined if so much more may be held. */
   whyFull(bytes: number): string | undefined {
-    return this.heldBytes + bytes > this.#limitBytes
-      ? `the rooms, subscriptions and presence of a user may need ${this.#limitBytes} bytes of the server's memory: leave some`
+    const { memoryBytes } = this.#limits;
+    return this.heldBytes + bytes > memoryBytes
+      ? `the rooms, subscriptions and presence of a user may need ${memoryBytes} bytes of the server's memory: leave some`
       : undefined;
   }
 

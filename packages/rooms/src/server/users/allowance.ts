@@ -1,6 +1,5 @@
 /** What a connection and its user have used of their limits. */
 import type { Clock } from '@odradek/ports';
-import { TokenBucket } from '@odradek/ports/token-bucket';
 import type { Rates } from '../../app/limits.ts';
 
 /** `work` is what judging a write costs beyond its own bytes. It has the rate of records. */
@@ -9,27 +8,34 @@ export type RateName = Exclude<keyof Rates, 'rooms'> | 'work';
 /** A larger record counts as several, so that the rate of records also limits the bytes. */
 export const BYTES_PER_RECORD = 16 * 1024;
 
-/** For how many seconds a rate can be saved up. */
-const BURST_SECONDS: Readonly<Record<RateName, number>> = {
-  recordsPerSecond: 10,
-  signalsPerSecond: 2,
-  requestsPerSecond: 10,
-  scannedRowsPerSecond: 10,
-  work: 10,
+/** For each rate: its limit for a second, for how long that can be saved up, and its place in `Allowance.#debts`. */
+const RATES: Readonly<Record<RateName, { limit: keyof Rates; burstMs: number; at: number }>> = {
+  recordsPerSecond: { limit: 'recordsPerSecond', burstMs: 10_000, at: 0 },
+  signalsPerSecond: { limit: 'signalsPerSecond', burstMs: 2000, at: 2 },
+  requestsPerSecond: { limit: 'requestsPerSecond', burstMs: 10_000, at: 4 },
+  scannedRowsPerSecond: { limit: 'scannedRowsPerSecond', burstMs: 10_000, at: 6 },
+  work: { limit: 'recordsPerSecond', burstMs: 10_000, at: 8 },
 };
 
-const RATES = /* @__PURE__ */ Object.keys(BURST_SECONDS) as readonly RateName[];
+const RATE_NAMES = /* @__PURE__ */ Object.keys(RATES) as readonly RateName[];
+const NEVER = -Infinity;
+/** For rounding, which would otherwise cost the last of a burst. */
+const TOLERANCE_MS = 1e-3;
 
 /** By rate, when it has paid for everything that was taken, on the wall clock. */
 export type Debts = Readonly<Partial<Record<RateName, number>>>;
 
+/**
+ * What is taken becomes a *debt*: the time that the rate needs to pay for it. At 100 records a second, a record adds 10 ms.
+ * The debt shrinks as time passes, and more may be taken while it stays within the burst.
+ */
 export class Allowance {
   rooms = 0;
   readonly #rates: Rates;
   readonly #clock: Clock;
   readonly #ofUser: Allowance | undefined;
-  /** Each is made at its first use. */
-  readonly #buckets: Partial<Record<RateName, TokenBucket>> = {};
+  /** For each rate, its debt in milliseconds and the time at which it had that debt. V8 would box fields with fractions. */
+  readonly #debts: number[] = [0, NEVER, 0, NEVER, 0, NEVER, 0, NEVER, 0, NEVER];
 
   constructor(rates: Rates, clock: Clock, ofUser?: Allowance) {
     this.#rates = rates;
@@ -48,59 +54,53 @@ export class Allowance {
 
   /** How long until `count` more are within the limits. 0 if they are now, and Infinity if they exceed the burst. */
   waitMs(rate: RateName, count = 1): number {
-    return this.#waitMs(rate, count, this.#clock.monotonicMs());
+    if (count > 1 && count > this.burstOf(rate)) return Infinity;
+    const { limit, burstMs, at } = RATES[rate];
+    const debts = this.#debts;
+    let ownMs = debts[at]! + (1000 * count) / this.#rates[limit] - burstMs;
+    // Time only lowers the debt, so within the burst the clock is not needed.
+    if (ownMs > 0) ownMs -= this.#clock.monotonicMs() - debts[at + 1]!;
+    return Math.max(ownMs < TOLERANCE_MS ? 0 : ownMs, this.#ofUser?.waitMs(rate, count) ?? 0);
   }
 
   /** How many may come at once. */
   burstOf(rate: RateName): number {
-    return Math.floor(BURST_SECONDS[rate] * this.#perSecond(rate));
-  }
-
-  #waitMs(rate: RateName, count: number, nowMs: number): number {
-    if (count > 1 && count > this.burstOf(rate)) return Infinity;
-    const ownMs = this.#buckets[rate]?.waitMs(count, this.#perSecond(rate), nowMs) ?? 0;
-    // The tolerance is for rounding, which would otherwise cost the last of a burst.
-    return Math.max(
-      ownMs < 1e-3 ? 0 : ownMs,
-      this.#ofUser ? this.#ofUser.#waitMs(rate, count, nowMs) : 0,
-    );
+    const { limit, burstMs } = RATES[rate];
+    return Math.floor((burstMs / 1000) * this.#rates[limit]);
   }
 
   /** How long until everything that was taken is paid for. */
   get owedMs(): number {
-    return Math.max(...RATES.map((rate) => this.#owedMs(rate)));
+    const nowMs = this.#clock.monotonicMs();
+    return RATE_NAMES.reduce((most, rate) => Math.max(most, this.#owedMs(rate, nowMs)), 0);
   }
 
-  take(rate: RateName, count = 1): void {
-    const nowMs = this.#clock.monotonicMs();
-    this.#take(rate, count, nowMs);
-    if (this.#ofUser !== undefined) this.#ofUser.#take(rate, count, nowMs);
+  take(rate: RateName, count = 1, nowMs = this.#clock.monotonicMs()): void {
+    const { limit, at } = RATES[rate];
+    this.#debts[at] = this.#owedMs(rate, nowMs) + (1000 * count) / this.#rates[limit];
+    this.#debts[at + 1] = nowMs;
+    this.#ofUser?.take(rate, count, nowMs);
   }
 
   save(): Debts {
+    const nowMs = this.#clock.monotonicMs();
     const wallMs = this.#clock.wallTimeMs();
-    const owed = RATES.filter((rate) => this.#owedMs(rate) > 0);
-    return Object.fromEntries(owed.map((rate) => [rate, wallMs + this.#owedMs(rate)]));
+    const owed = RATE_NAMES.filter((rate) => this.#owedMs(rate, nowMs) > 0);
+    return Object.fromEntries(owed.map((rate) => [rate, wallMs + this.#owedMs(rate, nowMs)]));
   }
 
+  /** Only for the allowance of a user. */
   resume(debts: Debts): void {
-    const [nowMs, wallMs] = [this.#clock.monotonicMs(), this.#clock.wallTimeMs()];
-    for (const rate of RATES) {
-      const moreMs = (debts[rate] ?? -Infinity) - wallMs - this.#owedMs(rate);
-      if (moreMs > 0) this.#take(rate, (moreMs * this.#perSecond(rate)) / 1000, nowMs);
+    const nowMs = this.#clock.monotonicMs();
+    for (const rate of RATE_NAMES) {
+      const moreMs = (debts[rate] ?? NEVER) - this.#clock.wallTimeMs() - this.#owedMs(rate, nowMs);
+      const perSecond = this.#rates[RATES[rate].limit];
+      if (moreMs > 0 && perSecond < Infinity) this.take(rate, (moreMs * perSecond) / 1000, nowMs);
     }
   }
 
-  #take(rate: RateName, count: number, nowMs: number): void {
-    const bucket = (this.#buckets[rate] ??= new TokenBucket(1000 * BURST_SECONDS[rate]));
-    bucket.take(count, this.#perSecond(rate), nowMs);
-  }
-
-  #owedMs(rate: RateName): number {
-    return this.#buckets[rate]?.untilFullMs(this.#perSecond(rate), this.#clock.monotonicMs()) ?? 0;
-  }
-
-  #perSecond(rate: RateName): number {
-    return this.#rates[rate === 'work' ? 'recordsPerSecond' : rate];
+  #owedMs(rate: RateName, nowMs: number): number {
+    const { at } = RATES[rate];
+    return Math.max(0, this.#debts[at]! - (nowMs - this.#debts[at + 1]!));
   }
 }
