@@ -1,7 +1,8 @@
 /** Finds the user of a connection or a request: verifies its token if there are keys for that, and asks the app. */
+import { isThenable, whenKnown, type MaybePromise } from '@odradek/client/maybe-promise';
 import type { Logger, VerifyToken } from '@odradek/ports';
 import type { App } from '@odradek/rooms/app';
-import type { Identify, Identity } from '@odradek/rooms/server';
+import type { Identity } from '@odradek/rooms/server';
 import { KeysUnavailable, type KeyHost } from './tokens/signing-keys.ts';
 import { createTokenVerifier } from './tokens/token-verifier.ts';
 
@@ -54,28 +55,50 @@ export function verifierOf(
 export const packRequest = ({ url, headers }: RequestHead): string =>
   JSON.stringify([url, [...headers].filter(([name]) => !OF_TRANSPORT.test(name))]);
 
-export const identifyBy =
-  (packed: string, identification: Identification): Identify =>
-  async (token) => {
-    const [url, headers] = JSON.parse(packed) as [string, [string, string][]];
-    return identify('GET', { url, headers }, token, identification);
-  };
+type Found = MaybePromise<Identity | undefined>;
+type Claims = Readonly<Record<string, unknown>>;
 
-/** As `Identify`. */
-export async function identify(
+/** As `Identify`, for a result of `packRequest`. */
+export function identifyPacked(
+  packed: string,
+  token: string | undefined,
+  identification: Identification,
+): Found {
+  const [url, headers] = JSON.parse(packed) as [string, [string, string][]];
+  return identify('GET', { url, headers }, token, identification);
+}
+
+export const identifyBy =
+  (packed: string, identification: Identification) =>
+  (token: string | undefined): Found =>
+    identifyPacked(packed, token, identification);
+
+/** As `Identify`. It answers at once if no token has to be verified, and `authenticate` answers at once. */
+export function identify(
+  method: string,
+  head: RequestHead,
+  token: string | undefined,
+  { app, verify, onInvalidToken }: Identification,
+): Found {
+  if (token === undefined || verify === undefined)
+    return authenticate(app, method, head, token, undefined);
+  return new Promise<Claims>((resolve) => resolve(verify(token))).then(
+    (claims) => authenticate(app, method, head, token, claims),
+    (error: unknown) => {
+      if (error instanceof KeysUnavailable) throw error;
+      onInvalidToken((error as Error).message.slice(0, REASON_CHARACTERS_MAX));
+      return undefined;
+    },
+  );
+}
+
+function authenticate(
+  app: App,
   method: string,
   { url, headers }: RequestHead,
   token: string | undefined,
-  { app, verify, onInvalidToken }: Identification,
-): Promise<Identity | undefined> {
-  let claims: Readonly<Record<string, unknown>> | undefined;
-  try {
-    if (token !== undefined) claims = await verify?.(token);
-  } catch (error) {
-    if (error instanceof KeysUnavailable) throw error;
-    onInvalidToken((error as Error).message.slice(0, REASON_CHARACTERS_MAX));
-    return undefined;
-  }
+  claims: Claims | undefined,
+): Found {
   // Options cost more than the rest of the request.
   const request = method === 'GET' ? new Request(url) : new Request(url, { method });
   const own = request.headers;
@@ -83,7 +106,10 @@ export async function identify(
     if (!OF_TRANSPORT.test(name)) own.append(name, value as string);
   if (token !== undefined && FITS_INTO_HEADER.test(token))
     own.set('authorization', `Bearer ${token}`);
-  const user = await app.authenticate(request, { token, claims });
   // The verifier demands this claim.
-  return user ? { user, expiresAtMs: claims && (claims['exp'] as number) * 1000 } : undefined;
+  const expiresAtMs = claims && (claims['exp'] as number) * 1000;
+  const answer = app.authenticate(request, { token, claims });
+  return whenKnown(isThenable(answer) ? Promise.resolve(answer) : answer, (user) =>
+    user ? { user, expiresAtMs } : undefined,
+  );
 }

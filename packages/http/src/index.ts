@@ -2,6 +2,6 @@ export type { HttpClient, HttpHandler, HttpHandlerOptions } from './api.ts';
 export type { Exchange, ExchangeListener, ResponseHeaders } from './front/exchange.ts';
 export { createUpgradeCheck } from './front/origins.ts';
 export { createHttpHandler, servedBelow } from './handler.ts';
-export { identifyBy, packRequest, verifierOf } from './identify.ts';
+export { identifyBy, identifyPacked, packRequest, verifierOf } from './identify.ts';
 export type { Identification, RequestHead, TokenConfig } from './identify.ts';
 export { createRefusalLog, type RefusalLog } from './refusal-log.ts';

@@ -98,8 +98,8 @@ export class PageSockets {
   }
 
   #admitting(page: PageSocket, identify: Identify): Identify {
-    return async (token) => {
-      const identity = await identify(token);
+    return async (...question) => {
+      const identity = await identify(...question);
       if (identity !== undefined) this.#strangers.remove(page);
       return identity;
     };

@@ -108,7 +108,7 @@ export class OpenCall implements Call {
     let identity: Identity | undefined;
     try {
       identity = await this.waitFor(
-        () => identify(this.method, this.#exchange, token, identification),
+        async () => identify(this.method, this.#exchange, token, identification),
         ruleTimeoutMs,
         () => new Error(`no answer within ${ruleTimeoutMs} ms`),
       );

@@ -45,7 +45,7 @@ function setUp(options: Partial<HttpHandlerOptions> = {}, seed = 1) {
     async connect(fetch = direct) {
       const near = await dial({ fetch });
       const { link, identify } = accepted.at(-1)!;
-      await identify(undefined);
+      await identify(undefined, '', link);
       return { near, far: link };
     },
     post: (action: string, secret = '', position = 0, init: RequestInit = {}) =>
@@ -211,7 +211,7 @@ it('keeps the user of the first request, and serves nobody without the secret', 
   const headers = { [SECRET_HEADER]: secret, [POSITION_HEADER]: '0', origin: 'https://other.test' };
   expect((await post('receive', '', 0, { headers })).status).toBe(403);
   expect(await (await post('receive', secret)).text()).toBe('for ann');
-  expect((await identify(undefined))?.user).toEqual({ id: 'ann' });
+  expect((await identify(undefined, '', link))?.user).toEqual({ id: 'ann' });
 });
 
 it('refuses positions that would leave a gap', async () => {

@@ -127,8 +127,8 @@ export class HttpPages {
   }
 
   #admitting(page: Page, identify: Identify): Identify {
-    return async (token) => {
-      const identity = await identify(token);
+    return async (...question) => {
+      const identity = await identify(...question);
       if (identity !== undefined && this.#strangers.delete(page)) page.userId = identity.user.id;
       return identity;
     };

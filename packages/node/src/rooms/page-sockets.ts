@@ -2,16 +2,18 @@
 import type { Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { BrokerConfig } from '@odradek/broker';
+import { whenKnown } from '@odradek/client/maybe-promise';
 import {
   createHttpHandler,
   createRefusalLog,
   identifyBy,
+  identifyPacked,
   packRequest,
   servedBelow,
   verifierOf,
 } from '@odradek/http';
 import type { HttpHandler } from '@odradek/http';
-import type { Clock, Logger } from '@odradek/ports';
+import type { Clock, Connection, Logger } from '@odradek/ports';
 import type { App } from '@odradek/rooms/app';
 import type { Identify, RoomServer } from '@odradek/rooms/server';
 import { SUBPROTOCOL } from '@odradek/rooms/wire';
@@ -44,16 +46,16 @@ export function acceptingPages(options: PageSocketsOptions): PageAcceptorOptions
     verify: verifierOf(config, logger, { readFile: readKeyFile }),
     onInvalidToken: (reason: string) => logRefusal(`a page's token is invalid: ${reason}`),
   };
-  // Pages that say hello in one turn of the event loop take each further step together, and share their reads of the log.
-  let endOfTurn: Promise<void> | undefined;
-  const admitting =
-    (socket: Socket, identify: Identify): Identify =>
-    async (token) => {
-      await (endOfTurn ??= nextTurn().then(() => (endOfTurn = undefined)));
-      const identity = await identify(token);
-      if (identity !== undefined) strangers.remove(socket);
+  let turn: Promise<void> | undefined;
+  const endOfTurn = (): Promise<void> => (turn ??= nextTurn().then(() => (turn = undefined)));
+  const socketsOfStrangers = new WeakMap<Connection, Socket>();
+  const identify: Identify = (token, request, connection) =>
+    whenKnown(identifyPacked(request, token, identification), (identity) => {
+      const socket = socketsOfStrangers.get(connection);
+      if (identity !== undefined && socketsOfStrangers.delete(connection))
+        strangers.remove(socket!);
       return identity;
-    };
+    });
   return {
     subprotocol: SUBPROTOCOL,
     needsSubprotocol: true,
@@ -73,9 +75,8 @@ export function acceptingPages(options: PageSocketsOptions): PageAcceptorOptions
       const running = server();
       if (running === undefined) return connection.destroy();
       strangers.add(request.socket);
-      const packed = packRequest(headOf(request));
-      const identify = identifyBy(packed, identification);
-      running.accept(connection, admitting(request.socket, identify), packed);
+      socketsOfStrangers.set(connection, request.socket);
+      running.accept(connection, identify, packRequest(headOf(request)), endOfTurn);
     },
     onRejected: (remoteAddress, reason) =>
       logRefusal(`a page's WebSocket was refused: ${reason}`, { remoteAddress }),

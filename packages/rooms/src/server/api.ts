@@ -17,7 +17,7 @@ import type { RoomBudgets } from './log/budgets.ts';
 import type { RecheckOptions } from './rechecks/api.ts';
 import type { ListedRoom } from './readers/api.ts';
 import type { HandlerFailures } from './handlers/api.ts';
-import type { Identify, SuspendedPage } from './connections/api.ts';
+import type { EndOfTurn, Identify, SuspendedPage } from './connections/api.ts';
 import type { sharedLog } from './bridges/shared-log.ts';
 import type { Calls } from './peers/calls/api.ts';
 import type { PeerCallsOptions } from './peers/calls/peer-calls.ts';
@@ -100,9 +100,10 @@ export interface RoomServer {
   readonly hasTopics: Promise<unknown>;
   /**
    * Serves a page. The host has checked its origin. Pages that come before `serving` wait. From `request`,
-   * `peers.identify` makes the same `identify` on other servers.
+   * `peers.identify` makes the same `identify` on other servers. With `endOfTurn`, the pages that say hello in one turn
+   * are admitted together, and share their reads of the log.
    */
-  accept(connection: Connection, identify: Identify, request?: string): void;
+  accept(connection: Connection, identify: Identify, request?: string, endOfTurn?: EndOfTurn): void;
   /** Serves a connection to the address in `peers`. The other end has to prove the secret. */
   acceptPeer(connection: Connection): void;
   /** Disconnects these pages because their entrance closes, and spreads their return. */

@@ -126,7 +126,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     serving,
     hasTopics: topicsExist,
     streams,
-    accept: (connection, identify, request) => void pages.accept(connection, identify, request),
+    accept: (...page) => void pages.accept(...page),
     acceptPeer: (connection) => (shares ? shares.links.accept(connection) : connection.destroy()),
     sendAway: (isLeaving) => pages.sendAway(isLeaving),
     suspension: suspensionOf(pages, handlers, channel.changes),

@@ -6,6 +6,8 @@ import { utf8Decode, utf8Length, utf8Write } from '@odradek/protocol/utf8';
 import type { FromPage, FromServer } from './messages.ts';
 
 export const LENGTHS_BYTES = 8;
+/** A body is a view if that keeps at most so many other bytes in memory, and otherwise a copy. */
+const VIEW_SLACK_BYTES = 256;
 
 export interface Frame {
   /** Parsed JSON, not checked. */
@@ -31,10 +33,18 @@ export function frameHead(message: FromPage | FromServer, bodyBytes = 0): Uint8A
 /** `text` is the message in JSON. */
 export const headBytes = (text: string): number => LENGTHS_BYTES + utf8Length(text);
 
-/** Returns the position of the body. */
-export function writeHead(target: Uint8Array, at: number, text: string, bodyBytes: number): number {
-  const end = utf8Write(text, target, at + LENGTHS_BYTES);
-  writeLength(target, at, end - at - LENGTHS_BYTES);
+/** `head` is the message in JSON, or a result of `frameHead` for any body. Returns the position of the body. */
+export function writeHead(
+  target: Uint8Array,
+  at: number,
+  head: string | Uint8Array,
+  bodyBytes: number,
+): number {
+  let end = at + head.length;
+  if (typeof head === 'string') {
+    end = utf8Write(head, target, at + LENGTHS_BYTES);
+    writeLength(target, at, end - at - LENGTHS_BYTES);
+  } else target.set(head, at);
   writeLength(target, at + 4, bodyBytes);
   return end;
 }
@@ -84,9 +94,14 @@ export class FrameReader {
     if (end > this.#end) return undefined;
     const text = utf8Decode(buffer, this.#start + LENGTHS_BYTES, bodyStart);
     this.#start = end;
-    if (end === this.#end) this.#hold(NOTHING, 0);
+    const isLast = end === this.#end;
+    if (isLast) this.#hold(NOTHING, 0);
+    let body: Uint8Array = NOTHING;
+    if (bodyBytes > 0) {
+      body = new Uint8Array(buffer.buffer, buffer.byteOffset + bodyStart, bodyBytes);
+      if (!isLast || buffer.buffer.byteLength - bodyBytes > VIEW_SLACK_BYTES) body = body.slice();
+    }
     try {
-      const body = bodyBytes === 0 ? NOTHING : new Uint8Array(buffer.subarray(bodyStart, end));
       return { message: JSON.parse(text), messageBytes, body };
     } catch (cause) {
       throw new InvalidFrame('a frame does not contain JSON', { cause });

@@ -8,10 +8,12 @@ import type { Clock, TimerHandle } from '@odradek/ports';
 export const ALARM_STEP_MS = 100;
 
 export interface Sleeper {
+  /** Belongs to `Alarms`. */
+  alarm?: Slot | undefined;
   onAlarm(): void;
 }
 
-interface Slot {
+export interface Slot {
   readonly atMs: number;
   readonly sleepers: Set<Sleeper>;
   readonly timer: TimerHandle;
@@ -20,7 +22,6 @@ interface Slot {
 export class Alarms {
   readonly #clock: Clock;
   readonly #slots = new Map<number, Slot>();
-  readonly #slotOf = new Map<Sleeper, Slot>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -31,22 +32,16 @@ export class Alarms {
     const nowMs = this.#clock.monotonicMs();
     const dueMs = nowMs + delayMs;
     const atMs = delayMs > ALARM_STEP_MS ? dueMs - (dueMs % ALARM_STEP_MS) : dueMs;
-    const before = this.#slotOf.get(sleeper);
-    if (before?.atMs === atMs && before.sleepers.has(sleeper)) return;
-    if (before !== undefined) this.#leave(before, sleeper);
-    const slot = this.#slots.get(atMs) ?? this.#open(atMs, nowMs);
-    slot.sleepers.add(sleeper);
-    this.#slotOf.set(sleeper, slot);
+    if (sleeper.alarm?.atMs === atMs) return;
+    this.clear(sleeper);
+    sleeper.alarm = this.#slots.get(atMs) ?? this.#open(atMs, nowMs);
+    sleeper.alarm.sleepers.add(sleeper);
   }
 
-  /** Every sleeper needs this at its end, also after its alarm has rung. */
   clear(sleeper: Sleeper): void {
-    const slot = this.#slotOf.get(sleeper);
-    this.#slotOf.delete(sleeper);
-    if (slot !== undefined) this.#leave(slot, sleeper);
-  }
-
-  #leave(slot: Slot, sleeper: Sleeper): void {
+    const slot = sleeper.alarm;
+    if (slot === undefined) return;
+    sleeper.alarm = undefined;
     slot.sleepers.delete(sleeper);
     if (slot.sleepers.size > 0 || this.#slots.get(slot.atMs) !== slot) return;
     this.#slots.delete(slot.atMs);
@@ -58,7 +53,7 @@ export class Alarms {
     const ring = (): void => {
       this.#slots.delete(atMs);
       for (const sleeper of sleepers) {
-        sleepers.delete(sleeper);
+        this.clear(sleeper);
         sleeper.onAlarm();
       }
     };

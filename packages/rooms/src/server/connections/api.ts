@@ -2,6 +2,7 @@
 import type { Connection } from '@odradek/ports';
 import type { User } from '../../app/rules.ts';
 import type { Doubt } from '../readers/queries/hidden-notice.ts';
+import type { MaybePromise } from '../waiting.ts';
 import type { SavedPage } from './saved-page.ts';
 
 export interface Identity {
@@ -11,13 +12,22 @@ export interface Identity {
 }
 
 /**
- * Finds the user of a connection with the app's `authenticate`. Undefined refuses. A rejection means that it cannot be
- * known now. The server checks the result, limits the time, and asks again on `recheck`.
+ * Finds the user of a connection with the app's `authenticate`. Undefined refuses. A failure means that it cannot be
+ * known now. The server checks the result, limits the time, and asks again on `recheck`. It also gets the `request` and
+ * the `connection` of `RoomServer.accept`, so that one function can serve all pages.
  */
-export type Identify = (token: string | undefined) => Promise<Identity | undefined>;
+export type Identify = (
+  token: string | undefined,
+  request: string,
+  connection: Connection,
+) => MaybePromise<Identity | undefined>;
+
+/** Resolves at the end of the present turn of the event loop. */
+export type EndOfTurn = () => Promise<void>;
 
 /** What the server that has a page's socket knows of it. */
 export interface Relayed {
+  readonly request: string;
   readonly member: string;
   readonly doubt: Doubt | undefined;
 }

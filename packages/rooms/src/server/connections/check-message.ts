@@ -32,7 +32,7 @@ const position: Check = (value) =>
   isObject(value) && number(value.offset) && Number.isSafeInteger(value.timestampMs);
 const receipt: Check = (value) => Array.isArray(value) && value.length === 3 && value.every(number);
 const topicOrQuery: Check = (value) =>
-  text(NAME_BYTES_MAX)(value) && name((value as string).split('?', 1)[0]);
+  name(value) || (text(NAME_BYTES_MAX)(value) && name((value as string).split('?', 1)[0]));
 const mayBeEarly: Check = (value) =>
   isObject(value) && (value.type === 'join' || value.type === 'follow');
 const request = { id: number, room: name, topic: name };
@@ -99,37 +99,35 @@ const FIELDS: {
   signal: { room: name, name: text(255), data: anyText },
 };
 
-const CHECKS: ReadonlyMap<unknown, readonly { readonly field: string; readonly check: Check }[]> =
-  /* @__PURE__ */ new Map(
-    Object.entries(FIELDS).map(([type, fields]) => [
-      type,
-      Object.entries<Check>(fields).map(([field, check]) => ({ field, check })),
-    ]),
-  );
+/** By the type of a message: the checks of its fields, and the names of those that it must have. */
+const SHAPES = /* @__PURE__ */ new Map(
+  Object.entries<Record<string, Check>>(FIELDS).map(([type, fields]) => {
+    const required = Object.keys(fields).filter((field) => !fields[field]!(undefined));
+    return [type as unknown, { checks: new Map(Object.entries(fields)), required }];
+  }),
+);
+
+const invalid = ({ type }: Record<string, unknown>, field: string): InvalidFrame =>
+  new InvalidFrame(`\`${field}\` of ${String(type)} is invalid`);
 
 /** Returns only the known fields, because a request that waits would keep the others in memory. Throws `InvalidFrame`. */
 export function checkMessage(message: unknown): FromPage {
-  const checks = isObject(message) ? CHECKS.get(message.type) : undefined;
-  if (!isObject(message) || checks === undefined)
-    throw new InvalidFrame('the type of a message is unknown');
-  let unknownCount = Object.keys(message).length - 1;
-  for (const { field, check } of checks) {
-    const value = message[field];
-    if (!check(value)) throw new InvalidFrame(`\`${field}\` of ${String(message.type)} is invalid`);
-    if (value !== undefined) unknownCount--;
+  const known = message as Record<string, unknown>;
+  const shape = SHAPES.get(known?.type);
+  if (shape === undefined) throw new InvalidFrame('the type of a message is unknown');
+  for (const field of shape.required) if (known[field] === undefined) throw invalid(known, field);
+  let hasUnknown = false;
+  for (const field in known) {
+    const check = shape.checks.get(field);
+    if (check === undefined) hasUnknown ||= field !== 'type';
+    else if (!check(known[field])) throw invalid(known, field);
   }
-  const known = unknownCount === 0 ? message : only(message, checks);
-  if (isObject(known.after))
+  if (hasUnknown) {
+    const kept = ['type', ...shape.checks.keys()].filter((field) => known[field] !== undefined);
+    return checkMessage(Object.fromEntries(kept.map((field) => [field, known[field]])));
+  }
+  if (known.after !== undefined && isObject(known.after))
     known.after = { offset: known.after.offset, timestampMs: known.after.timestampMs };
   if (Array.isArray(known.early)) known.early = known.early.map(checkMessage);
   return known as FromPage;
-}
-
-function only(
-  message: Record<string, unknown>,
-  checks: readonly { readonly field: string }[],
-): Record<string, unknown> {
-  const known: Record<string, unknown> = { type: message.type };
-  for (const { field } of checks) if (message[field] !== undefined) known[field] = message[field];
-  return known;
 }

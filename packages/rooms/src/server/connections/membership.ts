@@ -35,12 +35,6 @@ function noAnswer(error: unknown): NoAnswer {
 /** A text is the reason of a denial. */
 type Answer = string | undefined | NoAnswer;
 
-/** One that has been asked. */
-interface Question {
-  readonly version: number;
-  readonly answer: MaybePromise<Answer>;
-}
-
 function answerOf(asker: Asker, page: Page, room: string): MaybePromise<Answer> {
   try {
     const answer = asker.whyUnreadable(page, room);
@@ -79,26 +73,21 @@ export class Membership implements RoomAccess {
     return this.#told !== 'denied';
   }
 
-  /** The first `check`. A right that is granted at once counts at once, so the requests behind the join need not wait. */
-  join(): void {
-    const asker = (this.#asker = this.#newAsker());
-    const version = ++this.#version;
-    const answer = answerOf(asker, this.page, this.room);
-    // The rule itself may have asked for a recheck.
-    // A denial comes later, and then ends those requests without an answer to each.
-    if (answer !== undefined || version !== this.#version)
-      this.#beginAsking(asker, { version, answer });
-    else this.#decide(undefined);
-  }
-
-  /** Asks the read rule. An answer to an earlier call does not count any more. */
-  check(): void {
+  /**
+   * Asks the read rule. An answer to an earlier call does not count any more. With `isJoining`, a right that is granted at
+   * once counts at once, so the requests behind the join need not wait.
+   */
+  check(isJoining = false): void {
+    const { services, account, changes } = this.page;
     const isAsking = this.state === 'checking' && this.#version > 0;
     this.state = 'checking';
     this.#version++;
     this.#asker?.forget();
-    if (isAsking) this.page.changes.notify();
-    else this.#beginAsking((this.#asker = this.#newAsker()));
+    if (isAsking) return changes.notify();
+    this.#asker = new Asker(services, account.id, () => {});
+    this.#ask(this.#asker, isJoining).catch((error: unknown) => {
+      if (!changes.isClosed) services.warnings.warn('a read rule cannot be asked', { error });
+    });
   }
 
   doubtViews(): void {
@@ -160,42 +149,40 @@ export class Membership implements RoomAccess {
     this.#endRequests();
   }
 
-  #newAsker(): Asker {
-    return new Asker(this.page.services, this.page.account.id, () => {});
-  }
-
-  #beginAsking(asker: Asker, first?: Question): void {
-    const { account } = this.page;
-    account.heldBytes += COSTS.question;
-    const release = (): void => void (account.heldBytes -= COSTS.question);
-    // It rejects only when the connection closes.
-    this.#ask(asker, first).then(release, release);
-  }
-
-  async #ask(asker: Asker, first: Question | undefined): Promise<void> {
+  async #ask(asker: Asker, isJoining: boolean): Promise<void> {
     const { page, room } = this;
-    for (let failures = 0; first !== undefined || this.state === 'checking'; first = undefined) {
-      const version = first?.version ?? this.#version;
-      const answer = await (first ? first.answer : answerOf(asker, page, room));
-      if (version !== this.#version) continue;
-      if (typeof answer !== 'object') return this.#decide(answer);
-      if (failures++ === 0)
-        page.output.send({ type: 'delayed', room, errorName: 'RuleFailed', reason: answer.reason });
-      // The page must hear that the waiting is over.
-      if (this.#told === 'granted') this.#told = undefined;
-      if (answer.isLate) continue;
-      await page.changes.until(
-        () => version !== this.#version,
-        retryPauseMs(page.services.random, failures, RETRY_MS_MAX),
-      );
+    const { account, output, changes, services } = page;
+    account.heldBytes += COSTS.question;
+    try {
+      for (let failures = 0; this.state === 'checking'; isJoining = false) {
+        const version = this.#version;
+        const asked = answerOf(asker, page, room);
+        if (isJoining && asked !== undefined) output.expectMore();
+        // A denial comes later, and then ends the requests behind the join without an answer to each.
+        const answer = isJoining && asked === undefined ? asked : await asked;
+        if (version !== this.#version) continue;
+        if (typeof answer !== 'object') return this.#decide(answer);
+        if (failures++ === 0)
+          output.send({ type: 'delayed', room, errorName: 'RuleFailed', reason: answer.reason });
+        // The page must hear that the waiting is over.
+        if (this.#told === 'granted') this.#told = undefined;
+        if (answer.isLate) continue;
+        const pauseMs = retryPauseMs(services.random, failures, RETRY_MS_MAX);
+        await changes.until(() => version !== this.#version, pauseMs);
+      }
+    } finally {
+      account.heldBytes -= COSTS.question;
     }
   }
 
   #decide(reason: string | undefined): void {
     const { page, room } = this;
     const state = reason === undefined ? 'granted' : 'denied';
-    [this.state, this.#reason, this.#asker] = [state, reason, undefined];
-    if (this.#told === undefined) page.output.expectMore();
+    this.state = state;
+    this.#reason = reason;
+    this.#asker = undefined;
+    // The requests that have waited for the first decision go on in this turn.
+    if (this.#told === undefined && this.requests.size > 0) page.output.expectMore();
     if (this.#told !== state) {
       if (reason === undefined) page.output.send({ type: 'joined', room });
       else deny(page, { room, errorName: 'NotAllowed', reason });

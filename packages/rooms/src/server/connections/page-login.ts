@@ -4,11 +4,12 @@ import { utf8Length } from '@odradek/protocol/core';
 import { reasonIn } from '../../app/refusal.ts';
 import type { User } from '../../app/rules.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
-import type { Identify, Identity } from './api.ts';
+import type { Identity } from './api.ts';
 import { hasAnyView } from '../readers/queries/query-names.ts';
 import { Asker } from '../users/asker.ts';
 import { Late, retryPauseMs, type Changes, type MaybePromise } from '../waiting.ts';
 import type { Services } from '../services.ts';
+import type { Output } from './output.ts';
 import type { SavedLogin } from './saved-page.ts';
 import { hashOfUser } from '../users/user-hash.ts';
 
@@ -24,18 +25,19 @@ export type Bye = Omit<MessageOf<FromServer, 'bye'>, 'type'>;
 /** The connection that a login belongs to. */
 export interface LoginHost {
   readonly services: Services;
-  readonly identify: Identify;
   readonly changes: Changes;
-  askForToken(): void;
+  readonly output: Pick<Output, 'send'>;
+  identify(token: string | undefined): MaybePromise<Identity | undefined>;
   /** `authenticate` has returned a user for whom a view may decide otherwise. */
   onUserChanged(): void;
   end(bye: Bye): void;
 }
 
 export class PageLogin {
+  token: string | undefined;
+  /** Until `authenticate` has answered, this is only what the page claims. */
+  expectedId: string | undefined;
   readonly #host: LoginHost;
-  #token: string | undefined;
-  #expectedId: string | undefined;
   #user: User | undefined;
   /** As in `SavedLogin`. */
   #userHash: string | undefined;
@@ -49,24 +51,15 @@ export class PageLogin {
 
   constructor(host: LoginHost, token: string | undefined, expectedId: string | undefined) {
     this.#host = host;
-    this.#token = token;
-    this.#expectedId = expectedId;
-  }
-
-  /** Until `authenticate` has answered, this is only what the page claims. */
-  get expectedId(): string | undefined {
-    return this.#expectedId;
-  }
-
-  get token(): string | undefined {
-    return this.#token;
+    this.token = token;
+    this.expectedId = expectedId;
   }
 
   /** Undefined while `authenticate` is asked. */
   save(): SavedLogin | undefined {
     return this.#isBusy
       ? undefined
-      : { token: this.#token, expiresAtMs: this.#expiresAtMs, userHash: this.#userHash };
+      : { token: this.token, expiresAtMs: this.#expiresAtMs, userHash: this.#userHash };
   }
 
   /**
@@ -87,20 +80,24 @@ export class PageLogin {
     return this.#isBusy || this.#host.changes.isClosed ? this.#userLater() : this.#user!;
   }
 
-  /** Asks `authenticate`, with a new token or the last one. */
-  check(token?: string): void {
+  /**
+   * Asks `authenticate`, with a new token or the last one. With `isSigningIn`, an answer that comes at once counts at once,
+   * because the page has nothing yet that it could disturb.
+   */
+  check(token?: string, isSigningIn = false): void {
     if (token === undefined && this.#renewal === 'due') {
       this.#renewal = 'requested';
       this.#renewWithin(LATE_RENEWAL_MS);
     }
     if (token === undefined && this.#renewal !== undefined) return;
-    [this.#token, this.#renewal] = [token ?? this.#token, undefined];
+    this.token = token ?? this.token;
+    this.#renewal = undefined;
     this.#version++;
     if (this.#asker !== undefined) return;
     // Until a page's user is known, it has turns of its own.
     this.#asker = new Asker(this.#host.services, this.#user?.id ?? this, () => {});
     // It rejects only when the connection closes.
-    this.#ask(this.#asker).catch(() => {});
+    this.#ask(this.#asker, isSigningIn).catch(() => {});
   }
 
   close(): void {
@@ -117,13 +114,14 @@ export class PageLogin {
     return this.#user!;
   }
 
-  async #ask(asker: Asker): Promise<void> {
-    const { services, identify, changes } = this.#host;
+  async #ask(asker: Asker, isSigningIn: boolean): Promise<void> {
+    const { services, changes } = this.#host;
     const { random, warnings } = services;
     for (let failures = 0; !changes.isClosed;) {
       const version = this.#version;
       try {
-        const identity = await asker.identity(() => identify(this.#token), version);
+        const answer = asker.identity(() => this.#host.identify(this.token), version);
+        const identity = answer instanceof Promise || !isSigningIn ? await answer : answer;
         if (version === this.#version && !changes.isClosed) return this.#accept(identity);
       } catch (error) {
         if (changes.isClosed) return;
@@ -146,14 +144,16 @@ export class PageLogin {
       return this.#host.end({ errorName: 'Unauthenticated', reason: 'you are not signed in' });
     checkUser(identity.user);
     const { id } = identity.user;
-    if (id !== (this.#expectedId ??= id))
+    if (id !== (this.expectedId ??= id))
       return this.#host.end({
         errorName: 'OtherUser',
         reason: 'another user is signed in than the page expects',
       });
     this.close();
     this.#renewBefore(leftMs);
-    [this.#user, this.#expiresAtMs, this.#asker] = [identity.user, identity.expiresAtMs, undefined];
+    this.#user = identity.user;
+    this.#expiresAtMs = identity.expiresAtMs;
+    this.#asker = undefined;
     this.#noteChange(identity.user);
     changes.notify();
   }
@@ -179,7 +179,7 @@ export class PageLogin {
     const expire = (): void =>
       host.end({ errorName: 'Unauthenticated', reason: 'the token has expired' });
     this.#timer = host.services.clock.setTimeout(expire, timeoutMs);
-    host.askForToken();
+    host.output.send({ type: 'renew' });
   }
 }
 

@@ -22,12 +22,13 @@ export function drop(page: Page, dropped: Omit<Dropped, 'type'>): void {
 }
 
 export class PagePresence {
+  /** Changed only by `setHidden`. */
+  isHidden = false;
   readonly #page: Page;
   /** What the page wants to show, by room. */
   readonly #states = new Map<string, { readonly membership: Membership; readonly state: string }>();
   readonly #deciding = new Map<string, Promise<void>>();
   #undecided = 0;
-  #isHidden = false;
 
   constructor(page: Page) {
     this.#page = page;
@@ -35,10 +36,6 @@ export class PagePresence {
 
   get isShown(): boolean {
     return this.#states.size > 0;
-  }
-
-  get isHidden(): boolean {
-    return this.#isHidden;
   }
 
   get isBusy(): boolean {
@@ -57,8 +54,8 @@ export class PagePresence {
 
   /** Hides the page from others while it does not answer. */
   setHidden(isHidden: boolean): void {
-    if (isHidden === this.#isHidden) return;
-    this.#isHidden = isHidden;
+    if (isHidden === this.isHidden) return;
+    this.isHidden = isHidden;
     for (const room of this.#states.keys()) this.#show(room);
   }
 
@@ -150,7 +147,7 @@ export class PagePresence {
 
   #show(room: string): void {
     const { services, memberId, publicUser } = this.#page;
-    const wanted = this.#isHidden ? undefined : this.#states.get(room);
+    const wanted = this.isHidden ? undefined : this.#states.get(room);
     if (wanted === undefined) return services.presence.set(room, memberId, null);
     if (wanted.membership.state !== 'granted' && wanted.membership.state !== 'dormant') return;
     if (services.app.rulesOf(room)!.presence)

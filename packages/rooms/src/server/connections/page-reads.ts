@@ -61,7 +61,7 @@ export class PageReads implements ReadOwner {
     if (problem !== undefined) return fail('TooManyRequests', problem);
     if (partition.hasRows && message.type !== 'follow')
       return fail('InvalidRequest', `${topic} has rows, so it has no older or unread events`);
-    this.#add(id, membership, partition, (parts) => {
+    this.#add({ id, membership, partition, owner: this }, (parts) => {
       if (message.type === 'follow' && query)
         return new LiveQuery(parts, query, message, this.hiddenNotice);
       if (message.type === 'follow') return new Subscription(parts, message.after, message);
@@ -77,7 +77,7 @@ export class PageReads implements ReadOwner {
     if (!partition.hasCaughtUp) throw new Error(`the store of ${saved.topic} is being built`);
     if (partition.nextOffset !== saved.nextOffset)
       throw new Error(`${saved.topic} has changed while the page was suspended`);
-    this.#add(saved.id, membership, partition, (parts) => {
+    this.#add({ id: saved.id, membership, partition, owner: this }, (parts) => {
       if (saved.type === 'follow') return new Subscription(parts, 'live', saved);
       if (saved.type === 'count') return new UnreadCount(parts, saved.unread);
       const query = queryIn(services, { room: membership.room, topic: saved.name });
@@ -121,16 +121,11 @@ export class PageReads implements ReadOwner {
       this.#page.output.send({ type: 'reset', id, cause: 'behind', hides: true });
   }
 
-  #add(
-    id: number,
-    membership: Membership,
-    partition: ReadParts['partition'],
-    create: (parts: ReadParts) => Request,
-  ): void {
-    const request = create({ id, membership, partition, owner: this });
+  #add(parts: ReadParts, create: (parts: ReadParts) => Request): void {
+    const request = create(parts);
     this.#page.account.heldBytes += costOf(request instanceof UnreadCount);
-    this.#requests.set(id, request);
-    membership.requests.set(id, request);
+    this.#requests.set(parts.id, request);
+    parts.membership.requests.set(parts.id, request);
   }
 }
 

@@ -59,13 +59,14 @@ export function denialOfJoin(
 
 /** A part is created when the page first needs it. */
 export class PageRooms implements MembershipOwner {
+  /** Undefined until the page has sent a presence or a signal. */
+  presence: PagePresence | undefined;
+  writes: PageWrites | undefined;
   readonly #page: Page;
   readonly #writer: Writer;
   readonly #memberships = new SmallMap<string, Membership>();
   readonly #reads: PageReads;
-  #writes: PageWrites | undefined;
   #checks: PageChecks | undefined;
-  #presence: PagePresence | undefined;
   #watches: PageWatches | undefined;
 
   constructor(page: Page, writer: Writer) {
@@ -74,18 +75,9 @@ export class PageRooms implements MembershipOwner {
     this.#reads = new PageReads(page);
   }
 
-  /** Undefined until the page has sent a presence or a signal. */
-  get presence(): PagePresence | undefined {
-    return this.#presence;
-  }
-
-  get writes(): PageWrites | undefined {
-    return this.#writes;
-  }
-
   /** A page without waiting writes may always send one, so that it never depends on the user's other pages. */
   get hasTooManyWrites(): boolean {
-    return this.#writes?.isEmpty === false && this.#page.account.hasTooManyWrites;
+    return this.writes?.isEmpty === false && this.#page.account.hasTooManyWrites;
   }
 
   /** Throws `InvalidFrame` or `MalformedFrame`. */
@@ -115,10 +107,10 @@ export class PageRooms implements MembershipOwner {
           membership,
         );
       case 'write':
-        this.#writes ??= new PageWrites(this.#page, this.#writer, this.#memberships);
-        return this.#writes.add(message, body);
+        this.writes ??= new PageWrites(this.#page, this.#writer, this.#memberships);
+        return this.writes.add(message, body);
       case 'withdraw':
-        return this.#writes?.withdraw(message.sequence);
+        return this.writes?.withdraw(message.sequence);
       case 'watch':
         return this.#usedWatches().watch(message, membership);
       case 'presence':
@@ -132,7 +124,7 @@ export class PageRooms implements MembershipOwner {
   recheck(room: string | undefined): void {
     if (room === undefined) for (const membership of this.#memberships.values()) membership.check();
     else this.#memberships.get(room)?.check();
-    this.#writes?.decideAgain(room);
+    this.writes?.decideAgain(room);
   }
 
   /** Evaluates the views again, in one room or all. */
@@ -152,8 +144,8 @@ export class PageRooms implements MembershipOwner {
 
   /** Undefined while any part has work to do. */
   save(): SavedRoom[] | undefined {
-    const parts = [this.#reads, this.#checks, this.#presence, this.#watches];
-    if (this.#writes?.isEmpty === false || parts.some((part) => part?.isBusy)) return undefined;
+    const parts = [this.#reads, this.#checks, this.presence, this.#watches];
+    if (this.writes?.isEmpty === false || parts.some((part) => part?.isBusy)) return undefined;
     const rooms: SavedRoom[] = [];
     for (const membership of this.#memberships.values()) {
       const name = membership.room;
@@ -164,7 +156,7 @@ export class PageRooms implements MembershipOwner {
       rooms.push({
         name,
         ...right,
-        ...this.#presence?.save(name),
+        ...this.presence?.save(name),
         ...this.#watches?.save(name),
         requests,
       });
@@ -190,14 +182,14 @@ export class PageRooms implements MembershipOwner {
   }
 
   close(): void {
-    this.#writes?.close();
+    this.writes?.close();
     this.#checks?.close();
     for (const membership of this.#memberships.values()) this.#leave(membership);
   }
 
   onDecided(membership: Membership): void {
     this.#watches?.update(membership);
-    this.#presence?.update(membership);
+    this.presence?.update(membership);
   }
 
   protected get hiddenNotice(): HiddenNotice {
@@ -206,11 +198,11 @@ export class PageRooms implements MembershipOwner {
 
   protected uses(isMeant: (room: string) => boolean): boolean {
     const isJoined = this.#memberships.values().some(({ room }) => isMeant(room));
-    return isJoined || this.#writes?.uses(isMeant) === true;
+    return isJoined || this.writes?.uses(isMeant) === true;
   }
 
   #usedPresence(): PagePresence {
-    return (this.#presence ??= new PagePresence(this.#page));
+    return (this.presence ??= new PagePresence(this.#page));
   }
 
   #usedWatches(): PageWatches {
@@ -220,7 +212,7 @@ export class PageRooms implements MembershipOwner {
   #join(room: string): void {
     const denial = denialOfJoin(this.#page.services.app, this.#page, room);
     if (denial !== undefined) return deny(this.#page, denial);
-    this.#add(room).join();
+    this.#add(room).check(true);
   }
 
   #add(room: string): Membership {

@@ -1,16 +1,19 @@
 /** All pages that are connected to a server, by user and by writer. */
 import type { Connection } from '@odradek/ports';
-import type { Identify, Origin, SuspendedPage } from './api.ts';
+import type { EndOfTurn, Identify, Origin, SuspendedPage } from './api.ts';
 import type { RecheckOptions } from '../rechecks/api.ts';
 import type { Account } from '../users/accounts.ts';
 import type { Writer } from '../log/writes/write.ts';
 import { Alarms } from './alarms.ts';
-import { PageConnection, frameLimitsOf, type PageList } from './page-connection.ts';
+import { PageConnection, welcomeEndOf, type PageList } from './page-connection.ts';
 import { PageRooms } from './page-rooms.ts';
 import type { Services } from '../services.ts';
 import type { SavedPage } from './saved-page.ts';
 import { Outputs } from './output.ts';
 
+const MESSAGE_BYTES_MAX = 128 * 1024;
+/** A record that is somewhat too large gets a refusal, and does not end the connection. */
+const BODY_TOLERANCE_BYTES = 64 * 1024;
 /** Lets the pages return about as fast as the next server can admit them. */
 const RETURN_MS_PER_PAGE = 1;
 const RETURN_MS_MIN = 1_000;
@@ -21,7 +24,7 @@ export class Pages implements PageList {
   readonly ready: Promise<void>;
   readonly alarms: Alarms;
   readonly frameLimits: PageList['frameLimits'];
-  readonly rowTopics: readonly string[];
+  readonly welcomeEnd: string;
   usedMs = -Infinity;
   /** A server that shares the partitions replaces it. */
   roomsOf: PageList['roomsOf'] = (page, writer) => new PageRooms(page, writer);
@@ -39,10 +42,9 @@ export class Pages implements PageList {
     this.#serverId = serverId;
     this.ready = ready;
     this.alarms = new Alarms(services.clock);
-    this.frameLimits = frameLimitsOf(services.app.limits.recordBytes);
-    this.rowTopics = [...services.app.topics.values()].flatMap(({ name, keep }) =>
-      keep === 'latest' ? name : [],
-    );
+    const bodyBytes = services.app.limits.recordBytes + BODY_TOLERANCE_BYTES;
+    this.frameLimits = { messageBytes: MESSAGE_BYTES_MAX, bodyBytes };
+    this.welcomeEnd = welcomeEndOf(services);
   }
 
   /** Whether any page has been welcomed. */
@@ -66,8 +68,13 @@ export class Pages implements PageList {
     return this.#byUser.get(userId) ?? [];
   }
 
-  accept(connection: Connection, identify: Identify, origin: Origin = ''): PageConnection {
-    const page = new PageConnection(this, connection, identify, origin);
+  accept(
+    connection: Connection,
+    identify: Identify,
+    origin: Origin = '',
+    endOfTurn?: EndOfTurn,
+  ): PageConnection {
+    const page = new PageConnection(this, connection, identify, origin, endOfTurn);
     this.#strangers.add(page);
     connection.start(page);
     if (this.#isClosed) page.end({ errorName: 'Unavailable', reason: 'the server is stopping' });
@@ -103,25 +110,21 @@ export class Pages implements PageList {
     for (const { page, saved } of pages) page.resumeWatches(saved);
   }
 
-  admit(
-    page: PageConnection,
-    userId: string,
-    writer: Writer,
-  ): { memberId: string; account: Account } | undefined {
+  admit(page: PageConnection, userId: string, writer: Writer): Account | undefined {
     const { app, accounts } = this.services;
     this.#byWriter
       .get(writer.key)
       ?.end({ errorName: 'Replaced', reason: 'the same outbox has connected again' });
     const ofUser = this.#byUser.get(userId) ?? [];
     if (ofUser.length >= app.limits.user.connections) return undefined;
-    const account = accounts.enter(userId);
     this.#byUser.set(userId, ofUser.concat(page));
     this.#strangers.delete(page);
     this.#byWriter.set(writer.key, page);
-    return {
-      memberId: `${this.#serverId}.${(this.#admitted++).toString(36)}`,
-      account,
-    };
+    return accounts.enter(userId);
+  }
+
+  newMemberId(): string {
+    return `${this.#serverId}.${(this.#admitted++).toString(36)}`;
   }
 
   remove(page: PageConnection): void {

@@ -7,7 +7,8 @@ export function roomMetrics(pages: Pages): readonly MetricFamily[] {
   const { counters } = pages.services;
   const rules = Object.entries(counters.rules);
   let [open, slow, waiting, longestWaitMs] = [0, 0, 0, 0];
-  for (const { output, writes, isRelayed } of pages.welcomed()) {
+  for (const { output, rooms, isRelayed } of pages.welcomed()) {
+    const writes = rooms?.writes;
     if (!isRelayed) open++;
     if (output.isBlocked && !isRelayed) slow++;
     if (writes === undefined || writes.isEmpty) continue;

@@ -27,6 +27,8 @@ export interface RecordOutput {
   readonly writer: string | undefined;
   readonly isBlocked: boolean;
   send(message: FromServer): void;
+  /** Says that more will be sent in this turn, but only in a later promise. */
+  expectMore(): void;
   sendRecord(id: number, record: LogRecord, isPartial?: true): void;
   sendRecords(id: number, records: readonly LogRecord[], isPartial?: true): void;
   /** Lets the partial records take effect. */

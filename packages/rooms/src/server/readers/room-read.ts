@@ -51,15 +51,15 @@ export interface Attempt {
 
 export abstract class RoomRead implements Request {
   protected readonly parts: ReadParts;
-  /** Set in the topic of durable actors. */
-  readonly #kind: ReturnType<typeof kindOfTopic>;
+  /** Set in the topic of durable actors, whose records a page does not get as they are. */
+  protected readonly actorKind: ReturnType<typeof kindOfTopic>;
   #attempt = 0;
   /** Set while a step waits for its turn. */
   #leaveLine: ((error: Error) => void) | undefined;
 
   constructor(parts: ReadParts) {
     this.parts = parts;
-    this.#kind = kindOfTopic(parts.membership.page.services.app, parts.partition.client.topic);
+    this.actorKind = kindOfTopic(parts.membership.page.services.app, parts.partition.client.topic);
   }
 
   end(): void {
@@ -77,14 +77,9 @@ export abstract class RoomRead implements Request {
     return { id, topic: partition.client.topic, nextOffset: partition.nextOffset };
   }
 
-  /** Whether the page does not get the records as they are. */
-  protected get hasShownForm(): boolean {
-    return this.#kind !== undefined;
-  }
-
   /** Undefined if the page gets the records as they are. */
   protected get showing(): MaybePromise<(record: LogRecord) => LogRecord> | undefined {
-    const kind = this.#kind;
+    const kind = this.actorKind;
     if (kind === undefined) return undefined;
     const { page } = this.parts.membership;
     const { topic } = this.parts.partition.client;
@@ -102,6 +97,7 @@ export abstract class RoomRead implements Request {
     this.#outdate();
     const number = this.#attempt;
     membership.rouse();
+    output.expectMore();
     const isOutdated = (): boolean => number !== this.#attempt || changes.isClosed;
     const check = (): void => {
       if (isOutdated()) throw new Outdated();
@@ -150,6 +146,7 @@ export abstract class RoomRead implements Request {
       const { showing } = this;
       const show = showing && (await showing);
       if (isOutdated() || membership.state !== 'granted') return false;
+      output.expectMore();
       output.sendRecords(id, show ? records.map(show) : records, isPartial);
       return true;
     };
@@ -173,7 +170,8 @@ export abstract class RoomRead implements Request {
             return (await trySend(records, isPartial)) ? count : 0;
           });
       } finally {
-        account.addOffsets(-offsets.length);
+        // A negative zero would turn this field of all accounts into an object.
+        account.addOffsets(0 - offsets.length);
       }
     };
     const lookUp: Attempt['lookUp'] = (run) => step(run, true);

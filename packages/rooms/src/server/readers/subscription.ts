@@ -104,26 +104,34 @@ export class Subscription extends RoomRead implements RoomListener {
   onRecord(record: LogRecord): void {
     const { id, membership, partition } = this.parts;
     if (partition.hasRows && tableOfKey(record.key)) return this.#onCall(record);
-    const show = this.#isLive && membership.maySend ? this.showing : undefined;
+    if (!this.#isLive) return this.#hold(record);
+    if (!membership.maySend) return this.#fallBehind();
+    const show = this.actorKind && this.showing;
     if (show instanceof Promise) {
       // Catching up waits for the user again.
       show.catch(() => {});
-      this.#fallBehind();
-    } else if (this.#isLive && membership.maySend) {
-      assert(record.offset > this.#after, 'a page gets each record once, and in order');
-      const hasMore = record.group?.hasMore ?? this.#isInRound;
-      this.#isPartial = hasMore || this.#ownSequence !== undefined;
-      const shown = show ? show(record) : record;
-      membership.page.output.sendRecord(id, shown, this.#isPartial || undefined);
-      this.#after = record.offset;
-      if (!hasMore) this.#complete();
-    } else if (this.#isLive) this.#fallBehind();
-    else if (this.#held !== undefined) {
-      this.#held.bytes += record.encoded.length;
-      const isTooMuch =
-        this.#held.records.push(record) > HELD_MAX || this.#held.bytes > HELD_BYTES_MAX;
-      if (isTooMuch || !membership.maySend) this.#held = undefined;
+      return this.#fallBehind();
     }
+    assert(record.offset > this.#after, 'a page gets each record once, and in order');
+    // Only bridges have rounds.
+    const hasMore = record.group?.hasMore ?? (partition.router.rounds.hasSource && this.#isInRound);
+    this.#isPartial = hasMore || this.#ownSequence !== undefined;
+    membership.page.output.sendRecord(
+      id,
+      show ? show(record) : record,
+      this.#isPartial || undefined,
+    );
+    this.#after = record.offset;
+    if (this.#isPartial && !hasMore) this.#complete();
+  }
+
+  /** Keeps what arrives during the last step of catching up. */
+  #hold(record: LogRecord): void {
+    const held = this.#held;
+    if (held === undefined) return;
+    held.bytes += record.encoded.length;
+    const isTooMuch = held.records.push(record) > HELD_MAX || held.bytes > HELD_BYTES_MAX;
+    if (isTooMuch || !this.parts.membership.maySend) this.#held = undefined;
   }
 
   onMark(mark: LogRecord): void {
@@ -226,7 +234,7 @@ export class Subscription extends RoomRead implements RoomListener {
   /** Most pages that return have missed nothing, or what another page of the room has just been sent. */
   #resumeAtOnce(after: Position): boolean {
     const { id, membership, partition } = this.parts;
-    if (!membership.maySend || this.#isInRound || this.hasShownForm) return false;
+    if (!membership.maySend || this.#isInRound || this.actorKind !== undefined) return false;
     const missed = recentEventsSince(partition, membership.room, after, this.#fewEvents);
     if (missed === undefined) return false;
     const { output } = membership.page;

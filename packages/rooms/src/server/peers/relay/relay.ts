@@ -33,7 +33,7 @@ export function startRelay(
   shares.serve(SERVICE, (connection, header) => {
     const { request, member, doubt } = (header ?? {}) as Partial<Header>;
     if (typeof request === 'string' && typeof member === 'string')
-      return void pages.accept(connection, identify(request), { member, doubt });
+      return void pages.accept(connection, identify(request), { request, member, doubt });
     const { remoteAddress } = connection;
     warnings.warn('another server has not said whose page it relays', { remoteAddress });
     connection.destroy();

@@ -21,13 +21,13 @@ export class RemoteLine implements Line, ConnectionHandler {
   #isClosed = false;
 
   constructor(user: LineUser, peer: Peer) {
-    const { origin, memberId, writer, publicUser, token } = user.page;
+    const { origin, memberId, writer, publicUser, login } = user.page;
     const header: Header = { request: origin as string, member: memberId, doubt: user.doubt };
     this.#user = user;
-    this.#token = token;
+    this.#token = login!.token;
     this.#channel = peer.open(SERVICE, header);
     this.#channel.start(this);
-    const who = { writer: writer!.id, user: publicUser.id, token };
+    const who = { writer: writer!.id, user: publicUser.id, token: this.#token };
     this.send({ type: 'hello', version: PROTOCOL_VERSION, ...who });
   }
 
@@ -43,7 +43,7 @@ export class RemoteLine implements Line, ConnectionHandler {
   }
 
   passNewToken(): void {
-    const { token } = this.#user.page;
+    const { token } = this.#user.page.login!;
     if (token !== this.#token) this.send({ type: 'token', token: (this.#token = token!) });
   }
 

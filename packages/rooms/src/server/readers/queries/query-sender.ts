@@ -140,8 +140,9 @@ export class QuerySender implements Outlet {
     this.news = 'rows';
     if (this.isViewed && this.wishes.views && this.wishes.changes)
       records = this.#withStamp(records);
-    if (records.length === 1) output.sendRecord(this.#id, records[0]!, true);
-    else output.sendRecords(this.#id, records, true);
+    if (records.length === 1) return output.sendRecord(this.#id, records[0]!, true);
+    output.expectMore();
+    output.sendRecords(this.#id, records, true);
   }
 
   /** Returns whether there was anything to tell. */
