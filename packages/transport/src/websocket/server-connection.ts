@@ -11,6 +11,7 @@ import {
 } from '@odradek/ports';
 import { formatAddress } from '../address.ts';
 import { sendHighWaterBytes } from '../buffer-limits.ts';
+import { readDirectly } from '../direct-reads.ts';
 import { connectionError } from '../errors.ts';
 import { Inbox } from '../inbox.ts';
 import { descriptorOf, writeNow } from '../small-writes.ts';
@@ -109,6 +110,7 @@ export class WebSocketServerConnection implements Connection, FrameHandler {
     this.#sendsPings = options.heartbeatIntervalMs !== Infinity;
     // Only `send` puts pings between the data.
     this.#descriptor = this.#sendsPings ? -1 : descriptorOf(socket);
+    if (descriptorOf(socket) >= 0) readDirectly(socket);
     (socket as Owned)[OWNER] = this;
     const { onData, onClose } = WebSocketServerConnection.#listeners;
     // The socket ends when the client has ended its side.
