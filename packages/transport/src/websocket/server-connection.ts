@@ -82,6 +82,7 @@ export class WebSocketServerConnection implements Connection, FrameHandler {
   #phase: 'open' | 'closing' | 'closed' = 'open';
   /** After the client's close frame, or one that is invalid, nothing more is read. */
   #isInputOver = false;
+  #givenAddress: string | undefined;
   #cause: Error | undefined;
   #graceTimer: TimerHandle | undefined;
   #missedHeartbeats = 0;
@@ -136,7 +137,12 @@ export class WebSocketServerConnection implements Connection, FrameHandler {
 
   /** It costs a system call, so it is found out on first use. The socket remembers it, but only if it was open then. */
   get remoteAddress(): string {
-    return addressOf(this.#socket);
+    return this.#givenAddress ?? addressOf(this.#socket);
+  }
+
+  /** For a broker that passes on the connection of its own client. */
+  set remoteAddress(address: string) {
+    this.#givenAddress = address;
   }
 
   start(handler: ConnectionHandler): void {
