@@ -1,6 +1,6 @@
 /** Reads batches from the tail of a log: the newest batches, which tail.ts keeps in memory. */
-import { BATCH_HEADER_BYTES, BatchView, offset } from '@odradek/protocol';
-import type { Offset } from '@odradek/protocol';
+import { BATCH_HEADER_BYTES, boundsAt, offset } from '@odradek/protocol';
+import type { BatchBounds, Offset } from '@odradek/protocol';
 import { segmentEnd } from './log-state.ts';
 import type { LogState } from './log-state.ts';
 import type { OffsetIndex, OffsetPosition } from './offset-index.ts';
@@ -32,7 +32,7 @@ export function readFromTail(
       log,
       segment,
       Math.max(begin, tailStart),
-      (batch) => batch.lastOffset >= from,
+      (lastOffset) => lastOffset >= from,
     );
     if (start === segment.sizeBytes) continue;
     return cutFromTail(log, segment, start, from, below, options);
@@ -58,7 +58,7 @@ function cutFromTail(
       log,
       segment,
       jump((offsets) => offsets.positionBefore(offset(below - 1))),
-      (batch) => batch.lastOffset >= below,
+      (lastOffset) => lastOffset >= below,
     );
   const limit = start + Math.max(0, maxBytes);
   if (end > limit)
@@ -66,7 +66,7 @@ function cutFromTail(
       log,
       segment,
       jump((offsets) => offsets.boundaryBefore(limit)),
-      (batch, at) => at + batch.sizeBytes > limit,
+      (_lastOffset, endPosition) => endPosition > limit,
     );
   const first = batchAt(log, segment, start);
   if (end === start && atLeastOneBatch && first.lastOffset < below) end = start + first.sizeBytes;
@@ -88,12 +88,12 @@ function isBatchAt(
   const chunk = log.tail.chunkAt(segment, position);
   if (chunk === undefined || chunk.position + chunk.used - position < BATCH_HEADER_BYTES)
     return false;
-  return new BatchView(chunk.bytes, position - chunk.position).lastOffset === lastOffset;
+  return boundsAt(chunk.bytes, position - chunk.position).lastOffset === lastOffset;
 }
 
-export function batchAt(log: LogState, segment: Segment, position: number): BatchView {
+export function batchAt(log: LogState, segment: Segment, position: number): BatchBounds {
   const chunk = log.tail.chunkAt(segment, position)!;
-  return new BatchView(chunk.bytes, position - chunk.position);
+  return boundsAt(chunk.bytes, position - chunk.position);
 }
 
 /**
@@ -104,16 +104,16 @@ function skipTo(
   log: LogState,
   segment: Segment,
   position: number,
-  isFound: (batch: BatchView, at: number) => boolean,
+  isFound: (lastOffset: Offset, endPosition: number) => boolean,
 ): number {
   let at = position;
   while (at < segment.sizeBytes) {
     const chunk = log.tail.chunkAt(segment, at)!;
     const chunkEnd = chunk.position + chunk.used;
     while (at < chunkEnd) {
-      const batch = new BatchView(chunk.bytes, at - chunk.position);
-      if (isFound(batch, at)) return at;
-      at += batch.sizeBytes;
+      const { lastOffset, sizeBytes } = boundsAt(chunk.bytes, at - chunk.position);
+      if (isFound(lastOffset, at + sizeBytes)) return at;
+      at += sizeBytes;
     }
   }
   return at;
