@@ -80,6 +80,8 @@ export class PartitionStore implements Buffered {
   #postponed: RoomStore | undefined;
   /** Set while an erasure is wanted that has not begun. */
   #erasure: Waiter[] | undefined;
+  /** Until its bytes in memory and of the log reach this sum, `advance` has nothing to start or to report. */
+  #upkeepAt = 0;
 
   constructor(parts: StoreParts, name: string, open: () => Promise<Table>, content: StoreContent) {
     this.#parts = parts;
@@ -126,7 +128,7 @@ export class PartitionStore implements Buffered {
   }
 
   get bufferedBytes(): number {
-    return this.isRetired ? 0 : this.#table.bufferedBytes;
+    return this.isRetired ? 0 : this.#table.bufferedBytes + this.state.eventQueue.bytes;
   }
 
   get isUrgent(): boolean {
@@ -141,7 +143,9 @@ export class PartitionStore implements Buffered {
   }
 
   setLogStart(offset: number): void {
-    this.#header.logStart = Math.max(this.#header.logStart, offset);
+    if (offset <= this.#header.logStart) return;
+    this.#header.logStart = offset;
+    this.#upkeepAt = 0;
   }
 
   /**
@@ -152,9 +156,17 @@ export class PartitionStore implements Buffered {
     if (this.isRetired) return undefined;
     this.#header.checkpoint = checkpoint;
     this.unwrittenLogBytes += logBytes;
+    const bytes = this.bufferedBytes + this.unwrittenLogBytes;
+    return bytes < this.#upkeepAt && !this.#header.hasGarbage ? undefined : this.#upkeep(bytes);
+  }
+
+  #upkeep(bytes: number): Promise<void> | undefined {
+    const { writeBehind } = this.#parts;
     this.#tidy();
     if (this.#indexed !== this.state) void this.#buildIndexes();
-    return this.#parts.writeBehind.changed(this);
+    const backpressure = writeBehind.changed(this);
+    this.#upkeepAt = backpressure === undefined ? bytes + writeBehind.unreportedBytesMax : 0;
+    return backpressure;
   }
 
   /** An empty store takes a long log without its indexes. To build them afterwards is cheaper than to follow each update. */
@@ -178,6 +190,7 @@ export class PartitionStore implements Buffered {
   requestErasure(): void {
     this.#header.needsErasure = true;
     this.#erasure ??= [];
+    this.#upkeepAt = 0;
   }
 
   /** Resolves when they have. Rejects if the table cannot be written; the store goes on trying. */
@@ -255,6 +268,7 @@ export class PartitionStore implements Buffered {
         waiters ? undefined : hasTime,
       );
       this.writeError = undefined;
+      this.#upkeepAt = 0;
       this.unwrittenLogBytes = Math.max(0, this.unwrittenLogBytes - logBytes);
       if (waiters === undefined) return;
       await this.#engineTable.erase();
@@ -341,10 +355,12 @@ export class PartitionStore implements Buffered {
     const { clock, slices } = this.#parts;
     this.#header = header;
     this.isRetired = false;
+    this.#upkeepAt = 0;
     this.#table = new BufferedTable(this.#engineTable);
     this.state = new RoomStore({
       ...{ table: this.#table, header, clock, slices, hasRows: this.#hasRows },
       hashes: new Hashes(header.hashKey),
+      fail: (error) => this.fail(error),
       async run(steps) {
         let step = steps.next();
         while (!step.done) step = await slices.step(() => steps.next());

@@ -10,6 +10,7 @@ import { StoreRetired } from './table/buffered-table.ts';
 
 /** A start after a crash reads about this much of all logs together again. */
 const UNWRITTEN_LOG_BYTES_MAX = 32 * 1024 * 1024;
+const UNREPORTED_BYTES_MAX = 64 * 1024;
 const RETRY = { firstMs: 500, maxMs: 4000 };
 /** A full store stops the server's writes, but needs memory for those on their way, because readers wait for them. */
 const OVERDRAFT = 1.5;
@@ -54,6 +55,11 @@ export class WriteBehind {
     this.#logger = logger;
     this.#reservedBytes = memoryBytes / 8;
     this.#commonBytes = memoryBytes - this.#reservedBytes;
+  }
+
+  /** By how much a store may grow before it has to call `changed` again. That is a small part of its own share. */
+  get unreportedBytesMax(): number {
+    return Math.min(UNREPORTED_BYTES_MAX, this.#reservedBytes / (8 * this.#stores.size));
   }
 
   /** Returns a promise while the store has no memory left. */

@@ -18,21 +18,18 @@ import { resultBytesOf, storedBytesOf } from './sizes.ts';
 export function applyRecord(store: PartitionStore, record: LogRecord, hasRows: boolean): void {
   if (!store.takes(record.offset)) return;
   const { state } = store;
-  const { room, offset, mark } = record;
+  const isRemembered = record.offset >= (store.inheritance?.writesTo ?? 0);
   try {
-    if (offset >= (store.inheritance?.writesTo ?? 0)) rememberWrite(state.writes, record);
+    if (!hasRows && record.mark === undefined) return applyEvent(state, record, isRemembered);
+    const { room, offset, mark } = record;
+    if (isRemembered) rememberWrite(state.writes, record);
     if (hasRows && (mark === 'deleted' || mark === 'erased') && state.rooms.get(room).id > 0)
       store.requestErasure();
     if (mark === 'deleted') state.rooms.delete(room, offset);
     else if (mark !== undefined) applyMark(state, record);
-    else if (hasRows) {
+    else {
       state.rows.put(room, record.toRow(), storedBytesOf(record));
-
       addContent(state, record);
-    } else {
-      const bytes = storedBytesOf(record);
-      state.events.add(record, record.author, bytes);
-      addToAuthors(state, record, bytes);
     }
   } catch (error) {
     store.fail(error);
@@ -40,10 +37,25 @@ export function applyRecord(store: PartitionStore, record: LogRecord, hasRows: b
   }
 }
 
+function applyEvent(state: RoomStore, event: LogRecord, isRemembered: boolean): void {
+  state.eventQueue.add(event, isRemembered ? pageWriterOf(event) : null, storedBytesOf(event));
+  if (isRemembered) rememberNotes(state.writes, event);
+  if (event.headers.length > 0) addToOwner(state, event);
+}
+
+const pageWriterOf = ({ writer }: LogRecord): string | null =>
+  writer !== undefined && isOfPage(writer) ? writer : null;
+
 function rememberWrite(writes: Pick<RoomStore['writes'], 'add'>, record: LogRecord): void {
-  const { room, offset, mark, writer } = record;
-  if (writer !== undefined && isOfPage(writer))
-    writes.add(room, writer, record.sequence, offset, mark === 'refused');
+  const { room, offset, mark, sequence } = record;
+  const writer = pageWriterOf(record);
+  if (writer !== null) writes.add(room, writer, sequence, offset, mark === 'refused');
+  rememberNotes(writes, record);
+}
+
+/** The store finds the records of bridges, of streams and of restores as it finds a writer's, under keys of their own. */
+function rememberNotes(writes: Pick<RoomStore['writes'], 'add'>, record: LogRecord): void {
+  const { room, offset, mark } = record;
   const source = record.group?.source;
   if (source !== undefined) writes.add(room, source.writer, source.sequence, offset);
   if (record.stream !== undefined) writes.add(room, STREAM_STATE_KEY, 0, offset);
@@ -96,10 +108,16 @@ function addContent(state: RoomStore, record: LogRecord): void {
   if (value === null) state.usage.addResult(room, author, record, resultBytesOf(group?.result));
 }
 
-/** An edit counts for its writer, and is erased with the author of its event. */
-function addToAuthors({ history }: RoomStore, record: LogRecord, bytes: number): void {
+/** An edit counts for its writer. */
+function addToAuthors(state: RoomStore, record: LogRecord, bytes: number): void {
   const { room, offset, author } = record;
-  if (author !== null) history.addToAuthor(author, room, offset, bytes);
+  if (author !== null) state.history.addToAuthor(author, room, offset, bytes);
+  addToOwner(state, record);
+}
+
+/** An edit is also erased with the author of its event. */
+function addToOwner({ history }: RoomStore, record: LogRecord): void {
+  const { room, offset, author } = record;
   const owner = ownerOf(record);
   if (owner && owner !== author) history.addToAuthor(owner, room, offset, 0, true);
 }

@@ -42,9 +42,9 @@ export class Events {
     this.#changes = new Lists<Item>(shared.table, OF_ROOM.changes, 5);
   }
 
-  add(event: Written, author: string | null, bytes: number): void {
-    const { key } = this.#rooms.getOrCreate(event.room, event.offset);
-    this.#events.append(key, this.#itemOf(event, author, bytes));
+  /** New events come through `EventQueue`. `author` is a result of `Hashes.author`. */
+  add(room: Room, offset: number, timestampMs: number, author: number, bytes: number): void {
+    this.#events.append(room.key, [offset, stampOf(timestampMs), author, bytes, UNCHANGED]);
   }
 
   /** A partition of rows has erasures, too. `owner` is whose erasure takes the mark's value. */

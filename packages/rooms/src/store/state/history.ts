@@ -5,7 +5,7 @@
 import { numberKey } from '../table/keys.ts';
 import { Lists, type Steps } from '../table/lists.ts';
 import { OF_ROOM, SPACES, type Shared } from './layout.ts';
-import type { Rooms } from './rooms.ts';
+import type { Room, Rooms } from './rooms.ts';
 
 /** Authors share so many lists. With one for each, nearly every record would change another page of the engine. */
 const AUTHOR_LISTS = 1024;
@@ -39,7 +39,11 @@ export class History {
 
   addToAuthor(name: string, room: string, offset: number, bytes: number, isSecond = false): void {
     const author = this.#shared.hashes.author(name);
-    const { id } = this.#rooms.getOrCreate(room, offset);
+    this.add(author, this.#rooms.getOrCreate(room, offset), offset, bytes, isSecond);
+  }
+
+  /** `author` is a result of `Hashes.author`. */
+  add(author: number, { id }: Room, offset: number, bytes: number, isSecond = false): void {
     // Two authors of one record can share a list, whose items must differ in their first number.
     this.#authored.append(listOf(author), [2 * offset + Number(isSecond), bytes, id, author]);
   }

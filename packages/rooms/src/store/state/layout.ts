@@ -128,6 +128,8 @@ export interface Shared {
   readonly hasRows: boolean;
   readonly clock: Clock;
   readonly slices: WorkSlices;
+  /** For when a change may have been made in part. */
+  readonly fail: (error: unknown) => void;
   /** Does the first step at once. */
   readonly run: <Result>(steps: Steps<Result>) => Promise<Result>;
 }

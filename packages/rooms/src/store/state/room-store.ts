@@ -1,6 +1,7 @@
 /** The present state of all rooms in one partition, which has either events or rows. */
 import { EVERYTHING } from '../table/keys.ts';
 import type { Steps } from '../table/lists.ts';
+import { EventQueue } from './event-queue.ts';
 import { Events } from './events.ts';
 import { History } from './history.ts';
 import { IndexEntries } from './index-entries.ts';
@@ -31,6 +32,7 @@ export class RoomStore {
   readonly writes: Writes;
   readonly history: History;
   readonly usage: Usage;
+  readonly eventQueue: EventQueue;
   readonly #shared: Shared;
 
   constructor(shared: Shared) {
@@ -42,7 +44,7 @@ export class RoomStore {
     this.indexes = new Indexes(shared, this.rooms, this.rows, this.indexEntries);
     this.events = new Events(shared, this.rooms);
     this.writes = new Writes(shared);
-
+    this.eventQueue = new EventQueue(shared, this);
     this.usage = new Usage(shared, this);
   }
 

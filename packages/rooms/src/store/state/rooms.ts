@@ -84,6 +84,7 @@ export class Rooms {
 
   /** Any name has a room. */
   get(name: string): Room {
+    this.#shared.table.settle();
     return this.#cache.get(name) ?? this.#remember(name, this.#read(name));
   }
 
@@ -95,7 +96,7 @@ export class Rooms {
   }
 
   put(name: string, room: Room): Room {
-    this.#shared.table.hold(keyOf(name), room, ROOM);
+    this.#shared.table.putGrowing(keyOf(name), room, ROOM);
     return this.#remember(name, room);
   }
 

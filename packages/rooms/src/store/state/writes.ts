@@ -26,8 +26,15 @@ export class Writes {
   }
 
   /** Sequences mostly increase for a writer, but need not. */
-  add(room: string, writer: string, sequence: number, offset: number, isRefused = false): void {
-    const minute = Math.floor(this.#shared.clock.wallTimeMs() / MINUTE_MS);
+  add(
+    room: string,
+    writer: string,
+    sequence: number,
+    offset: number,
+    isRefused = false,
+    appliedMs: number = this.#shared.clock.wallTimeMs(),
+  ): void {
+    const minute = Math.floor(appliedMs / MINUTE_MS);
     this.#lists.put(this.#nameOf(room, writer), [sequence, offset, Number(isRefused), minute]);
   }
 

@@ -23,6 +23,7 @@ export class BufferedTable {
   #open = new Changes();
   /** Set from the start of a write until it has succeeded. */
   #sealed: Changes | undefined;
+  #deferred: (() => void) | undefined;
 
   constructor(table: Table) {
     this.#table = table;
@@ -32,13 +33,27 @@ export class BufferedTable {
     return this.#open.bytes + (this.#sealed?.bytes ?? 0);
   }
 
-  /** A held value may be changed in place until `listener` is called. */
+  /** Puts off changes until the table is next read, changed or written. A later call replaces the function. */
+  defer(change: () => void): void {
+    if (this.#table === undefined) throw retired();
+    this.#deferred = change;
+  }
+
+  /** Makes the deferred changes. The table does that by itself, so only a cache in front of it has to call this. */
+  settle(): void {
+    if (this.#table === undefined) throw retired();
+    const change = this.#deferred;
+    this.#deferred = undefined;
+    change?.();
+  }
+
+  /** The results of `putGrowing` are void when `listener` is called. */
   whenSealed(listener: () => void): void {
     this.#onSealed.push(listener);
   }
 
   get<Value>(key: string, codec: Codec<Value>): Value | undefined {
-    let address = this.#open.find(key);
+    let address = this.#changes.find(key);
     if (address >= 0) return this.#open.valueAt(address, codec);
     address = this.#sealed?.find(key) ?? -1;
     if (address >= 0) return this.#sealed!.valueAt(address, codec);
@@ -50,13 +65,14 @@ export class BufferedTable {
     this.#changes.store(key, false, codec.encode(value));
   }
 
-  /**
-   * For a value that changes often. It is encoded once, when it is written.
-   *
-   * @param bytes - what it needs in memory, unless that is little
-   */
-  hold<Value>(key: string, value: Value, codec: Codec<Value>, bytes = 0): void {
-    this.#changes.hold(key, value, codec, bytes);
+  /** For a value that changes often. Returns its address, with which `extend` finds it until the buffer is sealed. */
+  putGrowing<Value>(key: string, value: Value, codec: Codec<Value>): number {
+    return this.#changes.storeGrowing(key, codec.encode(value));
+  }
+
+  /** Appends the first `count` of `bytes`, and returns the new address. Whoever keeps an address is a cache: see `settle`. */
+  extend(address: number, bytes: Uint8Array, count: number): number {
+    return this.#open.extend(address, bytes, count);
   }
 
   /** For a key that the table has never had. If it is deleted soon, the engine never hears of it. The value has two parts. */
@@ -64,7 +80,7 @@ export class BufferedTable {
     this.#changes.store(key, true, head, tail);
   }
 
-  /** A held value has grown in place. */
+  /** Counts memory that a change needs outside the buffer. */
   addBytes(bytes: number): void {
     this.#open.bytes += bytes;
   }
@@ -76,6 +92,7 @@ export class BufferedTable {
   /** The first entries of the range, for about the work of `count`. There can be none although more follow. */
   page<Value>(range: KeyRange, codec: Codec<Value>, count: number): Page<Value> {
     if (range.from >= range.to) return { entries: [], rest: undefined };
+    const open = this.#changes;
     const stored = this.#inUse.scan({ ...range, count });
     const isCut =
       stored.length === count || stored.reduce((sum, it) => sum + it[1].length, 0) >= SCAN_BYTES;
@@ -83,7 +100,7 @@ export class BufferedTable {
     const precedes = (a: string, b: string): boolean => (range.isBackward ? a > b : a < b);
     const isBeyond = (key: string): boolean => last !== undefined && precedes(last, key);
     const changed = new Map<string, unknown>();
-    for (const changes of this.#sealed ? [this.#sealed, this.#open] : [this.#open]) {
+    for (const changes of this.#sealed ? [this.#sealed, open] : [open]) {
       let taken = 0;
       for (const address of changes.within(range, count)) {
         const key = changes.keyAt(address);
@@ -145,7 +162,7 @@ export class BufferedTable {
   async write(beforeSealing: () => void, hasTime?: () => boolean): Promise<void> {
     if (this.#sealed !== undefined) await this.#inUse.write(this.#sealed.puts());
     beforeSealing();
-    this.#sealed = this.#open;
+    this.#sealed = this.#changes;
     this.#open = new Changes(1.125 * this.#sealed.bytes);
     for (const listener of this.#onSealed) listener();
     await this.#inUse.write(this.#sealed.puts(), hasTime);
@@ -159,17 +176,14 @@ export class BufferedTable {
     for (const listener of this.#onSealed) listener();
   }
 
-  get isRetired(): boolean {
-    return this.#table === undefined;
-  }
-
   get #inUse(): Table {
     if (this.#table === undefined) throw retired();
     return this.#table;
   }
 
+  /** Reads, changes and writes begin here, so none can overtake a deferred change. */
   get #changes(): Changes {
-    if (this.isRetired) throw retired();
+    this.settle();
     return this.#open;
   }
 }

@@ -15,21 +15,18 @@ import type { KeyRange } from './keys.ts';
 const WORDS_MIN = 128;
 const RUN_LENGTH_MAX = 128;
 const ADDRESS_BYTES = 6;
-/** What a held value needs besides its content. */
-const HELD_BYTES = 150;
 
 const DELETED = 0;
 const STORED = 1;
 /** Stored under a key that no earlier buffer can have had. */
 const INSERTED = 2;
-/** Not encoded yet. In place of the length it has an index. */
-const HELD = 3;
+/** Stored with spare room behind it, up to `roomFor` its length, so that it can change in place. */
+const GROWING = 3;
+const KIND_BITS = 2;
+const KIND_MASK = 3;
 
-interface Held {
-  value: unknown;
-  readonly codec: Codec<unknown>;
-  bytes: number;
-}
+/** The next power of two, and at least 32. */
+const roomFor = (length: number): number => 1 << (32 - Math.clz32(Math.max(32, length) - 1));
 
 /** The key of the latest search. All buffers share it. */
 const sought = { text: '', words: new Uint32Array(64), length: 1 };
@@ -69,7 +66,6 @@ export class Changes {
   #words = new Uint32Array(0);
   #wordBytes = new Uint8Array(0);
   #end = 0;
-  readonly #held: Held[] = [];
   /** The first element of a run is the number of the addresses that follow. */
   readonly #runs: Int32Array[] = [];
   /** For each run but the first, the address of the lowest key that belongs there. */
@@ -120,10 +116,8 @@ export class Changes {
 
   /** Undefined for a deletion. */
   valueAt<Value>(address: number, codec: Codec<Value>): Value | undefined {
-    const kind = this.#kindAt(address);
-    if (kind === DELETED) return undefined;
-    if (kind === HELD) return this.#heldAt(address).value as Value;
     const bytes = this.#bytesAt(address);
+    if (bytes === undefined) return undefined;
     // A view that a reader keeps would keep the whole array.
     return codec.decode(codec === BYTES ? bytes.slice() : bytes);
   }
@@ -141,29 +135,46 @@ export class Changes {
   /** The value is `head` and then `tail`. */
   store(key: string, isInserted: boolean, head: Uint8Array, tail?: Uint8Array): void {
     const length = head.length + (tail?.length ?? 0);
-    const start = this.#append(this.find(key), isInserted ? INSERTED : STORED, length, length);
+    const start = this.#append(this.find(key), isInserted ? INSERTED : STORED, length);
     this.#wordBytes.set(head, start);
     if (tail !== undefined) this.#wordBytes.set(tail, start + head.length);
   }
 
-  /** Keeps the value as it is, until the changes are written. */
-  hold(key: string, value: unknown, codec: Codec<unknown>, bytes: number): void {
-    const address = this.find(key);
-    if (address < 0 || this.#kindAt(address) !== HELD) {
-      this.#append(address, HELD, this.#held.push({ value, codec, bytes }) - 1, 0);
-      this.bytes += HELD_BYTES + bytes;
-      return;
+  /** Overwrites the last such value of the key, if it fits. Returns the address for `extend`. */
+  storeGrowing(key: string, bytes: Uint8Array): number {
+    const found = this.find(key);
+    const head = found < 0 ? DELETED : this.#words[found - 1]!;
+    const fits = (head & KIND_MASK) === GROWING && bytes.length <= roomFor(head >>> KIND_BITS);
+    const address = fits ? found : this.#end + 1;
+    if (fits) this.#words[address - 1] = (bytes.length << KIND_BITS) | GROWING;
+    else this.#append(found, GROWING, bytes.length);
+    this.#wordBytes.set(bytes, 4 * (address + sought.length));
+    return address;
+  }
+
+  /** Appends the first `count` of `bytes` without a search. Returns the address, which changes if the value has to move. */
+  extend(address: number, bytes: Uint8Array, count: number): number {
+    const head = this.#words[address - 1]!;
+    if ((head & KIND_MASK) !== GROWING) throw new RangeError('the value to extend was replaced');
+    const length = head >>> KIND_BITS;
+    const start = this.#startOfValue(address);
+    if (length + count > roomFor(length)) {
+      const found = this.find(this.keyAt(address));
+      const moved = this.#end + 1;
+      const newStart = this.#append(found, GROWING, length + count);
+      this.#wordBytes.copyWithin(newStart, start, start + length);
+      this.#wordBytes.set(bytes.subarray(0, count), newStart + length);
+      return moved;
     }
-    const held = this.#heldAt(address);
-    this.bytes += bytes - held.bytes;
-    held.value = value;
-    held.bytes = bytes;
+    for (let at = 0; at < count; at++) this.#wordBytes[start + length + at] = bytes[at]!;
+    this.#words[address - 1] = head + (count << KIND_BITS);
+    return address;
   }
 
   delete(key: string): void {
     const address = this.find(key);
     if (address < 0 || this.#kindAt(address) !== INSERTED)
-      return void this.#append(address, DELETED, 0, 0);
+      return void this.#append(address, DELETED, 0);
     this.#searched = undefined;
     const run = this.#runs[this.#run]!;
     run.copyWithin(this.#index, this.#index + 1, run[0]! + 1);
@@ -195,7 +206,7 @@ export class Changes {
   *puts(): Generator<Put, undefined> {
     for (const run of this.#runs)
       for (let index = 1; index <= run[0]!; index++)
-        yield [this.keyAt(run[index]!), this.#encodedAt(run[index]!)];
+        yield [this.keyAt(run[index]!), this.#bytesAt(run[index]!)];
   }
 
   /** They are written, and nobody reads them or their values any more. */
@@ -204,17 +215,22 @@ export class Changes {
   }
 
   /** Adds a change of the key that was just sought, with the result `found`. Returns the byte at which its value begins. */
-  #append(found: number, kind: number, number: number, valueBytes: number): number {
+  #append(found: number, kind: number, length: number): number {
+    const valueBytes = kind === GROWING ? roomFor(length) : length;
     this.#searched = undefined;
     const address = this.#end + 1;
     const end = address + sought.length + ((valueBytes + 3) >> 2);
     if (end > this.#words.length) this.#grow(end);
-    this.#words[address - 1] = (number << 2) | kind;
+    this.#words[address - 1] = (length << KIND_BITS) | kind;
     for (let at = 0; at < sought.length; at++) this.#words[address + at] = sought.words[at]!;
     this.bytes += 4 * (end - this.#end) + ADDRESS_BYTES;
     this.#end = end;
-    if (found >= 0) this.#runs[this.#run]![this.#index] = address;
-    else this.#insert(address);
+    if (found < 0) this.#insert(address);
+    else {
+      this.#runs[this.#run]![this.#index] = address;
+      // So `extend` refuses the old address.
+      this.#words[found - 1] = DELETED;
+    }
     return 4 * (address + sought.length);
   }
 
@@ -244,24 +260,18 @@ export class Changes {
   }
 
   #kindAt(address: number): number {
-    return this.#words[address - 1]! & 3;
+    return this.#words[address - 1]! & KIND_MASK;
   }
 
-  #heldAt(address: number): Held {
-    return this.#held[this.#words[address - 1]! >>> 2]!;
+  #bytesAt(address: number): Uint8Array | undefined {
+    if (this.#kindAt(address) === DELETED) return undefined;
+    const start = this.#startOfValue(address);
+    return this.#wordBytes.subarray(start, start + (this.#words[address - 1]! >>> KIND_BITS));
   }
 
-  #encodedAt(address: number): Uint8Array | undefined {
-    const kind = this.#kindAt(address);
-    if (kind !== HELD) return kind === DELETED ? undefined : this.#bytesAt(address);
-    const { codec, value } = this.#heldAt(address);
-    return codec.encode(value);
-  }
-
-  #bytesAt(address: number): Uint8Array {
+  #startOfValue(address: number): number {
     let last = address;
     while ((this.#words[last]! & 0xff) !== 0) last++;
-    const start = 4 * (last + 1);
-    return this.#wordBytes.subarray(start, start + (this.#words[address - 1]! >>> 2));
+    return 4 * (last + 1);
   }
 }

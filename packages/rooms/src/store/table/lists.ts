@@ -2,19 +2,35 @@
  * Lists of items, each a few integers, sorted by the first. An entry of the table holds a block of items, because an
  * entry for each event would cost more than its delivery. A block's key is the list's prefix and a lower bound.
  */
+import { writeVarlong } from '@odradek/protocol/varint';
 import type { BufferedTable } from './buffered-table.ts';
 import { integersCodec, type Codec } from './codecs.ts';
 import { EVERYTHING, keysBetween, keysUnder, numberKey, type Between } from './keys.ts';
 
 const BLOCK_ITEMS = 48;
-/** With the spare room of a growing array. */
-const NUMBER_BYTES = 12;
+/** What a `Tail` and its name need. */
+const TAIL_BYTES = 200;
 const BLOCKS_PER_STEP = 32;
-const LASTS_MAX = 20_000;
+const TAILS_MAX = 20_000;
 const ENDS_MAX = 4096;
 const END_ITEMS = 8;
 
 type Block = readonly [key: string, numbers: number[]];
+
+/** The last block of a list. Its items are encoded in the table's buffer, so an append leaves nothing in the heap. */
+interface Tail {
+  /** Undefined once the buffer is sealed. Then the next item begins a new block. */
+  key: string | undefined;
+  /** The first number of its first item. */
+  first: number;
+  count: number;
+  /** In the table's buffer. */
+  address: number;
+  /** The last item. The next one is encoded as its difference from this. */
+  readonly last: number[];
+}
+
+const encodedItem = new Uint8Array(64);
 
 /** Work that pauses at each `yield`, so that others get the thread. */
 export type Steps<Result = void> = Generator<undefined, Result>;
@@ -25,12 +41,8 @@ export class Lists<Item extends readonly [number, ...number[]]> {
   readonly #space: string;
   readonly #width: number;
   readonly #codec: Codec<number[]>;
-  /** By name: the last block, while it may be changed in place. */
-  readonly #tails = new Map<string, number[]>();
-
-  /** By name: the highest first number, for lists that have had a tail and no change since. It saves a read. */
-  readonly #lasts = new Map<string, number>();
-
+  /** By name. Use `#tailOf`. */
+  readonly #tails = new Map<string, Tail>();
   /** By name: the last items of lists that were read and not changed since. A page that returns asks for them several times. */
   readonly #ends = new Map<string, number[]>();
 
@@ -40,45 +52,49 @@ export class Lists<Item extends readonly [number, ...number[]]> {
     this.#width = width;
     this.#codec = integersCodec(width);
     table.whenSealed(() => {
-      if (this.#lasts.size > LASTS_MAX) this.#lasts.clear();
-      for (const [name, tail] of this.#tails) this.#lasts.set(name, tail.at(-width)!);
-      this.#tails.clear();
+      if (this.#tails.size > TAILS_MAX) this.#tails.clear();
+      for (const tail of this.#tails.values()) tail.key = undefined;
     });
   }
 
   /** For an item above all others. It reads nothing. */
   append(name: string, item: Item): void {
+    const tail = this.#tailOf(name);
     this.#ends.delete(name);
-    const tail = this.#tails.get(name);
-    if (tail === undefined) this.#lasts.delete(name);
-    if (tail === undefined || tail.length >= BLOCK_ITEMS * this.#width)
-      return void this.#tails.set(name, this.#putBlock(this.#keyOf(name, item[0]), [...item]));
-    for (const number of item) tail.push(number);
-    this.#table.addBytes(NUMBER_BYTES * this.#width);
+    if (tail?.key === undefined || tail.count >= BLOCK_ITEMS)
+      return this.#putTail(name, this.#keyOf(name, item[0]), item);
+    let length = 0;
+    for (let at = 0; at < this.#width; at++) {
+      length = writeVarlong(encodedItem, length, item[at]! - tail.last[at]!);
+      tail.last[at] = item[at]!;
+    }
+    tail.address = this.#table.extend(tail.address, encodedItem, length);
+    tail.count++;
   }
 
   /** Replaces the item that has the same first number, if there is one. */
   put(name: string, item: Item): void {
-    this.#ends.delete(name);
     const width = this.#width;
-    const tail = this.#tails.get(name);
-    if (item[0] > (tail?.at(-width) ?? this.#lasts.get(name) ?? Infinity))
-      return this.append(name, item);
-    this.#lasts.delete(name);
-    if (tail?.at(-width) === item[0]) return void tail.splice(-width, width, ...item);
-    const last = this.#blockAt(name, Infinity);
+    const tail = this.#tailOf(name);
+    if (tail !== undefined && item[0] > tail.last[0]!) return this.append(name, item);
+    this.#ends.delete(name);
+    const last = this.#openBlock(tail) ?? this.#blockAt(name, Infinity);
     const isInLast = last === undefined || last[1][0]! <= item[0];
     const block = isInLast ? last : this.#blockAt(name, item[0]);
-    const numbers = [...(block?.[1] ?? [])];
+    let key = block?.[0] ?? this.#keyOf(name, item[0]);
+    let numbers = block?.[1] ?? [];
     let at = 0;
     while (at < numbers.length && numbers[at]! < item[0]) at += width;
     numbers.splice(at, numbers[at] === item[0] ? width : 0, ...item);
-    const isOver = numbers.length > BLOCK_ITEMS * width;
-    const split = isOver ? numbers.splice(Math.max(at, (BLOCK_ITEMS / 2) * width)) : undefined;
-    this.#putBlock(block?.[0] ?? this.#keyOf(name, item[0]), numbers);
-    if (split !== undefined) this.#putBlock(this.#keyOf(name, split[0]!), split);
-    if (isInLast) this.#tails.set(name, split ?? numbers);
-    else this.#tails.delete(name);
+    if (numbers.length > BLOCK_ITEMS * width) {
+      const upper = numbers.splice(Math.max(at, (BLOCK_ITEMS / 2) * width));
+      this.#table.putGrowing(key, numbers, this.#codec);
+      key = this.#keyOf(name, upper[0]!);
+      numbers = upper;
+    }
+    if (isInLast) return this.#putTail(name, key, numbers);
+    this.#table.putGrowing(key, numbers, this.#codec);
+    this.#tails.delete(name);
   }
 
   get(name: string, first: number): Item | undefined {
@@ -143,28 +159,34 @@ export class Lists<Item extends readonly [number, ...number[]]> {
         this.#tails.clear();
         this.#ends.clear();
         if (kept.length === 0) this.#table.delete(key);
-        else this.#putBlock(key, kept);
+        else this.#table.put(key, kept, this.#codec);
       }
       yield;
     }
   }
 
   *#blocks(name: string, range: Between, count: number, isBackward: boolean): Generator<number[]> {
-    const tail = this.#tails.get(name);
-    if (tail !== undefined && tail[0]! <= range.after + 1) return yield tail;
+    const tail = this.#tailOf(name);
+    if (tail?.key !== undefined && tail.first <= range.after + 1)
+      return yield this.#openBlock(tail)![1];
     const end = range.after < 0 ? undefined : this.#endOf(name);
     if (end && (end.length < END_ITEMS * this.#width || end[0]! <= range.after + 1))
       return yield end;
     let keys = keysBetween(this.#space + name, { after: -1, before: range.before });
-    if (isBackward && tail !== undefined) yield tail;
+    const open = isBackward ? this.#openBlock(tail) : undefined;
+    if (open !== undefined) yield open[1];
     if (!isBackward && range.after >= 0) {
       const first = this.#blockAt(name, range.after);
       if (first !== undefined) yield first[1];
       keys = keysBetween(this.#space + name, range);
     }
     const expected = Math.ceil(count / BLOCK_ITEMS);
-    for (const [, numbers] of this.#table.entries({ ...keys, isBackward }, this.#codec, expected))
-      if (!isBackward || numbers !== tail) yield numbers;
+    for (const [key, numbers] of this.#table.entries(
+      { ...keys, isBackward },
+      this.#codec,
+      expected,
+    ))
+      if (key !== open?.[0]) yield numbers;
   }
 
   #endOf(name: string): number[] {
@@ -184,9 +206,31 @@ export class Lists<Item extends readonly [number, ...number[]]> {
     return this.#table.entries({ ...keys, isBackward: true }, this.#codec, 1).next().value;
   }
 
-  #putBlock(key: string, numbers: number[]): number[] {
-    this.#table.hold(key, numbers, this.#codec, NUMBER_BYTES * numbers.length);
-    return numbers;
+  /** Each use of a list begins here, because the tails and the ends are caches in front of the table. */
+  #tailOf(name: string): Tail | undefined {
+    this.#table.settle();
+    return this.#tails.get(name);
+  }
+
+  /** It needs no read of the engine. The blocks of a deleted room may be gone. */
+  #openBlock(tail: Tail | undefined): Block | undefined {
+    if (tail?.key === undefined) return undefined;
+    return [tail.key, this.#table.get(tail.key, this.#codec) ?? []];
+  }
+
+  #putTail(name: string, key: string, numbers: readonly number[]): void {
+    const width = this.#width;
+    let tail = this.#tails.get(name);
+    if (tail?.key === undefined) this.#table.addBytes(TAIL_BYTES);
+    if (tail === undefined) {
+      tail = { key, first: 0, count: 0, address: 0, last: numbers.slice(-width) };
+      this.#tails.set(name, tail);
+    }
+    tail.key = key;
+    tail.first = numbers[0]!;
+    tail.count = numbers.length / width;
+    tail.address = this.#table.putGrowing(key, numbers as number[], this.#codec);
+    for (let at = 0; at < width; at++) tail.last[at] = numbers[numbers.length - width + at]!;
   }
 
   #keyOf(name: string, first: number): string {
