@@ -34,29 +34,29 @@ function encodeFields({ key, value, headers }: Content, author: Field, start: nu
   return bytes;
 }
 
-const lengthOf = (field: Uint8Array | string): number =>
-  typeof field === 'string' ? utf8Length(field) : field.length;
-
 function fieldBytes(field: Field): number {
-  const length = field === null ? 0 : lengthOf(field);
+  if (field === null) return 1;
+  const length = typeof field === 'string' ? utf8Length(field) : field.length;
   return countBytes(length + 1) + length;
 }
 
 /** A field is its length plus one, or 0 for null, and its bytes. Returns the position behind it. */
 function writeField(bytes: Uint8Array, at: number, field: Field): number {
   if (field === null) return writeCount(bytes, at, 0);
-  const start = writeCount(bytes, at, lengthOf(field) + 1);
-  if (typeof field === 'string') return utf8Write(field, bytes, start);
+  if (typeof field === 'string')
+    return utf8Write(field, bytes, writeCount(bytes, at, utf8Length(field) + 1));
+  const start = writeCount(bytes, at, field.length + 1);
   bytes.set(field, start);
   return start + field.length;
 }
 
-/** A count is an unsigned varint. */
-const countBytes = (count: number): number => (count < 0x80 ? 1 : 1 + countBytes(count >>> 7));
+/** A count is an unsigned varint, with seven bits in each byte. */
+const countBytes = (count: number): number => Math.ceil((32 - Math.clz32(count | 1)) / 7);
 
 function writeCount(bytes: Uint8Array, at: number, count: number): number {
-  bytes[at] = count < 0x80 ? count : count | 0x80;
-  return count < 0x80 ? at + 1 : writeCount(bytes, at + 1, count >>> 7);
+  for (; count >= 0x80; count >>>= 7) bytes[at++] = count | 0x80;
+  bytes[at] = count;
+  return at + 1;
 }
 
 /** The body of a `write`: a record without an author, whose offset and time are 0 and take a byte each. */

@@ -1,5 +1,6 @@
 /** How far a server has read a partition, and whether the cluster still has the same log. */
 import { ErrorCode, batchesIn } from '@odradek/protocol';
+import type { BatchHeader } from './log-port.ts';
 import type { PartitionClient } from './partition-client.ts';
 
 export interface Checkpoint {
@@ -17,16 +18,6 @@ interface BatchMark {
   readonly baseOffset: number;
   /** The fields that compaction leaves as they are. */
   readonly identity: string;
-  readonly recordCount: number;
-  readonly maxTimestampMs: number;
-}
-
-/** The fields of a `BatchView` that tell where the log has come to. */
-export interface BatchHeader {
-  readonly baseOffset: number;
-  readonly lastOffsetDelta: number;
-  readonly producerId: number;
-  readonly baseSequence: number;
   readonly recordCount: number;
   readonly maxTimestampMs: number;
 }

@@ -6,13 +6,14 @@ import type { Cluster } from '@odradek/client';
 import { prepareCodecs } from '@odradek/client/internals';
 import type { LocalLeader } from '@odradek/ports';
 import { joined } from '@odradek/ports/joined';
-import { ErrorCode, type RecordWithTexts } from '@odradek/protocol';
+import { ErrorCode, SHARED_PRODUCER_ID, type RecordWithTexts } from '@odradek/protocol';
 import { Changes, Later } from '../waiting.ts';
 import { SMALL_BATCH_RECORDS, WorkBudget } from '../work-budget.ts';
 import {
   APPEND_TIMEOUT_MS,
   batchOf,
   errorAt,
+  type BatchHeader,
   type FetchedData,
   type LogPort,
   type Place,
@@ -23,9 +24,8 @@ import type { OwnRecord } from './log-record.ts';
 const HELD_MAX = 32;
 
 /** A batch of this server that is in the leader's log. Its records have their final offsets and timestamps. */
-export interface HeldBatch {
+export interface HeldBatch extends BatchHeader {
   readonly records: readonly OwnRecord[];
-  readonly sequence: number;
   readonly sizeBytes: number;
 }
 
@@ -40,13 +40,16 @@ export interface DirectHandler {
 
 export class DirectPort implements LogPort {
   readonly leader: LocalLeader;
+  /** Whether a batch waits for this broker's disk. A further one would not be flushed any sooner. */
+  isFlushing = false;
+  #unflushed = 0;
   readonly #place: Place;
   readonly #cluster: Cluster;
   readonly #handler: DirectHandler;
   readonly #budget: WorkBudget;
   readonly #changes: Changes;
   readonly #held: HeldBatch[] = [];
-  #unflushed = 0;
+  #isClosed = false;
   #isInterrupted = false;
   /** The broker calls in the middle of its own work, which must not run the app's code or fail with it. */
   readonly #changed = new Later(() => {
@@ -72,12 +75,7 @@ export class DirectPort implements LogPort {
   }
 
   get isOpen(): boolean {
-    return !this.#changes.isClosed && this.leader.isLeading;
-  }
-
-  /** Whether a batch waits for this broker's disk. A further one would not be flushed any sooner. */
-  get isFlushing(): boolean {
-    return this.#unflushed > 0;
+    return !this.#isClosed && this.leader.isLeading;
   }
 
   /** Appends at once, also behind batches that are not committed. False if the log has not taken the batch. */
@@ -85,14 +83,25 @@ export class DirectPort implements LogPort {
     if (this.#held.length === HELD_MAX) return false;
     const batch = batchOf(records, sequence, this.#cluster.host.crc32c);
     const outcome = this.leader.append(batch, this.#flushed);
-    if (outcome.status !== 'refused') this.#unflushed++;
-    if (outcome.status !== 'appended') return false;
+    if (outcome.status === 'refused') return false;
+    this.#unflushed++;
+    this.isFlushing = true;
+    if (outcome.status === 'duplicate') return false;
     let offset = outcome.baseOffset;
     for (const record of records) {
       record.offset = offset++;
       if (outcome.logAppendTimeMs >= 0) record.timestampMs = outcome.logAppendTimeMs;
     }
-    this.#held.push({ records, sequence, sizeBytes: batch.length });
+    this.#held.push({
+      records,
+      sizeBytes: batch.length,
+      baseOffset: outcome.baseOffset,
+      lastOffsetDelta: records.length - 1,
+      producerId: SHARED_PRODUCER_ID,
+      baseSequence: sequence,
+      recordCount: records.length,
+      maxTimestampMs: records[0]!.timestampMs,
+    });
     return true;
   }
 
@@ -133,23 +142,24 @@ export class DirectPort implements LogPort {
     }
     let offset = from;
     let failure: { readonly error: unknown } | undefined;
-    const hasOthers = (): boolean => {
+    const mustRead = (): boolean => {
+      if (!this.isOpen) return true;
       try {
-        while (this.isOpen && offset < this.leader.lastStableOffset) {
+        const { lastStableOffset, logStartOffset } = this.leader;
+        while (offset < lastStableOffset && !this.#isClosed) {
           const batch = this.#heldAt(offset);
-          const count = batch?.records.length ?? 0;
-          const cost = count * (this.#handler.recordWeight ?? 1);
-          if (count > SMALL_BATCH_RECORDS && !this.#budget.take(cost, this.#changed.request)) break;
-          if (!batch || !this.#handler.onCommitted(batch, this.leader.logStartOffset)) return true;
-          offset += this.#held.shift()!.records.length;
+          if (batch === undefined) return true;
+          if (batch.recordCount > SMALL_BATCH_RECORDS && !this.#takeBudget(batch)) break;
+          if (!this.#handler.onCommitted(batch, logStartOffset)) return true;
+          offset += this.#held.shift()!.recordCount;
         }
-        return this.#isInterrupted || !this.isOpen;
+        return this.#isInterrupted;
       } catch (error) {
         failure = { error };
         return true;
       }
     };
-    await this.#changes.until(hasOthers, waitMs);
+    await this.#changes.until(mustRead, waitMs);
     if (failure !== undefined) throw failure.error;
     return this.read(offset, maxBytes);
   }
@@ -170,6 +180,7 @@ export class DirectPort implements LogPort {
   /** Calls that wait reject. */
   close(): void {
     this.leader.unwatch(this.#changed.request);
+    this.#isClosed = true;
     this.#changes.close();
     this.#changed.request();
   }
@@ -177,12 +188,18 @@ export class DirectPort implements LogPort {
   /** Forgets the batches that the follower has read from the log. */
   #heldAt(offset: number): HeldBatch | undefined {
     const held = this.#held;
-    while (held.length > 0 && held[0]!.records[0]!.offset < offset) held.shift();
-    return held[0]?.records[0]!.offset === offset ? held[0] : undefined;
+    while (held.length > 0 && held[0]!.baseOffset < offset) held.shift();
+    return held[0]?.baseOffset === offset ? held[0] : undefined;
+  }
+
+  #takeBudget({ recordCount }: HeldBatch): boolean {
+    const weight = this.#handler.recordWeight ?? 1;
+    return this.#budget.take(recordCount * weight, this.#changed.request);
   }
 
   readonly #flushed = (): void => {
     this.#unflushed--;
+    this.isFlushing = this.#unflushed > 0;
     this.#changed.request();
   };
 

@@ -7,9 +7,8 @@ import { assert } from '../invariants.ts';
 import type { Counters } from '../monitoring/counters.ts';
 import type { Changes } from '../waiting.ts';
 import { SMALL_BATCH_RECORDS, weightAfter } from '../work-budget.ts';
-import type { BatchHeader } from './checkpoint.ts';
 import type { HeldBatch } from './direct-port.ts';
-import type { FetchedData } from './log-port.ts';
+import type { BatchHeader, FetchedData } from './log-port.ts';
 import { LogRecord, type TopicFormat } from './log-record.ts';
 import type { PartitionClient } from './partition-client.ts';
 import type { PartitionLife } from './partition-life.ts';
@@ -85,7 +84,7 @@ export class LogFollower {
     this.#parts = parts;
     this.#clock = options.client.cluster.host.clock;
     this.#progress = new ReadProgress(options.client, options.logger);
-    options.client.handler.onCommitted = (batch, logStart) => this.#takeHeld(batch, logStart);
+    options.client.handler.onCommitted = this.#takeHeld.bind(this);
   }
 
   /** Applies records until the store has to be checked, loaded or cleared. */
@@ -208,17 +207,17 @@ export class LogFollower {
   }
 
   /** The leader's log has the latest records in memory, so these are not remembered. */
-  #takeHeld({ records, sequence, sizeBytes }: HeldBatch, logStart: number): boolean {
+  #takeHeld(batch: HeldBatch, logStart: number): boolean {
+    const { records, baseOffset, baseSequence } = batch;
     const { life, position, changes, format } = this.#parts;
     if (this.#backpressure !== undefined || !life.hasCaughtUp || changes.isClosed) return false;
     if (!this.#options.mayDeliver()) return false;
-    const { offset: baseOffset, timestampMs } = records[0]!;
     assert(baseOffset === position.checkpoint.nextOffset, 'a held batch follows what was read');
     assert(
-      sequence === (position.nextSequence ?? sequence),
+      baseSequence === (position.nextSequence ?? baseSequence),
       'a batch is committed only if its server has seen all earlier ones',
     );
-    this.#setLogStart(logStart);
+    if (logStart > position.logStart) this.#setLogStart(logStart);
     const startMs = this.#clock.monotonicMs();
     this.#options.counters.noteTime(startMs);
     for (const record of records) this.#route(new LogRecord(record, format));
@@ -227,16 +226,8 @@ export class LogFollower {
       const tookMs = this.#clock.monotonicMs() - startMs;
       handler.recordWeight = weightAfter(handler.recordWeight ?? 1, records.length, tookMs);
     }
-    const header = {
-      baseOffset,
-      lastOffsetDelta: records.length - 1,
-      producerId: SHARED_PRODUCER_ID,
-      baseSequence: sequence,
-      recordCount: records.length,
-      maxTimestampMs: timestampMs,
-    };
-    this.#passed(header, baseOffset + records.length, records.length);
-    void this.#advance(sizeBytes);
+    this.#passed(batch, baseOffset + records.length, records.length);
+    void this.#advance(batch.sizeBytes);
     return true;
   }
 
@@ -250,7 +241,8 @@ export class LogFollower {
   #passed(batch: BatchHeader, nextOffset: number, count: number): void {
     const { position, router } = this.#parts;
     position.pass(batch, nextOffset, count);
-    const delivered = router.takeDeliveredCount();
+    const delivered = router.deliveredCount;
+    router.deliveredCount = 0;
     // A Kafka program can write any timestamp, and another server's clock may be ahead.
     if (delivered > 0 && batch.producerId === SHARED_PRODUCER_ID) {
       const ageMs = position.checkpoint.wallTimeMs - batch.maxTimestampMs;

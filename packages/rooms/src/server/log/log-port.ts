@@ -16,6 +16,16 @@ export interface FetchedData extends Omit<LocalRead, 'errorCode' | 'records'> {
   readonly records: Uint8Array | null;
 }
 
+/** The fields of a `BatchView` that tell where the log has come to. */
+export interface BatchHeader {
+  readonly baseOffset: number;
+  readonly lastOffsetDelta: number;
+  readonly producerId: number;
+  readonly baseSequence: number;
+  readonly recordCount: number;
+  readonly maxTimestampMs: number;
+}
+
 export interface LogPort {
   /**
    * Resolves with the offset of the batch when it is committed. With `sequence`, it is appended only if it continues the

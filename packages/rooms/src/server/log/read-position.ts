@@ -1,7 +1,8 @@
 /** How far a server has come in the log of a partition. */
 import type { Clock } from '@odradek/ports';
 import { SHARED_PRODUCER_ID, incrementSequence } from '@odradek/protocol';
-import { MarkOfBatch, NOTHING_READ, type BatchHeader, type Checkpoint } from './checkpoint.ts';
+import { MarkOfBatch, NOTHING_READ, type Checkpoint } from './checkpoint.ts';
+import type { BatchHeader } from './log-port.ts';
 
 export class ReadPosition {
   /** The store has everything below its `nextOffset`. */
@@ -10,6 +11,8 @@ export class ReadPosition {
   nextSequence: number | undefined;
   /** Retention has removed the records below. */
   logStart = 0;
+  /** The store knows each record that the log has ever had from this offset on. */
+  wholeFrom = 0;
   readonly #clock: Clock;
   /** How far the index of an earlier version had come. */
   #inherited: Checkpoint | undefined;
@@ -18,13 +21,9 @@ export class ReadPosition {
     this.#clock = clock;
   }
 
-  /** The store knows each record that the log has ever had from this offset on. */
-  get wholeFrom(): number {
-    return this.checkpoint.wholeFrom ?? this.checkpoint.nextOffset;
-  }
-
   moveTo(checkpoint: Checkpoint, inherited: Checkpoint | undefined): void {
     this.checkpoint = checkpoint;
+    this.wholeFrom = checkpoint.wholeFrom ?? checkpoint.nextOffset;
     this.#inherited = inherited;
     const known = inherited?.nextOffset === checkpoint.nextOffset ? inherited : checkpoint;
     this.nextSequence = known.nextSequence;

@@ -34,11 +34,12 @@ export class RecordRouter {
   onApplied: (record: LogRecord) => boolean = () => false;
 
   readonly rounds: OpenRounds;
+  /** Counts the records that have had listeners. Whoever reads it resets it. */
+  deliveredCount = 0;
 
   readonly #place: Place;
   readonly #options: RouterOptions;
   readonly #listeners = new Map<string, Set<RoomListener>>();
-  #deliveredCount = 0;
 
   constructor(place: Place, options: RouterOptions, changes: Changes) {
     this.#place = place;
@@ -65,13 +66,6 @@ export class RecordRouter {
     if (listeners?.delete(listener) && listeners.size === 0) this.#listeners.delete(room);
   }
 
-  /** How many records have had listeners since the last call. */
-  takeDeliveredCount(): number {
-    const count = this.#deliveredCount;
-    this.#deliveredCount = 0;
-    return count;
-  }
-
   /** Returns whether it is a record of a room that somebody here has written or listens to. */
   route(record: LogRecord): boolean {
     const { room, offset, mark, group } = record;
@@ -95,13 +89,16 @@ export class RecordRouter {
     if (group?.source) this.rounds.note(room, group.source.writer, group.hasMore === true);
     const isOwn = this.onApplied(record);
     const listeners = this.#listeners.get(room);
-    if (listeners !== undefined)
-      for (const listener of listeners) {
-        if (mark === undefined) listener.onRecord(record);
-        else listener.onMark?.(record);
-        if (mark === 'deleted') listener.onDeleted();
-      }
-    if (mark === undefined && listeners !== undefined) this.#deliveredCount++;
-    return mark === undefined && (isOwn || listeners !== undefined);
+    if (listeners === undefined) return isOwn && mark === undefined;
+    if (mark === undefined) {
+      for (const listener of listeners) listener.onRecord(record);
+      this.deliveredCount++;
+      return true;
+    }
+    for (const listener of listeners) {
+      listener.onMark?.(record);
+      if (mark === 'deleted') listener.onDeleted();
+    }
+    return false;
   }
 }

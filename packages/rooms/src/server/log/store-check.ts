@@ -86,7 +86,8 @@ export class StoreCheck {
 
   /** Among overdue records the checkpoint keeps its old time, so that a restart goes on looking for gaps. */
   toStore(checkpoint: Checkpoint): Checkpoint {
-    if (this.#overdue !== undefined && checkpoint.nextOffset < this.#overdue.end)
+    if (this.#overdue === undefined) return checkpoint;
+    if (checkpoint.nextOffset < this.#overdue.end)
       return { ...checkpoint, wallTimeMs: this.#overdue.since.wallTimeMs };
     this.reset();
     return checkpoint;

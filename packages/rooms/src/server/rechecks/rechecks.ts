@@ -47,6 +47,8 @@ export class LeasedRechecks implements Rechecks {
   #characters = 0;
   /** No other server has begun a lease later, unless by a message that is still to be read. */
   #otherLeaseMs: number | undefined;
+  /** Whether the last delivery needed one. It only decides whether the lease is renewed early. */
+  #needsLease: boolean | undefined;
 
   constructor(channel: ControlChannel, clock: Clock, apply: (selection: RecheckOptions) => void) {
     this.#channel = channel;
@@ -85,14 +87,16 @@ export class LeasedRechecks implements Rechecks {
   }
 
   expectRecord(): void {
-    const channel = this.#channel;
-    if (!channel.hasReceivedAll && this.#clock.monotonicMs() - channel.lastSentMs > LEASE_MS / 2)
-      channel.send();
+    this.#needsLease ??= !this.#channel.hasReceivedAll;
+    if (this.#needsLease && this.#clock.monotonicMs() - this.#channel.lastSentMs > LEASE_MS / 2)
+      this.#channel.send();
   }
 
   mayDeliver(): boolean {
+    this.#needsLease = !this.#channel.hasReceivedAll;
+    if (!this.#needsLease) return true;
     this.expectRecord();
-    return this.#channel.hasReceivedAll || this.#hasLease(this.#clock.monotonicMs());
+    return this.#hasLease(this.#clock.monotonicMs());
   }
 
   beforeDelivery(): Promise<void> | undefined {
