@@ -8,13 +8,17 @@ export interface KeyRange {
 
 const DIGIT_ZERO = 0x30;
 const BASE = 64;
+/** By the number of digits. They are used again, because adding digits to a string would make a new one for each. */
+const UNITS: number[][] = [];
 
 /** Its length, and its digits. Takes a safe integer that is not negative. */
 export function numberKey(value: number): string {
-  let digits = '';
-  for (let rest = value; rest > 0; rest = Math.floor(rest / BASE))
-    digits = String.fromCharCode(DIGIT_ZERO + (rest % BASE)) + digits;
-  return String.fromCharCode(DIGIT_ZERO + digits.length) + digits;
+  let length = 0;
+  for (let rest = value; rest > 0; rest = Math.floor(rest / BASE)) length++;
+  const units = (UNITS[length] ??= Array.from({ length: length + 1 }, () => DIGIT_ZERO + length));
+  for (let at = length, rest = value; at > 0; at--, rest = Math.floor(rest / BASE))
+    units[at] = DIGIT_ZERO + (rest & (BASE - 1));
+  return String.fromCharCode.apply(null, units);
 }
 
 /** The index behind the `numberKey` that begins at `at`. */

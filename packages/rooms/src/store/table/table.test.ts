@@ -7,6 +7,7 @@ import { Lists } from './lists.ts';
 
 it('keeps the order of numbers and of any texts in keys that every engine takes', () => {
   const numbers = [0, 1, 63, 64, 4095, 4096, 2 ** 32, Number.MAX_SAFE_INTEGER].map(numberKey);
+  expect(numbers.join(' ')).toBe('0 11 1o 210 2oo 3100 6400000 9Ooooooooo');
   expect([...new Set(numbers)].toSorted()).toEqual(numbers);
   const units = [
     '',
