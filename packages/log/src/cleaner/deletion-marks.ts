@@ -24,6 +24,7 @@ const ROW_HEADER = 'odradek.row';
 const RESULT_HEADER = 'odradek.result';
 const ERASE_HEADER = 'odradek.erase';
 const REPLACES_HEADER = 'odradek.replaces';
+const NAMING_HEADERS = [AUTHOR_HEADER, EVENT_AUTHOR_HEADER, REPLACES_HEADER];
 const MARK_BYTES_MAX = 16;
 const SPACE = 0x20;
 const NO_OWNER = new Uint8Array(0);
@@ -61,12 +62,7 @@ export function hashNames(record: RecordView, add: (hash: number) => void): void
   add(ofOwner);
   if (key.length > owner.length) add(murmur3(key, 0));
   if (key.length === owner.length + 1 && record.value === null) add(MARKS_HASH);
-  for (const { key: name, value } of record.headers)
-    if (
-      value &&
-      (name === AUTHOR_HEADER || name === EVENT_AUTHOR_HEADER || name === REPLACES_HEADER)
-    )
-      add(murmur3(value, ofOwner));
+  record.visitHeaders(NAMING_HEADERS, (value) => add(murmur3(value, ofOwner)));
 }
 
 /** The marks of one pass. */

@@ -70,6 +70,21 @@ export class RecordView {
     return headers;
   }
 
+  /** Visits the values of the headers that have one of these ASCII names, and decodes no others. It omits null. */
+  visitHeaders(names: readonly string[], visit: (value: Uint8Array) => void): void {
+    const bytes = this.#bytes;
+    const cursor = new RecordCursor(bytes, this.#headersAt);
+    for (let left = cursor.varint(); left > 0; left--) {
+      const nameBytes = cursor.varint();
+      const isWanted = isOneOf(names, bytes, cursor.at, nameBytes);
+      cursor.at += nameBytes;
+      const valueBytes = cursor.varint();
+      if (valueBytes < 0) continue;
+      if (isWanted) visit(bytes.subarray(cursor.at, cursor.at + valueBytes));
+      cursor.at += valueBytes;
+    }
+  }
+
   #take(cursor: RecordCursor): Uint8Array | null {
     const length = cursor.varint();
     if (length < 0) return null;
@@ -77,6 +92,21 @@ export class RecordView {
     cursor.at = start + length;
     return this.#bytes.subarray(start, cursor.at);
   }
+}
+
+function isOneOf(
+  names: readonly string[],
+  bytes: Uint8Array,
+  start: number,
+  length: number,
+): boolean {
+  for (const name of names) {
+    if (name.length !== length) continue;
+    let same = 0;
+    while (same < length && bytes[start + same] === name.charCodeAt(same)) same++;
+    if (same === length) return true;
+  }
+  return false;
 }
 
 /** Positions of the parts of one record. The same object is reused for each record. */
