@@ -2,7 +2,7 @@
 import { changeMark } from '../log/change-marks.ts';
 import { BYTES_PER_RECORD } from '../users/allowance.ts';
 import type { Accepted, Refused } from '../log/writes/write.ts';
-import { whyRefused } from '../users/asker.ts';
+import { whyRefused } from '../users/rule-evaluator.ts';
 import { authorizeWrite, shownToRule, type Sender } from './authorize-write.ts';
 import { refused, type SentWrite } from './validate-form.ts';
 import { eventOfPage, type Changer } from './event-lookup.ts';

@@ -6,7 +6,7 @@ import { checkActorVersion } from './actor-version.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { Accepted, Refused } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
-import { whyRefused, type Asking, type RuleCaller } from '../users/asker.ts';
+import { whyRefused, type Asking, type RuleCaller } from '../users/rule-evaluator.ts';
 import { andThen, type MaybePromise } from '../waiting.ts';
 import { decoded, presentValue, uncheckedValue, type Decoded } from './decode.ts';
 import {

@@ -13,7 +13,7 @@ import { deletedMs } from '../log/history.ts';
 import { claimOfEvent, textHeader, type LogRecord } from '../log/log-record.ts';
 import type { GroupMember } from '../log/writes/record-group.ts';
 import type { Accepted, Outcome, Prepared, Refused } from '../log/writes/write.ts';
-import type { Asking } from '../users/asker.ts';
+import type { Asking } from '../users/rule-evaluator.ts';
 import type { MaybePromise } from '../waiting.ts';
 import { eventOfPage, targetWriteOf, type Changer } from './event-lookup.ts';
 import { provenTarget, type Prover } from './proofs.ts';

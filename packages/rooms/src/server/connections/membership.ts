@@ -6,7 +6,8 @@
 import type { JoinedRoom } from '../../operator/user-report.ts';
 import { SmallMap } from '../small-map.ts';
 import { COSTS } from '../users/accounts.ts';
-import { Asker, RuleLate, whyUnreadable, type RuleCaller } from '../users/asker.ts';
+import { forgetCalls } from '../users/rule-calls.ts';
+import { RuleLate, whyUnreadable, type RuleCaller } from '../users/rule-evaluator.ts';
 import { retryPauseMs, type MaybePromise } from '../waiting.ts';
 import { RuleFailed } from '../log/writes/write.ts';
 import type { Page } from './page.ts';
@@ -35,9 +36,9 @@ function noAnswer(error: unknown): NoAnswer {
 /** A text is the reason of a denial. */
 type Answer = string | undefined | NoAnswer;
 
-function answerOf(asker: Asker, page: Page, room: string): MaybePromise<Answer> {
+function answerOf(caller: RuleCaller, page: Page, room: string): MaybePromise<Answer> {
   try {
-    const answer = asker.whyUnreadable(page, room);
+    const answer = whyUnreadable(caller, page, room);
     return answer instanceof Promise ? answer.catch(noAnswer) : answer;
   } catch (error) {
     return noAnswer(error);
@@ -55,7 +56,7 @@ export class Membership implements RoomAccess {
   #told: 'granted' | 'denied' | undefined;
   #version = 0;
   /** Set while the rule is asked. */
-  #asker: Asker | undefined;
+  #caller: RuleCaller | undefined;
   readonly #owner: MembershipOwner;
 
   constructor(page: Page, room: string, owner: MembershipOwner) {
@@ -82,10 +83,10 @@ export class Membership implements RoomAccess {
     const isAsking = this.state === 'checking' && this.#version > 0;
     this.state = 'checking';
     this.#version++;
-    this.#asker?.forget();
+    forgetCalls(this.#caller);
     if (isAsking) return changes.notify();
-    this.#asker = new Asker(services, account.id, () => {});
-    this.#ask(this.#asker, isJoining).catch((error: unknown) => {
+    this.#caller = { services, who: account.id, onLateAnswer() {} };
+    this.#ask(this.#caller, isJoining).catch((error: unknown) => {
       if (!changes.isClosed) services.warnings.warn('a read rule cannot be asked', { error });
     });
   }
@@ -145,18 +146,18 @@ export class Membership implements RoomAccess {
   leave(): void {
     this.state = 'left';
     this.#version++;
-    this.#asker?.forget();
+    forgetCalls(this.#caller);
     this.#endRequests();
   }
 
-  async #ask(asker: Asker, isJoining: boolean): Promise<void> {
+  async #ask(caller: RuleCaller, isJoining: boolean): Promise<void> {
     const { page, room } = this;
     const { account, output, changes, services } = page;
     account.heldBytes += COSTS.question;
     try {
       for (let failures = 0; this.state === 'checking'; isJoining = false) {
         const version = this.#version;
-        const asked = answerOf(asker, page, room);
+        const asked = answerOf(caller, page, room);
         if (isJoining && asked !== undefined) output.expectMore();
         // A denial comes later, and then ends the requests behind the join without an answer to each.
         const answer = isJoining && asked === undefined ? asked : await asked;
@@ -180,7 +181,7 @@ export class Membership implements RoomAccess {
     const state = reason === undefined ? 'granted' : 'denied';
     this.state = state;
     this.#reason = reason;
-    this.#asker = undefined;
+    this.#caller = undefined;
     // The requests that have waited for the first decision go on in this turn.
     if (this.#told === undefined && this.requests.size > 0) page.output.expectMore();
     if (this.#told !== state) {

@@ -6,7 +6,8 @@ import type { FromPage, FromServer, MessageOf } from '../../wire/messages.ts';
 import { deletedMs, verify } from '../log/history.ts';
 import { TakenBack } from '../log/taken-back.ts';
 import { COSTS } from '../users/accounts.ts';
-import { Asker, RuleLate } from '../users/asker.ts';
+import { forgetCalls } from '../users/rule-calls.ts';
+import { RuleLate, whyUnreadable, type RuleCaller } from '../users/rule-evaluator.ts';
 import type { Membership } from './membership.ts';
 import type { Page } from './page.ts';
 import type { PageReads } from './page-reads.ts';
@@ -30,7 +31,7 @@ export class PageChecks {
   readonly #page: Page;
   readonly #reads: PageReads;
   /** One for each open check. Undefined while there is none. */
-  #askers: Set<Asker> | undefined;
+  #callers: Set<RuleCaller> | undefined;
   #isReviewing = false;
 
   constructor(page: Page, reads: PageReads) {
@@ -39,7 +40,7 @@ export class PageChecks {
   }
 
   get isBusy(): boolean {
-    return this.#askers !== undefined;
+    return this.#callers !== undefined;
   }
 
   /** Never rejects. */
@@ -52,18 +53,18 @@ export class PageChecks {
     const bytes =
       COSTS.request + RECEIPT_BYTES * receipts + 2 * (check.topic.length - topic.length);
     // A user's writes wait for this, so one check is served even if the account is full.
-    if (this.#askers && (this.#askers.size >= CHECKS_MAX || account.whyFull(bytes) !== undefined))
+    if (this.#callers && (this.#callers.size >= CHECKS_MAX || account.whyFull(bytes) !== undefined))
       return fail('too many checks wait');
     allowance.take('requestsPerSecond', Math.floor(receipts / RECEIPTS_PER_REQUEST));
-    const asker = new Asker(services, account.id, () => {});
-    const askers = (this.#askers ??= new Set()).add(asker);
+    const caller = { services, who: account.id, onLateAnswer() {} };
+    const callers = (this.#callers ??= new Set()).add(caller);
     account.heldBytes += bytes;
     try {
       // The room's writes wait for the answer, so it is given for the topics of other versions, too.
       const { app, otherTopics } = services;
       if (!app.topics.has(topic) && !(await otherTopics.read(topic)))
         return failRequest(this.#page, request, 'UnknownTopic', noSuchTopic(topic));
-      const mayRead = await this.#mayRead(check.room, membership, asker);
+      const mayRead = await this.#mayRead(check.room, membership, caller);
       if (check.type !== 'review') output.send(await this.#answer(check, mayRead));
       else if (this.#isReviewing || output.isBlocked) fail('an earlier answer is on its way');
       else {
@@ -74,23 +75,27 @@ export class PageChecks {
       fail('the server cannot check the room now');
     } finally {
       account.heldBytes -= bytes;
-      if (askers.delete(asker) && askers.size === 0) this.#askers = undefined;
+      if (callers.delete(caller) && callers.size === 0) this.#callers = undefined;
     }
   }
 
   close(): void {
-    for (const asker of this.#askers ?? []) asker.forget();
+    for (const caller of this.#callers ?? []) forgetCalls(caller);
   }
 
-  async #mayRead(room: string, membership: Membership | undefined, asker: Asker): Promise<boolean> {
+  async #mayRead(
+    room: string,
+    membership: Membership | undefined,
+    caller: RuleCaller,
+  ): Promise<boolean> {
     const { changes } = this.#page;
     if (problemOfRoom(room) !== undefined) return false;
     await changes.until(() => membership?.state !== 'checking');
     for (;;)
       try {
         const asked = membership
-          ? membership.whyUnreadable(asker)
-          : asker.whyUnreadable(this.#page, room);
+          ? membership.whyUnreadable(caller)
+          : whyUnreadable(caller, this.#page, room);
         return (await asked) === undefined;
       } catch (error) {
         if (!(error instanceof RuleLate)) throw error;

@@ -6,7 +6,8 @@ import type { User } from '../../app/rules.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import type { Identity } from './api.ts';
 import { hasAnyView } from '../readers/queries/query-names.ts';
-import { Asker } from '../users/asker.ts';
+import { forgetCalls } from '../users/rule-calls.ts';
+import { authenticate, type RuleCaller } from '../users/rule-evaluator.ts';
 import { Late, retryPauseMs, type Changes, type MaybePromise } from '../waiting.ts';
 import type { Services } from '../services.ts';
 import type { Output } from './output.ts';
@@ -45,7 +46,7 @@ export class PageLogin {
   /** Set if the token has run out while the page was suspended. */
   #renewal: 'due' | 'requested' | undefined;
   /** Set while `authenticate` is asked. */
-  #asker: Asker | undefined;
+  #caller: RuleCaller | undefined;
   #version = 0;
   #timer: TimerHandle | undefined;
 
@@ -93,20 +94,24 @@ export class PageLogin {
     this.token = token ?? this.token;
     this.#renewal = undefined;
     this.#version++;
-    if (this.#asker !== undefined) return;
+    if (this.#caller !== undefined) return;
     // Until a page's user is known, it has turns of its own.
-    this.#asker = new Asker(this.#host.services, this.#user?.id ?? this, () => {});
+    this.#caller = {
+      services: this.#host.services,
+      who: this.#user?.id ?? this,
+      onLateAnswer() {},
+    };
     // It rejects only when the connection closes.
-    this.#ask(this.#asker, isSigningIn).catch(() => {});
+    this.#ask(this.#caller, isSigningIn).catch(() => {});
   }
 
   close(): void {
-    this.#asker?.forget();
+    forgetCalls(this.#caller);
     if (this.#timer !== undefined) this.#host.services.clock.clearTimeout(this.#timer);
   }
 
   get #isBusy(): boolean {
-    return this.#asker !== undefined || this.#renewal === 'requested';
+    return this.#caller !== undefined || this.#renewal === 'requested';
   }
 
   async #userLater(): Promise<User> {
@@ -114,13 +119,13 @@ export class PageLogin {
     return this.#user!;
   }
 
-  async #ask(asker: Asker, isSigningIn: boolean): Promise<void> {
+  async #ask(caller: RuleCaller, isSigningIn: boolean): Promise<void> {
     const { services, changes } = this.#host;
     const { random, warnings } = services;
     for (let failures = 0; !changes.isClosed;) {
       const version = this.#version;
       try {
-        const answer = asker.identity(() => this.#host.identify(this.token), version);
+        const answer = authenticate(caller, () => this.#host.identify(this.token), version);
         const identity = answer instanceof Promise || !isSigningIn ? await answer : answer;
         if (version === this.#version && !changes.isClosed) return this.#accept(identity);
       } catch (error) {
@@ -153,7 +158,7 @@ export class PageLogin {
     this.#renewBefore(leftMs);
     this.#user = identity.user;
     this.#expiresAtMs = identity.expiresAtMs;
-    this.#asker = undefined;
+    this.#caller = undefined;
     this.#noteChange(identity.user);
     changes.notify();
   }

@@ -4,7 +4,7 @@ import { problemOfJson } from '../../records/json.ts';
 import { InvalidFrame } from '../../wire/frames.ts';
 import type { FromPage, FromServer, MessageOf } from '../../wire/messages.ts';
 import { costOf } from '../presence/news.ts';
-import { Asker, whyRefused } from '../users/asker.ts';
+import { whyRefused } from '../users/rule-evaluator.ts';
 import type { Membership } from './membership.ts';
 import type { Page } from './page.ts';
 import type { SavedPresence } from './saved-page.ts';
@@ -129,10 +129,13 @@ export class PagePresence {
     const usualReason = 'you may not send this signal';
     let reason = signals ? undefined : usualReason;
     if (typeof signals !== 'boolean')
-      reason = await whyRefused(new Asker(services, user.id), {
-        ...{ kind: 'signal', rule: signals, user, room, usualReason },
-        subject: { room, params, name, data: JSON.parse(data) },
-      });
+      reason = await whyRefused(
+        { services, who: user.id },
+        {
+          ...{ kind: 'signal', rule: signals, user, room, usualReason },
+          subject: { room, params, name, data: JSON.parse(data) },
+        },
+      );
     if (reason !== undefined) this.#drop(room, 'signal', 'NotAllowed', reason);
     else
       services.presence.signal({

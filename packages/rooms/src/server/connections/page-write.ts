@@ -25,7 +25,7 @@ import {
 import type { Services } from '../services.ts';
 import type { SmallMap } from '../small-map.ts';
 import type { Allowance } from '../users/allowance.ts';
-import { RuleBroken, whyUnreadable } from '../users/asker.ts';
+import { RuleBroken, whyUnreadable } from '../users/rule-evaluator.ts';
 import { forgetCalls, type Caller } from '../users/rule-calls.ts';
 import { andThen, type MaybePromise } from '../waiting.ts';
 import type { Membership } from './membership.ts';

@@ -5,7 +5,7 @@ import type { LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
 import type { Account } from '../users/accounts.ts';
 import type { Allowance } from '../users/allowance.ts';
-import type { Asking } from '../users/asker.ts';
+import type { Asking } from '../users/rule-evaluator.ts';
 import type { Changes } from '../waiting.ts';
 import type { SavedRequest } from './saved-request.ts';
 import type { SmallMap } from '../small-map.ts';

@@ -13,7 +13,7 @@ import { whenIndexed } from '../log/select-rows.ts';
 import { SelectionRead, type Selected } from '../log/selection-read.ts';
 import { RuleFailed } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
-import { Asker } from '../users/asker.ts';
+import { whyUnreadable } from '../users/rule-evaluator.ts';
 import { shownTo } from './actor-records.ts';
 import { warnOfAbsentTypes } from './held-types.ts';
 import { positionOf } from './queries/made-records.ts';
@@ -48,7 +48,7 @@ export async function selectOnce(services: Services, request: SelectRequest): Pr
 export async function checkRight(services: Services, user: User, room: string): Promise<void> {
   let reason: string | undefined;
   try {
-    reason = await new Asker(services, user.id).whyUnreadable({ user: () => user }, room);
+    reason = await whyUnreadable({ services, who: user.id }, { user: () => user }, room);
   } catch (error) {
     if (!(error instanceof RuleFailed)) throw error;
     const failure = { errorName: 'RuleFailed', reason: 'the read rule has failed, or is too slow' };

@@ -5,7 +5,7 @@ import { authorizeMessage } from '../admission/authorize-message.ts';
 import type { Sender } from '../admission/authorize-write.ts';
 import type { Services } from '../services.ts';
 import type { Allowance } from '../users/allowance.ts';
-import { Asker, whyRefused } from '../users/asker.ts';
+import { authenticate, whyRefused, whyUnreadable } from '../users/rule-evaluator.ts';
 import { Late } from '../waiting.ts';
 import { StreamError, type VisitOptions } from './api.ts';
 import type { StreamProblem } from '../../wire/stream-problem.ts';
@@ -84,7 +84,7 @@ export class Rights {
 
   /** Each of these rejects unless the user may. */
   async toRead(room: string): Promise<MatchedRules> {
-    const reason = await new Asker(this.services, this.userId).whyUnreadable(this, room);
+    const reason = await whyUnreadable({ services: this.services, who: this.userId }, this, room);
     if (reason !== undefined) throw new StreamError('NotAllowed', reason);
     const rules = this.services.app.rulesOf(room)!;
     if (rules.streams === undefined)
@@ -107,14 +107,17 @@ export class Rights {
     const reason =
       rule === undefined
         ? usualReason
-        : await whyRefused(new Asker(this.services, this.userId), {
-            kind: 'stream',
-            rule,
-            user: this.#user!,
-            subject,
-            room,
-            usualReason,
-          });
+        : await whyRefused(
+            { services: this.services, who: this.userId },
+            {
+              kind: 'stream',
+              rule,
+              user: this.#user!,
+              subject,
+              room,
+              usualReason,
+            },
+          );
     if (reason !== undefined) throw new StreamError('NotAllowed', reason);
   }
 
@@ -140,9 +143,9 @@ export class Rights {
     const { app, ruleCalls } = this.services;
     if (ruleCalls.waitingFor(app.authenticate) >= STRANGERS_MAX)
       throw new StreamError('Unavailable', 'too many clients are signing in');
-    const asker = new Asker(this.services, this.#user?.id ?? this);
+    const caller = { services: this.services, who: this.#user?.id ?? this };
     try {
-      return await asker.identity(this.#identify);
+      return await authenticate(caller, this.#identify);
     } catch (error) {
       if (!(error instanceof Late)) throw error;
       this.services.warnings.warn('authenticate has failed', { error });

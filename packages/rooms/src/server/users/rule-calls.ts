@@ -50,8 +50,8 @@ interface Waiter {
 }
 
 /** No call that is open answers a later question. Those that wait for their turn are never made. */
-export function forgetCalls({ openCalls }: Caller): void {
-  if (openCalls !== undefined) for (const call of openCalls) call.withdraw();
+export function forgetCalls(caller: Caller | undefined): void {
+  if (caller?.openCalls !== undefined) for (const call of caller.openCalls) call.withdraw();
 }
 
 /** A call that has returned a promise, or waits for its turn. It outlives its timeout. */

@@ -7,13 +7,7 @@ import { RuleFailures } from '../failure-policy.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
 import { Late, andThen, type MaybePromise } from '../waiting.ts';
 import { RuleFailed } from '../log/writes/write.ts';
-import {
-  Withdrawn,
-  forgetCalls,
-  type Caller,
-  type Invocation,
-  type RuleCalls,
-} from './rule-calls.ts';
+import { Withdrawn, type Caller, type Invocation, type RuleCalls } from './rule-calls.ts';
 
 /** The same for a room that no pattern matches, so that a page learns nothing from it. */
 const MAY_NOT_READ = 'you may not read this room';
@@ -97,39 +91,18 @@ export function whyUnreadable(
   );
 }
 
-/** A caller for those that are no write, such as a page's room or its login. */
-export class Asker implements RuleCaller {
-  readonly services: RuleServices;
-  readonly who: unknown;
-  readonly onLateAnswer: Caller['onLateAnswer'];
-  openCalls: Caller['openCalls'];
-
-  constructor(services: RuleServices, who: unknown, onLateAnswer?: () => void) {
-    this.services = services;
-    this.who = who;
-    this.onLateAnswer = onLateAnswer;
-  }
-
-  whyUnreadable(asking: Asking, room: string): MaybePromise<string | undefined> {
-    return whyUnreadable(this, asking, room);
-  }
-
-  /** Calls `identify`, which calls `authenticate`. If that has called `refuse(…)`, nobody is signed in. Fails as `RuleCalls.call` does. */
-  identity<T extends Found>(
-    identify: () => MaybePromise<T>,
-    about?: unknown,
-  ): MaybePromise<T | undefined> {
-    const { app, refusalGuard, ruleCalls } = this.services;
-    const guarded = (): MaybePromise<T | undefined> =>
-      andThen(refusalGuard.call(app.authenticate, identify, isRefusedUser), undefined, (_, found) =>
-        found instanceof DroppedRefusal ? undefined : found,
-      );
-    return ruleCalls.call(this, { kind: 'authenticate', rule: app.authenticate, about }, guarded);
-  }
-
-  forget(): void {
-    forgetCalls(this);
-  }
+/** Calls `identify`, which calls `authenticate`. If that has called `refuse(…)`, nobody is signed in. Fails as `RuleCalls.call` does. */
+export function authenticate<T extends Found>(
+  caller: RuleCaller,
+  identify: () => MaybePromise<T>,
+  about?: unknown,
+): MaybePromise<T | undefined> {
+  const { app, refusalGuard, ruleCalls } = caller.services;
+  const guarded = (): MaybePromise<T | undefined> =>
+    andThen(refusalGuard.call(app.authenticate, identify, isRefusedUser), undefined, (_, found) =>
+      found instanceof DroppedRefusal ? undefined : found,
+    );
+  return ruleCalls.call(caller, { kind: 'authenticate', rule: app.authenticate, about }, guarded);
 }
 
 const askGuarded = <Subject>({ services }: RuleCaller, question: Question<Subject>): unknown =>
