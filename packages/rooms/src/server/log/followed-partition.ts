@@ -289,11 +289,6 @@ export class FollowedPartition {
     return this.#reader.recent(offsets);
   }
 
-  /** As `read`, of any room. */
-  readSome(offsets: readonly number[]): ReturnType<RecordReader['read']> {
-    return this.#reader.read(offsets);
-  }
-
   /** Of any room. */
   readAll(offsets: readonly number[]): Promise<LogRecord[]> {
     return this.#reader.readAll(offsets);

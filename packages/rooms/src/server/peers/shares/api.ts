@@ -21,18 +21,16 @@ export interface PeerOptions {
 
 export type Owner = Peer | 'self';
 
-/** When the server is `ready`, there is a map. Each `on` returns a function that removes the listener. */
+/** When the server is `ready`, there is a map. */
 export interface Shares {
   /** Undefined until the first map. An owner may still be catching up: see `whenHeld`. */
   ownerOf(room: string): Owner | undefined;
-  /** Waits for the first map. */
-  whenOwned(room: string): Promise<Owner>;
   /** Exactly one of the servers that follow the partition. */
   ownerOfPartition(topic: string, partition: number): Owner | undefined;
   /** All other servers of the map. */
   peers(): readonly Peer[];
   /** Called after each new map, and when this server has caught up with a share or has left one. */
-  onChange(listener: () => void): () => void;
+  onChange(listener: () => void): void;
   /** Whether this server follows the room's partitions and has caught up, as owner, former owner, standby or visitor. */
   holds(room: string): boolean;
   /** Waits while the server catches up, or briefly for a newer map. Otherwise rejects with `NotOwner`. */
@@ -40,7 +38,7 @@ export interface Shares {
   /** As `whenHeld`. Afterwards `logs.at` has the partition. */
   whenPartitionHeld(topic: string, partition: number): Promise<void>;
   /** Called just before partitions are left. For their rooms `holds` is false already, and `logs.of` still works. */
-  onRelease(listener: (isReleased: (room: string) => boolean) => void): () => void;
+  onRelease(listener: (isReleased: (room: string) => boolean) => void): void;
   /** Holds the room during `work`. For a foreign room that reads whole partitions, so it is the last resort. */
   visit<T>(room: string, work: () => Promise<T>): Promise<T>;
   /** Takes the channels that peers open for `name`. They may come before the server is `ready`. */

@@ -118,11 +118,6 @@ export class ServerShares implements Shares {
     return this.#owners[this.#shareOf(room)];
   }
 
-  async whenOwned(room: string): Promise<Owner> {
-    await this.#whenMapped();
-    return this.ownerOf(room)!;
-  }
-
   ownerOfPartition(_topic: string, partition: number): Owner | undefined {
     return this.#owners[partition % this.#count];
   }
@@ -131,14 +126,12 @@ export class ServerShares implements Shares {
     return [...this.#peers.values()];
   }
 
-  onChange(listener: () => void): () => void {
+  onChange(listener: () => void): void {
     this.#changeListeners.add(listener);
-    return () => void this.#changeListeners.delete(listener);
   }
 
-  onRelease(listener: (isReleased: (room: string) => boolean) => void): () => void {
+  onRelease(listener: (isReleased: (room: string) => boolean) => void): void {
     this.#releaseListeners.add(listener);
-    return () => void this.#releaseListeners.delete(listener);
   }
 
   holds(room: string): boolean {
@@ -291,7 +284,7 @@ export class ServerShares implements Shares {
   #tell<T>(listeners: ReadonlySet<(news: T) => void>, news: NoInfer<T>): void {
     for (const listener of Array.from(listeners))
       try {
-        if (listeners.has(listener)) listener(news);
+        listener(news);
       } catch (error) {
         this.#parts.logger.error('the room server has failed', { error });
       }
