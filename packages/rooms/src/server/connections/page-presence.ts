@@ -11,14 +11,21 @@ import type { SavedPresence } from './saved-page.ts';
 
 /** Of the page's own signals that wait for a rule. */
 const UNDECIDED_MAX = 128;
+export const TOO_MANY_SIGNALS = 'you send more signals a second than the app allows';
 
 type Dropped = MessageOf<FromServer, 'dropped'>;
 
 /** Tells the page, and charges it, so that what is dropped is not free. */
-export function drop(page: Page, dropped: Omit<Dropped, 'type'>): void {
+export function drop(
+  page: Page,
+  room: string,
+  what: Dropped['what'],
+  errorName: Dropped['errorName'],
+  reason: string,
+): void {
   page.allowance.take('requestsPerSecond');
-  page.services.refusals.note(page.account.id, { action: dropped.what, ...dropped });
-  page.output.send({ type: 'dropped', ...dropped });
+  page.services.refusals.note(page.account.id, { action: what, room, errorName, reason });
+  page.output.send({ type: 'dropped', room, what, errorName, reason });
 }
 
 export class PagePresence {
@@ -67,7 +74,8 @@ export class PagePresence {
 
   set({ room, state }: MessageOf<FromPage, 'presence'>, membership: Membership | undefined): void {
     if (!membership?.acceptsRequests) {
-      if (state !== null) this.#drop(room, 'presence', 'NotAllowed', 'the room is not joined');
+      if (state !== null)
+        drop(this.#page, room, 'presence', 'NotAllowed', 'the room is not joined');
     } else if (state === null) this.#clearState(room);
     else if (this.#fits(room, 'presence', state)) this.#setState(membership, state);
     this.#show(room);
@@ -88,21 +96,16 @@ export class PagePresence {
     const { room } = message;
     const { allowance, account } = this.#page;
     if (!membership?.acceptsRequests)
-      return this.#drop(room, 'signal', 'NotAllowed', 'the room is not joined');
+      return drop(this.#page, room, 'signal', 'NotAllowed', 'the room is not joined');
     if (allowance.waitMs('signalsPerSecond') > 0 || this.#undecided >= UNDECIDED_MAX)
-      return this.#drop(
-        room,
-        'signal',
-        'RateLimited',
-        'you send more signals a second than the app allows',
-      );
+      return drop(this.#page, room, 'signal', 'RateLimited', TOO_MANY_SIGNALS);
     allowance.take('signalsPerSecond');
     if (!this.#fits(room, 'signal', message.data)) return;
     this.#undecided++;
     account.heldBytes += costOf(message.data);
     const decided = (this.#deciding.get(room) ?? Promise.resolve())
       .then(() => this.#decideSignal(message, membership))
-      .catch(() => this.#drop(room, 'signal', 'RuleFailed', 'a rule of the app has failed'))
+      .catch(() => drop(this.#page, room, 'signal', 'RuleFailed', 'a rule of the app has failed'))
       .finally(() => {
         this.#undecided--;
         account.heldBytes -= costOf(message.data);
@@ -136,7 +139,7 @@ export class PagePresence {
           subject: { room, params, name, data: JSON.parse(data) },
         },
       );
-    if (reason !== undefined) this.#drop(room, 'signal', 'NotAllowed', reason);
+    if (reason !== undefined) drop(this.#page, room, 'signal', 'NotAllowed', reason);
     else
       services.presence.signal({
         type: 'signal',
@@ -160,7 +163,7 @@ export class PagePresence {
         state: wanted.state,
       });
     this.#clearState(room);
-    this.#drop(room, 'presence', 'NotAllowed', 'the app has no presence in this room');
+    drop(this.#page, room, 'presence', 'NotAllowed', 'the app has no presence in this room');
   }
 
   /** Throws `InvalidFrame` if the text is not JSON. */
@@ -175,7 +178,7 @@ export class PagePresence {
         : (problemOfJson(bytes, jsonDepth) ??
           account.whyFull(costOf(json) - (before === undefined ? 0 : costOf(before))));
     if (problem !== undefined) {
-      this.#drop(room, what, 'TooLarge', problem);
+      drop(this.#page, room, what, 'TooLarge', problem);
       return false;
     }
     try {
@@ -184,14 +187,5 @@ export class PagePresence {
     } catch (cause) {
       throw new InvalidFrame(`a ${what} is not JSON`, { cause });
     }
-  }
-
-  #drop(
-    room: string,
-    what: Dropped['what'],
-    errorName: Dropped['errorName'],
-    reason: string,
-  ): void {
-    drop(this.#page, { room, what, errorName, reason });
   }
 }

@@ -43,7 +43,7 @@ export class PageWatches implements SignalBudget {
     if (!isOn || !membership?.acceptsRequests) return;
     const problem = this.#page.account.whyFull(COSTS.watch);
     if (problem === undefined) this.#add(membership, undefined);
-    else drop(this.#page, { room, what: 'presence', errorName: 'TooLarge', reason: problem });
+    else drop(this.#page, room, 'presence', 'TooLarge', problem);
   }
 
   /** To be called when the state of a membership has changed. */

@@ -1,6 +1,6 @@
 /** A page's presence and signals at its entrance, which has the heartbeat and so hides a silent page. */
 import type { FromPage, MessageOf } from '../../../wire/messages.ts';
-import { drop } from '../../connections/page-presence.ts';
+import { TOO_MANY_SIGNALS, drop } from '../../connections/page-presence.ts';
 import { costOf } from '../../presence/news.ts';
 import type { RoomFilter, RoutedRoom, Routing } from './routed-room.ts';
 
@@ -46,11 +46,7 @@ export class RoutedPresence {
     const { allowance, page } = this.#routing;
     if (!this.#accepts(signal, signal.data, room)) return;
     if (allowance.waitMs('signalsPerSecond') > 0)
-      return this.#drop(
-        signal,
-        'RateLimited',
-        'you send more signals a second than the app allows',
-      );
+      return drop(page, signal.room, 'signal', 'RateLimited', TOO_MANY_SIGNALS);
     allowance.take('signalsPerSecond');
     if (room.route.isBlocked) return this.#dropLate(signal);
     if (room.route.send(signal)) return;
@@ -89,21 +85,15 @@ export class RoutedPresence {
       json.length > signalBytes
         ? `a ${message.type} may have ${signalBytes} bytes`
         : account.whyFull(costOf(json));
-    if (!room?.isJoined) this.#drop(message, 'NotAllowed', 'the room is not joined');
-    else if (problem !== undefined) this.#drop(message, 'TooLarge', problem);
+    if (!room?.isJoined)
+      drop(page, message.room, message.type, 'NotAllowed', 'the room is not joined');
+    else if (problem !== undefined) drop(page, message.room, message.type, 'TooLarge', problem);
     else return true;
     return false;
   }
 
   #dropLate(signal: Signal): void {
-    this.#drop(signal, 'RateLimited', 'the server of this room is slow or out of reach');
-  }
-
-  #drop(
-    { type, room }: Presence | Signal,
-    errorName: Parameters<typeof drop>[1]['errorName'],
-    reason: string,
-  ): void {
-    drop(this.#routing.page, { room, what: type, errorName, reason });
+    const reason = 'the server of this room is slow or out of reach';
+    drop(this.#routing.page, signal.room, 'signal', 'RateLimited', reason);
   }
 }
