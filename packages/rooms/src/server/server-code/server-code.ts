@@ -44,7 +44,7 @@ export function serverCodeOf(
   // It rejects only if the server does not start, or when it closes.
   ready.then(() => unfinished.watch(finish)).catch(() => {});
   return {
-    room: (name) => new TracedRoom(tracer, name, services, owner, order, ready),
+    room: (name) => new TracedRoom(tracer, name, { services, owner, order, ready }),
     listRooms: (topic, options = {}) =>
       tracer.run({ method: 'listRooms', topic: nameOfTopic(topic) }, async () => {
         checkOptions('listRooms', options, LIST_OPTIONS, services.warnings);

@@ -1,17 +1,11 @@
 /** The app's server code asks for some rows, or for their number. */
 import { checkOptions } from '@odradek/ports/options';
-import type { User } from '../../app/rules.ts';
 import type { QueryOptions } from '../../queries/api.ts';
 import { selectionOf } from '../../queries/selection.ts';
 import type { ServerQueryOptions } from '../api.ts';
 import { serverQueryOptions } from './option-tables.ts';
-import type { Place } from './server-rows.ts';
+import { checkUser, type Place } from './server-rows.ts';
 import { shapeOf } from '../peers/calls/same-topic.ts';
-
-export function checkUser(user: User | undefined): void {
-  if (typeof user?.id !== 'string' || user.id === '')
-    throw new TypeError('`user` must be a user with an `id`, as `authenticate` returns it');
-}
 
 /** `usualLimit` is 0 for a count. */
 export async function selectRows(

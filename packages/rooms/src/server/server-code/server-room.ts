@@ -32,20 +32,21 @@ import { admitMessage, valueIn } from '../admission/app-writes.ts';
 import {
   appendEvent,
   callMutation,
+  checkUser,
   getRow,
   publishRecord,
   updateRow,
   type Place,
+  type RoomParts,
 } from './server-rows.ts';
-import { checkUser, selectRows } from './server-queries.ts';
+import { selectRows } from './server-queries.ts';
 import type { RoomRecord } from '../../records/room-record.ts';
-import type { CallOrder } from './call-order.ts';
 import { shapeOf } from '../peers/calls/same-topic.ts';
 import type { Written } from '../log/writes/server-writer.ts';
 import type { Accepted } from '../log/writes/write.ts';
 import { convertInSteps, readRoom } from './owner-reads.ts';
 import { checkRoomName } from './room-calls.ts';
-import type { NamedEvent, RoomOwner } from './room-owner.ts';
+import type { NamedEvent } from './room-owner.ts';
 
 const LAST_DEFAULT = 50;
 
@@ -67,23 +68,13 @@ const onlyOffset = ({ offset }: Written): { readonly offset: number } => ({ offs
 export class TrustedRoom implements ServerRoom {
   readonly name: string;
   readonly #services: Services;
-  readonly #owner: RoomOwner;
-  readonly #order: CallOrder;
-  readonly #ready: Promise<void>;
+  readonly #parts: RoomParts;
 
-  constructor(
-    name: string,
-    services: Services,
-    owner: RoomOwner,
-    order: CallOrder,
-    ready: Promise<void>,
-  ) {
+  constructor(name: string, parts: RoomParts) {
     checkRoomName(name);
     this.name = name;
-    this.#services = services;
-    this.#owner = owner;
-    this.#order = order;
-    this.#ready = ready;
+    this.#services = parts.services;
+    this.#parts = parts;
   }
 
   /** It is not `async`, which saves memory in each of many open calls. `TracedRoom` turns what it throws into a rejection. */
@@ -143,13 +134,13 @@ export class TrustedRoom implements ServerRoom {
     checkLast(last);
     if (before === null || Number.isNaN(Number(before)))
       throw new RangeError('`before` must be the offset of a record');
-    await this.#ready;
+    await this.#parts.ready;
     const decode = (records: readonly RoomRecord[]): Promise<ServerRecord<V>[]> =>
       this.#decoded(topic, records, onUnfit);
     const request = { room: this.name, topic: topic.name, last, before };
     return this.#services.calls === undefined
       ? readRoom(this.#services, request, decode)
-      : convertInSteps(this.#services, await this.#owner.read(request), decode);
+      : convertInSteps(this.#services, await this.#parts.owner.read(request), decode);
   }
 
   async #decoded<V>(
@@ -203,9 +194,9 @@ export class TrustedRoom implements ServerRoom {
     checkUser(options?.user);
     const { user, query, last = LAST_DEFAULT } = options;
     checkLast(last);
-    await this.#ready;
+    await this.#parts.ready;
     const place = { room: this.name, topic: from.name, shape: shapeOf(from) };
-    return this.#owner.preload({ ...place, user, last, query });
+    return this.#parts.owner.preload({ ...place, user, last, query });
   }
 
   async edit<V>(
@@ -230,7 +221,7 @@ export class TrustedRoom implements ServerRoom {
     of: Topic<never, never, unknown, unknown> | string,
     event: { readonly offset: number },
   ): Promise<{ readonly isFound: boolean; readonly isErased: boolean }> {
-    return this.#owner.erase(await this.#named(topicOf(this.#services, of), event));
+    return this.#parts.owner.erase(await this.#named(topicOf(this.#services, of), event));
   }
 
   async #change(
@@ -239,9 +230,9 @@ export class TrustedRoom implements ServerRoom {
     content: Accepted,
   ): Promise<boolean> {
     const event = await this.#named(topic, named);
-    const mark = await this.#owner.markFor({ ...event, content });
+    const mark = await this.#parts.owner.markFor({ ...event, content });
     if (mark === undefined) return false;
-    const { offset } = await this.#owner.write({
+    const { offset } = await this.#parts.owner.write({
       ...{ room: this.name, topic: topic.name, key: null, author: null },
       bytes: content.value?.length ?? 0,
       change: { type: 'mark', ...mark },
@@ -255,7 +246,7 @@ export class TrustedRoom implements ServerRoom {
   ): Promise<NamedEvent> {
     if (topic.keep === 'latest') throw new RangeError(`${topic.name} has rows, not events`);
     if (!Number.isSafeInteger(named.offset)) throw new RangeError('an event needs its `offset`');
-    await this.#ready;
+    await this.#parts.ready;
     const timestampMs = typeof named.timestampMs === 'number' ? named.timestampMs : undefined;
     return { room: this.name, topic: topic.name, offset: named.offset, timestampMs };
   }
@@ -266,19 +257,12 @@ export class TrustedRoom implements ServerRoom {
   }
 
   async delete(): Promise<{ readonly isErased: boolean }> {
-    await this.#ready;
-    return this.#owner.delete({ room: this.name });
+    await this.#parts.ready;
+    return this.#parts.owner.delete({ room: this.name });
   }
 
   #placeOf(topic: { readonly name: string } | string): Place {
-    const services = this.#services;
-    return {
-      services,
-      owner: this.#owner,
-      order: this.#order,
-      room: this.name,
-      topic: topicOf(services, topic),
-      ready: this.#ready,
-    };
+    const { services, owner, order, ready } = this.#parts;
+    return { services, owner, order, ready, room: this.name, topic: topicOf(services, topic) };
   }
 }

@@ -1,6 +1,6 @@
 /** The app's server code publishes a record, reads a row, changes its fields, or calls a mutation. */
 import { lifted } from '@odradek/client/versions';
-import type { AnyTopic } from '../../app/rules.ts';
+import type { AnyTopic, User } from '../../app/rules.ts';
 import { storingTopicOf } from '../../app/tables.ts';
 import type { Mutation } from '../../mutations/api.ts';
 import { callOf, type Call } from '../../mutations/call.ts';
@@ -15,14 +15,23 @@ import type { CallOrder } from './call-order.ts';
 import { shapeOf } from '../peers/calls/same-topic.ts';
 import type { RoomOwner } from './room-owner.ts';
 
-export interface Place {
+/** What all rooms of a server share. */
+export interface RoomParts {
   readonly services: Services;
   readonly owner: RoomOwner;
   readonly order: CallOrder;
+  readonly ready: Promise<void>;
+}
+
+export interface Place extends RoomParts {
   readonly room: string;
   /** It may be a table. */
   readonly topic: AnyTopic;
-  readonly ready: Promise<void>;
+}
+
+export function checkUser(user: User | undefined): void {
+  if (typeof user?.id !== 'string' || user.id === '')
+    throw new TypeError('`user` must be a user with an `id`, as `authenticate` returns it');
 }
 
 function checkAuthor(author: unknown): void {
@@ -131,8 +140,7 @@ export function callMutation(
   args: unknown,
   { user, idempotencyKey }: MutateOptions,
 ): Promise<Written> {
-  if (user !== undefined && (typeof user?.id !== 'string' || user.id === ''))
-    throw new TypeError('`user` must be a user with an `id`, as `authenticate` returns it');
+  if (user !== undefined) checkUser(user);
   const author = user?.id ?? null;
   const unlisted = services.app.mutations?.has(mutation.name) ? undefined : mutation;
   return order.run(topic.name, room, mutation.encode(args), ({ body }) => {
