@@ -161,12 +161,7 @@ export class Handlers {
   failuresOf(name: string): HandlerFailures {
     const found = this.#parts.find(({ calls }) => calls.handler.name === name);
     if (found === undefined) throw new RangeError(`the app has no handler ${JSON.stringify(name)}`);
-    const { failures } = found;
-    return {
-      list: () => failures.list(),
-      retry: (id) => failures.retry(id),
-      discard: (id) => failures.discard(id),
-    };
+    return found.failures;
   }
 
   /** Undefined if there is nothing to wait for. */

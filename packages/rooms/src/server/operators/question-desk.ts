@@ -1,5 +1,4 @@
 /** Takes the questions of operators from the control topic, and writes the answers (operator/questions.ts). */
-import type { Clock, Random } from '@odradek/ports';
 import { messageOf } from '@odradek/ports/errors';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import { tablesOf } from '../../app/tables.ts';
@@ -34,8 +33,6 @@ export class QuestionDesk {
   isReady = false;
   readonly #channel: ControlChannel;
   readonly #services: Services;
-  readonly #clock: Clock;
-  readonly #random: Random;
   readonly #answer: (question: Fields) => Promise<object>;
   /** When each change was begun, by the id of its question. A producer that retries can write a question twice. */
   readonly #changes = new Map<string, number>();
@@ -49,8 +46,6 @@ export class QuestionDesk {
   ) {
     this.#channel = channel;
     this.#services = services;
-    this.#clock = services.clock;
-    this.#random = services.random;
     this.#answer = answer;
     channel.listen(QUESTION_KEY, (value) => {
       this.#take(value).catch((error: unknown) => {
@@ -88,7 +83,7 @@ export class QuestionDesk {
   #present(): Present {
     return {
       server: this.#channel.serverId,
-      ticket: Math.floor(this.#clock.monotonicMs()),
+      ticket: Math.floor(this.#services.clock.monotonicMs()),
       isReady: this.isReady,
       peers: this.#services.presence.peerIds,
       topics: Array.from(this.#services.app.topics.values(), ({ name, keep, version }) => ({
@@ -108,7 +103,7 @@ export class QuestionDesk {
 
   async #work(id: string, question: Fields): Promise<object> {
     const { type, ticket } = question;
-    const nowMs = this.#clock.monotonicMs();
+    const nowMs = this.#services.clock.monotonicMs();
     if (!(typeof ticket === 'number' && ticket <= nowMs && nowMs - ticket <= TICKET_MS))
       throw new RangeError('the question has reached the room server too late: try again');
     if (!this.isReady && type !== 'recheck')
@@ -136,7 +131,9 @@ export class QuestionDesk {
         return await this.#channel.append(ANSWER_KEY, value);
       } catch (error) {
         if (attempt === APPEND_ATTEMPTS || isTooLarge(error)) throw error;
-        await this.#channel.changes.pause(retryPauseMs(this.#random, attempt, RETRY_MS_MAX));
+        await this.#channel.changes.pause(
+          retryPauseMs(this.#services.random, attempt, RETRY_MS_MAX),
+        );
       }
   }
 }

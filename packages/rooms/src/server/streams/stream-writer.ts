@@ -52,11 +52,6 @@ interface Waiting {
 /** By the index of the change. `last` counts the records in front of its last message. */
 type Plan = ({ readonly step: Step; readonly last: number } | { readonly error: unknown })[];
 
-interface GroupOwner {
-  decide(group: Group): Promise<Prepared | Outcome>;
-  answer(group: Group, outcome: Outcome): void;
-}
-
 /** The changes that become one write. */
 class Group extends Write {
   timer!: TimerHandle;
@@ -65,9 +60,9 @@ class Group extends Write {
   /** The last decision. An earlier one cannot land, because the record that has made it void took its sequence number. */
   plan?: Plan;
   timestampMs = 0;
-  readonly #owner: GroupOwner;
+  readonly #owner: StreamWriter;
 
-  constructor(owner: GroupOwner, writer: Writer, sequence: number, room: string, key: '' | null) {
+  constructor(owner: StreamWriter, writer: Writer, sequence: number, room: string, key: '' | null) {
     super(writer, sequence, room, key, null);
     this.#owner = owner;
   }
@@ -82,7 +77,7 @@ class Group extends Write {
   }
 }
 
-export class StreamWriter implements GroupOwner {
+export class StreamWriter {
   readonly #stream: Stream;
   readonly #log: RoomLog;
   readonly #writer: Writer;

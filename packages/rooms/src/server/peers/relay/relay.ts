@@ -1,12 +1,12 @@
 /** Lets the pages of this server reach the rooms of the others, and serves the pages of the others. */
-import type { Identify } from '../../connections/api.ts';
+import type { Identify, Relayed } from '../../connections/api.ts';
 import type { Bye } from '../../connections/page-login.ts';
 import type { Pages } from '../../connections/pages.ts';
 import type { ControlChannel } from '../../log/control-channel.ts';
 import { Accounts } from '../../users/accounts.ts';
 import { Entrance } from './entrance.ts';
 import { HeldRooms } from './held-rooms.ts';
-import { SERVICE, type Header } from './remote-line.ts';
+import { SERVICE } from './remote-line.ts';
 
 const NOT_HERE: Bye = {
   errorName: 'Unavailable',
@@ -31,7 +31,7 @@ export function startRelay(
           onError: (error) => page.fail(error),
         });
   shares.serve(SERVICE, (connection, header) => {
-    const { request, member, doubt } = (header ?? {}) as Partial<Header>;
+    const { request, member, doubt } = (header ?? {}) as Partial<Relayed>;
     if (typeof request === 'string' && typeof member === 'string')
       return void pages.accept(connection, identify(request), { request, member, doubt });
     const { remoteAddress } = connection;

@@ -11,8 +11,6 @@ export const SERVICE = 'page';
 /** On top of the page's unanswered writes, which alone must never stop its other rooms. */
 const BACKLOG_BYTES_MAX = 1024 * 1024;
 
-export type Header = Relayed & { readonly request: string };
-
 export class RemoteLine implements Line, ConnectionHandler {
   isBlocked = false;
   readonly #user: LineUser;
@@ -22,7 +20,7 @@ export class RemoteLine implements Line, ConnectionHandler {
 
   constructor(user: LineUser, peer: Peer) {
     const { origin, memberId, writer, publicUser, login } = user.page;
-    const header: Header = { request: origin as string, member: memberId, doubt: user.doubt };
+    const header: Relayed = { request: origin as string, member: memberId, doubt: user.doubt };
     this.#user = user;
     this.#token = login!.token;
     this.#channel = peer.open(SERVICE, header);
