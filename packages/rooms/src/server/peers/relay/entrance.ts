@@ -28,9 +28,9 @@ export class Entrance implements ServedRooms, Routing, RouteUser {
   readonly outputs: Outputs;
   readonly account: Account;
   readonly allowance: Allowance;
+  readonly routes: Routes = new Routes(this);
   presence: RoutedPresence | undefined;
   readonly #accounts: Accounts;
-  readonly #routes: Routes = new Routes(this);
   readonly #requests: RoutedRequests = new RoutedRequests(this);
   #writes: RoutedWrites | undefined;
   #hiddenNotice: HiddenNotice | undefined;
@@ -50,21 +50,19 @@ export class Entrance implements ServedRooms, Routing, RouteUser {
 
   /** As `describe`, this has only what is served here. */
   get writes(): ServedRooms['writes'] {
-    return this.#routes.localRooms?.writes;
+    return this.routes.localRooms?.writes;
   }
 
   get hasTooManyWrites(): boolean {
-    return (
-      this.#routes.isFull || (this.#writes?.isEmpty === false && this.account.hasTooManyWrites)
-    );
+    return this.routes.isFull || (this.#writes?.isEmpty === false && this.account.hasTooManyWrites);
   }
 
   describe(): ReturnType<ServedRooms['describe']> {
-    return this.#routes.localRooms?.describe() ?? { roomCount: 0, rooms: [] };
+    return this.routes.localRooms?.describe() ?? { roomCount: 0, rooms: [] };
   }
 
   handle(message: RoomMessage, body: Uint8Array): void {
-    const room = 'room' in message ? this.#routes.get(message.room) : undefined;
+    const room = 'room' in message ? this.routes.get(message.room) : undefined;
     switch (message.type) {
       case 'join':
         return void (room?.isJoined ? room : this.#join(message.room))?.route.send(message);
@@ -95,34 +93,26 @@ export class Entrance implements ServedRooms, Routing, RouteUser {
 
   /** Other owners read the recheck themselves, and deliver only under their own leases. */
   recheck(room: string | undefined): void {
-    this.#routes.localRooms?.recheck(room);
+    this.routes.localRooms?.recheck(room);
   }
 
   /** The page may have stored copies of rooms whose owners do not know it. */
   doubtViews(room: string | undefined): void {
-    this.#routes.localRooms?.doubtViews(room);
+    this.routes.localRooms?.doubtViews(room);
     if (mayHide(this.page.services.app, room))
       (this.#hiddenNotice ??= new HiddenNotice(this.page)).onDoubt(room);
   }
 
-  use(name: string): RoutedRoom {
-    return this.#routes.use(name);
-  }
-
-  release(room: RoutedRoom): void {
-    this.#routes.release(room);
-  }
-
   onToken(): void {
-    this.#routes.passNewToken();
+    this.routes.passNewToken();
   }
 
   onBeat(): void {
-    this.#routes.closeIdle();
+    this.routes.closeIdle();
   }
 
   onNewMap(): void {
-    const moved = this.#routes.followMap();
+    const moved = this.routes.followMap();
     if (moved.size === 0) return;
     try {
       this.#repeat((room) => moved.has(room) && room.route.isOpen);
@@ -133,7 +123,7 @@ export class Entrance implements ServedRooms, Routing, RouteUser {
   }
 
   onRelease(isReleased: (room: string) => boolean): void {
-    this.#routes.localRooms?.onRelease(isReleased);
+    this.routes.localRooms?.onRelease(isReleased);
   }
 
   onOpen(route: Route): void {
@@ -142,13 +132,13 @@ export class Entrance implements ServedRooms, Routing, RouteUser {
 
   onLost(route: Route): void {
     this.page.changes.notify();
-    if (route.roomCount === 0) this.#routes.remove(route);
+    if (route.roomCount === 0) this.routes.remove(route);
   }
 
   onLate(route: Route): void {
     const { output } = this.page;
     if (output.isBlocked) return;
-    for (const room of this.#routes.rooms())
+    for (const room of this.routes.rooms())
       if (room.route === route && room.isJoined) output.send(delayOf(room.name));
     this.#writes?.tellDelay((room) => room.route === route);
   }
@@ -169,24 +159,24 @@ export class Entrance implements ServedRooms, Routing, RouteUser {
       case 'failed':
         return this.#requests.end(message.id);
       case 'denied':
-        return this.#endPresence(this.#routes.get(message.room));
+        return this.#endPresence(this.routes.get(message.room));
       default:
         if ('id' in message) this.#requests.noteProgress(message.id);
     }
   }
 
   close(): void {
-    this.#routes.close();
+    this.routes.close();
     this.#writes?.close();
     this.#requests.close();
-    for (const room of this.#routes.rooms()) this.#leave(room);
+    for (const room of this.routes.rooms()) this.#leave(room);
     this.#accounts.leave(this.account);
   }
 
   #join(name: string): RoutedRoom | undefined {
     const denial = denialOfJoin(this.page.services.app, this, name);
     if (denial !== undefined) return void deny(this.page, denial);
-    const room = this.use(name);
+    const room = this.routes.use(name);
     room.isJoined = true;
     this.allowance.addRooms(1);
     this.account.heldBytes += COSTS.room;
@@ -199,7 +189,7 @@ export class Entrance implements ServedRooms, Routing, RouteUser {
     this.account.heldBytes -= COSTS.room;
     this.#endPresence(room);
     this.#requests.leave(room);
-    this.release(room);
+    this.routes.release(room);
   }
 
   #endPresence(room: RoutedRoom | undefined): void {
@@ -209,7 +199,7 @@ export class Entrance implements ServedRooms, Routing, RouteUser {
   }
 
   #repeat(isMeant: RoomFilter): void {
-    for (const { name, route, isJoined, isWatched } of this.#routes.rooms().filter(isMeant)) {
+    for (const { name, route, isJoined, isWatched } of this.routes.rooms().filter(isMeant)) {
       if (isJoined) route.send({ type: 'join', room: name });
       if (isWatched) route.send({ type: 'watch', room: name, isOn: true });
     }

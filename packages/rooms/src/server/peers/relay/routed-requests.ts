@@ -40,7 +40,7 @@ export class RoutedRequests {
       const errorName = isCheck(message) ? 'Unavailable' : 'TooManyRequests';
       return failRequest(page, { ...message, topic: topicIn(topic) }, errorName, problem);
     }
-    const room = this.#routing.use(message.room);
+    const room = this.#routing.routes.use(message.room);
     account.heldBytes += heldBytes;
     if (isCheck(message)) this.#checkCount++;
     this.#open.set(id, { message, room, heldBytes, hasBegun: false });
@@ -64,7 +64,7 @@ export class RoutedRequests {
     this.#open.delete(id);
     if (isCheck(open.message)) this.#checkCount--;
     this.#routing.account.heldBytes -= open.heldBytes;
-    this.#routing.release(open.room);
+    this.#routing.routes.release(open.room);
   }
 
   leave(left: RoutedRoom): void {

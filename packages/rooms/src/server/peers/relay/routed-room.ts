@@ -20,7 +20,9 @@ export interface Routing {
   /** These two count for all owners together. Each owner, also this server, counts its own part besides. */
   readonly account: Account;
   readonly allowance: Allowance;
-  /** `release` must follow. */
-  use(name: string): RoutedRoom;
-  release(room: RoutedRoom): void;
+  readonly routes: {
+    /** `release` must follow. */
+    use(name: string): RoutedRoom;
+    release(room: RoutedRoom): void;
+  };
 }

@@ -27,7 +27,7 @@ export class RoutedWrites extends PageLedger<RoutedWrite> {
     const bytes = body.length;
     this.checkLimits(sequence, bytes);
     const heldBytes = heldBytesOf(message, bytes);
-    const routed = this.#routing.use(room);
+    const routed = this.#routing.routes.use(room);
     const write: RoutedWrite = {
       sequence,
       room,
@@ -59,7 +59,7 @@ export class RoutedWrites extends PageLedger<RoutedWrite> {
     const write = this.find(sequence);
     if (write === undefined) return;
     this.remove(write);
-    this.#routing.release(write.routed);
+    this.#routing.routes.release(write.routed);
     this.page.changes.notify();
   }
 
