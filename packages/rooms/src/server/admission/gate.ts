@@ -147,7 +147,7 @@ export function tableOfWrite(app: App, { topic, key }: Pick<Candidate, 'topic' |
   throw new ServerOutdated(`this server has no table ${joinName(topic, tableOfKey(key))}`);
 }
 
-const isNewer = (topic: AnyTopic, record: Valued): boolean =>
+export const isNewer = (topic: AnyTopic, record: Valued): boolean =>
   versionOf(record) > (topic.version ?? 1);
 
 export function checkVersion(topic: AnyTopic, record: Valued | undefined): void {

@@ -1,5 +1,4 @@
 /** The rows of a room, as one run of a mutation reads them on the server. It remembers which, and in which ranges. */
-import { versionOf } from '@odradek/client/versions';
 import { describeExcess } from '@odradek/ports/errors';
 import type { AnyTopic, App } from '../../../app/rules.ts';
 import { tableOf } from '../../../app/tables.ts';
@@ -21,6 +20,7 @@ import {
   placeIn,
 } from '../../log/select-rows.ts';
 import { ServerOutdated } from '../../log/writes/write.ts';
+import { checkVersion, isNewer } from '../gate.ts';
 
 const READ_BYTES_MAX = 16 * 1024 * 1024;
 const KEYS_MAX = 1_000_000;
@@ -130,7 +130,7 @@ export class ReadRows implements StoredRows {
     if (!(await isIndexed(this.#partition, room, selection)))
       throw new Error(`an index of ${table.name} is being built`);
     if (await this.#partition.ask(({ indexes }) => indexes.lacksNewerRows(room, selection)))
-      throw outdated(table);
+      throw new ServerOutdated(`${table.name} has version ${table.version ?? 1} on this server`);
     return range;
   }
 
@@ -158,16 +158,11 @@ export class ReadRows implements StoredRows {
     this.#rows.set(key, row);
     this.#rowCount++;
     this.bytes += row?.sizeBytes ?? 0;
-    if (row !== undefined && isNewer(table, row)) throw outdated(table);
+    checkVersion(table, row);
     checkLimit(this.bytes, READ_BYTES_MAX, 'bytes');
     checkLimit(this.#rowCount, 2 * QUERY_ROWS_MAX, 'rows');
   }
 }
-
-const isNewer = ({ version = 1 }: AnyTopic, row: LogRecord): boolean => versionOf(row) > version;
-
-const outdated = ({ name, version = 1 }: AnyTopic): ServerOutdated =>
-  new ServerOutdated(`${name} has version ${version} on this server`);
 
 /** A read ends as soon as it passes a limit, so the whole amount may be larger than `reached`. */
 function checkLimit(reached: number, limit: number, unit: string): void {
