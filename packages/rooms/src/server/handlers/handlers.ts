@@ -140,7 +140,7 @@ export class Handlers {
     return (
       !changes.isClosed &&
       (shares === undefined ||
-        shares.ownerOfPartition(client.topic, client.partition) === 'self' ||
+        shares.ownerOfPartition(client.partition) === 'self' ||
         this.#standIns!.has(parts.calls.handler.name, client.partition))
     );
   }

@@ -68,8 +68,7 @@ export class StandIns {
   ): Promise<void> {
     const { warnings } = this.#services;
     const key = keyOf(handler, place.partition);
-    const ownerNow = (): Owner | undefined =>
-      this.#shares.ownerOfPartition(place.topic, place.partition);
+    const ownerNow = (): Owner | undefined => this.#shares.ownerOfPartition(place.partition);
     const owner = ownerNow();
     if (this.#asked.get(key) === owner) return;
     this.#asked.set(key, owner);

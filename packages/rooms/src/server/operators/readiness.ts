@@ -83,8 +83,7 @@ export class Readiness {
   /** A standby that is catching up holds up no write. */
   #isServed(log: RoomLog): boolean {
     if (this.#shares === undefined || log === this.#logs.state) return true;
-    const { topic, partition } = log.partition.client;
-    return this.#shares.ownerOfPartition(topic, partition) === 'self';
+    return this.#shares.ownerOfPartition(log.partition.client.partition) === 'self';
   }
 
   async #problemsOf({ name, errorCode, partitions }: DescribedTopic): Promise<string[]> {

@@ -30,7 +30,7 @@ export function usageCounter(options: UsageOptions): (userId: string) => Promise
   const count = (request: InPartition & OfUser): Promise<Usage> =>
     logAt(logs, request).partition.ask(({ usage }) => usage.ofUser(request.userId));
   const isOwn = ({ topic, partition }: InPartition): boolean =>
-    shares?.ownerOfPartition(topic, partition) === 'self' &&
+    shares?.ownerOfPartition(partition) === 'self' &&
     logs.at(topic, partition)?.partition.isCurrent === true;
   const countOne = atPartition(options, 'usage of partition', count);
   const countOwn = atAll(options, 'usage', ({ userId }: OfUser) =>

@@ -84,7 +84,7 @@ export class Callee {
     if (room !== undefined) await shares.whenHeld(room);
     if (topic === undefined) return;
     if (!app.topics.has(topic)) await otherTopics.read(topic);
-    await shares.whenPartitionHeld(topic, partition!);
+    await shares.whenPartitionHeld(partition!);
   }
 
   #holds({ room, topic, partition }: Subject): boolean {

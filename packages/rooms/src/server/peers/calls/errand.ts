@@ -97,7 +97,7 @@ export class Errand {
   #owner(): Owner | undefined {
     const [to, { shares }] = [this.#to, this.#options];
     if ('room' in to) return shares.ownerOf(to.room);
-    if ('topic' in to) return shares.ownerOfPartition(to.topic, to.partition);
+    if ('topic' in to) return shares.ownerOfPartition(to.partition);
     return to.server === 'self' || shares.peers().includes(to.server) ? to.server : undefined;
   }
 

@@ -26,7 +26,7 @@ export interface Shares {
   /** Undefined until the first map. An owner may still be catching up: see `whenHeld`. */
   ownerOf(room: string): Owner | undefined;
   /** Exactly one of the servers that follow the partition. */
-  ownerOfPartition(topic: string, partition: number): Owner | undefined;
+  ownerOfPartition(partition: number): Owner | undefined;
   /** All other servers of the map. */
   peers(): readonly Peer[];
   /** Called after each new map, and when this server has caught up with a share or has left one. */
@@ -36,7 +36,7 @@ export interface Shares {
   /** Waits while the server catches up, or briefly for a newer map. Otherwise rejects with `NotOwner`. */
   whenHeld(room: string): Promise<void>;
   /** As `whenHeld`. Afterwards `logs.at` has the partition. */
-  whenPartitionHeld(topic: string, partition: number): Promise<void>;
+  whenPartitionHeld(partition: number): Promise<void>;
   /** Called just before partitions are left. For their rooms `holds` is false already, and `logs.of` still works. */
   onRelease(listener: (isReleased: (room: string) => boolean) => void): void;
   /** Holds the room during `work`. For a foreign room that reads whole partitions, so it is the last resort. */

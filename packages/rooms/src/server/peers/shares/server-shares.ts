@@ -118,7 +118,7 @@ export class ServerShares implements Shares {
     return this.#owners[this.#shareOf(room)];
   }
 
-  ownerOfPartition(_topic: string, partition: number): Owner | undefined {
+  ownerOfPartition(partition: number): Owner | undefined {
     return this.#owners[partition % this.#count];
   }
 
@@ -143,7 +143,7 @@ export class ServerShares implements Shares {
     if (!this.holds(room)) await this.#whenHeld(this.#shareOf(room));
   }
 
-  async whenPartitionHeld(_topic: string, partition: number): Promise<void> {
+  async whenPartitionHeld(partition: number): Promise<void> {
     await this.#whenMapped();
     await this.#whenHeld(partition % this.#count);
   }
