@@ -147,7 +147,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
       silentMs: Math.ceil(this.services.clock.monotonicMs()) - this.#heardMs,
       isSlow: this.output.isBlocked,
       writtenCount: writes?.writtenCount ?? 0,
-      waitingCount: writes?.waitingCount ?? 0,
+      waitingCount: writes?.size ?? 0,
       waitingWrites: writes?.describe() ?? [],
       ...this.rooms!.describe(),
     };

@@ -33,10 +33,6 @@ export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
     this.memberships = memberships;
   }
 
-  get waitingCount(): number {
-    return this.size;
-  }
-
   get longestWaitMs(): number {
     return this.oldest === undefined ? 0 : this.page.services.counters.ageMs(this.oldest.arrival);
   }

@@ -12,7 +12,7 @@ export function roomMetrics(pages: Pages): readonly MetricFamily[] {
     if (!isRelayed) open++;
     if (output.isBlocked && !isRelayed) slow++;
     if (writes === undefined || writes.isEmpty) continue;
-    waiting += writes.waitingCount;
+    waiting += writes.size;
     longestWaitMs = Math.max(longestWaitMs, writes.longestWaitMs);
   }
   return [
