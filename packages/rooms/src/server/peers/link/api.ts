@@ -6,8 +6,6 @@ export const MESSAGE_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Another server. It is the same object for as long as that server is in the map. */
 export interface Peer {
-  /** As in the control topic. A server has a new one after each start. */
-  readonly serverId: string;
   readonly address: string;
   /**
    * Opens a channel, which can send at once. Each `send` arrives as one owned chunk. If the peer cannot be reached,

@@ -19,7 +19,6 @@ export interface Dialler {
 export const HAS_LEFT = 'one of the two servers has left';
 
 export class LinkedPeer implements Peer {
-  readonly serverId: string;
   readonly address: string;
   readonly #dialler: Dialler;
   #link: Link | undefined;
@@ -29,8 +28,7 @@ export class LinkedPeer implements Peer {
   /** Before the present link. */
   #formerOutage: Outage | undefined;
 
-  constructor(serverId: string, address: string, dialler: Dialler) {
-    this.serverId = serverId;
+  constructor(address: string, dialler: Dialler) {
     this.address = address;
     this.#dialler = dialler;
   }

@@ -59,7 +59,7 @@ export class Links {
 
   peerAt(serverId: string, address: string): LinkedPeer {
     const { clock, random } = this.#options;
-    return new LinkedPeer(serverId, address, {
+    return new LinkedPeer(address, {
       clock,
       connect: ({ isRepeated, isDropped }) => {
         const link = this.#add(address, new Handshake(this.key!, random, 'caller', serverId));
