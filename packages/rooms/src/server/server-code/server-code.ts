@@ -36,6 +36,7 @@ export function serverCodeOf(
   const unfinished = new UnfinishedErasures(services);
   const authors = authorEraser(services, cluster, eraseStores, unfinished);
   const owner = roomOwner(services, cluster, eraseStores, unfinished);
+  const roomParts = { services, owner, order, ready };
   const finish: Finish = (erasure, isStillWanted) => {
     if (erasure.type === 'author') return reasonToStop(authors.finish(erasure, isStillWanted));
     if (erasure.type === 'room' || erasure.type === 'event') return owner.finish(erasure);
@@ -44,7 +45,7 @@ export function serverCodeOf(
   // It rejects only if the server does not start, or when it closes.
   ready.then(() => unfinished.watch(finish)).catch(() => {});
   return {
-    room: (name) => new TracedRoom(tracer, name, { services, owner, order, ready }),
+    room: (name) => new TracedRoom(tracer, name, roomParts),
     listRooms: (topic, options = {}) =>
       tracer.run({ method: 'listRooms', topic: nameOfTopic(topic) }, async () => {
         checkOptions('listRooms', options, LIST_OPTIONS, services.warnings);
