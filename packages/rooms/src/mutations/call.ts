@@ -3,6 +3,7 @@ import { SchemaMismatch } from '@odradek/client/client-errors';
 import { lifted, withVersion, type Valued } from '@odradek/client/versions';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
 import { MUTATION_HEADER } from '../records/keys.ts';
+import { decodeOwnValue } from '../records/own-value.ts';
 import type { Content } from '../records/room-record.ts';
 import type { Mutation } from './api.ts';
 
@@ -38,7 +39,7 @@ export function callOf({ value, headers }: Valued): Call | undefined {
 /** Lifted and checked. Rejects with `SchemaMismatch`. */
 export async function argumentsOf({ name, args }: Mutation, call: Call): Promise<unknown> {
   const { value } = lifted(args, { value: call.value, headers: withVersion([], call.version) });
-  if (value !== null) return args.value.decode(value);
+  if (value !== null) return decodeOwnValue(args.value, value);
   const checked = await args.value.schema?.['~standard'].validate(undefined);
   if (checked?.issues) throw new SchemaMismatch(`${name} needs arguments`);
   return checked?.value;

@@ -5,6 +5,7 @@ import { lifted, type Valued } from '@odradek/client/versions';
 import { messageOf } from '@odradek/ports/errors';
 import { utf8Decode } from '@odradek/protocol/core';
 import type { AnyTopic } from '../../app/rules.ts';
+import { decodeOwnValue } from '../../records/own-value.ts';
 import { copyOfJson } from '../../records/json.ts';
 import { isOutage } from '../failure-policy.ts';
 import { RuleFailed, type Refused } from '../log/writes/write.ts';
@@ -92,7 +93,7 @@ export function decoded(
   try {
     const value =
       parsed === undefined
-        ? topic.value.decode(bytes, true)
+        ? decodeOwnValue(topic.value, bytes, true)
         : validated(topic.value.schema!, copyOfJson(parsed), `${topic.name}'s value`);
     return value instanceof Promise ? decodedInTime(services, topic, value, options) : { value };
   } catch (error) {

@@ -2,6 +2,7 @@
 import { lifted, withVersion } from '@odradek/client/versions';
 import { utf8Decode } from '@odradek/protocol/core';
 import type { AnyTopic, User, ViewRule, ViewedRow, Visibility } from '../../app/rules.ts';
+import { decodeOwnValue } from '../../records/own-value.ts';
 import { tableOf } from '../../app/tables.ts';
 import { joinName, keyInTable } from '../../queries/tables.ts';
 import { hashOfText } from '../../records/digest.ts';
@@ -115,7 +116,7 @@ function atOnce(result: unknown, subject: string): unknown {
 }
 
 const checked = (topic: AnyTopic, bytes: Uint8Array): unknown =>
-  atOnce(topic.value.decode(bytes, true), 'the schema of rows with a view');
+  atOnce(decodeOwnValue(topic.value, bytes, true), 'the schema of rows with a view');
 
 function parsedOf(topic: AnyTopic, row: LogRecord): Parsed {
   let parsed = parsedRows.get(row);

@@ -7,6 +7,7 @@ import type {
   HandledWrite,
   HandlerContext,
 } from '../../app/rules.ts';
+import { decodeOwnValue } from '../../records/own-value.ts';
 import { keyInTable, splitName, tableOfKey } from '../../queries/tables.ts';
 import { RESERVED_HEADERS } from '../../records/keys.ts';
 import { isOutage } from '../failure-policy.ts';
@@ -184,7 +185,7 @@ export class HandlerCalls {
     const decode = async (): Promise<HandledWrite<unknown>> => {
       const { value: bytes } = lifted(topic, shown);
       if (bytes === null) return { ...common, type: 'removed', value: null };
-      const value = (await topic.value.decode(bytes)) as object;
+      const value = (await decodeOwnValue(topic.value, bytes)) as object;
       return { ...common, type: event ? 'edited' : 'written', value };
     };
     return this.#call(shown, attempt, decode, handle);

@@ -4,6 +4,7 @@ import { lifted } from '@odradek/client/versions';
 import { messageOf, rethrowAppError } from '@odradek/ports/errors';
 import { checkNoOptions, checkOptions } from '@odradek/ports/options';
 import type { AnyTopic, User } from '../../app/rules.ts';
+import { decodeOwnValue } from '../../records/own-value.ts';
 import { isEventTable, topicOrTable } from '../../app/tables.ts';
 import type { Mutation } from '../../mutations/api.ts';
 import type { Preloaded } from '../../preload/format.ts';
@@ -151,7 +152,7 @@ export class TrustedRoom implements ServerRoom {
     const results = await Promise.allSettled(
       records.map(async (record) => {
         const { value } = lifted(topic, record);
-        return (value && (await topic.value.decode(value))) as V;
+        return (value && (await decodeOwnValue(topic.value, value))) as V;
       }),
     );
     return records.flatMap(({ offset, timestampMs, author, key: stored, value: bytes }, at) => {

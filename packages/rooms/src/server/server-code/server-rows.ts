@@ -1,6 +1,7 @@
 /** The app's server code publishes a record, reads a row, changes its fields, or calls a mutation. */
 import { lifted } from '@odradek/client/versions';
 import type { AnyTopic, User } from '../../app/rules.ts';
+import { decodeOwnValue } from '../../records/own-value.ts';
 import { storingTopicOf } from '../../app/tables.ts';
 import type { Mutation } from '../../mutations/api.ts';
 import { callOf, type Call } from '../../mutations/call.ts';
@@ -67,7 +68,7 @@ export async function getRow<V>(
   const row = await owner.get({ room, topic: storingTopicOf(topic).name, key: storedKey });
   if (row === undefined) return undefined;
   const { offset, timestampMs, author } = row;
-  const value = (await topic.value.decode(lifted(topic, row).value!)) as V;
+  const value = (await decodeOwnValue(topic.value, lifted(topic, row).value!)) as V;
   return { offset, timestampMs, author, key, value };
 }
 
