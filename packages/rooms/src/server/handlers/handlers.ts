@@ -161,7 +161,13 @@ export class Handlers {
   failuresOf(name: string): HandlerFailures {
     const found = this.#parts.find(({ calls }) => calls.handler.name === name);
     if (found === undefined) throw new RangeError(`the app has no handler ${JSON.stringify(name)}`);
-    return found.failures;
+    const { failures } = found;
+    // Programs may take these functions out of the object.
+    return {
+      list: () => failures.list(),
+      retry: (id) => failures.retry(id),
+      discard: (id) => failures.discard(id),
+    };
   }
 
   /** Undefined if there is nothing to wait for. */
