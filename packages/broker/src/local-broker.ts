@@ -108,6 +108,10 @@ class LedPartition implements LocalLeader {
     });
   }
 
+  readCached(from: number): Uint8Array | undefined {
+    return this.#log.readCached(offset(from));
+  }
+
   watch(watcher: () => void): void {
     this.#replica.watch(watcher);
   }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ErrorCode } from '@odradek/protocol';
+import { ErrorCode, batchesIn } from '@odradek/protocol';
 import { seededRandom } from '@odradek/ports/testing';
 import { createMemoryVolume } from '@odradek/storage/memory';
 import {
@@ -36,6 +36,25 @@ describe('a partition log', () => {
     expect(log.flushedOffset).toBe(4);
     expect(valuesOf(await readAll(log))).toEqual(['a', 'b', 'c', 'd']);
     await log.close({ clean: true });
+  });
+
+  it('returns a cached batch only while it is committed, in the log and in memory', async () => {
+    const volume = newVolume();
+    const log = await openLog(volume, { random });
+    for (const words of [['a'], ['b', 'c'], ['d']]) append(log, words);
+    await log.flush();
+    log.setHighWatermark(at(3));
+    const first = log.readCached(at(0))!;
+    expect([...batchesIn(first)].map(({ baseOffset }) => baseOffset)).toEqual([0]);
+    const second = log.readCached(at(2))!;
+    expect([...batchesIn(second)].map(({ baseOffset }) => baseOffset)).toEqual([1]);
+    expect(log.readCached(at(3))).toBeUndefined();
+    log.deleteRecordsBefore(at(1));
+    expect(log.readCached(at(0))).toBeUndefined();
+    await log.close({ clean: true });
+    const reopened = await openLog(volume, { random, cleanShutdown: true });
+    reopened.setHighWatermark(at(4));
+    expect(reopened.readCached(at(2))).toBeUndefined();
   });
 
   it('contains all records after a clean stop and after a crash', async () => {

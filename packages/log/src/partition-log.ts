@@ -28,7 +28,7 @@ import { earliestOffset, latestOffset, maxTimestampOffset, offsetForTimestamp } 
 import type { FoundOffset } from './lookup.ts';
 import { INCOMPLETE } from './names.ts';
 import { recoverContents, startParts } from './opening.ts';
-import { read } from './reader.ts';
+import { read, readCached } from './reader.ts';
 import type { ReadOptions, ReadResult } from './read-result.ts';
 import { deleteRecordsBefore, enforceRetention } from './retention.ts';
 import type { RetentionOutcome } from './retention.ts';
@@ -229,6 +229,11 @@ export class PartitionLog {
    */
   read(from: Offset, options: ReadOptions): ReadResult | Promise<ReadResult> {
     return read(this.#log, from, options);
+  }
+
+  /** Returns a view of the batch that `read` would begin with, if it is in memory and below the last stable offset. */
+  readCached(from: Offset): Uint8Array | undefined {
+    return readCached(this.#log, from, this.lastStableOffset);
   }
 
   /** The aborted transactions whose records a reader of [from, upTo) must drop. */

@@ -36,6 +36,15 @@ export function read(
   }
 }
 
+/** Returns the first batch that ends at or behind `from`, if it is in memory and lies below `below`. Never reads the disk. */
+export function readCached(log: LogState, from: Offset, below: Offset): Uint8Array | undefined {
+  if (!(from >= log.logStartOffset && from < below)) return undefined;
+  const first = Math.max(0, segmentIndexOf(log.segments, from));
+  const options = { below, maxBytes: 0, atLeastOneBatch: true };
+  const result = readFromTail(log, first, from, below, options);
+  return result?.status === 'ok' ? result.records[0] : undefined;
+}
+
 /**
  * Segments may be truncated, compacted or deleted during a read. The bytes may then be partly overwritten, so the read
  * is repeated.

@@ -24,6 +24,8 @@ export interface LocalLeader {
   append(batch: Uint8Array, onFlushed: () => void): LocalAppend;
   /** Reads committed batches, at least one if there is any. Never rejects. */
   read(offset: number, maxBytes: number): LocalRead | Promise<LocalRead>;
+  /** Returns a view of the first committed batch that ends at or behind the offset, if the log has it in memory. */
+  readCached(offset: number): Uint8Array | undefined;
   /** The watcher is called when one of the offsets has moved, and when the leadership may have ended. */
   watch(watcher: () => void): void;
   unwatch(watcher: () => void): void;

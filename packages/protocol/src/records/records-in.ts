@@ -126,17 +126,21 @@ export interface RecordPositions {
   headersAt: number;
 }
 
-/** Offsets may have gaps after compaction. A batch with a record count of 0 has no records. */
+/**
+ * Offsets may have gaps after compaction. A batch with a record count of 0 has no records. The first `skipCount` records
+ * are left out, and only their sizes are read.
+ */
 export function* recordsIn(
   batch: BatchView,
   decompress?: Decompress,
   limitBytes = 0x7fffffff,
+  skipCount = 0,
 ): Generator<RecordView, void, undefined> {
   const payload = payloadOf(batch, decompress, limitBytes);
   const { baseOffset } = batch;
   const baseTimestampMs = batch.baseTimestampMs;
   const appendTimeMs = batch.isLogAppendTime ? batch.maxTimestampMs : undefined;
-  for (const positions of recordPositions(batch, payload)) {
+  for (const positions of recordPositions(batch, payload, skipCount)) {
     yield new RecordView(
       positions,
       payload.bytes,
@@ -189,6 +193,7 @@ export function payloadOf(
 export function* recordPositions(
   batch: BatchView,
   payload: Payload,
+  skipCount = 0,
 ): Generator<RecordPositions, void, undefined> {
   const { recordCount } = batch;
   if (recordCount < 0)
@@ -215,6 +220,10 @@ export function* recordPositions(
     const size = cursor.varint();
     const recordEnd = cursor.at + size;
     if (size < 0 || !(recordEnd <= end)) throw malformedRecord(index, 'its size exceeds the batch');
+    if (index < skipCount) {
+      cursor.at = recordEnd;
+      continue;
+    }
     // One byte of unused attributes.
     positions.timestampAt = ++cursor.at;
     positions.timestampDelta = cursor.varlong();

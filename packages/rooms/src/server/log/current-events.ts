@@ -48,9 +48,11 @@ export function recentEventsSince(
   after: Position,
   countMax: number,
 ): LogRecord[] | undefined {
-  const offsets = partition.peek(({ events }) => events.addedSince(room, after, countMax + 1));
-  if (offsets === undefined || offsets.length > countMax) return undefined;
-  return partition.readRecent(offsets)?.filter((record) => record.room === room);
+  return partition.peek(({ events }) => {
+    const offsets = events.addedSince(room, after, countMax + 1);
+    if (offsets === undefined || offsets.length > countMax) return undefined;
+    return partition.readRecent(offsets)?.filter((record) => record.room === room);
+  });
 }
 
 /** All of the offsets, a step at a time. */

@@ -22,6 +22,7 @@ function start(batchOffsets: number, { roomCount = 0, valueBytes = 200 } = {}) {
   const log = { batches, fetches: 0, onFetch: (): void => {} };
   const client = {
     cluster: { host: { crc32c: crc32cJs } },
+    direct: { leader: { readCached: (from: number) => batches[Math.floor(from / batchOffsets)] } },
     error: (code: number) => new Error(`error ${code}`),
     async read(from: number, maxBytes: number) {
       log.fetches++;
@@ -102,4 +103,19 @@ it('never serves a damaged batch, and still serves its neighbours', async () => 
     expect(roomsAt(1)).resolves.toEqual(['room/1']),
   ]);
   await expect(roomsAt(8)).rejects.toThrow('error 2');
+});
+
+it("takes records from the local leader's memory at once, and keeps copies of them", () => {
+  const { log, reader } = start(7);
+  const records = reader.recent([0, 2, 8]);
+  expect(records?.map(({ room }) => room)).toEqual(['room/0', 'room/2', 'room/8']);
+  for (const batch of log.batches) batch.fill(1);
+  expect(records![0]!.value).toEqual(new Uint8Array(200));
+  expect(reader.recent([2])![0]).toBe(records![1]);
+  expect(log.fetches).toBe(0);
+});
+
+it('leaves it to a fetch if a batch has a gap in front of the record, or is not in memory', () => {
+  const { reader } = start(7);
+  for (const at of [3, 4, 6, RECORDS]) expect(reader.recent([0, at])).toBeUndefined();
 });

@@ -14,6 +14,8 @@ const RECORD_OVERHEAD_BYTES = 400;
 /** One call reads about this much. */
 const READ_BYTES_MAX = 256 * 1024;
 const PARALLEL_FETCHES_MAX = 16;
+/** So many records of a batch are skipped to reach a single one. Readers of later ones share a fetch. */
+const SKIPPED_RECORDS_MAX = 2048;
 
 const KEPT_RECORDS_MAX = 128;
 const DECOMPRESSED_BYTES_MAX = 256 * 1024 * 1024;
@@ -80,12 +82,12 @@ export class RecordReader {
     this.#recentBytes = 0;
   }
 
-  /** Undefined unless all are in memory, and together are no more than one read. */
+  /** Undefined unless all are in memory, here or in the local leader's log, and together are no more than one read. */
   recent(offsets: readonly number[]): LogRecord[] | undefined {
     const records: LogRecord[] = [];
     let bytes = 0;
     for (const offset of offsets) {
-      const record = this.#recent.get(offset);
+      const record = this.#recent.get(offset) ?? this.#readCached(offset);
       if (record === undefined || (bytes += record.sizeBytes) > READ_BYTES_MAX) return undefined;
       records.push(record);
     }
@@ -124,6 +126,21 @@ export class RecordReader {
       at += read.count;
     }
     return records;
+  }
+
+  /** The log has checked the batch when it arrived. The record is remembered for the other pages of its room. */
+  #readCached(offset: number): LogRecord | undefined {
+    const bytes = this.#client.direct?.leader.readCached(offset);
+    const [batch] = bytes === undefined ? [] : batchesIn(bytes);
+    if (batch === undefined || batch.compression !== undefined) return undefined;
+    const index = offset - batch.baseOffset;
+    if (index > SKIPPED_RECORDS_MAX) return undefined;
+    const [view] = recordsIn(batch, undefined, undefined, index);
+    // Compaction can leave gaps in a batch.
+    if (view?.offset !== offset) return undefined;
+    const record = new LogRecord(copyOf(view), this.#format);
+    this.remember([record], record.sizeBytes);
+    return record;
   }
 
   #bytesFor(records: number): number {
