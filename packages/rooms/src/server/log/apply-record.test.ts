@@ -87,6 +87,13 @@ describe('beside a list of the records', () => {
       ),
     ).toEqual([]);
     expect(events.changes(room, EVERYTHING, 1000)).toEqual(offsetsOf(all.filter(changeIn)));
+    const lastChange = all.findLast(changeIn)?.offset ?? -1;
+    for (const position of [...plain, ...all.filter(changeIn)]) {
+      const { offset } = position;
+      const next = offsetsOf(plain.filter((it) => it.offset > offset)).slice(0, 3);
+      expect(events.addedSince(room, position, 3)).toEqual(offset < lastChange ? undefined : next);
+      expect(events.addedSince(room, { offset, timestampMs: 1 }, 3)).toBeUndefined();
+    }
     return counted;
   }
 

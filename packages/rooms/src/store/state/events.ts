@@ -138,12 +138,9 @@ export class Events {
   /** The offsets of the next `count` events. Undefined unless the room has the position, and only events behind it. */
   addedSince(room: string, { offset, timestampMs }: Position, count: number): number[] | undefined {
     const { key, deletedAt, changedAt } = this.#rooms.get(room);
-    if (Math.max(deletedAt, changedAt, this.#shared.header.logStart) > offset) return undefined;
-    // The position is usually an event, so one read finds both it and what follows.
-    const events = this.#events.read(key, { after: offset - 1, before: Infinity }, count + 1);
-    const position = events[0]?.[0] === offset ? events.shift() : this.#changes.get(key, offset);
-    if (position === undefined || position[1] >>> 0 !== timestampMs >>> 0) return undefined;
-    return events.slice(0, count).map((it) => it[0]);
+    if (Math.max(deletedAt, changedAt) > offset || !this.has(room, offset, timestampMs))
+      return undefined;
+    return this.#events.read(key, { after: offset, before: Infinity }, count).map((it) => it[0]);
   }
 
   /** The oldest `count` offsets of edits, removals and erasures, in ascending order. */
