@@ -66,6 +66,8 @@ export const addressOf = (socket: Socket): string =>
  * caller's chunks as they are, because `ws` would need them copied into one buffer for each message.
  */
 export class WebSocketServerConnection implements Connection, FrameHandler {
+  /** It is read at once, because a socket that was reset has none. A broker that passes on its own client's connection sets it. */
+  remoteAddress: string;
   readonly peerCertificate: PeerCertificate | undefined;
   readonly #socket: Socket;
   /** It is valid while the socket is writable. -1 if all bytes have to go through the socket's stream. */
@@ -82,7 +84,6 @@ export class WebSocketServerConnection implements Connection, FrameHandler {
   #phase: 'open' | 'closing' | 'closed' = 'open';
   /** After the client's close frame, or one that is invalid, nothing more is read. */
   #isInputOver = false;
-  #givenAddress: string | undefined;
   #cause: Error | undefined;
   #graceTimer: TimerHandle | undefined;
   #missedHeartbeats = 0;
@@ -102,6 +103,7 @@ export class WebSocketServerConnection implements Connection, FrameHandler {
     receivers: Receivers,
     options: ServerConnectionOptions,
   ) {
+    this.remoteAddress = addressOf(socket);
     this.peerCertificate = peerCertificate;
     this.#socket = socket;
     this.#receivers = receivers;
@@ -134,16 +136,6 @@ export class WebSocketServerConnection implements Connection, FrameHandler {
       this[OWNER].#closed();
     },
   };
-
-  /** It costs a system call, so it is found out on first use. The socket remembers it, but only if it was open then. */
-  get remoteAddress(): string {
-    return this.#givenAddress ?? addressOf(this.#socket);
-  }
-
-  /** For a broker that passes on the connection of its own client. */
-  set remoteAddress(address: string) {
-    this.#givenAddress = address;
-  }
 
   start(handler: ConnectionHandler): void {
     this.#inbox.start(handler);

@@ -643,3 +643,19 @@ describe('a WebSocket dial', () => {
     server.close();
   });
 });
+
+it('knows the address of a client that has reset its connection', async () => {
+  const served = await serve();
+  const client = new WebSocket(`ws://127.0.0.1:${served.port}/kafka`, 'kafka');
+  const upgraded = once(client, 'upgrade');
+  await once(client, 'open');
+  const socket: Socket = (await upgraded)[0].socket;
+  const address = `127.0.0.1:${socket.localPort}`;
+  const connection = served.accepted[0]!;
+  await new Promise((onClose) => {
+    connection.start({ onBytes() {}, onDrain() {}, onClose });
+    socket.resetAndDestroy();
+  });
+  await served.close();
+  expect(connection.remoteAddress).toBe(address);
+});
