@@ -204,10 +204,12 @@ async function runInTrouble(name: string, step: Step, random: SeededRandom): Pro
   site.index.mayRepeat = true;
   const trouble = await beginTrouble(site.world, pages, random);
   site.serverIndex = trouble.spared;
+  site.isInTrouble = true;
   say(`(while ${trouble.machine} ${trouble.name})`);
   await OPERATIONS[name]!.run(step);
   await settle(step);
   await trouble.end();
+  site.isInTrouble = false;
   site.index.mayRepeat = false;
   count(trouble.name);
 }

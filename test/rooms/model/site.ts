@@ -64,6 +64,8 @@ export class Site {
   isCompacted = false;
   /** Which server runs the app's own code. */
   serverIndex = 0;
+  /** Whether a server may fail during the present step. */
+  isInTrouble = false;
   restore: (() => Promise<void>) | undefined;
   readonly #options: SiteOptions;
   readonly #worlds: RoomsWorld[] = [];
@@ -137,6 +139,7 @@ export class Site {
     path: string,
     token: string,
     body?: string,
+    more?: Readonly<Record<string, string>>,
   ): Promise<{ readonly status: number; readonly text: string }> {
     const handler = createHttpHandler({
       ...this.bus.cluster.host,
@@ -147,7 +150,11 @@ export class Site {
       bufferBytes: 2 ** 26,
       logger: SILENT,
     });
-    const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
+    const headers = {
+      authorization: `Bearer ${token}`,
+      'content-type': 'application/json',
+      ...more,
+    };
     const init = { headers, ...(body !== undefined && { method: 'POST', body }) };
     const response = await handler.fetch(new Request(`http://localhost/bus/${path}`, init));
     const text = await response.text();

@@ -197,6 +197,10 @@ export const WRITERS = {
         step.user,
         messages,
         flaw,
+        // If the room's owner dies, the outcome of an append is unknown, unless a producer id lets the server repeat it.
+        step.site.isInTrouble
+          ? { 'producer-id': `step-${step.id}`, 'producer-epoch': '0', 'producer-seq': '0' }
+          : undefined,
       );
     },
   },
@@ -378,9 +382,10 @@ async function post(
   token: string,
   body: object,
   flaw: Flaw,
+  headers?: Readonly<Record<string, string>>,
 ): Promise<void> {
   const json = JSON.stringify(body);
-  const { status, text } = await site.fetch(path, token, flaw.body?.(json) ?? json);
+  const { status, text } = await site.fetch(path, token, flaw.body?.(json) ?? json, headers);
   if (status >= 300) throw new Error(`${status} ${text}`);
 }
 
