@@ -78,6 +78,8 @@ const openWebSocket = async (target: LinkTarget, onBytes: OnBytes): Promise<Ligh
     if (end < 0) return;
     const rest = Buffer.from(headers.slice(end + END_OF_HEADERS.length), 'latin1');
     accepted(headers.slice(0, end));
+    // The body of a refusal is no frame.
+    if (!headers.startsWith('HTTP/1.1 101 ')) return;
     headers = undefined;
     if (rest.length > 0) read(rest);
   });
