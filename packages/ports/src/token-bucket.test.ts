@@ -3,11 +3,11 @@ import { TokenBucket } from './token-bucket.ts';
 
 it('is full at first, may get into debt, and fills again up to its size', () => {
   const bucket = new TokenBucket(11_000);
-  expect(bucket.untilFullMs(2, 5)).toBe(0);
+  expect(bucket.waitMs(22, 2, 5)).toBeLessThanOrEqual(0);
   bucket.take(32, 2, 5);
   // The full bucket had 22 tokens: 2 per second for 11 seconds.
   expect([5, 2_005, 5_005].map((nowMs) => bucket.waitMs(0, 2, nowMs))).toEqual([5_000, 3_000, 0]);
-  expect(bucket.untilFullMs(2, 5_005)).toBe(11_000);
+  expect(bucket.waitMs(22, 2, 5_005)).toBe(11_000);
   bucket.take(22, 2, 60_000);
   expect(bucket.waitMs(1, 2, 60_000)).toBe(500);
 });

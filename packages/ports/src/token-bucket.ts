@@ -25,11 +25,6 @@ export class TokenBucket {
     return ((tokens - this.#tokens) * 1000) / perSecond - (nowMs - this.#filledMs);
   }
 
-  /** 0 if it is full. */
-  untilFullMs(perSecond: number, nowMs: number): number {
-    return Math.max(0, this.waitMs(this.#capacity(perSecond), perSecond, nowMs));
-  }
-
   #capacity(perSecond: number): number {
     return (perSecond * this.#burstMs) / 1000;
   }
