@@ -401,3 +401,58 @@ it.each([
     await expectEqualRows();
   },
 );
+
+it.each(['before the bridge starts', 'while the bridge writes to it'])(
+  'serves the other topics while a store is built, if that begins %s',
+  async (moment) => {
+    const { pool, broker, startBridge, firstOf, valuesOf, expectEqualRows } = await start(10);
+    const first = startBridge();
+    await first.caughtUp();
+    await first.stop();
+
+    let building: Promise<void> | undefined;
+    let finish!: () => void;
+    let restarts = 0;
+    function beginBuilding(): void {
+      if (restarts > 0) return;
+      restarts++;
+      building = new Promise((resolve) => (finish = resolve));
+    }
+    const port = broker.bridgePort();
+    const slowPort: BridgePort = {
+      ...port,
+      restarts: () => restarts,
+      logOf(source) {
+        const log = port.logOf(source);
+        return {
+          ...log,
+          async sync(topic) {
+            if (topic === 'orders') await building;
+            return log.sync(topic);
+          },
+          async write(room, topic, changes) {
+            if (topic === 'orders') beginBuilding();
+            if (topic === 'orders') await building;
+            return log.write(room, topic, changes);
+          },
+        };
+      },
+    };
+    if (moment === 'before the bridge starts') beginBuilding();
+    const bridge = startBridge(undefined, {}, slowPort);
+    await pool.query('update orders set n = 1');
+    await until(() => restarts > 0);
+    for (const id of [1, 2]) {
+      await pool.query(`update orders set n = n + 1; insert into notes values (${id}, 1)`);
+      await until(async () => id in (await valuesOf(notes)));
+    }
+    expect(new Set(Object.values(await valuesOf()))).toEqual(new Set([0]));
+
+    // No commit follows, so the bridge has to notice by itself that the topic is ready.
+    finish();
+    await until(async () => (await valuesOf())[1] === 3);
+    await bridge.caughtUp();
+    await expectEqualRows();
+    expect(await firstOf('select count(distinct log)::int from odradek.cursors')).toBe(1);
+  },
+);

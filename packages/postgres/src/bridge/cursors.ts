@@ -1,6 +1,6 @@
 /** A log's rows in `odradek.cursors`, and the proof that the log still has what they say. */
 import { WorkSlices } from '@odradek/ports';
-import type { BridgePort, SourceLog, Witness } from '@odradek/rooms/bridges';
+import { Changes, type BridgePort, type SourceLog, type Witness } from '@odradek/rooms/bridges';
 import { literal } from '../pool.ts';
 import { LOCALLY_ON_OWN_TABLES } from '../schema/settings.ts';
 import type { Reconciliation } from './api.ts';
@@ -180,13 +180,33 @@ export class Cursors {
   async verified(polled: Polled): Promise<Polled> {
     if (polled.cursors.length < this.topics.length)
       throw new CursorsOutdated('the database has no cursor for this log');
-    if (this.hasLogRestarted || (await this.#hasNewId()))
-      throw new CursorsOutdated('the log has changed');
+    await this.#checkLog();
     for (const { topic, witnesses } of polled.cursors)
       for (const witness of Object.values(witnesses))
         if (this.#verified.get(`${topic}/${witness.partition}`) !== witness.position)
           await this.#verify(topic, witness);
     return polled;
+  }
+
+  /**
+   * Rejects soon after the log has restarted, also if `step` still waits for a store that is being built. The step may go on
+   * later, as that of a second bridge would, but it moves no cursor any more.
+   */
+  async unlessOutdated<T>(step: Promise<T>): Promise<T> {
+    const changes = new Changes(this.port.clock);
+    let hasEnded = false;
+    const end = (): void => {
+      hasEnded = true;
+      changes.notify();
+    };
+    step.then(end, end);
+    while (!(await changes.until(() => hasEnded, ID_MS))) await this.#checkLog();
+    return step;
+  }
+
+  async #checkLog(): Promise<void> {
+    if (this.hasLogRestarted || (await this.#hasNewId()))
+      throw new CursorsOutdated('the log has changed');
   }
 
   async #hasNewId(): Promise<boolean> {
@@ -198,9 +218,9 @@ export class Cursors {
   }
 
   /** A log that is behind its cursors may be a copy of one that goes on using them. So it takes a new id. */
-  async #verify(topic: string, { partition, room, position }: Witness): Promise<void> {
-    await this.log.sync(topic);
-    if ((await this.log.positionOf(room, topic)) < position) {
+  async #verify(topic: string, witness: Witness): Promise<void> {
+    const { partition, room, position } = witness;
+    if (!(await this.log.hasWritten(topic, witness))) {
       const id = await this.log.id(this.#id);
       this.#idAskedMs = -Infinity;
       await this.sql.run(

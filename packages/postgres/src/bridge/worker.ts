@@ -6,6 +6,7 @@ import { install, sourceOf } from '../schema/install.ts';
 import { upgradeTriggers } from '../upgrade/first-triggers.ts';
 import { ReservedConnection, bookkeeping } from './connection.ts';
 import { Cursors, isDue, type Polled } from './cursors.ts';
+import { ReadyTopics } from './ready-topics.ts';
 import { Rotation } from './rotation.ts';
 import { BridgeMetrics } from './status.ts';
 import { WATCH_MS_MAX } from './watch.ts';
@@ -32,6 +33,7 @@ export class Worker {
   readonly #pollMs: number;
   readonly #rulesRead: readonly string[] | undefined;
   readonly #name: string;
+  #ready: ReadyTopics | undefined;
   #rotation: Rotation | undefined;
   /** Settles when the step that is running has ended. */
   #lastStep: Promise<unknown> = Promise.resolve();
@@ -82,8 +84,11 @@ export class Worker {
       await this.takeTurn(cursors);
       await sql.run(bookkeeping(cursors.requesting('rejected rows may fit now', 'has_rejects')));
     }
+    const ready = new ReadyTopics(this.#port, log, () => this.wake());
+    await ready.start();
     this.metrics.setSource(source);
-    this.#rotation = new Rotation(cursors, this.metrics);
+    this.#ready = ready;
+    this.#rotation = new Rotation(cursors, ready, this.metrics);
     this.cursors = cursors;
   }
 
@@ -104,10 +109,11 @@ export class Worker {
   async standBy(signal: AbortSignalLike, onHealthy: () => void): Promise<void> {
     const cursors = this.cursors!;
     for (let [last, sinceMs] = ['', 0]; !signal.aborted;) {
+      this.#ready!.retry();
       const polled = await cursors.poll();
       if (this.#hasTurn(polled)) return;
       onHealthy();
-      const work = workOf(polled);
+      const work = this.#workOf(polled);
       if (work !== last || work === '') [last, sinceMs] = [work, this.#nowMs()];
       if (
         this.#nowMs() - sinceMs >= STALL_MS ||
@@ -128,13 +134,16 @@ export class Worker {
     let isWatching = false;
     while (!signal.aborted) {
       const wakeups = this.#wakeups;
+      this.#ready!.retry();
       const snapshot = isWatching ? undefined : await this.sql.snapshot();
       if (isWatching || snapshot !== idle || cursors.hasLogRestarted) {
         const polled = await cursors.poll(isWatching ? this.#pollMs : 0);
         if (!this.#hasTurn(polled)) return;
-        const isIdle = workOf(polled) === '';
-        if (isIdle) idle = snapshot;
-        else busyMs = this.#nowMs();
+        // A topic can become ready with work to do, although the database has not changed.
+        const hasAllTopics = this.#ready!.hasAll;
+        const isIdle = this.#workOf(polled) === '';
+        if (isIdle && hasAllTopics) idle = snapshot;
+        if (!isIdle) busyMs = this.#nowMs();
         const hasMore = await this.step((skipsLocked) => rotation.run(polled, skipsLocked));
         onHealthy();
         // After work comes the usual pause, in which the commits of a busy database gather for one round.
@@ -151,9 +160,10 @@ export class Worker {
 
   /** Runs `work` while this bridge writes nothing else. */
   step<T>(work: (skipsLocked: boolean) => Promise<T>): Promise<T> {
-    const step = this.#lastStep.then(() =>
-      work(this.#nowMs() - this.#lockedSinceMs > LOCKED_MS_MAX),
-    );
+    const step = this.#lastStep.then(() => {
+      const running = work(this.#nowMs() - this.#lockedSinceMs > LOCKED_MS_MAX);
+      return this.cursors?.unlessOutdated(running) ?? running;
+    });
     this.#lastStep = step.then(
       () => (this.#lockedSinceMs = Infinity),
       (error: unknown) =>
@@ -171,6 +181,12 @@ export class Worker {
 
   #hasTurn({ cursors }: Polled): boolean {
     return cursors.some(({ holder }) => holder === this.#name);
+  }
+
+  /** Leaves out the topics that are not ready. */
+  #workOf({ note, cursors }: Polled): string {
+    const ready = this.#ready!;
+    return workOf({ note, cursors: cursors.filter(({ topic }) => ready.has(topic)) });
   }
 
   #nowMs(): number {

@@ -2,7 +2,7 @@
 import { topic } from '@odradek/client';
 import { utf8Encode } from '@odradek/protocol/core';
 import { defineApp, type LimitOptions } from '@odradek/rooms/app';
-import type { OutsideChange } from '@odradek/rooms/bridges';
+import type { OutsideChange, Witness } from '@odradek/rooms/bridges';
 import { describe, expect, it } from 'vitest';
 import { startBoard } from '../testing/test-board.ts';
 import { verdictOn } from '../testing/user-world.ts';
@@ -164,4 +164,35 @@ it('lets a bridge start and write to other topics, and answers about this one wh
   expect(await waits(answers)).toBe(true);
   release();
   expect(await run(answers)).toMatchObject([7, ['none'], { value: [{ room: 'a', key: 'k' }] }]);
+});
+
+it('finds the last write of a bridge in the log, and leaves one that it does not find to the store', async () => {
+  const { node, run, room, holdRebuild, waits } = await start();
+  const change: OutsideChange = {
+    ...{ position: 7, transaction: '7', key: 'k', value: utf8Encode('"new"') },
+    ...{ version: 1, author: null, isOfTable: true, hasMore: false },
+  };
+  const logOf = (source = 'db') => node.server!.bridgePort().logOf(source);
+  const early = await run(logOf().write('a', 'archive', [change]));
+  const keys = Array.from({ length: 1100 }, (_, key) => String(key));
+  await run(Promise.all(keys.map((key) => room('b').publish(archive, { key, value: 1 }))));
+  const late = await run(logOf().write('c', 'archive', [{ ...change, position: 8 }]));
+  const release = await holdRebuild();
+
+  const ofEarlierVersion = ({ partition, room, position }: Witness) => ({
+    partition,
+    room,
+    position,
+  });
+  for (const witness of [early, late, ofEarlierVersion(late)])
+    expect(await run(logOf().hasWritten('archive', witness))).toBe(true);
+  const answers = [
+    logOf().hasWritten('archive', ofEarlierVersion(early)),
+    logOf().hasWritten('archive', { ...late, position: 9 }),
+    logOf().hasWritten('archive', { ...late, room: 'b' }),
+    logOf('other').hasWritten('archive', late),
+  ];
+  expect(await waits(Promise.race(answers))).toBe(true);
+  release();
+  expect(await run(Promise.all(answers))).toEqual([true, false, false, false]);
 });

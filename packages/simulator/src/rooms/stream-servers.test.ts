@@ -281,4 +281,27 @@ describe('a stream that expires', () => {
     const erasure = bus.admin.describeConfig({ topic: events.name }, ['odradek.erase.request']);
     expect(Number((await run(erasure))[0]!.value)).toBeGreaterThan(0);
   });
+
+  it('is deleted while the store of another partition is being built, whose streams follow later', async () => {
+    const { world, stream, run } = await startStreamWorld();
+    const node = world.servers[0]!;
+    const inPartition = (partition: number): string =>
+      numbers(20)
+        .map((number) => `job/${number}`)
+        .find((room) => partitionOfRoom(room, 2) === partition)!;
+    // The first stream is in the queue that is swept first.
+    await run(stream(inPartition(0)).create([1], { ttlSeconds: 1 }));
+    await run(stream(inPartition(1)).create([1], { ttlSeconds: 300 }));
+    let release!: () => void;
+    const gate = new Promise<void>((resolve) => (release = resolve));
+    node.kill();
+    node.store.lose();
+    node.store.beforeOpen = (name) => (name === 'events-0' ? gate : undefined);
+    node.start();
+    await world.wait(8 * MINUTE_MS);
+    expect(await run(node.server!.room(inPartition(1)).read(events))).toEqual([]);
+    release();
+    await world.wait(2 * MINUTE_MS);
+    expect((await run(node.server!.listRooms(events.name))).rooms).toEqual([]);
+  });
 });

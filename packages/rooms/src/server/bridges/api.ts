@@ -34,6 +34,8 @@ export interface Witness {
   readonly partition: number;
   readonly room: string;
   readonly position: number;
+  /** The records of the write lie below this offset. Earlier versions have not stored it. */
+  readonly endOffset?: number;
 }
 
 export interface StoredRow {
@@ -55,6 +57,8 @@ export interface SourceLog {
    * passes all changes of the room and topic in order.
    */
   write(room: string, topic: string, changes: readonly OutsideChange[]): Promise<Witness>;
+  /** Whether the log still has a write. It waits for a store that is being built only if it does not find the write's record. */
+  hasWritten(topic: string, witness: Witness): Promise<boolean>;
   /** Resolves when this server has read all that any server has written to the topic. The methods below do not wait for that. */
   sync(topic: string): Promise<void>;
   /** The last position of a room, or -1. */

@@ -7,6 +7,7 @@ import { ChangeWriter } from './change-writer.ts';
 import { sourceOf, type Source } from './chunks.ts';
 import { effectsOf, rowsOf } from './stored-rows.ts';
 import { validateChange } from './validate-change.ts';
+import { lastPositionOf } from './witnesses.ts';
 import type { sharedLog } from './shared-log.ts';
 
 interface Host extends Pick<BridgePort, 'logger' | 'recheck'> {
@@ -62,6 +63,11 @@ function logOf(
     async write(room, topic, changes) {
       await serving;
       return writer.write(source, room, topic, changes);
+    },
+    async hasWritten(topic, witness) {
+      await serving;
+      const { partition } = logs.of(topic, witness.room);
+      return (await lastPositionOf(partition, source, witness.room, witness)) >= witness.position;
     },
     async sync(topic) {
       await serving;

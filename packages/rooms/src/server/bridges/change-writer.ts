@@ -30,7 +30,8 @@ export class ChangeWriter {
       let position = -1;
       for (const chunk of chunksOf(room, changes))
         position = await this.#append(log, source, room, chunk);
-      return { partition: log.partition.client.partition, room, position };
+      const { client, nextOffset } = log.partition;
+      return { partition: client.partition, room, position, endOffset: nextOffset };
     };
     const name = `${topic}|${room}`;
     const written = this.#running.get(name)?.then(run, run) ?? run();

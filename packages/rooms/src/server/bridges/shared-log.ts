@@ -8,10 +8,11 @@ import { allPartitionsOf, logAt } from '../peers/calls/partitions.ts';
 import type { InTopic } from '../peers/calls/same-topic.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { Services } from '../services.ts';
-import type { OutsideChange, SourceLog, StoredRow } from './api.ts';
+import type { OutsideChange, SourceLog, StoredRow, Witness } from './api.ts';
 import type { ChangeWriter } from './change-writer.ts';
 import { sourceOf } from './chunks.ts';
 import { effectsOf, rowsOf } from './stored-rows.ts';
+import { lastPositionOf } from './witnesses.ts';
 
 /** How often an idle bridge asks the owners. */
 const WATCH_MS = 10_000;
@@ -22,6 +23,11 @@ interface OfSource {
 
 interface WithChanges extends InTopic {
   readonly changes: readonly OutsideChange[];
+}
+
+interface PositionRequest extends InPartition, OfSource, InTopic {
+  /** Owners of earlier versions ignore it, and wait for their store. */
+  readonly witness?: Witness;
 }
 
 interface RowsRequest extends InPartition, OfSource {
@@ -95,8 +101,8 @@ export function sharedLog(
   // The owner may not be the one that has answered `sync`.
   const position = readings.call(
     'bridge position',
-    ({ source, room }: InPartition & OfSource & InTopic, it) =>
-      it.whenSynced(() => it.ask(({ writes }) => writes.last(room, sourceOf(source).writer))),
+    ({ source, room, witness }: PositionRequest, it) =>
+      lastPositionOf(it, sourceOf(source), room, witness),
   );
   const effects = readings.call(
     'bridge effects',
@@ -126,6 +132,9 @@ export function sharedLog(
       id: (outdated) => id(outdated).then((found) => (watch(), found)),
       write: async (room, topic, changes) =>
         write({ ...(await placeOf(room, topic)), source, changes: changes.map(declaredFields) }),
+      hasWritten: async (topic, witness) =>
+        (await position({ ...(await placeOf(witness.room, topic)), source, witness })) >=
+        witness.position,
       async sync(topic) {
         await ready;
         await Promise.all(allPartitionsOf(logs, topic).map(sync));

@@ -22,8 +22,8 @@ import {
   type StreamState,
 } from './stream-state.ts';
 import { rowsIn } from '../log/room-rows.ts';
-import type { Call } from '../peers/calls/api.ts';
-import type { InTopic } from '../peers/calls/same-topic.ts';
+import { atRoom, type Call } from '../peers/calls/api.ts';
+import { ownTopic, type InTopic } from '../peers/calls/same-topic.ts';
 
 /** A reference without a fork counts for so long, because the fork may be about to be created. */
 const CREATION_MS_MAX = 5 * 60_000;
@@ -50,7 +50,12 @@ export class Lifetimes {
       await fork.partition.sync();
       return fork.state.note?.fork?.id;
     });
-    const inspect = streams.atOwner('inspect stream', (stream) => this.#inspect(stream));
+    const inspect = atRoom(services, 'inspect stream', async (request: InTopic) => {
+      const { name } = ownTopic(services.app, request);
+      // A store that is being built must not hold up the streams of other topics, so this stream goes back into the queue.
+      if (!services.logs.of(name, request.room).partition.hasCaughtUp) return this.#nowMs();
+      return streams.use(name, request.room, (stream) => this.#inspect(stream));
+    });
     this.queues = new ExpiryQueues(services, (topic, room) => inspect({ topic, room }));
   }
 
