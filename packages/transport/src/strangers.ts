@@ -31,8 +31,15 @@ export class StrangerQueue<T> {
     return free > 0;
   }
 
-  add(stranger: T): void {
-    this.#sinceMs.set(stranger, this.#clock.monotonicMs());
+  /** When the oldest has to give way. Infinity if there is none. */
+  get patienceEndMs(): number {
+    const [sinceMs = Infinity] = this.#sinceMs.values();
+    return sinceMs + STRANGER_PATIENCE_MS;
+  }
+
+  /** Strangers must be added in the order of their arrival. */
+  add(stranger: T, sinceMs = this.#clock.monotonicMs()): void {
+    this.#sinceMs.set(stranger, sinceMs);
   }
 
   remove(stranger: T): void {

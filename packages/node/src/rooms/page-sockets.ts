@@ -61,10 +61,9 @@ export function acceptingPages(options: PageSocketsOptions): PageAcceptorOptions
     needsSubprotocol: true,
     allowedOrigins: app.origins,
     checkHeaders: createAppOriginCheck(app.origins, options.allowedHosts),
-    whyUnavailable() {
-      if (server() === undefined) return 'the rooms are starting or stopping';
-      return strangers.makeRoom() ? undefined : 'too many pages are signing in';
-    },
+    pace: (socket, proceed) => strangers.pace(socket, proceed),
+    whyUnavailable: () =>
+      server() === undefined ? 'the rooms are starting or stopping' : undefined,
     // Clients divide larger frames.
     maxPayloadBytes: messageBytesMax,
     maxConnections: config['max.connections'],

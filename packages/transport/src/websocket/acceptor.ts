@@ -27,6 +27,11 @@ export interface WebSocketAcceptorOptions {
   readonly checkHeaders?: (headers: IncomingHttpHeaders) => CheckResult;
   /** Returns a reason if the server cannot take a connection now. */
   readonly whyUnavailable?: () => string | undefined;
+  /**
+   * May delay the handshake of a valid request. It calls `proceed` at most once, with a reason if the request is to be
+   * refused. `whyUnavailable` and `maxConnections` are checked after that.
+   */
+  readonly pace?: (socket: Socket, proceed: (refusal?: string) => void) => void;
   /** Web pages that may connect, for example 'https://app.example.com'. See createOriginCheck. */
   readonly allowedOrigins: readonly string[];
   /** Whether pages of the server's own origin must be in `allowedOrigins`, too. */
@@ -98,10 +103,10 @@ export function createWebSocketAcceptor(options: WebSocketAcceptorOptions): WebS
     options.onRejected?.(remoteAddress, rejection.reason);
   };
 
-  const checkCapacity = (): Rejection | undefined => {
+  const checkCapacity = (refusal: string | undefined): Rejection | undefined => {
     const status = '503 Service Unavailable';
     if (isClosed) return { status, reason: 'the broker is stopping' };
-    const reason = options.whyUnavailable?.();
+    const reason = options.whyUnavailable?.() ?? refusal;
     if (reason !== undefined) return { status, reason };
     const freePlaces = connectionsMax - heartbeat.connections.size - upgrading;
     if (freePlaces > 0 || options.makeRoom?.(freePlaces)) return undefined;
@@ -125,16 +130,24 @@ export function createWebSocketAcceptor(options: WebSocketAcceptorOptions): WebS
       options.onConnection(connection, request);
     });
 
-  const upgrade = (request: IncomingMessage, socket: Socket, head: Uint8Array): void => {
+  const receive = (request: IncomingMessage, socket: Socket, head: Uint8Array): void => {
     if (socket.destroyed) return;
-    const rejection = checkRequest(request) ?? checkCapacity();
+    const rejection = checkRequest(request);
+    if (rejection !== undefined) return reject(socket, rejection);
+    if (head.length > 0 && socket.readable) socket.unshift(head);
+    if (options.pace === undefined) upgrade(request, socket);
+    else options.pace(socket, (refusal) => upgrade(request, socket, refusal));
+  };
+
+  const upgrade = (request: IncomingMessage, socket: Socket, refusal?: string): void => {
+    if (socket.destroyed) return;
+    const rejection = checkCapacity(refusal);
     if (rejection !== undefined) return reject(socket, rejection);
     const certificate = options.certificateOf?.(socket, request);
     if (typeof certificate === 'string')
       return reject(socket, { status: '403 Forbidden', reason: certificate });
     // A protocol with a heartbeat of its own notices a dead connection sooner than the kernel.
     if (options.heartbeatIntervalMs !== Infinity) socket.setKeepAlive(true, keepAliveAfterMs);
-    if (head.length > 0 && socket.readable) socket.unshift(head);
     if (server !== undefined) return open(server, request, socket, certificate);
     upgrading++;
     // The `ws` package is loaded only when the first client connects, so that the server starts 10 ms sooner.
@@ -161,7 +174,7 @@ export function createWebSocketAcceptor(options: WebSocketAcceptorOptions): WebS
     handleUpgrade(request, socket, head) {
       // From here on nothing else handles errors of the socket.
       socket.on('error', destroyThis);
-      later(() => upgrade(request, socket, head));
+      later(() => receive(request, socket, head));
     },
     get connectionCount() {
       return heartbeat.connections.size;

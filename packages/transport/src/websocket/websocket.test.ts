@@ -202,6 +202,20 @@ describe('a WebSocket acceptor', () => {
     expect(Buffer.concat(received).equals(Buffer.concat(sent))).toBe(true);
   });
 
+  it('delays handshakes until `pace` lets them proceed or refuses them', async () => {
+    const waiting: ((refusal?: string) => void)[] = [];
+    const served = await start({ pace: (_, proceed) => waiting.push(proceed) });
+    const first = client(served);
+    while (waiting.length < 1) await setImmediate();
+    const second = client(served);
+    while (waiting.length < 2) await setImmediate();
+    expect(served.accepted).toEqual([]);
+    waiting[0]!();
+    await once(first, 'open');
+    waiting[1]!('too many');
+    expect(await statusOf(second)).toEqual({ status: 503, body: 'too many\n' });
+  });
+
   async function statusOf(webSocket: WebSocket): Promise<{ status: number; body: string }> {
     const [, response] = (await once(webSocket, 'unexpected-response')) as [
       unknown,
