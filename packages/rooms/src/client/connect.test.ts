@@ -132,6 +132,37 @@ it('tries at a steady, random pace for 30 s after a server has stopped, and then
   expect(attemptsMs.length).toBeLessThan(12);
 });
 
+it('returns soon after a short connection, however many attempts had failed before it', async () => {
+  let isDown = false;
+  const { client, connections, wait } = await start(() => {
+    if (isDown) throw new Error('nobody listens');
+  });
+  await wait();
+  isDown = true;
+  connections[0]!.handler.onClose(undefined);
+  await wait(120_000);
+  isDown = false;
+  while (connections.length === 1) await wait(500);
+  for (let restarts = 0; restarts < 4; restarts++) {
+    await wait();
+    connections.at(-1)!.handler.onClose(undefined);
+    await wait(4500);
+    expect(client.getSnapshot().connection).toBe('online');
+  }
+});
+
+it('keeps pauses of a few seconds if the server ends each connection after the welcome', async () => {
+  const { client, connections, wait } = await start();
+  for (let step = 0; step < 1200; step++) {
+    if (client.getSnapshot().connection === 'online')
+      connections.at(-1)!.handler.onClose(undefined);
+    await wait(100);
+  }
+  // A random pause of up to 4 s makes about 60 attempts in these two minutes.
+  expect(connections.length).toBeGreaterThan(40);
+  expect(connections.length).toBeLessThan(80);
+});
+
 it('keeps a silent connection while its upload makes progress', async () => {
   const { client, connections, server, wait } = await start();
   server.bufferedBytes = 100;

@@ -71,8 +71,10 @@ export const FRAME_LIMITS = { messageBytes: 64 * 2 ** 20, bodyBytes: 64 * 2 ** 2
 const WELCOME_MS = 30_000;
 /** After this time without a token, other tabs may try theirs. */
 const TOKEN_MS = 5_000;
-/** A connection that ends sooner counts as a failed attempt. */
+/** A connection that ends sooner after its welcome is a short one. */
 const STABLE_MS = 10_000;
+/** Short connections in a row double the pause only so many times, to 4 s, because each has shown that the server is there. */
+const SHORT_CONNECTIONS_MAX = 2;
 /** All tabs report the same change of the network. An attempt that is younger than this is not begun again. */
 const FRESH_MS = 1_000;
 /** How long a page expects the successor of a server that has stopped. */
@@ -105,6 +107,7 @@ export class ServerLink {
   #early: EarlyRequests | undefined;
   #lastId = 0;
   #failures = 0;
+  #shortConnections = 0;
   #patience = 1;
   #returnMs = 0;
   #handoverEndMs = -Infinity;
@@ -387,7 +390,8 @@ export class ServerLink {
   #rest(isRetried: boolean): void {
     const { clock, random, onStatus } = this.#options;
     const onlineMs = clock.monotonicMs() - (this.#attempt?.onlineAtMs ?? Infinity);
-    if (onlineMs >= STABLE_MS) this.#failures = 0;
+    if (onlineMs >= STABLE_MS) this.#shortConnections = 0;
+    if (onlineMs >= 0) this.#failures = Math.min(this.#shortConnections++, SHORT_CONNECTIONS_MAX);
     if (onlineMs >= PATIENCE_MAX * STABLE_MS) this.#patience = 1;
     this.#end('destroy');
     if (isRetried)
