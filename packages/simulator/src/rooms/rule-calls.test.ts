@@ -158,3 +158,23 @@ it('limits the calls of authenticate, and uses their late answers', async () => 
   expect(database.asked).toHaveLength(12);
   expect(pages.flatMap((page) => page.all('joined'))).toHaveLength(12);
 });
+
+it('logs an error of authenticate whose page has gone, but not a call that was never made', async () => {
+  const lines: string[] = [];
+  const logged = (): string[] => lines.filter((it) => it.includes('authenticate has failed'));
+  const { world, rules, open } = await startUserWorld({
+    limits: { ruleCalls: 8 },
+    print: ({ text }) => void lines.push(text),
+  });
+  const pages: WirePage[] = [];
+  for (const at of numbers(9)) pages.push(await open(`user${at}`));
+  const rejects: ((error: Error) => void)[] = [];
+  rules.authenticate = () => new Promise((_, reject) => rejects.push(reject));
+  await world.result(world.servers[0]!.server!.recheck());
+  for (const page of pages) page.connection.close();
+  await world.wait(200);
+  expect([rejects.length, logged()]).toEqual([8, []]);
+  rejects[0]!(new Error('the database is down'));
+  await world.wait(200);
+  expect(logged()).toEqual([expect.stringContaining('the database is down')]);
+});

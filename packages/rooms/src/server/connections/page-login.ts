@@ -6,7 +6,7 @@ import type { User } from '../../app/rules.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import type { Identity } from './api.ts';
 import { hasAnyView } from '../readers/queries/query-names.ts';
-import { forgetCalls } from '../users/rule-calls.ts';
+import { Withdrawn, forgetCalls } from '../users/rule-calls.ts';
 import { authenticate, type RuleCaller } from '../users/rule-evaluator.ts';
 import { Late, retryPauseMs, type Changes, type MaybePromise } from '../waiting.ts';
 import type { Services } from '../services.ts';
@@ -129,8 +129,8 @@ export class PageLogin {
         const identity = answer instanceof Promise || !isSigningIn ? await answer : answer;
         if (version === this.#version && !changes.isClosed) return this.#accept(identity);
       } catch (error) {
+        if (!(error instanceof Withdrawn)) warnings.warn('authenticate has failed', { error });
         if (changes.isClosed) return;
-        warnings.warn('authenticate has failed', { error });
         if (++failures === ATTEMPTS_MAX)
           return this.#host.end({
             errorName: 'Unavailable',
