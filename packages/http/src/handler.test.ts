@@ -167,6 +167,26 @@ describe('logins', () => {
       expect(await statusOf(setUp(undefined, { authenticate }).ask())).toBe(503),
   );
 
+  it.each([true, false])(
+    'logs an error of `authenticate` once; client gone: %s',
+    async (isGone) => {
+      const warned: string[] = [];
+      let fail!: (error: Error) => void;
+      const { ask } = setUp(undefined, {
+        authenticate: () => new Promise((_, reject) => (fail = reject)),
+        logger: { ...silentLogger, warn: (message) => void warned.push(message) },
+      });
+      const ending = new AbortController();
+      void ask({ signal: ending.signal });
+      await turn();
+      if (isGone) ending.abort();
+      await turn();
+      fail(new Error('down'));
+      await turn();
+      expect(warned).toEqual(['authenticate has failed']);
+    },
+  );
+
   it.each([{ authenticate: never }, { serving: never() }])(
     'limits those who wait: %o',
     async (options) => {

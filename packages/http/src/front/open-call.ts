@@ -105,10 +105,19 @@ export class OpenCall implements Call {
       BEARER.exec(this.header('authorization') ?? '')?.[1] ??
       this.query.get('access_token') ??
       undefined;
+    const ask = async (): Promise<Identity | undefined> => {
+      try {
+        return await identify(this.method, this.#exchange, token, identification);
+      } catch (error) {
+        // Once the call is over, nobody waits for this error.
+        if (this.isOver) logRefusal('authenticate has failed', { error });
+        throw error;
+      }
+    };
     let identity: Identity | undefined;
     try {
       identity = await this.waitFor(
-        async () => identify(this.method, this.#exchange, token, identification),
+        ask,
         ruleTimeoutMs,
         () => new Error(`no answer within ${ruleTimeoutMs} ms`),
       );
