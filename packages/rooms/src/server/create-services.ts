@@ -1,6 +1,5 @@
 /** Creates what the pages and the streams of a room server share. */
-import { storingTopicOf } from '../app/tables.ts';
-import { tablesOf } from '../app/tables.ts';
+import { storingTopicOf, tablesOf } from '../app/tables.ts';
 import { warnOfSlips } from './admission/schema-fields.ts';
 import type { RecheckOptions, RoomServerOptions } from './api.ts';
 import { controlTopicOf } from './log/create-topics.ts';
@@ -90,7 +89,7 @@ export function createServices(
     options.peers!.createCalls({ app, clock, random, warnings, shares, logs, otherTopics });
   const quotas = hasQuotas(app) ? new Quotas({ app, logs, shares, calls }, clock) : undefined;
   const services: Services = {
-    ...{ app, clock, random, warnings, logs, presence, rechecks, quotas, whyClosed },
+    ...{ app, cluster, clock, random, warnings, logs, presence, rechecks, quotas, whyClosed },
     handledTopics: new Set(app.handlers?.map(({ topic }) => storingTopicOf(topic).name)),
     shares,
     calls,

@@ -39,7 +39,7 @@ const FAREWELL_MS = 500;
 export function startRoomServer(given: RoomServerOptions): RoomServer {
   // An app that an earlier version of this package has defined lacks the newer limits.
   const options = { ...given, app: { ...given.app, limits: limitsOf(given.app.limits) } };
-  const { app, cluster, stores, logger, peers, isAlone = false } = options;
+  const { app, cluster, stores, peers, isAlone = false } = options;
   const { random } = cluster.host;
   const serverId = uuidToBase64(uuidFromBytes(random.bytes(16))).slice(0, SERVER_ID_LENGTH);
   const hasReaders = (): boolean => pages.hasReaders || streams.hasReaders;
@@ -69,7 +69,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
   // `recheck` needs only the control topic, so it does not wait until the store is built.
   const topicsExist = whenTopicsExist(options, channel.changes, warnings);
   const serving = topicsExist.then(async (topics) => {
-    void channel.run(() => createControlTopic(app, cluster, options.replicationFactor, logger));
+    void channel.run(() => createControlTopic(options));
     const first = isAlone ? 0 : channel.send();
     const state = topics.find(({ name }) => name === stateTopicOf(app.name))!;
     await logs.open(
@@ -92,14 +92,14 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
   peers?.startRelay(pages, channel);
 
   const isStandalone = isAlone || options.localBroker?.isStandalone === true;
-  const readiness = new Readiness(cluster, logs, isStandalone ? undefined : channel, shares);
+  const readiness = new Readiness(services, isStandalone ? undefined : channel);
 
   const recheck = async (selection: RecheckOptions, isOfBridge = true): Promise<void> => {
     const checked = checkedSelection(selection);
     await topicsExist;
     await rechecks.announce(checked, isOfBridge);
   };
-  const bridges = bridgesOf(services, { logger, serving, recheck, hasReaders }, peers?.sharedLog);
+  const bridges = bridgesOf(services, { serving, recheck, hasReaders }, peers?.sharedLog);
 
   const close = async (): Promise<void> => {
     if (shares) await shares.handOver();
@@ -130,7 +130,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     acceptPeer: (connection) => (shares ? shares.links.accept(connection) : connection.destroy()),
     sendAway: (isLeaving) => pages.sendAway(isLeaving),
     suspension: suspensionOf(pages, handlers, channel.changes),
-    ...serverCodeOf(services, { cluster, serving, listRooms, recheck, handlers }),
+    ...serverCodeOf(services, { serving, listRooms, recheck, handlers }),
     bridgePort: () => bridges.port,
     metrics: () => roomMetrics(pages).concat(measured.flatMap((it) => it?.metrics() ?? [])),
     async writeProblems() {
@@ -150,16 +150,16 @@ function sayFarewell(channel: ControlChannel): Promise<boolean> {
 }
 
 async function whenTopicsExist(
-  { app, cluster, replicationFactor, logger, peers }: RoomServerOptions,
+  options: RoomServerOptions,
   changes: Changes,
   warnings: RareWarnings,
 ): Promise<readonly TopicFacts[]> {
   for (let failures = 1; ; failures++) {
     try {
-      return await createTopics(app, cluster, replicationFactor, logger, peers !== undefined);
+      return await createTopics(options, options.peers !== undefined);
     } catch (error) {
       if (error instanceof RoomsConfigError || error instanceof AuthenticationFailed) throw error;
-      await changes.pause(retryPauseMs(cluster.host.random, failures, START_RETRY_MS_MAX));
+      await changes.pause(retryPauseMs(options.cluster.host.random, failures, START_RETRY_MS_MAX));
       if (failures >= FAILURES_BEFORE_WARNING)
         warnings.warn('rooms wait for the cluster', { error });
     }

@@ -17,6 +17,7 @@ import type { RuleCalls } from './users/rule-calls.ts';
 import type { ServerWriter } from './log/writes/server-writer.ts';
 import type { Refused } from './log/writes/write.ts';
 import type { Calls } from './peers/calls/api.ts';
+import type { Cluster } from '@odradek/client';
 
 export interface Services {
   readonly app: App;
@@ -24,6 +25,7 @@ export interface Services {
   readonly handledTopics: ReadonlySet<string>;
   readonly explainUnmatched?: ((room: string) => string | undefined) | undefined;
   readonly pageLimits: PageLimits;
+  readonly cluster: Cluster;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;

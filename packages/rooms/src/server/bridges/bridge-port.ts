@@ -10,7 +10,7 @@ import { validateChange } from './validate-change.ts';
 import { lastPositionOf } from './witnesses.ts';
 import type { sharedLog } from './shared-log.ts';
 
-interface Host extends Pick<BridgePort, 'logger' | 'recheck'> {
+interface Host extends Pick<BridgePort, 'recheck'> {
   readonly serving: Promise<void>;
   hasReaders(): boolean;
 }
@@ -21,8 +21,8 @@ export interface Bridges {
 }
 
 export function bridgesOf(services: Services, host: Host, share?: typeof sharedLog): Bridges {
-  const { app, clock, random, logs, presence } = services;
-  const { logger, recheck, serving } = host;
+  const { app, clock, random, logger, logs, presence } = services;
+  const { recheck, serving } = host;
   const writer = new ChangeWriter(services);
   const shared = share?.(services, writer, serving);
   const readers = new Set<() => readonly MetricFamily[]>();

@@ -1,5 +1,4 @@
 /** Deletes a room in every topic, and asks the cluster to erase its records. */
-import type { Cluster } from '@odradek/client';
 import type { RoomLog } from '../log/writes/appender.ts';
 import { removeActor } from './remove-actor.ts';
 import type { Services } from '../services.ts';
@@ -8,12 +7,12 @@ import { eraseErrors } from './stored-errors.ts';
 import { Overtaken, type RoomDeletion, type UnfinishedErasures } from './unfinished.ts';
 import type { Accepted } from '../log/writes/write.ts';
 import { rowsIn } from '../log/room-rows.ts';
+import { inSteps } from './steps.ts';
 
 const ROWS_PER_STEP = 500;
 
 export async function deleteRoom(
   services: Services,
-  cluster: Cluster,
   unfinished: UnfinishedErasures,
   room: string,
 ): Promise<{ readonly isErased: boolean }> {
@@ -26,9 +25,7 @@ export async function deleteRoom(
     }),
   );
   const deletion: RoomDeletion = { type: 'room', room, ends };
-  return unfinished.during(deletion, () =>
-    finishDeletion(services, cluster, deletion, topics, false),
-  );
+  return unfinished.during(deletion, () => finishDeletion(services, deletion, topics, false));
 }
 
 /**
@@ -39,7 +36,6 @@ export async function deleteRoom(
  */
 export async function finishDeletion(
   services: Services,
-  cluster: Cluster,
   { room, ends }: RoomDeletion,
   topics: readonly string[],
   isLate = true,
@@ -50,14 +46,14 @@ export async function finishDeletion(
     const end = ends.find((it) => it.topic === client.topic && it.topicId === topicId);
     // The topic is newer than the deletion. Or it was created again, and a store that was loading has just noticed.
     if (end === undefined && isLate) return true;
-    return deleteIn(services, cluster, log, room, end?.offset, isLate);
+    return deleteIn(services, log, room, end?.offset, isLate);
   });
   // A late attempt does all that it can before it reports a topic with newer records.
   if (isLate) await Promise.allSettled(deletions);
   const erased = await Promise.all(deletions);
   const errors = await eraseErrors(services, (failure) => failure.room === room);
   const mayHaveResults = topics.some((topic) => services.logs.of(topic, room).partition.hasRows);
-  if (errors > 0 || mayHaveResults) erased.push(await erasesRows(cluster));
+  if (errors > 0 || mayHaveResults) erased.push(await erasesRows(services.cluster));
   // The stores come last, so that one that cannot be written leaves nothing in the log.
   await Promise.all(all.map(({ partition }) => partition.whenErased()));
   return { isErased: erased.every(Boolean) };
@@ -74,13 +70,12 @@ const logsOf = ({ logs }: Services, topics: readonly string[], room: string): Ro
  */
 export async function deleteIn(
   services: Services,
-  cluster: Cluster,
   log: RoomLog,
   room: string,
   since = Infinity,
   isLate = false,
 ): Promise<boolean> {
-  const { serverWriter } = services;
+  const { cluster, serverWriter } = services;
   const { partition } = log;
   // The listener would otherwise hear all the old records with which a store is built.
   await partition.sync();
@@ -95,15 +90,12 @@ export async function deleteIn(
   await partition
     .despiteDamage(() => markDeleted(services, log, room, since, isLate))
     .finally(unlisten);
-  const keys = [...written];
-  while (keys.length > 0)
-    await Promise.all(
-      keys
-        .splice(0, ROWS_PER_STEP)
-        .map((key) =>
-          serverWriter.change(log, room, key, (value) => (value === undefined ? null : undefined)),
-        ),
-    );
+  await inSteps(
+    [...written],
+    (key) =>
+      serverWriter.change(log, room, key, (value) => (value === undefined ? null : undefined)),
+    ROWS_PER_STEP,
+  );
   return requestErasure(cluster, partition.client.topic);
 }
 

@@ -2,7 +2,6 @@
  * Erases what one author has written. Everything is decided before anything is changed. In each room the rows are written
  * before the mark, so that repeating a broken erasure finds the rest.
  */
-import type { Cluster } from '@odradek/client';
 import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { UnclearOwnership } from '../../app/unclear-ownership.ts';
 import { splitName } from '../../queries/tables.ts';
@@ -41,7 +40,6 @@ const DOUBTS = {
 
 interface Parts {
   readonly services: Services;
-  readonly cluster: Cluster;
   readonly eraseStores: EraseStores;
   readonly erase: Call<PartitionErasure, ErasedPartition | undefined>;
   readonly whenErased: Call<InPartition, void>;
@@ -72,13 +70,13 @@ export interface AuthorEraser {
 
 export function authorEraser(
   services: Services,
-  cluster: Cluster,
   eraseStores: EraseStores,
   unfinished: UnfinishedErasures,
 ): AuthorEraser {
   const { logs } = services;
   const parts: Parts = {
-    ...{ services, cluster, eraseStores },
+    services,
+    eraseStores,
     erase: atPartition(services, 'erase author', (it) => erasePartition(services, it)),
     whenErased: atPartition(services, 'erase store', (it) =>
       logAt(logs, it).partition.whenErased(),
@@ -152,10 +150,8 @@ async function eraseEverywhere(
   chosen: readonly string[],
   plans: readonly Plan[],
 ): Promise<Remaining[]> {
-  const { services, cluster } = parts;
-  await inSteps(chosen, (topic) =>
-    noteErasure(services.logs, services.serverWriter, topic, author),
-  );
+  const { services } = parts;
+  await inSteps(chosen, (topic) => noteErasure(services, topic, author));
 
   const remaining: Remaining[] = [];
   for (const topic of chosen) remaining.push(...(await carryOut(parts, topic, plans)));
@@ -165,7 +161,7 @@ async function eraseEverywhere(
       !spared.includes(topicOfFailure(failure)) && mayQuote(parts, plans, author, failure),
   );
   const { topic } = services.logs.state.partition.client;
-  const until = errors > 0 ? await eraseFromFiles(cluster, topic, true) : undefined;
+  const until = errors > 0 ? await eraseFromFiles(services.cluster, topic, true) : undefined;
   if (until !== undefined) remaining.push({ topic, records: errors, until });
   // The stores come last, so that one that cannot be written leaves nothing in the log.
   const changed = plans.filter(({ keys }) => keys.size > 0);
@@ -268,7 +264,7 @@ function rejectUnclear(plans: readonly Plan[]): void {
 }
 
 async function carryOut(
-  { cluster }: Parts,
+  { services: { cluster } }: Parts,
   topic: string,
   all: readonly Plan[],
 ): Promise<Remaining[]> {

@@ -1,5 +1,4 @@
 /** Deals with what renamed and dropped handlers have left in the state topic: hands it over, forgets it, or warns of it. */
-import type { Logger } from '@odradek/ports';
 import { storingTopicOf } from '../../app/tables.ts';
 import { deleteIn } from '../erasure/delete-room.ts';
 import { FAILURES_ROOM, PROGRESS_ROOM } from '../log/handler-rows.ts';
@@ -17,11 +16,9 @@ interface Left {
 }
 
 /** It must come before the handlers open. Resolves with the number of records and failures that nobody handles. */
-export async function settleFormerHandlers(services: Services, logger: Logger): Promise<number> {
-  const {
-    app: { handlers = [], retiredHandlers = [] },
-    logs: { state },
-  } = services;
+export async function settleFormerHandlers(services: Services): Promise<number> {
+  const { app, logs, logger } = services;
+  const { handlers = [], retiredHandlers = [] } = app;
   let abandoned = 0;
   for (const [name, left] of await leftProgress(services)) {
     const heir = handlers.find(
@@ -38,12 +35,11 @@ export async function settleFormerHandlers(services: Services, logger: Logger): 
     }
     if (heir !== undefined || retiredHandlers.includes(name)) {
       // The progress goes last, because the next start finds the rest by it.
-      if (!hasMoved)
-        await deleteIn(services, state.partition.client.cluster, state, FAILURES_ROOM + name);
+      if (!hasMoved) await deleteIn(services, logs.state, FAILURES_ROOM + name);
       for (const { row } of left) await row.remove();
       continue;
     }
-    const failures = hasMoved ? 0 : await countRows(state.partition, FAILURES_ROOM + name);
+    const failures = hasMoved ? 0 : await countRows(logs.state.partition, FAILURES_ROOM + name);
     let records = 0;
     for (const { row, partition } of left) records += backlogOf(await row.read(), partition);
     if (records + failures === 0) continue;

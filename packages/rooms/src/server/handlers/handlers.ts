@@ -1,5 +1,4 @@
 /** Starts and stops the handlers of an app. */
-import type { Logger } from '@odradek/ports';
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { HandlerContext } from '../../app/rules.ts';
 import type { HandlerFailures } from './api.ts';
@@ -23,7 +22,6 @@ const LAST_SAVE_MS = 1000;
 const RETRY_MS = 1000;
 
 interface HandlersOptions {
-  readonly logger: Logger;
   readonly localBroker?: { readonly nodeId: number } | undefined;
   readonly peers?: { readonly StandIns: typeof StandIns } | undefined;
   readonly isAlone?: boolean | undefined;
@@ -41,7 +39,6 @@ interface Job {
 
 export class Handlers {
   readonly #services: Services;
-  readonly #logger: Logger;
   readonly #parts: readonly HandlerParts[];
   readonly #holder: string;
   readonly #changes: Changes;
@@ -51,19 +48,18 @@ export class Handlers {
   #isStopping = false;
 
   constructor(
-    { logger, localBroker, isAlone, peers }: HandlersOptions,
+    { localBroker, isAlone, peers }: HandlersOptions,
     services: Services,
     host: HandlersHost,
   ) {
     this.#services = services;
-    this.#logger = logger;
     this.#changes = new Changes(services.clock);
     // A broker has the same name after a restart, and so knows that the former holder has gone.
     this.#holder = localBroker ? `broker ${localBroker.nodeId}` : isAlone ? 'alone' : host.serverId;
     this.#parts = (services.app.handlers ?? []).map((handler) => {
       const calls = new HandlerCalls(handler, services.logs, host.room, this.#changes);
       const failures = new FailedWrites(services, calls, host.ready);
-      return { services, logger, calls, failures, turns: new Turns(handler.concurrency) };
+      return { services, calls, failures, turns: new Turns(handler.concurrency) };
     });
     const all = this.#parts.map(({ calls }) => calls);
     this.#standIns = peers && new peers.StandIns(services, all, () => this.#runOwn());
@@ -75,7 +71,7 @@ export class Handlers {
 
   /** The logs must be open. */
   async open(): Promise<void> {
-    this.#abandoned = await settleFormerHandlers(this.#services, this.#logger);
+    this.#abandoned = await settleFormerHandlers(this.#services);
     for (const { failures } of this.#parts) await failures.open();
     for (const parts of this.#parts) await this.#fixPlaces(parts);
     void this.#standIns?.run();

@@ -1,6 +1,6 @@
 /** The writes of a partition that a handler has not finished. Each room's are handled in order, and rooms side by side. */
 import { ClientClosed } from '@odradek/client';
-import { backoffMs, type Logger } from '@odradek/ports';
+import { backoffMs } from '@odradek/ports';
 import { isOutage } from '../failure-policy.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { idOf } from '../log/identity.ts';
@@ -25,7 +25,6 @@ const BACKOFF = { firstMs: 1000, maxMs: 60_000, jitter: 0.25 };
 /** What the partitions of one handler share. */
 export interface HandlerParts {
   readonly services: Services;
-  readonly logger: Logger;
   readonly calls: HandlerCalls;
   readonly failures: FailedWrites;
   readonly turns: Turns;
@@ -151,7 +150,7 @@ export class OpenWrites {
 
   /** If it has to leave the write to a newer server, it returns the version of that. */
   async #handle(record: LogRecord): Promise<number | undefined> {
-    const { services, logger, calls, failures, turns } = this.#parts;
+    const { services, calls, failures, turns } = this.#parts;
     const { name: handler, attempts } = calls.handler;
     const fields = { handler, room: record.room, id: idOf(this.#partition, record) };
     const patientUntilMs = services.clock.monotonicMs() + OUTAGE_MS_MAX;
@@ -172,7 +171,10 @@ export class OpenWrites {
         if (!isOutage(error) || services.clock.monotonicMs() > patientUntilMs) counted++;
         if (isFinal || version !== undefined || counted >= attempts) {
           await failures.add(this.#partition, record, failure);
-          logger.error('a handler has given up a write: see `failures`', { ...fields, error });
+          services.logger.error('a handler has given up a write: see `failures`', {
+            ...fields,
+            error,
+          });
           return void this.#finish(record);
         }
         services.warnings.warn('a handler has failed, and will be called again', {

@@ -47,14 +47,19 @@ interface Wanted extends TopicSettings {
   readonly configs: Readonly<Record<string, string>>;
 }
 
+export interface TopicOptions {
+  readonly app: App;
+  readonly cluster: Cluster;
+  readonly logger: Logger;
+  readonly replicationFactor?: number | undefined;
+}
+
 /** Rejects with `RoomsConfigError`, or with an error after which the caller tries again. */
 export async function createTopics(
-  app: App,
-  cluster: Cluster,
-  replicationFactor: number | undefined,
-  logger: Logger,
-  hasPeers = false,
+  options: TopicOptions,
+  hasPeers: boolean,
 ): Promise<readonly TopicFacts[]> {
+  const { app, cluster, logger } = options;
   const batchBytes = batchBytesOf(app);
   const wanted: Wanted[] = [
     ...Array.from(app.topics.values(), ({ name, keep, partitions, hasSets }) => ({
@@ -85,7 +90,7 @@ export async function createTopics(
     const code = topics.find((each) => each.name === name)?.errorCode;
     try {
       const isNew = code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-      if (isNew) await create(admin, topic, replicationFactor, logger);
+      if (isNew) await create(options, topic);
       const stored = await storedTopic(cluster, admin, name);
       if (isNew && topic.keep === undefined) tellRetention(stored, logger);
       // The hosts of actors choose their partitions.
@@ -107,14 +112,9 @@ export async function createTopics(
 }
 
 /** For a running server. Unlike the other topics, this one has nothing that an operator could want to restore first. */
-export async function createControlTopic(
-  app: App,
-  cluster: Cluster,
-  replicationFactor: number | undefined,
-  logger: Logger,
-): Promise<void> {
+export async function createControlTopic(options: TopicOptions): Promise<void> {
   try {
-    await create(new Admin(cluster), controlTopic(app), replicationFactor, logger);
+    await create(options, controlTopic(options.app));
   } catch (error) {
     if (!(error instanceof BrokerError && error.code === ErrorCode.TOPIC_ALREADY_EXISTS))
       throw error;
@@ -128,14 +128,10 @@ const controlTopic = (app: App): Wanted => ({
   configs: { 'segment.ms': String(CONTROL_MS) },
 });
 
-async function create(
-  admin: Admin,
-  topic: Wanted,
-  replicationFactor: number | undefined,
-  logger: Logger,
-): Promise<void> {
+async function create(options: TopicOptions, topic: Wanted): Promise<void> {
+  const { cluster, replicationFactor, logger } = options;
   const { name, partitions } = topic;
-  const settings = await createAsAllowed(admin, {
+  const settings = await createAsAllowed(new Admin(cluster), {
     name,
     configs: { ...configsOf(topic), ...topic.configs },
     ...(partitions !== undefined && { partitions }),

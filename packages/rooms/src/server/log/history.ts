@@ -52,12 +52,11 @@ export async function deletedMs(
 
 /** An erasure leaves no mark in a room where a restore has lost all of the author's records. Pages still have these. */
 export const noteErasure = (
-  logs: RoomLogs,
-  writer: ServerWriter,
+  { logs, serverWriter }: { logs: RoomLogs; serverWriter: ServerWriter },
   topic: string,
   author: string,
 ): Promise<void> =>
-  writer.change(logs.state, ERASURES, `${topic}|${author}`, () => utf8Encode('{}'));
+  serverWriter.change(logs.state, ERASURES, `${topic}|${author}`, () => utf8Encode('{}'));
 
 async function isLost(
   partition: FollowedPartition,

@@ -1,15 +1,13 @@
 /** Finds out whether a write to a room could be stored now. It does nothing until somebody asks. */
-import { Admin, BrokerError, type Cluster } from '@odradek/client';
-import type { Clock } from '@odradek/ports';
+import { Admin, BrokerError } from '@odradek/client';
 import { messageOf } from '@odradek/ports/errors';
 import { ErrorCode } from '@odradek/protocol/core';
 import type { DescribedTopic } from '../log/leader-watch.ts';
-import type { RoomLogs } from '../log/room-logs.ts';
 import type { ControlChannel } from '../log/control-channel.ts';
-import type { Shares } from '../peers/shares/api.ts';
 import { inTime } from '../waiting.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
 import { obstacleOf } from '../log/writes/obstacle.ts';
+import type { Services } from '../services.ts';
 
 /** Anybody can ask, so a result serves all who come within this time. */
 const FRESH_MS = 1000;
@@ -22,33 +20,22 @@ const PROBE_KEY = 'probe';
 const MIN_IN_SYNC = 'min.insync.replicas';
 
 export class Readiness {
-  readonly #cluster: Cluster;
-  readonly #clock: Clock;
-  readonly #logs: RoomLogs;
+  readonly #services: Services;
   readonly #probed: ControlChannel | undefined;
-  readonly #shares: Shares | undefined;
   #check: { readonly problems: Promise<readonly string[]>; usedUntilMs: number } | undefined;
 
   /**
    * @param probed - gets a test record, because a broker that has lost its cluster still describes it as it was. A
    * standalone broker in this process needs none.
    */
-  constructor(
-    cluster: Cluster,
-    logs: RoomLogs,
-    probed: ControlChannel | undefined,
-    shares?: Shares,
-  ) {
-    this.#shares = shares;
-    this.#cluster = cluster;
-    this.#clock = cluster.host.clock;
-    this.#logs = logs;
+  constructor(services: Services, probed: ControlChannel | undefined) {
+    this.#services = services;
     this.#probed = probed;
   }
 
   /** The logs must be open. Never rejects. */
   problems(): Promise<readonly string[]> {
-    const clock = this.#clock;
+    const { clock } = this.#services;
     if (this.#check === undefined || clock.monotonicMs() >= this.#check.usedUntilMs) {
       const problems = this.#find().finally(() => {
         check.usedUntilMs = clock.monotonicMs() + FRESH_MS;
@@ -61,15 +48,16 @@ export class Readiness {
   }
 
   async #find(): Promise<readonly string[]> {
-    const logs = this.#logs.all().filter((log) => this.#isServed(log));
+    const { cluster } = this.#services;
+    const logs = this.#services.logs.all().filter((log) => this.#isServed(log));
     const names = new Set(logs.map(({ partition }) => partition.client.topic));
-    const { topics } = await this.#cluster.metadata({ topics: [...names] });
+    const { topics } = await cluster.metadata({ topics: [...names] });
     const described = await Promise.all(topics.map((topic) => this.#problemsOf(topic)));
     const problems = [...described.flat(), ...logs.flatMap((log) => obstacleOf(log) ?? [])];
     if (problems.length > 0) return problems.slice(0, PROBLEMS_MAX);
     const byLeader = new Map(
       logs.map(({ partition: { client } }) => [
-        this.#cluster.leaderOf(client.topic, client.partition),
+        cluster.leaderOf(client.topic, client.partition),
         client,
       ]),
     );
@@ -82,17 +70,19 @@ export class Readiness {
 
   /** A standby that is catching up holds up no write. */
   #isServed(log: RoomLog): boolean {
-    if (this.#shares === undefined || log === this.#logs.state) return true;
-    return this.#shares.ownerOfPartition(log.partition.client.partition) === 'self';
+    const { shares, logs } = this.#services;
+    if (shares === undefined || log === logs.state) return true;
+    return shares.ownerOfPartition(log.partition.client.partition) === 'self';
   }
 
   async #problemsOf({ name, errorCode, partitions }: DescribedTopic): Promise<string[]> {
+    const { cluster, logs } = this.#services;
     const topic = name ?? '';
     if (errorCode !== ErrorCode.NONE) return [new BrokerError(errorCode, { topic }).message];
-    const used = partitions.filter((it) => it.partitionIndex < this.#logs.partitionCountOf(topic));
+    const used = partitions.filter((it) => it.partitionIndex < logs.partitionCountOf(topic));
     const isShort = used.some((it) => it.isrNodes.length < it.replicaNodes.length);
     const [setting] = isShort
-      ? await new Admin(this.#cluster).describeConfig({ topic }, [MIN_IN_SYNC])
+      ? await new Admin(cluster).describeConfig({ topic }, [MIN_IN_SYNC])
       : [];
     return used.flatMap(({ partitionIndex, leaderId, isrNodes, replicaNodes, offlineReplicas }) => {
       const partition = `${topic}-${partitionIndex}`;

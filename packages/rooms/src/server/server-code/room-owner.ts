@@ -1,5 +1,4 @@
 /** What a `ServerRoom` asks of the server that has its room. Values are encoded and decoded by the caller. */
-import type { Cluster } from '@odradek/client';
 import type { Preloaded } from '../../preload/format.ts';
 import { QUERY_ROWS_MAX } from '../../queries/selection.ts';
 import type { RoomRecord } from '../../records/room-record.ts';
@@ -54,15 +53,12 @@ export interface RoomOwner {
 
 export function roomOwner(
   services: Services,
-  cluster: Cluster,
   eraseStores: EraseStores,
   unfinished: UnfinishedErasures,
 ): RoomOwner {
   const { app, logs } = services;
   const logOf = (request: InTopic): RoomLog => logs.of(ownTopic(app, request).name, request.room);
-  const remove = atRoom(services, 'delete', ({ room }) =>
-    deleteRoom(services, cluster, unfinished, room),
-  );
+  const remove = atRoom(services, 'delete', ({ room }) => deleteRoom(services, unfinished, room));
   return {
     write: ownerWrites(services),
     get: atRoom(services, 'get', (request) => {
@@ -92,7 +88,7 @@ export function roomOwner(
       const { otherTopics } = services;
       if (erasure.type === 'room') {
         const topics = await otherTopics.followAll();
-        return reasonToStop(finishDeletion(services, cluster, erasure, topics));
+        return reasonToStop(finishDeletion(services, erasure, topics));
       }
       const { topic, room } = erasure;
       // An operator may have deleted the topic since.

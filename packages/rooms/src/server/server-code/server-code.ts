@@ -1,5 +1,4 @@
 /** Puts together what the app's server code can do with stored rooms. */
-import type { Cluster } from '@odradek/client';
 import { checkOptions } from '@odradek/ports/options';
 import type { RecheckOptions, RoomServer } from '../api.ts';
 import { CallTracer } from './call-errors.ts';
@@ -19,7 +18,6 @@ import { TracedRoom } from './traced-room.ts';
 const LISTED_ROOMS_DEFAULT = 100;
 
 interface Parts {
-  readonly cluster: Cluster;
   readonly serving: Promise<void>;
   readonly listRooms: ListRooms;
   readonly recheck: (selection: RecheckOptions, isOfBridge: boolean) => Promise<void>;
@@ -28,14 +26,14 @@ interface Parts {
 
 export function serverCodeOf(
   services: Services,
-  { cluster, serving: ready, listRooms, recheck, handlers }: Parts,
+  { serving: ready, listRooms, recheck, handlers }: Parts,
 ): Pick<RoomServer, 'room' | 'listRooms' | 'eraseAuthor' | 'recheck' | 'failures'> {
   const order = new CallOrder(ready, services.clock);
   const tracer = new CallTracer();
   const eraseStores = storeEraser(services);
   const unfinished = new UnfinishedErasures(services);
-  const authors = authorEraser(services, cluster, eraseStores, unfinished);
-  const owner = roomOwner(services, cluster, eraseStores, unfinished);
+  const authors = authorEraser(services, eraseStores, unfinished);
+  const owner = roomOwner(services, eraseStores, unfinished);
   const roomParts = { services, owner, order, ready };
   const finish: Finish = (erasure, isStillWanted) => {
     if (erasure.type === 'author') return reasonToStop(authors.finish(erasure, isStillWanted));
