@@ -75,6 +75,18 @@ export const inTime = <T>(clock: Clock, timeoutMs: number, answer: PromiseLike<T
       .finally(() => clock.clearTimeout(timer));
   });
 
+/** Runs `work` one run after the other. A run that has begun may be too old for a caller, so those who come meanwhile share the next. */
+export function sharingRuns<T>(work: () => Promise<T>): () => Promise<T> {
+  let running: Promise<unknown> = SETTLED;
+  let next: Promise<T> | undefined;
+  return () => {
+    if (next !== undefined) return next;
+    next = running.then(() => ((next = undefined), work()));
+    running = next.catch(() => {});
+    return next;
+  };
+}
+
 /** `state` spares the caller a closure. */
 export const andThen = <T, State, Next>(
   value: MaybePromise<T>,

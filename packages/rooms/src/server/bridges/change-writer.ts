@@ -6,23 +6,24 @@ import type { Services } from '../services.ts';
 import type { OutsideChange, Witness } from './api.ts';
 import { chunksOf, recordsOfChunk, type Source } from './chunks.ts';
 import { isNewEvent } from './validate-change.ts';
+import { Turns } from '../users/turns.ts';
 
 export class ChangeWriter {
   readonly #services: Services;
-  /** The last write to each room and topic. Two that are decided together would both append the same events. */
-  readonly #running = new Map<string, Promise<Witness>>();
+  /** Each room and topic has one write at a time. Two that are decided together would both append the same events. */
+  readonly #turns = new Turns(Infinity, 1);
 
   constructor(services: Services) {
     this.#services = services;
   }
 
-  async write(
+  write(
     source: Source,
     room: string,
     topic: string,
     changes: readonly OutsideChange[],
   ): Promise<Witness> {
-    const run = async (): Promise<Witness> => {
+    return this.#turns.run(`${topic}|${room}`, async () => {
       const log = this.#services.logs.of(topic, room);
       const problem = problemOfRoom(room);
       if (problem !== undefined && !changes.every(({ isVoid }) => isVoid))
@@ -32,15 +33,7 @@ export class ChangeWriter {
         position = await this.#append(log, source, room, chunk);
       const { client, nextOffset } = log.partition;
       return { partition: client.partition, room, position, endOffset: nextOffset };
-    };
-    const name = `${topic}|${room}`;
-    const written = this.#running.get(name)?.then(run, run) ?? run();
-    this.#running.set(name, written);
-    try {
-      return await written;
-    } finally {
-      if (this.#running.get(name) === written) this.#running.delete(name);
-    }
+    });
   }
 
   /** Resolves with the position of the room. */

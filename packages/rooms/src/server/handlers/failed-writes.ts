@@ -20,6 +20,7 @@ import type { Failure, HandlerCalls } from './handler-calls.ts';
 import { isWithdrawn } from './present-state.ts';
 import { countRows, readRows } from '../log/room-rows.ts';
 import { atRoom, type Call } from '../peers/calls/api.ts';
+import { sharingRuns } from '../waiting.ts';
 
 const FAILURES_MAX = 10_000;
 const ERROR_LENGTH_MAX = 500;
@@ -33,7 +34,6 @@ export class FailedWrites implements HandlerFailures {
   /** Of the state topic. No page can name it. */
   readonly #room: string;
   readonly #deliver: Call<StoredFailure, void>;
-  #counting: 'idle' | 'running' | 'outdated' = 'idle';
 
   constructor(services: Services, calls: HandlerCalls, ready: () => Promise<void>) {
     this.#services = services;
@@ -49,12 +49,10 @@ export class FailedWrites implements HandlerFailures {
   }
 
   open(): Promise<void> {
-    const recount = (): void => void this.#recount();
-    this.#services.logs.state.partition.listen(this.#room, {
-      onRecord: recount,
-      onDeleted: recount,
-    });
-    return this.#recount();
+    const recount = sharingRuns(() => this.#count());
+    const listener = { onRecord: recount, onDeleted: recount };
+    this.#services.logs.state.partition.listen(this.#room, listener);
+    return recount();
   }
 
   /** Rejects if there are too many. */
@@ -124,21 +122,17 @@ export class FailedWrites implements HandlerFailures {
     return partition.whenSynced(() => read(partition));
   }
 
-  async #recount(): Promise<void> {
-    if (this.#counting !== 'idle') return void (this.#counting = 'outdated');
+  /** Never rejects. */
+  async #count(): Promise<void> {
     const { logs, warnings } = this.#services;
     const { partition } = logs.state;
     try {
-      do {
-        this.#counting = 'running';
-        await partition.whenUpToDate();
-        this.count = await countRows(partition, this.#room);
-      } while (this.#counting !== 'running');
+      await partition.whenUpToDate();
+      this.count = await countRows(partition, this.#room);
     } catch (error) {
       if (!partition.changes.isClosed)
         warnings.warn("a handler's failures cannot be counted", { error });
     }
-    this.#counting = 'idle';
   }
 }
 

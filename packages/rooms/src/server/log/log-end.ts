@@ -1,5 +1,5 @@
 /** Finds out where a log ends, with one request for all who ask together. */
-import type { Changes } from '../waiting.ts';
+import { sharingRuns, type Changes } from '../waiting.ts';
 import { emptyMark } from './log-record.ts';
 import type { PartitionClient } from './partition-client.ts';
 
@@ -7,10 +7,10 @@ import type { PartitionClient } from './partition-client.ts';
 const INTERVAL_MS = 1000;
 
 export class LogEnd {
+  /** Resolves with the answer of a request that was sent after the call. */
+  readonly ask: () => Promise<number> = sharingRuns(() => this.#client.offsetAt('end'));
   readonly #client: PartitionClient;
   readonly #changes: Changes;
-  #askedEnd: Promise<void> | undefined;
-  #nextEnd: Promise<number> | undefined;
   #sentMs = -Infinity;
   /** The mark that has not been sent yet, which all callers share. */
   #next: Promise<number> | undefined;
@@ -18,22 +18,6 @@ export class LogEnd {
   constructor(client: PartitionClient, changes: Changes) {
     this.#client = client;
     this.#changes = changes;
-  }
-
-  /** An answer that is on its way may be too old for this caller. Those who come meanwhile share the next one. */
-  ask(): Promise<number> {
-    const request = (): Promise<number> => {
-      const asked = this.#client.offsetAt('end');
-      const done = (): void => {
-        if (this.#askedEnd === answered) this.#askedEnd = undefined;
-      };
-      const answered: Promise<void> = asked.then(done, done);
-      [this.#askedEnd, this.#nextEnd] = [answered, undefined];
-      return asked;
-    };
-    return (
-      this.#nextEnd ?? (this.#askedEnd ? (this.#nextEnd = this.#askedEnd.then(request)) : request())
-    );
   }
 
   /**

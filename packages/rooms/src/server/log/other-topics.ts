@@ -8,6 +8,7 @@ import type { App } from '../../app/rules.ts';
 import type { TopicFacts } from './create-topics.ts';
 import type { RoomLogs } from './room-logs.ts';
 import { storedTopic } from '../../operator/stored-topic.ts';
+import { sharingRuns } from '../waiting.ts';
 
 export class OtherTopics {
   readonly #app: App;
@@ -56,16 +57,4 @@ export class OtherTopics {
     const stored = await storedTopic(this.#cluster, new Admin(this.#cluster), name);
     return { ...stored, hasRows: stored.isCompacted };
   }
-}
-
-/** One run after the other. A run that has begun may be too old for a caller, so those who come meanwhile share the next. */
-function sharingRuns<T>(work: () => Promise<T>): () => Promise<T> {
-  let running: Promise<unknown> = Promise.resolve();
-  let next: Promise<T> | undefined;
-  return () => {
-    if (next !== undefined) return next;
-    next = running.then(() => ((next = undefined), work()));
-    running = next.catch(() => {});
-    return next;
-  };
 }
