@@ -18,7 +18,6 @@ import type { RecheckOptions } from './rechecks/api.ts';
 import type { ListedRoom } from './readers/api.ts';
 import type { HandlerFailures } from './handlers/api.ts';
 import type { EndOfTurn, Identify, SuspendedPage } from './connections/api.ts';
-import type { sharedLog } from './bridges/shared-log.ts';
 import type { Calls } from './peers/calls/api.ts';
 import type { PeerCallsOptions } from './peers/calls/peer-calls.ts';
 import type { forwardVisits } from './streams/forwarded-visit.ts';
@@ -60,7 +59,6 @@ export interface RoomServerOptions {
 export interface Sharing {
   createCalls(parts: PeerCallsOptions): Calls;
   readonly forwardVisits: typeof forwardVisits;
-  readonly sharedLog: typeof sharedLog;
   readonly StandIns: typeof StandIns;
   createShares(parts: SharesParts): ServerShares;
   startRelay(pages: Pages, channel: ControlChannel): void;

@@ -99,7 +99,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     await topicsExist;
     await rechecks.announce(checked, isOfBridge);
   };
-  const bridges = bridgesOf(services, { serving, recheck, hasReaders }, peers?.sharedLog);
+  const bridges = bridgesOf(services, { serving, recheck, hasReaders });
 
   const close = async (): Promise<void> => {
     if (shares) await shares.handOver();

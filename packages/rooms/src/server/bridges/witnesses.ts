@@ -15,17 +15,21 @@ export async function lastPositionOf(
   partition: FollowedPartition,
   source: Source,
   room: string,
-  witness?: Witness,
+  witness: Witness,
 ): Promise<number> {
-  if (witness !== undefined && !partition.hasCaughtUp) {
+  if (!partition.hasCaughtUp) {
     // After a failed search the store gives the answer, or reports why the log cannot be read.
     const isFound = await isInLog(partition, source, witness).catch(() => false);
     if (isFound) return witness.position;
   }
-  return partition.whenSynced(() =>
-    partition.ask(({ writes }) => writes.last(room, source.writer)),
-  );
+  return partition.whenSynced(() => storedPositionOf(partition, source, room));
 }
+
+export const storedPositionOf = (
+  partition: FollowedPartition,
+  { writer }: Source,
+  room: string,
+): Promise<number> => partition.ask(({ writes }) => writes.last(room, writer));
 
 async function isInLog(
   partition: FollowedPartition,

@@ -3,7 +3,6 @@ import type { Identify, Sharing } from '../api.ts';
 import { startRelay } from './relay/relay.ts';
 import type { PeerOptions } from './shares/api.ts';
 import { ServerShares } from './shares/server-shares.ts';
-import { sharedLog } from '../bridges/shared-log.ts';
 import { PeerCalls } from './calls/peer-calls.ts';
 import { StreamError } from '../streams/api.ts';
 import { forwardVisits } from '../streams/forwarded-visit.ts';
@@ -26,7 +25,6 @@ export function sharingWith(options: SharingOptions): Sharing {
   return {
     createCalls: (parts) => new PeerCalls(parts, { StreamError }),
     forwardVisits,
-    sharedLog,
     StandIns,
     createShares: (parts) => new ServerShares(options, parts),
     startRelay: (pages, channel) => startRelay(pages, channel, options.identify),

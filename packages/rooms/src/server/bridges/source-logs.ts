@@ -1,6 +1,7 @@
 /**
- * The log for a bridge whose server has peers. A bridge has to notice that a partition was read anew. So each answer
- * names the *reading* that it comes from, and another reading, also that of a new owner, counts as a restart.
+ * The log as bridges see it. Each method runs where its partition is, which may be on a peer. A bridge has to notice
+ * that a partition was read anew. So each answer of a peer names the *reading* that it comes from, and another reading,
+ * also that of a new owner, counts as a restart.
  */
 import { partitionOfRoom } from '../../records/partition.ts';
 import { routed, type Call, type InPartition } from '../peers/calls/api.ts';
@@ -8,11 +9,12 @@ import { allPartitionsOf, logAt } from '../peers/calls/partitions.ts';
 import type { InTopic } from '../peers/calls/same-topic.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { Services } from '../services.ts';
-import type { OutsideChange, SourceLog, StoredRow, Witness } from './api.ts';
-import type { ChangeWriter } from './change-writer.ts';
+import type { BridgePort, OutsideChange, StoredRow, Witness } from './api.ts';
+import { ChangeWriter } from './change-writer.ts';
 import { sourceOf } from './chunks.ts';
 import { effectsOf, rowsOf } from './stored-rows.ts';
-import { lastPositionOf } from './witnesses.ts';
+import { lastPositionOf, storedPositionOf } from './witnesses.ts';
+import { logIdOf } from '../log/log-id.ts';
 
 /** How often an idle bridge asks the owners. */
 const WATCH_MS = 10_000;
@@ -36,11 +38,6 @@ interface RowsRequest extends InPartition, OfSource {
   readonly before: number;
 }
 
-export interface SharedLog {
-  restarts(): number;
-  logOf(source: string, id: SourceLog['id']): SourceLog;
-}
-
 class Readings {
   changeCount = 0;
   readonly #services: Services;
@@ -58,7 +55,8 @@ class Readings {
     work: (request: Request, partition: FollowedPartition) => Promise<Answer>,
     isOrdered = false,
   ): Call<Request, Answer> {
-    const { logs, random } = this.#services;
+    const { logs, random, calls } = this.#services;
+    if (calls === undefined) return (request) => work(request, logAt(logs, request).partition);
     const call = routed(
       this.#services,
       name,
@@ -83,12 +81,13 @@ class Readings {
   }
 }
 
-export function sharedLog(
+export function sourceLogs(
   services: Services,
-  writer: ChangeWriter,
   ready: Promise<void>,
-): SharedLog {
+): Pick<BridgePort, 'logOf' | 'restarts'> {
   const { app, logs, clock, warnings } = services;
+  const isAlone = services.shares === undefined;
+  const writer = new ChangeWriter(services);
   const readings = new Readings(services);
   const write = readings.call(
     'bridge write',
@@ -98,16 +97,20 @@ export function sharedLog(
   );
   const touch = readings.call('bridge reading', () => Promise.resolve());
   const sync = readings.call('bridge sync', (_, it) => it.whenSynced(async () => it.nextOffset));
-  // The owner may not be the one that has answered `sync`.
+  // Among peers, the owner may not be the one that has answered `sync`.
+  const whenRead = <T>(it: FollowedPartition, work: () => Promise<T>): Promise<T> =>
+    isAlone && it.hasCaughtUp ? work() : it.whenSynced(work);
   const position = readings.call(
     'bridge position',
     ({ source, room, witness }: PositionRequest, it) =>
-      lastPositionOf(it, sourceOf(source), room, witness),
+      witness === undefined
+        ? whenRead(it, () => storedPositionOf(it, sourceOf(source), room))
+        : lastPositionOf(it, sourceOf(source), room, witness),
   );
   const effects = readings.call(
     'bridge effects',
     ({ room, changes }: InPartition & WithChanges, it) =>
-      it.whenSynced(() => effectsOf(it, room, changes)),
+      whenRead(it, () => effectsOf(it, room, changes)),
   );
   const someRows = readings.call('bridge rows', rowsOfSomeRooms);
   const placeOf = async (room: string, topic: string): Promise<InPartition & InTopic> => {
@@ -116,7 +119,7 @@ export function sharedLog(
   };
   let watchedMs = -Infinity;
   const watch = (): void => {
-    if (clock.monotonicMs() - watchedMs < WATCH_MS) return;
+    if (isAlone || clock.monotonicMs() - watchedMs < WATCH_MS) return;
     watchedMs = Infinity;
     void Promise.all([...app.topics.keys()].flatMap((it) => allPartitionsOf(logs, it).map(touch)))
       .catch((error: unknown) => {
@@ -126,10 +129,18 @@ export function sharedLog(
       .then(() => (watchedMs = clock.monotonicMs()));
   };
   return {
-    restarts: () => logs.state.partition.restarts + readings.changeCount,
-    logOf: (source, id) => ({
-      // A bridge that runs asks for it every second.
-      id: (outdated) => id(outdated).then((found) => (watch(), found)),
+    restarts: () =>
+      isAlone
+        ? logs.all().reduce((sum, { partition }) => sum + partition.restarts, 0)
+        : logs.state.partition.restarts + readings.changeCount,
+    logOf: (source) => ({
+      async id(outdated) {
+        await ready;
+        const id = await logIdOf(services, source, outdated);
+        // A bridge that runs asks for it every second.
+        watch();
+        return id;
+      },
       write: async (room, topic, changes) =>
         write({ ...(await placeOf(room, topic)), source, changes: changes.map(declaredFields) }),
       hasWritten: async (topic, witness) =>
@@ -145,6 +156,13 @@ export function sharedLog(
       async *rows(topic, count) {
         await ready;
         for (const place of allPartitionsOf(logs, topic)) {
+          // An answer of a peer has whole rooms. A server that is alone need not hold so many rows.
+          if (isAlone) {
+            const { partition } = logAt(logs, place);
+            if (!partition.hasCaughtUp) await partition.sync();
+            yield* rowsOf(partition, sourceOf(source), count);
+            continue;
+          }
           const request = { ...place, source, count, before: await sync(place) };
           const { changeCount } = readings;
           let afterRoom: string | undefined;
