@@ -5,10 +5,15 @@ import { messageOf, rethrowAppError } from '@odradek/ports/errors';
 import { checkNoOptions, checkOptions } from '@odradek/ports/options';
 import type { AnyTopic, User } from '../../app/rules.ts';
 import { decodeOwnValue } from '../../records/own-value.ts';
-import { isEventTable, topicOrTable } from '../../app/tables.ts';
+import { isEventTable, storingTopicOf, topicOrTable } from '../../app/tables.ts';
 import type { Mutation } from '../../mutations/api.ts';
 import type { Preloaded } from '../../preload/format.ts';
-import { keyInTable } from '../../queries/tables.ts';
+import { callOf } from '../../mutations/call.ts';
+import type { QueryOptions } from '../../queries/api.ts';
+import { selectionOf } from '../../queries/selection.ts';
+import { keyInTable, splitName, storedKeyOf, tableOfKey } from '../../queries/tables.ts';
+import { problemOfKey } from '../../records/keys.ts';
+import { decodeRecords } from '../../wire/records.ts';
 import { editOf } from '../../records/changes.ts';
 import { PAGE_RECORDS_MAX } from '../../wire/messages.ts';
 import type {
@@ -17,6 +22,7 @@ import type {
   PreloadOptions,
   RoomReadOptions,
   ServerMessage,
+  ServerQueryOptions,
   ServerRecord,
   ServerRoom,
   UpdateOptions,
@@ -27,29 +33,28 @@ import {
   PRELOAD_OPTIONS,
   READ_OPTIONS,
   UPDATE_OPTIONS,
+  serverQueryOptions,
 } from './option-tables.ts';
 import type { Services } from '../services.ts';
-import { admitMessage, valueIn } from '../admission/app-writes.ts';
-import {
-  appendEvent,
-  callMutation,
-  checkUser,
-  getRow,
-  publishRecord,
-  updateRow,
-  type Place,
-  type RoomParts,
-} from './server-rows.ts';
-import { selectRows } from './server-queries.ts';
+import { admitMessage, encodeUpdate, valueIn } from '../admission/app-writes.ts';
+import type { CallOrder } from './call-order.ts';
 import type { RoomRecord } from '../../records/room-record.ts';
 import { shapeOf } from '../peers/calls/same-topic.ts';
 import type { Written } from '../log/writes/server-writer.ts';
 import type { Accepted } from '../log/writes/write.ts';
 import { convertInSteps, readRoom } from './owner-reads.ts';
 import { checkRoomName } from './room-calls.ts';
-import type { NamedEvent } from './room-owner.ts';
+import type { NamedEvent, RoomOwner } from './room-owner.ts';
 
 const LAST_DEFAULT = 50;
+
+/** What all rooms of a server share. */
+export interface RoomParts {
+  readonly services: Services;
+  readonly owner: RoomOwner;
+  readonly order: CallOrder;
+  readonly ready: Promise<void>;
+}
 
 export function topicOf({ app }: Services, topic: { readonly name: string } | string): AnyTopic {
   const name = typeof topic === 'string' ? topic : topic?.name;
@@ -62,6 +67,35 @@ export function topicOf({ app }: Services, topic: { readonly name: string } | st
 function checkLast(last: number): void {
   if (!(Number.isInteger(last) && last >= 1 && last <= PAGE_RECORDS_MAX))
     throw new RangeError(`\`last\` is ${last}: use 1 to ${PAGE_RECORDS_MAX}`);
+}
+
+function checkUser(user: User | undefined): void {
+  if (typeof user?.id !== 'string' || user.id === '')
+    throw new TypeError('`user` must be a user with an `id`, as `authenticate` returns it');
+}
+
+function checkAuthor(author: unknown): void {
+  if (author !== null && typeof author !== 'string')
+    throw new RangeError('`author` must be the id of a user');
+}
+
+function storedKeyIn({ name, keep }: AnyTopic, key: string | null): string | null {
+  if (keep !== 'latest') return key;
+  const [, table] = splitName(name);
+  if (table === '' && tableOfKey(key) !== '')
+    throw new RangeError(`a key of ${name} cannot begin like that of a table`);
+  if (table === '') return key;
+  if (typeof key !== 'string') throw new RangeError(`a row of ${name} needs a text as its key`);
+  return storedKeyOf(table, key);
+}
+
+/** Returns the stored key. */
+function checkedKey(topic: AnyTopic, key: string): string {
+  const { name, keep } = topic;
+  if (keep !== 'latest') throw new RangeError(`${name} has events, not rows`);
+  const problem = problemOfKey(typeof key === 'string' ? key : '');
+  if (problem !== undefined) throw new RangeError(problem);
+  return storedKeyIn(topic, key)!;
 }
 
 const onlyOffset = ({ offset }: Written): { readonly offset: number } => ({ offset });
@@ -86,16 +120,46 @@ export class TrustedRoom implements ServerRoom {
   ): Promise<{ readonly offset: number }> {
     checkNoOptions('room.publish', extra[0], MESSAGE_OPTIONS, 'put it beside `value`');
     checkOptions('room.publish of a server', message, MESSAGE_OPTIONS, this.#services.warnings);
-    const place = this.#placeOf(to);
-    const isEventOfTable = isEventTable(place.topic) && valueIn(message.value) != null;
-    return (isEventOfTable ? appendEvent : publishRecord)(place, message).then(onlyOffset);
+    const { services, owner, order } = this.#parts;
+    const topic = topicOf(services, to);
+    const { name } = storingTopicOf(topic);
+    const { key: given = null, author = null, idempotencyKey } = message;
+    const makesKey = isEventTable(topic) && valueIn(message.value) != null;
+    if (makesKey && given !== null)
+      throw new RangeError(`${topic.name} makes the keys of its events: leave out \`key\``);
+    // The owner makes the key of a table's event. For the gate, '0' stands in for it.
+    const key = storedKeyIn(topic, makesKey ? '0' : given);
+    checkAuthor(author);
+    const admitted = admitMessage(services, topic, this.name, key, message);
+    const submit = (content: Accepted): Promise<Written> =>
+      owner.write({
+        room: this.name,
+        topic: makesKey ? topic.name : name,
+        key: makesKey ? null : key,
+        author,
+        idempotencyKey,
+        bytes: content.value?.length ?? 0,
+        change: { type: makesKey ? 'event of table' : 'record', content },
+      });
+    return order.run(name, this.name, admitted, submit).then(onlyOffset);
   }
 
   async get<V>(
     from: Topic<never, never, unknown, V> | string,
     key: string,
   ): Promise<ServerRecord<NonNullable<V>> | undefined> {
-    return getRow(this.#placeOf(from), key);
+    const topic = topicOf(this.#services, from);
+    const request = {
+      room: this.name,
+      topic: storingTopicOf(topic).name,
+      key: checkedKey(topic, key),
+    };
+    await this.#parts.ready;
+    const row = await this.#parts.owner.get(request);
+    if (row === undefined) return undefined;
+    const { offset, timestampMs, author } = row;
+    const value = (await decodeOwnValue(topic.value, lifted(topic, row).value!)) as NonNullable<V>;
+    return { offset, timestampMs, author, key, value };
   }
 
   async update<V>(
@@ -105,7 +169,24 @@ export class TrustedRoom implements ServerRoom {
     options: UpdateOptions = {},
   ): Promise<{ readonly offset: number }> {
     checkOptions('room.update', options, UPDATE_OPTIONS, this.#services.warnings);
-    return { offset: (await updateRow(this.#placeOf(to), key, fields, options)).offset };
+    const { author = null, idempotencyKey } = options;
+    const topic = topicOf(this.#services, to);
+    const storedKey = checkedKey(topic, key);
+    checkAuthor(author);
+    const encoded = encodeUpdate(topic, this.name, storedKey, fields);
+    const { offset } = await this.#parts.order.run(encoded.topic, this.name, encoded, (update) =>
+      this.#parts.owner.write({
+        room: this.name,
+        topic: topic.name,
+        shape: shapeOf(topic),
+        key: storedKey,
+        author,
+        idempotencyKey,
+        bytes: update.value!.length,
+        change: { type: 'update', update },
+      }),
+    );
+    return { offset };
   }
 
   async mutate<Sent, Result, U extends User>(
@@ -115,12 +196,30 @@ export class TrustedRoom implements ServerRoom {
   ): Promise<{ readonly offset: number; readonly value: Result }> {
     checkOptions('room.mutate', options, MUTATE_OPTIONS, this.#services.warnings);
     if (typeof given?.encode !== 'function') throw new RangeError('pass a result of mutation()');
-    const mutation = this.#services.app.mutations?.get(given.name) ?? given;
-    const { offset, value } = await callMutation(
-      this.#placeOf(mutation.topic),
-      mutation,
-      args,
-      options,
+    const { services, owner, order } = this.#parts;
+    const { user, idempotencyKey } = options;
+    const listed = services.app.mutations?.get(given.name);
+    const mutation = listed ?? given;
+    const topic = topicOf(services, mutation.topic);
+    if (user !== undefined) checkUser(user);
+    const unlisted = listed === undefined ? given : undefined;
+    const { offset, value } = await order.run(
+      topic.name,
+      this.name,
+      mutation.encode(args),
+      ({ body }) =>
+        owner.write({
+          ...{
+            room: this.name,
+            topic: topic.name,
+            shape: shapeOf(topic),
+            key: null,
+            idempotencyKey,
+          },
+          author: user?.id ?? null,
+          bytes: body.length,
+          change: { type: 'mutation', call: callOf(decodeRecords(body)[0]!)!, user, unlisted },
+        }),
     );
     return { offset, value: value as Result };
   }
@@ -178,12 +277,29 @@ export class TrustedRoom implements ServerRoom {
   }
 
   async query<Row>(from: { readonly name: string } | string, options: object = {}): Promise<Row[]> {
-    const { rows } = await selectRows(this.#placeOf(from), options, Infinity);
-    return (await this.#decoded(topicOf(this.#services, from), rows, undefined)) as Row[];
+    const table = topicOf(this.#services, from);
+    const { rows } = await this.#select(table, options, Infinity);
+    return (await this.#decoded(table, rows, undefined)) as Row[];
   }
 
   async count(of: { readonly name: string } | string, options: object = {}): Promise<number> {
-    return (await selectRows(this.#placeOf(of), options, 0)).count;
+    return (await this.#select(topicOf(this.#services, of), options, 0)).count;
+  }
+
+  /** `usualLimit` is 0 for a count. */
+  async #select(
+    table: AnyTopic,
+    options: QueryOptions & ServerQueryOptions,
+    usualLimit: number,
+  ): ReturnType<RoomOwner['select']> {
+    checkOptions(`a query of ${table.name}`, options, serverQueryOptions());
+    const { user, ...query } = options;
+    // A visitor who is not logged in must not get all rows.
+    if ('user' in options) checkUser(user);
+    const selection = selectionOf(table, query, usualLimit);
+    await this.#parts.ready;
+    const place = { room: this.name, topic: table.name, shape: shapeOf(table) };
+    return this.#parts.owner.select({ ...place, selection, user });
   }
 
   async preload(
@@ -260,10 +376,5 @@ export class TrustedRoom implements ServerRoom {
   async delete(): Promise<{ readonly isErased: boolean }> {
     await this.#parts.ready;
     return this.#parts.owner.delete({ room: this.name });
-  }
-
-  #placeOf(topic: { readonly name: string } | string): Place {
-    const { services, owner, order, ready } = this.#parts;
-    return { services, owner, order, ready, room: this.name, topic: topicOf(services, topic) };
   }
 }
