@@ -59,8 +59,9 @@ export function createServices(
   const isSharing = options.peers !== undefined;
   const presence = new Presence(channel, { clock, warnings, rechecks, isSharing });
   const heardIds = (): readonly string[] => presence.peerIds;
+  const serverWriter = new ServerWriter(serverId, clock, budgets?.serverWriteBytes);
   const logs: RoomLogs = new RoomLogs({
-    ...{ brokers, stores, budgets, logger, warnings, writerOf },
+    ...{ brokers, stores, budgets, logger, warnings, writerOf, serverWriter },
     counters,
     isShared: options.peers !== undefined,
     tablesOf: (name) =>
@@ -99,7 +100,7 @@ export function createServices(
     refusals: new Refusals(counters, clock, logger),
     explainUnmatched: options.explainUnmatched,
     pageLimits: pageLimitsOf(app.limits, options.unansweredBytes),
-    serverWriter: new ServerWriter(serverId, clock, budgets?.serverWriteBytes),
+    serverWriter,
     accounts: new Accounts(app.limits, clock),
     ruleCalls: new RuleCalls(app.limits, clock, counters),
     refusalGuard: createServerGuard(

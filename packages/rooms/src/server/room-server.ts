@@ -72,11 +72,8 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     void channel.run(() => createControlTopic(options));
     const first = isAlone ? 0 : channel.send();
     const state = topics.find(({ name }) => name === stateTopicOf(app.name))!;
-    await logs.open(
-      state,
-      topics.filter(({ name }) => app.topics.has(name)),
-      serverWriter,
-    );
+    const own = topics.filter(({ name }) => app.topics.has(name));
+    await logs.open(state, own);
     if (shares) await shares.open(topics.find(({ name }) => name === sharesTopicOf(app.name))!);
     await handlers.open();
     await channel.changes.until(() => channel.confirmed.number >= first);

@@ -151,7 +151,7 @@ async function eraseEverywhere(
   plans: readonly Plan[],
 ): Promise<Remaining[]> {
   const { services } = parts;
-  await inSteps(chosen, (topic) => noteErasure(services, topic, author));
+  await inSteps(chosen, (topic) => noteErasure(services.logs, topic, author));
 
   const remaining: Remaining[] = [];
   for (const topic of chosen) remaining.push(...(await carryOut(parts, topic, plans)));

@@ -6,7 +6,6 @@ import type { FollowedPartition } from '../log/followed-partition.ts';
 import {
   ERASED_ERROR,
   FAILURES_ROOM,
-  encodeFailure,
   parseFailure,
   type StoredFailure,
 } from '../log/handler-rows.ts';
@@ -42,21 +41,20 @@ export async function eraseErrors(
 
 /** `room` is that of a handler's failures. */
 export async function eraseErrorsOf(
-  { logs: { state }, serverWriter }: Services,
+  { logs, serverWriter }: Services,
   room: string,
   ids: readonly string[],
 ): Promise<void> {
-  const before = state.partition.nextOffset;
+  const before = logs.state.partition.nextOffset;
   await inSteps(ids, (id) =>
-    serverWriter.change(
-      state,
+    logs.changeState(
       room,
       id,
-      (value) => value && encodeFailure({ ...parseFailure(value), error: ERASED_ERROR }),
+      (text) => text && JSON.stringify({ ...JSON.parse(text), error: ERASED_ERROR }),
     ),
   );
   for (const mark of erasureMarks(0, new Map(ids.map((id) => [id, before]))))
-    await serverWriter.append(state, { room, key: null, author: NOBODY }, mark);
+    await serverWriter.append(logs.state, { room, key: null, author: NOBODY }, mark);
 }
 
 /** The offsets of all versions, also of discarded failures. */

@@ -7,7 +7,7 @@
  * then, or an earlier version, which ignores notes, may have served for days.
  */
 import { backoffMs } from '@odradek/ports';
-import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
+import { utf8Decode } from '@odradek/protocol/utf8';
 import type { LogRecord } from '../log/log-record.ts';
 import { countRows, readRows } from '../log/room-rows.ts';
 import type { Services } from '../services.ts';
@@ -80,12 +80,12 @@ export class UnfinishedErasures {
 
   /** Runs `work`, which carries out the erasure. If it does not succeed, some server finishes the erasure later. */
   async during<T>(erasure: Erasure, work: () => Promise<T>): Promise<T> {
-    const { logs, serverWriter, random } = this.#services;
+    const { logs, random } = this.#services;
     // The id tells two calls with the same arguments apart.
     const note = JSON.stringify({ ...erasure, id: random.uint32() });
     this.#running.add(note);
     try {
-      await serverWriter.change(logs.state, NOTES, keyOf(erasure), () => utf8Encode(note));
+      await logs.changeState(NOTES, keyOf(erasure), () => note);
       const result = await work();
       await this.#remove(keyOf(erasure), note);
       return result;
@@ -151,9 +151,8 @@ export class UnfinishedErasures {
   }
 
   #remove(key: string, note: string): Promise<void> {
-    const { logs, serverWriter } = this.#services;
-    return serverWriter.change(logs.state, NOTES, key, (value) =>
-      value !== undefined && utf8Decode(value) === note ? null : undefined,
+    return this.#services.logs.changeState(NOTES, key, (text) =>
+      text === note ? null : undefined,
     );
   }
 

@@ -8,7 +8,6 @@ import type { FollowedPartition } from '../log/followed-partition.ts';
 import {
   ERASED_ERROR,
   FAILURES_ROOM,
-  encodeFailure,
   parseFailure,
   topicOfFailure,
   type StoredFailure,
@@ -61,12 +60,8 @@ export class FailedWrites implements HandlerFailures {
     record: LogRecord,
     { error: cause, shown }: Failure,
   ): Promise<void> {
-    const {
-      logs: { state },
-      serverWriter,
-      clock,
-    } = this.#services;
-    if ((await countRows(state.partition, this.#room)) >= FAILURES_MAX)
+    const { logs, clock } = this.#services;
+    if ((await countRows(logs.state.partition, this.#room)) >= FAILURES_MAX)
       throw new Error(`the handler has ${FAILURES_MAX} failures: retry or discard some`, { cause });
     const { room, offset } = record;
     const { topic, cluster } = partition.client;
@@ -78,12 +73,12 @@ export class FailedWrites implements HandlerFailures {
       error: messageOf(cause).slice(0, ERROR_LENGTH_MAX),
       failedMs: Math.floor(clock.wallTimeMs()),
     };
-    await serverWriter.change(state, this.#room, id, () => encodeFailure(stored));
+    await logs.changeState(this.#room, id, () => JSON.stringify(stored));
     // An erasure during the call has not found this error.
     await partition.sync();
     if (!(await isWithdrawn(partition, shown))) return;
     await eraseErrorsOf(this.#services, this.#room, [id]);
-    await requestErasure(cluster, state.partition.client.topic);
+    await requestErasure(cluster, logs.state.partition.client.topic);
   }
 
   async list(): Promise<FailedWrite[]> {
@@ -110,9 +105,8 @@ export class FailedWrites implements HandlerFailures {
   }
 
   async discard(id: string): Promise<boolean> {
-    const { logs, serverWriter } = this.#services;
     if ((await this.#read((state) => state.row(this.#room, id))) === undefined) return false;
-    await serverWriter.change(logs.state, this.#room, id, (value) => value && null);
+    await this.#services.logs.changeState(this.#room, id, (text) => (text ? null : undefined));
     return true;
   }
 

@@ -6,6 +6,7 @@ import type { Services } from '../services.ts';
 import { ProgressRow, backlogOf, type Progress } from './progress.ts';
 import { countRows, readRows } from '../log/room-rows.ts';
 import { endsOf, type LogEnds } from './log-ends.ts';
+import { utf8Decode } from '@odradek/protocol/core';
 
 interface Left {
   readonly topic: string;
@@ -60,7 +61,7 @@ async function leftProgress(services: Services): Promise<ReadonlyMap<string, rea
     const [name = '', topic = '', number] = key!.split('/');
     if (app.handlers?.some((it) => it.name === name && storingTopicOf(it.topic).name === topic))
       continue;
-    const row = new ProgressRow(services, name, { topic, partition: Number(number) });
+    const row = new ProgressRow(logs, name, { topic, partition: Number(number) });
     if (app.topics.has(topic) && !ends.has(topic)) ends.set(topic, await endsOf(logs, topic));
     const left = {
       topic,
@@ -80,7 +81,7 @@ async function handOver(
 ): Promise<void> {
   const former = await row.read();
   if (former === undefined || partition === undefined) return;
-  await new ProgressRow(services, heir, { topic, partition: number }).change((own) =>
+  await new ProgressRow(services.logs, heir, { topic, partition: number }).change((own) =>
     own === undefined ? { ...former, start: 0 } : merged(former, own),
   );
 }
@@ -95,15 +96,11 @@ function merged(former: Progress, own: Progress): Progress | undefined {
   return { ...own, start: 0, next: Math.min(place.next, start), open, handled, parked: undefined };
 }
 
-async function copyFailures(
-  { logs: { state }, serverWriter }: Services,
-  from: string,
-  to: string,
-): Promise<void> {
-  const rows = await readRows(state.partition, FAILURES_ROOM + from);
+async function copyFailures({ logs }: Services, from: string, to: string): Promise<void> {
+  const rows = await readRows(logs.state.partition, FAILURES_ROOM + from);
   await Promise.all(
     rows.map(({ key, value }) =>
-      serverWriter.change(state, FAILURES_ROOM + to, key!, (own) => (own ? undefined : value)),
+      logs.changeState(FAILURES_ROOM + to, key!, (own) => (own ? undefined : utf8Decode(value!))),
     ),
   );
 }

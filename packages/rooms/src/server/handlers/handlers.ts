@@ -96,7 +96,7 @@ export class Handlers {
       } catch (error) {
         if (logs.at(topic, place.partition)?.partition === partition) throw error;
       }
-      const row = new ProgressRow(this.#services, handler.name, place);
+      const row = new ProgressRow(logs, handler.name, place);
       if ((await row.read()) !== undefined) continue;
       ends ??= await endsOf(logs, topic);
       await row.replace(undefined, firstProgress(handler, ends[place.partition]!));

@@ -44,7 +44,7 @@ export class PartitionHandler {
     this.#movedMs = parts.services.clock.wallTimeMs();
     this.#parts = parts;
     this.#partition = partition;
-    this.#row = new ProgressRow(parts.services, parts.calls.handler.name, partition.client);
+    this.#row = new ProgressRow(parts.services.logs, parts.calls.handler.name, partition.client);
     this.#holder = holder;
     this.#stopping = new Changes(parts.services.clock);
   }

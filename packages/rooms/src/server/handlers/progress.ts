@@ -1,8 +1,8 @@
 /** How far a handler has come in one partition, and who works on it. It is a row of the state topic. */
-import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
+import { utf8Decode } from '@odradek/protocol/core';
 import { PROGRESS_ROOM } from '../log/handler-rows.ts';
 import type { Place } from '../log/log-port.ts';
-import type { Services } from '../services.ts';
+import type { RoomLogs } from '../log/room-logs.ts';
 import type { LogEnds } from './log-ends.ts';
 import type { CheckedHandler } from '../../app/rules.ts';
 
@@ -57,28 +57,24 @@ export const isHandled = ({ handled }: Progress, offset: number): boolean =>
   offset < handled.until &&
   !handled.except.includes(offset);
 
-const parse = (value: Uint8Array | null | undefined): Progress | undefined =>
-  value ? (JSON.parse(utf8Decode(value)) as Progress) : undefined;
+const parse = (text: string | null | undefined): Progress | undefined =>
+  text ? (JSON.parse(text) as Progress) : undefined;
 
 export class ProgressRow {
   /** What this server has last read or stored. */
   latest: Progress | undefined;
-  readonly #services: Services;
+  readonly #logs: RoomLogs;
   readonly #key: string;
 
-  constructor(
-    services: Services,
-    handler: string,
-    { topic, partition }: Pick<Place, 'topic' | 'partition'>,
-  ) {
-    this.#services = services;
+  constructor(logs: RoomLogs, handler: string, { topic, partition }: Place) {
+    this.#logs = logs;
     this.#key = `${handler}/${topic}/${partition}`;
   }
 
   /** As far as this server has read the state topic. */
   async read(): Promise<Progress | undefined> {
-    const row = await this.#services.logs.state.partition.row(PROGRESS_ROOM, this.#key);
-    return (this.latest = parse(row?.value));
+    const row = await this.#logs.state.partition.row(PROGRESS_ROOM, this.#key);
+    return (this.latest = parse(row?.value && utf8Decode(row.value)));
   }
 
   /** Returns what it has stored. Undefined if the row is not `expected` any more. */
@@ -93,37 +89,34 @@ export class ProgressRow {
   async change(
     next: (stored: Progress | undefined) => Omit<Progress, 'revision'> | undefined,
   ): Promise<Progress | undefined> {
-    const { logs, serverWriter } = this.#services;
     let progress: Progress | undefined;
-    await serverWriter.change(logs.state, PROGRESS_ROOM, this.#key, (value) => {
-      const stored = parse(value);
+    await this.#logs.changeState(PROGRESS_ROOM, this.#key, (text) => {
+      const stored = parse(text);
       const content = next(stored);
       progress = content && { ...content, revision: (stored?.revision ?? 0) + 1 };
-      return progress && utf8Encode(JSON.stringify(progress));
+      return progress && JSON.stringify(progress);
     });
     this.latest = progress ?? this.latest;
     return progress;
   }
 
   async remove(): Promise<void> {
-    const { logs, serverWriter } = this.#services;
     for (const room of [REQUESTS_ROOM, PROGRESS_ROOM])
-      await serverWriter.change(logs.state, room, this.#key, (value) => value && null);
+      await this.#logs.changeState(room, this.#key, (text) =>
+        text === undefined ? undefined : null,
+      );
   }
 
   async requestClaim(): Promise<void> {
-    const { logs, serverWriter } = this.#services;
-    await serverWriter.change(logs.state, REQUESTS_ROOM, this.#key, () => utf8Encode('{}'));
+    await this.#logs.changeState(REQUESTS_ROOM, this.#key, () => '{}');
   }
 
   /** Returns a function that removes the listener. */
   listen(to: 'changes' | 'requests', listener: () => void): () => void {
-    return this.#services.logs.state.partition.listen(
-      to === 'changes' ? PROGRESS_ROOM : REQUESTS_ROOM,
-      {
-        onRecord: ({ key }) => key === this.#key && listener(),
-        onDeleted() {},
-      },
-    );
+    const room = to === 'changes' ? PROGRESS_ROOM : REQUESTS_ROOM;
+    return this.#logs.state.partition.listen(room, {
+      onRecord: ({ key }) => key === this.#key && listener(),
+      onDeleted() {},
+    });
   }
 }

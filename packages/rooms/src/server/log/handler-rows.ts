@@ -1,5 +1,5 @@
 /** Where the state topic has the progress and the failures of handlers. No page can name these rooms. */
-import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
+import { utf8Decode } from '@odradek/protocol/core';
 
 /** Its keys are `HANDLER/TOPIC/PARTITION`. */
 export const PROGRESS_ROOM = '\u0000handlers';
@@ -25,6 +25,3 @@ export const topicOfFailure = ({ topic, id }: StoredFailure): string => topic ??
 
 export const parseFailure = (value: Uint8Array): StoredFailure =>
   JSON.parse(utf8Decode(value)) as StoredFailure;
-
-export const encodeFailure = (failure: StoredFailure): Uint8Array =>
-  utf8Encode(JSON.stringify(failure));

@@ -1,9 +1,7 @@
 /** Compares what a page was once told with the log as it is now, which may have been restored from a backup. */
-import { utf8Encode } from '@odradek/protocol/utf8';
 import type { FromServer, MessageOf, Receipt } from '../../wire/messages.ts';
 import type { FollowedPartition } from './followed-partition.ts';
 import type { RoomLogs } from './room-logs.ts';
-import type { ServerWriter } from './writes/server-writer.ts';
 
 /** A room of the state topic that no page can name. Its rows have the times of erasures, by `TOPIC|AUTHOR`. */
 const ERASURES = '\u0000erasures';
@@ -51,12 +49,8 @@ export async function deletedMs(
 }
 
 /** An erasure leaves no mark in a room where a restore has lost all of the author's records. Pages still have these. */
-export const noteErasure = (
-  { logs, serverWriter }: { logs: RoomLogs; serverWriter: ServerWriter },
-  topic: string,
-  author: string,
-): Promise<void> =>
-  serverWriter.change(logs.state, ERASURES, `${topic}|${author}`, () => utf8Encode('{}'));
+export const noteErasure = (logs: RoomLogs, topic: string, author: string): Promise<void> =>
+  logs.changeState(ERASURES, `${topic}|${author}`, () => '{}');
 
 async function isLost(
   partition: FollowedPartition,

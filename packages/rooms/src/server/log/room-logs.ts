@@ -29,6 +29,7 @@ export type RoomLogsOptions = Pick<
   AppenderOptions & {
     readonly brokers: Brokers;
     readonly stores: Stores;
+    readonly serverWriter: ServerWriter;
     /** Whether only the state topic is followed until `followOnly` is called. */
     readonly isShared?: boolean;
     /** The topic and its tables, as far as the app has them. */
@@ -49,7 +50,6 @@ export class RoomLogs {
   readonly #running = new Map<RoomLog, Promise<void>>();
   /** The topics of other versions that are followed. */
   readonly #others = new Set<string>();
-  #writer: ServerWriter | undefined;
   #lineage: Lineage | undefined;
   #stateTopic = '';
   #isClosed = false;
@@ -67,6 +67,18 @@ export class RoomLogs {
     return this.at(this.#stateTopic, 0)!;
   }
 
+  /** Replaces a row of the state topic by what `next` makes of its latest text. Null deletes the row, and undefined leaves it. */
+  changeState(
+    room: string,
+    key: string,
+    next: (stored: string | undefined) => string | null | undefined,
+  ): Promise<void> {
+    return this.#options.serverWriter.change(this.state, room, key, (value) => {
+      const text = next(value && utf8Decode(value));
+      return typeof text === 'string' ? utf8Encode(text) : text;
+    });
+  }
+
   get lineage(): Lineage {
     return this.#lineage!;
   }
@@ -77,16 +89,11 @@ export class RoomLogs {
   }
 
   /** Resolves when all partitions are read to their end, except those that need long for it. */
-  async open(
-    state: TopicFacts,
-    topics: readonly TopicFacts[],
-    writer: ServerWriter,
-  ): Promise<void> {
+  async open(state: TopicFacts, topics: readonly TopicFacts[]): Promise<void> {
     this.#stateTopic = state.name;
-    this.#writer = writer;
     await this.#follow(state, state.id, 1, (id) => Promise.resolve(id));
     await this.state.partition.whenUpToDate();
-    this.#lineage = await noteLineage(writer, this.state, topics);
+    this.#lineage = await noteLineage(this.#options.serverWriter, this.state, topics);
     for (const topic of topics) await this.#followRooms(topic);
     if (!this.#options.isShared) await this.#inTurn(() => this.#removeUnusedStores());
     await Promise.all(this.all().map(({ partition }) => partition.started));
@@ -220,7 +227,7 @@ export class RoomLogs {
     const log = logs[partition];
     if (log === undefined) return;
     logs[partition] = undefined;
-    this.#writer!.leave(log);
+    this.#options.serverWriter.leave(log);
     stop(log);
     log.partition.client.disconnect();
   }
@@ -249,23 +256,18 @@ export class RoomLogs {
     const isIt = ({ name, id }: Lineage['topics'][number]): boolean =>
       name === topic.name && id === topic.id;
     if (!this.#lineage!.topics.some(isIt))
-      this.#lineage = await noteLineage(this.#writer!, this.state, [topic]);
+      this.#lineage = await noteLineage(this.#options.serverWriter, this.state, [topic]);
     return this.#lineage!.topics.find(isIt)!.firstId;
   }
 
   /** Added partitions would move rooms away from their records. So all servers keep the number that the first has seen. */
   async #partitionCount(topic: TopicFacts): Promise<number> {
     let count = topic.partitionCount;
-    await this.#writer!.change(
-      this.state,
-      PARTITION_COUNTS,
-      `${topic.name}/${topic.id}`,
-      (stored) => {
-        if (stored === undefined) return utf8Encode(String(topic.partitionCount));
-        count = Number(utf8Decode(stored));
-        return undefined;
-      },
-    );
+    await this.changeState(PARTITION_COUNTS, `${topic.name}/${topic.id}`, (stored) => {
+      if (stored === undefined) return String(topic.partitionCount);
+      count = Number(stored);
+      return undefined;
+    });
     if (count >= 1 && count <= topic.partitionCount) return count;
     throw new RoomsConfigError(
       `the rooms of ${topic.name} are in ${count} partitions, but it has ${topic.partitionCount}`,

@@ -91,7 +91,7 @@ async function createFork(visit: Visit, request: CreateRequest): Promise<boolean
   await visit.mayWrite(messages, request.closes);
   const id = uuidToBase64(uuidFromBytes(parts.services.random.bytes(16)));
   const fork = { ...request.fork!, id, inherits, since: stream.partition.nextOffset };
-  await parts.lifetimes.addReference(topic, fork, room);
+  await parts.lifetimes.setReference(topic, fork, room);
   let mayExist = true;
   try {
     await parts.sources.claim({ ...source, deletedAt });

@@ -112,13 +112,12 @@ export class ExpiryQueues {
   }
 
   async #visit(row: LogRecord): Promise<void> {
-    const { app, logs, serverWriter } = this.#services;
+    const { app, logs } = this.#services;
     const [topic = '', room = ''] = row.key!.split('|');
     const againMs = app.topics.has(topic) ? await this.#inspect(topic, room) : Infinity;
     if (againMs !== Infinity) await this.add(topic, room, againMs);
     // The row stays if it was written again meanwhile.
-    await serverWriter.change(logs.state, row.room, row.key!, (value) =>
-      value !== undefined && utf8Decode(value) === utf8Decode(row.value!) ? null : undefined,
-    );
+    const due = utf8Decode(row.value!);
+    await logs.changeState(row.room, row.key!, (text) => (text === due ? null : undefined));
   }
 }

@@ -81,21 +81,17 @@ export class Lifetimes {
     return this.#remove(stream, author, (state) => settingsOf(state, defaults) && !isEmpty(state));
   }
 
-  async addReference(topic: string, { room, id }: Reference, fork: string): Promise<void> {
+  /** Writes the name of the fork into the reference's row. Null deletes the row. */
+  async setReference(topic: string, { room, id }: Reference, fork: string | null): Promise<void> {
     const { logs, serverWriter } = this.#services;
     const row = { room: referencesOf(topic, room), key: id, author: null };
-    await serverWriter.append(logs.state, row, { value: utf8Encode(fork), headers: [] });
+    const value = fork === null ? null : utf8Encode(fork);
+    await serverWriter.append(logs.state, row, { value, headers: [] });
   }
 
   async removeReference(topic: string, reference: Reference): Promise<void> {
-    await this.#removeRow(topic, reference);
+    await this.setReference(topic, reference, null);
     await this.#collectSource({ topic, room: reference.room });
-  }
-
-  async #removeRow(topic: string, { room, id }: Reference): Promise<void> {
-    const { logs, serverWriter } = this.#services;
-    const row = { room: referencesOf(topic, room), key: id, author: null };
-    await serverWriter.append(logs.state, row, { value: null, headers: [] });
   }
 
   async #inspect(stream: FollowedStream): Promise<number> {
@@ -158,7 +154,7 @@ export class Lifetimes {
       for (const { key, value, timestampMs } of rows) {
         if (this.#nowMs() - timestampMs < CREATION_MS_MAX) return true;
         if ((await this.#forkIdOf({ topic, room: utf8Decode(value!) })) === key) return true;
-        await this.#removeRow(topic, { room, id: key! });
+        await this.setReference(topic, { room, id: key! }, null);
       }
     return false;
   }
