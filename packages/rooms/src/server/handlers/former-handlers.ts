@@ -7,13 +7,12 @@ import { ProgressRow, backlogOf, type Progress } from './progress.ts';
 import { countRows, readRows } from '../log/room-rows.ts';
 import { endsOf, type LogEnds } from './log-ends.ts';
 import { utf8Decode } from '@odradek/protocol/core';
+import type { Place } from '../log/log-port.ts';
 
-interface Left {
-  readonly topic: string;
-  readonly number: number;
+interface Left extends Place {
   readonly row: ProgressRow;
   /** Undefined if the app has dropped the topic, too. */
-  readonly partition: LogEnds | undefined;
+  readonly ends: LogEnds | undefined;
 }
 
 /** It must come before the handlers open. Resolves with the number of records and failures that nobody handles. */
@@ -42,7 +41,7 @@ export async function settleFormerHandlers(services: Services): Promise<number> 
     }
     const failures = hasMoved ? 0 : await countRows(logs.state.partition, FAILURES_ROOM + name);
     let records = 0;
-    for (const { row, partition } of left) records += backlogOf(await row.read(), partition);
+    for (const { row, ends } of left) records += backlogOf(await row.read(), ends);
     if (records + failures === 0) continue;
     abandoned += records + failures;
     logger.warn(
@@ -61,27 +60,19 @@ async function leftProgress(services: Services): Promise<ReadonlyMap<string, rea
     const [name = '', topic = '', number] = key!.split('/');
     if (app.handlers?.some((it) => it.name === name && storingTopicOf(it.topic).name === topic))
       continue;
-    const row = new ProgressRow(logs, name, { topic, partition: Number(number) });
+    const partition = Number(number);
+    const row = new ProgressRow(logs, name, { topic, partition });
     if (app.topics.has(topic) && !ends.has(topic)) ends.set(topic, await endsOf(logs, topic));
-    const left = {
-      topic,
-      number: Number(number),
-      row,
-      partition: ends.get(topic)?.[Number(number)],
-    };
+    const left = { topic, partition, row, ends: ends.get(topic)?.[partition] };
     byName.set(name, [...(byName.get(name) ?? []), left]);
   }
   return byName;
 }
 
-async function handOver(
-  services: Services,
-  { row, topic, number, partition }: Left,
-  heir: string,
-): Promise<void> {
-  const former = await row.read();
-  if (former === undefined || partition === undefined) return;
-  await new ProgressRow(services.logs, heir, { topic, partition: number }).change((own) =>
+async function handOver({ logs }: Services, left: Left, heir: string): Promise<void> {
+  const former = await left.row.read();
+  if (former === undefined || left.ends === undefined) return;
+  await new ProgressRow(logs, heir, left).change((own) =>
     own === undefined ? { ...former, start: 0 } : merged(former, own),
   );
 }

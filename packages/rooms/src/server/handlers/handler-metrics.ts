@@ -10,7 +10,6 @@ export function handlerMetrics(
   abandoned: number,
 ): MetricFamily[] {
   if (all.length === 0 && abandoned === 0) return [];
-  const lags = running.map(({ lag }) => lag);
   const ofLags = (
     name: string,
     help: string,
@@ -19,9 +18,9 @@ export function handlerMetrics(
     gauge(
       name,
       help,
-      all.map(({ calls: { handler } }) => ({
-        labels: { handler: handler.name },
-        value: lags.filter((lag) => lag.handler === handler.name).reduce(add, 0),
+      all.map((parts) => ({
+        labels: { handler: parts.calls.handler.name },
+        value: running.flatMap((it) => (it.parts === parts ? it.lag : [])).reduce(add, 0),
       })),
     );
   return [

@@ -32,17 +32,12 @@ export interface HandlersHost extends Pick<HandlerContext, 'room'> {
   ready(): Promise<void>;
 }
 
-interface Job {
-  readonly parts: HandlerParts;
-  readonly partition: FollowedPartition;
-}
-
 export class Handlers {
   readonly #services: Services;
   readonly #parts: readonly HandlerParts[];
   readonly #holder: string;
   readonly #changes: Changes;
-  readonly #running = new Map<PartitionHandler, Job>();
+  readonly #running = new Set<PartitionHandler>();
   readonly #standIns: StandIns | undefined;
   #abandoned = 0;
   #isStopping = false;
@@ -66,7 +61,7 @@ export class Handlers {
   }
 
   get areIdle(): boolean {
-    return [...this.#running.keys()].every(({ isIdle }) => isIdle);
+    return [...this.#running].every(({ isIdle }) => isIdle);
   }
 
   /** The logs must be open. */
@@ -74,7 +69,7 @@ export class Handlers {
     this.#abandoned = await settleFormerHandlers(this.#services);
     for (const { failures } of this.#parts) await failures.open();
     for (const parts of this.#parts) await this.#fixPlaces(parts);
-    void this.#standIns?.run();
+    this.#standIns?.run().catch(() => {});
     this.#services.shares?.onChange(() => this.#runOwn());
     this.#runOwn();
   }
@@ -121,17 +116,18 @@ export class Handlers {
   /** One that stops gives its claim back, and only then can it start here again. */
   #runOwn(): void {
     if (this.#isStopping) return;
-    for (const [handler, job] of this.#running) if (!this.#owns(job)) handler.stop();
+    for (const handler of this.#running)
+      if (!this.#owns(handler.parts, handler.partition)) handler.stop();
     for (const parts of this.#parts) {
-      const jobs = [...this.#running.values()].filter((job) => job.parts === parts);
-      const taken = new Set(jobs.map(({ partition }) => partition.client.partition));
+      const running = [...this.#running].filter((handler) => handler.parts === parts);
+      const taken = new Set(running.map(({ partition }) => partition.client.partition));
       for (const { partition } of this.#services.logs.partitionsOf(parts.calls.topic))
-        if (this.#owns({ parts, partition }) && !taken.has(partition.client.partition))
-          void this.#run({ parts, partition });
+        if (this.#owns(parts, partition) && !taken.has(partition.client.partition))
+          void this.#run(new PartitionHandler(parts, partition, this.#holder));
     }
   }
 
-  #owns({ parts, partition: { client, changes } }: Job): boolean {
+  #owns(parts: HandlerParts, { client, changes }: FollowedPartition): boolean {
     const { shares } = this.#services;
     return (
       !changes.isClosed &&
@@ -141,9 +137,8 @@ export class Handlers {
     );
   }
 
-  async #run(job: Job): Promise<void> {
-    const handler = new PartitionHandler(job.parts, job.partition, this.#holder);
-    this.#running.set(handler, job);
+  async #run(handler: PartitionHandler): Promise<void> {
+    this.#running.add(handler);
     await handler.run();
     this.#running.delete(handler);
     this.#changes.notify();
@@ -151,19 +146,13 @@ export class Handlers {
   }
 
   metrics(): MetricFamily[] {
-    return handlerMetrics(this.#parts, [...this.#running.keys()], this.#abandoned);
+    return handlerMetrics(this.#parts, [...this.#running], this.#abandoned);
   }
 
   failuresOf(name: string): HandlerFailures {
     const found = this.#parts.find(({ calls }) => calls.handler.name === name);
     if (found === undefined) throw new RangeError(`the app has no handler ${JSON.stringify(name)}`);
-    const { failures } = found;
-    // Programs may take these functions out of the object.
-    return {
-      list: () => failures.list(),
-      retry: (id) => failures.retry(id),
-      discard: (id) => failures.discard(id),
-    };
+    return found.failures;
   }
 
   /** Undefined if there is nothing to wait for. */
@@ -171,7 +160,7 @@ export class Handlers {
     this.#isStopping = true;
     this.#standIns?.close();
     if (this.#running.size === 0) return void this.#changes.close();
-    for (const handler of this.#running.keys()) handler.stop();
+    for (const handler of this.#running) handler.stop();
     return this.#changes
       .until(() => this.#running.size === 0, GRACE_MS + LAST_SAVE_MS)
       .then(() => this.#changes.close());

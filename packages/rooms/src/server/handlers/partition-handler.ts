@@ -22,15 +22,14 @@ export const GRACE_MS = 2000;
 const RETRY_MS_MAX = 5000;
 
 export interface Lag {
-  readonly handler: string;
   readonly records: number;
   readonly ageMs: number;
   readonly parkedRooms: number;
 }
 
 export class PartitionHandler {
-  readonly #parts: HandlerParts;
-  readonly #partition: FollowedPartition;
+  readonly parts: HandlerParts;
+  readonly partition: FollowedPartition;
   readonly #row: ProgressRow;
   readonly #holder: string;
   readonly #stopping: Changes;
@@ -42,8 +41,8 @@ export class PartitionHandler {
   /** `holder` names this server. No two servers that run at the same time have the same. */
   constructor(parts: HandlerParts, partition: FollowedPartition, holder: string) {
     this.#movedMs = parts.services.clock.wallTimeMs();
-    this.#parts = parts;
-    this.#partition = partition;
+    this.parts = parts;
+    this.partition = partition;
     this.#row = new ProgressRow(parts.services.logs, parts.calls.handler.name, partition.client);
     this.#holder = holder;
     this.#stopping = new Changes(parts.services.clock);
@@ -54,12 +53,11 @@ export class PartitionHandler {
   }
 
   get lag(): Lag {
-    const { services, calls } = this.#parts;
+    const { services } = this.parts;
     const { latest } = this.#row;
-    const records = backlogOf(latest, this.#partition);
+    const records = backlogOf(latest, this.partition);
     const ageMs = services.clock.wallTimeMs() - (latest?.oldestMs ?? this.#movedMs);
     return {
-      handler: calls.handler.name,
       records,
       ageMs: records > 0 ? Math.max(0, ageMs) : 0,
       parkedRooms: latest?.parked?.rooms ?? 0,
@@ -75,15 +73,15 @@ export class PartitionHandler {
       const stored = await this.#progress();
       const place = await this.#placeOf(stored);
       if (place.next === stored.next) return;
-      if (await this.#row.replace(stored, { topicId: this.#partition.topicId, ...place })) return;
+      if (await this.#row.replace(stored, { topicId: this.partition.topicId, ...place })) return;
     }
   }
 
   async #progress(): Promise<Progress> {
     for (;;) {
       // A partition that this server has just taken may not be read to its end.
-      await this.#partition.whenUpToDate();
-      const first = firstProgress(this.#parts.calls.handler, this.#partition);
+      await this.partition.whenUpToDate();
+      const first = firstProgress(this.parts.calls.handler, this.partition);
       const progress = (await this.#row.read()) ?? (await this.#row.replace(undefined, first));
       if (progress !== undefined) return progress;
     }
@@ -91,7 +89,7 @@ export class PartitionHandler {
 
   /** Resolves after `stop`. */
   async run(): Promise<void> {
-    const { services, calls } = this.#parts;
+    const { services, calls } = this.parts;
     for (let failures = 0; !this.#stopping.isClosed;)
       try {
         if (failures > 0)
@@ -111,17 +109,17 @@ export class PartitionHandler {
 
   stop(): void {
     this.#stopping.close();
-    this.#partition.changes.notify();
+    this.partition.changes.notify();
   }
 
   get #nowMs(): number {
-    return this.#parts.services.clock.monotonicMs();
+    return this.parts.services.clock.monotonicMs();
   }
 
   /** Waits for work that nobody else does. Undefined if another server is faster, or this one stops. */
   async #claim(): Promise<{ progress: Progress; sentMs: number } | undefined> {
-    const partition = this.#partition;
-    const { services, calls } = this.#parts;
+    const { partition } = this;
+    const { services, calls } = this.parts;
     let seen = { revision: -1, atMs: 0 };
     let hasChanged = false;
     const unlisten = this.#row.listen('changes', () => {
@@ -173,14 +171,14 @@ export class PartitionHandler {
 
   async #rest(rests: () => boolean): Promise<void> {
     this.#rests = rests;
-    await this.#partition.changes.until(() => !rests() || this.#stopping.isClosed);
+    await this.partition.changes.until(() => !rests() || this.#stopping.isClosed);
     this.#rests = undefined;
-    this.#movedMs = this.#parts.services.clock.wallTimeMs();
+    this.#movedMs = this.parts.services.clock.wallTimeMs();
   }
 
   /** The topic may have been created again, or restored from a backup. */
   async #placeOf({ topicId, next, open }: Progress): Promise<Pick<Progress, 'next' | 'open'>> {
-    const partition = this.#partition;
+    const { partition } = this;
     await partition.whenUpToDate();
     const end = partition.nextOffset;
     if (topicId === partition.topicId && (await partition.reach(next - 1))) return { next, open };
@@ -189,10 +187,10 @@ export class PartitionHandler {
   }
 
   async #work(claimed: Progress, claimedMs: number): Promise<void> {
-    const partition = this.#partition;
+    const { partition } = this;
     const { restarts } = partition;
-    const { services, calls } = this.#parts;
-    const writes = new OpenWrites(this.#parts, partition, claimed);
+    const { services, calls } = this.parts;
+    const writes = new OpenWrites(this.parts, partition, claimed);
     let [stored, savedMs, savedCount, busyMs] = [
       claimed as Progress | undefined,
       claimedMs,

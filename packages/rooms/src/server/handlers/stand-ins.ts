@@ -44,18 +44,14 @@ export class StandIns {
     return this.#taken.has(keyOf(handler, partition));
   }
 
+  /** Rejects when the server closes. */
   async run(): Promise<void> {
-    // The pause rejects when the server closes.
-    while (
-      this.#handlers.length > 0 &&
-      (await this.#changes.pause(LOOK_MS).then(
-        () => true,
-        () => false,
-      ))
-    )
+    while (this.#handlers.length > 0) {
+      await this.#changes.pause(LOOK_MS);
       for (const calls of this.#handlers)
         for (const place of allPartitionsOf(this.#services.logs, calls.topic))
           void this.#look(calls, place);
+    }
   }
 
   close(): void {
