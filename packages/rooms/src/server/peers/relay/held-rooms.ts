@@ -4,8 +4,8 @@ import type { FromServer } from '../../../wire/messages.ts';
 import { PageRooms, type RoomMessage } from '../../connections/page-rooms.ts';
 import type { Page } from '../../connections/page.ts';
 import type { Writer } from '../../log/writes/write.ts';
-import type { Doubt } from '../../readers/queries/hidden-notice.ts';
 import { COSTS } from '../../users/accounts.ts';
+import type { LineUser } from './line.ts';
 
 export const NOTICE_AFTER_MS = 3000;
 
@@ -17,13 +17,8 @@ export const delayOf = (room: string, sequence?: number): FromServer => ({
   reason: 'the server of this room is not ready: it goes on when that one or another is',
 });
 
-export interface Holder {
-  readonly doubt: Doubt | undefined;
-  /** The server does not have one of the rooms, or not any more. */
-  onLost(): void;
-  /** A message that had to wait cannot be served. */
-  onError(error: unknown): void;
-}
+/** `onLost` is called when the server does not have one of the rooms, or not any more. */
+type Holder = Omit<LineUser, 'onFrames'>;
 
 interface Waiting {
   readonly message: RoomMessage;
@@ -79,7 +74,7 @@ export class HeldRooms extends PageRooms {
     if (known || this.#page.services.shares!.holds(room) || problemOfRoom(room)) return known;
     const queue: Waiting[] = [];
     (this.#waiting ??= new Map()).set(room, queue);
-    this.#serveWhenHeld(room).catch((error: unknown) => this.#holder.onError(error));
+    this.#serveWhenHeld(room).catch((error: unknown) => this.#holder.page.fail(error));
     // It rejects only when the connection closes.
     this.#tellIfLate(room).catch(() => {});
     return queue;

@@ -1,15 +1,9 @@
-/** One attempt to have a page served by one owner. All that the owner knows of the page ends with it. */
+/**
+ * A *line* (local-line.ts, remote-line.ts) is one attempt to have a page served by one owner. All that the owner knows of
+ * the page ends with it, and its user hears nothing after `close`.
+ */
 import type { PageConnection } from '../../connections/page-connection.ts';
-import type { RoomMessage } from '../../connections/page-rooms.ts';
 import type { Doubt } from '../../readers/queries/hidden-notice.ts';
-
-export interface Line {
-  /** Whether so much waits that the page's socket must not be read. The page's `changes` tell of the end. */
-  readonly isFull: boolean;
-  send(message: RoomMessage, body: Uint8Array): void;
-  /** Its user hears nothing afterwards. */
-  close(): void;
-}
 
 export interface LineUser {
   readonly page: PageConnection;

@@ -4,10 +4,10 @@ import { Output, type Outputs } from '../../connections/output.ts';
 import type { RoomMessage } from '../../connections/page-rooms.ts';
 import type { Page } from '../../connections/page.ts';
 import type { MaybePromise } from '../../waiting.ts';
-import { HeldRooms, type Holder } from './held-rooms.ts';
-import { afterDrain, type Line, type LineUser } from './line.ts';
+import { HeldRooms } from './held-rooms.ts';
+import { afterDrain, type LineUser } from './line.ts';
 
-export class LocalLine implements Line, Holder {
+export class LocalLine {
   readonly rooms: HeldRooms;
   readonly #user: LineUser;
   readonly #output: Output;
@@ -30,11 +30,7 @@ export class LocalLine implements Line, Holder {
     };
     this.#user = user;
     this.#output = output;
-    this.rooms = new HeldRooms(served, writer!, this);
-  }
-
-  get doubt(): Holder['doubt'] {
-    return this.#user.doubt;
+    this.rooms = new HeldRooms(served, writer!, user);
   }
 
   get isFull(): boolean {
@@ -43,14 +39,6 @@ export class LocalLine implements Line, Holder {
 
   send(message: RoomMessage, body: Uint8Array): void {
     this.rooms.handle(message, body);
-  }
-
-  onLost(): void {
-    this.#user.onLost();
-  }
-
-  onError(error: unknown): void {
-    this.#user.page.fail(error);
   }
 
   close(): void {

@@ -26,9 +26,9 @@ export function startRelay(
     typeof page.origin === 'string'
       ? new Entrance(page, pages.outputs, accounts)
       : new HeldRooms(page, writer, {
+          page,
           doubt: page.origin.doubt,
           onLost: () => page.end(NOT_HERE),
-          onError: (error) => page.fail(error),
         });
   shares.serve(SERVICE, (connection, header) => {
     const { request, member, doubt } = (header ?? {}) as Partial<Relayed>;

@@ -5,13 +5,13 @@ import { frameHead } from '../../../wire/frames.ts';
 import { PROTOCOL_VERSION, type FromPage } from '../../../wire/messages.ts';
 import type { Relayed } from '../../connections/api.ts';
 import type { Peer } from '../shares/api.ts';
-import { afterDrain, type Line, type LineUser } from './line.ts';
+import { afterDrain, type LineUser } from './line.ts';
 
 export const SERVICE = 'page';
 /** On top of the page's unanswered writes, which alone must never stop its other rooms. */
 const BACKLOG_BYTES_MAX = 1024 * 1024;
 
-export class RemoteLine implements Line, ConnectionHandler {
+export class RemoteLine implements ConnectionHandler {
   isBlocked = false;
   readonly #user: LineUser;
   readonly #channel: Connection;
@@ -29,6 +29,7 @@ export class RemoteLine implements Line, ConnectionHandler {
     this.send({ type: 'hello', version: PROTOCOL_VERSION, ...who });
   }
 
+  /** Whether so much waits that the page's socket must not be read. The page's `changes` tell of the end. */
   get isFull(): boolean {
     const { unansweredBytes } = this.#user.page.services.pageLimits;
     return this.isBlocked && this.#channel.bufferedBytes > unansweredBytes + BACKLOG_BYTES_MAX;
