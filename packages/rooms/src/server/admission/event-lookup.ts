@@ -46,24 +46,19 @@ export async function eventOfPage(
     : eventAt(partition, room, position);
 }
 
-/** Only with `timestampMs` can an event be told from one that has got its offset after a restore. */
-export const eventOfServer = (
-  partition: FollowedPartition,
-  room: string,
-  named: NamedByServer,
-): Promise<LogRecord | undefined> => partition.whenSynced(() => findEvent(partition, room, named));
-
-interface NamedByServer {
+export interface EventName {
   readonly offset: number;
-  readonly timestampMs?: unknown;
+  /** Only with it can an event be told from one that has got its offset after a restore. */
+  readonly timestampMs: number | undefined;
 }
 
-async function findEvent(
+/** For the app's server code. Call it within `whenSynced`. */
+export async function findEvent(
   partition: FollowedPartition,
   room: string,
-  { offset, timestampMs }: NamedByServer,
+  { offset, timestampMs }: EventName,
 ): Promise<LogRecord | undefined> {
-  if (typeof timestampMs !== 'number') return currentEvent(partition, room, offset);
+  if (timestampMs === undefined) return currentEvent(partition, room, offset);
   const named = await eventAt(partition, room, { offset, timestampMs });
   if (named !== undefined) return named;
   // A handler gets an edit with the offset of its event, but with its own time.

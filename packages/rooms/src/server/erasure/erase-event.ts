@@ -1,5 +1,5 @@
 /** Erases one event with its edits. Readers hear only of its removal. Each step can be repeated. */
-import { eventOfServer } from '../admission/event-lookup.ts';
+import { findEvent, type EventName } from '../admission/event-lookup.ts';
 import { changeMark, eventNameIn } from '../log/change-marks.ts';
 import { purgeMark } from '../log/erased-events.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
@@ -14,9 +14,7 @@ import { inSteps } from './steps.ts';
 import { eraseErrors } from './stored-errors.ts';
 import type { UnfinishedErasures } from './unfinished.ts';
 
-type Named = Parameters<typeof eventOfServer>[2];
-
-interface Erased {
+export interface Erased {
   readonly isFound: boolean;
   readonly isErased: boolean;
 }
@@ -27,19 +25,19 @@ export async function eraseEvent(
   unfinished: UnfinishedErasures | undefined,
   log: RoomLog,
   room: string,
-  named: Named,
+  named: EventName,
 ): Promise<Erased> {
   const { partition } = log;
-  const shown = await eventOfServer(partition, room, named);
+  const shown = await partition.whenSynced(() => findEvent(partition, room, named));
   const event =
     shown ?? (await partition.despiteDamage(() => removedEvent(partition, room, named)));
   if (event === undefined) return { isFound: false, isErased: false };
   const work = (): Promise<Erased> => eraseFound(services, log, event, shown !== undefined);
   if (unfinished === undefined) return work();
   // With a time, the note cannot name another event that gets this offset after a restore.
-  const timestampMs = typeof named.timestampMs === 'number' ? named.timestampMs : event.timestampMs;
+  const { offset, timestampMs = event.timestampMs } = named;
   const { topic } = partition.client;
-  return unfinished.during({ type: 'event', topic, room, offset: named.offset, timestampMs }, work);
+  return unfinished.during({ type: 'event', topic, room, offset, timestampMs }, work);
 }
 
 async function eraseFound(
@@ -74,13 +72,12 @@ async function eraseFound(
   return { isFound: true, isErased: canErase && requests.every(Boolean) };
 }
 
-/** As `eventOfServer`. A handler gets a removal with the offset of its event, but with a later time. */
+/** As `findEvent`. A handler gets a removal with the offset of its event, but with a later time. */
 async function removedEvent(
   partition: FollowedPartition,
   room: string,
-  { offset, timestampMs: given }: Named,
+  { offset, timestampMs = Infinity }: EventName,
 ): Promise<LogRecord | undefined> {
-  const timestampMs = typeof given === 'number' ? given : Infinity;
   const at = await partition.ask(({ events, rooms, writes }) => {
     const resent = writes.find(room, firstPositionKeyOf({ offset, timestampMs }), 0);
     const isMoved = typeof resent === 'object' && !events.has(room, offset, timestampMs);

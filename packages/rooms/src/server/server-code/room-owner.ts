@@ -2,11 +2,11 @@
 import type { Preloaded } from '../../preload/format.ts';
 import { QUERY_ROWS_MAX } from '../../queries/selection.ts';
 import type { RoomRecord } from '../../records/room-record.ts';
-import { eventOfServer } from '../admission/event-lookup.ts';
+import { findEvent, type EventName } from '../admission/event-lookup.ts';
 import { atRoom, type Call, type InRoom } from '../peers/calls/api.ts';
 import { ownTopic, type InTopic } from '../peers/calls/same-topic.ts';
 import { deleteRoom, finishDeletion } from '../erasure/delete-room.ts';
-import { eraseEvent } from '../erasure/erase-event.ts';
+import { eraseEvent, type Erased } from '../erasure/erase-event.ts';
 import type { EraseStores } from '../erasure/stores.ts';
 import {
   reasonToStop,
@@ -26,10 +26,7 @@ import type { Services } from '../services.ts';
 
 const QUERY_BYTES_MAX = 64 * 2 ** 20;
 
-export interface NamedEvent extends InTopic {
-  readonly offset: number;
-  readonly timestampMs: number | undefined;
-}
+export type NamedEvent = InTopic & EventName;
 
 export interface RoomOwner {
   readonly write: Call<RoomWrite, Written>;
@@ -45,7 +42,7 @@ export interface RoomOwner {
     NamedEvent & { readonly content: Accepted },
     { readonly content: Accepted; readonly eventOffset: number } | undefined
   >;
-  readonly erase: Call<NamedEvent, { readonly isFound: boolean; readonly isErased: boolean }>;
+  readonly erase: Call<NamedEvent, Erased>;
   readonly delete: Call<InRoom, { readonly isErased: boolean }>;
   /** Finishes a `delete` or an `erase` that was cut off. */
   readonly finish: Call<RoomDeletion | EventErasure, string | undefined>;
@@ -78,7 +75,8 @@ export function roomOwner(
       preload(services, { ...request, from: ownTopic(app, request) }),
     ),
     markFor: atRoom(services, 'mark', async (request) => {
-      const event = await eventOfServer(logOf(request).partition, request.room, request);
+      const { partition } = logOf(request);
+      const event = await partition.whenSynced(() => findEvent(partition, request.room, request));
       return event && { content: changeMark(event, request.content), eventOffset: event.offset };
     }),
     erase: atRoom(services, 'erase event', (request) =>
