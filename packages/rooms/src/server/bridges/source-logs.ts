@@ -5,7 +5,6 @@
  */
 import { partitionOfRoom } from '../../records/partition.ts';
 import { routed, type Call, type InPartition } from '../peers/calls/api.ts';
-import { allPartitionsOf, logAt } from '../peers/calls/partitions.ts';
 import type { InTopic } from '../peers/calls/same-topic.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { Services } from '../services.ts';
@@ -56,12 +55,12 @@ class Readings {
     isOrdered = false,
   ): Call<Request, Answer> {
     const { logs, random, calls } = this.#services;
-    if (calls === undefined) return (request) => work(request, logAt(logs, request).partition);
+    if (calls === undefined) return (request) => work(request, logs.logAt(request).partition);
     const call = routed(
       this.#services,
       name,
       async (request: Request) => {
-        const { partition } = logAt(logs, request);
+        const { partition } = logs.logAt(request);
         if (!this.#names.has(partition)) this.#names.set(partition, random.uint32());
         const answer = await work(request, partition);
         return { answer, reading: `${this.#names.get(partition)}:${partition.restarts}` };
@@ -121,7 +120,7 @@ export function sourceLogs(
   const watch = (): void => {
     if (isAlone || clock.monotonicMs() - watchedMs < WATCH_MS) return;
     watchedMs = Infinity;
-    void Promise.all([...app.topics.keys()].flatMap((it) => allPartitionsOf(logs, it).map(touch)))
+    void Promise.all([...app.topics.keys()].flatMap((it) => logs.allPartitionsOf(it).map(touch)))
       .catch((error: unknown) => {
         if (!logs.state.partition.changes.isClosed)
           warnings.warn('a bridge cannot reach the owner of a partition', { error });
@@ -148,17 +147,17 @@ export function sourceLogs(
         witness.position,
       async sync(topic) {
         await ready;
-        await Promise.all(allPartitionsOf(logs, topic).map(sync));
+        await Promise.all(logs.allPartitionsOf(topic).map(sync));
       },
       positionOf: async (room, topic) => position({ ...(await placeOf(room, topic)), source }),
       effectsOf: async (room, topic, changes) =>
         effects({ ...(await placeOf(room, topic)), changes: changes.map(declaredFields) }),
       async *rows(topic, count) {
         await ready;
-        for (const place of allPartitionsOf(logs, topic)) {
+        for (const place of logs.allPartitionsOf(topic)) {
           // An answer of a peer has whole rooms. A server that is alone need not hold so many rows.
           if (isAlone) {
-            const { partition } = logAt(logs, place);
+            const { partition } = logs.logAt(place);
             if (!partition.hasCaughtUp) await partition.sync();
             yield* rowsOf(partition, sourceOf(source), count);
             continue;

@@ -19,7 +19,6 @@ import {
 import { judgeRow, type RowPolicy } from './row-judge.ts';
 import type { EraseStores } from './stores.ts';
 import { atPartition, type Call, type InPartition } from '../peers/calls/api.ts';
-import { allPartitionsOf, isInPartition, logAt } from '../peers/calls/partitions.ts';
 import { inSteps } from './steps.ts';
 import { eraseErrors } from './stored-errors.ts';
 import { Overtaken, type ErasureOfAuthor, type UnfinishedErasures } from './unfinished.ts';
@@ -78,11 +77,9 @@ export function authorEraser(
     services,
     eraseStores,
     erase: atPartition(services, 'erase author', (it) => erasePartition(services, it)),
-    whenErased: atPartition(services, 'erase store', (it) =>
-      logAt(logs, it).partition.whenErased(),
-    ),
+    whenErased: atPartition(services, 'erase store', (it) => logs.logAt(it).partition.whenErased()),
     writeAt: atPartition(services, 'write at', async (it) => {
-      const [record] = await logAt(logs, it).partition.readAll([it.offset]);
+      const [record] = await logs.logAt(it).partition.readAll([it.offset]);
       return record && { owner: ownerOf(record), key: record.key };
     }),
   };
@@ -121,7 +118,7 @@ async function eraseAuthor(
   const topics = await services.otherTopics.followAll();
   const { spared, policies } = checkedOptions(services, topics, options);
   const chosen = topics.filter((topic) => !spared.includes(topic));
-  for (const place of chosen.flatMap((topic) => allPartitionsOf(services.logs, topic)))
+  for (const place of chosen.flatMap((topic) => services.logs.allPartitionsOf(topic)))
     plans.push(await planOf(parts, place, author, policies));
   checkTables(services, plans, policies);
   const records = plans.reduce((sum, plan) => sum + plan.records, 0);
@@ -292,7 +289,7 @@ async function mayQuote(
 ): Promise<boolean> {
   const { room, offset, authors } = failure;
   const plan = plans.find(
-    (it) => it.topic === topicOfFailure(failure) && isInPartition(logs, room, it),
+    (it) => it.topic === topicOfFailure(failure) && logs.isInPartition(room, it),
   );
   const isAuthored = (key: string | null | undefined): boolean =>
     plan?.keys.get(room)?.has(key ?? '') === true;

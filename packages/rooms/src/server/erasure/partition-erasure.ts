@@ -1,6 +1,5 @@
 /** The part of `eraseAuthor` that runs where a partition is. A new owner plans it again, and finds what is left. */
 import type { InPartition } from '../peers/calls/api.ts';
-import { logAt } from '../peers/calls/partitions.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
 import type { Services } from '../services.ts';
 import { erasureMarks } from './files.ts';
@@ -31,7 +30,7 @@ export async function erasePartition(
   services: Services,
   request: PartitionErasure,
 ): Promise<ErasedPartition | undefined> {
-  const log = logAt(services.logs, request);
+  const log = services.logs.logAt(request);
   const { survey, rows } = await log.partition.despiteDamage(() => planOf(services, log, request));
   const isApproved = await request.approve({
     records: survey.records,

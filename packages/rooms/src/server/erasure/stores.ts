@@ -2,7 +2,6 @@
 import { atAll, type Call, type InRoom } from '../peers/calls/api.ts';
 import type { Services } from '../services.ts';
 import { inSteps } from './steps.ts';
-import { isInPartition } from '../peers/calls/partitions.ts';
 
 /** Resolves when no server of the map has erased rows in its files: of one room, or of any. */
 export type EraseStores = Call<Partial<InRoom>, unknown>;
@@ -14,7 +13,7 @@ export function storeEraser(services: Services): EraseStores {
     const topics = await otherTopics.followAll();
     const all = [logs.state, ...topics.flatMap((topic) => logs.partitionsOf(topic))];
     await inSteps(all, async ({ partition }) => {
-      if (room === undefined || isInPartition(logs, room, partition.client))
+      if (room === undefined || logs.isInPartition(room, partition.client))
         await partition.whenErased().catch((error: unknown) => {
           // The store of a partition that was left is deleted.
           if (!partition.changes.isClosed) throw error;

@@ -11,7 +11,6 @@ import type { Services } from '../services.ts';
 import type { AuthoredRow } from './api.ts';
 import { visitAt } from './steps.ts';
 import { visitUnlisted } from './unlisted.ts';
-import { isInPartition } from '../peers/calls/partitions.ts';
 
 const LAG_KEY = 'min.compaction.lag.ms';
 /** How far a call's records are looked for in front of a gap. */
@@ -77,7 +76,7 @@ export async function surveyOf(
   await visitUnlisted(partition, survey.end, (record) => {
     if (ownerOf(record) !== author || record.room === '') return;
     // No server would see a write to a room in another partition than its own.
-    if (isInPartition(logs, record.room, partition.client)) offsets.add(record.offset);
+    if (logs.isInPartition(record.room, partition.client)) offsets.add(record.offset);
   });
   await visitAt(partition, offsets, (record) => {
     const { room, key, value, mark } = record;

@@ -19,7 +19,6 @@ import type { LogRecord } from '../log/log-record.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
 import type { Changes } from '../waiting.ts';
 import { eventOffsetOf, isErasure, isWithdrawn, latestOf, survivorsOf } from './present-state.ts';
-import { isInPartition } from '../peers/calls/partitions.ts';
 
 /** How often a call out of order is repeated because its value has changed meanwhile. */
 const ROUNDS_MAX = 10;
@@ -129,7 +128,7 @@ export class HandlerCalls {
   }
 
   #isIndexed(partition: FollowedPartition, { room, offset }: LogRecord): boolean {
-    return offset >= partition.logStart && isInPartition(this.#logs, room, partition.client);
+    return offset >= partition.logStart && this.#logs.isInPartition(room, partition.client);
   }
 
   async #deliverErasure(

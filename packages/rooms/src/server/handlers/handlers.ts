@@ -11,7 +11,6 @@ import { HandlerCalls } from './handler-calls.ts';
 import { handlerMetrics } from './handler-metrics.ts';
 import type { HandlerParts } from './open-writes.ts';
 import { GRACE_MS, PartitionHandler } from './partition-handler.ts';
-import { allPartitionsOf } from '../peers/calls/partitions.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { endsOf, type LogEnds } from './log-ends.ts';
 import { ProgressRow, firstProgress } from './progress.ts';
@@ -79,7 +78,7 @@ export class Handlers {
     const { logs } = this.#services;
     const { topic, handler } = parts.calls;
     let ends: readonly LogEnds[] | undefined;
-    for (const place of allPartitionsOf(logs, topic)) {
+    for (const place of logs.allPartitionsOf(topic)) {
       const partition = logs.at(topic, place.partition)?.partition;
       if (partition?.isUpToDate === false) {
         void this.#fixPlaceLater(parts, partition);

@@ -1,5 +1,4 @@
 import { Admin } from '@odradek/client';
-import { allPartitionsOf } from '../peers/calls/partitions.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
 
@@ -7,7 +6,8 @@ export type LogEnds = Pick<FollowedPartition, 'topicId' | 'logStart' | 'nextOffs
 
 /** By partition. It asks the cluster for those whose store is catching up, and for those of other servers, which may be starting, too. */
 export async function endsOf(logs: RoomLogs, topic: string): Promise<LogEnds[]> {
-  const own = allPartitionsOf(logs, topic)
+  const own = logs
+    .allPartitionsOf(topic)
     .map((it) => logs.at(topic, it.partition)?.partition)
     .map((it) => (it?.isUpToDate ? it : undefined));
   if (own.every((it) => it !== undefined)) return own;

@@ -3,7 +3,6 @@
  * lasts, the servers that have the handler follow the partition themselves.
  */
 import { atPartition, type Call, type InPartition } from '../peers/calls/api.ts';
-import { allPartitionsOf, isInPartition } from '../peers/calls/partitions.ts';
 import type { Services } from '../services.ts';
 import type { Owner, Shares } from '../peers/shares/api.ts';
 import { Changes } from '../waiting.ts';
@@ -49,7 +48,7 @@ export class StandIns {
     while (this.#handlers.length > 0) {
       await this.#changes.pause(LOOK_MS);
       for (const calls of this.#handlers)
-        for (const place of allPartitionsOf(this.#services.logs, calls.topic))
+        for (const place of this.#services.logs.allPartitionsOf(calls.topic))
           void this.#look(calls, place);
     }
   }
@@ -91,7 +90,7 @@ export class StandIns {
 
   #roomIn(place: InPartition): string {
     let number = 0;
-    while (!isInPartition(this.#services.logs, `handler/${number}`, place)) number++;
+    while (!this.#services.logs.isInPartition(`handler/${number}`, place)) number++;
     return `handler/${number}`;
   }
 }

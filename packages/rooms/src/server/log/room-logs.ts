@@ -11,6 +11,7 @@ import { PartitionClient, type Brokers } from './partition-client.ts';
 import { noteLineage, type Lineage } from './lineage.ts';
 import { NotOwner } from './not-owner.ts';
 import { readRows } from './room-rows.ts';
+import type { Place } from './log-port.ts';
 
 /** A room of the state topic that no page can name. Its rows are the numbers of partitions, by `TOPIC/ID`. */
 const PARTITION_COUNTS = '\u0000partitions';
@@ -165,6 +166,15 @@ export class RoomLogs {
     return this.#topics.get(topic)!.logs.length;
   }
 
+  /** Including those that this server does not follow. */
+  allPartitionsOf(topic: string): Place[] {
+    return this.#topics.get(topic)!.logs.map((_, partition) => ({ topic, partition }));
+  }
+
+  isInPartition(room: string, { topic, partition }: Place): boolean {
+    return partitionOfRoom(room, this.partitionCountOf(topic)) === partition;
+  }
+
   /** Whether the topic keeps the latest value of each key. */
   hasRows(topic: string): boolean {
     return this.#topics.get(topic)!.facts.hasRows;
@@ -173,6 +183,13 @@ export class RoomLogs {
   /** Undefined if this server does not follow it. */
   at(topic: string, partition: number): RoomLog | undefined {
     return this.#topics.get(topic)!.logs[partition];
+  }
+
+  /** Throws `NotOwner` if this server does not follow it. */
+  logAt({ topic, partition }: Place): RoomLog {
+    const log = this.at(topic, partition);
+    if (log === undefined) throw new NotOwner(`${topic}-${partition}`);
+    return log;
   }
 
   /** Throws `NotOwner` if this server does not follow the room's partition. */

@@ -3,7 +3,6 @@ import type { Exchanges } from '../../operator/questions.ts';
 import { splitName } from '../../queries/tables.ts';
 import type { Summary } from '../../store/state/room-store.ts';
 import { atPartition, atRoom, type Call, type InPartition } from '../peers/calls/api.ts';
-import { logAt } from '../peers/calls/partitions.ts';
 import type { InTopic } from '../peers/calls/same-topic.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { latestOffsets } from '../readers/latest-rows.ts';
@@ -34,7 +33,7 @@ export function lookupsOf(services: Services, listRooms: ListRooms): Lookups {
     services,
     listRooms,
     summaries: atPartition(services, 'summaries', async (request) => {
-      const { partition } = logAt(logs, request);
+      const { partition } = logs.logAt(request);
       return partition.whenSynced(async () => {
         const summaries: Summary[] = [];
         for (const room of request.rooms)

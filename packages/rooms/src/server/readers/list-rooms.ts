@@ -1,7 +1,6 @@
 /** Lists the rooms of a topic that have records, by partition and name. */
 import type { RoomStore } from '../../store/state/room-store.ts';
 import { atPartition, type InPartition } from '../peers/calls/api.ts';
-import { logAt } from '../peers/calls/partitions.ts';
 import type { Services } from '../services.ts';
 import type { ListedRoom } from './api.ts';
 
@@ -43,7 +42,7 @@ async function roomsIn(
   { logs }: Services,
   wanted: Wanted,
 ): Promise<{ rooms: ListedRoom[]; hasMore: boolean }> {
-  const { partition } = logAt(logs, wanted);
+  const { partition } = logs.logAt(wanted);
   const list = async (store: RoomStore): ReturnType<typeof roomsIn> => {
     const rooms: ListedRoom[] = [];
     for (const room of store.rooms.names(wanted.last)) {

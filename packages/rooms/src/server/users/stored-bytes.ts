@@ -1,7 +1,6 @@
 /** Counts what a user has stored in all partitions, each on its owner. */
 import type { App } from '../../app/rules.ts';
 import { atAll, atPartition, type Calls, type InPartition } from '../peers/calls/api.ts';
-import { allPartitionsOf, logAt } from '../peers/calls/partitions.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
 import type { Shares } from '../peers/shares/api.ts';
 
@@ -25,10 +24,9 @@ const nameOf = ({ topic, partition }: InPartition): string => `${topic}/${partit
 
 export function usageCounter(options: UsageOptions): (userId: string) => Promise<Usage[]> {
   const { app, logs, shares } = options;
-  const all = (): InPartition[] =>
-    [...app.topics.keys()].flatMap((it) => allPartitionsOf(logs, it));
+  const all = (): InPartition[] => [...app.topics.keys()].flatMap((it) => logs.allPartitionsOf(it));
   const count = (request: InPartition & OfUser): Promise<Usage> =>
-    logAt(logs, request).partition.ask(({ usage }) => usage.ofUser(request.userId));
+    logs.logAt(request).partition.ask(({ usage }) => usage.ofUser(request.userId));
   const isOwn = ({ topic, partition }: InPartition): boolean =>
     shares?.ownerOfPartition(partition) === 'self' &&
     logs.at(topic, partition)?.partition.isCurrent === true;

@@ -1,14 +1,12 @@
 /** Functions that run on the server that has their room or partition. Without peers they are called directly. */
 import type { Owner, Shares } from '../shares/api.ts';
+import type { Place } from '../../log/log-port.ts';
 
 export interface InRoom {
   readonly room: string;
 }
 
-export interface InPartition {
-  readonly topic: string;
-  readonly partition: number;
-}
+export type InPartition = Place;
 
 export interface Route {
   /** A call to a `server` resolves with undefined if that leaves the map. */
