@@ -85,7 +85,6 @@ export async function deleteIn(
     onRecord({ key, value }) {
       if (partition.hasRows && key && value !== null) written.add(key);
     },
-    onDeleted() {},
   });
   await partition
     .despiteDamage(() => markDeleted(services, log, room, since, isLate))

@@ -22,7 +22,6 @@ export async function removeActor(
       const note = headers.find(({ key }) => key === REMOVED_HEADER)?.value;
       if (note) removedOffset = Number(utf8Decode(note));
     },
-    onDeleted() {},
   });
   try {
     const command = { value: utf8Encode(JSON.stringify({ type: REMOVE_ACTOR })), headers: [] };

@@ -101,7 +101,6 @@ export class UnfinishedErasures {
     let hasNewNotes = false;
     partition.listen(NOTES, {
       onRecord: ({ value }) => void (hasNewNotes ||= value !== null),
-      onDeleted() {},
     });
     let before = Infinity;
     for (let failures = 0; ;) {

@@ -116,7 +116,6 @@ export class ProgressRow {
     const room = to === 'changes' ? PROGRESS_ROOM : REQUESTS_ROOM;
     return this.#logs.state.partition.listen(room, {
       onRecord: ({ key }) => key === this.#key && listener(),
-      onDeleted() {},
     });
   }
 }

@@ -31,13 +31,13 @@ export interface Sender {
 /** A part of the server that has fields in the messages. */
 export interface Participant<Fields extends object> {
   /** Returns what has accumulated, in lists of about `charactersMax` of JSON. If more is left, it calls `send` again. */
-  collect(charactersMax: number): Fields;
+  collect?(charactersMax: number): Fields;
   /** The cluster has refused the message with these fields as too large. `collect` follows, with a lower limit. */
   takeBack?(fields: Fields): void;
   /** Gets the messages of all servers, also its own. */
-  receive(message: Fields & Sender): void;
+  receive?(message: Fields & Sender): void;
   /** Messages may have been missed. */
-  onGap(): void;
+  onGap?(): void;
 }
 
 export class ControlChannel {
@@ -171,7 +171,7 @@ export class ControlChannel {
 
   #collect(): { parts: readonly object[]; bytes: Uint8Array } {
     const sender: Sender = { server: this.serverId, number: this.#sent.number };
-    const parts = this.#participants.map((participant) => participant.collect(this.#charactersMax));
+    const parts = this.#participants.map((it) => it.collect?.(this.#charactersMax) ?? {});
     return { parts, bytes: utf8Encode(JSON.stringify(Object.assign({}, ...parts, sender))) };
   }
 
@@ -189,7 +189,7 @@ export class ControlChannel {
       this.#isPlaced = false;
       this.#nextOffset = await this.#client.offsetAt('end');
       [this.#lastBatch, this.#isAtNewPlace] = [undefined, true];
-      if (offset !== undefined) for (const participant of this.#participants) participant.onGap();
+      if (offset !== undefined) for (const participant of this.#participants) participant.onGap?.();
       return this.changes.notify();
     }
     for (const fetched = new Fetched(data.records ?? new Uint8Array(0), null); !fetched.isRead;) {
@@ -216,7 +216,7 @@ export class ControlChannel {
       const message = JSON.parse(utf8Decode(value)) as Sender;
       if (typeof message.server !== 'string' || typeof message.number !== 'number')
         throw new TypeError('it names no server');
-      for (const participant of this.#participants) participant.receive(message);
+      for (const participant of this.#participants) participant.receive?.(message);
       if (message.server === this.serverId && message.number === this.#sent.number)
         this.confirmed = this.#sent;
     } catch (error) {
@@ -224,7 +224,7 @@ export class ControlChannel {
         topic: this.#client.topic,
         error,
       });
-      for (const participant of this.#participants) participant.onGap();
+      for (const participant of this.#participants) participant.onGap?.();
     }
   }
 }

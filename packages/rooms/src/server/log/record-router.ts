@@ -13,7 +13,7 @@ const KEY_LENGTH_MAX = 256 * 1024;
 
 export interface RoomListener {
   onRecord(record: LogRecord): void;
-  onDeleted(): void;
+  onDeleted?(): void;
   /** Gets all marks of the room. */
   onMark?(record: LogRecord): void;
   onRoundAbandoned?(): void;
@@ -97,7 +97,7 @@ export class RecordRouter {
     }
     for (const listener of listeners) {
       listener.onMark?.(record);
-      if (mark === 'deleted') listener.onDeleted();
+      if (mark === 'deleted') listener.onDeleted?.();
     }
     return false;
   }

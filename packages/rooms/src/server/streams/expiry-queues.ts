@@ -43,8 +43,7 @@ export class ExpiryQueues {
     const onRecord = (record: LogRecord): void => {
       if (record.value !== null) this.#wakeAt(dueOf(record));
     };
-    for (const { room } of QUEUES)
-      this.#services.logs.state.partition.listen(room, { onRecord, onDeleted() {} });
+    for (const { room } of QUEUES) this.#services.logs.state.partition.listen(room, { onRecord });
     this.#sweep();
   }
 

@@ -72,8 +72,6 @@ export class FollowedStream implements RoomListener {
     this.onRecord(record);
   }
 
-  onDeleted(): void {}
-
   end(
     failure: Error = new StreamError('Unavailable', 'the server cannot follow the stream now'),
   ): void {

@@ -46,8 +46,6 @@ export function startRelay(
   });
   // Pages verify their writes only when they connect. An owner that has started since a restore knows nothing of it.
   channel.add({
-    collect: () => ({}),
-    receive() {},
     onGap: () => pages.disconnectAll('the cluster may have lost records'),
   });
 }

@@ -33,7 +33,6 @@ export class OtherGroups {
     parts.channel.add<{ readonly group?: GroupMark | undefined }>({
       collect: () => ({ group: this.own }),
       receive: ({ server, group }) => this.#receive(server, group),
-      onGap() {},
     });
   }
 
