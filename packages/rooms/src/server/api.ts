@@ -18,10 +18,10 @@ import type { RecheckOptions } from './rechecks/api.ts';
 import type { ListedRoom } from './readers/api.ts';
 import type { HandlerFailures } from './handlers/api.ts';
 import type { EndOfTurn, Identify, SuspendedPage } from './connections/api.ts';
-import type { Calls } from './peers/calls/api.ts';
-import type { PeerCallsOptions } from './peers/calls/peer-calls.ts';
+import type { PeerCallsParts } from './peers/calls/peer-calls.ts';
 import type { forwardVisits } from './streams/forwarded-visit.ts';
 import type { StandIns } from './handlers/stand-ins.ts';
+import type { Calls } from './peers/calls/api.ts';
 
 export type { Identity, Identify, SuspendedPage } from './connections/api.ts';
 export type { FailedWrite, HandlerFailures } from './handlers/api.ts';
@@ -57,10 +57,9 @@ export interface RoomServerOptions {
 
 /** Creates the parts that only a server with peers has. */
 export interface Sharing {
-  createCalls(parts: PeerCallsOptions): Calls;
+  createPeers(parts: SharesParts & PeerCallsParts): { shares: ServerShares; calls: Calls };
   readonly forwardVisits: typeof forwardVisits;
   readonly StandIns: typeof StandIns;
-  createShares(parts: SharesParts): ServerShares;
   startRelay(pages: Pages, channel: ControlChannel): void;
 }
 

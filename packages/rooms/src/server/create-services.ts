@@ -63,7 +63,7 @@ export function createServices(
   const logs: RoomLogs = new RoomLogs({
     ...{ brokers, stores, budgets, logger, warnings, writerOf, serverWriter },
     counters,
-    isShared: options.peers !== undefined,
+    isShared: isSharing,
     tablesOf: (name) =>
       app.topics.has(name) ? [app.topics.get(name)!, ...tablesOf(app, name)] : [],
     beforeDelivery: () => (hasReaders() ? rechecks.beforeDelivery() : undefined),
@@ -75,27 +75,16 @@ export function createServices(
     onSized: hasQuotas(app) ? (record, hasRows) => quotas!.applied(record, hasRows) : undefined,
     rightOfWay: new RightOfWay(channel, clock, heardIds),
   });
-  const shares = options.peers?.createShares({
-    serverId,
-    cluster,
-    logs,
-    logger,
-    warnings,
-    channel,
-    heardIds,
-  });
   const otherTopics = new OtherTopics(app, cluster, logs);
-  const calls =
-    shares &&
-    options.peers!.createCalls({ app, clock, random, warnings, shares, logs, otherTopics });
+  const common = { app, serverId, cluster, clock, random, logger, warnings, logs, otherTopics };
+  const { shares, calls } = options.peers?.createPeers({ ...common, channel, heardIds }) ?? {};
   const quotas = hasQuotas(app) ? new Quotas({ app, logs, shares, calls }, clock) : undefined;
   const services: Services = {
-    ...{ app, cluster, clock, random, warnings, logs, presence, rechecks, quotas, whyClosed },
+    ...common,
+    ...{ presence, rechecks, quotas, whyClosed },
     handledTopics: new Set(app.handlers?.map(({ topic }) => storingTopicOf(topic).name)),
     shares,
     calls,
-    otherTopics,
-    logger,
     counters,
     refusals: new Refusals(counters, clock, logger),
     explainUnmatched: options.explainUnmatched,

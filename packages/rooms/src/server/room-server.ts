@@ -61,7 +61,6 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
   const lookups = lookupsOf(services, listRooms);
   const desk = new QuestionDesk(channel, services, (it) => answer(pages, lookups, server, it));
   const handlers: Handlers = new Handlers(options, services, {
-    serverId,
     room: (name) => server.room(name),
     ready: () => serving,
   });
@@ -85,7 +84,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
   // The host decides what a failed start means.
   ready.catch(() => {});
   const pages: Pages = new Pages(services, serverId, serving);
-  const streams = new Streams(services, serverId, serving, options.budgets, peers?.forwardVisits);
+  const streams = new Streams(services, serving, options.budgets, peers?.forwardVisits);
   peers?.startRelay(pages, channel);
 
   const isStandalone = isAlone || options.localBroker?.isStandalone === true;

@@ -21,6 +21,7 @@ import type { Cluster } from '@odradek/client';
 
 export interface Services {
   readonly app: App;
+  readonly serverId: string;
   /** The names of the topics that have a handler. */
   readonly handledTopics: ReadonlySet<string>;
   readonly explainUnmatched?: ((room: string) => string | undefined) | undefined;

@@ -27,7 +27,6 @@ interface HandlersOptions {
 }
 
 export interface HandlersHost extends Pick<HandlerContext, 'room'> {
-  readonly serverId: string;
   ready(): Promise<void>;
 }
 
@@ -49,7 +48,11 @@ export class Handlers {
     this.#services = services;
     this.#changes = new Changes(services.clock);
     // A broker has the same name after a restart, and so knows that the former holder has gone.
-    this.#holder = localBroker ? `broker ${localBroker.nodeId}` : isAlone ? 'alone' : host.serverId;
+    this.#holder = localBroker
+      ? `broker ${localBroker.nodeId}`
+      : isAlone
+        ? 'alone'
+        : services.serverId;
     this.#parts = (services.app.handlers ?? []).map((handler) => {
       const calls = new HandlerCalls(handler, services.logs, host.room, this.#changes);
       const failures = new FailedWrites(services, calls, host.ready);

@@ -23,10 +23,12 @@ export function sharingWith(options: SharingOptions): Sharing {
   if (!Number.isInteger(standbys) || standbys < 0)
     throw new RangeError(`standbys is ${standbys}: use a whole number from 0 on`);
   return {
-    createCalls: (parts) => new PeerCalls(parts, { StreamError }),
+    createPeers(parts) {
+      const shares = new ServerShares(options, parts);
+      return { shares, calls: new PeerCalls({ ...parts, shares }, { StreamError }) };
+    },
     forwardVisits,
     StandIns,
-    createShares: (parts) => new ServerShares(options, parts),
     startRelay: (pages, channel) => startRelay(pages, channel, options.identify),
   };
 }

@@ -16,8 +16,8 @@ export class FollowedStreams {
   readonly #unused = new Set<FollowedStream>();
   #sequence = 0;
 
-  constructor(services: Services, serverId: string) {
-    const id = streamWriterOf(serverId);
+  constructor(services: Services) {
+    const id = streamWriterOf(services.serverId);
     this.#services = services;
     services.shares?.onRelease((isReleased) => this.forget(isReleased));
     this.#writer = { id, key: id, mayBeRepeated: false };

@@ -29,12 +29,11 @@ export class Streams implements RoomStreams {
 
   constructor(
     services: Services,
-    serverId: string,
     ready: Promise<void>,
     budgets: RoomBudgets = {},
     forward?: typeof forwardVisits,
   ) {
-    const streams = new FollowedStreams(services, serverId);
+    const streams = new FollowedStreams(services);
     const lifetimes = new Lifetimes(services, streams);
     const reader = new StreamReader(services, budgets.chunkBytes);
     const sources = sourcesOf(streams, reader, lifetimes);

@@ -12,7 +12,7 @@ import {
   SchemaMismatch,
 } from '@odradek/client';
 import { RoomError } from '../../../client/errors.ts';
-import type { Owner } from '../shares/api.ts';
+import type { Owner, Shares } from '../shares/api.ts';
 import { OnlyAtCaller, type Calls, type Procedure, type Route } from './api.ts';
 import { Callee, type CalleeOptions, type Subject } from './callee.ts';
 import { Errand, PATIENCE_MS, unanswered, type ErrandOptions, type OpenCall } from './errand.ts';
@@ -29,7 +29,7 @@ const ERRORS: ErrorClasses = {
   ...{ RangeError, TypeError, SyntaxError, ReferenceError },
 };
 
-export type PeerCallsOptions = CalleeOptions & Omit<ErrandOptions, 'connect'>;
+export type PeerCallsParts = Omit<CalleeOptions & ErrandOptions, 'connect' | 'shares'>;
 
 export class PeerCalls implements Calls {
   readonly #options: ErrandOptions;
@@ -43,7 +43,7 @@ export class PeerCalls implements Calls {
   #isClosed = false;
 
   /** `ownErrors` are further classes that errors keep on their way. */
-  constructor(options: PeerCallsOptions, ownErrors: ErrorClasses) {
+  constructor(options: PeerCallsParts & { shares: Shares }, ownErrors: ErrorClasses) {
     const errors = { ...ownErrors, ...ERRORS };
     const callee = (this.#callee = new Callee(options));
     this.#options = {
