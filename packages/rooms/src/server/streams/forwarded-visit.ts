@@ -150,11 +150,9 @@ class ForwardedVisit implements StreamVisit {
       this.#fail(unavailable());
     });
     const started = await this.#ask<Started>({ type: 'start' });
-    [this.isPublic, this.version, this.#userId] = [
-      started.isPublic,
-      started.version,
-      started.userId,
-    ];
+    this.isPublic = started.isPublic;
+    this.version = started.version;
+    this.#userId = started.userId;
     return this;
   }
 

@@ -194,12 +194,10 @@ export class StreamReader {
       return isJson ? withNumbersOf(value, migrated) : migrated;
     } catch (error) {
       warnings.warn('readers over HTTP do not get a record that cannot be migrated', {
-        ...{
-          topic: stream.topic,
-          room: stream.room,
-          offset: record.offset,
-          problem: messageOf(error),
-        },
+        topic: stream.topic,
+        room: stream.room,
+        offset: record.offset,
+        problem: messageOf(error),
       });
       return null;
     }

@@ -39,7 +39,7 @@ export class Streams implements RoomStreams {
     const sources = sourcesOf(streams, reader, lifetimes);
     this.#parts = { services, sources, streams, lifetimes, reader, visits: new Set(), readers: 0 };
     const local: LocalVisits = {
-      start: (options) => this.#visitHere(options),
+      start: (options) => new Visit(this.#parts, options).start(),
       isClosed: () => this.#state === 'closed',
     };
     this.#visit = forward?.(services, local) ?? local.start;
@@ -63,12 +63,6 @@ export class Streams implements RoomStreams {
     if (this.#state !== 'running')
       throw new StreamError('Unavailable', 'the server is starting or stopping');
     return this.#visit(options);
-  }
-
-  async #visitHere(options: VisitOptions): Promise<Visit> {
-    const visit = new Visit(this.#parts, options);
-    await visit.start();
-    return visit;
   }
 
   async nextSweepMs(): Promise<number | undefined> {

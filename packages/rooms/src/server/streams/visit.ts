@@ -68,7 +68,7 @@ export class Visit implements StreamVisit {
     this.#changes = new Changes(parts.services.clock);
   }
 
-  async start(): Promise<void> {
+  async start(): Promise<this> {
     const { services, streams, visits } = this.parts;
     const { topic, room, purpose } = this.#options;
     visits.add(this);
@@ -86,6 +86,7 @@ export class Visit implements StreamVisit {
       this.isPublic = rules.streams!.cache === 'public';
       this.stream = streams.take(topic, room);
       await this.stream.loaded;
+      return this;
     } catch (error) {
       this.end();
       this.#fail(error);

@@ -29,11 +29,12 @@ export const sizeOf = ({ body }: Frame): number => LENGTH_BYTES + HEAD_BYTES + b
 
 export function encodeFrames(frames: readonly Frame[]): Uint8Array {
   const bytes = new Uint8Array(frames.reduce((sum, frame) => sum + sizeOf(frame), 0));
+  const view = new DataView(bytes.buffer);
   let at = 0;
   for (const frame of frames) {
-    setUint32(bytes, at, HEAD_BYTES + frame.body.length);
+    view.setUint32(at, HEAD_BYTES + frame.body.length);
     bytes[at + LENGTH_BYTES] = frame.kind;
-    setUint32(bytes, at + LENGTH_BYTES + 1, frame.channel);
+    view.setUint32(at + LENGTH_BYTES + 1, frame.channel);
     bytes.set(frame.body, at + LENGTH_BYTES + HEAD_BYTES);
     at += sizeOf(frame);
   }
@@ -45,8 +46,4 @@ export function decodeFrame(bytes: Uint8Array): Frame {
   if (bytes.length < HEAD_BYTES || bytes[0]! > Kind.fail) throw new Error('a frame is malformed');
   const channel = ((bytes[1]! << 24) | (bytes[2]! << 16) | (bytes[3]! << 8) | bytes[4]!) >>> 0;
   return { kind: bytes[0] as Kind, channel, body: bytes.slice(HEAD_BYTES) };
-}
-
-function setUint32(bytes: Uint8Array, at: number, value: number): void {
-  for (let byte = 0; byte < 4; byte++) bytes[at + byte] = value >>> (24 - 8 * byte);
 }

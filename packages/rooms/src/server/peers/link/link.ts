@@ -49,6 +49,8 @@ export class Link implements Carrier {
   readonly remoteAddress: string;
   readonly handshake: Handshake;
   readonly memory: LinkMemory;
+  /** Why it has ended. */
+  cause: Error | undefined;
   readonly #context: LinkContext;
   readonly #channels = new Map<number, Channel>();
   /** Those that wait for room, the longest first. */
@@ -64,7 +66,6 @@ export class Link implements Carrier {
   #lastId = 0;
   #silentTicks = 0;
   #timer: TimerHandle;
-  #cause: Error | undefined;
 
   constructor(context: LinkContext, remoteAddress: string, handshake: Handshake) {
     this.#context = context;
@@ -75,12 +76,7 @@ export class Link implements Carrier {
   }
 
   get hasEnded(): boolean {
-    return this.#cause !== undefined;
-  }
-
-  /** Why it has ended. */
-  get cause(): Error | undefined {
-    return this.#cause;
+    return this.cause !== undefined;
   }
 
   get channelCount(): number {
@@ -119,7 +115,7 @@ export class Link implements Carrier {
     if (this.#lastId === CHANNEL_ID_MAX) this.close('its channel numbers are used up');
     const body = utf8Encode(JSON.stringify([service, header]));
     const channel = new Channel(this, ++this.#lastId);
-    if (this.hasEnded) channel.end(this.#cause);
+    if (this.hasEnded) channel.end(this.cause);
     else if (body.length > BODY_BYTES_MAX) channel.blame(new Error('the header is too large'));
     else if (this.#admit(channel)) this.write({ kind: Kind.open, channel: channel.id, body });
     return channel;
@@ -168,10 +164,10 @@ export class Link implements Carrier {
 
   #end(reason: string): void {
     if (this.hasEnded) return;
-    this.#cause = new TransportError(`the link with ${this.remoteAddress} has ended: ${reason}`);
+    this.cause = new TransportError(`the link with ${this.remoteAddress} has ended: ${reason}`);
     this.#context.clock.clearTimeout(this.#timer);
     this.#unsent = [];
-    for (const channel of this.#channels.values()) channel.end(this.#cause);
+    for (const channel of this.#channels.values()) channel.end(this.cause);
     this.#context.onEnd(this);
   }
 
