@@ -12,7 +12,7 @@ import type { BridgePort, OutsideChange, StoredRow, Witness } from './api.ts';
 import { ChangeWriter } from './change-writer.ts';
 import { sourceOf } from './chunks.ts';
 import { effectsOf, rowsOf } from './stored-rows.ts';
-import { lastPositionOf, storedPositionOf } from './witnesses.ts';
+import { isInLog } from './witnesses.ts';
 import { logIdOf } from '../log/log-id.ts';
 
 /** How often an idle bridge asks the owners. */
@@ -27,7 +27,7 @@ interface WithChanges extends InTopic {
 }
 
 interface PositionRequest extends InPartition, OfSource, InTopic {
-  /** Owners of earlier versions ignore it, and wait for their store. */
+  /** If the log has this write, a store that is being built is not awaited. Owners of earlier versions ignore it. */
   readonly witness?: Witness;
 }
 
@@ -99,13 +99,15 @@ export function sourceLogs(
   // Among peers, the owner may not be the one that has answered `sync`.
   const whenRead = <T>(it: FollowedPartition, work: () => Promise<T>): Promise<T> =>
     isAlone && it.hasCaughtUp ? work() : it.whenSynced(work);
-  const position = readings.call(
-    'bridge position',
-    ({ source, room, witness }: PositionRequest, it) =>
-      witness === undefined
-        ? whenRead(it, () => storedPositionOf(it, sourceOf(source), room))
-        : lastPositionOf(it, sourceOf(source), room, witness),
-  );
+  const position = readings.call('bridge position', async (request: PositionRequest, it) => {
+    const { room, witness } = request;
+    const source = sourceOf(request.source);
+    const last = (): Promise<number> => it.ask(({ writes }) => writes.last(room, source.writer));
+    if (witness === undefined) return whenRead(it, last);
+    // After a failed search the store gives the answer, or reports why the log cannot be read.
+    const isFound = !it.hasCaughtUp && (await isInLog(it, source, witness).catch(() => false));
+    return isFound ? witness.position : it.whenSynced(last);
+  });
   const effects = readings.call(
     'bridge effects',
     ({ room, changes }: InPartition & WithChanges, it) =>
