@@ -4,7 +4,7 @@
  * server needs one timer and no memory for each stream.
  */
 import type { TimerHandle } from '@odradek/ports';
-import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
+import { utf8Decode } from '@odradek/protocol/core';
 import type { LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
 import { fraction } from '../waiting.ts';
@@ -54,12 +54,10 @@ export class ExpiryQueues {
 
   /** The stream is looked at by `atMs`, but not within a minute. */
   async add(topic: string, room: string, atMs: number): Promise<void> {
-    const { clock, logs, serverWriter } = this.#services;
+    const { clock, logs } = this.#services;
     const nowMs = Math.round(clock.wallTimeMs());
     const queue = QUEUES.findLast(({ delayMs }) => nowMs + delayMs <= atMs) ?? QUEUES[0]!;
-    const row = { room: queue.room, key: `${topic}|${room}`, author: null };
-    const value = utf8Encode(String(nowMs + queue.delayMs));
-    await serverWriter.append(logs.state, row, { value, headers: [] });
+    await logs.changeState(queue.room, `${topic}|${room}`, () => String(nowMs + queue.delayMs));
   }
 
   close(): void {

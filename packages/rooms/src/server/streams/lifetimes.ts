@@ -5,7 +5,7 @@
  * notes in the source that it is forked, which fails once that is deleted, and only then creates itself. So whoever
  * deletes the source sees the references of all forks that can ever exist.
  */
-import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
+import { utf8Decode } from '@odradek/protocol/core';
 import type { Services } from '../services.ts';
 import { requestErasure } from '../erasure/files.ts';
 import { NOTHING, noted, type Step } from './changes.ts';
@@ -82,11 +82,8 @@ export class Lifetimes {
   }
 
   /** Writes the name of the fork into the reference's row. Null deletes the row. */
-  async setReference(topic: string, { room, id }: Reference, fork: string | null): Promise<void> {
-    const { logs, serverWriter } = this.#services;
-    const row = { room: referencesOf(topic, room), key: id, author: null };
-    const value = fork === null ? null : utf8Encode(fork);
-    await serverWriter.append(logs.state, row, { value, headers: [] });
+  setReference(topic: string, { room, id }: Reference, fork: string | null): Promise<void> {
+    return this.#services.logs.changeState(referencesOf(topic, room), id, () => fork);
   }
 
   async removeReference(topic: string, reference: Reference): Promise<void> {
