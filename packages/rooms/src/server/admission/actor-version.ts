@@ -9,12 +9,7 @@ export const kindOfTopic = ({ actors }: App, topic: string): ActorKind | undefin
     : undefined;
 
 /** An event of a newer version waits in the page's outbox. In the topic, any user could make an actor wait with one. */
-export function checkActorVersion(
-  app: App,
-  { topic, headers }: Content & { readonly topic: string },
-): void {
-  const kind = headers.length === 0 ? undefined : kindOfTopic(app, topic);
-  if (kind === undefined) return;
+export function checkActorVersion(kind: ActorKind, { headers }: Content): void {
   const { version = 1 } = kind.options;
   if (
     headers.some(

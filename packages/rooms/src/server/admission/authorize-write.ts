@@ -59,7 +59,7 @@ export function authorizeWrite(
 ): Verdict {
   const { app } = sender.services;
   const topic = plan.table ?? tableOfWrite(app, write);
-  if (plan.isOfActor) checkActorVersion(app, write);
+  if (plan.actorKind !== undefined) checkActorVersion(plan.actorKind, write);
   if (plan.rule === undefined) {
     // A newer version may have the rule.
     checkVersion(topic, write);

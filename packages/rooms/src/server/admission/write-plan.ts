@@ -1,5 +1,5 @@
 /** Works out once what applies to users' writes to one room and topic, so that no write has to look it up. */
-import type { AnyTopic, Params, Rule, User, Write } from '../../app/rules.ts';
+import type { ActorKind, AnyTopic, Params, Rule, User, Write } from '../../app/rules.ts';
 import { tableOf } from '../../app/tables.ts';
 import { tableOfKey } from '../../queries/tables.ts';
 import { partitionOfRoom } from '../../records/partition.ts';
@@ -22,7 +22,7 @@ export interface WritePlan {
   readonly hasView: boolean;
   readonly hasHandler: boolean;
   readonly hasStream: boolean;
-  readonly isOfActor: boolean;
+  readonly actorKind: ActorKind | undefined;
 }
 
 /** For a valid room. The key matters only for the table that it names. */
@@ -46,7 +46,7 @@ export function planOf(
     hasView: table !== undefined && rules?.view?.has(table.name) === true,
     hasHandler: handledTopics.has(topic.name),
     hasStream: rules?.streams !== undefined,
-    isOfActor: kindOfTopic(app, topic.name) !== undefined,
+    actorKind: kindOfTopic(app, topic.name),
   };
 }
 
