@@ -4,18 +4,14 @@ import {
   ROOMS_PER_ANSWER_MAX,
   type Exchanges,
   type RoomDescription,
-  type RoomMember,
 } from '../../operator/questions.ts';
 import type { RoomServer } from '../api.ts';
 import type { Pages } from '../connections/pages.ts';
 import { topicOf } from '../server-code/server-room.ts';
 import type { Fields } from './question-desk.ts';
 import { listOnline, listStored, summariesOf } from './summaries.ts';
-import { describeUser } from './user-answer.ts';
+import { describeUser, fittingItems } from './user-answer.ts';
 import type { Lookups } from './lookups.ts';
-
-/** Of JSON. A character can take three bytes. */
-const MEMBER_CHARACTERS_MAX = 128 * 1024;
 
 export async function answer(
   pages: Pages,
@@ -81,20 +77,13 @@ async function describe(
 ): Promise<RoomDescription> {
   const [summary] = await summariesOf(lookups, [room], topics);
   const all = lookups.services.presence.membersOf(room);
-  const members: RoomMember[] = [];
-  let characters = 0;
-  for (const member of all) {
-    characters += JSON.stringify(member).length;
-    if (characters > MEMBER_CHARACTERS_MAX) break;
-    members.push(member);
-  }
   const revisions = summary!.topics.map(
     async ({ topic }) => [topic, await lookups.revision({ topic, room })] as const,
   );
   return {
     ...summary!,
     online: all.length,
-    members,
+    members: fittingItems(all),
     revisions: Object.fromEntries(await Promise.all(revisions)),
   };
 }

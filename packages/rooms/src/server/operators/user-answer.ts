@@ -1,20 +1,22 @@
 /** What this server knows about one user. */
-import type { UserConnection, UserOnServer } from '../../operator/user-report.ts';
+import type { UserOnServer } from '../../operator/user-report.ts';
 import type { Pages } from '../connections/pages.ts';
 
 /** Of JSON. A character can take three bytes. */
 const CHARACTERS_MAX = 128 * 1024;
 
+/** The first items, as many as fit into an answer. */
+export function fittingItems<Item>(items: readonly Item[]): Item[] {
+  let characters = 0;
+  const end = items.findIndex((it) => (characters += JSON.stringify(it).length) > CHARACTERS_MAX);
+  return items.slice(0, end < 0 ? undefined : end);
+}
+
 export function describeUser(pages: Pages, user: string): UserOnServer {
   const all = pages.ofUser(user);
-  const [connections, relayed]: [UserConnection[], UserConnection[]] = [[], []];
-  let characters = 0;
-  for (const page of all) {
-    const connection = page.describe();
-    characters += JSON.stringify(connection).length;
-    if (characters > CHARACTERS_MAX) break;
-    (page.isRelayed ? relayed : connections).push(connection);
-  }
+  const shown = fittingItems(all.map((page) => page.describe()));
+  const connections = shown.filter((_, at) => !all[at]!.isRelayed);
+  const relayed = shown.filter((_, at) => all[at]!.isRelayed);
   return {
     connectionCount: all.filter((it) => !it.isRelayed).length,
     connections,
