@@ -1,6 +1,5 @@
 /** Creates what the pages and the streams of a room server share. */
-import { storingTopicOf } from '../app/tables.ts';
-import { tablesOf } from '../app/tables.ts';
+import { storingTopicOf, tablesOf } from '../app/tables.ts';
 import { warnOfSlips } from './admission/schema-fields.ts';
 import type { RecheckOptions, RoomServerOptions } from './api.ts';
 import { controlTopicOf } from './log/create-topics.ts';
@@ -60,10 +59,11 @@ export function createServices(
   const isSharing = options.peers !== undefined;
   const presence = new Presence(channel, { clock, warnings, rechecks, isSharing });
   const heardIds = (): readonly string[] => presence.peerIds;
+  const serverWriter = new ServerWriter(serverId, clock, budgets?.serverWriteBytes);
   const logs: RoomLogs = new RoomLogs({
-    ...{ brokers, stores, budgets, logger, warnings, writerOf },
+    ...{ brokers, stores, budgets, logger, warnings, writerOf, serverWriter },
     counters,
-    isShared: options.peers !== undefined,
+    isShared: isSharing,
     tablesOf: (name) =>
       app.topics.has(name) ? [app.topics.get(name)!, ...tablesOf(app, name)] : [],
     beforeDelivery: () => (hasReaders() ? rechecks.beforeDelivery() : undefined),
@@ -75,32 +75,21 @@ export function createServices(
     onSized: hasQuotas(app) ? (record, hasRows) => quotas!.applied(record, hasRows) : undefined,
     rightOfWay: new RightOfWay(channel, clock, heardIds),
   });
-  const shares = options.peers?.createShares({
-    serverId,
-    cluster,
-    logs,
-    logger,
-    warnings,
-    channel,
-    heardIds,
-  });
   const otherTopics = new OtherTopics(app, cluster, logs);
-  const calls =
-    shares &&
-    options.peers!.createCalls({ app, clock, random, warnings, shares, logs, otherTopics });
+  const common = { app, serverId, cluster, clock, random, logger, warnings, logs, otherTopics };
+  const { shares, calls } = options.peers?.createPeers({ ...common, channel, heardIds }) ?? {};
   const quotas = hasQuotas(app) ? new Quotas({ app, logs, shares, calls }, clock) : undefined;
   const services: Services = {
-    ...{ app, clock, random, warnings, logs, presence, rechecks, quotas, whyClosed },
+    ...common,
+    ...{ presence, rechecks, quotas, whyClosed },
     handledTopics: new Set(app.handlers?.map(({ topic }) => storingTopicOf(topic).name)),
     shares,
     calls,
-    otherTopics,
-    logger,
     counters,
     refusals: new Refusals(counters, clock, logger),
     explainUnmatched: options.explainUnmatched,
     pageLimits: pageLimitsOf(app.limits, options.unansweredBytes),
-    serverWriter: new ServerWriter(serverId, clock, budgets?.serverWriteBytes),
+    serverWriter,
     accounts: new Accounts(app.limits, clock),
     ruleCalls: new RuleCalls(app.limits, clock, counters),
     refusalGuard: createServerGuard(

@@ -2,7 +2,6 @@
  * Erases what one author has written. Everything is decided before anything is changed. In each room the rows are written
  * before the mark, so that repeating a broken erasure finds the rest.
  */
-import type { Cluster } from '@odradek/client';
 import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { UnclearOwnership } from '../../app/unclear-ownership.ts';
 import { splitName } from '../../queries/tables.ts';
@@ -20,7 +19,6 @@ import {
 import { judgeRow, type RowPolicy } from './row-judge.ts';
 import type { EraseStores } from './stores.ts';
 import { atPartition, type Call, type InPartition } from '../peers/calls/api.ts';
-import { allPartitionsOf, isInPartition, logAt } from '../peers/calls/partitions.ts';
 import { inSteps } from './steps.ts';
 import { eraseErrors } from './stored-errors.ts';
 import { Overtaken, type ErasureOfAuthor, type UnfinishedErasures } from './unfinished.ts';
@@ -41,7 +39,6 @@ const DOUBTS = {
 
 interface Parts {
   readonly services: Services;
-  readonly cluster: Cluster;
   readonly eraseStores: EraseStores;
   readonly erase: Call<PartitionErasure, ErasedPartition | undefined>;
   readonly whenErased: Call<InPartition, void>;
@@ -72,19 +69,17 @@ export interface AuthorEraser {
 
 export function authorEraser(
   services: Services,
-  cluster: Cluster,
   eraseStores: EraseStores,
   unfinished: UnfinishedErasures,
 ): AuthorEraser {
   const { logs } = services;
   const parts: Parts = {
-    ...{ services, cluster, eraseStores },
+    services,
+    eraseStores,
     erase: atPartition(services, 'erase author', (it) => erasePartition(services, it)),
-    whenErased: atPartition(services, 'erase store', (it) =>
-      logAt(logs, it).partition.whenErased(),
-    ),
+    whenErased: atPartition(services, 'erase store', (it) => logs.logAt(it).partition.whenErased()),
     writeAt: atPartition(services, 'write at', async (it) => {
-      const [record] = await logAt(logs, it).partition.readAll([it.offset]);
+      const [record] = await logs.logAt(it).partition.readAll([it.offset]);
       return record && { owner: ownerOf(record), key: record.key };
     }),
   };
@@ -123,7 +118,7 @@ async function eraseAuthor(
   const topics = await services.otherTopics.followAll();
   const { spared, policies } = checkedOptions(services, topics, options);
   const chosen = topics.filter((topic) => !spared.includes(topic));
-  for (const place of chosen.flatMap((topic) => allPartitionsOf(services.logs, topic)))
+  for (const place of chosen.flatMap((topic) => services.logs.allPartitionsOf(topic)))
     plans.push(await planOf(parts, place, author, policies));
   checkTables(services, plans, policies);
   const records = plans.reduce((sum, plan) => sum + plan.records, 0);
@@ -152,10 +147,8 @@ async function eraseEverywhere(
   chosen: readonly string[],
   plans: readonly Plan[],
 ): Promise<Remaining[]> {
-  const { services, cluster } = parts;
-  await inSteps(chosen, (topic) =>
-    noteErasure(services.logs, services.serverWriter, topic, author),
-  );
+  const { services } = parts;
+  await inSteps(chosen, (topic) => noteErasure(services.logs, topic, author));
 
   const remaining: Remaining[] = [];
   for (const topic of chosen) remaining.push(...(await carryOut(parts, topic, plans)));
@@ -165,7 +158,7 @@ async function eraseEverywhere(
       !spared.includes(topicOfFailure(failure)) && mayQuote(parts, plans, author, failure),
   );
   const { topic } = services.logs.state.partition.client;
-  const until = errors > 0 ? await eraseFromFiles(cluster, topic, true) : undefined;
+  const until = errors > 0 ? await eraseFromFiles(services.cluster, topic, true) : undefined;
   if (until !== undefined) remaining.push({ topic, records: errors, until });
   // The stores come last, so that one that cannot be written leaves nothing in the log.
   const changed = plans.filter(({ keys }) => keys.size > 0);
@@ -268,7 +261,7 @@ function rejectUnclear(plans: readonly Plan[]): void {
 }
 
 async function carryOut(
-  { cluster }: Parts,
+  { services: { cluster } }: Parts,
   topic: string,
   all: readonly Plan[],
 ): Promise<Remaining[]> {
@@ -296,7 +289,7 @@ async function mayQuote(
 ): Promise<boolean> {
   const { room, offset, authors } = failure;
   const plan = plans.find(
-    (it) => it.topic === topicOfFailure(failure) && isInPartition(logs, room, it),
+    (it) => it.topic === topicOfFailure(failure) && logs.isInPartition(room, it),
   );
   const isAuthored = (key: string | null | undefined): boolean =>
     plan?.keys.get(room)?.has(key ?? '') === true;

@@ -8,7 +8,6 @@ import type { FollowedPartition } from '../log/followed-partition.ts';
 import {
   ERASED_ERROR,
   FAILURES_ROOM,
-  encodeFailure,
   parseFailure,
   topicOfFailure,
   type StoredFailure,
@@ -20,6 +19,7 @@ import type { Failure, HandlerCalls } from './handler-calls.ts';
 import { isWithdrawn } from './present-state.ts';
 import { countRows, readRows } from '../log/room-rows.ts';
 import { atRoom, type Call } from '../peers/calls/api.ts';
+import { sharingRuns } from '../waiting.ts';
 
 const FAILURES_MAX = 10_000;
 const ERROR_LENGTH_MAX = 500;
@@ -33,7 +33,6 @@ export class FailedWrites implements HandlerFailures {
   /** Of the state topic. No page can name it. */
   readonly #room: string;
   readonly #deliver: Call<StoredFailure, void>;
-  #counting: 'idle' | 'running' | 'outdated' = 'idle';
 
   constructor(services: Services, calls: HandlerCalls, ready: () => Promise<void>) {
     this.#services = services;
@@ -49,12 +48,10 @@ export class FailedWrites implements HandlerFailures {
   }
 
   open(): Promise<void> {
-    const recount = (): void => void this.#recount();
-    this.#services.logs.state.partition.listen(this.#room, {
-      onRecord: recount,
-      onDeleted: recount,
-    });
-    return this.#recount();
+    const recount = sharingRuns(() => this.#count());
+    const listener = { onRecord: recount, onDeleted: recount };
+    this.#services.logs.state.partition.listen(this.#room, listener);
+    return recount();
   }
 
   /** Rejects if there are too many. */
@@ -63,12 +60,8 @@ export class FailedWrites implements HandlerFailures {
     record: LogRecord,
     { error: cause, shown }: Failure,
   ): Promise<void> {
-    const {
-      logs: { state },
-      serverWriter,
-      clock,
-    } = this.#services;
-    if ((await countRows(state.partition, this.#room)) >= FAILURES_MAX)
+    const { logs, clock } = this.#services;
+    if ((await countRows(logs.state.partition, this.#room)) >= FAILURES_MAX)
       throw new Error(`the handler has ${FAILURES_MAX} failures: retry or discard some`, { cause });
     const { room, offset } = record;
     const { topic, cluster } = partition.client;
@@ -80,12 +73,12 @@ export class FailedWrites implements HandlerFailures {
       error: messageOf(cause).slice(0, ERROR_LENGTH_MAX),
       failedMs: Math.floor(clock.wallTimeMs()),
     };
-    await serverWriter.change(state, this.#room, id, () => encodeFailure(stored));
+    await logs.changeState(this.#room, id, () => JSON.stringify(stored));
     // An erasure during the call has not found this error.
     await partition.sync();
     if (!(await isWithdrawn(partition, shown))) return;
     await eraseErrorsOf(this.#services, this.#room, [id]);
-    await requestErasure(cluster, state.partition.client.topic);
+    await requestErasure(cluster, logs.state.partition.client.topic);
   }
 
   async list(): Promise<FailedWrite[]> {
@@ -112,9 +105,8 @@ export class FailedWrites implements HandlerFailures {
   }
 
   async discard(id: string): Promise<boolean> {
-    const { logs, serverWriter } = this.#services;
     if ((await this.#read((state) => state.row(this.#room, id))) === undefined) return false;
-    await serverWriter.change(logs.state, this.#room, id, (value) => value && null);
+    await this.#services.logs.changeState(this.#room, id, (text) => (text ? null : undefined));
     return true;
   }
 
@@ -124,21 +116,17 @@ export class FailedWrites implements HandlerFailures {
     return partition.whenSynced(() => read(partition));
   }
 
-  async #recount(): Promise<void> {
-    if (this.#counting !== 'idle') return void (this.#counting = 'outdated');
+  /** Never rejects. */
+  async #count(): Promise<void> {
     const { logs, warnings } = this.#services;
     const { partition } = logs.state;
     try {
-      do {
-        this.#counting = 'running';
-        await partition.whenUpToDate();
-        this.count = await countRows(partition, this.#room);
-      } while (this.#counting !== 'running');
+      await partition.whenUpToDate();
+      this.count = await countRows(partition, this.#room);
     } catch (error) {
       if (!partition.changes.isClosed)
         warnings.warn("a handler's failures cannot be counted", { error });
     }
-    this.#counting = 'idle';
   }
 }
 

@@ -1,5 +1,4 @@
 /** Deals with what renamed and dropped handlers have left in the state topic: hands it over, forgets it, or warns of it. */
-import type { Logger } from '@odradek/ports';
 import { storingTopicOf } from '../../app/tables.ts';
 import { deleteIn } from '../erasure/delete-room.ts';
 import { FAILURES_ROOM, PROGRESS_ROOM } from '../log/handler-rows.ts';
@@ -7,21 +6,19 @@ import type { Services } from '../services.ts';
 import { ProgressRow, backlogOf, type Progress } from './progress.ts';
 import { countRows, readRows } from '../log/room-rows.ts';
 import { endsOf, type LogEnds } from './log-ends.ts';
+import { utf8Decode } from '@odradek/protocol/core';
+import type { Place } from '../log/log-port.ts';
 
-interface Left {
-  readonly topic: string;
-  readonly number: number;
+interface Left extends Place {
   readonly row: ProgressRow;
   /** Undefined if the app has dropped the topic, too. */
-  readonly partition: LogEnds | undefined;
+  readonly ends: LogEnds | undefined;
 }
 
 /** It must come before the handlers open. Resolves with the number of records and failures that nobody handles. */
-export async function settleFormerHandlers(services: Services, logger: Logger): Promise<number> {
-  const {
-    app: { handlers = [], retiredHandlers = [] },
-    logs: { state },
-  } = services;
+export async function settleFormerHandlers(services: Services): Promise<number> {
+  const { app, logs, logger } = services;
+  const { handlers = [], retiredHandlers = [] } = app;
   let abandoned = 0;
   for (const [name, left] of await leftProgress(services)) {
     const heir = handlers.find(
@@ -38,14 +35,13 @@ export async function settleFormerHandlers(services: Services, logger: Logger): 
     }
     if (heir !== undefined || retiredHandlers.includes(name)) {
       // The progress goes last, because the next start finds the rest by it.
-      if (!hasMoved)
-        await deleteIn(services, state.partition.client.cluster, state, FAILURES_ROOM + name);
+      if (!hasMoved) await deleteIn(services, logs.state, FAILURES_ROOM + name);
       for (const { row } of left) await row.remove();
       continue;
     }
-    const failures = hasMoved ? 0 : await countRows(state.partition, FAILURES_ROOM + name);
+    const failures = hasMoved ? 0 : await countRows(logs.state.partition, FAILURES_ROOM + name);
     let records = 0;
-    for (const { row, partition } of left) records += backlogOf(await row.read(), partition);
+    for (const { row, ends } of left) records += backlogOf(await row.read(), ends);
     if (records + failures === 0) continue;
     abandoned += records + failures;
     logger.warn(
@@ -64,27 +60,19 @@ async function leftProgress(services: Services): Promise<ReadonlyMap<string, rea
     const [name = '', topic = '', number] = key!.split('/');
     if (app.handlers?.some((it) => it.name === name && storingTopicOf(it.topic).name === topic))
       continue;
-    const row = new ProgressRow(services, name, { topic, partition: Number(number) });
+    const partition = Number(number);
+    const row = new ProgressRow(logs, name, { topic, partition });
     if (app.topics.has(topic) && !ends.has(topic)) ends.set(topic, await endsOf(logs, topic));
-    const left = {
-      topic,
-      number: Number(number),
-      row,
-      partition: ends.get(topic)?.[Number(number)],
-    };
+    const left = { topic, partition, row, ends: ends.get(topic)?.[partition] };
     byName.set(name, [...(byName.get(name) ?? []), left]);
   }
   return byName;
 }
 
-async function handOver(
-  services: Services,
-  { row, topic, number, partition }: Left,
-  heir: string,
-): Promise<void> {
-  const former = await row.read();
-  if (former === undefined || partition === undefined) return;
-  await new ProgressRow(services, heir, { topic, partition: number }).change((own) =>
+async function handOver({ logs }: Services, left: Left, heir: string): Promise<void> {
+  const former = await left.row.read();
+  if (former === undefined || left.ends === undefined) return;
+  await new ProgressRow(logs, heir, left).change((own) =>
     own === undefined ? { ...former, start: 0 } : merged(former, own),
   );
 }
@@ -99,15 +87,11 @@ function merged(former: Progress, own: Progress): Progress | undefined {
   return { ...own, start: 0, next: Math.min(place.next, start), open, handled, parked: undefined };
 }
 
-async function copyFailures(
-  { logs: { state }, serverWriter }: Services,
-  from: string,
-  to: string,
-): Promise<void> {
-  const rows = await readRows(state.partition, FAILURES_ROOM + from);
+async function copyFailures({ logs }: Services, from: string, to: string): Promise<void> {
+  const rows = await readRows(logs.state.partition, FAILURES_ROOM + from);
   await Promise.all(
     rows.map(({ key, value }) =>
-      serverWriter.change(state, FAILURES_ROOM + to, key!, (own) => (own ? undefined : value)),
+      logs.changeState(FAILURES_ROOM + to, key!, (own) => (own ? undefined : utf8Decode(value!))),
     ),
   );
 }

@@ -1,5 +1,4 @@
 /** Starts and stops the handlers of an app. */
-import type { Logger } from '@odradek/ports';
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { HandlerContext } from '../../app/rules.ts';
 import type { HandlerFailures } from './api.ts';
@@ -12,7 +11,6 @@ import { HandlerCalls } from './handler-calls.ts';
 import { handlerMetrics } from './handler-metrics.ts';
 import type { HandlerParts } from './open-writes.ts';
 import { GRACE_MS, PartitionHandler } from './partition-handler.ts';
-import { allPartitionsOf } from '../peers/calls/partitions.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { endsOf, type LogEnds } from './log-ends.ts';
 import { ProgressRow, firstProgress } from './progress.ts';
@@ -23,62 +21,57 @@ const LAST_SAVE_MS = 1000;
 const RETRY_MS = 1000;
 
 interface HandlersOptions {
-  readonly logger: Logger;
   readonly localBroker?: { readonly nodeId: number } | undefined;
   readonly peers?: { readonly StandIns: typeof StandIns } | undefined;
   readonly isAlone?: boolean | undefined;
 }
 
 export interface HandlersHost extends Pick<HandlerContext, 'room'> {
-  readonly serverId: string;
   ready(): Promise<void>;
-}
-
-interface Job {
-  readonly parts: HandlerParts;
-  readonly partition: FollowedPartition;
 }
 
 export class Handlers {
   readonly #services: Services;
-  readonly #logger: Logger;
   readonly #parts: readonly HandlerParts[];
   readonly #holder: string;
   readonly #changes: Changes;
-  readonly #running = new Map<PartitionHandler, Job>();
+  readonly #running = new Set<PartitionHandler>();
   readonly #standIns: StandIns | undefined;
   #abandoned = 0;
   #isStopping = false;
 
   constructor(
-    { logger, localBroker, isAlone, peers }: HandlersOptions,
+    { localBroker, isAlone, peers }: HandlersOptions,
     services: Services,
     host: HandlersHost,
   ) {
     this.#services = services;
-    this.#logger = logger;
     this.#changes = new Changes(services.clock);
     // A broker has the same name after a restart, and so knows that the former holder has gone.
-    this.#holder = localBroker ? `broker ${localBroker.nodeId}` : isAlone ? 'alone' : host.serverId;
+    this.#holder = localBroker
+      ? `broker ${localBroker.nodeId}`
+      : isAlone
+        ? 'alone'
+        : services.serverId;
     this.#parts = (services.app.handlers ?? []).map((handler) => {
       const calls = new HandlerCalls(handler, services.logs, host.room, this.#changes);
       const failures = new FailedWrites(services, calls, host.ready);
-      return { services, logger, calls, failures, turns: new Turns(handler.concurrency) };
+      return { services, calls, failures, turns: new Turns(handler.concurrency) };
     });
     const all = this.#parts.map(({ calls }) => calls);
     this.#standIns = peers && new peers.StandIns(services, all, () => this.#runOwn());
   }
 
   get areIdle(): boolean {
-    return [...this.#running.keys()].every(({ isIdle }) => isIdle);
+    return [...this.#running].every(({ isIdle }) => isIdle);
   }
 
   /** The logs must be open. */
   async open(): Promise<void> {
-    this.#abandoned = await settleFormerHandlers(this.#services, this.#logger);
+    this.#abandoned = await settleFormerHandlers(this.#services);
     for (const { failures } of this.#parts) await failures.open();
     for (const parts of this.#parts) await this.#fixPlaces(parts);
-    void this.#standIns?.run();
+    this.#standIns?.run().catch(() => {});
     this.#services.shares?.onChange(() => this.#runOwn());
     this.#runOwn();
   }
@@ -88,7 +81,7 @@ export class Handlers {
     const { logs } = this.#services;
     const { topic, handler } = parts.calls;
     let ends: readonly LogEnds[] | undefined;
-    for (const place of allPartitionsOf(logs, topic)) {
+    for (const place of logs.allPartitionsOf(topic)) {
       const partition = logs.at(topic, place.partition)?.partition;
       if (partition?.isUpToDate === false) {
         void this.#fixPlaceLater(parts, partition);
@@ -100,7 +93,7 @@ export class Handlers {
       } catch (error) {
         if (logs.at(topic, place.partition)?.partition === partition) throw error;
       }
-      const row = new ProgressRow(this.#services, handler.name, place);
+      const row = new ProgressRow(logs, handler.name, place);
       if ((await row.read()) !== undefined) continue;
       ends ??= await endsOf(logs, topic);
       await row.replace(undefined, firstProgress(handler, ends[place.partition]!));
@@ -125,17 +118,18 @@ export class Handlers {
   /** One that stops gives its claim back, and only then can it start here again. */
   #runOwn(): void {
     if (this.#isStopping) return;
-    for (const [handler, job] of this.#running) if (!this.#owns(job)) handler.stop();
+    for (const handler of this.#running)
+      if (!this.#owns(handler.parts, handler.partition)) handler.stop();
     for (const parts of this.#parts) {
-      const jobs = [...this.#running.values()].filter((job) => job.parts === parts);
-      const taken = new Set(jobs.map(({ partition }) => partition.client.partition));
+      const running = [...this.#running].filter((handler) => handler.parts === parts);
+      const taken = new Set(running.map(({ partition }) => partition.client.partition));
       for (const { partition } of this.#services.logs.partitionsOf(parts.calls.topic))
-        if (this.#owns({ parts, partition }) && !taken.has(partition.client.partition))
-          void this.#run({ parts, partition });
+        if (this.#owns(parts, partition) && !taken.has(partition.client.partition))
+          void this.#run(new PartitionHandler(parts, partition, this.#holder));
     }
   }
 
-  #owns({ parts, partition: { client, changes } }: Job): boolean {
+  #owns(parts: HandlerParts, { client, changes }: FollowedPartition): boolean {
     const { shares } = this.#services;
     return (
       !changes.isClosed &&
@@ -145,9 +139,8 @@ export class Handlers {
     );
   }
 
-  async #run(job: Job): Promise<void> {
-    const handler = new PartitionHandler(job.parts, job.partition, this.#holder);
-    this.#running.set(handler, job);
+  async #run(handler: PartitionHandler): Promise<void> {
+    this.#running.add(handler);
     await handler.run();
     this.#running.delete(handler);
     this.#changes.notify();
@@ -155,19 +148,13 @@ export class Handlers {
   }
 
   metrics(): MetricFamily[] {
-    return handlerMetrics(this.#parts, [...this.#running.keys()], this.#abandoned);
+    return handlerMetrics(this.#parts, [...this.#running], this.#abandoned);
   }
 
   failuresOf(name: string): HandlerFailures {
     const found = this.#parts.find(({ calls }) => calls.handler.name === name);
     if (found === undefined) throw new RangeError(`the app has no handler ${JSON.stringify(name)}`);
-    const { failures } = found;
-    // Programs may take these functions out of the object.
-    return {
-      list: () => failures.list(),
-      retry: (id) => failures.retry(id),
-      discard: (id) => failures.discard(id),
-    };
+    return found.failures;
   }
 
   /** Undefined if there is nothing to wait for. */
@@ -175,7 +162,7 @@ export class Handlers {
     this.#isStopping = true;
     this.#standIns?.close();
     if (this.#running.size === 0) return void this.#changes.close();
-    for (const handler of this.#running.keys()) handler.stop();
+    for (const handler of this.#running) handler.stop();
     return this.#changes
       .until(() => this.#running.size === 0, GRACE_MS + LAST_SAVE_MS)
       .then(() => this.#changes.close());

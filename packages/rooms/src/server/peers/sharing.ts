@@ -3,7 +3,6 @@ import type { Identify, Sharing } from '../api.ts';
 import { startRelay } from './relay/relay.ts';
 import type { PeerOptions } from './shares/api.ts';
 import { ServerShares } from './shares/server-shares.ts';
-import { sharedLog } from '../bridges/shared-log.ts';
 import { PeerCalls } from './calls/peer-calls.ts';
 import { StreamError } from '../streams/api.ts';
 import { forwardVisits } from '../streams/forwarded-visit.ts';
@@ -24,11 +23,12 @@ export function sharingWith(options: SharingOptions): Sharing {
   if (!Number.isInteger(standbys) || standbys < 0)
     throw new RangeError(`standbys is ${standbys}: use a whole number from 0 on`);
   return {
-    createCalls: (parts) => new PeerCalls(parts, { StreamError }),
+    createPeers(parts) {
+      const shares = new ServerShares(options, parts);
+      return { shares, calls: new PeerCalls({ ...parts, shares }, { StreamError }) };
+    },
     forwardVisits,
-    sharedLog,
     StandIns,
-    createShares: (parts) => new ServerShares(options, parts),
     startRelay: (pages, channel) => startRelay(pages, channel, options.identify),
   };
 }

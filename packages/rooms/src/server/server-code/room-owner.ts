@@ -1,13 +1,12 @@
 /** What a `ServerRoom` asks of the server that has its room. Values are encoded and decoded by the caller. */
-import type { Cluster } from '@odradek/client';
 import type { Preloaded } from '../../preload/format.ts';
 import { QUERY_ROWS_MAX } from '../../queries/selection.ts';
 import type { RoomRecord } from '../../records/room-record.ts';
-import { eventOfServer } from '../admission/event-lookup.ts';
+import { findEvent, type EventName } from '../admission/event-lookup.ts';
 import { atRoom, type Call, type InRoom } from '../peers/calls/api.ts';
 import { ownTopic, type InTopic } from '../peers/calls/same-topic.ts';
 import { deleteRoom, finishDeletion } from '../erasure/delete-room.ts';
-import { eraseEvent } from '../erasure/erase-event.ts';
+import { eraseEvent, type Erased } from '../erasure/erase-event.ts';
 import type { EraseStores } from '../erasure/stores.ts';
 import {
   reasonToStop,
@@ -27,10 +26,7 @@ import type { Services } from '../services.ts';
 
 const QUERY_BYTES_MAX = 64 * 2 ** 20;
 
-export interface NamedEvent extends InTopic {
-  readonly offset: number;
-  readonly timestampMs: number | undefined;
-}
+export type NamedEvent = InTopic & EventName;
 
 export interface RoomOwner {
   readonly write: Call<RoomWrite, Written>;
@@ -46,7 +42,7 @@ export interface RoomOwner {
     NamedEvent & { readonly content: Accepted },
     { readonly content: Accepted; readonly eventOffset: number } | undefined
   >;
-  readonly erase: Call<NamedEvent, { readonly isFound: boolean; readonly isErased: boolean }>;
+  readonly erase: Call<NamedEvent, Erased>;
   readonly delete: Call<InRoom, { readonly isErased: boolean }>;
   /** Finishes a `delete` or an `erase` that was cut off. */
   readonly finish: Call<RoomDeletion | EventErasure, string | undefined>;
@@ -54,15 +50,12 @@ export interface RoomOwner {
 
 export function roomOwner(
   services: Services,
-  cluster: Cluster,
   eraseStores: EraseStores,
   unfinished: UnfinishedErasures,
 ): RoomOwner {
   const { app, logs } = services;
   const logOf = (request: InTopic): RoomLog => logs.of(ownTopic(app, request).name, request.room);
-  const remove = atRoom(services, 'delete', ({ room }) =>
-    deleteRoom(services, cluster, unfinished, room),
-  );
+  const remove = atRoom(services, 'delete', ({ room }) => deleteRoom(services, unfinished, room));
   return {
     write: ownerWrites(services),
     get: atRoom(services, 'get', (request) => {
@@ -82,7 +75,8 @@ export function roomOwner(
       preload(services, { ...request, from: ownTopic(app, request) }),
     ),
     markFor: atRoom(services, 'mark', async (request) => {
-      const event = await eventOfServer(logOf(request).partition, request.room, request);
+      const { partition } = logOf(request);
+      const event = await partition.whenSynced(() => findEvent(partition, request.room, request));
       return event && { content: changeMark(event, request.content), eventOffset: event.offset };
     }),
     erase: atRoom(services, 'erase event', (request) =>
@@ -92,7 +86,7 @@ export function roomOwner(
       const { otherTopics } = services;
       if (erasure.type === 'room') {
         const topics = await otherTopics.followAll();
-        return reasonToStop(finishDeletion(services, cluster, erasure, topics));
+        return reasonToStop(finishDeletion(services, erasure, topics));
       }
       const { topic, room } = erasure;
       // An operator may have deleted the topic since.

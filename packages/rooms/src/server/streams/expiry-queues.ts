@@ -4,7 +4,7 @@
  * server needs one timer and no memory for each stream.
  */
 import type { TimerHandle } from '@odradek/ports';
-import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
+import { utf8Decode } from '@odradek/protocol/core';
 import type { LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
 import { fraction } from '../waiting.ts';
@@ -43,8 +43,7 @@ export class ExpiryQueues {
     const onRecord = (record: LogRecord): void => {
       if (record.value !== null) this.#wakeAt(dueOf(record));
     };
-    for (const { room } of QUEUES)
-      this.#services.logs.state.partition.listen(room, { onRecord, onDeleted() {} });
+    for (const { room } of QUEUES) this.#services.logs.state.partition.listen(room, { onRecord });
     this.#sweep();
   }
 
@@ -55,12 +54,10 @@ export class ExpiryQueues {
 
   /** The stream is looked at by `atMs`, but not within a minute. */
   async add(topic: string, room: string, atMs: number): Promise<void> {
-    const { clock, logs, serverWriter } = this.#services;
+    const { clock, logs } = this.#services;
     const nowMs = Math.round(clock.wallTimeMs());
     const queue = QUEUES.findLast(({ delayMs }) => nowMs + delayMs <= atMs) ?? QUEUES[0]!;
-    const row = { room: queue.room, key: `${topic}|${room}`, author: null };
-    const value = utf8Encode(String(nowMs + queue.delayMs));
-    await serverWriter.append(logs.state, row, { value, headers: [] });
+    await logs.changeState(queue.room, `${topic}|${room}`, () => String(nowMs + queue.delayMs));
   }
 
   close(): void {
@@ -112,13 +109,12 @@ export class ExpiryQueues {
   }
 
   async #visit(row: LogRecord): Promise<void> {
-    const { app, logs, serverWriter } = this.#services;
+    const { app, logs } = this.#services;
     const [topic = '', room = ''] = row.key!.split('|');
     const againMs = app.topics.has(topic) ? await this.#inspect(topic, room) : Infinity;
     if (againMs !== Infinity) await this.add(topic, room, againMs);
     // The row stays if it was written again meanwhile.
-    await serverWriter.change(logs.state, row.room, row.key!, (value) =>
-      value !== undefined && utf8Decode(value) === utf8Decode(row.value!) ? null : undefined,
-    );
+    const due = utf8Decode(row.value!);
+    await logs.changeState(row.room, row.key!, (text) => (text === due ? null : undefined));
   }
 }

@@ -5,7 +5,7 @@
  * notes in the source that it is forked, which fails once that is deleted, and only then creates itself. So whoever
  * deletes the source sees the references of all forks that can ever exist.
  */
-import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
+import { utf8Decode } from '@odradek/protocol/core';
 import type { Services } from '../services.ts';
 import { requestErasure } from '../erasure/files.ts';
 import { NOTHING, noted, type Step } from './changes.ts';
@@ -81,21 +81,14 @@ export class Lifetimes {
     return this.#remove(stream, author, (state) => settingsOf(state, defaults) && !isEmpty(state));
   }
 
-  async addReference(topic: string, { room, id }: Reference, fork: string): Promise<void> {
-    const { logs, serverWriter } = this.#services;
-    const row = { room: referencesOf(topic, room), key: id, author: null };
-    await serverWriter.append(logs.state, row, { value: utf8Encode(fork), headers: [] });
+  /** Writes the name of the fork into the reference's row. Null deletes the row. */
+  setReference(topic: string, { room, id }: Reference, fork: string | null): Promise<void> {
+    return this.#services.logs.changeState(referencesOf(topic, room), id, () => fork);
   }
 
   async removeReference(topic: string, reference: Reference): Promise<void> {
-    await this.#removeRow(topic, reference);
+    await this.setReference(topic, reference, null);
     await this.#collectSource({ topic, room: reference.room });
-  }
-
-  async #removeRow(topic: string, { room, id }: Reference): Promise<void> {
-    const { logs, serverWriter } = this.#services;
-    const row = { room: referencesOf(topic, room), key: id, author: null };
-    await serverWriter.append(logs.state, row, { value: null, headers: [] });
   }
 
   async #inspect(stream: FollowedStream): Promise<number> {
@@ -158,7 +151,7 @@ export class Lifetimes {
       for (const { key, value, timestampMs } of rows) {
         if (this.#nowMs() - timestampMs < CREATION_MS_MAX) return true;
         if ((await this.#forkIdOf({ topic, room: utf8Decode(value!) })) === key) return true;
-        await this.#removeRow(topic, { room, id: key! });
+        await this.setReference(topic, { room, id: key! }, null);
       }
     return false;
   }

@@ -1,18 +1,19 @@
 /**
- * The log for a bridge whose server has peers. A bridge has to notice that a partition was read anew. So each answer
- * names the *reading* that it comes from, and another reading, also that of a new owner, counts as a restart.
+ * The log as bridges see it. Each method runs where its partition is, which may be on a peer. A bridge has to notice
+ * that a partition was read anew. So each answer of a peer names the *reading* that it comes from, and another reading,
+ * also that of a new owner, counts as a restart.
  */
 import { partitionOfRoom } from '../../records/partition.ts';
 import { routed, type Call, type InPartition } from '../peers/calls/api.ts';
-import { allPartitionsOf, logAt } from '../peers/calls/partitions.ts';
 import type { InTopic } from '../peers/calls/same-topic.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { Services } from '../services.ts';
-import type { OutsideChange, SourceLog, StoredRow, Witness } from './api.ts';
-import type { ChangeWriter } from './change-writer.ts';
+import type { BridgePort, OutsideChange, StoredRow, Witness } from './api.ts';
+import { ChangeWriter } from './change-writer.ts';
 import { sourceOf } from './chunks.ts';
 import { effectsOf, rowsOf } from './stored-rows.ts';
-import { lastPositionOf } from './witnesses.ts';
+import { isInLog } from './witnesses.ts';
+import { logIdOf } from '../log/log-id.ts';
 
 /** How often an idle bridge asks the owners. */
 const WATCH_MS = 10_000;
@@ -26,7 +27,7 @@ interface WithChanges extends InTopic {
 }
 
 interface PositionRequest extends InPartition, OfSource, InTopic {
-  /** Owners of earlier versions ignore it, and wait for their store. */
+  /** If the log has this write, a store that is being built is not awaited. Owners of earlier versions ignore it. */
   readonly witness?: Witness;
 }
 
@@ -34,11 +35,6 @@ interface RowsRequest extends InPartition, OfSource {
   readonly count: number;
   readonly afterRoom: string | undefined;
   readonly before: number;
-}
-
-export interface SharedLog {
-  restarts(): number;
-  logOf(source: string, id: SourceLog['id']): SourceLog;
 }
 
 class Readings {
@@ -58,12 +54,13 @@ class Readings {
     work: (request: Request, partition: FollowedPartition) => Promise<Answer>,
     isOrdered = false,
   ): Call<Request, Answer> {
-    const { logs, random } = this.#services;
+    const { logs, random, calls } = this.#services;
+    if (calls === undefined) return (request) => work(request, logs.logAt(request).partition);
     const call = routed(
       this.#services,
       name,
       async (request: Request) => {
-        const { partition } = logAt(logs, request);
+        const { partition } = logs.logAt(request);
         if (!this.#names.has(partition)) this.#names.set(partition, random.uint32());
         const answer = await work(request, partition);
         return { answer, reading: `${this.#names.get(partition)}:${partition.restarts}` };
@@ -83,12 +80,13 @@ class Readings {
   }
 }
 
-export function sharedLog(
+export function sourceLogs(
   services: Services,
-  writer: ChangeWriter,
   ready: Promise<void>,
-): SharedLog {
+): Pick<BridgePort, 'logOf' | 'restarts'> {
   const { app, logs, clock, warnings } = services;
+  const isAlone = services.shares === undefined;
+  const writer = new ChangeWriter(services);
   const readings = new Readings(services);
   const write = readings.call(
     'bridge write',
@@ -98,16 +96,22 @@ export function sharedLog(
   );
   const touch = readings.call('bridge reading', () => Promise.resolve());
   const sync = readings.call('bridge sync', (_, it) => it.whenSynced(async () => it.nextOffset));
-  // The owner may not be the one that has answered `sync`.
-  const position = readings.call(
-    'bridge position',
-    ({ source, room, witness }: PositionRequest, it) =>
-      lastPositionOf(it, sourceOf(source), room, witness),
-  );
+  // Among peers, the owner may not be the one that has answered `sync`.
+  const whenRead = <T>(it: FollowedPartition, work: () => Promise<T>): Promise<T> =>
+    isAlone && it.hasCaughtUp ? work() : it.whenSynced(work);
+  const position = readings.call('bridge position', async (request: PositionRequest, it) => {
+    const { room, witness } = request;
+    const source = sourceOf(request.source);
+    const last = (): Promise<number> => it.ask(({ writes }) => writes.last(room, source.writer));
+    if (witness === undefined) return whenRead(it, last);
+    // After a failed search the store gives the answer, or reports why the log cannot be read.
+    const isFound = !it.hasCaughtUp && (await isInLog(it, source, witness).catch(() => false));
+    return isFound ? witness.position : it.whenSynced(last);
+  });
   const effects = readings.call(
     'bridge effects',
     ({ room, changes }: InPartition & WithChanges, it) =>
-      it.whenSynced(() => effectsOf(it, room, changes)),
+      whenRead(it, () => effectsOf(it, room, changes)),
   );
   const someRows = readings.call('bridge rows', rowsOfSomeRooms);
   const placeOf = async (room: string, topic: string): Promise<InPartition & InTopic> => {
@@ -116,9 +120,9 @@ export function sharedLog(
   };
   let watchedMs = -Infinity;
   const watch = (): void => {
-    if (clock.monotonicMs() - watchedMs < WATCH_MS) return;
+    if (isAlone || clock.monotonicMs() - watchedMs < WATCH_MS) return;
     watchedMs = Infinity;
-    void Promise.all([...app.topics.keys()].flatMap((it) => allPartitionsOf(logs, it).map(touch)))
+    void Promise.all([...app.topics.keys()].flatMap((it) => logs.allPartitionsOf(it).map(touch)))
       .catch((error: unknown) => {
         if (!logs.state.partition.changes.isClosed)
           warnings.warn('a bridge cannot reach the owner of a partition', { error });
@@ -126,10 +130,18 @@ export function sharedLog(
       .then(() => (watchedMs = clock.monotonicMs()));
   };
   return {
-    restarts: () => logs.state.partition.restarts + readings.changeCount,
-    logOf: (source, id) => ({
-      // A bridge that runs asks for it every second.
-      id: (outdated) => id(outdated).then((found) => (watch(), found)),
+    restarts: () =>
+      isAlone
+        ? logs.all().reduce((sum, { partition }) => sum + partition.restarts, 0)
+        : logs.state.partition.restarts + readings.changeCount,
+    logOf: (source) => ({
+      async id(outdated) {
+        await ready;
+        const id = await logIdOf(services, source, outdated);
+        // A bridge that runs asks for it every second.
+        watch();
+        return id;
+      },
       write: async (room, topic, changes) =>
         write({ ...(await placeOf(room, topic)), source, changes: changes.map(declaredFields) }),
       hasWritten: async (topic, witness) =>
@@ -137,14 +149,21 @@ export function sharedLog(
         witness.position,
       async sync(topic) {
         await ready;
-        await Promise.all(allPartitionsOf(logs, topic).map(sync));
+        await Promise.all(logs.allPartitionsOf(topic).map(sync));
       },
       positionOf: async (room, topic) => position({ ...(await placeOf(room, topic)), source }),
       effectsOf: async (room, topic, changes) =>
         effects({ ...(await placeOf(room, topic)), changes: changes.map(declaredFields) }),
       async *rows(topic, count) {
         await ready;
-        for (const place of allPartitionsOf(logs, topic)) {
+        for (const place of logs.allPartitionsOf(topic)) {
+          // An answer of a peer has whole rooms. A server that is alone need not hold so many rows.
+          if (isAlone) {
+            const { partition } = logs.logAt(place);
+            if (!partition.hasCaughtUp) await partition.sync();
+            yield* rowsOf(partition, sourceOf(source), count);
+            continue;
+          }
           const request = { ...place, source, count, before: await sync(place) };
           const { changeCount } = readings;
           let afterRoom: string | undefined;
