@@ -269,6 +269,12 @@ export const CAMPAIGNS = [
     rounds: 40,
   },
   {
+    name: 'release-model',
+    what: 'generated releases of an app that add, retire, rename and hide fields, with rollbacks, old pages and bursts of rechecks',
+    test: 'test/rooms/model/releases/releases.test.ts',
+    rounds: 40,
+  },
+  {
     name: 'room-model-shared',
     what: 'the model of a room, with presence, on gateways that share the partitions and join, leave, freeze and die',
     test: 'test/rooms/model/model.test.ts',

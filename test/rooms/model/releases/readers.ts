@@ -1,0 +1,105 @@
+/** Compares each reader with the model. Each function throws if they differ. */
+import { deepStrictEqual } from 'node:assert';
+import { preloadedQuery } from '@odradek/rooms';
+import { optionsOf } from './app.ts';
+import type { Device } from './device.ts';
+import { answerTo, nameOf, secretsIn } from './model.ts';
+import type { Person, Question, Release, Value } from './model.ts';
+import type { Site } from './site.ts';
+
+type Rows = Iterable<{ readonly key: string | null; readonly value: unknown }>;
+
+const pairsOf = (rows: Rows): [string, unknown][] => Array.from(rows, (it) => [it.key!, it.value]);
+
+export function expectEqual(subject: string, actual: unknown, expected: unknown): void {
+  deepStrictEqual({ [subject]: actual }, { [subject]: expected });
+}
+
+function expectNoneHidden(site: Site, person: Person, subject: string, secrets: string[]): void {
+  const visible = site.secretsOf(person);
+  const hidden = secrets.filter((secret) => !visible.includes(secret));
+  expectEqual(`hidden from ${person.id}, but in ${subject}`, hidden, []);
+}
+
+const fieldsOf = (index: readonly string[], release: Release): string =>
+  index.map((id) => nameOf(release, id)).join();
+
+/** The page must be online. Returns the kinds of comparisons that it has made. */
+export function expectPage(site: Site, device: Device): string[] {
+  const { person, queries } = device;
+  const { release } = site;
+  if (device.release !== release) return expectOtherPage(site, device);
+  const seen = site.seenBy(person);
+  expectEqual(`the rows of ${person.id}`, device.shown(), seen);
+  expectEqual(`the error of ${person.id}'s loop`, device.loopError, undefined);
+  expectEqual(`the loop of ${person.id}`, device.followed, seen);
+  return queries.flatMap(({ question, ...stores }) => {
+    const all = answerTo(question, release, seen);
+    const { rows, isComplete, hasMore } = stores.rows.getSnapshot();
+    expectEqual(
+      `${JSON.stringify(question)} of ${person.id}`,
+      { rows: pairsOf(rows), isComplete, hasMore, count: stores.count.getSnapshot().count },
+      {
+        rows: all.slice(0, question.limit),
+        isComplete: true,
+        hasMore: all.length > question.limit,
+        count: all.length,
+      },
+    );
+    return all.length > 0 ? ['answer of a page'] : [];
+  });
+}
+
+/** A page of another release may lack rows, but it shows nothing that the running release hides. */
+function expectOtherPage(site: Site, device: Device): string[] {
+  const { person, queries, release } = device;
+  const shown = [[...device.shown()], queries.map(({ rows }) => pairsOf(rows.getSnapshot().rows))];
+  expectNoneHidden(site, person, 'a page of another release', secretsIn(JSON.stringify(shown)));
+  if (release === undefined || release.number > site.release.number) return ['other page'];
+  const indexes = site.release.indexes.map((index) => fieldsOf(index, site.release));
+  if (queries.every(({ question }) => indexes.includes(fieldsOf(question.index, release))))
+    return ['other page'];
+  const isOutdated = Boolean(device.front.getSnapshot().outdated);
+  expectEqual(`${person.id}'s page has lost an index, and is outdated`, isOutdated, true);
+  return ['outdated page'];
+}
+
+export async function expectCleanStorage(site: Site, device: Device): Promise<void> {
+  expectNoneHidden(site, device.person, 'the storage', await device.storedSecrets());
+}
+
+/** Each read of server code that takes a `user`. */
+export async function expectServer(
+  site: Site,
+  user: Person,
+  question: Question | undefined,
+): Promise<void> {
+  const { room, release } = site;
+  const staff = site.staff as never;
+  const seen = site.seenBy(user);
+  const got = new Map<string, unknown>();
+  for (const key of site.rows.keys()) {
+    const row = await room.get(staff, key, { user });
+    if (row !== undefined) got.set(key, row.value);
+  }
+  expectEqual(`get for ${user.id}`, got, seen);
+  expectEqual(`read for ${user.id}`, new Map(pairsOf(await room.read(staff, { user }))), seen);
+  const everything = await room.preload(staff, { user });
+  expectNoneHidden(site, user, 'a preload', secretsIn(JSON.stringify(everything)));
+  if (question === undefined) return;
+
+  const query = optionsOf(question, release);
+  const forUser = { ...(query as object), user } as never;
+  const preloaded = await room.preload(staff, { user, query });
+  const all: [string, Value][] = answerTo(question, release, seen);
+  const first = all.slice(0, question.limit);
+  expectEqual(
+    `${JSON.stringify(question)} of server code for ${user.id}`,
+    {
+      rows: pairsOf(await room.query(staff, forUser)),
+      count: await room.count(staff, forUser),
+      preloaded: pairsOf(preloadedQuery(undefined, staff, preloaded, query).getSnapshot().rows),
+    },
+    { rows: first, count: all.length, preloaded: first },
+  );
+}
