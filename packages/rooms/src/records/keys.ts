@@ -36,6 +36,8 @@ export const SOURCE_HEADER = 'odradek.source';
 export const TABLE_HEADER = 'odradek.table';
 /** In a row of which a view shows only some fields: a checksum of the value as it is shown. It never reaches the log. */
 export const VIEW_HEADER = 'odradek.view';
+/** In such a row: the hidden fields that the schema would fill in, as a JSON list. It never reaches the log either. */
+export const HIDDEN_HEADER = 'odradek.hidden';
 
 /**
  * - deleted: all earlier records of the room are deleted.
