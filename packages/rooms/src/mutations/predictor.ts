@@ -9,6 +9,7 @@ import type { CopiedRecord } from '../client/storage/format.ts';
 import type { OrderedMap } from '../client/store/ordered-map.ts';
 import type { Below, Layer, Records } from '../client/store/overlay.ts';
 import { sortableNumber, tableOfKey } from '../queries/tables.ts';
+import { hidingAs } from '../records/hidden-fields.ts';
 import { match } from '../records/patterns.ts';
 import { RefusalGuard } from '../refusals/refusal-guard.ts';
 import type { Mutation } from './api.ts';
@@ -64,10 +65,15 @@ export class CallPredictor implements Predictor {
     this.#failures.delete(layer);
     if (verdict === undefined) return rows;
     if ('changes' in verdict) {
+      const [, viewed] = patternOf(this.#room);
       for (const [key, value] of verdict.changes) {
         const table = tableOfKey(key);
-        const headers = withVersion([], verdict.tables.get(table)!.version ?? 1);
-        if (held || !table) rows.set(key, value ? { ...call, key, value, headers } : undefined);
+        if (table && !held) continue;
+        const described = verdict.tables.get(table)!;
+        const headers = withVersion([], described.version ?? 1);
+        const row = value ? { ...call, key, value, headers } : undefined;
+        const isViewed = viewed.includes(described.name);
+        rows.set(key, row && isViewed ? hidingAs(row, below.get(key), described) : row);
       }
       predictions.set(layer, { state: 'accepted', value: verdict.result });
     } else if (verdict.cause === undefined) {

@@ -9,6 +9,7 @@ import { selectedOf } from '../queries/selected-rows.ts';
 import { QUERY_OPTIONS } from '../queries/option-tables.ts';
 import { selectionOf, type Selection } from '../queries/selection.ts';
 import { keyInTable, splitName, storedKeyOf, tableOfKey } from '../queries/tables.ts';
+import { withoutHidden } from '../records/hidden-fields.ts';
 import { problemOfKey } from '../records/keys.ts';
 import { applyPatch } from '../records/patch.ts';
 import type { RefusalName } from '../wire/messages.ts';
@@ -51,12 +52,42 @@ async function reading<T>(read: () => T | Promise<T>): Promise<T> {
   }
 }
 
+function migrated(table: Mutation['topic'], row: Valued): Uint8Array | null {
+  try {
+    return lifted(table, row).value;
+  } catch (cause) {
+    throw new SchemaMismatch(`a row of ${table.name} cannot be migrated`, { cause });
+  }
+}
+
+/** Leaves out the fields that a view hides from a prediction, also after the run's own changes of the row. */
+class ShownCodec extends RowCodec {
+  readonly #table: Mutation['topic'];
+  /** The stored rows that the run has read, if they have headers. */
+  readonly #rows = new Map<string, Valued>();
+
+  constructor(table: Mutation['topic']) {
+    super(table.value);
+    this.#table = table;
+  }
+
+  noteRead(key: string, row: Valued): void {
+    if (row.headers.length > 0) this.#rows.set(key, row);
+  }
+
+  override decode(key: string, bytes: Uint8Array): Promise<unknown> {
+    const row = this.#rows.get(key);
+    const output = super.decode(key, bytes);
+    return row ? output.then((it) => withoutHidden(it, row, this.#table)) : output;
+  }
+}
+
 export function draftOf(
   table: Mutation['topic'],
   { stored, steps, changes }: Run,
 ): TableTransaction<unknown> {
   const [, name] = splitName(table.name);
-  const codec = new RowCodec(table.value);
+  const codec = new ShownCodec(table);
 
   /** A key often comes from a user, and must not lead into another table. */
   function checked(key: string): string {
@@ -72,11 +103,8 @@ export function draftOf(
     const changed = changes.get(key);
     steps.spend(((changed ?? row?.value)?.length ?? 0) / BYTES_PER_STEP);
     if (changed !== undefined || row === undefined) return changed ?? null;
-    try {
-      return lifted(table, row).value;
-    } catch (cause) {
-      throw new SchemaMismatch(`a row of ${table.name} cannot be migrated`, { cause });
-    }
+    codec.noteRead(key, row);
+    return migrated(table, row);
   }
 
   const storedRow = (key: string): Promise<Valued | undefined> => reading(() => stored.get(key));

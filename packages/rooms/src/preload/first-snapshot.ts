@@ -4,6 +4,7 @@ import { lifted, withVersion } from '@odradek/client/versions';
 import type { Readable, RoomMessage, RowsSnapshot, TimelineSnapshot } from '../client/api.ts';
 import type { AnyTopic } from '../client/front/messages.ts';
 import { keyInTable } from '../queries/tables.ts';
+import { withoutHidden } from '../records/hidden-fields.ts';
 import { PRELOADED_VERSION, unescaped, unpacked } from './format.ts';
 import type { Preloaded, PreloadedRecord } from './format.ts';
 
@@ -77,7 +78,7 @@ function decoded(
   try {
     const bytes = lifted(topic, record).value!;
     const value = codec.decode(bytes, true);
-    return value instanceof Promise ? value : { value };
+    return value instanceof Promise ? value : { value: withoutHidden(value, record, topic) };
   } catch {
     return undefined;
   }

@@ -1,5 +1,6 @@
 export * from './actors.ts';
 export * from './digest.ts';
+export { withoutHidden } from './hidden-fields.ts';
 export * from './keys.ts';
 export * from './patch.ts';
 export * from './room-record.ts';

@@ -1,6 +1,6 @@
 /** Creates what the pages and the streams of a room server share. */
 import { storingTopicOf, tablesOf } from '../app/tables.ts';
-import { warnOfSlips } from './admission/schema-fields.ts';
+import { readViewedSchemas, warnOfSlips } from './admission/schema-fields.ts';
 import type { RecheckOptions, RoomServerOptions } from './api.ts';
 import { controlTopicOf } from './log/create-topics.ts';
 import { LeaderWatch } from './log/leader-watch.ts';
@@ -46,6 +46,7 @@ export function createServices(
   const { app, cluster, localBroker, stores, logger, budgets, isAlone = false } = options;
   const { clock, random } = cluster.host;
   warnOfSlips(app, logger);
+  readViewedSchemas(app);
   const warnings = new RareWarnings(logger, clock);
   const counters = new Counters(app.topics.keys(), clock);
   const brokers = {

@@ -3,7 +3,7 @@ import type { Topic } from '@odradek/client';
 import { orElse, whenKnown, type MaybePromise } from '@odradek/client/maybe-promise';
 import { lifted, withVersion } from '@odradek/client/versions';
 import type { Loading, RefusedWrite, Room, RoomMessage } from '@odradek/rooms/client';
-import { updatedRow } from '@odradek/rooms/records';
+import { updatedRow, withoutHidden, type RoomRecord } from '@odradek/rooms/records';
 import type { RefusedChange } from '../refused-change.ts';
 import type { RoomBus } from '../state-bus.ts';
 import type { RoomEvent } from '../view.ts';
@@ -35,6 +35,7 @@ export class RoomTopic {
   readonly raw: Topic<string, Uint8Array | null, string, Decoded | null> & {
     isRaw: true;
     isUnfit(value: Decoded): boolean;
+    withoutHidden(value: Decoded | null, record: RoomRecord): Decoded | null;
   };
   readonly #topic: Topic<string, unknown>;
   readonly #events: RoomTopicEvents;
@@ -58,7 +59,15 @@ export class RoomTopic {
     this.#events = events;
     const encode = (bytes: Uint8Array | null): Uint8Array => bytes!;
     const value = { ...topic.value, encode, decode: (bytes: Uint8Array) => this.decode(bytes) };
-    this.raw = { ...topic, value, tombstones: true, isRaw: true, isUnfit: (it) => 'error' in it };
+    this.raw = {
+      ...topic,
+      value,
+      tombstones: true,
+      isRaw: true,
+      isUnfit: (it) => 'error' in it,
+      withoutHidden: (it, record) =>
+        it && 'value' in it ? { ...it, value: withoutHidden(it.value, record, topic) } : it,
+    };
   }
 
   /** Returns a promise only if the schema does, so that a write shows within its call. */

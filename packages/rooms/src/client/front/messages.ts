@@ -7,6 +7,7 @@ import { serdes } from '@odradek/client/serdes';
 import { VERSION_HEADER, lifted, versionOf, withVersion } from '@odradek/client/versions';
 import { utf8Encode } from '@odradek/protocol/utf8';
 import { EDITED_HEADER, REPLACES_HEADER, editOf } from '../../records/changes.ts';
+import { withoutHidden } from '../../records/hidden-fields.ts';
 import { RESERVED_HEADERS, problemOfKey } from '../../records/keys.ts';
 import { joinFields } from '../../records/patch.ts';
 import type { Content, RoomRecord } from '../../records/room-record.ts';
@@ -24,6 +25,8 @@ export interface AnyTopic extends Topic<string, unknown, unknown, unknown> {
   readonly isRaw?: boolean;
   /** Set by them, too. Their codec returns its failures. */
   isUnfit?(value: unknown): boolean;
+  /** Set by them, too. Their codec wraps the schema's output, so they take the hidden fields out of it themselves. */
+  withoutHidden?(value: unknown, record: RoomRecord): unknown;
   /** Set by `mutation`. */
   readonly mutations?: ReadonlyMap<string, unknown>;
   readonly predictorFor?: (room: RoomContext) => Predictor;
@@ -161,12 +164,17 @@ export function decodeMessage<V>(
     timestampMs,
     author,
     key: topic.followedAs ? keyInTable(key!) : key,
-    value,
+    value: headers.length === 0 ? value : shownValue(topic, value, record),
     headers,
     isPending,
     ...(edit && { editedMs: +edit[0]! }),
   }));
 }
+
+const shownValue = <V>(topic: AnyTopic, value: V, record: RoomRecord): V =>
+  topic.withoutHidden
+    ? (topic.withoutHidden(value, record) as V)
+    : withoutHidden(value, record, topic);
 
 /** Undefined if the value does not fit the topic, which is reported. */
 export const decodeOrSkip = <V>(

@@ -1,5 +1,6 @@
 import { whenKnown, type MaybePromise } from '@odradek/client/maybe-promise';
 import { tableOfKey } from '../../queries/tables.ts';
+import { hidingAs } from '../../records/hidden-fields.ts';
 import { updatedRow } from '../../records/updates.ts';
 import type { Loading, RoomMessage, Rows, RowsSnapshot } from '../api.ts';
 import type { CopyUpdate, Want } from '../link.ts';
@@ -69,6 +70,7 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
       return resultOf(false);
     }
     if (!row.value) return resultOf(true);
+    if (topic.value.schema) row = hidingAs(row, below.get(key), topic);
     return whenKnown(decodeOrSkip(this.room, topic, key, row), (it) =>
       resultOf(it && !topic.isUnfit?.(it.value)),
     );

@@ -1,5 +1,6 @@
 import { versionOf } from '@odradek/client/versions';
-import { editOf } from '../../records/changes.ts';
+import { editOf, headerText } from '../../records/changes.ts';
+import { HIDDEN_HEADER } from '../../records/keys.ts';
 import type { RoomRecord } from '../../records/room-record.ts';
 import { digestTimeOf } from '../../records/digest.ts';
 
@@ -11,7 +12,9 @@ export const isSameBytes = (one: Bytes, other: Bytes): boolean =>
 /** Whether a write cannot tell two rows apart. */
 export const isSameRow = (one: RoomRecord | undefined, other: RoomRecord | undefined): boolean =>
   one && other
-    ? isSameBytes(one.value, other.value) && versionOf(one) === versionOf(other)
+    ? isSameBytes(one.value, other.value) &&
+      versionOf(one) === versionOf(other) &&
+      headerText(one, HIDDEN_HEADER) === headerText(other, HIDDEN_HEADER)
     : one === other;
 
 /** Whether two records are the same state of the same record in the log. Pending ones are not in the log. */

@@ -16,7 +16,7 @@ import {
   type Candidate,
   type Validated,
 } from './gate.ts';
-import { validateKeepingHidden } from './keep-hidden.ts';
+import { validateUnderView } from './keep-unknown.ts';
 import { reserveSpace, workOf, type Payer } from './metering.ts';
 import { refused } from './validate-form.ts';
 import { sightOf } from './views.ts';
@@ -87,11 +87,9 @@ async function underView(it: Authorization, row: LogRecord): Promise<Accepted | 
   sender.allowance.take('work', workOf(topic, row.value!));
   const user = await sender.user();
   const see = sightOf(sender.services, user, write.room, write.topic, it.plan.tableName)!;
-  const { shown, hides } = see(row) ?? {};
-  if (shown !== undefined && hides)
-    return withValue(it, await validateKeepingHidden(sender, topic, write, row, { shown, hides }));
-  if (shown !== undefined)
-    return withValue(it, await validateWellFormed(WRITERS.user, sender, topic, write, row));
+  const sight = see(row);
+  if (sight !== undefined)
+    return withValue(it, await validateUnderView(sender, topic, write, sight));
   const asMissing = await authorizeWrite(sender, it.plan, write, undefined);
   if ('reason' in asMissing) return asMissing;
   return write.value === null ? NO_CHANGE : refused('NotAllowed', MAY_NOT_WRITE);

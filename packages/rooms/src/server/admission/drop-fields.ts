@@ -35,59 +35,80 @@ export interface Dropped {
   readonly isComplete: boolean;
 }
 
-/** What the stored row already has is left alone. */
-export async function withoutHidden(topic: object, suspects: Suspects): Promise<Dropped> {
+/** The schema's output. Undefined if it refuses the value. */
+export type Converted = { readonly value: unknown } | undefined;
+
+/** Yields each value on which the schema has to be run, and takes the result. So it serves callers that cannot wait, too. */
+type Trials<Result> = Generator<unknown, Result, Converted>;
+
+export interface Search {
+  /** The schema's input, from which the fields are deleted, and its output. */
+  readonly record: unknown;
+  readonly seen: unknown;
+  /** The fields that may be unknown. */
+  readonly paths: Iterable<Path>;
+  readonly probesMax: number;
+}
+
+/** For a write. What the stored row already has is left alone. */
+export async function withoutUnknownFields(topic: object, suspects: Suspects): Promise<Dropped> {
   const { written, seen, convert } = suspects;
   const record = suspects.whole();
+  const paths = missing(written, seen, suspects.stored(), []);
+  const search = dropUnknownFields(topic, { record, seen, paths, probesMax: PROBES_MAX });
+  let step = search.next();
+  while (!step.done) step = search.next(await convert(step.value));
+  return step.value;
+}
+
+export function* dropUnknownFields(topic: object, search: Search): Trials<Dropped> {
+  const { record, seen, probesMax } = search;
   const renamed = renamedByTopic.get(topic) ?? new Map<string, Set<string>>();
   renamedByTopic.set(topic, renamed);
   let [probes, hasDropped] = [0, false];
 
-  const convertWith = async (
-    fields: readonly Field[],
-    value: unknown,
-  ): ReturnType<typeof convert> => {
+  function* convertWith(fields: readonly Field[], value: unknown): Trials<Converted> {
     const originals = fields.flatMap(({ name, parents }) =>
       parents.map((parent) => ({ parent, name, original: parent[name] })),
     );
     for (const { parent, name } of originals) parent[name] = value;
-    const converted = await convert(record);
+    const converted = yield record;
     for (const { parent, name, original } of originals) parent[name] = original;
     return converted;
-  };
-  const areHidden = async (fields: readonly Field[]): Promise<boolean> => {
-    const probed = await convertWith(fields, PROBE);
+  }
+  function* areHidden(fields: readonly Field[]): Trials<boolean> {
+    const probed = yield* convertWith(fields, PROBE);
     if (probed === undefined || showsProbe(probed.value, new Set())) return false;
-    const without = await convertWith(fields, undefined);
+    const without = yield* convertWith(fields, undefined);
     if (without === undefined) return false;
     if (isSameValue(probed.value, seen) && isSameValue(without.value, seen)) return true;
-    const again = (await convert(record))?.value;
+    const again = (yield record)?.value;
     return agrees(probed.value, seen, again) && agrees(without.value, seen, again);
-  };
-  const drop = async (fields: readonly Field[]): Promise<void> => {
-    if (fields.length === 0 || ++probes > PROBES_MAX) return;
-    if (await areHidden(fields)) {
+  }
+  function* drop(fields: readonly Field[]): Trials<void> {
+    if (fields.length === 0 || ++probes > probesMax) return;
+    if (yield* areHidden(fields)) {
       hasDropped = true;
       for (const { name, parents } of fields) for (const parent of parents) delete parent[name];
     } else if (fields.length > 1) {
-      await drop(fields.slice(0, fields.length >> 1));
-      await drop(fields.slice(fields.length >> 1));
+      yield* drop(fields.slice(0, fields.length >> 1));
+      yield* drop(fields.slice(fields.length >> 1));
     } else if (fields[0]!.shape.length <= SHAPE_LENGTH_MAX) {
       const { shape, name } = fields[0]!;
       if (renamed.size >= SHAPES_MAX) renamed.clear();
       renamed.set(shape, (renamed.get(shape) ?? new Set<string>()).add(name));
     }
-  };
+  }
 
   // Outer fields first, because they take the inner ones with them.
   const byDepth: Path[][] = [];
-  for (const path of missing(written, seen, suspects.stored(), []))
+  for (const path of search.paths)
     if (typeof path.at(-1) === 'string') (byDepth[path.length] ??= []).push(path);
   for (const paths of Object.values(byDepth))
-    await drop(
+    yield* drop(
       fieldsAt(paths, record, seen).filter(({ shape, name }) => !renamed.get(shape)?.has(name)),
     );
-  return { value: hasDropped ? record : undefined, isComplete: probes <= PROBES_MAX };
+  return { value: hasDropped ? record : undefined, isComplete: probes <= probesMax };
 }
 
 /** Whether `value` is as `seen`, except where a second run of the schema differs, too, as a random default does. */

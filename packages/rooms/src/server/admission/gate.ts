@@ -26,7 +26,7 @@ import {
   type Decoded,
   type DecodeOptions,
 } from './decode.ts';
-import { withoutHidden } from './drop-fields.ts';
+import { withoutUnknownFields } from './drop-fields.ts';
 import { withNumbersOf } from './exact-numbers.ts';
 import { fieldOf, namesOf, showsAll, whyHidden, type Suspects } from './hidden-fields.ts';
 import { VALUES_PER_RECORD, workOf } from './metering.ts';
@@ -174,7 +174,7 @@ function merged(
   }
 }
 
-function whyTooLarge(
+export function whyTooLarge(
   policy: WriterPolicy,
   app: App,
   write: Candidate,
@@ -249,7 +249,7 @@ const unlessTooLarge = (
 
 async function withoutUnknown(it: Validation, written: unknown): Promise<Valued> {
   const { origin, write, topic, content } = it;
-  const dropped = await withoutHidden(topic, suspectsIn(it, written));
+  const dropped = await withoutUnknownFields(topic, suspectsIn(it, written));
   if (!dropped.isComplete)
     origin.services.warnings.warn(
       'a schema renames too many fields to find all unknown ones: use a strict schema',

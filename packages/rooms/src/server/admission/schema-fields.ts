@@ -2,8 +2,9 @@
 import type { Logger } from '@odradek/ports';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import type { AnyTopic, App } from '../../app/rules.ts';
+import { topicOrTable } from '../../app/tables.ts';
 import { jsonSchemaOf, type JsonSchema } from '../../queries/field-types.ts';
-import { PROBE, showsProbe } from './hidden-fields.ts';
+import { PROBE, showsProbe, type Path } from './hidden-fields.ts';
 
 const PROBED_MAX = 256;
 const SHAPE_LENGTH_MAX = 8192;
@@ -11,16 +12,84 @@ const SHAPE_LENGTH_MAX = 8192;
 interface Known {
   /** Undefined if the schema does not list its fields, or takes others, too. */
   readonly declared: readonly string[] | undefined;
-  /** Whether it lacks a field, by its name and the other fields of the row. */
-  readonly probed: Map<string, boolean>;
+  /** Undefined without Standard JSON Schema. */
+  readonly root: JsonSchema | undefined;
+  /** The top-level fields that it names, also if it takes others. Undefined if it names none. */
+  readonly listed: ReadonlyMap<string, JsonSchema> | undefined;
+  /** What it does with a field, by its name and the other fields of the row. */
+  readonly probed: Map<string, Reaction>;
 }
+
+/** To a value that no declared field takes. */
+type Reaction = 'ignores' | 'shows' | 'refuses';
 
 const knownByTopic = /*@__PURE__*/ new WeakMap<AnyTopic, Known>();
 
 function knownOf(topic: AnyTopic): Known {
-  if (!knownByTopic.has(topic))
-    knownByTopic.set(topic, { declared: declaredBy(topic), probed: new Map() });
-  return knownByTopic.get(topic)!;
+  let known = knownByTopic.get(topic);
+  if (known === undefined) {
+    const root = jsonSchemaOf(topic.value);
+    const members = root ? membersOf(root, root) : [];
+    const fields = members.flatMap(({ properties = {} }) => Object.entries(properties));
+    const listed = fields.length > 0 ? new Map(fields) : undefined;
+    known = { declared: root && namesIn(root), root, listed, probed: new Map() };
+    knownByTopic.set(topic, known);
+  }
+  return known;
+}
+
+const membersBySchema = /*@__PURE__*/ new WeakMap<JsonSchema, JsonSchema[]>();
+
+/** The schemas that a schema consists of, through references, unions and intersections. */
+function membersOf(root: JsonSchema, schema: JsonSchema): JsonSchema[] {
+  if (typeof schema !== 'object') return [{}];
+  let members = membersBySchema.get(schema);
+  if (members !== undefined) return members;
+  members = [];
+  const all = new Set([schema]);
+  for (const each of all) {
+    const { $ref, anyOf = [], oneOf = [], allOf = [] } = each;
+    const parts = [...anyOf, ...oneOf, ...allOf];
+    if ($ref !== undefined)
+      parts.push($ref === '#' ? root : (root.$defs?.[$ref.replace('#/$defs/', '')] ?? {}));
+    if (parts.length === 0 || each.properties) members.push(each);
+    for (const part of parts) all.add(part);
+  }
+  membersBySchema.set(schema, members);
+  return members;
+}
+
+/** The top-level fields that the topic's JSON Schema names. A `default` in it is that of the server's start. */
+export const listedFields = (topic: AnyTopic): Known['listed'] => knownOf(topic).listed;
+
+/** The fields of a row that the topic's JSON Schema rules out. */
+export function undeclaredFields(topic: AnyTopic, row: object): string[] {
+  const { declared, listed } = knownOf(topic);
+  return declared ? Object.keys(row).filter((name) => !listed?.has(name)) : [];
+}
+
+/** Whether the topic's JSON Schema has this place, in each member of a union. Such a field need not be tried. */
+export function declaresPath(topic: AnyTopic, path: Path): boolean {
+  const { root } = knownOf(topic);
+  if (root === undefined) return false;
+  let schemas = new Set([root]);
+  for (const step of path) {
+    const inner = [...schemas]
+      .flatMap((schema) => membersOf(root, schema))
+      .filter(({ type }) => typeof type !== 'string' || type === 'object' || type === 'array')
+      .map((member) => schemaAt(member, step));
+    if (inner.length === 0 || inner.includes(undefined)) return false;
+    schemas = new Set(inner as JsonSchema[]);
+  }
+  return true;
+}
+
+function schemaAt(schema: JsonSchema, step: string | number): JsonSchema | undefined {
+  const { properties = {}, additionalProperties: others, items, prefixItems } = schema;
+  if (typeof step === 'number') return prefixItems ? prefixItems[step] : items;
+  if (Object.hasOwn(properties, step)) return properties[step];
+  // An object that takes anything may be followed by a step that picks some fields.
+  return Object.keys(Object(others)).length > 0 ? (others as JsonSchema) : undefined;
 }
 
 /** Unlike a probe, Standard JSON Schema tells of all members of a union, and needs no row. */
@@ -44,28 +113,59 @@ export function lacksField(
   row: Uint8Array,
   stored: readonly string[],
 ): boolean {
-  const { declared, probed } = knownOf(topic);
+  const { declared } = knownOf(topic);
   if (declared) return !declared.includes(name);
   if (stored.some((field) => name.startsWith(`${field}.`))) return true;
-  if (!topic.value.schema) return false;
-  const shape = JSON.stringify([name, stored]);
-  const lacks = probed.get(shape) ?? ignoresProbe(topic, name, row);
-  if (probed.size > PROBED_MAX) probed.clear();
-  if (shape.length <= SHAPE_LENGTH_MAX) probed.set(shape, lacks);
-  return lacks;
+  return reactionTo(topic, name, row, stored) === 'ignores';
 }
 
-function ignoresProbe(topic: AnyTopic, name: string, row: Uint8Array): boolean {
+/** Takes the same as `lacksField`. True if the schema names the field, and does not merely let it through. */
+export function declaresField(
+  topic: AnyTopic,
+  name: string,
+  row: Uint8Array,
+  stored: readonly string[],
+): boolean {
+  const { root, listed } = knownOf(topic);
+  return root ? listed?.has(name) === true : reactionTo(topic, name, row, stored) === 'refuses';
+}
+
+function reactionTo(
+  topic: AnyTopic,
+  name: string,
+  row: Uint8Array,
+  stored: readonly string[],
+): Reaction {
+  if (!topic.value.schema) return 'shows';
+  const { probed } = knownOf(topic);
+  const shape = JSON.stringify([name, stored]);
+  const reaction = probed.get(shape) ?? probe(topic, name, row);
+  if (probed.size > PROBED_MAX) probed.clear();
+  if (shape.length <= SHAPE_LENGTH_MAX) probed.set(shape, reaction);
+  return reaction;
+}
+
+function probe(topic: AnyTopic, name: string, row: Uint8Array): Reaction {
   try {
     const text = JSON.stringify({ ...JSON.parse(utf8Decode(row)), [name]: PROBE });
     const output: unknown = topic.value.decode(utf8Encode(text), true);
     if (!(output instanceof Promise))
-      return !Object.hasOwn(Object(output), name) && !showsProbe(output, new Set());
+      return Object.hasOwn(Object(output), name) || showsProbe(output, new Set())
+        ? 'shows'
+        : 'ignores';
     output.catch(() => {});
   } catch {
     // The schema has looked at the field.
   }
-  return false;
+  return 'refuses';
+}
+
+/** Reads the schemas of rows with a view at the server's start. A default such as the present time differs later on. */
+export function readViewedSchemas(app: App): void {
+  for (const name of Object.values(app.viewed ?? {}).flat()) {
+    const topic = topicOrTable(app, name);
+    if (topic !== undefined) knownOf(topic);
+  }
 }
 
 export function warnOfSlips({ topics, tables }: App, logger: Logger): void {

@@ -1,10 +1,12 @@
 import { topic } from '@odradek/client';
-import { withVersion } from '@odradek/client/versions';
+import { withVersion, type Migration } from '@odradek/client/versions';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import { describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
 import { defineApp } from '../../app/define-app.ts';
 import { refuse } from '../../app/refusal.ts';
+import { digestTimeOf } from '../../records/digest.ts';
+import { withoutHidden } from '../../records/hidden-fields.ts';
 import { VIEW_HEADER, recordKeyOf } from '../../records/keys.ts';
 import { LogRecord, textHeader } from '../log/log-record.ts';
 import { viewOf } from './views.ts';
@@ -17,16 +19,33 @@ const rowOf = (json = '{"id":1,"price":2}', version = 1): LogRecord =>
     headers: withVersion([textHeader('trace', 'x')], version),
   });
 
-function start(rule: () => unknown, value: z.ZodType = Order) {
+/** The same schema, as a library without Standard JSON Schema has it. */
+const unlisted = (schema: z.ZodType): z.ZodType =>
+  ({ '~standard': { ...schema['~standard'], jsonSchema: undefined } }) as never;
+
+const NO_SCHEMA = 'json' as never;
+
+function start(rule: () => unknown, value: z.ZodType = Order, ...migrations: Migration[]) {
+  const migrate = Object.fromEntries(migrations.map((it, at) => [at + 2, it]));
+  const versions = migrations.length > 0 && { version: migrations.length + 1, migrate };
   const app = defineApp({
-    topics: [topic('work', { keep: 'latest', value })],
+    topics: [topic('work', { keep: 'latest', value, ...versions })],
     authenticate: () => undefined,
     rooms: { firm: { read: () => true, view: { work: rule as () => true } } },
   });
   const warn = vi.fn<(message: string) => void>();
   const show = (row = rowOf(), id = 'ann', table = '') =>
     viewOf({ app, warnings: { warn } as never }, { id }, 'firm', 'work', table)!(row);
-  return { show, warn };
+  const text = (json: string, version = 1): string | undefined => {
+    const shown = show(rowOf(json, version));
+    return shown && utf8Decode(shown.value!);
+  };
+  /** The value that a page shows. */
+  const seen = (json: string): unknown => {
+    const shown = show(rowOf(json))!;
+    return withoutHidden(app.topics.get('work')!.value.decode(shown.value!, true), shown);
+  };
+  return { show, warn, text, seen };
 }
 
 describe('a view', () => {
@@ -109,5 +128,193 @@ describe('a view', () => {
         Order.refine(async () => true),
       ).show(),
     ).toBeUndefined();
+  });
+});
+
+describe.each([
+  ['with', (schema: z.ZodType) => schema],
+  ['without', unlisted],
+])('%s JSON Schema', (_, as) => {
+  const Item = z.object({ id: z.number() });
+
+  it.each([true, { except: ['price'] }, { only: ['id', 'home', 'items', 'salary'] }])(
+    'the view %j shows no field that the schema lacks',
+    (verdict) => {
+      const schema = Order.extend({ home: Item.nullable(), items: z.array(Item) });
+      const { text } = start(() => verdict, as(schema));
+      expect(
+        text(
+          '{"id":1.0000000000000001,"salary":5,"__proto__":6,"home":{"id":2,"pin":7},"items":[{"id":3},{"id":4,"pin":8}]}',
+        ),
+      ).toBe('{"id":1.0000000000000001,"home":{"id":2},"items":[{"id":3},{"id":4}]}');
+    },
+  );
+
+  it('a view keeps the input of a schema that renames fields', () => {
+    const schema = z
+      .object({ first_name: z.string(), cents: z.number().default(0), home: Item })
+      .transform((it) => ({ name: it.first_name, euros: it.cents / 100, address: it.home }));
+    const { text } = start(() => true, as(schema));
+    for (const id of [1, 2])
+      expect(text(`{"first_name":"A","cents":0,"salary":5,"home":{"id":${id},"pin":7}}`)).toBe(
+        `{"first_name":"A","cents":0,"home":{"id":${id}}}`,
+      );
+  });
+
+  it('a view drops a field that only another member of a union has', () => {
+    const schema = z.discriminatedUnion('kind', [
+      z.object({ kind: z.literal('a') }),
+      z.object({ kind: z.literal('b'), salary: z.number() }),
+    ]);
+    const { text } = start(() => true, as(schema));
+    expect(text('{"kind":"b","salary":5}')).toBe('{"kind":"b","salary":5}');
+    expect(text('{"kind":"a","salary":5}')).toBe('{"kind":"a"}');
+  });
+
+  it.each([
+    ['a default', z.number().default(0)],
+    ['a fallback', z.number().catch(0)],
+  ])('a hidden field with %s is absent, whether or not the row has it', (_name, price) => {
+    const schema = Item.extend({ price, done: z.boolean().default(false) }).transform((it) => ({
+      ...it,
+      label: `order ${it.id}`,
+    }));
+    for (const verdict of [{ except: ['price'] }, { only: ['id', 'done'] }]) {
+      const { seen, show } = start(() => verdict, as(schema));
+      expect(seen('{"id":1,"price":2}')).toStrictEqual({ id: 1, done: false, label: 'order 1' });
+      expect(show(rowOf('{"id":1}'))!.encoded).toEqual(show(rowOf())!.encoded);
+    }
+  });
+
+  it.each(['cents', 'euros'])('a default is not shown under a new name if %s is hidden', (name) => {
+    const schema = Item.extend({ cents: z.number().default(0) }).transform(({ id, cents }) => ({
+      id,
+      euros: cents / 100,
+    }));
+    const { seen } = start(() => ({ except: [name] }), as(schema));
+    expect(seen('{"id":1,"cents":200}')).toStrictEqual({ id: 1 });
+  });
+
+  it('a retired name in `except` works for the rows that have the field', () => {
+    const { text } = start(() => ({ except: ['salary'] }), as(Order));
+    expect(text('{"id":1,"salary":5}')).toBe('{"id":1}');
+    expect(text('{"id":1}')).toBeUndefined();
+  });
+});
+
+describe('a view that returns true', () => {
+  it.each([
+    ['a loose schema', Order.loose()],
+    ['a record', z.record(z.string(), z.number())],
+    ['no schema', NO_SCHEMA],
+  ])('shows the stored record itself with %s', (_, schema) => {
+    const row = rowOf('{"id":1,"salary":5}');
+    expect(start(() => true, schema).show(row)).toBe(row);
+  });
+
+  it('runs the schema once for a row without unknown fields', () => {
+    const convert = vi.fn<(it: { id: number }) => object>(({ id }) => ({ number: id }));
+    const row = rowOf();
+    expect(start(() => true, Order.transform(convert)).show(row)).toBe(row);
+    expect(convert).toHaveBeenCalledOnce();
+  });
+
+  it("gives a trimmed row another digest, and keeps the writer's headers", () => {
+    const row = rowOf('{"id":1,"salary":5}');
+    const shown = start(() => true).show(row)!;
+    expect(digestTimeOf(shown)).not.toBe(digestTimeOf(row));
+    expect(shown.headers.map(({ key }) => key)).toEqual([VIEW_HEADER, 'trace']);
+  });
+
+  it('drops a stored field that the schema now computes', () => {
+    const { text } = start(
+      () => true,
+      Order.transform((it) => ({ ...it, total: 0 })),
+    );
+    expect(text('{"id":1,"total":5}')).toBe('{"id":1}');
+  });
+
+  it('drops unknown fields in a format of the app', () => {
+    const serde = {
+      serialize: (value: unknown) => utf8Encode(`#${JSON.stringify(value)}`),
+      deserialize: (bytes: Uint8Array): unknown => JSON.parse(utf8Decode(bytes).slice(1)),
+    };
+    const { text } = start(() => true, { serde, schema: Order } as never);
+    expect(text('#{"id":1,"salary":5}')).toBe('#{"id":1}');
+  });
+
+  it.each<[string, Migration, string]>([
+    ['removes a field', { remove: ['salary'] }, '{"id":1}'],
+    ['drops a field', ({ id }) => ({ id }), '{"id":1}'],
+    ['overwrites a field', { rename: { id: 'salary' } }, '{"salary":1}'],
+    ['loses nothing', { rename: { salary: 'pay' }, add: { n: 0 } }, '{"id":1,"salary":5}'],
+  ])('sends no more of an old row than it must if a migration %s', (_, migration, expected) => {
+    expect(start(() => true, NO_SCHEMA, migration).text('{"id":1,"salary":5}')).toBe(expected);
+  });
+});
+
+describe('the names of a view after migrations', () => {
+  const Cost = z.object({ id: z.number(), cost: z.number().optional() });
+  const schemas = [Cost, Cost.loose(), unlisted(Cost), NO_SCHEMA];
+  const hidePrice = () => ({ except: ['price'] });
+
+  it.each(['price', 'amount', 'cost'])('hide a field that was renamed twice as %s', (name) => {
+    const renames: Migration[] = [{ rename: { price: 'amount' } }, { rename: { amount: 'cost' } }];
+    for (const schema of schemas) {
+      const { text, warn } = start(() => ({ except: [name] }), schema, ...renames);
+      expect(text('{"id":1,"price":2}')).toBe('{"id":1}');
+      expect(text('{"id":1,"amount":2}', 2)).toBe('{"id":1}');
+      expect(text('{"id":1,"cost":2}', 3)).toBe('{"id":1}');
+      expect(text('{"id":1}', 3)).toBe('{"id":1}');
+      expect(warn).not.toHaveBeenCalled();
+    }
+  });
+
+  it('hide both fields that have had a name, unless the schema requires the earlier one', () => {
+    const rename = { rename: { price: 'cost' } };
+    const row = '{"id":1,"cost":2,"price":3}';
+    const textWith = (cost: z.ZodType) =>
+      start(hidePrice, Order.extend({ cost }), rename).text(row, 2);
+    expect(textWith(z.number().optional())).toBe('{"id":1}');
+    expect(textWith(z.number())).toBe('{"id":1,"cost":2}');
+  });
+
+  it('may name a field that a migration has removed', () => {
+    expect(start(hidePrice, Cost, { remove: ['price'] }).text('{"id":1}', 2)).toBe('{"id":1}');
+  });
+
+  it.each<[string, Migration]>([
+    ['moves', ({ price, ...rest }) => ({ ...rest, cost: price })],
+    ['copies', (row) => ({ ...row, cost: row.price })],
+    ['adds', { add: { cost: (row) => row.price }, remove: ['price'] }],
+  ])('hide the row if a function %s the field', (_, migration) => {
+    for (const schema of schemas) {
+      const { text, warn } = start(hidePrice, schema, migration);
+      expect(text('{"id":1,"price":2}')).toBeUndefined();
+      expect(warn.mock.calls[0]![0]).toContain('may have moved');
+      expect(text('{"id":1,"cost":2}', 2)).toBeUndefined();
+    }
+  });
+
+  it('show the row if a function leaves the field alone, or its copy is hidden, too', () => {
+    const { text } = start(hidePrice, NO_SCHEMA, (row) => ({ ...row, n: 0 }));
+    expect(text('{"id":1,"price":2}')).toBe('{"id":1,"n":0}');
+    expect(text('{"id":1}', 2)).toBe('{"id":1}');
+    const both = start(
+      () => ({ except: ['price', 'cost'] }),
+      NO_SCHEMA,
+      (row) => ({ ...row, cost: row.price }),
+    );
+    expect(both.text('{"id":1,"price":2}')).toBe('{"id":1}');
+  });
+
+  it('show no field that has taken a name in `only`, until the view lists the earlier one', () => {
+    const rename = { rename: { title: 'name', secret: 'title' } };
+    const row = '{"title":"a","secret":"b"}';
+    const stale = start(() => ({ only: ['title'] }), NO_SCHEMA, rename);
+    expect(stale.text(row)).toBe('{}');
+    expect(stale.warn).toHaveBeenCalledOnce();
+    const present = start(() => ({ only: ['name', 'title'] }), NO_SCHEMA, rename);
+    expect(present.text(row)).toBe('{"name":"a","title":"b"}');
   });
 });

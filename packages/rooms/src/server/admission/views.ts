@@ -1,17 +1,28 @@
 /** What a user sees of a row. Whatever goes wrong here hides the row. */
-import { lifted, withVersion } from '@odradek/client/versions';
+import { withVersion } from '@odradek/client/versions';
+import { messageOf } from '@odradek/ports/errors';
 import { utf8Decode } from '@odradek/protocol/core';
 import type { AnyTopic, User, ViewRule, ViewedRow, Visibility } from '../../app/rules.ts';
-import { decodeOwnValue } from '../../records/own-value.ts';
 import { tableOf } from '../../app/tables.ts';
 import { joinName, keyInTable } from '../../queries/tables.ts';
 import { hashOfText } from '../../records/digest.ts';
-import { VIEW_HEADER } from '../../records/keys.ts';
+import { HIDDEN_HEADER, VIEW_HEADER } from '../../records/keys.ts';
 import { fieldsOf, joinFields } from '../../records/patch.ts';
 import { beginCollecting, endCollecting } from '../../refusals/ledger.ts';
 import { textHeader, type LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
-import { lacksField } from './schema-fields.ts';
+import { filledFields } from './filled-fields.ts';
+import {
+  MovedField,
+  UnknownField,
+  choiceOf,
+  hiddenNames,
+  possibleSources,
+  shownNames,
+  type Choice,
+} from './hidden-names.ts';
+import { atOnce, isAllKnown, knownRowOf, outputOf, type KnownRow } from './known-row.ts';
+import { isJson } from './validate-form.ts';
 
 /** How many different parts of one record are kept for further users. */
 const PARTS_MAX = 8;
@@ -19,6 +30,10 @@ const PARTS_MAX = 8;
 const UNFIT = 'a row is hidden from all users, because its view cannot read it';
 const FAILED = 'a view has failed, so the row is hidden';
 const UNKNOWN = 'a view names a field that rows cannot have, so the whole row is hidden';
+const MOVED =
+  'a view hides a field that the function of a migration may have moved, so the whole row is hidden: give `except` the present names';
+const REUSED =
+  'a view shows a name that a migration has given to another field, so that field is hidden: list the earlier field too, or use `except`';
 const REQUIRED =
   'a view hides a field that the schema requires, so the whole row is hidden: make the field optional';
 
@@ -27,19 +42,19 @@ export type View = (row: LogRecord) => LogRecord | undefined;
 
 export interface Sight {
   readonly shown: LogRecord;
-  /** Also for a field that the row lacks. Undefined if the user sees the whole row. */
+  /** Also for a field that the row lacks. Undefined if the user sees all fields that the app knows. */
   readonly hides?: (field: string) => boolean;
+  readonly row: KnownRow;
 }
 
 type Viewing = Pick<Services, 'app' | 'warnings'>;
 
+/** What the views of all users share for one record. */
 interface Parsed {
-  /** In the server's version. */
-  readonly bytes: Uint8Array;
-  readonly value: unknown;
-  fields?: readonly (readonly [name: string, text: string])[];
-  /** By a digit for each field, which says whether it is hidden. */
-  parts?: Map<string, LogRecord>;
+  readonly row: KnownRow;
+  whole?: Sight;
+  /** By what the view has returned. */
+  parts?: Map<string, Sight>;
 }
 
 const parsedRows = /*@__PURE__*/ new WeakMap<LogRecord, Parsed>();
@@ -78,17 +93,22 @@ export function sightOf(
     try {
       const parsed = parsedOf(described!, row);
       problem = FAILED;
-      const subject = { room, params, key, value: parsed.value, author: row.author };
+      const subject = { room, params, key, value: parsed.row.output, author: row.author };
       const verdict = verdictOf(rule, user, subject);
-      if (typeof verdict === 'boolean') return verdict ? { shown: row } : undefined;
-      const hides = hiddenBy(atOnce(verdict, 'a view'), parsed);
-      problem = UNKNOWN;
-      for (const field of verdict.except ?? []) checkField(described!, parsed, field);
-      problem = REQUIRED;
-      const shown = partOf(described!, row, parsed, hides);
-      return verdict.except?.length === 0 ? { shown } : { shown, hides };
+      if (verdict === false) return undefined;
+      if (verdict === true) return (parsed.whole ??= wholeSight(described!, row, parsed.row));
+      const choice = choiceOf(atOnce(verdict, 'a view'));
+      const parts = (parsed.parts ??= new Map<string, Sight>());
+      const id = choice.kind + JSON.stringify(choice.names);
+      const known = parts.get(id);
+      if (known !== undefined) return known;
+      const sight = partialSight(described!, row, parsed.row, choice);
+      if (parts.size < PARTS_MAX) parts.set(id, sight);
+      const reused = choice.kind === 'only' ? choice.names.find(sight.hides!) : undefined;
+      if (reused !== undefined) warnings.warn(REUSED, { topic: name, field: reused }, name);
+      return sight;
     } catch (error) {
-      warnings.warn(problem, { topic: name, room, key, error }, name);
+      warnings.warn(warningFor(error) ?? problem, { topic: name, room, key, error }, name);
       return undefined;
     }
   };
@@ -109,66 +129,67 @@ function verdictOf<P>(rule: ViewRule<User, P>, user: User, row: ViewedRow<unknow
   throw new TypeError('a view has called refuse(): to hide a row, write `return false`');
 }
 
-function atOnce(result: unknown, subject: string): unknown {
-  if (!(result instanceof Promise)) return result;
-  result.catch(() => {});
-  throw new TypeError(`${subject} cannot be asynchronous`);
-}
-
-const checked = (topic: AnyTopic, bytes: Uint8Array): unknown =>
-  atOnce(decodeOwnValue(topic.value, bytes, true), 'the schema of rows with a view');
-
-function parsedOf(topic: AnyTopic, row: LogRecord): Parsed {
-  let parsed = parsedRows.get(row);
+function parsedOf(topic: AnyTopic, record: LogRecord): Parsed {
+  let parsed = parsedRows.get(record);
   if (parsed === undefined) {
-    const bytes = lifted(topic, row).value!;
-    parsedRows.set(row, (parsed = { bytes, value: checked(topic, bytes) }));
+    parsed = { row: knownRowOf(topic, record) };
+    parsedRows.set(record, parsed);
   }
   return parsed;
 }
 
-function hiddenBy(verdict: unknown, parsed: Parsed): NonNullable<Sight['hides']> {
-  const { only, except, ...unknown } = Object(verdict) as Record<string, unknown>;
-  const names = only === undefined ? except : except === undefined && only;
-  if (
-    !Array.isArray(names) ||
-    names.some((name) => typeof name !== 'string') ||
-    Object.keys(unknown).length > 0
-  )
-    throw new TypeError(
-      'a view must return true, false, { only: [fields] } or { except: [fields] }',
-    );
-  const fields = (parsed.fields ??= [...fieldsOf(parsed.bytes)]);
-  if (only !== undefined) return (field) => !names.includes(field);
-  // A name that only the schema's output has may stand for any stored field that the output lacks.
-  const output = Object(parsed.value) as Record<string, unknown>;
+/** For a view that has returned true. */
+function wholeSight(topic: AnyTopic, record: LogRecord, row: KnownRow): Sight {
+  if (isAllKnown(topic, row)) return { shown: record, row };
+  return { shown: shownAs(topic, record, row.bytes, [], record.headers), row };
+}
+
+function partialSight(topic: AnyTopic, record: LogRecord, row: KnownRow, given: Choice): Sight {
+  const fields = [...fieldsOf(row.bytes)];
   const stored = fields.map(([name]) => name);
-  const mayBeRenamed = names.some((name) => output[name] !== undefined && !stored.includes(name));
-  const hidden = mayBeRenamed ? [...names, ...stored.filter((name) => !(name in output))] : names;
-  return (field) => hidden.includes(field);
+  const { kind } = given;
+  const names =
+    kind === 'only' ? shownNames(topic, given.names) : hiddenNames(topic, row, stored, given.names);
+  const sources = kind === 'only' ? [] : possibleSources(topic, row, stored, names);
+  const hides = (field: string): boolean =>
+    kind === 'only' ? !names.includes(field) : names.includes(field) || sources.includes(field);
+  const kept = fields.filter(([name]) => !hides(name));
+  const bytes = joinFields(kept);
+  const output = kept.length < fields.length ? outputWithout(topic, bytes) : row.output;
+  const keptNames = kept.map(([name]) => name);
+  const filled = filledFields(topic, { bytes, output }, keptNames, { kind, names });
+  const shown = shownAs(topic, record, bytes, filled, []);
+  return kind === 'except' && names.length === 0 ? { shown, row } : { shown, hides, row };
 }
 
-function checkField(topic: AnyTopic, { bytes, value, fields }: Parsed, name: string): void {
-  if (name in Object(value)) return;
-  const stored = fields!.map(([field]) => field);
-  if (!stored.includes(name) && lacksField(topic, name, bytes, stored))
-    throw new RangeError(`${name} is no top-level field of ${topic.name}`);
+class RequiredField extends RangeError {}
+
+/** Takes a row without its hidden fields. */
+function outputWithout(topic: AnyTopic, bytes: Uint8Array): unknown {
+  try {
+    return outputOf(topic, bytes);
+  } catch (cause) {
+    throw new RequiredField(messageOf(cause), { cause });
+  }
 }
 
-function partOf(
+/** The checksum makes a page's digest differ from that of any other form of the same record. */
+function shownAs(
   topic: AnyTopic,
-  row: LogRecord,
-  parsed: Parsed,
-  hides: NonNullable<Sight['hides']>,
+  record: LogRecord,
+  value: Uint8Array,
+  filled: readonly string[],
+  others: LogRecord['headers'],
 ): LogRecord {
-  const choice = parsed.fields!.map(([name]) => +hides(name)).join('');
-  const parts = (parsed.parts ??= new Map());
-  const known = parts.get(choice);
-  if (known !== undefined) return known;
-  const value = joinFields(parsed.fields!.filter(([name]) => !hides(name)));
-  if (choice.includes('1')) checked(topic, value);
-  const checksum = textHeader(VIEW_HEADER, hashOfText(utf8Decode(value)).toString(36));
-  const part = row.with({ value, headers: withVersion([checksum], topic.version ?? 1) });
-  if (parts.size < PARTS_MAX) parts.set(choice, part);
-  return part;
+  const names = filled.length === 0 ? '' : JSON.stringify(filled);
+  const text = isJson(topic) ? utf8Decode(value) : value.join();
+  const headers = [textHeader(VIEW_HEADER, hashOfText(text + names).toString(36)), ...others];
+  if (names !== '') headers.push(textHeader(HIDDEN_HEADER, names));
+  return record.with({ value, headers: withVersion(headers, topic.version ?? 1) });
+}
+
+function warningFor(error: unknown): string | undefined {
+  if (error instanceof UnknownField) return UNKNOWN;
+  if (error instanceof MovedField) return MOVED;
+  return error instanceof RequiredField ? REQUIRED : undefined;
 }
