@@ -1,7 +1,7 @@
 /** What an app passes to `defineObject` and `route`, and what it gets. */
 import type { Durable } from '@odradek/actors/on-demand';
 import type { Logger } from '@odradek/ports';
-import type { App } from '@odradek/rooms/app';
+import type { App, User } from '@odradek/rooms/app';
 import type { OnlineMember, RoomServer, ServerRoom } from '@odradek/rooms/server';
 import type { KafkaEntrance } from './kafka-entrance.ts';
 
@@ -39,10 +39,10 @@ export interface ObjectContext {
   readonly odradek: EdgeRooms;
 }
 
-/** A room as the app's server code uses it at the edge. No rule applies, except to `preload`. */
+/** A room as the app's server code uses it at the edge. No rule applies, except to a read with a `user`. */
 export interface EdgeRoom extends Omit<ServerRoom, 'members'> {
-  /** Who shows their presence here. */
-  members(): Promise<OnlineMember[]>;
+  /** Who shows their presence here. With a `user`, it rejects unless the `read` rule lets that user in. */
+  members<U extends User>(options?: { readonly user: U }): Promise<OnlineMember[]>;
 }
 
 /** What the app's own code can do in an object. Each call wakes it. */

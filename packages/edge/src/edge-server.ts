@@ -195,8 +195,11 @@ export class EdgeServer {
     return {
       name,
       ...(Object.fromEntries(methods) as Omit<EdgeRoom, 'name' | 'members'>),
-      members: () =>
-        this.#call({ method: 'members', room: name }, (rooms) => rooms.room(name).members()),
+      members: (options) =>
+        this.#call({ method: 'members', room: name }, async (rooms) => {
+          const room = rooms.room(name);
+          return options === undefined ? room.members() : room.members(options);
+        }),
     };
   }
 

@@ -98,7 +98,11 @@ async function readInSteps(
   }
 }
 
-function viewFor(services: Services, { room, table, user }: SelectRequest): View | undefined {
+/** Undefined if the user gets all records as they are. */
+export function viewFor(
+  services: Services,
+  { room, table, user }: Pick<SelectRequest, 'room' | 'table' | 'user'>,
+): View | undefined {
   if (user === undefined) return undefined;
   const [topic, name] = splitName(table.name);
   const kind = kindOfTopic(services.app, topic);

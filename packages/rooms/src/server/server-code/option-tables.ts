@@ -31,7 +31,10 @@ export const READ_OPTIONS: OptionTable<RoomReadOptions> = {
   last: 'any',
   before: 'any',
   onUnfit: 'function',
+  user: 'any',
 };
+
+export const USER_OPTIONS: OptionTable<ServerQueryOptions> = { user: 'any' };
 
 export const PRELOAD_OPTIONS: OptionTable<PreloadOptions & { query: object }> = {
   user: 'any',

@@ -1,11 +1,11 @@
 /** Reads all rows of a room, or its last events, on a server that follows its partition. */
-import type { AnyTopic } from '../../app/rules.ts';
+import type { AnyTopic, User } from '../../app/rules.ts';
 import { isEventTable, tablesOf } from '../../app/tables.ts';
 import { wholeTable } from '../../queries/selection.ts';
 import { splitName, tableOfKey } from '../../queries/tables.ts';
-import type { RoomRecord } from '../../records/room-record.ts';
 import { ownTopic, type InTopic } from '../peers/calls/same-topic.ts';
 import { eventsAt } from '../log/current-events.ts';
+import type { LogRecord } from '../log/log-record.ts';
 import { mapRows } from '../log/room-rows.ts';
 import { ROWS_PER_STEP } from '../log/select-rows.ts';
 import { latestOffsets } from '../readers/latest-rows.ts';
@@ -17,7 +17,7 @@ export interface RoomRead extends InTopic {
   readonly before: number;
 }
 
-type Convert<Row> = (records: readonly RoomRecord[]) => Promise<Row[]>;
+type Convert<Row, From = LogRecord> = (records: readonly From[]) => Promise<Row[]>;
 
 export async function readRoom<Row>(
   services: Services,
@@ -29,7 +29,7 @@ export async function readRoom<Row>(
   const [name, table] = splitName(topic.name);
   const { partition } = services.logs.of(name, room);
   if (!isEventTable(topic) && tablesOf(services.app, name).length > 0)
-    return convertInSteps(services, await rowsOfTable(services, room, topic), convert);
+    return convertInSteps(services, await rowsOfTable(services, room, topic, undefined), convert);
   return partition.whenSynced(async () => {
     if (isEventTable(topic)) {
       const offsets = await latestOffsets(partition, { room, table, before, count: last });
@@ -50,27 +50,28 @@ export async function readRoom<Row>(
 }
 
 /** It passes over no row of another table. */
-async function rowsOfTable(
+export async function rowsOfTable(
   services: Services,
   room: string,
   table: AnyTopic,
-): Promise<RoomRecord[]> {
+  user: User | undefined,
+): Promise<LogRecord[]> {
   const selection = wholeTable(splitName(table.name)[1]);
   const limits = { rowsMax: Number.MAX_SAFE_INTEGER, bytesMax: Infinity };
   const { rows } = await selectOnce(services, {
     room,
     table,
     selection,
-    user: undefined,
+    user,
     ...limits,
   });
   return rows.sort((a, b) => a.offset - b.offset);
 }
 
-export async function convertInSteps<Row>(
+export async function convertInSteps<Row, From>(
   { logs }: Services,
-  records: readonly RoomRecord[],
-  convert: Convert<Row>,
+  records: readonly From[],
+  convert: Convert<Row, From>,
 ): Promise<Row[]> {
   const converted: Row[] = [];
   for (let at = 0; at < records.length; at += ROWS_PER_STEP) {

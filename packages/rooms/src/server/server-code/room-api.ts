@@ -52,7 +52,7 @@ export interface ServerRecord<V> {
   readonly editedMs?: number;
 }
 
-/** What a server's `query` and `count` take beside the query. */
+/** What all reads of the app's server code may have. */
 export interface ServerQueryOptions<U extends User = User> {
   /** Asks as this user, so that the `read` rule and the view apply. If it is named, it cannot be undefined. */
   readonly user?: U;
@@ -73,7 +73,7 @@ export interface UnfitRecord extends Omit<ServerRecord<unknown>, 'value'> {
 }
 
 /** The options of a room's `read`. */
-export interface RoomReadOptions {
+export interface RoomReadOptions<U extends User = User> extends ServerQueryOptions<U> {
   readonly last?: number;
   readonly before?: number;
   /** Gets each record that is left out because it does not fit the topic. Without it, the server logs a warning. */
@@ -91,10 +91,14 @@ export interface ServerRoom {
     to: Topic<string, V, unknown, unknown> | string,
     message: ServerMessage<NoInfer<V>>,
   ): Promise<{ readonly offset: number }>;
-  /** One row, with all that was acknowledged before the call. Rejects with `SchemaMismatch` if it does not fit the topic. */
-  get<V>(
+  /**
+   * One row, with all that was acknowledged before the call. Rejects with `SchemaMismatch` if it does not fit the topic.
+   * With a `user`, a row that the view hides is undefined, and the call rejects as `preload` does if the rule refuses.
+   */
+  get<V, U extends User = User>(
     from: Topic<never, never, unknown, V> | string,
     key: string,
+    options?: ServerQueryOptions<U>,
   ): Promise<ServerRecord<NonNullable<V>> | undefined>;
   /**
    * Changes some fields of a row, and keeps the rest. Undefined removes a field, and one that the schema lacks is dropped.
@@ -112,10 +116,13 @@ export interface ServerRoom {
     args: NoInfer<Sent>,
     options?: MutateOptions<U>,
   ): Promise<{ readonly offset: number; readonly value: Result }>;
-  /** All rows, or the `last` events (50 by default, at most 1,000) in front of the offset `before`. Oldest first. */
-  read<V>(
+  /**
+   * All rows, or the `last` events (50 by default, at most 1,000) in front of the offset `before`. Oldest first. With a
+   * `user`, only what the view shows counts, and the call rejects as `preload` does if the rule refuses.
+   */
+  read<V, U extends User = User>(
     from: Topic<never, never, unknown, V> | string,
-    options?: RoomReadOptions,
+    options?: RoomReadOptions<U>,
   ): Promise<ServerRecord<V>[]>;
   /**
    * Some rows of one moment, in the order of an index. It waits while the index is being built. Rejects with a
@@ -162,6 +169,8 @@ export interface ServerRoom {
     of: Topic<never, never, unknown, unknown> | string,
     event: { readonly offset: number },
   ): Promise<{ readonly isFound: boolean; readonly isErased: boolean }>;
+  /** As `members()`, if the `read` rule lets the user in. Otherwise it rejects as `preload` does. */
+  members<U extends User>(options: { readonly user: U }): Promise<OnlineMember[]>;
   /** Who shows their presence here, on any server. */
   members(): OnlineMember[];
   /**

@@ -20,6 +20,7 @@ import type { Written } from '../log/writes/server-writer.ts';
 import type { Accepted } from '../log/writes/write.ts';
 import { readRoom, type RoomRead } from './owner-reads.ts';
 import { ownerWrites, type RoomWrite } from './owner-writes.ts';
+import { readAsUser, type UserRead } from './user-reads.ts';
 import { preload, type PreloadRequest } from '../readers/preload.ts';
 import { selectOnce, type SelectRequest } from '../readers/select-once.ts';
 import type { Services } from '../services.ts';
@@ -32,6 +33,8 @@ export interface RoomOwner {
   readonly write: Call<RoomWrite, Written>;
   readonly get: Call<InTopic & { readonly key: string }, RoomRecord | undefined>;
   readonly read: Call<RoomRead, RoomRecord[]>;
+  /** It has its own name, because an owner of an earlier version would ignore a `user` in `read`. */
+  readonly readAs: Call<UserRead, RoomRecord[]>;
   readonly select: Call<
     InTopic & Pick<SelectRequest, 'selection' | 'user'>,
     { readonly rows: readonly RoomRecord[]; readonly count: number }
@@ -65,6 +68,7 @@ export function roomOwner(
     read: atRoom(services, 'read', (request) =>
       readRoom(services, request, async (records) => [...records]),
     ),
+    readAs: atRoom(services, 'read as user', (request) => readAsUser(services, request)),
     select: atRoom(services, 'select', async (request) => {
       const table = ownTopic(app, request);
       const limits = { rowsMax: QUERY_ROWS_MAX, bytesMax: QUERY_BYTES_MAX };

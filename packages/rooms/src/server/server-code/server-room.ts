@@ -12,6 +12,7 @@ import { callOf } from '../../mutations/call.ts';
 import type { QueryOptions } from '../../queries/api.ts';
 import { selectionOf } from '../../queries/selection.ts';
 import { keyInTable, splitName, storedKeyOf, tableOfKey } from '../../queries/tables.ts';
+import { withoutHidden } from '../../records/hidden-fields.ts';
 import { problemOfKey } from '../../records/keys.ts';
 import { decodeRecords } from '../../wire/records.ts';
 import { editOf } from '../../records/changes.ts';
@@ -33,8 +34,10 @@ import {
   PRELOAD_OPTIONS,
   READ_OPTIONS,
   UPDATE_OPTIONS,
+  USER_OPTIONS,
   serverQueryOptions,
 } from './option-tables.ts';
+import { checkRight } from '../readers/select-once.ts';
 import type { Services } from '../services.ts';
 import { admitMessage, encodeUpdate, valueIn } from '../admission/app-writes.ts';
 import type { CallOrder } from './call-order.ts';
@@ -72,6 +75,13 @@ function checkLast(last: number): void {
 function checkUser(user: User | undefined): void {
   if (typeof user?.id !== 'string' || user.id === '')
     throw new TypeError('`user` must be a user with an `id`, as `authenticate` returns it');
+}
+
+/** Undefined only if the options do not name a user. A visitor who is not logged in must not get all rows. */
+function userIn(options: ServerQueryOptions | undefined): User | undefined {
+  if (!('user' in Object(options))) return undefined;
+  checkUser(options!.user);
+  return options!.user;
 }
 
 function checkAuthor(author: unknown): void {
@@ -147,7 +157,10 @@ export class TrustedRoom implements ServerRoom {
   async get<V>(
     from: Topic<never, never, unknown, V> | string,
     key: string,
+    options?: ServerQueryOptions,
   ): Promise<ServerRecord<NonNullable<V>> | undefined> {
+    checkOptions('room.get', options, USER_OPTIONS, this.#services.warnings);
+    const user = userIn(options);
     const topic = topicOf(this.#services, from);
     const request = {
       room: this.name,
@@ -155,11 +168,13 @@ export class TrustedRoom implements ServerRoom {
       key: checkedKey(topic, key),
     };
     await this.#parts.ready;
-    const row = await this.#parts.owner.get(request);
+    const row = user
+      ? (await this.#select(topic, { key, user }, Infinity)).rows[0]
+      : await this.#parts.owner.get(request);
     if (row === undefined) return undefined;
     const { offset, timestampMs, author } = row;
     const value = (await decodeOwnValue(topic.value, lifted(topic, row).value!)) as NonNullable<V>;
-    return { offset, timestampMs, author, key, value };
+    return { offset, timestampMs, author, key, value: withoutHidden(value, row) };
   }
 
   async update<V>(
@@ -230,6 +245,7 @@ export class TrustedRoom implements ServerRoom {
   ): Promise<ServerRecord<V>[]> {
     checkOptions('room.read', options, READ_OPTIONS, this.#services.warnings);
     const { last = LAST_DEFAULT, before = Number.MAX_SAFE_INTEGER, onUnfit } = options;
+    const user = userIn(options);
     const topic = topicOf(this.#services, from);
     checkLast(last);
     if (before === null || Number.isNaN(Number(before)))
@@ -238,6 +254,10 @@ export class TrustedRoom implements ServerRoom {
     const decode = (records: readonly RoomRecord[]): Promise<ServerRecord<V>[]> =>
       this.#decoded(topic, records, onUnfit);
     const request = { room: this.name, topic: topic.name, last, before };
+    if (user !== undefined) {
+      const shown = await this.#parts.owner.readAs({ ...request, shape: shapeOf(topic), user });
+      return convertInSteps(this.#services, shown, decode);
+    }
     return this.#services.calls === undefined
       ? readRoom(this.#services, request, decode)
       : convertInSteps(this.#services, await this.#parts.owner.read(request), decode);
@@ -251,7 +271,7 @@ export class TrustedRoom implements ServerRoom {
     const results = await Promise.allSettled(
       records.map(async (record) => {
         const { value } = lifted(topic, record);
-        return (value && (await decodeOwnValue(topic.value, value))) as V;
+        return withoutHidden(value && (await decodeOwnValue(topic.value, value)), record) as V;
       }),
     );
     return records.flatMap(({ offset, timestampMs, author, key: stored, value: bytes }, at) => {
@@ -293,9 +313,8 @@ export class TrustedRoom implements ServerRoom {
     usualLimit: number,
   ): ReturnType<RoomOwner['select']> {
     checkOptions(`a query of ${table.name}`, options, serverQueryOptions());
-    const { user, ...query } = options;
-    // A visitor who is not logged in must not get all rows.
-    if ('user' in options) checkUser(user);
+    const { user: _, ...query } = options;
+    const user = userIn(options);
     const selection = selectionOf(table, query, usualLimit);
     await this.#parts.ready;
     const place = { room: this.name, topic: table.name, shape: shapeOf(table) };
@@ -368,9 +387,20 @@ export class TrustedRoom implements ServerRoom {
     return { room: this.name, topic: topic.name, offset: named.offset, timestampMs };
   }
 
-  members(): OnlineMember[] {
+  members(options: { readonly user: User }): Promise<OnlineMember[]>;
+  members(): OnlineMember[];
+  members(options?: ServerQueryOptions): OnlineMember[] | Promise<OnlineMember[]> {
+    checkOptions('room.members', options, USER_OPTIONS, this.#services.warnings);
+    if ('user' in Object(options)) return this.#membersFor(options!);
     const members = this.#services.presence.membersOf(this.name);
     return members.map(({ id, user, state }) => ({ id, user, state: JSON.parse(state) }));
+  }
+
+  async #membersFor(options: ServerQueryOptions): Promise<OnlineMember[]> {
+    const user = userIn(options)!;
+    await this.#parts.ready;
+    await checkRight(this.#services, user, this.name);
+    return this.members();
   }
 
   async delete(): Promise<{ readonly isErased: boolean }> {
