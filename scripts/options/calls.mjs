@@ -231,6 +231,8 @@ async function ofRooms({ node, rooms, notes, broker, client, inTransaction, prob
       publish: [notes],
       update: [notes, 'a', {}],
       mutate: [inTransaction, undefined],
+      get: [notes, 'a'],
+      members: [],
       read: [notes],
       query: [notes],
       count: [notes],

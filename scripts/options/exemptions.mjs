@@ -27,6 +27,6 @@ export const EXEMPTIONS = [
   },
   {
     reason: 'it needs a browser or workerd, and only calls a method that is tried in Node',
-    name: /: (EdgeRooms\.(eraseAuthor|listRooms|recheck)|Published\.settled|TabBus\.(publish 1|signOut))\b/,
+    name: /: (EdgeRoom\.members|EdgeRooms\.(eraseAuthor|listRooms|recheck)|Published\.settled|TabBus\.(publish 1|signOut))\b/,
   },
 ];
