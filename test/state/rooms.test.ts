@@ -22,6 +22,8 @@ interface Task {
 const tasks = topic<string, Task>('tasks', { keep: 'latest', merge: 'fields' });
 const notes = topic<string, Task>('notes', { keep: 'latest' });
 const sales = topic<string, number>('sales', { keep: 'forever' });
+const Offer = z.object({ id: z.string(), text: z.string(), value: z.number().default(0) });
+const offers = topic('offers', { keep: 'latest', value: Offer });
 const sign = mutation('sign', {
   topic: notes,
   async run(tx) {
@@ -41,12 +43,13 @@ async function mayWrite(_: unknown, { room, value }: { room: string; value: unkn
   return ((value as Task | null)?.text ?? value) !== forbidden || refuse('watch your words');
 }
 const app = defineApp({
-  topics: { tasks, notes, sales },
+  topics: { tasks, notes, sales, offers },
   authenticate: (): { id: string } | undefined => undefined,
   rooms: {
     ':name': {
       read: ({ id }, { name }) => !banned.has(`${id} ${name}`) || refuse('not a member'),
-      write: { tasks: mayWrite, notes: mayWrite, sales: mayWrite },
+      write: { tasks: mayWrite, notes: mayWrite, sales: mayWrite, offers: mayWrite },
+      view: { offers: () => ({ except: ['value'] }) },
       mutations: [sign],
     },
   },
@@ -99,6 +102,16 @@ function silencedConsole(): unknown[][] {
 }
 
 describe('a collection of a room', () => {
+  it('lacks a hidden field with a default, and keeps it in an edit', async () => {
+    const room = broker.room('offers');
+    await room.publish(offers, { key: '1', value: { id: '1', text: 'one', value: 90 } });
+    const mine = await readyIn(ann, 'offers', { topic: offers as never });
+    expect(mine.get('1')).not.toHaveProperty('value');
+    await mine.update('1', (draft) => void (draft.text = 'two')).isPersisted.promise;
+    expect(mine.get('1')).not.toHaveProperty('value');
+    expect((await room.get(offers, '1'))!.value).toEqual({ id: '1', text: 'two', value: 90 });
+  });
+
   it('shows changes at once, and to the others in that room with their author', async () => {
     const [mine, yours] = [await readyIn(ann, 'a'), await readyIn(bob, 'a')];
     const elsewhere = await readyIn(bob, 'other');
