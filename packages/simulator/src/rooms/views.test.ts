@@ -103,8 +103,8 @@ describe('a field that the running schema lacks', () => {
     const note = verdict === true && { note: 'secret' };
     const value = { name: 'B', ...note, items: [{ n: 'y' }, { n: 'z' }] };
     expect(await outcome(room.publish(older, { key: 'a', value }))).toBe('sent');
-    // A page of the other release sends its default.
-    expect(await outcome(room.publish(newer, { key: 'a', value }))).toBe('sent');
+    // A page of the other release sends the field. To accept that write would lose the value in silence.
+    expect(await outcome(room.publish(newer, { key: 'a', value }))).toMatch(/^SchemaMismatch/);
     expect(await outcome(room.update(older, 'a', { name: 'C', salary: undefined }))).toBe('sent');
     for (const salary of [91_234, 1])
       expect(await outcome(room.update(newer, 'a', { salary }))).toMatch(/^SchemaMismatch/);

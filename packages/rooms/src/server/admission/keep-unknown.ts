@@ -8,7 +8,6 @@ import type { AnyTopic } from '../../app/rules.ts';
 import type { Refused } from '../log/writes/write.ts';
 import { validateWellFormed, whyTooLarge } from './gate.ts';
 import type { Candidate, Origin, Validated } from './gate.ts';
-import { showsAll } from './hidden-fields.ts';
 import { validateKeepingHidden } from './keep-hidden.ts';
 import { bytesOf, inputOf, knownPartOf, type KnownPart, type KnownRow } from './known-row.ts';
 import { withUnknownFields } from './merge-unknown.ts';
@@ -27,13 +26,13 @@ export async function validateUnderView(
   write: Candidate,
   { shown, hides, row }: Sight,
 ): Promise<Validated | Refused> {
-  const validateAgainst = (sent: Candidate, before: Valued) =>
+  const validateAgainst = (before: Valued) =>
     hides
-      ? validateKeepingHidden(origin, table, sent, before, { shown, hides })
-      : validateWellFormed(WRITERS.user, origin, table, sent, before);
-  if (row.bytes === row.whole || write.value === null) return validateAgainst(write, row.record);
+      ? validateKeepingHidden(origin, table, write, before, { shown, hides })
+      : validateWellFormed(WRITERS.user, origin, table, write, before);
+  if (row.bytes === row.whole || write.value === null) return validateAgainst(row.record);
   const unknown = new UnknownFields(origin, table, row);
-  const verdict = await validateAgainst(unknown.takeOutOf(write), unknown.knownRow());
+  const verdict = await validateAgainst(unknown.knownRow());
   if ('reason' in verdict || verdict.content.value === null) return verdict;
   const content = unknown.putInto(verdict.content);
   const grows = content.value!.length > row.whole.length;
@@ -61,32 +60,6 @@ class UnknownFields {
   knownRow(): Valued {
     const value = bytesOf(this.#table, this.#known, this.#row.record.value!);
     return { value, headers: this.#withVersion([]) };
-  }
-
-  /**
-   * A page of another release may publish such a field, because its schema has a default for it. The sent value is
-   * ignored whatever it is, so that nobody can test guesses. The gate refuses any other unknown field.
-   */
-  takeOutOf(write: Candidate): Candidate {
-    if (write.removed !== undefined) return write;
-    const table = this.#table;
-    let sent: Uint8Array;
-    try {
-      sent = lifted(table, write).value!;
-    } catch {
-      // The gate meets the same error, and reports it.
-      return write;
-    }
-    const value = this.#knownPart(sent, true)?.bytes ?? sent;
-    if (value === sent) return write;
-    const input = inputOf(table, sent);
-    const merged = withUnknownFields(this.#whole, this.#known, inputOf(table, value));
-    if (!showsAll(input, merged)) return write;
-    if (!isSameValue(input, merged))
-      this.#warn(
-        'a page has published a field that the schema lacks, which keeps its stored value',
-      );
-    return { ...write, value, headers: this.#withVersion(write.headers) };
   }
 
   /** Takes a valid value. */
@@ -126,17 +99,17 @@ class UnknownFields {
   }
 
   #knownInput(input: unknown): unknown {
-    const part = this.#knownPart(bytesOf(this.#table, input), false);
+    const part = this.#knownPart(bytesOf(this.#table, input));
     return part && inputOf(this.#table, part.bytes);
   }
 
   /** Undefined if the value does not fit the schema. The user is charged for each run of the schema. */
-  #knownPart(bytes: Uint8Array, keepsComputed: boolean): KnownPart | undefined {
+  #knownPart(bytes: Uint8Array): KnownPart | undefined {
     const work = workOf(this.#table, bytes);
     const onProbe = (): void => void this.#origin.allowance?.take('work', work);
     onProbe();
     try {
-      return knownPartOf(this.#table, bytes, { probesMax: PROBES_MAX, onProbe, keepsComputed });
+      return knownPartOf(this.#table, bytes, { probesMax: PROBES_MAX, onProbe });
     } catch {
       return undefined;
     }

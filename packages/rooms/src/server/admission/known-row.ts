@@ -37,8 +37,6 @@ export interface TrimOptions {
   readonly probesMax?: number;
   /** Is called before each further run of the schema. */
   readonly onProbe?: () => void;
-  /** Leaves a field that the schema does not read, if the schema computes one of the same name. */
-  readonly keepsComputed?: boolean;
 }
 
 export function atOnce(result: unknown, subject: string): unknown {
@@ -90,7 +88,7 @@ export function knownPartOf(topic: AnyTopic, whole: Uint8Array, options?: TrimOp
   if (topic.value.schema === undefined) return { bytes: whole, output: outputOf(topic, whole) };
   const input = inputOf(topic, whole);
   const output = isJson(topic) ? runSchema(topic, input) : outputOf(topic, whole);
-  const paths = suspectsIn(topic, input, output, options?.keepsComputed === true);
+  const paths = suspectsIn(topic, input, output);
   if (paths.length === 0) return { bytes: whole, output };
   const probesMax = options?.probesMax ?? PROBES_MAX;
   const search = dropUnknownFields(topic, { record: input, seen: output, paths, probesMax });
@@ -108,19 +106,14 @@ export function knownPartOf(topic: AnyTopic, whole: Uint8Array, options?: TrimOp
 }
 
 /** The fields that may be unknown. Most rows have none. */
-function suspectsIn(
-  topic: AnyTopic,
-  input: unknown,
-  output: unknown,
-  keepsComputed: boolean,
-): Path[] {
+function suspectsIn(topic: AnyTopic, input: unknown, output: unknown): Path[] {
   if (!isPlainObject(input) && !Array.isArray(input)) return [];
   const paths: Path[] = [];
   if (!showsAll(input, output))
     for (const path of missing(input, output, undefined, []))
       if (!declaresPath(topic, path) && isPlainObject(path.slice(0, -1).reduce(fieldOf, input)))
         paths.push(path);
-  if (keepsComputed || Array.isArray(input)) return paths;
+  if (Array.isArray(input)) return paths;
   // The output can have a computed field of the same name as a stored one that the schema does not read.
   for (const name of undeclaredFields(topic, input as Fields))
     if (Object.hasOwn(Object(output), name)) paths.push([name]);
