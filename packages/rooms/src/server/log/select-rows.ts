@@ -8,9 +8,6 @@ import type { FollowedPartition } from './followed-partition.ts';
 import { ServerOutdated } from './writes/write.ts';
 
 export const ROWS_PER_STEP = 128;
-export const KEYS_PER_STEP = 1024;
-/** To pass over so many entries of an index takes about as long as to read a row. */
-export const KEYS_PER_READ = 8;
 
 /** False while the index is being built for the room. Rejects with `ServerOutdated` if the app does not declare it. */
 export const isIndexed = (

@@ -2,11 +2,11 @@
 import type { Versioned } from '@odradek/client/versions';
 import type { Selection } from '../../queries/selection.ts';
 import { keyInTable, tableOfKey } from '../../queries/tables.ts';
-import type { ScanStep } from '../../store/state/indexes.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
 import type { StoredRow } from '../../store/state/row-format.ts';
+import { IndexCursor, type RowView } from './index-cursor.ts';
 import { LogRecord } from './log-record.ts';
-import { KEYS_PER_READ, KEYS_PER_STEP, ROWS_PER_STEP, isUpTo, placeIn } from './select-rows.ts';
+import { ROWS_PER_STEP, placeIn } from './select-rows.ts';
 
 export interface ReadRequest {
   readonly room: string;
@@ -14,7 +14,7 @@ export interface ReadRequest {
   /** Its limit is finite. */
   readonly selection: Selection;
   /** It must not throw. */
-  readonly view: ((row: LogRecord) => LogRecord | undefined) | undefined;
+  readonly view: RowView | undefined;
 }
 
 export interface Selected {
@@ -37,14 +37,15 @@ export class SelectionRead {
   /** By index key. */
   readonly #rows = new Map<string, LogRecord>();
   #count = 0;
-  /** How many rows it has read that the view hides. */
-  #hidden = 0;
-  #passed: Pick<ScanStep, 'isAll' | 'reached'> = { isAll: false, reached: undefined };
+  /** What its scans have cost so far. The steps grow by that while a view hides what they find. */
+  #spent = 0;
+  #cursor: IndexCursor;
   #deletedAt: number;
 
   constructor(store: RoomStore, request: ReadRequest) {
     this.#store = store;
     this.#request = request;
+    this.#cursor = new IndexCursor(request.room, request.selection);
     this.#deletedAt = store.rooms.get(request.room).deletedAt;
     this.close = store.rows.watchChanges(request.room, (before, after) => {
       this.#changed(before, -1);
@@ -60,10 +61,10 @@ export class SelectionRead {
     if (deletedAt !== this.#deletedAt) {
       this.#rows.clear();
       [this.#deletedAt, this.#count, this.bytes] = [deletedAt, 0, 0];
-      this.#passed = { isAll: false, reached: undefined };
+      this.#cursor = new IndexCursor(room, selection);
     }
     this.cost = 1;
-    if (!this.#isDone) this.#passed = this.#scan();
+    if (!this.#isDone) this.cost += this.#scan();
     if (!this.#isDone) return undefined;
     const keys = this.#sortedKeys().slice(0, selection.limit);
     return {
@@ -74,49 +75,49 @@ export class SelectionRead {
   }
 
   get #isDone(): boolean {
-    return this.#passed.isAll || this.#rows.size > this.#request.selection.limit;
+    return this.#cursor.isAll || this.#rows.size > this.#request.selection.limit;
   }
 
-  #scan(): ScanStep {
-    const { room, selection, view } = this.#request;
-    const after = this.#passed.reached;
-    if (selection.limit === 0 && view === undefined) {
-      const step = this.#store.indexes.count(room, selection, { after, count: KEYS_PER_STEP });
-      this.#count += step.count;
-      this.cost += step.scanned / KEYS_PER_READ;
-      return step;
+  /** Returns its cost. */
+  #scan(): number {
+    const { selection } = this.#request;
+    const view = this.#request.view && ((row: LogRecord) => this.#shown(row));
+    if (selection.limit === 0) {
+      const { count, cost } = this.#cursor.count(this.#store, ROWS_PER_STEP, view);
+      this.#count += count;
+      return cost;
     }
-    const wanted = selection.limit === 0 ? Infinity : selection.limit + 1 - this.#rows.size;
-    const count = Math.min(ROWS_PER_STEP, wanted + this.#hidden);
-    const step = this.#store.indexes.scan(room, selection, { after, count });
-    for (const { indexKey, row } of step.rows) if (!this.#note(indexKey, row, 1)) this.#hidden++;
-    this.cost += step.scanned;
-    return step;
+    const wanted = selection.limit + 1 - this.#rows.size + this.#spent;
+    const { rows, cost } = this.#cursor.read(this.#store, Math.min(ROWS_PER_STEP, wanted), view);
+    for (const { indexKey, row } of rows) this.#put(indexKey, row);
+    this.#spent += cost;
+    return cost;
   }
 
   #changed(row: StoredRow | undefined, sign: 1 | -1): void {
-    const { table, selection } = this.#request;
+    const { room, table, selection } = this.#request;
     const key = row?.record.key ?? '';
     if (!row?.record.value || tableOfKey(key) !== selection.table || keyInTable(key) === '') return;
-    const { isAll, reached } = this.#passed;
     const indexKey = placeIn(table, selection, key, row.record);
-    if (indexKey && (isAll || (reached && isUpTo(selection, indexKey, reached))))
-      this.#note(indexKey, row, sign);
+    if (!this.#cursor.covers(indexKey)) return;
+    this.#drop(indexKey);
+    const shown = this.#shown(new LogRecord({ room, row }));
+    if (shown === undefined) return;
+    if (selection.limit === 0) this.#count += sign;
+    else if (sign > 0) this.#put(indexKey, shown);
   }
 
-  /** Returns whether the user has the row in this index. A hidden field is like a missing one. */
-  #note(indexKey: string, row: StoredRow, sign: 1 | -1): boolean {
-    const { room, table, selection, view } = this.#request;
-    const whole = new LogRecord({ room, row });
+  /** Undefined unless the user has the row in this index. A hidden field is like a missing one. */
+  #shown(whole: LogRecord): LogRecord | undefined {
+    const { table, selection, view } = this.#request;
     const shown = view ? view(whole) : whole;
+    return shown === whole || placeIn(table, selection, whole.key!, shown) ? shown : undefined;
+  }
+
+  #put(indexKey: string, row: LogRecord): void {
     this.#drop(indexKey);
-    if (!shown || (shown !== whole && !placeIn(table, selection, whole.key!, shown))) return false;
-    if (selection.limit === 0) this.#count += sign;
-    else if (sign > 0) {
-      this.#rows.set(indexKey, shown);
-      this.bytes += shown.sizeBytes;
-    }
-    return true;
+    this.#rows.set(indexKey, row);
+    this.bytes += row.sizeBytes;
   }
 
   #drop(indexKey: string): void {
@@ -127,7 +128,7 @@ export class SelectionRead {
   #trim(): void {
     const keys = this.#sortedKeys();
     for (const key of keys.splice(this.#request.selection.limit + 1)) this.#drop(key);
-    this.#passed = { isAll: false, reached: keys.at(-1) };
+    this.#cursor.moveTo(keys.at(-1));
   }
 
   #sortedKeys(): string[] {

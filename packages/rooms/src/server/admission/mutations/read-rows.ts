@@ -7,18 +7,12 @@ import type { StoredRows } from '../../../mutations/draft.ts';
 import { ABOVE } from '../../../queries/index-key.ts';
 import { QUERY_ROWS_MAX, type Selection } from '../../../queries/selection.ts';
 import { joinName, tableOfKey } from '../../../queries/tables.ts';
-import type { Indexes, ScanStep } from '../../../store/state/indexes.ts';
+import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
-import { LogRecord } from '../../log/log-record.ts';
+import { IndexCursor, KEYS_PER_ROW, type CursorStep } from '../../log/index-cursor.ts';
+import type { LogRecord } from '../../log/log-record.ts';
 import { countRows, mapRows } from '../../log/room-rows.ts';
-import {
-  KEYS_PER_READ,
-  KEYS_PER_STEP,
-  ROWS_PER_STEP,
-  isIndexed,
-  isUpTo,
-  placeIn,
-} from '../../log/select-rows.ts';
+import { ROWS_PER_STEP, isIndexed, isUpTo, placeIn } from '../../log/select-rows.ts';
 import { ServerOutdated } from '../../log/writes/write.ts';
 import { checkVersion, isNewer } from '../gate.ts';
 
@@ -35,6 +29,8 @@ interface ReadRange {
 
 export class ReadRows implements StoredRows {
   bytes = 0;
+  /** The work so far, in rows. */
+  reads = 0;
   readonly #app: App;
   readonly #partition: FollowedPartition;
   readonly #topic: string;
@@ -50,11 +46,6 @@ export class ReadRows implements StoredRows {
     this.#partition = partition;
     this.#topic = partition.client.topic;
     this.#room = room;
-  }
-
-  /** The work so far, in rows. */
-  get reads(): number {
-    return this.#rowCount + this.#keyCount / KEYS_PER_READ;
   }
 
   /** Whether the run might have seen something else after this change of a row, or without `change` after any. */
@@ -76,6 +67,7 @@ export class ReadRows implements StoredRows {
     const table = this.#tableOf(tableOfKey(key));
     this.#rows.set(key, undefined);
     const row = await this.#partition.row(this.#room, key);
+    this.reads++;
     this.#take(table, key, row);
     return row;
   }
@@ -94,38 +86,41 @@ export class ReadRows implements StoredRows {
     };
     if (await this.#isWholeRoom(selection)) {
       checkLimit(await countRows(this.#partition, room), QUERY_ROWS_MAX, 'rows in one list');
-      await mapRows(this.#partition, room, (rows) => (rows.forEach(add), []));
+      await mapRows(this.#partition, room, (rows) => {
+        this.reads += rows.length;
+        rows.forEach(add);
+        return [];
+      });
       return found;
     }
-    let step: ScanStep | undefined;
-    while (!step?.isAll && found.size < selection.limit) {
-      const count = Math.min(ROWS_PER_STEP, selection.limit - found.size);
-      const options = { after: step?.reached, count };
-      step = await this.#step((indexes) => {
-        const some = indexes.scan(room, selection, options);
-        for (const { row } of some.rows) add(new LogRecord({ room, row }));
-        return some;
+    const cursor = new IndexCursor(room, selection);
+    while (!cursor.isAll && found.size < selection.limit)
+      await this.#step((store) => {
+        const step = cursor.read(store, Math.min(ROWS_PER_STEP, selection.limit - found.size));
+        for (const { row } of step.rows) add(row);
+        return step;
       });
-    }
-    if (!step?.isAll) range.last = step?.reached;
+    range.last = cursor.edge;
     return found;
   }
 
   async count(selection: Selection): Promise<number> {
     await this.#open({ ...selection, limit: 0 });
-    for (let sum = 0, after: string | undefined; ;) {
-      const options = { after, count: KEYS_PER_STEP };
-      const step = await this.#step((indexes) => indexes.count(this.#room, selection, options));
-      [sum, after] = [sum + step.count, step.reached];
-      if (step.isAll) return sum;
-    }
+    const cursor = new IndexCursor(this.#room, selection);
+    let sum = 0;
+    while (!cursor.isAll)
+      sum += (await this.#step((store) => cursor.count(store, ROWS_PER_STEP))).count;
+    return sum;
   }
 
   async #open(selection: Selection): Promise<ReadRange> {
     const [room, table] = [this.#room, this.#tableOf(selection.table)];
     const range = { selection };
     this.#ranges.push(range);
-    this.#keyCount += KEYS_PER_READ * Math.max(1, selection.ranges.length);
+    // To find the start of a range costs about as much as to read a row.
+    const starts = Math.max(1, selection.ranges.length);
+    this.reads += starts;
+    this.#keyCount += starts * KEYS_PER_ROW;
     // The call is tried again. If it waited here, it would hold up all writes of the room.
     if (!(await isIndexed(this.#partition, room, selection)))
       throw new Error(`an index of ${table.name} is being built`);
@@ -141,9 +136,10 @@ export class ReadRows implements StoredRows {
     return this.#partition.ask(({ rows }) => !rows.hasTableRows(this.#room));
   }
 
-  async #step<Step extends ScanStep>(read: (indexes: Indexes) => Step): Promise<Step> {
-    const step = await this.#partition.ask((store) => store.step(() => read(store.indexes)));
-    this.#keyCount += step.scanned;
+  async #step<Step extends CursorStep>(read: (store: RoomStore) => Step): Promise<Step> {
+    const step = await this.#partition.ask((store) => store.step(() => read(store)));
+    this.reads += step.cost;
+    this.#keyCount += step.keys;
     checkLimit(this.#keyCount, KEYS_MAX, 'keys');
     return step;
   }

@@ -3,13 +3,9 @@ import type { Summary } from '../../../queries/virtual-topic.ts';
 import { EMPTY_DIGEST } from '../../../records/digest.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { View } from '../../admission/views.ts';
-import { LogRecord } from '../../log/log-record.ts';
+import { IndexCursor } from '../../log/index-cursor.ts';
 import type { SavedAnswer } from '../saved-request.ts';
 import type { Answer, Beginning, Outlet, RowChange, Tools } from './answer.ts';
-import { Frontier } from './frontier.ts';
-
-/** Without a view only keys are read, and so many cost as much as a row. */
-export const KEYS_PER_ROW = 10;
 
 /** Counts once, and then adds the differences. */
 export class CountAnswer implements Answer {
@@ -17,24 +13,24 @@ export class CountAnswer implements Answer {
   readonly digest: number = EMPTY_DIGEST;
   readonly #outlet: Outlet;
   readonly #selection: Selection;
-  #frontier: Frontier;
+  #cursor: IndexCursor;
   #view: View | undefined;
   #count: number;
 
   constructor(outlet: Outlet, selection: Selection, { saved }: Beginning) {
     this.#outlet = outlet;
     this.#selection = selection;
-    this.#frontier = new Frontier(selection);
+    this.#cursor = new IndexCursor(outlet.room, selection);
     this.#count = saved?.count ?? 0;
-    if (saved) this.#frontier.moveTo(undefined);
+    if (saved) this.#cursor.moveTo(undefined);
   }
 
   get ranges(): readonly IndexRange[] {
-    return this.#frontier.ranges;
+    return this.#cursor.ranges;
   }
 
   get hasWork(): boolean {
-    return !this.#frontier.isAll;
+    return !this.#cursor.isAll;
   }
 
   get summary(): Summary {
@@ -46,12 +42,13 @@ export class CountAnswer implements Answer {
   }
 
   doubt(): void {
-    [this.#frontier, this.#count] = [new Frontier(this.#selection), 0];
+    this.#cursor = new IndexCursor(this.#outlet.room, this.#selection);
+    this.#count = 0;
   }
 
   apply({ before, after, from, to }: RowChange): void {
-    if (this.#frontier.covers(from) && this.#view!(before!)) this.#count--;
-    if (this.#frontier.covers(to) && this.#view!(after!)) this.#count++;
+    if (this.#cursor.covers(from) && this.#view!(before!)) this.#count--;
+    if (this.#cursor.covers(to) && this.#view!(after!)) this.#count++;
   }
 
   async work({ step }: Tools): Promise<void> {
@@ -62,18 +59,10 @@ export class CountAnswer implements Answer {
     return { count: this.#count };
   }
 
-  #scan({ indexes }: RoomStore, count: number): number {
-    const { room, isViewed } = this.#outlet;
-    const after = this.#frontier.edge;
-    if (isViewed) {
-      const step = indexes.scan(room, this.#selection, { after, count });
-      for (const { row } of step.rows) if (this.#view!(new LogRecord({ room, row }))) this.#count++;
-      this.#frontier.pass(step);
-      return step.scanned;
-    }
-    const step = indexes.count(room, this.#selection, { after, count: count * KEYS_PER_ROW });
-    this.#count += step.count;
-    this.#frontier.pass(step);
-    return step.scanned / KEYS_PER_ROW;
+  #scan(store: RoomStore, costMax: number): number {
+    const view = this.#outlet.isViewed ? this.#view : undefined;
+    const { count, cost } = this.#cursor.count(store, costMax, view);
+    this.#count += count;
+    return cost;
   }
 }

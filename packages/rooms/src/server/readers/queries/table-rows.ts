@@ -5,11 +5,10 @@ import { SCAN_BYTES } from '../../../store/engine/port.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { RowsOptions } from '../../../store/state/rows.ts';
 import type { Between } from '../../../store/table/keys.ts';
+import { IndexCursor } from '../../log/index-cursor.ts';
 import { LogRecord } from '../../log/log-record.ts';
 import type { Step } from '../../log/room-rows.ts';
 import type { Outlet, Tools } from './answer.ts';
-import { KEYS_PER_ROW } from './count-answer.ts';
-import { Frontier } from './frontier.ts';
 
 /** Fewer rows are simply passed over. */
 const PASSED_ROWS_MAX = 500;
@@ -49,28 +48,23 @@ export class TableRows {
     if (passed <= PASSED_ROWS_MAX) return undefined;
     const most = Math.min(LISTED_MAX, passed * LISTED_SHARE_MAX);
     let total = 0;
-    for (const counted = new Frontier(all); !counted.isAll && (wantsTotal || total <= most);)
-      await step(({ indexes }, count) => {
-        const found = indexes.count(room, all, {
-          after: counted.edge,
-          count: count * KEYS_PER_ROW,
-        });
-        counted.pass(found);
-        total += found.count;
-        return found.scanned / KEYS_PER_ROW;
+    const counted = new IndexCursor(room, all);
+    while (!counted.isAll && (wantsTotal || total <= most))
+      await step((store, costMax) => {
+        const { count, cost } = counted.count(store, costMax);
+        total += count;
+        return cost;
       });
     const offsets: number[] = [];
-    for (
-      const listed = new Frontier(all);
-      !listed.isAll && Math.max(total, offsets.length) <= most;
-    )
-      await step(({ indexes }, count) => {
-        const found = indexes.scan(room, all, { after: listed.edge, count });
-        listed.pass(found);
-        for (const { row } of found.rows) offsets.push(row.record.offset);
-        if (found.isAll) offsets.sort((one, other) => one - other);
-        [this.#offsets, this.#listedTo] = [offsets, found.isAll ? end : 0];
-        return found.scanned;
+    const listed = new IndexCursor(room, all);
+    while (!listed.isAll && Math.max(total, offsets.length) <= most)
+      await step((store, count) => {
+        const { rows, cost } = listed.read(store, count);
+        for (const { row } of rows) offsets.push(row.offset);
+        if (listed.isAll) offsets.sort((one, other) => one - other);
+        this.#offsets = offsets;
+        this.#listedTo = listed.isAll ? end : 0;
+        return cost;
       });
     return wantsTotal && total > PASSED_ROWS_MAX ? total : undefined;
   }

@@ -6,12 +6,12 @@ import type { Position } from '../../../records/room-record.ts';
 import { SCAN_BYTES } from '../../../store/engine/port.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { View } from '../../admission/views.ts';
+import { IndexCursor } from '../../log/index-cursor.ts';
 import { LogRecord } from '../../log/log-record.ts';
 import { COSTS } from '../../users/accounts.ts';
 import type { Range } from '../differing-ranges.ts';
 import type { SavedAnswer } from '../saved-request.ts';
 import type { Answer, Beginning, Outlet, RowChange, Tools } from './answer.ts';
-import { Frontier } from './frontier.ts';
 import { positionOf, tombstoneOf } from './made-records.ts';
 
 /** A copy of at most so many rows is compared in one round trip. */
@@ -42,7 +42,7 @@ export class WindowAnswer implements Answer {
   bytes = 0;
   readonly #outlet: Outlet;
   readonly #selection: Selection;
-  /** All rows up to the frontier, in their order. */
+  /** All rows that the cursor has passed, in their order. */
   readonly #places: Place[] = [];
   readonly #byKey = new Map<string, Place>();
   readonly #sent = new Map<string, Place>();
@@ -50,7 +50,7 @@ export class WindowAnswer implements Answer {
   readonly #due = new Set<string>();
   /** Their rows, as far as they have come since the last `flush`. */
   #atHand: Map<string, LogRecord> | undefined;
-  #frontier: Frontier;
+  #cursor: IndexCursor;
   #view: View | undefined;
   /** Set until `#sent` has what the page has. */
   #unsettled: Beginning | undefined;
@@ -61,14 +61,14 @@ export class WindowAnswer implements Answer {
     const { after, saved } = beginning;
     this.#outlet = outlet;
     this.#selection = selection;
-    this.#frontier = new Frontier(selection);
+    this.#cursor = new IndexCursor(outlet.room, selection);
     this.#asleep = saved;
     if (saved || after !== undefined) this.#unsettled = beginning;
-    if (saved) this.#frontier.moveTo(saved.edge);
+    if (saved) this.#cursor.moveTo(saved.edge);
   }
 
   get ranges(): readonly IndexRange[] {
-    return this.#frontier.ranges;
+    return this.#cursor.ranges;
   }
 
   get hasWork(): boolean {
@@ -92,13 +92,14 @@ export class WindowAnswer implements Answer {
   }
 
   doubt(): void {
-    [this.#frontier, this.#asleep] = [new Frontier(this.#selection), undefined];
+    this.#cursor = new IndexCursor(this.#outlet.room, this.#selection);
+    this.#asleep = undefined;
     while (this.#places.length > 0) this.#remove(this.#places.at(-1)!.key);
   }
 
   apply({ key, after, to }: RowChange): void {
     if (this.#asleep) return this.doubt();
-    const shown = this.#frontier.covers(to) && this.#view!(after!);
+    const shown = this.#cursor.covers(to) && this.#view!(after!);
     if (shown) this.#put(to!, shown);
     else this.#remove(key);
   }
@@ -140,7 +141,7 @@ export class WindowAnswer implements Answer {
   }
 
   save(): SavedAnswer {
-    return this.#asleep ?? { digest: this.digest, edge: this.#frontier.edge };
+    return this.#asleep ?? { digest: this.digest, edge: this.#cursor.edge };
   }
 
   /** The row behind the window. */
@@ -149,7 +150,7 @@ export class WindowAnswer implements Answer {
   }
 
   get #lacksRows(): boolean {
-    return !this.#frontier.isAll && this.#next === undefined;
+    return !this.#cursor.isAll && this.#next === undefined;
   }
 
   #rows(): Place[] {
@@ -161,16 +162,13 @@ export class WindowAnswer implements Answer {
     return place === this.#next ? undefined : place;
   }
 
-  #scan({ indexes }: RoomStore, count: number): number {
-    const { room } = this.#outlet;
-    const step = indexes.scan(room, this.#selection, { after: this.#frontier.edge, count });
-    this.#frontier.pass(step);
-    for (const { indexKey, row } of step.rows) {
-      const shown = this.#view!(new LogRecord({ room, row }));
-      if (shown) this.#put(indexKey, shown);
+  #scan(store: RoomStore, count: number): number {
+    const { rows, cost } = this.#cursor.read(store, count, this.#view!);
+    for (const { indexKey, row } of rows) {
+      this.#put(indexKey, row);
       if (this.#next) break;
     }
-    return step.scanned;
+    return cost;
   }
 
   #readDue({ rows }: RoomStore, count: number): number {
@@ -228,7 +226,7 @@ export class WindowAnswer implements Answer {
     const next = this.#next;
     if (next === undefined) return;
     this.#note(next.key);
-    if (next.indexKey !== this.#frontier.edge) this.#frontier.moveTo(next.indexKey);
+    if (next.indexKey !== this.#cursor.edge) this.#cursor.moveTo(next.indexKey);
   }
 
   #remove(key: string): void {
