@@ -21,6 +21,14 @@ const mixed = topic('mixed', {
 });
 const untyped = topic('untyped', { keep: 'latest', indexes: { byAge: ['age'] } });
 
+const converted = topic('converted', {
+  keep: 'latest',
+  value: z
+    .object({ day: z.string().transform((it) => new Date(it)) })
+    .transform((it) => ({ ...it, isLate: true })),
+  indexes: { byDay: ['isLate', 'day'] },
+});
+
 // @ts-expect-error -- an order has no such field
 topic('orders', { keep: 'latest', value: Order, indexes: { byLeft: ['left'] } });
 
@@ -29,6 +37,8 @@ export function inPage(room: Room): void {
   expectTypeOf(open.getSnapshot().rows[0]!.value).toEqualTypeOf<z.infer<typeof Order>>();
   count(room, parts, { index: 'byLeft', where: { left: { in: [0] } } });
   query(room, untyped, { index: 'byAge', where: { age: 3 } });
+  query(room, converted, { index: 'byDay', where: { isLate: true, day: new Date(0) } });
+  count(room, converted, { index: 'byDay', where: { isLate: true, day: { gte: '2025-03-01' } } });
   // @ts-expect-error -- the index is that of the table
   query(room, orders, { index: 'byLeft' });
   // @ts-expect-error -- there is no such state

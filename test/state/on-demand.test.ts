@@ -210,9 +210,9 @@ it.each<[string, 'some' | 'all', (q: Builder) => Builder]>([
   },
 );
 
-it('does not trust an index whose field the schema converts', async () => {
+it('uses an index whose field the schema converts', async () => {
   const { server, options, warnings } = await pageIn('converted');
-  for (const price of [1, 300])
+  for (const price of [1, 300, 900])
     await server.publish(prices, { key: `${price}`, value: { id: `${price}`, price } });
   const row = createCollection(
     topicCollection<{ id: string; price: number }>({ ...options, topic: prices }),
@@ -221,7 +221,7 @@ it('does not trust an index whose field the schema converts', async () => {
     q.from({ row }).where((it) => lte(it.row.price, 5)),
   );
   expect(await cheap.toArrayWhenReady()).toHaveLength(2);
-  expect(warnings()).toContain('the schema changes the stored value of price');
+  expect([row.size, warnings()]).toEqual([2, '']);
 });
 
 it('fails a query without the right to read', async () => {

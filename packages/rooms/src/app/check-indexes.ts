@@ -1,4 +1,6 @@
 /** Checks the indexes of a topic or a table at the start. */
+import { problemOfField } from '../queries/index-problems.ts';
+import { IndexedField } from '../queries/indexed-field.ts';
 import type { AnyTopic } from './rules.ts';
 
 /** Each index costs every write of a row. */
@@ -24,5 +26,29 @@ export function checkIndexes({ name, keep, value, indexes }: AnyTopic): void {
       throw new RangeError(
         `${name}: the index ${index} must list 1 to ${INDEX_FIELDS_MAX} different fields, each with a name of at most ${FIELD_LENGTH_MAX} characters`,
       );
+    // This notes the defaults, so that `slipsOfIndexes` can tell later whether they depend on the time.
+    for (const field of fields) IndexedField.of(value, field);
   }
+}
+
+export interface IndexSlip {
+  readonly message: string;
+  readonly topic: string;
+  readonly index: string;
+  readonly problem: string;
+}
+
+/** The indexes that cannot hold what the schema gives. They do not stop an app, because earlier releases accepted them. */
+export function slipsOfIndexes({ name: topic, value, indexes = {} }: AnyTopic): IndexSlip[] {
+  return Object.entries(indexes).flatMap(([index, fields]) =>
+    fields.flatMap((field) => {
+      IndexedField.of(value, field).checkDefault();
+      const found = problemOfField(value, field);
+      if (found === undefined) return [];
+      const message = found.isFatal
+        ? 'an index has a field that it cannot hold, so its queries fail'
+        : 'an index has a field that it cannot hold for all rows';
+      return { message, topic, index, problem: `${field} ${found.text}` };
+    }),
+  );
 }

@@ -137,7 +137,10 @@ export interface RowsOptions extends Omit<EventsOptions, 'keep'> {
  *
  * @throws RangeError when `keep`, `partitions` or `version` is invalid
  */
-export function topic<const V extends Format, const I extends Indexes<SentAs<V>> = {}>(
+export function topic<
+  const V extends Format,
+  const I extends Indexes<SentAs<V> | ReceivedAs<V>> = {},
+>(
   name: string,
   options: RowsOptions & { readonly value: V; readonly indexes?: I },
 ): RowsTopic<SentAs<V>, ReceivedAs<V>, I>;

@@ -3,6 +3,7 @@ import { Admin, readTopic, type Cluster } from '@odradek/client';
 import { lifted } from '@odradek/client/versions';
 import { messageOf } from '@odradek/ports/errors';
 import { TopicSeals } from '@odradek/protocol/seal';
+import { slipsOfIndexes } from '../app/check-indexes.ts';
 import type { AnyTopic, App } from '../app/rules.ts';
 import { tableOfRecord, tablesOf, topicOrTable } from '../app/tables.ts';
 import { keyInTable } from '../queries/tables.ts';
@@ -46,6 +47,8 @@ export async function* checkDeploy(
       yield change(name, 'leaves the app: its records stay, and writes of older pages wait');
   for (const topic of app.topics.values()) {
     const { name, keep } = topic;
+    for (const slip of [topic, ...tablesOf(app, name)].flatMap(slipsOfIndexes))
+      yield change(slip.topic, `has a problem in the index ${slip.index}: ${slip.problem}`);
     if (!existing.has(name)) {
       const retention =
         keep === undefined ? ', and without `keep` the broker deletes old records' : '';

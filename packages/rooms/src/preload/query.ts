@@ -13,6 +13,8 @@ import { PRELOADED_VERSION, unescaped, type Preloaded, type PreloadedRecord } fr
 import { withBeginning } from './selections.ts';
 import { constant } from './stores.ts';
 
+const INDEXINGS = [undefined, 'stored', 'output'] as const;
+
 const LOADING: QuerySnapshot<never> = {
   rows: [],
   hasMore: false,
@@ -29,13 +31,17 @@ export function preloadedQuery<In, Out, I extends Indexes>(
   room: Room | undefined,
   of: Queryable<In, Out, I>,
   preloaded: Preloaded,
-  options?: NoInfer<QueryOptions<In, I>>,
+  options?: NoInfer<QueryOptions<In | Out, I>>,
 ): Query<Out> {
   const { selection, mismatch } = checkedSelectionOf(of, options as QueryOptions, PAGE_LIMIT);
   const fits =
     mismatch === undefined &&
     preloaded.version === PRELOADED_VERSION &&
-    unescaped(preloaded.topic) === nameOf(splitName(of.name)[0], selection);
+    // The server's description may differ from this page's in its schema.
+    INDEXINGS.some(
+      (indexing) =>
+        unescaped(preloaded.topic) === nameOf(splitName(of.name)[0], { ...selection, indexing }),
+    );
   const first = (): QuerySnapshot<Out> | undefined => firstAnswer(of, selection, preloaded);
   if (room === undefined)
     return { ...constant((fits && first()) || LOADING), loadMore() {}, isPending: () => false };
@@ -60,5 +66,6 @@ function firstAnswer<V>(
   const rows = beginning.records.filter(({ key }) => key).map((row) => [row.key!, row] as const);
   const records = selectedOf(table, selection, rows).map(([, row]) => row as PreloadedRecord);
   const first = firstRows<V>(table, { ...beginning, records });
-  return first && { ...first, rows: [...first.rows.values()], hasMore, isComplete: true };
+  const isComplete = records.length === rows.length;
+  return first && { ...first, rows: [...first.rows.values()], hasMore, isComplete };
 }

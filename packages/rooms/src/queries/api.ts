@@ -4,10 +4,10 @@ import type { Topic, Versions } from '@odradek/client';
 /** The names of the fields of a row, or of any kind of row in a union. */
 export type FieldOf<V> = unknown extends V ? string : V extends unknown ? keyof V & string : never;
 
-/** By name, the fields by which an index orders rows. A row that lacks one of them is not in the index. */
+/** By name, the fields by which an index orders rows. It holds the schema's output. A row that lacks the first field is not in it. */
 export type Indexes<V = unknown> = Readonly<Record<string, readonly FieldOf<V>[]>>;
 
-/** What an index can order. A date counts as its text in JSON. */
+/** What an index can order. A date counts as its ISO text. */
 export type IndexValue = string | number | boolean | null | Date;
 
 /** An equal value, one of at most 100 values, or a range. A range takes only values of its bounds' type. */

@@ -42,20 +42,21 @@ describe('the types that a query may use', () => {
     ['a nullable field', z.number().nullish(), 'number'],
     ['a union', z.union([z.number(), z.boolean()]), 'boolean number'],
     ['a named schema', z.string().meta({ id: 'Name' }), 'string'],
-    ['a transformed field', z.string().transform(Number), 'string'],
+    ['a transformed field', z.string().transform(Number), ALL],
+    ['the end of a pipe', z.string().transform(Number).pipe(z.number()), 'number'],
     ['a list', z.array(z.string()), ''],
-    ['a coerced field', z.coerce.number().min(1).optional(), ALL],
-    ['a coerced field in a union', z.coerce.number().nullable(), ALL],
-    ['a coerced date', z.coerce.date(), ALL],
-    ['a preprocessed field', z.preprocess((it) => String(it).length, z.number()), ALL],
-    ['a field with a fallback', z.number().catch(0), ALL],
+    ['a coerced field', z.coerce.number().min(1).optional(), 'number'],
+    ['a coerced field in a union', z.coerce.number().nullable(), 'number'],
+    ['a coerced date', z.coerce.date(), 'string'],
+    ['a preprocessed field', z.preprocess((it) => String(it).length, z.number()), 'number'],
+    ['a field with a fallback', z.number().catch(0), 'number'],
     ['anything', z.unknown(), ALL],
   ])('follow from %s', (_, x, expected) => {
     expect(allowedBy(topicOf(z.object({ first: z.string(), x })))).toBe(expected);
   });
 
-  const withNumber = z.object({ kind: z.literal('a'), x: z.number() });
-  const withString = z.object({ kind: z.literal('b'), x: z.string() });
+  const withNumber = z.object({ kind: z.literal('a'), first: z.string(), x: z.number() });
+  const withString = z.object({ kind: z.literal('b'), first: z.string(), x: z.string() });
   const circular: z.ZodType = z.lazy(() => z.union([withNumber, circular]));
   it.each<[string, z.ZodType | 'json', string]>([
     ['a union', z.discriminatedUnion('kind', [withNumber, withString]), 'number string'],
@@ -63,7 +64,7 @@ describe('the types that a query may use', () => {
     ['a union with an open member', z.union([withNumber, z.looseObject({})]), ALL],
     ['an intersection', z.intersection(withNumber, z.object({ y: z.string() })), 'number'],
     ['a nullable row', withNumber.nullable(), 'number'],
-    ['a preprocessed row', z.preprocess((it) => it, withNumber), ALL],
+    ['a preprocessed row', z.preprocess((it) => it, withNumber), 'number'],
     ['a record', z.record(z.string(), z.unknown()), ALL],
     ['a circular schema', circular, ALL],
     ['no schema', 'json', ALL],

@@ -8,7 +8,7 @@ export type IndexType = (typeof INDEX_TYPES)[number];
 export type IndexValue = null | boolean | number | string;
 
 export interface JsonSchema {
-  readonly type?: string | readonly string[];
+  type?: string | readonly string[];
   readonly enum?: readonly unknown[];
   readonly const?: unknown;
   readonly $ref?: string;
@@ -52,18 +52,26 @@ function markConversion(context: { zodSchema: ZodSchema; jsonSchema: JsonSchema 
     context.jsonSchema.acceptsOtherTypes = true;
 }
 
-/** Describes what the schema accepts. Undefined if it does not have Standard JSON Schema. */
-export function jsonSchemaOf({ schema }: RowFormat): JsonSchema | undefined {
+/** JSON Schema has no dates. An index holds them as their text. */
+function markDate(context: { zodSchema: ZodSchema; jsonSchema: JsonSchema }): void {
+  if (context.zodSchema['_zod'].def.type === 'date') context.jsonSchema.type = 'string';
+}
+
+/** What a schema accepts, or what it returns. */
+type Side = 'input' | 'output';
+
+/** Undefined if the schema does not have Standard JSON Schema. */
+export function jsonSchemaOf({ schema }: RowFormat, side: Side = 'input'): JsonSchema | undefined {
   const { jsonSchema, vendor } = Object(schema?.['~standard']) as {
-    jsonSchema?: { input(options: object): JsonSchema };
+    jsonSchema?: Record<Side, (options: object) => JsonSchema>;
     vendor?: string;
   };
   const libraryOptions = {
     unrepresentable: 'any',
-    ...(vendor === 'zod' && { override: markConversion }),
+    ...(vendor === 'zod' && { override: side === 'input' ? markConversion : markDate }),
   };
   try {
-    return jsonSchema?.input({ target: 'draft-2020-12', libraryOptions });
+    return jsonSchema?.[side]({ target: 'draft-2020-12', libraryOptions });
   } catch {
     return undefined;
   }
@@ -72,24 +80,39 @@ export function jsonSchemaOf({ schema }: RowFormat): JsonSchema | undefined {
 /** It has only fields of indexes, so it is small. */
 const typesByFormat = /*@__PURE__*/ new WeakMap<RowFormat, Map<string, Types | 'untold'>>();
 
-/** Says why no row can have a value of this type in the field. It looks at no row, so it reveals none. */
+function toldTypesOf(format: RowFormat, field: string, side: Side): Types | 'untold' {
+  if (format.schema === undefined || format.format?.serde !== 'json') return undefined;
+  if (!typesByFormat.has(format)) typesByFormat.set(format, new Map());
+  const known = typesByFormat.get(format)!;
+  const name = `${side} ${field}`;
+  if (!known.has(name)) {
+    const root = jsonSchemaOf(format, side);
+    known.set(name, root ? typesOfField(root, field) : 'untold');
+  }
+  return known.get(name);
+}
+
+/** Undefined if the field may have any type, or if the schema does not tell. */
+export function outputTypesOf(format: RowFormat, field: string): Types {
+  const told = toldTypesOf(format, field, 'output');
+  return told === 'untold' ? undefined : told;
+}
+
+/**
+ * Says why no row can have a value of this type in the field. It looks at no row, so it reveals none. With `isConverted`
+ * the value is compared with the schema's output, and otherwise with what is stored.
+ */
 export function problemOfType(
   format: RowFormat | undefined,
   field: string,
   value: IndexValue,
+  isConverted: boolean,
 ): string | undefined {
   // Null is no confusion of types. Programs ask for it to get no rows, as in `owner: user?.id ?? null`.
-  if (value === null) return undefined;
+  if (value === null || format === undefined) return undefined;
   const type = typeof value;
-  if (format?.schema === undefined || format.format?.serde !== 'json') return undefined;
-  if (!typesByFormat.has(format)) typesByFormat.set(format, new Map());
-  const known = typesByFormat.get(format)!;
-  if (!known.has(field)) {
-    const root = jsonSchemaOf(format);
-    known.set(field, root ? typesOfField(root, field) : 'untold');
-  }
-  const told = known.get(field);
-  const types = told === 'untold' ? typesByTrial(format.schema, field, value) : told;
+  const told = isConverted ? outputTypesOf(format, field) : toldTypesOf(format, field, 'input');
+  const types = told === 'untold' ? typesByTrial(format.schema!, field, value) : told;
   // Without any type, the schema lacks the field. The server warns of that at its start.
   if (types === undefined || types.length === 0 || types.includes(type)) return undefined;
   return `${field} has the type ${types.join(' or ')} in the schema, so it cannot be compared with a ${type}`;

@@ -10,6 +10,9 @@ import { hashOfText } from '../records/digest.ts';
 /** Behind some parts, it is above all index keys that begin with them. */
 export const ABOVE = '~';
 
+/** The part for a field that a row lacks. It sorts in front of `null`. */
+export const MISSING = '/';
+
 /** Of a longer text only the beginning has an order. Two hashes stand for the rest. */
 const TEXT_LENGTH_MAX = 256;
 
@@ -64,22 +67,31 @@ export function valueOfPart(part: string): null | boolean | number | string {
   return bits.getFloat64(0);
 }
 
-/** `key` is the one within the table. Undefined if the row is not in the index. Without fields, every row is. */
+/**
+ * `key` is the one within the table. Undefined if the row lacks the first field, which keeps it out of the index. A value
+ * without an order counts as missing.
+ */
 export function indexKeyOf(
   fields: readonly string[],
   key: string,
-  json: unknown,
+  values: unknown,
 ): string | undefined {
   let parts = '';
   for (const field of fields) {
-    const part = partOf((json as Record<string, unknown> | undefined)?.[field]);
-    if (part === undefined) return undefined;
-    parts += part;
+    const part = partOf((values as Record<string, unknown> | undefined)?.[field]);
+    if (part === undefined && parts === '') return undefined;
+    parts += part ?? MISSING;
   }
   return parts + partOfKey(key);
 }
 
-/** What indexes see of a row: its stored JSON in the table's version. Undefined if it cannot be read so. */
+/** Splits a result of `indexKeyOf`. The last part is the row's key. */
+export const partsOf = (indexKey: string): string[] => indexKey.match(/[/0]|1.|[23][^ ]* /g)!;
+
+export const lacksField = (indexKey: string): boolean =>
+  indexKey.includes(MISSING) && partsOf(indexKey).includes(MISSING);
+
+/** A row's stored JSON in the table's version. Undefined if it cannot be read so. */
 export function jsonOf(table: Versioned, row: Valued): object | undefined {
   try {
     const json = serdes.json.deserialize(lifted(table, row).value!);

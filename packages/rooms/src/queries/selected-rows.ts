@@ -1,23 +1,23 @@
 /** Applies a selection to rows in memory. */
-import type { Valued, Versioned } from '@odradek/client/versions';
-import { indexKeyOf, jsonOf } from './index-key.ts';
+import type { Valued } from '@odradek/client/versions';
+import { indexKeyOfRow, type RowsDescription } from './row-keys.ts';
 import { isWithin, type Selection } from './selection.ts';
 import { keyInTable, tableOfKey } from './tables.ts';
 
 /** The index key of a row. Undefined if there is no row, or it is not in the selection's table and index. */
 export const placeIn = (
-  described: Versioned,
-  { table, fields }: Selection,
+  described: RowsDescription,
+  selection: Selection,
   storedKey: string,
   row: Valued | undefined,
 ): string | undefined =>
-  row?.value && tableOfKey(storedKey) === table
-    ? indexKeyOf(fields, keyInTable(storedKey), fields.length && jsonOf(described, row))
+  row?.value && tableOfKey(storedKey) === selection.table
+    ? indexKeyOfRow(described, selection, keyInTable(storedKey), row)
     : undefined;
 
 /** In the selection's order. A count has all of its rows. */
 export const selectedOf = (
-  described: Versioned,
+  described: RowsDescription,
   selection: Selection,
   rows: readonly (readonly [storedKey: string, row: Valued | undefined])[],
 ): (readonly [storedKey: string, row: Valued, indexKey: string])[] =>

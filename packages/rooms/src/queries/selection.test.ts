@@ -43,6 +43,16 @@ describe('index keys', () => {
     expect(indexKeyOf(['a'], 'k', row)).toBeUndefined();
   });
 
+  it('put a row that lacks a later field in front of null', () => {
+    const keys = [undefined, null, false].map((b) => indexKeyOf(['a', 'b'], 'k', { a: 1, b })!);
+    expect(keys.toSorted()).toEqual(keys);
+    expect(
+      [{ a: 1 }, { a: 1, b: null }, { a: 1, b: { lte: 0 } }].map((where) =>
+        selects(where, { a: 1 }),
+      ),
+    ).toEqual([true, false, false]);
+  });
+
   it('stay short, and still tell long texts apart', () => {
     const long = 'x'.repeat(10_000);
     expect(indexKeyOf(['a'], 'k', { a: long })!.length).toBeLessThan(300);

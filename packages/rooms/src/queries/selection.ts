@@ -9,7 +9,10 @@ import {
   type RowFormat,
 } from './field-types.ts';
 import { ABOVE, partOf, partOfKey, valueOfPart } from './index-key.ts';
+import { whyUnusable } from './index-problems.ts';
+import { IndexedField, orderedValueOf } from './indexed-field.ts';
 import { QUERY_OPTIONS } from './option-tables.ts';
+import { indexingOf, type IndexOrder, type Indexing } from './row-keys.ts';
 import { splitName } from './tables.ts';
 
 export const QUERY_ROWS_MAX = 10_000;
@@ -20,10 +23,8 @@ export const RANGES_MAX = 100;
 /** `from` is included, and `to` is not. */
 export type IndexRange = readonly [from: string, to: string];
 
-export interface Selection {
+export interface Selection extends IndexOrder {
   readonly table: string;
-  /** They identify the index, whatever its name is in this version of the app. Without any, rows lie by key. */
-  readonly fields: readonly string[];
   /** Ascending and apart, and none is empty. There may be none. */
   readonly ranges: readonly IndexRange[];
   readonly isDescending: boolean;
@@ -40,7 +41,7 @@ export interface Indexed {
 
 export interface CheckedSelection {
   readonly selection: Selection;
-  /** Set if a value in `where` has a type that cannot match any row. */
+  /** Set if the index cannot work, or if a value in `where` has a type that cannot match any row. */
   readonly mismatch: string | undefined;
 }
 
@@ -53,6 +54,30 @@ export const wholeTable = (table: string): Selection => ({
 });
 
 const isDate = (value: unknown): value is { toJSON(): string | null } => 'toJSON' in Object(value);
+
+// oxlint-disable-next-line no-restricted-globals -- it parses a text, and reads no clock
+const DATE = Date;
+const ISO_DATE = /^(\d{4}|[+-]\d{6})-\d\d-\d\d(T|$)/;
+
+/** The form in which the index has a value of `where`. */
+function comparedValueOf(field: IndexedField, indexing: Indexing, value: unknown): unknown {
+  if (indexing !== 'output') return isDate(value) ? (value.toJSON() ?? NaN) : value;
+  const isTextOfDate = typeof value === 'string' && ISO_DATE.test(value) && field.holdsDates;
+  return orderedValueOf(isTextOfDate && DATE.parse(value) >= -Infinity ? new DATE(value) : value);
+}
+
+const problemOfValue = (
+  { value: format }: Indexed,
+  indexing: Indexing,
+  field: string,
+  value: IndexValue,
+): string | undefined =>
+  problemOfType(
+    format,
+    field,
+    value,
+    indexing === 'output' && IndexedField.of(format, field).isConverted,
+  );
 
 export const isWithin = (ranges: readonly IndexRange[], indexKey: string | undefined): boolean =>
   indexKey !== undefined && ranges.some(([from, to]) => from <= indexKey && indexKey < to);
@@ -95,7 +120,8 @@ export function checkedSelectionOf(
   const names = isByKey ? ['key'] : fields!;
   let ranges: IndexRange[] = [['', ABOVE]];
   let prefix: string | undefined = '';
-  let mismatch: string | undefined;
+  const indexing = indexingOf(of.value, fields!);
+  let mismatch = whyUnusable(of.value, fields!);
   for (const name of Object.keys(conditions).map((_, at) => names[at]!)) {
     check(
       name in conditions && prefix !== undefined,
@@ -106,11 +132,11 @@ export function checkedSelectionOf(
     const equal = (value: unknown): IndexRange => {
       const part = isByKey
         ? typeof value === 'string' && partOfKey(value)
-        : partOf(isDate(value) ? (value.toJSON() ?? NaN) : value);
+        : partOf(comparedValueOf(IndexedField.of(of.value, name), indexing, value));
       check(part, `${name} cannot be compared with ${String(value)}, of the type ${typeof value}`);
       const type = INDEX_TYPES[Number((part as string)[0])]!;
       if (!isByKey && !types.has(type))
-        mismatch ??= problemOfType(of.value, name, valueOfPart(part as string));
+        mismatch ??= problemOfValue(of, indexing, name, valueOfPart(part as string));
       types.add(type);
       return [start + part, start + part + ABOVE];
     };
@@ -126,6 +152,7 @@ export function checkedSelectionOf(
   const selection = {
     table: splitName(of.name)[1],
     fields: fields!,
+    indexing,
     ranges,
     isDescending: usualLimit > 0 && order === 'desc',
     limit: usualLimit && (limit ?? usualLimit),
@@ -165,11 +192,12 @@ export function comparisonsIn({ fields, ranges }: Selection): Comparison[] {
 
 /** The `mismatch` of a selection that a page has sent. The page may describe the topic without its schema. */
 export function mismatchIn(of: Indexed, selection: Selection): string | undefined {
-  for (const { field, value } of comparisonsIn(selection)) {
-    const problem = problemOfType(of.value, field, value);
-    if (problem !== undefined) return `a query of ${of.name}: ${problem}`;
-  }
-  return undefined;
+  // A page that has the asynchronous schema does not ask. Others can do with the stored values.
+  const fields = selection.fields.filter((name) => !IndexedField.of(of.value, name).isAsync);
+  let problem = whyUnusable(of.value, fields);
+  for (const { field, value } of comparisonsIn(selection))
+    problem ??= problemOfValue(of, selection.indexing, field, value);
+  return problem && `a query of ${of.name}: ${problem}`;
 }
 
 /** Undefined if the condition is invalid. */

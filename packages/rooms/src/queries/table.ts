@@ -13,7 +13,10 @@ import { nameOf } from './virtual-topic.ts';
  *
  * @throws RangeError when the name or an option is invalid
  */
-export function table<const V extends Format, const I extends Indexes<SentAs<V>> = {}>(
+export function table<
+  const V extends Format,
+  const I extends Indexes<SentAs<V> | ReceivedAs<V>> = {},
+>(
   topic: Table['topic'],
   name: string,
   options: TableOptions<I> & { readonly value: V },

@@ -3,6 +3,7 @@
  * repairs the answer without knowing of queries. docs/internals/queries.md has the rules.
  */
 import { ABOVE } from './index-key.ts';
+import type { Indexing } from './row-keys.ts';
 import { wholeTable } from './selection.ts';
 import type { Selection } from './selection.ts';
 
@@ -21,6 +22,12 @@ export interface Summary {
 /** Has no rows. It tells how far all of a page's queries of a topic in a room have come. */
 export const headOf = (topic: string): string => `${topic}?`;
 
+/**
+ * If a selection has an `indexing`, that follows its fields, behind this name that no field can have. So earlier releases
+ * take it for an index that they lack.
+ */
+const END_OF_FIELDS = '';
+
 type Packed = [
   table: string,
   fields: readonly string[],
@@ -31,10 +38,11 @@ type Packed = [
 
 /** All of the topic's own rows have the name of the topic. */
 export function nameOf(topic: string, selection: Selection): string {
-  const { table, fields, ranges, isDescending, limit } = selection;
+  const { table, fields, indexing, ranges, isDescending, limit } = selection;
   if (!table && limit === Infinity) return topic;
   const bounds = ranges.map(([from, to]) => (to === from + ABOVE ? [from] : [from, to]));
-  const packed: Packed = [table, fields, +isDescending, limit, ...bounds];
+  const index = indexing ? [...fields, END_OF_FIELDS, indexing] : fields;
+  const packed: Packed = [table, index, +isDescending, limit, ...bounds];
   return headOf(topic) + JSON.stringify(packed);
 }
 
@@ -42,10 +50,12 @@ export function nameOf(topic: string, selection: Selection): string {
 export function selectionIn(name: string): Selection {
   const at = name.indexOf('?') + 1;
   if (at === 0) return wholeTable('');
-  const [table, fields, isDescending, limit, ...bounds] = JSON.parse(name.slice(at)) as Packed;
+  const [table, index, isDescending, limit, ...bounds] = JSON.parse(name.slice(at)) as Packed;
+  const hasIndexing = index.at(-2) === END_OF_FIELDS;
   return {
     table,
-    fields,
+    fields: hasIndexing ? index.slice(0, -2) : index,
+    indexing: hasIndexing ? (index.at(-1) as Indexing) : undefined,
     ranges: bounds.map(([from, to = from + ABOVE]) => [from!, to]),
     isDescending: !!isDescending,
     limit: limit ?? Infinity,

@@ -1,6 +1,6 @@
 /** Creates what the pages and the streams of a room server share. */
+import { slipsOfIndexes } from '../app/check-indexes.ts';
 import { storingTopicOf, tablesOf } from '../app/tables.ts';
-import { warnOfSlips } from './admission/schema-fields.ts';
 import type { RecheckOptions, RoomServerOptions } from './api.ts';
 import { controlTopicOf } from './log/create-topics.ts';
 import { LeaderWatch } from './log/leader-watch.ts';
@@ -45,7 +45,9 @@ export function createServices(
 } {
   const { app, cluster, localBroker, stores, logger, budgets, isAlone = false } = options;
   const { clock, random } = cluster.host;
-  warnOfSlips(app, logger);
+  const described = [...app.topics.values(), ...(app.tables?.values() ?? [])];
+  for (const { message, ...fields } of described.flatMap(slipsOfIndexes)) logger.warn(message, fields);
+  const viewed = new Set(Object.values(app.viewed ?? {}).flat());
   const warnings = new RareWarnings(logger, clock);
   const counters = new Counters(app.topics.keys(), clock);
   const brokers = {
@@ -65,7 +67,8 @@ export function createServices(
     counters,
     isShared: isSharing,
     tablesOf: (name) =>
-      app.topics.has(name) ? [app.topics.get(name)!, ...tablesOf(app, name)] : [],
+      (app.topics.has(name) ? [app.topics.get(name)!, ...tablesOf(app, name)] : []).map(
+(table) => ({ ...table, isViewed: viewed.has(table.name) })),
     beforeDelivery: () => (hasReaders() ? rechecks.beforeDelivery() : undefined),
     mayDeliver: () => !hasReaders() || rechecks.mayDeliver(),
     onGap() {

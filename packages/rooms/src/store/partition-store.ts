@@ -6,17 +6,20 @@ import { Hashes, type HashKey } from './state/keyed-hash.ts';
 import {
   FORMAT_VERSION,
   FORMAT_WITH_INDEXES,
+  FORMAT_WITH_SCHEMES,
   SPACES,
   type Header,
   type Inheritance,
 } from './state/layout.ts';
 import { REMEMBERED_MS, RoomStore } from './state/room-store.ts';
+import { StaleIndexes } from './state/stale-indexes.ts';
 import { BufferedTable, StoreRetired, retired } from './table/buffered-table.ts';
 import { jsonCodec } from './table/codecs.ts';
 import type { Steps } from './table/lists.ts';
 import type { Buffered, WriteBehind } from './write-behind.ts';
 
 const HEADER = jsonCodec<Header>();
+const FORMATS = [FORMAT_VERSION, FORMAT_WITH_INDEXES, FORMAT_WITH_SCHEMES];
 const EXPIRY_PAUSE_MS = 86_400_000;
 const EXPIRY_RECORDS_MIN = 10_000;
 
@@ -49,6 +52,8 @@ interface Waiter {
 
 export class PartitionStore implements Buffered {
   readonly name: string;
+  readonly tables: readonly IndexedTable[];
+  readonly staleIndexes: StaleIndexes;
   /** `load` and `clear` replace it. */
   state!: RoomStore;
   /** The store is of no use until its owner has called `load` or `clear`. */
@@ -65,7 +70,6 @@ export class PartitionStore implements Buffered {
   readonly #openTable: () => Promise<Table>;
   readonly #hasRows: boolean;
   readonly #hasQuotas: boolean;
-  readonly #tables: readonly IndexedTable[];
   /** The first `load` or `clear` that succeeds sets these. */
   #engineTable!: Table;
   #table!: BufferedTable;
@@ -89,7 +93,8 @@ export class PartitionStore implements Buffered {
     this.#openTable = open;
     this.#hasRows = content.hasRows;
     this.#hasQuotas = content.hasQuotas;
-    this.#tables = content.tables;
+    this.tables = content.tables;
+    this.staleIndexes = new StaleIndexes(parts.clock, parts.logger, name);
   }
 
   /** Begins with what was last written. Rejects with `DamagedStore` if the table has to be cleared. */
@@ -100,9 +105,12 @@ export class PartitionStore implements Buffered {
     const written = new BufferedTable(this.#engineTable);
     const header = written.get(SPACES.header, HEADER);
     if (header === undefined && !written.hasKeysUnder('')) return this.#begin(this.#newHeader());
-    if (header?.version !== FORMAT_VERSION && header?.version !== FORMAT_WITH_INDEXES)
+    if (header === undefined || !FORMATS.includes(header.version))
       throw new DamagedStore('its format is unknown');
     this.#begin(header);
+    const stale = this.state.indexes.findStale();
+    for (const index of stale) this.staleIndexes.note(index);
+    if (stale.length > 0) this.#declareIndexes();
     header.hasRowBytes &&= this.#hasQuotas;
     if (this.#hasQuotas && !header.hasRowBytes) await this.#inSteps(this.state.rows.sumUp());
     if (!header.needsErasure) return;
@@ -180,7 +188,7 @@ export class PartitionStore implements Buffered {
   catchUpIndexes(): boolean {
     if (this.#postponed !== this.state) return true;
     if (this.#header.indexes === undefined && !this.isRetired) {
-      this.state.indexEntries.declare(this.#tables);
+      this.#declareIndexes();
       void this.#buildIndexes();
     }
     return this.state.indexEntries.unbuilt.length === 0;
@@ -360,6 +368,7 @@ export class PartitionStore implements Buffered {
     this.state = new RoomStore({
       ...{ table: this.#table, header, clock, slices, hasRows: this.#hasRows },
       hashes: new Hashes(header.hashKey),
+      staleIndexes: this.staleIndexes,
       fail: (error) => this.fail(error),
       async run(steps) {
         let step = steps.next();
@@ -367,7 +376,11 @@ export class PartitionStore implements Buffered {
         return step.value;
       },
     });
-    this.state.indexEntries.declare(this.#tables);
+    this.#declareIndexes();
+  }
+
+  #declareIndexes(): void {
+    this.state.indexEntries.declare(this.tables, (index) => this.staleIndexes.take(index));
   }
 
   #newHeader(hashKey?: HashKey): Header {

@@ -37,8 +37,6 @@ export class DemandedRows implements RowStore {
   #listener: ((keys: readonly string[]) => void) | undefined;
   #error: Loading['error'];
   #isDue = false;
-  /** An indexed field whose stored value the schema was seen to change. */
-  #converted: string | undefined;
 
   /** `warn` hears once of each reason to load all rows. */
   constructor(source: RoomTopic, shape: RowShape, warn: (reason: string) => void) {
@@ -105,7 +103,6 @@ export class DemandedRows implements RowStore {
   }
 
   #partsOf(subset: LoadSubsetOptions): Part[] | undefined {
-    if (this.#converted) return undefined;
     const { room, raw } = this.#source;
     const queries = queriesFor(subset, this.#shape);
     if (!queries && 'indexes' in raw && (subset.where || subset.limit))
@@ -160,29 +157,15 @@ export class DemandedRows implements RowStore {
         for (const row of store.getSnapshot().rows)
           if (!found.has(row.key!)) found.set(row.key!, row);
     for (const key of before.keys()) if (!found.has(key)) this.#changed.add(key);
-    for (const [key, row] of found)
-      if (row !== before.get(key)) {
-        this.#changed.add(key);
-        this.#converted ??= this.#convertedIn(row.value);
-      }
+    for (const [key, row] of found) if (row !== before.get(key)) this.#changed.add(key);
     this.#found = found;
-  }
-
-  #convertedIn(row: Decoded): string | undefined {
-    const fields = Object.values(this.#shape.indexes).flat();
-    if (fields.length === 0 || !this.#source.raw.value.schema || 'error' in row) return undefined;
-    const [stored, read] = [JSON.parse(new TextDecoder().decode(row.bytes)), Object(row.value)];
-    return fields.find((it) => JSON.stringify(stored?.[it]) !== JSON.stringify(read[it]));
   }
 
   #needsAll({ parts }: Demand): boolean {
     if (!parts) return true;
-    const reason = this.#converted
-      ? `the schema changes the stored value of ${this.#converted}, which an index has`
-      : parts.some(({ store, isWindow }) => !isWindow && store.getSnapshot().hasMore) &&
-        `it has more than ${ROWS_MAX} rows`;
-    if (reason) this.#warn(reason);
-    return !!reason;
+    const isCut = parts.some(({ store, isWindow }) => !isWindow && store.getSnapshot().hasMore);
+    if (isCut) this.#warn(`it has more than ${ROWS_MAX} rows`);
+    return isCut;
   }
 
   #holdWhole(isNeeded: boolean): void {

@@ -80,10 +80,10 @@ function windowOf(
   return [{ index, where, order: first!.compareOptions.direction, limit: count }, ...tied];
 }
 
-/** A row that lacks a field is not in the index. So each must be required, by the schema or by a term. */
+/** A row that lacks the first field is not in the index. So that must be required, by the schema or by a term. */
 const fitsOf = (terms: Terms, { indexes, required }: RowShape): Fit[] =>
   Object.entries(indexes)
-    .filter(([, fields]) => fields.every((it) => required.has(it) || isNamed(it, terms)))
+    .filter(([, [first]]) => required.has(first!) || isNamed(first!, terms))
     .map(([index, fields]) => fitOf(terms, index, fields));
 
 function fitOf(terms: Terms, index: string, fields: readonly string[]): Fit {

@@ -1,7 +1,6 @@
-/** Finds names in views and indexes that the schema does not have, and other slips in the descriptions of topics. */
-import type { Logger } from '@odradek/ports';
+/** Finds names in views that the schema does not have. */
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
-import type { AnyTopic, App } from '../../app/rules.ts';
+import type { AnyTopic } from '../../app/rules.ts';
 import { jsonSchemaOf, type JsonSchema } from '../../queries/field-types.ts';
 import { PROBE, showsProbe } from './hidden-fields.ts';
 
@@ -66,18 +65,4 @@ function ignoresProbe(topic: AnyTopic, name: string, row: Uint8Array): boolean {
     // The schema has looked at the field.
   }
   return false;
-}
-
-export function warnOfSlips({ topics, tables }: App, logger: Logger): void {
-  for (const topic of [...topics.values(), ...(tables?.values() ?? [])]) {
-    for (const [index, fields] of Object.entries(topic.indexes ?? {})) {
-      const field = fields.find((name) => knownOf(topic).declared?.includes(name) === false);
-      if (field !== undefined)
-        logger.warn('an index has a field that the schema lacks, so its queries find no rows', {
-          topic: topic.name,
-          index,
-          field,
-        });
-    }
-  }
 }

@@ -6,6 +6,9 @@
 import { BrokerError } from '@odradek/client';
 import { ErrorCode } from '@odradek/protocol';
 import { TopicSeals } from '@odradek/protocol/seal';
+import { joinName } from '../../queries/tables.ts';
+import type { IndexedTable } from '../../store/state/index-entries.ts';
+import type { Scanned } from '../../store/state/indexes.ts';
 import { DamagedStore } from '../../store/engine/port.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
 import { StoreRetired } from '../../store/table/buffered-table.ts';
@@ -110,6 +113,18 @@ export class FollowedPartition {
   /** Its id where it was created. It changes if the topic is created again, but not by a move or a link. */
   get topicId(): string {
     return this.#keeper.firstId;
+  }
+
+  /** The description of a table that the app has. The table '' is the topic itself. */
+  tableOf(table: string): IndexedTable {
+    const name = joinName(this.client.topic, table);
+    return this.#options.store.tables.find((it) => it.name === name)!;
+  }
+
+  /** Says why a selection has no answer, if its schema has turned out to give other values each time. */
+  whyUnstable(selection: Scanned): string | undefined {
+    const { staleIndexes } = this.#options.store;
+    return selection.indexing === 'output' ? staleIndexes.whyUnstable(selection) : undefined;
   }
 
   /** The store has everything below. */

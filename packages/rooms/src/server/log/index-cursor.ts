@@ -2,7 +2,14 @@
  * The one way in which a server reads an index: in bounded steps, each of which has a price in rows. The caller decides
  * when the next step may run, and what to do about rows that change between two steps.
  */
+import {
+  hiddenPlacesOf,
+  hideableIn,
+  indexKeyOfRow,
+  type RowsDescription,
+} from '../../queries/row-keys.ts';
 import { isWithin, type IndexRange } from '../../queries/selection.ts';
+import { keyInTable } from '../../queries/tables.ts';
 import type { Scanned, ScanStep } from '../../store/state/indexes.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
 import { LogRecord } from './log-record.ts';
@@ -12,6 +19,15 @@ export const KEYS_PER_ROW = 10;
 
 /** Returns the row as a user sees it, or undefined if it is hidden. */
 export type RowView = (row: LogRecord) => LogRecord | undefined;
+
+/**
+ * A user who reads a table through a view. For that user a row lies at the index key of what the view shows. The index
+ * has an entry at each key that this can be, and the cursor takes the one that fits.
+ */
+export interface Viewer {
+  readonly table: RowsDescription;
+  readonly view: RowView;
+}
 
 export interface PlacedRow {
   readonly indexKey: string;
@@ -47,16 +63,18 @@ export class IndexCursor {
   read(
     { indexes }: RoomStore,
     rowsMax: number,
-    view?: RowView,
+    viewer?: Viewer,
   ): CursorStep & { readonly rows: Iterable<PlacedRow> } {
     const room = this.#room;
     const count = Math.ceil(rowsMax);
-    const step = indexes.scan(room, this.#selection, { after: this.edge, count });
+    const options = { after: this.edge, count, hasHiddenPlaces: viewer !== undefined };
+    const step = indexes.scan(room, this.#selection, options);
+    const place = (whole: LogRecord, ownKey: string | undefined): PlacedRow | undefined =>
+      this.#placed(whole, ownKey, viewer);
     function* rows(): Generator<PlacedRow> {
-      for (const { indexKey, row } of step.rows) {
-        const whole = new LogRecord({ room, row });
-        const shown = view ? view(whole) : whole;
-        if (shown) yield { indexKey, row: shown };
+      for (const { indexKey, row, isHiddenPlace } of step.rows) {
+        const placed = place(new LogRecord({ room, row }), isHiddenPlace ? undefined : indexKey);
+        if (placed?.indexKey === indexKey) yield placed;
       }
     }
     return { ...this.#pass(step, step.rows.length), rows: rows() };
@@ -66,15 +84,35 @@ export class IndexCursor {
   count(
     store: RoomStore,
     costMax: number,
-    view?: RowView,
+    viewer?: Viewer,
   ): CursorStep & { readonly count: number } {
-    if (view) {
-      const { rows, ...step } = this.read(store, costMax, view);
+    if (viewer) {
+      const { rows, ...step } = this.read(store, costMax, viewer);
       return { ...step, count: [...rows].length };
     }
     const options = { after: this.edge, count: costMax * KEYS_PER_ROW };
     const step = store.indexes.count(this.#room, this.#selection, options);
     return { ...this.#pass(step, 0), count: step.count };
+  }
+
+  /** Where the steps so far would have found a row, if they would have. `ownKey` is the index key of the whole row. */
+  find(
+    whole: LogRecord | undefined,
+    ownKey: string | undefined,
+    viewer?: Viewer,
+  ): PlacedRow | undefined {
+    if (whole === undefined || ownKey === undefined) return undefined;
+    const { fields, indexing } = this.#selection;
+    const hideable = viewer && indexing ? hideableIn(viewer.table.value, fields) : [];
+    const passed = [ownKey, ...hiddenPlacesOf(ownKey, hideable)].filter((it) => this.covers(it));
+    const placed = passed.length > 0 ? this.#placed(whole, ownKey, viewer) : undefined;
+    return placed && passed.includes(placed.indexKey) ? placed : undefined;
+  }
+
+  /** Whether the viewer sees only a part of the row, and the steps so far have not passed the place of that part. */
+  missesPartOf(whole: LogRecord, viewer: Viewer): boolean {
+    const placed = this.#placed(whole, undefined, viewer);
+    return placed !== undefined && !this.covers(placed.indexKey);
   }
 
   /** Undefined is the end. */
@@ -87,6 +125,21 @@ export class IndexCursor {
     const cut = ([from, to]: IndexRange): IndexRange =>
       isDescending ? [edge > from ? edge : from, to] : [from, edge < to ? `${edge}\u0000` : to];
     this.ranges = ranges.map(cut).filter(([from, to]) => from < to);
+  }
+
+  /** Without `ownKey`, a row that is shown whole has no place. */
+  #placed(
+    whole: LogRecord,
+    ownKey: string | undefined,
+    viewer: Viewer | undefined,
+  ): PlacedRow | undefined {
+    const row = viewer ? viewer.view(whole) : whole;
+    if (row === undefined) return undefined;
+    const indexKey =
+      row === whole
+        ? ownKey
+        : indexKeyOfRow(viewer!.table, this.#selection, keyInTable(whole.key!), row);
+    return indexKey === undefined ? undefined : { indexKey, row };
   }
 
   #pass({ isAll, reached, scanned }: ScanStep, rowsRead: number): CursorStep {

@@ -217,13 +217,14 @@ describe('indexes', () => {
     const partition = new Partition(true);
     for (const [tables, version] of [
       [[], 1],
-      [[OWN], 2],
+      [[rowsOf('t', { indexes: { a: ['a'] } })], 2],
+      [[OWN], 4],
       [[], 1],
     ] as const) {
       await (await reopen(partition, [...tables])).addMany(3, { value: json({ a: 1 }) });
       await partition.store.whenErased();
       expect(partition.written().join()).toContain(`H{"version":${version},`);
-      expect(partition.written().some((entry) => entry.startsWith('X'))).toBe(version === 2);
+      expect(partition.written().some((entry) => entry.startsWith('X'))).toBe(version > 1);
     }
   });
 

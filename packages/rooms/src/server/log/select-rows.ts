@@ -1,7 +1,8 @@
 /** What all readers of indexes share. */
-import type { Valued, Versioned } from '@odradek/client/versions';
-import { indexKeyOf, jsonOf } from '../../queries/index-key.ts';
+import type { Valued } from '@odradek/client/versions';
+import { indexKeyOfRow, type RowsDescription } from '../../queries/row-keys.ts';
 import { isWithin } from '../../queries/selection.ts';
+import { RoomError } from '../../client/errors.ts';
 import { joinName, keyInTable } from '../../queries/tables.ts';
 import type { Scanned } from '../../store/state/indexes.ts';
 import type { FollowedPartition } from './followed-partition.ts';
@@ -9,13 +10,18 @@ import { ServerOutdated } from './writes/write.ts';
 
 export const ROWS_PER_STEP = 128;
 
-/** False while the index is being built for the room. Rejects with `ServerOutdated` if the app does not declare it. */
+/**
+ * False while the index is being built for the room. Rejects with `ServerOutdated` if the app does not declare it, and with
+ * a `RoomError` if it cannot work.
+ */
 export const isIndexed = (
   partition: FollowedPartition,
   room: string,
   selection: Scanned,
 ): Promise<boolean> =>
   partition.ask(({ indexes }) => {
+    const reason = partition.whyUnstable(selection);
+    if (reason !== undefined) throw new RoomError({ errorName: 'InvalidRequest', reason }, room);
     if (indexes.has(selection)) return indexes.isBuilt(room, selection);
     const name = joinName(partition.client.topic, selection.table);
     throw new ServerOutdated(
@@ -40,14 +46,13 @@ export async function whenIndexed(
 
 /** The index key of a row of the table, if it is in the ranges. */
 export function placeIn(
-  table: Versioned,
-  { fields, ranges }: Scanned,
+  table: RowsDescription,
+  selection: Scanned,
   storedKey: string,
   row: Valued | undefined,
 ): string | undefined {
-  const json = fields.length > 0 && row?.value ? jsonOf(table, row) : undefined;
-  const indexKey = indexKeyOf(fields, keyInTable(storedKey), json);
-  return isWithin(ranges, indexKey) ? indexKey : undefined;
+  const indexKey = indexKeyOfRow(table, selection, keyInTable(storedKey), row);
+  return isWithin(selection.ranges, indexKey) ? indexKey : undefined;
 }
 
 /** In the direction of the selection. */

@@ -1,16 +1,17 @@
 /** Answers a query once, in steps. What it has passed is kept current, so the answer is that of its last moment. */
-import type { Versioned } from '@odradek/client/versions';
+import { jsonOf } from '../../queries/index-key.ts';
+import { indexKeyOfJson, type RowsDescription } from '../../queries/row-keys.ts';
 import type { Selection } from '../../queries/selection.ts';
 import { keyInTable, tableOfKey } from '../../queries/tables.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
 import type { StoredRow } from '../../store/state/row-format.ts';
-import { IndexCursor, type RowView } from './index-cursor.ts';
+import { IndexCursor, type RowView, type Viewer } from './index-cursor.ts';
 import { LogRecord } from './log-record.ts';
-import { ROWS_PER_STEP, placeIn } from './select-rows.ts';
+import { ROWS_PER_STEP } from './select-rows.ts';
 
 export interface ReadRequest {
   readonly room: string;
-  readonly table: Versioned;
+  readonly table: RowsDescription;
   /** Its limit is finite. */
   readonly selection: Selection;
   /** It must not throw. */
@@ -34,8 +35,11 @@ export class SelectionRead {
   readonly close: () => void;
   readonly #store: RoomStore;
   readonly #request: ReadRequest;
+  readonly #viewer: Viewer | undefined;
   /** By index key. */
   readonly #rows = new Map<string, LogRecord>();
+  /** The index keys of the same rows, by their stored keys. A view may place a row elsewhere the next time. */
+  readonly #places = new Map<string, string>();
   #count = 0;
   /** What its scans have cost so far. The steps grow by that while a view hides what they find. */
   #spent = 0;
@@ -45,6 +49,7 @@ export class SelectionRead {
   constructor(store: RoomStore, request: ReadRequest) {
     this.#store = store;
     this.#request = request;
+    this.#viewer = request.view && { table: request.table, view: request.view };
     this.#cursor = new IndexCursor(request.room, request.selection);
     this.#deletedAt = store.rooms.get(request.room).deletedAt;
     this.close = store.rows.watchChanges(request.room, (before, after) => {
@@ -60,6 +65,7 @@ export class SelectionRead {
     const { deletedAt } = this.#store.rooms.get(room);
     if (deletedAt !== this.#deletedAt) {
       this.#rows.clear();
+      this.#places.clear();
       [this.#deletedAt, this.#count, this.bytes] = [deletedAt, 0, 0];
       this.#cursor = new IndexCursor(room, selection);
     }
@@ -81,14 +87,14 @@ export class SelectionRead {
   /** Returns its cost. */
   #scan(): number {
     const { selection } = this.#request;
-    const view = this.#request.view && ((row: LogRecord) => this.#shown(row));
+    const viewer = this.#viewer;
     if (selection.limit === 0) {
-      const { count, cost } = this.#cursor.count(this.#store, ROWS_PER_STEP, view);
+      const { count, cost } = this.#cursor.count(this.#store, ROWS_PER_STEP, viewer);
       this.#count += count;
       return cost;
     }
     const wanted = selection.limit + 1 - this.#rows.size + this.#spent;
-    const { rows, cost } = this.#cursor.read(this.#store, Math.min(ROWS_PER_STEP, wanted), view);
+    const { rows, cost } = this.#cursor.read(this.#store, Math.min(ROWS_PER_STEP, wanted), viewer);
     for (const { indexKey, row } of rows) this.#put(indexKey, row);
     this.#spent += cost;
     return cost;
@@ -98,31 +104,27 @@ export class SelectionRead {
     const { room, table, selection } = this.#request;
     const key = row?.record.key ?? '';
     if (!row?.record.value || tableOfKey(key) !== selection.table || keyInTable(key) === '') return;
-    const indexKey = placeIn(table, selection, key, row.record);
-    if (!this.#cursor.covers(indexKey)) return;
-    this.#drop(indexKey);
-    const shown = this.#shown(new LogRecord({ room, row }));
-    if (shown === undefined) return;
-    if (selection.limit === 0) this.#count += sign;
-    else if (sign > 0) this.#put(indexKey, shown);
-  }
-
-  /** Undefined unless the user has the row in this index. A hidden field is like a missing one. */
-  #shown(whole: LogRecord): LogRecord | undefined {
-    const { table, selection, view } = this.#request;
-    const shown = view ? view(whole) : whole;
-    return shown === whole || placeIn(table, selection, whole.key!, shown) ? shown : undefined;
+    const json = selection.fields.length > 0 ? jsonOf(table, row.record) : undefined;
+    const ownKey = indexKeyOfJson(table, selection, keyInTable(key), json);
+    const placed = this.#cursor.find(new LogRecord({ room, row }), ownKey, this.#viewer);
+    if (selection.limit === 0) this.#count += placed ? sign : 0;
+    else if (placed && sign > 0) this.#put(placed.indexKey, placed.row);
+    else this.#drop(this.#places.get(key));
   }
 
   #put(indexKey: string, row: LogRecord): void {
-    this.#drop(indexKey);
+    this.#drop(this.#places.get(row.key!));
+    this.#places.set(row.key!, indexKey);
     this.#rows.set(indexKey, row);
     this.bytes += row.sizeBytes;
   }
 
-  #drop(indexKey: string): void {
-    this.bytes -= this.#rows.get(indexKey)?.sizeBytes ?? 0;
-    this.#rows.delete(indexKey);
+  #drop(indexKey: string | undefined): void {
+    const row = indexKey === undefined ? undefined : this.#rows.get(indexKey);
+    if (row === undefined) return;
+    this.bytes -= row.sizeBytes;
+    this.#rows.delete(indexKey!);
+    this.#places.delete(row.key!);
   }
 
   #trim(): void {

@@ -2,7 +2,9 @@
 import { TABLE_MARK, storedKeyOf, tableOfKey } from '../../queries/tables.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
-import { KEYS_PER_STEP, ROWS_PER_STEP } from '../log/select-rows.ts';
+import { ROWS_PER_STEP } from '../log/select-rows.ts';
+
+const KEYS_PER_STEP = 1024;
 
 export interface LatestRows {
   readonly room: string;

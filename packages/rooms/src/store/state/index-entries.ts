@@ -1,16 +1,27 @@
 /** Keeps the entries of the app's indexes in step with the rows: it builds new indexes, and removes dropped ones. */
-import { versionOf, type Versioned } from '@odradek/client/versions';
+import { versionOf } from '@odradek/client/versions';
 import { indexKeyOf, jsonOf, partOfKey } from '../../queries/index-key.ts';
-import type { Indexed, Selection } from '../../queries/selection.ts';
+import { hiddenPlacesOf, indexKeyOfJson } from '../../queries/row-keys.ts';
+import type { Selection } from '../../queries/selection.ts';
 import { keyInTable, splitName, tableOfKey } from '../../queries/tables.ts';
 import type { RoomRecord } from '../../records/room-record.ts';
 import { BYTES, integersCodec, jsonCodec, type Codec } from '../table/codecs.ts';
 import { endOfNumber, keysUnder, numberKey, textKey } from '../table/keys.ts';
 import type { Steps } from '../table/lists.ts';
-import { carriedOver, firstVersionOf, hashOfMigrations } from './index-versions.ts';
+import {
+  carriedOver,
+  fieldsOf,
+  firstVersionOf,
+  hashOfDefaults,
+  hashOfMigrations,
+  hideableOf,
+  schemeOf,
+  type IndexedTable,
+} from './index-versions.ts';
 import {
   FORMAT_VERSION,
   FORMAT_WITH_INDEXES,
+  FORMAT_WITH_SCHEMES,
   OF_INDEX,
   OF_ROOM,
   SPACES,
@@ -23,15 +34,43 @@ import { decodeRow } from './row-format.ts';
 
 const ROWS_PER_STEP = 128;
 const PRESENT = Uint8Array.of(1);
-const TEXT = jsonCodec<string>();
+/** One text stands for both of the `RowKeys`. */
+const NOTE = jsonCodec<string | RowKeys>();
 
 /** Where the row's key begins in the index key. It has no offset, so a change of other fields leaves the entry alone. */
 export const ENTRY: Codec<[keyAt: number]> = integersCodec(1);
 
-/** A topic of rows, or a table. */
-export type IndexedTable = Indexed & Versioned;
+export type { IndexedTable };
 
-type IndexName = Pick<Selection, 'table' | 'fields'>;
+/** The index keys of a row, by its stored values and by its schema's output. */
+interface RowKeys {
+  readonly stored?: string | undefined;
+  readonly output?: string | undefined;
+}
+
+const NO_KEYS: RowKeys = {};
+
+/** What the app's description says about an index. */
+export interface IndexTraits {
+  /** Whether the two `RowKeys` can differ. */
+  readonly isConverted: boolean;
+  /** The positions of the fields for which it has hidden places. */
+  readonly hideable: readonly number[];
+}
+
+/** The keys of a row's entries, behind the prefix of the index and the room. */
+function entriesOf({ stored, output }: RowKeys, { hideable }: IndexTraits): [string, string][] {
+  const entries: [space: string, indexKey: string][] = [];
+  if (output !== undefined)
+    entries.push([output === stored ? OF_INDEX.entries : OF_INDEX.output, output]);
+  if (stored !== undefined && stored !== output) entries.push([OF_INDEX.stored, stored]);
+  if (hideable.length === 0) return entries;
+  const places = new Set(entries.flatMap(([, indexKey]) => hiddenPlacesOf(indexKey, hideable)));
+  for (const place of places) entries.push([OF_INDEX.hidden, place]);
+  return entries;
+}
+
+export type IndexName = Pick<Selection, 'table' | 'fields'>;
 
 export const prefixOf = (id: number, roomKey = ''): string =>
   SPACES.indexes + numberKey(id) + roomKey;
@@ -52,13 +91,15 @@ export class IndexEntries {
   readonly #shared: Shared;
   /** Those with indexes. */
   readonly #tables = new Map<string, IndexedTable>();
+  /** By the id of the index. */
+  readonly #traits = new Map<number, IndexTraits>();
 
   constructor(shared: Shared) {
     this.#shared = shared;
   }
 
   /** Compares the stored indexes with the app's, before any record is applied or after `postpone`. */
-  declare(tables: readonly IndexedTable[]): void {
+  declare(tables: readonly IndexedTable[], isStale?: (index: IndexName) => boolean): void {
     const { header } = this.#shared;
     const [stored, dropped] = [this.#all, header.droppedIndexes ?? []];
     const indexes: StoredIndex[] = [];
@@ -70,9 +111,20 @@ export class IndexEntries {
         this.#tables.set(name.table, described);
         const { version = 1 } = described;
         const known = stored.find((it) => isSameIndex(it, name));
-        const kept = known && carriedOver(known, described, header.end);
+        const kept = !isStale?.(name) && known && carriedOver(known, described, header.end);
         const build = header.end > 0 ? { from: OF_ROOM.rows, end: header.end } : undefined;
-        indexes.push(kept ?? { ...name, id: ++lastId, version, build });
+        const index = kept || {
+          ...name,
+          id: ++lastId,
+          version,
+          scheme: schemeOf(described, fields),
+          build,
+        };
+        indexes.push(index);
+        this.#traits.set(index.id, {
+          isConverted: fieldsOf(described, fields).some(({ isConverted }) => isConverted),
+          hideable: hideableOf(described, fields),
+        });
       }
     const unused = stored.map(({ id }) => id).filter((id) => !indexes.some((it) => it.id === id));
     // Their entries are not kept current, so an erasure has to wait until they are gone.
@@ -88,6 +140,25 @@ export class IndexEntries {
 
   find(name: IndexName): StoredIndex | undefined {
     return this.#all.find((it) => isSameIndex(it, name));
+  }
+
+  traitsOf({ id }: StoredIndex): IndexTraits {
+    return this.#traits.get(id)!;
+  }
+
+  /** The indexes whose entries depend on a schema. */
+  get converted(): StoredIndex[] {
+    return this.#all.filter((index) => this.traitsOf(index).isConverted);
+  }
+
+  /** Whether the schema still gives the index key under which a row was entered. */
+  isCurrent(index: StoredIndex, roomKey: string, row: RoomRecord, entered?: string): boolean {
+    const key = keyInTable(row.key!);
+    if (key === '' || tableOfKey(row.key) !== index.table) return true;
+    const described = this.#tables.get(index.table)!;
+    const json = isPlain(index, row) ? storedJsonOf(index.table, row) : jsonOf(described, row);
+    entered ??= this.#enteredKeys(index, prefixOf(index.id, roomKey), row, json).output;
+    return entered === this.#keysOf(index, key, json).output;
   }
 
   get unbuilt(): StoredIndex[] {
@@ -123,22 +194,27 @@ export class IndexEntries {
       const prefix = prefixOf(index.id, roomKey);
       if (index.build?.start !== undefined)
         table.delete(prefix + OF_INDEX.newer + numberKey((before ?? after)!.offset));
-      const earlier =
-        before && !isPlain(index, before)
-          ? this.#takeNote(index, prefix, before)
-          : indexKeyOf(index.fields, key, earlierJson);
-      const needsNote = after !== undefined && !isPlain(index, after);
-      const now = indexKeyOf(
-        index.fields,
+      const earlier = before
+        ? this.#enteredKeys(index, prefix, before, earlierJson, true)
+        : NO_KEYS;
+      const isMigrated = after !== undefined && !isPlain(index, after);
+      const now = this.#keysOf(
+        index,
         key,
-        needsNote ? (migrated ??= jsonOf(described, after)) : json,
+        isMigrated ? (migrated ??= jsonOf(described, after)) : json,
       );
-      if (needsNote) this.#putNote(index, prefix, after, now);
-      if (earlier === now && index.build === undefined) continue;
-      if (earlier !== undefined) table.delete(prefix + OF_INDEX.entries + textKey(earlier));
-      if (now === undefined) continue;
-      const keyAt = now.length - partOfKey(key).length;
-      table.put(prefix + OF_INDEX.entries + textKey(now), [keyAt], ENTRY);
+      if (isMigrated || now.stored !== now.output) this.#putNote(index, prefix, after!, now);
+      const isSame = earlier.stored === now.stored && earlier.output === now.output;
+      if (isSame && index.build === undefined) continue;
+      const traits = this.traitsOf(index);
+      for (const [space, indexKey] of entriesOf(earlier, traits))
+        table.delete(prefix + space + textKey(indexKey));
+      for (const [space, indexKey] of entriesOf(now, traits))
+        table.put(
+          prefix + space + textKey(indexKey),
+          [indexKey.length - partOfKey(key).length],
+          ENTRY,
+        );
     }
   }
 
@@ -186,30 +262,52 @@ export class IndexEntries {
     return rest?.from;
   }
 
-  /** A migration is the app's code. If it gave another result the next time, the entry would stay for good. */
-  #putNote(index: StoredIndex, prefix: string, row: RoomRecord, indexKey?: string): void {
+  #keysOf(index: StoredIndex, key: string, json: object | undefined): RowKeys {
+    const { table, fields } = index;
+    const stored = indexKeyOf(fields, key, json);
+    if (!this.traitsOf(index).isConverted) return { stored, output: stored };
+    const order = { fields, indexing: 'output' } as const;
+    return { stored, output: indexKeyOfJson(this.#tables.get(table)!, order, key, json) };
+  }
+
+  /** Migrations and schemas are the app's code. If they gave another result the next time, an entry would stay for good. */
+  #putNote(index: StoredIndex, prefix: string, row: RoomRecord, keys: RowKeys): void {
     const { table } = this.#shared;
+    const described = this.#tables.get(index.table)!;
     const at = numberKey(row.offset);
     if (versionOf(row) > index.version) {
       const { newerFrom = Infinity } = this.find(index)!;
       if (row.offset < newerFrom) this.#update(index.id, { newerFrom: row.offset });
       return table.put(prefix + OF_INDEX.newer + at, PRESENT, BYTES);
     }
-    if (indexKey) table.put(prefix + OF_INDEX.migrated + at, indexKey, TEXT);
-    if (index.migrations === undefined)
-      this.#update(index.id, {
-        migrations: hashOfMigrations(this.#tables.get(index.table)!, index),
-      });
+    const note = keys.stored === keys.output ? keys.stored : keys;
+    if (note !== undefined) table.put(prefix + OF_INDEX.notes + at, note, NOTE);
+    if (note === keys && index.defaults === undefined)
+      this.#update(index.id, { defaults: hashOfDefaults(described, index.fields) });
+    if (!isPlain(index, row) && index.migrations === undefined)
+      this.#update(index.id, { migrations: hashOfMigrations(described, index) });
   }
 
-  /** Returns the index key under which the row was entered. */
-  #takeNote({ version }: StoredIndex, prefix: string, row: RoomRecord): string | undefined {
+  /** The keys under which a row was entered. It runs none of the app's code. `json` is the stored one. */
+  #enteredKeys(
+    index: StoredIndex,
+    prefix: string,
+    row: RoomRecord,
+    json: object | undefined,
+    deletesNote = false,
+  ): RowKeys {
     const { table } = this.#shared;
-    const isNewer = versionOf(row) > version;
-    const key = prefix + (isNewer ? OF_INDEX.newer : OF_INDEX.migrated) + numberKey(row.offset);
-    const indexKey = isNewer ? undefined : table.get(key, TEXT);
-    table.delete(key);
-    return indexKey;
+    const isAsStored = isPlain(index, row);
+    if (!isAsStored || this.traitsOf(index).isConverted) {
+      const isNewer = versionOf(row) > index.version;
+      const key = prefix + (isNewer ? OF_INDEX.newer : OF_INDEX.notes) + numberKey(row.offset);
+      const note = isNewer ? undefined : table.get(key, NOTE);
+      if (deletesNote && (isNewer || note !== undefined)) table.delete(key);
+      if (note !== undefined)
+        return typeof note === 'string' ? { stored: note, output: note } : note;
+    }
+    const stored = isAsStored ? indexKeyOf(index.fields, keyInTable(row.key!), json) : undefined;
+    return { stored, output: stored };
   }
 
   #update(id: number, changes: Partial<StoredIndex>): void {
@@ -222,6 +320,8 @@ export class IndexEntries {
     const { header } = this.#shared;
     header.indexes = indexes.length > 0 ? indexes : undefined;
     header.droppedIndexes = dropped.length > 0 ? dropped : undefined;
-    header.version = indexes.length + dropped.length > 0 ? FORMAT_WITH_INDEXES : FORMAT_VERSION;
+    if (indexes.some(({ scheme }) => scheme !== undefined)) header.version = FORMAT_WITH_SCHEMES;
+    else
+      header.version = indexes.length + dropped.length > 0 ? FORMAT_WITH_INDEXES : FORMAT_VERSION;
   }
 }

@@ -1,7 +1,36 @@
-/** Decides whether the entries of an index still hold for the present version of its table. */
+/** Decides whether the entries of an index still hold for the present version and schema of its table. */
 import { changesTo, type Versioned } from '@odradek/client/versions';
+import { IndexedField } from '../../queries/indexed-field.ts';
+import { hideableIn, type RowsDescription } from '../../queries/row-keys.ts';
+import type { Indexed } from '../../queries/selection.ts';
 import { hashOfText } from '../../records/digest.ts';
 import { OF_ROOM, type StoredIndex } from './layout.ts';
+
+/** A topic of rows, or a table. It `isViewed` if it has a view in any room. */
+export type IndexedTable = Indexed & RowsDescription & { readonly isViewed?: boolean };
+
+export const fieldsOf = ({ value }: IndexedTable, fields: readonly string[]): IndexedField[] =>
+  fields.map((name) => IndexedField.of(value, name));
+
+/** The positions of the fields for which the index has hidden places. */
+export const hideableOf = (table: IndexedTable, fields: readonly string[]): number[] =>
+  table.isViewed ? hideableIn(table.value, fields) : [];
+
+/** Undefined for an index of one field that the schema leaves alone. Earlier releases make the same entries for that. */
+export function schemeOf(table: IndexedTable, fields: readonly string[]): string | undefined {
+  const effects = fieldsOf(table, fields).map((field) =>
+    field.isConverted ? field.fingerprint + (field.hasChangingDefault ? '!' : '') : '',
+  );
+  if (fields.length === 1 && effects[0] === '') return undefined;
+  return `${effects.join()};${hideableOf(table, fields).join()}`;
+}
+
+export const hashOfDefaults = (table: IndexedTable, fields: readonly string[]): number =>
+  hashOfText(
+    fieldsOf(table, fields)
+      .map(({ textOfDefault }) => textOfDefault)
+      .join(),
+  );
 
 /** Rows from this version on have the fields of the index without a migration. */
 export const firstVersionOf = ({ version, firstVersion = version }: StoredIndex): number =>
@@ -17,15 +46,18 @@ export function hashOfMigrations({ migrate = {} }: Versioned, index: StoredIndex
 /** Undefined if it has to be built again. `end` is that of the store. */
 export function carriedOver(
   index: StoredIndex,
-  table: Versioned,
+  table: IndexedTable,
   end: number,
 ): StoredIndex | undefined {
   const { version = 1 } = table;
-  const { migrations, newerFrom: start } = index;
+  const { fields, scheme, defaults, migrations, newerFrom: start } = index;
   const firstVersion = firstVersionOf(index);
+  if (scheme !== schemeOf(table, fields)) return undefined;
+  if (defaults !== undefined && defaults !== hashOfDefaults(table, fields)) return undefined;
   if (migrations !== undefined && migrations !== hashOfMigrations(table, index)) return undefined;
+  const readsWholeRow = fieldsOf(table, fields).some(({ effect }) => effect === 'computed');
   for (let to = firstVersion + 1; to <= version; to++)
-    if (mayChange(table, to, index.fields)) return undefined;
+    if (readsWholeRow || mayChange(table, to, fields)) return undefined;
   if (version === index.version) return index;
   if (version < index.version || index.build !== undefined) return undefined;
   const build = start === undefined ? undefined : { from: OF_ROOM.rows, start, end };

@@ -1,18 +1,24 @@
 /** Reads a room's rows in the order of an index. Each step is bounded, and sees one moment. */
-import { partOfKey } from '../../queries/index-key.ts';
-import type { IndexRange, Selection } from '../../queries/selection.ts';
+import { lacksField, partOfKey } from '../../queries/index-key.ts';
+import { wholeTable, type IndexRange, type Selection } from '../../queries/selection.ts';
 import { keyInTable, storedKeyOf, tableOfKey } from '../../queries/tables.ts';
 import { DamagedStore, SCAN_BYTES } from '../engine/port.ts';
-import { textIn, textKey, type KeyRange } from '../table/keys.ts';
+import { retired } from '../table/buffered-table.ts';
+import { EVERYTHING, textIn, textKey, type KeyRange } from '../table/keys.ts';
 import { ENTRY, prefixOf, type IndexEntries } from './index-entries.ts';
 import { endOfTable, lowestKeyFrom } from './key-order.ts';
-import { OF_INDEX, type Shared } from './layout.ts';
+import { OF_INDEX, type Shared, type StoredIndex } from './layout.ts';
 import type { Rooms } from './rooms.ts';
 import type { StoredRow } from './row-format.ts';
 import type { Rows } from './rows.ts';
+import { IndexDisagrees } from './stale-indexes.ts';
 
 /** A step passes over about so many deleted rows at most. */
 const SKIPPED_MAX = 512;
+/** At a start, so many rows are checked at each end of a room and of its part of an index, in so many rooms. */
+const SAMPLED_ROWS = 4;
+const SAMPLED_ROOMS = 4;
+const VISITED_ROOMS_MAX = 32;
 
 export type Scanned = Omit<Selection, 'limit'>;
 
@@ -21,6 +27,8 @@ export interface ScanOptions {
   readonly after?: string | undefined;
   /** The most rows. At least 1. */
   readonly count: number;
+  /** Whether a row also comes at its hidden places (queries/row-keys.ts). */
+  readonly hasHiddenPlaces?: boolean;
 }
 
 export interface ScanStep {
@@ -35,10 +43,12 @@ export interface ScanStep {
 export interface IndexedRow {
   readonly indexKey: string;
   readonly row: StoredRow;
+  /** If so, this is not the index key of the whole row. */
+  readonly isHiddenPlace: boolean;
 }
 
 /** `keyAt` is where the row's key begins. It is undefined for a place in the order that has no row. */
-type Place = readonly [indexKey: string, keyAt?: number | undefined];
+type Place = readonly [indexKey: string, keyAt?: number | undefined, isHiddenPlace?: boolean];
 
 export class Indexes {
   readonly #shared: Shared;
@@ -65,6 +75,27 @@ export class Indexes {
     return index !== undefined && this.#entries.isBuiltFor(index, this.#rooms.get(room));
   }
 
+  /** The positions of the fields for which the index has hidden places. */
+  hideableIn(selection: Scanned): readonly number[] {
+    const index = this.#entries.find(selection);
+    return index && selection.indexing ? this.#entries.traitsOf(index).hideable : [];
+  }
+
+  /** Compares a few rows of each index with what its schema gives now. A fingerprint cannot see into a closure. */
+  findStale(): StoredIndex[] {
+    const indexes = this.#entries.converted.filter(({ build }) => build === undefined);
+    if (indexes.length === 0) return [];
+    const rooms: string[] = [];
+    let visited = 0;
+    for (const name of this.#rooms.names()) {
+      if (this.#rooms.get(name).rows > 0) rooms.push(name);
+      if (rooms.length === SAMPLED_ROOMS || ++visited === VISITED_ROOMS_MAX) break;
+    }
+    return indexes.filter((index) =>
+      rooms.some((room) => [false, true].some((isLast) => this.#hasStaleRow(index, room, isLast))),
+    );
+  }
+
   /** Whether the index lacks rows because a later version of the app has written them. */
   lacksNewerRows(room: string, selection: Scanned): boolean {
     return (
@@ -79,16 +110,17 @@ export class Indexes {
     selection: Scanned,
     options: ScanOptions,
   ): ScanStep & { readonly rows: IndexedRow[] } {
-    const rows: IndexedRow[] = [];
-    let bytes = 0;
-    const step = this.#walk(room, selection, options, (indexKey, keyAt) => {
-      const key = storedKeyOf(selection.table, lowestKeyFrom(indexKey.slice(keyAt))!);
-      const row = this.#rows.get(room, key);
-      if (row === undefined) throw new DamagedStore('the row of an entry in an index is missing');
-      bytes += row.encoded.length;
-      return rows.push({ indexKey, row }) < options.count && bytes < SCAN_BYTES;
-    });
-    return { ...step, rows };
+    const step = this.#read(room, selection, options);
+    const index = selection.indexing === 'output' ? this.#entries.find(selection) : undefined;
+    if (index === undefined || !this.#entries.traitsOf(index).isConverted) return step;
+    const { key } = this.#rooms.get(room);
+    const isRight = ({ indexKey, row, isHiddenPlace }: IndexedRow): boolean =>
+      isHiddenPlace || this.#entries.isCurrent(index, key, row.record, indexKey);
+    if (step.rows.every(isRight)) return step;
+    // Live answers have relied on the index, so all readers have to begin again.
+    this.#shared.staleIndexes.note(index);
+    this.#shared.fail(new IndexDisagrees(index));
+    throw retired();
   }
 
   /** As `scan`, but it reads no row. */
@@ -102,39 +134,94 @@ export class Indexes {
     return { ...step, count };
   }
 
+  #hasStaleRow(index: StoredIndex, room: string, isBackward: boolean): boolean {
+    const { table, fields } = index;
+    const { ranges } = wholeTable(table);
+    const all: Scanned = { table, fields, indexing: 'output', ranges, isDescending: isBackward };
+    const count = SAMPLED_ROWS;
+    // The second kind may be missing from the index.
+    const rows = [
+      ...this.#read(room, all, { count }).rows.map(({ row }) => row),
+      ...this.#rows.between(room, EVERYTHING, { count, isBackward }).rows,
+    ];
+    const { key } = this.#rooms.get(room);
+    return rows.some(({ record }) => !this.#entries.isCurrent(index, key, record));
+  }
+
+  #read(room: string, selection: Scanned, options: ScanOptions): ReturnType<Indexes['scan']> {
+    const rows: IndexedRow[] = [];
+    let bytes = 0;
+    const step = this.#walk(room, selection, options, (indexKey, keyAt, isHiddenPlace) => {
+      const key = storedKeyOf(selection.table, lowestKeyFrom(indexKey.slice(keyAt))!);
+      const row = this.#rows.get(room, key);
+      if (row === undefined) throw new DamagedStore('the row of an entry in an index is missing');
+      bytes += row.encoded.length;
+      return rows.push({ indexKey, row, isHiddenPlace }) < options.count && bytes < SCAN_BYTES;
+    });
+    return { ...step, rows };
+  }
+
   /** `take` returns whether it wants more. */
   #walk(
     room: string,
     selection: Scanned,
-    { after, count }: ScanOptions,
-    take: (indexKey: string, keyAt: number) => boolean,
+    options: ScanOptions,
+    take: (indexKey: string, keyAt: number, isHiddenPlace: boolean) => boolean,
   ): ScanStep {
+    const { after, count } = options;
     const ranges = rangesBehind(selection, after);
     let [reached, scanned] = [after, 0];
     for (const range of ranges) {
       const places =
         selection.fields.length === 0
           ? this.#byKey(room, selection, range, count)
-          : this.#byFields(room, selection, range, count);
-      for (const [indexKey, keyAt] of places) {
+          : this.#byFields(room, selection, range, options);
+      for (const [indexKey, keyAt, isHiddenPlace = false] of places) {
         reached = indexKey;
         scanned++;
-        if (keyAt === undefined ? scanned >= count + SKIPPED_MAX : !take(indexKey, keyAt))
+        if (
+          keyAt === undefined
+            ? scanned >= count + SKIPPED_MAX
+            : !take(indexKey, keyAt, isHiddenPlace)
+        )
           return { isAll: false, reached, scanned };
       }
     }
     return { isAll: true, reached, scanned };
   }
 
-  *#byFields(room: string, of: Scanned, [from, to]: IndexRange, count: number): Generator<Place> {
-    const prefix = this.#prefixOf(room, of) + OF_INDEX.entries;
+  #byFields(room: string, of: Scanned, range: IndexRange, options: ScanOptions): Iterable<Place> {
+    const prefix = this.#prefixOf(room, of);
+    const inSpace = (space: string): Generator<Place> =>
+      this.#inSpace(prefix, space, of, range, options.count);
+    let places = inSpace(OF_INDEX.entries);
+    const mergeWith = (space: string): void => {
+      places = merged(places, inSpace(space), of.isDescending);
+    };
+    if (this.#entries.traitsOf(this.#entries.find(of)!).isConverted)
+      mergeWith(of.indexing === 'output' ? OF_INDEX.output : OF_INDEX.stored);
+    if (options.hasHiddenPlaces && this.hideableIn(of).length > 0) mergeWith(OF_INDEX.hidden);
+    return places;
+  }
+
+  *#inSpace(
+    ofRoom: string,
+    space: string,
+    of: Scanned,
+    [from, to]: IndexRange,
+    count: number,
+  ): Generator<Place> {
+    const prefix = ofRoom + space;
     const range: KeyRange = {
       from: prefix + textKey(from),
       to: prefix + textKey(to),
       isBackward: of.isDescending,
     };
-    for (const [key, [keyAt]] of this.#shared.table.entries(range, ENTRY, count))
-      yield [textIn(key.slice(prefix.length)), keyAt];
+    for (const [key, [keyAt]] of this.#shared.table.entries(range, ENTRY, count)) {
+      const indexKey = textIn(key.slice(prefix.length));
+      const isLeftOut = of.indexing === undefined && lacksField(indexKey);
+      yield [indexKey, isLeftOut ? undefined : keyAt, space === OF_INDEX.hidden];
+    }
   }
 
   *#byKey(room: string, of: Scanned, range: IndexRange, count: number): Generator<Place> {
@@ -166,6 +253,26 @@ export class Indexes {
     if (!this.isBuilt(room, selection))
       throw new Error(`the index over ${selection.fields.join(', ')} is not built`);
     return prefixOf(this.#entries.find(selection)!.id, this.#rooms.get(room).key);
+  }
+}
+
+/** Takes two lists in the same order. Of two places with one index key, it gives that of the first list. */
+function* merged(
+  first: Iterator<Place>,
+  second: Iterator<Place>,
+  isDescending: boolean,
+): Generator<Place> {
+  let one: Place | undefined = first.next().value;
+  let other: Place | undefined = second.next().value;
+  while (one !== undefined || other !== undefined) {
+    if (one !== undefined && one[0] === other?.[0]) other = second.next().value;
+    if (one !== undefined && (other === undefined || one[0] < other[0] !== isDescending)) {
+      yield one;
+      one = first.next().value;
+    } else {
+      yield other!;
+      other = second.next().value;
+    }
   }
 }
 

@@ -4,11 +4,17 @@ import type { BufferedTable } from '../table/buffered-table.ts';
 import type { Between } from '../table/keys.ts';
 import type { Steps } from '../table/lists.ts';
 import type { HashKey, Hashes } from './keyed-hash.ts';
+import type { StaleIndexes } from './stale-indexes.ts';
 
 /** A table with another version is built again. */
 export const FORMAT_VERSION = 1;
 /** While it has entries of indexes. A version that does not know them would neither change nor erase them. */
 export const FORMAT_WITH_INDEXES = 2;
+/**
+ * While an index has a `scheme`. A version that does not know these would misread their entries, and leave some behind.
+ * The number 3 is a format of the files in Node.
+ */
+export const FORMAT_WITH_SCHEMES = 4;
 
 /** The first letter of the keys in which a room's id follows. They go when the room is deleted. */
 export const OF_ROOM = {
@@ -52,10 +58,15 @@ export const SPACES = {
 } as const;
 
 export const OF_INDEX = {
-  /** By index key. */
+  /** By index key: the rows whose stored values and whose schema's output give the same key. */
   entries: 'e',
-  /** By offset: the index key of a row of an earlier version. */
-  migrated: 'm',
+  /** By index key: each other row is in the first by its output, and in the second by its stored values. */
+  output: 'o',
+  stored: 's',
+  /** By index key: the hidden places of rows (queries/row-keys.ts). */
+  hidden: 'h',
+  /** By offset: the index keys of a row for which a migration or the schema has made them. */
+  notes: 'm',
   /** The offsets of the rows of later versions, which have no entry. */
   newer: 'n',
 } as const;
@@ -79,6 +90,10 @@ export interface StoredIndex {
   readonly newerFrom?: number | undefined;
   /** A hash of their code, once they have run for a row. */
   readonly migrations?: number | undefined;
+  /** What its entries depend on besides rows and migrations (index-versions.ts). */
+  readonly scheme?: string | undefined;
+  /** A hash of the defaults of its fields, once the schema has changed the key of a row. */
+  readonly defaults?: number | undefined;
   readonly build?: IndexBuild | undefined;
 }
 
@@ -130,6 +145,7 @@ export interface Shared {
   readonly slices: WorkSlices;
   /** For when a change may have been made in part. */
   readonly fail: (error: unknown) => void;
+  readonly staleIndexes: StaleIndexes;
   /** Does the first step at once. */
   readonly run: <Result>(steps: Steps<Result>) => Promise<Result>;
 }

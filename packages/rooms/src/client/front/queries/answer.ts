@@ -12,6 +12,8 @@ import type { Known } from './coverage.ts';
 /** The session's copy of one virtual topic, in a tab. Updates wait until a render takes them. */
 export class Answer {
   readonly rows = new Map<string, CopiedRecord>();
+  /** The index keys of its rows, as far as they were needed. */
+  readonly places = new WeakMap<CopiedRecord, string | undefined>();
   readonly wanted: Wanted;
   known: Known;
   marks = { lastOffset: -1, writer: '', ownSequence: 0 };

@@ -8,9 +8,9 @@ import type { Records } from '../../store/overlay.ts';
 import type { RecordStore } from '../../store/record-store.ts';
 import { Timer } from '../../timer.ts';
 import type { RoomContext } from '../lazy-store.ts';
-import type { AnyTopic } from '../messages.ts';
+import { isNewer, type AnyTopic } from '../messages.ts';
 import { Answer } from './answer.ts';
-import { coveredBy, isSameIndex, type Known } from './coverage.ts';
+import { coveredBy, isSameIndex, rangesUpTo, type Known } from './coverage.ts';
 
 /** Answers wait so long for each other, so that no mutation shows in part. */
 const TOGETHER_MS = 1000;
@@ -85,7 +85,9 @@ export class Answers {
             : Infinity;
       const before = answer.known;
       if (!answer.take(changed, this.#isImpatient ? Infinity : upTo)) isWaiting = true;
-      if (answer.known !== before) news.push(answer);
+      if (answer.known === before) continue;
+      if (this.#isForeign(answer)) answer.known = { ...answer.known, isForeign: true };
+      news.push(answer);
     }
     this.#isImpatient = false;
     if (!isWaiting) this.#together.clear();
@@ -133,9 +135,25 @@ export class Answers {
       }
   }
 
+  #tableOf({ table }: Selection): AnyTopic {
+    return this.#topic.tables?.get(table) ?? this.#topic;
+  }
+
   #placeIn(selection: Selection, row: CopiedRecord | undefined): string | undefined {
-    const table = this.#topic.tables?.get(selection.table) ?? this.#topic;
-    return row && placeIn(table, selection, row.key!, row);
+    return row && placeIn(this.#tableOf(selection), selection, row.key!, row);
+  }
+
+  #isForeign({ known: { selection, last }, rows, places }: Answer): boolean {
+    // A stored answer that is borrowed may be of a table that this page does not describe.
+    const isDescribed = !selection.table || this.#topic.tables?.has(selection.table);
+    if (selection.indexing !== 'output' || !isDescribed) return false;
+    const ranges = rangesUpTo(selection, last);
+    return [...rows.values()].some((row) => {
+      // The summary and pending rows have no offset.
+      if (row.offset < 0 || isNewer(this.#tableOf(selection), row)) return false;
+      if (!places.has(row)) places.set(row, this.#placeIn(selection, row));
+      return !isWithin(ranges, places.get(row));
+    });
   }
 
   /** From the latest answer that has it, unless a later one would have to have it, too. */

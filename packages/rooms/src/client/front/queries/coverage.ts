@@ -12,6 +12,8 @@ export interface Known extends Summary {
   readonly isLate?: boolean;
   /** A later answer says that one of its rows has changed, but not how. */
   readonly lacksRow?: boolean | undefined;
+  /** This page's schema puts one of its rows outside of it, so the server has another schema. It proves nothing then. */
+  readonly isForeign?: boolean | undefined;
 }
 
 /** Whether it is not worth waiting for. A first load may take long, and is not ready even offline. */
@@ -20,8 +22,9 @@ export const isSettled = (answer: Known | undefined): boolean => {
   return isReady || (!completeAtMs && !!progress);
 };
 
-export const isSameIndex = ({ table, fields }: Selection, other: Selection): boolean =>
+export const isSameIndex = ({ table, fields, indexing }: Selection, other: Selection): boolean =>
   table === other.table &&
+  indexing === other.indexing &&
   fields.length === other.fields.length &&
   fields.every((field, at) => field === other.fields[at]);
 
@@ -37,8 +40,10 @@ export const rangesUpTo = (
       );
 
 /** In the index of the answer. */
-export const coveredBy = ({ selection, loading, last }: Known): readonly IndexRange[] =>
-  selection.limit && loading.completeAtMs !== undefined ? rangesUpTo(selection, last) : [];
+export const coveredBy = ({ selection, loading, last, isForeign }: Known): readonly IndexRange[] =>
+  selection.limit && !isForeign && loading.completeAtMs !== undefined
+    ? rangesUpTo(selection, last)
+    : [];
 
 /** Whether the answers together have all rows of a selection, or those up to an index key. */
 export function covers(answers: Iterable<Known>, selection: Selection, last?: string): boolean {

@@ -15,6 +15,8 @@ export class LocalIndex {
   /** The index keys at which the last change of the table has changed rows. */
   touched: string[] = [];
   readonly #rows = new OrderedMap<string, Placed>();
+  /** By stored key. A schema may give another value when the row has to go. */
+  readonly #places = new Map<string, string>();
   readonly #placeOf: (key: string, row: CopiedRecord | undefined) => string | undefined;
   #entries = new OrderedMap<string, Entry>();
 
@@ -26,9 +28,11 @@ export class LocalIndex {
   update({ entries }: Table): void {
     if (entries === this.#entries) return;
     this.touched = [];
-    for (const [key, now, then] of entries.diff(this.#entries)) {
+    for (const [key, now] of entries.diff(this.#entries)) {
       const place = this.#placeOf(key, now?.record);
-      this.#set(this.#placeOf(key, then?.record), undefined);
+      this.#set(this.#places.get(key), undefined);
+      if (place === undefined) this.#places.delete(key);
+      else this.#places.set(key, place);
       this.#set(place, now?.record);
       if (now?.isPending) this.pending.set(key, [place, this.#placeOf(key, now.confirmed)]);
       else this.pending.delete(key);

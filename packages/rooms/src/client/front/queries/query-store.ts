@@ -8,6 +8,8 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
   /** The rows that it shows, and those that it follows. */
   #limit = this.selection.limit;
   #followed = this.#limit;
+  /** Set while the server's schema gives other values than this page's. */
+  #byStoredValues: { readonly limit: number; readonly release: () => void } | undefined;
 
   /** A larger window is another answer, which the server sends whole. So the windows double. It also takes a click's event. */
   readonly loadMore = (count?: number): void => {
@@ -25,9 +27,10 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
   protected compose(own: Known | undefined): Omit<QuerySnapshot<V>, keyof Loading> | undefined {
     const { held, selection, shown } = this;
     const limit = this.#limit;
-    const { last } = this.largestAnswer() ?? {};
+    const { last, isForeign = false } = this.largestAnswer() ?? {};
+    this.#followStoredValues(isForeign);
     // The server is about to fill the window, and a row from behind a gap would only flash up.
-    const end = this.room.status().connection === 'online' ? last : undefined;
+    const end = this.room.status().connection === 'online' && !isForeign ? last : undefined;
     const found = held
       .indexOf(this.table, selection)
       .scan(rangesUpTo(selection, end), selection.isDescending, limit + 1);
@@ -50,7 +53,20 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
   }
 
   protected override deactivate(): void {
+    this.#followStoredValues(false);
     super.deactivate();
     this.#limit = this.#followed = this.selection.limit;
+  }
+
+  /** Rows that this page would not show may fill the window. Both sides agree on stored values, so those find others. */
+  #followStoredValues(isNeeded: boolean): void {
+    const before = this.#byStoredValues;
+    const limit = this.#followed;
+    if (isNeeded ? before?.limit === limit : before === undefined) return;
+    const selection = { ...this.selection, indexing: 'stored', limit } as const;
+    this.#byStoredValues = isNeeded
+      ? { limit, release: this.held.answers.use(selection) }
+      : undefined;
+    before?.release();
   }
 }

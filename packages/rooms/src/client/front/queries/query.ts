@@ -19,14 +19,14 @@ const STORES_MAX = 1000;
 /**
  * The first rows in a range of an index, or those with some keys. The page gets only these, and they stay live. Offline it
  * answers from what the device has. Equal arguments give the same store. If a value in `where` has a type that the field
- * cannot have, the store has an `error`.
+ * cannot have, or if the index cannot work, the store has an `error`.
  *
  * @throws RangeError when the options do not fit the topic
  */
 export function query<In, Out, I extends Indexes>(
   room: Room,
   of: Queryable<In, Out, I>,
-  options?: NoInfer<QueryOptions<In, I>>,
+  options?: NoInfer<QueryOptions<In | Out, I>>,
 ): Query<Out> {
   const { selection, mismatch } = checkedSelectionOf(of, options as QueryOptions, PAGE_LIMIT);
   const empty = { rows: [], hasMore: false, isComplete: false };
@@ -39,10 +39,10 @@ export function query<In, Out, I extends Indexes>(
  *
  * @throws RangeError when the filter does not fit the topic
  */
-export function count<In, I extends Indexes>(
+export function count<In, I extends Indexes, Out = unknown>(
   room: Room,
-  of: Queryable<In, unknown, I>,
-  filter?: NoInfer<Filter<In, I>>,
+  of: Queryable<In, Out, I>,
+  filter?: NoInfer<Filter<In | Out, I>>,
 ): LiveStore<CountSnapshot> {
   const { selection, mismatch } = checkedSelectionOf(of, filter as Filter);
   const empty = { count: 0, isComplete: false };

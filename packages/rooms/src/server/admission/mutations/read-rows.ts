@@ -121,6 +121,8 @@ export class ReadRows implements StoredRows {
     const starts = Math.max(1, selection.ranges.length);
     this.reads += starts;
     this.#keyCount += starts * KEYS_PER_ROW;
+    const reason = this.#partition.whyUnstable(selection);
+    if (reason !== undefined) throw new RoomError({ errorName: 'MutationFailed', reason });
     // The call is tried again. If it waited here, it would hold up all writes of the room.
     if (!(await isIndexed(this.#partition, room, selection)))
       throw new Error(`an index of ${table.name} is being built`);

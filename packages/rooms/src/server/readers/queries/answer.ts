@@ -3,13 +3,14 @@
  * applies each change to the part that it has read. So it needs no snapshot, and ends also under steady writes.
  */
 import type { AnyTopic } from '../../../app/rules.ts';
-import { indexKeyOf, jsonOf } from '../../../queries/index-key.ts';
+import { indexKeyOfRow } from '../../../queries/row-keys.ts';
 import type { IndexRange, Selection } from '../../../queries/selection.ts';
 import { keyInTable } from '../../../queries/tables.ts';
 import type { Summary } from '../../../queries/virtual-topic.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { View } from '../../admission/views.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
+import type { Viewer } from '../../log/index-cursor.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import type { ComparedRows } from '../copy-comparison.ts';
 import type { QueryWishes, SavedAnswer } from '../saved-request.ts';
@@ -20,7 +21,7 @@ export interface RowChange {
   readonly before: LogRecord | undefined;
   /** It may be a tombstone. Undefined if retention has taken the row. */
   readonly after: LogRecord | undefined;
-  /** The index keys of the two. */
+  /** The index keys of the two as whole rows. */
   readonly from: string | undefined;
   readonly to: string | undefined;
 }
@@ -73,6 +74,8 @@ export interface Answer {
   doubt(): void;
   /** Gets at least the changes in its ranges, also after `doubt`. */
   apply(change: RowChange): void;
+  /** Whether only a hidden value puts this row into its ranges. The user must not learn that it has changed. */
+  hasOnlyHiddenPartOf?(row: LogRecord): boolean;
   /** Follows soon after changes. Sends the rows that it has at hand, or lets go of them. */
   flush?(): void;
   work(tools: Tools): Promise<void>;
@@ -81,12 +84,19 @@ export interface Answer {
 
 export const SHOW_ALL: View = (row) => (row.value === null ? undefined : row);
 
-/** For a user, a row whose indexed fields are hidden is not in the index. */
-export function viewInIndex(view: View, table: AnyTopic, { fields }: Selection): View {
-  if (fields.length === 0) return view;
+/** Undefined without a view. */
+export const viewerOf = (
+  { partition, isViewed }: Outlet,
+  { table }: Selection,
+  view: View,
+): Viewer | undefined => (isViewed ? { table: partition.tableOf(table), view } : undefined);
+
+/** For a user, a row whose first indexed field is hidden is not in the index. */
+export function viewInIndex(view: View, table: AnyTopic, selection: Selection): View {
+  if (selection.fields.length === 0) return view;
   return (row) => {
     const shown = view(row);
     if (shown === undefined || shown === row) return shown;
-    return indexKeyOf(fields, keyInTable(row.key!), jsonOf(table, shown)) ? shown : undefined;
+    return indexKeyOfRow(table, selection, keyInTable(row.key!), shown) ? shown : undefined;
   };
 }

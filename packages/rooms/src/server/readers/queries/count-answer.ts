@@ -3,9 +3,17 @@ import type { Summary } from '../../../queries/virtual-topic.ts';
 import { EMPTY_DIGEST } from '../../../records/digest.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { View } from '../../admission/views.ts';
-import { IndexCursor } from '../../log/index-cursor.ts';
+import { IndexCursor, type Viewer } from '../../log/index-cursor.ts';
+import type { LogRecord } from '../../log/log-record.ts';
 import type { SavedAnswer } from '../saved-request.ts';
-import type { Answer, Beginning, Outlet, RowChange, Tools } from './answer.ts';
+import {
+  viewerOf,
+  type Answer,
+  type Beginning,
+  type Outlet,
+  type RowChange,
+  type Tools,
+} from './answer.ts';
 
 /** Counts once, and then adds the differences. */
 export class CountAnswer implements Answer {
@@ -14,7 +22,7 @@ export class CountAnswer implements Answer {
   readonly #outlet: Outlet;
   readonly #selection: Selection;
   #cursor: IndexCursor;
-  #view: View | undefined;
+  #viewer: Viewer | undefined;
   #count: number;
 
   constructor(outlet: Outlet, selection: Selection, { saved }: Beginning) {
@@ -38,7 +46,11 @@ export class CountAnswer implements Answer {
   }
 
   open(view: View): void {
-    this.#view = view;
+    this.#viewer = viewerOf(this.#outlet, this.#selection, view);
+  }
+
+  hasOnlyHiddenPartOf(row: LogRecord): boolean {
+    return this.#viewer !== undefined && this.#cursor.missesPartOf(row, this.#viewer);
   }
 
   doubt(): void {
@@ -47,8 +59,8 @@ export class CountAnswer implements Answer {
   }
 
   apply({ before, after, from, to }: RowChange): void {
-    if (this.#cursor.covers(from) && this.#view!(before!)) this.#count--;
-    if (this.#cursor.covers(to) && this.#view!(after!)) this.#count++;
+    if (this.#cursor.find(before, from, this.#viewer)) this.#count--;
+    if (this.#cursor.find(after, to, this.#viewer)) this.#count++;
   }
 
   async work({ step }: Tools): Promise<void> {
@@ -60,8 +72,7 @@ export class CountAnswer implements Answer {
   }
 
   #scan(store: RoomStore, costMax: number): number {
-    const view = this.#outlet.isViewed ? this.#view : undefined;
-    const { count, cost } = this.#cursor.count(store, costMax, view);
+    const { count, cost } = this.#cursor.count(store, costMax, this.#viewer);
     this.#count += count;
     return cost;
   }

@@ -136,7 +136,8 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
     this.#answer.apply(change);
     // The page may have the row in other copies, too.
     const view = this.#query.isViewed && 'view' in state && state.view;
-    if (before && view && !(after && view(after)) && view(before)) this.#hiddenNotice.request();
+    const hasLeft = before && view && !(after && view(after)) && view(before);
+    if (hasLeft && !this.#answer.hasOnlyHiddenPartOf?.(before)) this.#hiddenNotice.request();
   }
 
   onDeleted(): void {

@@ -69,7 +69,8 @@ export function queryIn(
   if (described === undefined) return lacking(`the table ${fullName}`);
   const indexes = [[], ...Object.values(described.indexes ?? {})].map((it) => JSON.stringify(it));
   if (!indexes.includes(JSON.stringify(fields))) return lacking(`this index of ${fullName}`);
-  const mismatch = mismatchIn(described, selection);
+  const mismatch =
+    mismatchIn(described, selection) ?? partition.whyUnstable(selection);
   if (mismatch !== undefined) return invalid(mismatch);
   warnOfAbsentTypes(services, partition, room, described, selection);
   const isViewed = app.rulesOf(room)?.view?.has(fullName) ?? false;
@@ -97,9 +98,10 @@ function hasTableRows(partition: FollowedPartition, room: string): boolean {
 function parsed(topic: string, name: string): Selection | undefined {
   try {
     const selection = selectionIn(name);
-    const { table, fields, ranges, limit } = selection;
+    const { table, fields, indexing, ranges, limit } = selection;
     const isValid =
       Array.isArray(fields) &&
+      (indexing === undefined || (fields.length > 0 && ['output', 'stored'].includes(indexing))) &&
       [table, ...fields, ...ranges.flat()].every((text) => typeof text === 'string') &&
       (table === '' || TABLE_NAME.test(table)) &&
       ranges.length <= RANGES_MAX &&

@@ -1,6 +1,7 @@
 /** All live queries of one topic in one room. A change reaches only those whose ranges it touches. */
 import type { AnyTopic } from '../../../app/rules.ts';
-import { indexKeyOf, jsonOf } from '../../../queries/index-key.ts';
+import { jsonOf } from '../../../queries/index-key.ts';
+import { hiddenPlacesOf, indexKeyOfJson, type IndexOrder } from '../../../queries/row-keys.ts';
 import type { Selection } from '../../../queries/selection.ts';
 import { keyInTable, tableOfKey } from '../../../queries/tables.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
@@ -18,13 +19,16 @@ export interface RangeListener {
   onChange(change: RowChange): void;
 }
 
+interface WatchedIndex extends IndexOrder {
+  /** The positions of the fields for which it has hidden places. */
+  readonly hideable: readonly number[];
+  readonly tree: IntervalTree<RangeListener>;
+}
+
 interface WatchedTable {
   readonly described: AnyTopic;
-  /** By their fields as JSON. */
-  readonly indexes: Map<
-    string,
-    { readonly fields: readonly string[]; readonly tree: IntervalTree<RangeListener> }
-  >;
+  /** By their `IndexOrder` as JSON. */
+  readonly indexes: Map<string, WatchedIndex>;
 }
 
 /** When a store is replaced, all pages are disconnected. */
@@ -32,6 +36,7 @@ const byStore = /*@__PURE__*/ new WeakMap<RoomStore, Map<string, RoomQueries>>()
 
 export class RoomQueries implements RoomListener {
   readonly #partition: FollowedPartition;
+  readonly #store: RoomStore;
   readonly #room: string;
   readonly #tables = new Map<string, WatchedTable>();
   /** By the key of the writer, which has one connection at a time. */
@@ -49,6 +54,7 @@ export class RoomQueries implements RoomListener {
     const rooms = byStore.get(store) ?? new Map<string, RoomQueries>();
     byStore.set(store, rooms.set(room, this));
     this.#partition = partition;
+    this.#store = store;
     this.#room = room;
     const unwatch = store.rows.watchChanges(room, (before, after) => this.#onChange(before, after));
     partition.router.add(room, this);
@@ -80,11 +86,14 @@ export class RoomQueries implements RoomListener {
   }
 
   /** Only for an index that the app declares. */
-  treeOf(described: AnyTopic, { table, fields }: Selection): IntervalTree<RangeListener> {
+  treeOf(described: AnyTopic, selection: Selection): IntervalTree<RangeListener> {
+    const { table, fields, indexing } = selection;
     if (!this.#tables.has(table)) this.#tables.set(table, { described, indexes: new Map() });
     const { indexes } = this.#tables.get(table)!;
-    const name = JSON.stringify(fields);
-    if (!indexes.has(name)) indexes.set(name, { fields, tree: new IntervalTree() });
+    const name = JSON.stringify([fields, indexing]);
+    const hideable = this.#store.indexes.hideableIn(selection);
+    if (!indexes.has(name))
+      indexes.set(name, { fields, indexing, hideable, tree: new IntervalTree() });
     return indexes.get(name)!.tree;
   }
 
@@ -117,16 +126,22 @@ export class RoomQueries implements RoomListener {
     const ownKey = keyInTable(key);
     if (table === undefined || ownKey === '') return;
     const [before, after] = rows.map((row) => row && new LogRecord({ room: this.#room, row }));
-    let values: unknown[] | undefined;
-    for (const { fields, tree } of table.indexes.values()) {
+    let values: (object | undefined)[] | undefined;
+    for (const index of table.indexes.values()) {
+      const { fields, hideable, tree } = index;
       if (tree.isEmpty) continue;
       if (fields.length > 0)
-        values ??= [before, after].map((row) => row?.value && jsonOf(table.described, row));
-      const from = before && indexKeyOf(fields, ownKey, values?.[0]);
-      const to = after && indexKeyOf(fields, ownKey, values?.[1]);
+        values ??= [before, after].map((row) =>
+          row?.value ? jsonOf(table.described, row) : undefined,
+        );
+      const from = before && indexKeyOfJson(table.described, index, ownKey, values?.[0]);
+      const to = after && indexKeyOfJson(table.described, index, ownKey, values?.[1]);
       const touched = new Set<RangeListener>();
-      if (from !== undefined) tree.collect(from, touched);
-      if (to !== undefined && to !== from) tree.collect(to, touched);
+      for (const ownPlace of from === to ? [from] : [from, to]) {
+        if (ownPlace === undefined) continue;
+        tree.collect(ownPlace, touched);
+        for (const place of hiddenPlacesOf(ownPlace, hideable)) tree.collect(place, touched);
+      }
       const change = { key, before, after, from, to };
       for (const listener of touched) listener.onChange(change);
     }

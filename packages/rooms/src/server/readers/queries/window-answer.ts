@@ -6,12 +6,19 @@ import type { Position } from '../../../records/room-record.ts';
 import { SCAN_BYTES } from '../../../store/engine/port.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { View } from '../../admission/views.ts';
-import { IndexCursor } from '../../log/index-cursor.ts';
+import { IndexCursor, type Viewer } from '../../log/index-cursor.ts';
 import { LogRecord } from '../../log/log-record.ts';
 import { COSTS } from '../../users/accounts.ts';
 import type { Range } from '../differing-ranges.ts';
 import type { SavedAnswer } from '../saved-request.ts';
-import type { Answer, Beginning, Outlet, RowChange, Tools } from './answer.ts';
+import {
+  viewerOf,
+  type Answer,
+  type Beginning,
+  type Outlet,
+  type RowChange,
+  type Tools,
+} from './answer.ts';
 import { positionOf, tombstoneOf } from './made-records.ts';
 
 /** A copy of at most so many rows is compared in one round trip. */
@@ -51,7 +58,7 @@ export class WindowAnswer implements Answer {
   /** Their rows, as far as they have come since the last `flush`. */
   #atHand: Map<string, LogRecord> | undefined;
   #cursor: IndexCursor;
-  #view: View | undefined;
+  #viewer: Viewer | undefined;
   /** Set until `#sent` has what the page has. */
   #unsettled: Beginning | undefined;
   /** After a suspension it reads its rows only when one of them changes. */
@@ -88,7 +95,11 @@ export class WindowAnswer implements Answer {
   }
 
   open(view: View): void {
-    this.#view = view;
+    this.#viewer = viewerOf(this.#outlet, this.#selection, view);
+  }
+
+  hasOnlyHiddenPartOf(row: LogRecord): boolean {
+    return this.#viewer !== undefined && this.#cursor.missesPartOf(row, this.#viewer);
   }
 
   doubt(): void {
@@ -99,8 +110,8 @@ export class WindowAnswer implements Answer {
 
   apply({ key, after, to }: RowChange): void {
     if (this.#asleep) return this.doubt();
-    const shown = this.#cursor.covers(to) && this.#view!(after!);
-    if (shown) this.#put(to!, shown);
+    const placed = this.#cursor.find(after, to, this.#viewer);
+    if (placed) this.#put(placed.indexKey, placed.row);
     else this.#remove(key);
   }
 
@@ -163,7 +174,7 @@ export class WindowAnswer implements Answer {
   }
 
   #scan(store: RoomStore, count: number): number {
-    const { rows, cost } = this.#cursor.read(store, count, this.#view!);
+    const { rows, cost } = this.#cursor.read(store, count, this.#viewer);
     for (const { indexKey, row } of rows) {
       this.#put(indexKey, row);
       if (this.#next) break;
@@ -179,7 +190,8 @@ export class WindowAnswer implements Answer {
       if (place === undefined || bytes >= SCAN_BYTES) continue;
       const row = rows.get(room, key);
       // A view that looks at more than its arguments may answer otherwise by now.
-      const shown = row && this.#view!(new LogRecord({ room, row }));
+      const whole = row && new LogRecord({ room, row });
+      const shown = whole && this.#viewer ? this.#viewer.view(whole) : whole;
       if (shown) this.#put(place.indexKey, shown);
       else this.#remove(key);
       read++;

@@ -1,0 +1,225 @@
+/** What a topic's schema does to one field of an index: whether it changes the stored value, and into what. */
+import { hashOfText } from '../records/digest.ts';
+import { copyOfJson } from '../records/json.ts';
+import { jsonSchemaOf, type RowFormat } from './field-types.ts';
+import { partOf } from './index-key.ts';
+import {
+  definitionOf,
+  outcomeOf,
+  partOfSchema,
+  type ObjectPart,
+  type Outcome,
+  type Schema,
+  type SchemaPart,
+} from './schema-parts.ts';
+
+/**
+ * - kept: the output has the stored value.
+ * - dropped: the output never has the field.
+ * - converted: the field's own schema may change it, or fill it in.
+ * - computed: only a run of the whole schema tells the value.
+ */
+export type Effect = 'kept' | 'dropped' | 'converted' | 'computed';
+
+/** Schemas can refer to themselves. */
+const DEPTH_MAX = 16;
+/** A field that makes a date of one of these holds dates. */
+const DATE_SAMPLES = ['2001-02-03T04:05:06.000Z', '2001-02-03', 981_173_106_000];
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** The outputs of whole schemas, so that several fields of a row need one run. */
+const outcomes = /*@__PURE__*/ new WeakMap<object, Outcome>();
+const fieldsByFormat = /*@__PURE__*/ new WeakMap<RowFormat, Map<string, IndexedField>>();
+
+/** The parts that a value can end up in, behind all wrappers, unions and pipes. */
+function endsOf(schema: Schema, visited = new Set<Schema>(), depth = 0): SchemaPart[] {
+  if (visited.has(schema)) return [];
+  if (depth > DEPTH_MAX) return [{ kind: 'conversion' }];
+  visited.add(schema);
+  const part = partOfSchema(schema);
+  const inner = part.kind === 'group' ? part.members : part.kind === 'default' ? [part.inner] : [];
+  const ends = inner.flatMap((member) => endsOf(member, visited, depth + 1));
+  if (part.kind !== 'group') return [part, ...ends];
+  return part.allowsNull ? [{ kind: 'scalar' }, ...ends] : ends;
+}
+
+const isConverting = ({ kind }: SchemaPart): boolean => kind === 'conversion' || kind === 'default';
+
+function effectIn({ fields, rest }: ObjectPart, name: string): Effect {
+  const schema = Object.hasOwn(fields, name) ? fields[name]! : rest;
+  if (typeof schema === 'string') return schema;
+  return endsOf(schema).some(isConverting) ? 'converted' : 'kept';
+}
+
+/** A date outside the years 0 to 9999 has a sign in its ISO text, which would spoil the order. */
+export function orderedValueOf(value: unknown): unknown {
+  const { toJSON } = Object(value) as { toJSON?: unknown };
+  if (typeof toJSON !== 'function') return value;
+  const json: unknown = toJSON.call(value) ?? NaN;
+  if (!isDate(value) || typeof json !== 'string') return json;
+  if (json[0] === '+') return `:${json}`;
+  return json[0] === '-' ? `-${999_999 - Number(json.slice(1, 7))}${json.slice(7)}` : json;
+}
+
+const isDate = (value: unknown): boolean =>
+  Object.prototype.toString.call(value) === '[object Date]';
+
+export class IndexedField {
+  readonly name: string;
+  readonly effect: Effect;
+  /** Whether the schema that would tell the value is asynchronous. The index cannot wait, and has the stored value. */
+  readonly isAsync: boolean = false;
+  /** Whether the field can hold lists or objects. Undefined if the parts of the schema do not tell. */
+  readonly containers: 'always' | 'sometimes' | 'never' | undefined;
+  /** It changes with the effect on the field, as far as the schema's definition shows that. */
+  readonly fingerprint: string = '';
+  /** Such a default is not indexed, so a row that does not store the field lacks it. */
+  hasChangingDefault = false;
+  /** The schema that gives the value: the row's, or that of a row with this field alone. */
+  readonly #schema: Schema | undefined;
+  /** The latter, for each kind of row that declares the field. */
+  readonly #narrowed: readonly Schema[] = [];
+  /** What these have made of a missing field. It is kept, so that all rows get the same. */
+  readonly #defaults: readonly unknown[] = [];
+  #isRequired: boolean | undefined;
+  #holdsDates: boolean | undefined;
+
+  static of(format: RowFormat | undefined, name: string): IndexedField {
+    const key = format?.schema && format.format?.serde === 'json' ? format : WITHOUT_SCHEMA;
+    if (!fieldsByFormat.has(key)) fieldsByFormat.set(key, new Map());
+    const known = fieldsByFormat.get(key)!;
+    if (!known.has(name)) known.set(name, new IndexedField(key, name));
+    return known.get(name)!;
+  }
+
+  private constructor(format: RowFormat, name: string) {
+    const { schema } = format;
+    this.name = name;
+    this.#schema = schema;
+    this.effect = 'kept';
+    if (schema === undefined) return;
+    const ends = endsOf(schema);
+    const objects = ends.filter((it) => it.kind === 'object');
+    const declaring = objects.filter(({ fields }) => Object.hasOwn(fields, name));
+    const isRowConverted = ends.some(isConverting);
+    const [only, other] = new Set(objects.map((it) => effectIn(it, name)));
+    const narrowed = declaring.flatMap((it) => it.only?.(name) ?? []);
+    const isAlone = !isRowConverted && objects.length === 1 && narrowed.length === 1;
+    if (isRowConverted || other !== undefined || (only === 'converted' && !isAlone))
+      this.effect = 'computed';
+    // A member such as `z.any()` lets every field through.
+    else if (only === 'dropped' && acceptsAnyRow(schema, name)) this.effect = 'computed';
+    else this.effect = only ?? 'kept';
+    if (isAlone) this.#schema = narrowed[0];
+    if (!isRowConverted && declaring.length > 0)
+      this.containers = containersIn(declaring.flatMap(({ fields }) => endsOf(fields[name]!)));
+    if (this.effect === 'kept' || this.effect === 'dropped') return;
+
+    const definition = definitionOf(isAlone ? declaring[0]!.fields[name]! : schema);
+    this.fingerprint = hashOfText(definition?.text ?? textOfJsonSchema(format)).toString(36);
+    const samples = isAlone ? [{}, { [name]: DATE_SAMPLES[0] }] : [{}];
+    this.isAsync =
+      definition?.hasAsyncFunction ||
+      samples.some((row) => outcomeOf(this.#schema, row, true).kind === 'asynchronous');
+    if (this.isAsync) return;
+    this.#narrowed = narrowed;
+    this.#defaults = this.#readDefaults();
+    this.checkDefault();
+  }
+
+  /** Whether the index may hold another value than the stored one. */
+  get isConverted(): boolean {
+    return (this.effect === 'converted' || this.effect === 'computed') && !this.isAsync;
+  }
+
+  /** Whether the schema rejects a row without the field. Then no view can hide it. */
+  get isRequired(): boolean {
+    if (this.#isRequired !== undefined) return this.#isRequired;
+    const schema = this.#schema;
+    const mayRun = schema !== undefined && !definitionOf(schema)?.hasAsyncFunction;
+    const outcome = mayRun ? outcomeOf(schema, {}) : undefined;
+    this.#isRequired = outcome?.kind === 'rejected' && outcome.fields.includes(this.name);
+    return this.#isRequired;
+  }
+
+  /** False if that cannot be told. */
+  get holdsDates(): boolean {
+    this.#holdsDates ??=
+      this.isConverted &&
+      this.#narrowed.some((schema) =>
+        DATE_SAMPLES.some((sample) =>
+          isDate(this.#fieldIn(outcomeOf(schema, { [this.name]: sample }))),
+        ),
+      );
+    return this.#holdsDates;
+  }
+
+  /** It changes with the default. */
+  get textOfDefault(): string {
+    return this.hasChangingDefault ? '' : textOf(this.#defaults);
+  }
+
+  /** Asks the schema for the default again. One that reads the clock differs only after a while. */
+  checkDefault(): void {
+    this.hasChangingDefault ||= textOf(this.#readDefaults()) !== textOf(this.#defaults);
+  }
+
+  /** The value for the index. It is the stored one if the schema rejects the row, or if its output has no order. */
+  valueIn(json: object): unknown {
+    const { name } = this;
+    const stored = Object.hasOwn(json, name) ? (json as Fields)[name] : undefined;
+    if (!this.isConverted || (stored === undefined && this.hasChangingDefault)) return stored;
+    let output = this.#defaults[0];
+    if (this.effect === 'computed' || stored !== undefined) {
+      const outcome = this.#outcomeFor(json, stored);
+      if (outcome.kind !== 'accepted') return stored;
+      output = this.#fieldIn(outcome);
+    }
+    try {
+      const value = orderedValueOf(output);
+      return value === undefined || partOf(value) !== undefined ? value : stored;
+    } catch {
+      return stored;
+    }
+  }
+
+  /** The schema gets a copy, because some change their input. */
+  #outcomeFor(json: object, stored: unknown): Outcome {
+    if (this.effect === 'converted')
+      return outcomeOf(this.#schema, { [this.name]: copyOfJson(stored) });
+    if (!outcomes.has(json)) outcomes.set(json, outcomeOf(this.#schema, copyOfJson(json)));
+    return outcomes.get(json)!;
+  }
+
+  #readDefaults(): unknown[] {
+    return this.#narrowed.map((schema) => this.#fieldIn(outcomeOf(schema, {})));
+  }
+
+  #fieldIn(outcome: Outcome): unknown {
+    return outcome.kind === 'accepted' ? (Object(outcome.value) as Fields)[this.name] : undefined;
+  }
+}
+
+const WITHOUT_SCHEMA: RowFormat = {};
+
+const textOf = (values: readonly unknown[]): string =>
+  JSON.stringify(values.map((value) => partOf(orderedValueOf(value)) ?? ''));
+
+function acceptsAnyRow(schema: Schema, name: string): boolean {
+  if (definitionOf(schema)?.hasAsyncFunction) return false;
+  const outcome = outcomeOf(schema, { [name]: 0 });
+  return outcome.kind === 'accepted' && Object.hasOwn(Object(outcome.value), name);
+}
+
+function containersIn(ends: readonly SchemaPart[]): IndexedField['containers'] {
+  if (ends.some(({ kind }) => kind === 'conversion')) return undefined;
+  if (!ends.some(({ kind }) => kind === 'container' || kind === 'object')) return 'never';
+  return ends.some(({ kind }) => kind === 'scalar') ? 'sometimes' : 'always';
+}
+
+/** Defaults are left out, because they may differ each time. */
+const textOfJsonSchema = (format: RowFormat): string =>
+  JSON.stringify([jsonSchemaOf(format), jsonSchemaOf(format, 'output')], (name, value: unknown) =>
+    name === 'default' ? true : value,
+  );

@@ -1,0 +1,78 @@
+/** Finds the place of a row in an index. Servers and pages use the same code. */
+import type { Valued, Versioned } from '@odradek/client/versions';
+import { withoutHidden } from '../records/hidden-fields.ts';
+import type { RowFormat } from './field-types.ts';
+import { MISSING, indexKeyOf, jsonOf, lacksField, partOfKey, partsOf } from './index-key.ts';
+import { IndexedField } from './indexed-field.ts';
+
+/**
+ * Which values of a row a reader expects in an index. A page orders the rows that it gets, so the server has to place
+ * them as that page does.
+ *
+ * - output: those that the schema gives.
+ * - stored: the stored ones, because the reader's schema leaves them alone or it has none.
+ * - undefined: the stored ones, and only of rows that have all fields. Earlier releases know nothing else. It is also
+ *   what a schema gives that requires the fields and leaves them alone.
+ */
+export type Indexing = 'output' | 'stored' | undefined;
+
+export interface IndexOrder {
+  /** They identify the index, whatever its name is in this version of the app. Without any, rows lie by key. */
+  readonly fields: readonly string[];
+  readonly indexing?: Indexing;
+}
+
+/** A topic of rows, or a table. */
+export type RowsDescription = Versioned & { readonly value: RowFormat };
+
+export function indexingOf(format: RowFormat | undefined, fields: readonly string[]): Indexing {
+  const all = fields.map((name) => IndexedField.of(format, name));
+  if (all.some(({ isConverted }) => isConverted)) return 'output';
+  return all.slice(1).every(({ isRequired }) => isRequired) ? undefined : 'stored';
+}
+
+/** Takes a result of `jsonOf`. If `shown` has come through a view, its hidden fields count as missing. */
+export function indexKeyOfJson(
+  { value: format }: RowsDescription,
+  { fields, indexing }: IndexOrder,
+  key: string,
+  json: object | undefined,
+  shown?: Valued,
+): string | undefined {
+  if (indexing !== 'output' || json === undefined) {
+    const indexKey = indexKeyOf(fields, key, json);
+    return indexKey && indexing === undefined && lacksField(indexKey) ? undefined : indexKey;
+  }
+  const output = Object.fromEntries(
+    fields.map((name) => [name, IndexedField.of(format, name).valueIn(json)]),
+  );
+  return indexKeyOf(fields, key, shown ? withoutHidden(output, shown as never) : output);
+}
+
+/** `key` is the one within the table. Undefined if the row is not in the index. */
+export const indexKeyOfRow = (
+  table: RowsDescription,
+  order: IndexOrder,
+  key: string,
+  row: Valued | undefined,
+): string | undefined =>
+  order.fields.length === 0
+    ? partOfKey(key)
+    : indexKeyOfJson(table, order, key, row?.value ? jsonOf(table, row) : undefined, row);
+
+/** The positions of the fields behind the first that a view could hide. */
+export const hideableIn = (format: RowFormat, fields: readonly string[]): number[] =>
+  fields.flatMap((name, at) => (at === 0 || IndexedField.of(format, name).isRequired ? [] : at));
+
+/**
+ * A row's *hidden places* are the index keys that it has for users who cannot see some of its fields. With the fields
+ * `state` and `due`, a row that has both has one: the place of its state and a missing `due`.
+ */
+export function hiddenPlacesOf(indexKey: string, hideable: readonly number[]): string[] {
+  if (hideable.length === 0) return [];
+  const all = [partsOf(indexKey)];
+  for (const at of hideable)
+    if (all[0]![at] !== MISSING)
+      all.push(...all.map((parts) => parts.map((part, other) => (other === at ? MISSING : part))));
+  return all.slice(1).map((parts) => parts.join(''));
+}
