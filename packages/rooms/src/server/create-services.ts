@@ -3,6 +3,7 @@ import { slipsOfIndexes } from '../app/check-indexes.ts';
 import { storingTopicOf, tablesOf } from '../app/tables.ts';
 import type { RecheckOptions, RoomServerOptions } from './api.ts';
 import { controlTopicOf } from './log/create-topics.ts';
+import { FormerIndexes } from './log/former-indexes.ts';
 import { LeaderWatch } from './log/leader-watch.ts';
 import { OtherTopics } from './log/other-topics.ts';
 import { PartitionClient } from './log/partition-client.ts';
@@ -46,7 +47,8 @@ export function createServices(
   const { app, cluster, localBroker, stores, logger, budgets, isAlone = false } = options;
   const { clock, random } = cluster.host;
   const described = [...app.topics.values(), ...(app.tables?.values() ?? [])];
-  for (const { message, ...fields } of described.flatMap(slipsOfIndexes)) logger.warn(message, fields);
+  for (const { message, ...fields } of described.flatMap(slipsOfIndexes))
+    logger.warn(message, fields);
   const viewed = new Set(Object.values(app.viewed ?? {}).flat());
   const warnings = new RareWarnings(logger, clock);
   const counters = new Counters(app.topics.keys(), clock);
@@ -68,7 +70,8 @@ export function createServices(
     isShared: isSharing,
     tablesOf: (name) =>
       (app.topics.has(name) ? [app.topics.get(name)!, ...tablesOf(app, name)] : []).map(
-(table) => ({ ...table, isViewed: viewed.has(table.name) })),
+        (table) => ({ ...table, isViewed: viewed.has(table.name) }),
+      ),
     beforeDelivery: () => (hasReaders() ? rechecks.beforeDelivery() : undefined),
     mayDeliver: () => !hasReaders() || rechecks.mayDeliver(),
     onGap() {
@@ -86,6 +89,12 @@ export function createServices(
     ...common,
     ...{ presence, rechecks, quotas, whyClosed },
     handledTopics: new Set(app.handlers?.map(({ topic }) => storingTopicOf(topic).name)),
+    formerIndexes: new FormerIndexes(described, {
+      logs,
+      warnings,
+      heardIds,
+      serverId: isAlone ? '' : serverId,
+    }),
     shares,
     calls,
     counters,

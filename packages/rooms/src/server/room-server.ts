@@ -73,6 +73,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     const state = topics.find(({ name }) => name === stateTopicOf(app.name))!;
     const own = topics.filter(({ name }) => app.topics.has(name));
     await logs.open(state, own);
+    services.formerIndexes.open();
     if (shares) await shares.open(topics.find(({ name }) => name === sharesTopicOf(app.name))!);
     await handlers.open();
     await channel.changes.until(() => channel.confirmed.number >= first);

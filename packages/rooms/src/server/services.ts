@@ -3,6 +3,7 @@ import type { Clock, Logger, Random } from '@odradek/ports';
 import type { App } from '../app/rules.ts';
 import type { RefusalGuard } from '../refusals/refusal-guard.ts';
 import type { PageLimits } from '../wire/messages.ts';
+import type { FormerIndexes } from './log/former-indexes.ts';
 import type { OtherTopics } from './log/other-topics.ts';
 import type { RoomLogs } from './log/room-logs.ts';
 import type { Counters } from './monitoring/counters.ts';
@@ -39,6 +40,7 @@ export interface Services {
   /** Set together with `shares`. */
   readonly calls?: Calls | undefined;
   readonly otherTopics: OtherTopics;
+  readonly formerIndexes: FormerIndexes;
   readonly presence: Presence;
   readonly rechecks: Rechecks;
   readonly serverWriter: ServerWriter;

@@ -339,7 +339,10 @@ export type FromServer =
       position?: Position;
       hasMore?: boolean;
     }
-  /** A request has ended. Only after `Unavailable` is it worth repeating, and with `isMoved` at once. */
+  /**
+   * A request has ended. After `Unavailable` it is worth repeating, and with `isMoved` at once. `PageOutdated` says that a
+   * deploy has removed the table or the index of a query, which another deploy may bring back.
+   */
   | {
       type: 'failed';
       id: number;
@@ -349,6 +352,7 @@ export type FromServer =
         | 'NotJoined'
         | 'InvalidRequest'
         | 'TooManyRequests'
+        | 'PageOutdated'
         | 'Unavailable';
       reason: string;
     }

@@ -75,7 +75,7 @@ export abstract class Part<K extends Kind = Kind> {
 
   /** Repeats a request that may succeed later, and returns whether it does. */
   protected retries({ errorName }: Failure, again: () => void): boolean {
-    if (errorName !== 'Unavailable' && errorName !== 'NotJoined') return false;
+    if (!['Unavailable', 'NotJoined', 'PageOutdated'].includes(errorName)) return false;
     this.retry.set(retryMs(this.context.random, this.failures++), again);
     return true;
   }

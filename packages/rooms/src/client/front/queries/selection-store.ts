@@ -2,6 +2,7 @@ import type { Selection } from '../../../queries/selection.ts';
 import { keyInTable, splitName, storedKeyOf } from '../../../queries/tables.ts';
 import { nameOf } from '../../../queries/virtual-topic.ts';
 import type { Loading, Room, RoomMessage } from '../../api.ts';
+import { RoomError } from '../../errors.ts';
 import type { Seed } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import { LazyStore } from '../lazy-store.ts';
@@ -58,6 +59,8 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     const before = this.shown;
     const own = known.get(this.#names[0]!);
     const { isReady, error, completeAtMs, progress } = own?.loading ?? NOT_READY;
+    if (error instanceof RoomError && error.errorName === 'PageOutdated')
+      this.room.outdated(error.reason);
     const isAnswered = completeAtMs !== undefined;
     const dependsOnOthers = isReady && !(isAnswered && before.isReady);
     if (!this.isTouched() && !dependsOnOthers && own === this.composedFor) return undefined;

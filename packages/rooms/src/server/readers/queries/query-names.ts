@@ -29,7 +29,7 @@ export interface Query {
 }
 
 export interface NoQuery {
-  readonly errorName: 'InvalidRequest' | 'Unavailable';
+  readonly errorName: 'InvalidRequest' | 'Unavailable' | 'PageOutdated';
   readonly reason: string;
 }
 
@@ -66,11 +66,12 @@ export function queryIn(
   if (changes === false && limit < Infinity) return invalid('a loop cannot follow a query');
   const fullName = joinName(topic, table);
   const described = tableOf(app, topic, table);
-  if (described === undefined) return lacking(`the table ${fullName}`);
+  const absent = (what: string): NoQuery =>
+    services.formerIndexes.isGone(fullName, described ? fields : []) ? gone(what) : lacking(what);
+  if (described === undefined) return absent(`the table ${fullName}`);
   const indexes = [[], ...Object.values(described.indexes ?? {})].map((it) => JSON.stringify(it));
-  if (!indexes.includes(JSON.stringify(fields))) return lacking(`this index of ${fullName}`);
-  const mismatch =
-    mismatchIn(described, selection) ?? partition.whyUnstable(selection);
+  if (!indexes.includes(JSON.stringify(fields))) return absent(`this index of ${fullName}`);
+  const mismatch = mismatchIn(described, selection) ?? partition.whyUnstable(selection);
   if (mismatch !== undefined) return invalid(mismatch);
   warnOfAbsentTypes(services, partition, room, described, selection);
   const isViewed = app.rulesOf(room)?.view?.has(fullName) ?? false;
@@ -85,6 +86,11 @@ const invalid = (reason: string): NoQuery => ({ errorName: 'InvalidRequest', rea
 const lacking = (what: string): NoQuery => ({
   errorName: 'Unavailable',
   reason: `this server has a version of the app without ${what}`,
+});
+
+const gone = (what: string): NoQuery => ({
+  errorName: 'PageOutdated',
+  reason: `the app no longer has ${what}: reload the page`,
 });
 
 /** False while the store cannot be asked. A `Subscription` waits for it, and leaves out such rows, too. */
