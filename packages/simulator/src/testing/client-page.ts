@@ -8,6 +8,7 @@ import {
   frameHead,
   type Frame,
   type FromPage,
+  type FromServer,
 } from '@odradek/rooms/wire';
 import type { RoomsWorld } from '../rooms/rooms-world.ts';
 import { ROOMS_PORT } from '../rooms/server-node.ts';
@@ -21,6 +22,8 @@ export class ClientPage {
   readonly errors: (Error & { errorName?: string })[] = [];
   /** What all sessions have sent. */
   readonly sent: FromPage[] = [];
+  /** The types of the messages that the servers have sent to them. */
+  readonly received: string[] = [];
   /** How many records the servers have sent to them. */
   receivedRecords = 0;
   /** When they have dialed. */
@@ -138,7 +141,10 @@ export class ClientPage {
       for (let frame; (frame = frames.next());) this.sent.push(...messagesIn(frame));
       return send(chunks);
     };
-    countRecords(connection, (count) => (this.receivedRecords += count));
+    watchFrames(connection, ({ message, body }) => {
+      this.received.push((message as FromServer).type);
+      this.receivedRecords += decodeRecords(body).length;
+    });
     if (this.hiddenFields.length > 0) hideFields(connection, this.hiddenFields);
     if (this.isBeforeChanges) withoutChanges(connection);
     this.onConnection(connection);
@@ -161,7 +167,7 @@ function messagesIn(frame: Frame): FromPage[] {
   return [message, ...((message.type === 'hello' && message.early) || [])];
 }
 
-function countRecords(connection: Connection, add: (count: number) => void): void {
+function watchFrames(connection: Connection, onFrame: (frame: Frame) => void): void {
   const frames = new FrameReader({ messageBytes: Infinity, bodyBytes: Infinity });
   const start = connection.start.bind(connection);
   connection.start = (handler) =>
@@ -170,7 +176,7 @@ function countRecords(connection: Connection, add: (count: number) => void): voi
       onClose: (...reason) => handler.onClose(...reason),
       onBytes(bytes, ...rest) {
         frames.add(bytes, false);
-        for (let frame; (frame = frames.next());) add(decodeRecords(frame.body).length);
+        for (let frame; (frame = frames.next());) onFrame(frame);
         handler.onBytes(bytes, ...rest);
       },
     });
