@@ -1,6 +1,7 @@
 /** Creates what the pages and the streams of a room server share. */
 import { slipsOfIndexes } from '../app/check-indexes.ts';
 import { storingTopicOf, tablesOf } from '../app/tables.ts';
+import { readViewedSchemas } from './admission/schema-fields.ts';
 import type { RecheckOptions, RoomServerOptions } from './api.ts';
 import { controlTopicOf } from './log/create-topics.ts';
 import { FormerIndexes } from './log/former-indexes.ts';
@@ -50,6 +51,7 @@ export function createServices(
   for (const { message, ...fields } of described.flatMap(slipsOfIndexes))
     logger.warn(message, fields);
   const viewed = new Set(Object.values(app.viewed ?? {}).flat());
+  readViewedSchemas(app);
   const warnings = new RareWarnings(logger, clock);
   const counters = new Counters(app.topics.keys(), clock);
   const brokers = {
