@@ -33,7 +33,7 @@ export function indexingOf(format: RowFormat | undefined, fields: readonly strin
 
 /** Takes a result of `jsonOf`. If `shown` has come through a view, its hidden fields count as missing. */
 export function indexKeyOfJson(
-  { value: format }: RowsDescription,
+  table: RowsDescription,
   { fields, indexing }: IndexOrder,
   key: string,
   json: object | undefined,
@@ -44,9 +44,9 @@ export function indexKeyOfJson(
     return indexKey && indexing === undefined && lacksField(indexKey) ? undefined : indexKey;
   }
   const output = Object.fromEntries(
-    fields.map((name) => [name, IndexedField.of(format, name).valueIn(json)]),
+    fields.map((name) => [name, IndexedField.of(table.value, name).valueIn(json)]),
   );
-  return indexKeyOf(fields, key, shown ? withoutHidden(output, shown as never) : output);
+  return indexKeyOf(fields, key, shown ? withoutHidden(output, shown, table) : output);
 }
 
 /** `key` is the one within the table. Undefined if the row is not in the index. */

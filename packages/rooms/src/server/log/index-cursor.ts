@@ -101,7 +101,7 @@ export class IndexCursor {
     ownKey: string | undefined,
     viewer?: Viewer,
   ): PlacedRow | undefined {
-    if (whole === undefined || ownKey === undefined) return undefined;
+    if (!whole?.value || ownKey === undefined) return undefined;
     const { fields, indexing } = this.#selection;
     const hideable = viewer && indexing ? hideableIn(viewer.table.value, fields) : [];
     const passed = [ownKey, ...hiddenPlacesOf(ownKey, hideable)].filter((it) => this.covers(it));
