@@ -33,7 +33,7 @@ export interface QueryView<V> extends QuerySnapshot<V>, Pick<Query<V>, 'loadMore
 export function useQuery<In, Out, I extends Indexes>(
   room: Room | undefined,
   of: Queryable<In, Out, I>,
-  options?: NoInfer<QueryOptions<In | Out, I>> & RowsOptions,
+  options?: NoInfer<QueryOptions<In, I> | QueryOptions<Out, I>> & RowsOptions,
 ): QueryView<Out> {
   // Components write `user && { where }`, and pass no room until there is a user.
   checkOptions('useQuery', options || undefined, { ...QUERY_OPTIONS, ...ROWS_OPTIONS });
@@ -57,7 +57,7 @@ export function useQuery<In, Out, I extends Indexes>(
 export function useCount<In, I extends Indexes, Out = unknown>(
   room: Room | undefined,
   of: Queryable<In, Out, I>,
-  filter?: NoInfer<Filter<In | Out, I>>,
+  filter?: NoInfer<Filter<In, I> | Filter<Out, I>>,
 ): CountSnapshot {
   checkOptions('useCount', filter || undefined, QUERY_OPTIONS);
   return useStore(room && count<In, I, Out>(room, of, filter), NO_COUNT);

@@ -30,8 +30,8 @@ export interface TableTransaction<In, Out = In, I extends Indexes = Indexes> {
   /** All rows, in the order of their keys. At most 10,000. */
   list(): Promise<Map<string, Out>>;
   /** The rows that a page's `query` would get, by key and in its order. */
-  query(options?: QueryOptions<In | Out, I>): Promise<Map<string, Out>>;
-  count(filter?: Filter<In | Out, I>): Promise<number>;
+  query(options?: QueryOptions<In, I> | QueryOptions<Out, I>): Promise<Map<string, Out>>;
+  count(filter?: Filter<In, I> | Filter<Out, I>): Promise<number>;
   set(key: string, value: In): Promise<void>;
   /** Changes some fields of a row that exists. Undefined removes a field. */
   update(key: string, fields: Partial<In>): Promise<void>;

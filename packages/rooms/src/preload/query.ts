@@ -31,7 +31,7 @@ export function preloadedQuery<In, Out, I extends Indexes>(
   room: Room | undefined,
   of: Queryable<In, Out, I>,
   preloaded: Preloaded,
-  options?: NoInfer<QueryOptions<In | Out, I>>,
+  options?: NoInfer<QueryOptions<In, I> | QueryOptions<Out, I>>,
 ): Query<Out> {
   const { selection, mismatch } = checkedSelectionOf(of, options as QueryOptions, PAGE_LIMIT);
   const fits =

@@ -130,17 +130,19 @@ export interface ServerRoom {
    */
   query<In, Out, I extends Indexes, U extends User>(
     from: Queryable<In, Out, I> | string,
-    options?: NoInfer<QueryOptions<In | Out, I>> & ServerQueryOptions<U>,
+    options?: NoInfer<QueryOptions<In, I> | QueryOptions<Out, I>> & ServerQueryOptions<U>,
   ): Promise<(ServerRecord<NonNullable<Out>> & { readonly key: string })[]>;
   /** The number of the rows in a part of an index, as `query` would find them. */
   count<In, Out, I extends Indexes, U extends User>(
     of: Queryable<In, Out, I> | string,
-    options?: NoInfer<Filter<In | Out, I>> & ServerQueryOptions<U>,
+    options?: NoInfer<Filter<In, I> | Filter<Out, I>> & ServerQueryOptions<U>,
   ): Promise<number>;
   /** Reads the answer to a query as a user, for that user's page to begin with. The page must use equal options. */
   preload<In, Out, I extends Indexes, U extends User>(
     from: Queryable<In, Out, I> | string,
-    options: PreloadOptions<U> & { readonly query: NoInfer<QueryOptions<In | Out, I>> },
+    options: PreloadOptions<U> & {
+      readonly query: NoInfer<QueryOptions<In, I> | QueryOptions<Out, I>>;
+    },
   ): Promise<Preloaded>;
   /**
    * Reads all rows, or the last events, as a user, for that user's page to begin with. Rejects with a `RoomError`:

@@ -26,7 +26,7 @@ const STORES_MAX = 1000;
 export function query<In, Out, I extends Indexes>(
   room: Room,
   of: Queryable<In, Out, I>,
-  options?: NoInfer<QueryOptions<In | Out, I>>,
+  options?: NoInfer<QueryOptions<In, I> | QueryOptions<Out, I>>,
 ): Query<Out> {
   const { selection, mismatch } = checkedSelectionOf(of, options as QueryOptions, PAGE_LIMIT);
   const empty = { rows: [], hasMore: false, isComplete: false };
@@ -42,7 +42,7 @@ export function query<In, Out, I extends Indexes>(
 export function count<In, I extends Indexes, Out = unknown>(
   room: Room,
   of: Queryable<In, Out, I>,
-  filter?: NoInfer<Filter<In | Out, I>>,
+  filter?: NoInfer<Filter<In, I> | Filter<Out, I>>,
 ): LiveStore<CountSnapshot> {
   const { selection, mismatch } = checkedSelectionOf(of, filter as Filter);
   const empty = { count: 0, isComplete: false };
