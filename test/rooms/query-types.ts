@@ -38,7 +38,7 @@ export function inPage(room: Room): void {
   count(room, parts, { index: 'byLeft', where: { left: { in: [0] } } });
   query(room, untyped, { index: 'byAge', where: { age: 3 } });
   query(room, converted, { index: 'byDay', where: { isLate: true, day: new Date(0) } });
-  count(room, converted, { index: 'byDay', where: { isLate: true, day: { gte: '2025-03-01' } } });
+  count(room, converted, { index: 'byDay', where: { isLate: true, day: { gte: new Date(0) } } });
   // @ts-expect-error -- the index is that of the table
   query(room, orders, { index: 'byLeft' });
   // @ts-expect-error -- there is no such state
