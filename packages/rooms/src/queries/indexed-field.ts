@@ -80,6 +80,8 @@ export class IndexedField {
   readonly #schema: Schema | undefined;
   /** The latter, for each kind of row that declares the field. */
   readonly #narrowed: readonly Schema[] = [];
+  /** Set for a schema of another library, whose JSON Schema may tell the default. */
+  readonly #opaque: RowFormat | undefined;
   /** What these have made of a missing field. It is kept, so that all rows get the same. */
   readonly #defaults: readonly unknown[] = [];
   #isRequired: boolean | undefined;
@@ -124,6 +126,7 @@ export class IndexedField {
       samples.some((row) => outcomeOf(this.#schema, row, true).kind === 'asynchronous');
     if (this.isAsync) return;
     this.#narrowed = narrowed;
+    this.#opaque = definition ? undefined : format;
     this.#defaults = this.#readDefaults();
     this.checkDefault();
   }
@@ -193,6 +196,7 @@ export class IndexedField {
   }
 
   #readDefaults(): unknown[] {
+    if (this.#opaque) return [jsonSchemaOf(this.#opaque)?.properties?.[this.name]?.default];
     return this.#narrowed.map((schema) => this.#fieldIn(outcomeOf(schema, {})));
   }
 
