@@ -211,7 +211,9 @@ export function outcomeOf(schema: Inside, input: unknown, isProbe = false): Outc
   // Through Standard Schema, Zod answers with a promise also when a function has thrown.
   const isZod = schema['~standard'].vendor === 'zod' && typeof schema.safeParse === 'function';
   try {
-    const result = isZod ? schema.safeParse(input, { jitless: isProbe }) : schema['~standard'].validate(input);
+    const result = isZod
+      ? schema.safeParse(input, { jitless: isProbe })
+      : schema['~standard'].validate(input);
     if (result instanceof Promise) {
       result.catch(() => {});
       return { kind: 'asynchronous' };

@@ -1,4 +1,4 @@
-import type { Selection } from '../../../queries/selection.ts';
+import { comparisonsIn, type Selection } from '../../../queries/selection.ts';
 import { keyInTable, splitName, storedKeyOf } from '../../../queries/tables.ts';
 import { nameOf } from '../../../queries/virtual-topic.ts';
 import type { Loading, Room, RoomMessage } from '../../api.ts';
@@ -10,6 +10,7 @@ import { NOT_READY } from '../loading.ts';
 import { decodeOrSkip, type AnyTopic } from '../messages.ts';
 import { covers, type Known } from './coverage.ts';
 import { heldRowsOf, type HeldRows, type Reader } from './held-rows.ts';
+import { earlierNameOf } from './stored-answers.ts';
 
 /** Shows a part of the rows that a tab has. */
 export abstract class SelectionStore<V, Snapshot extends Loading>
@@ -64,7 +65,7 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     const isAnswered = completeAtMs !== undefined;
     const dependsOnOthers = isReady && !(isAnswered && before.isReady);
     if (!this.isTouched() && !dependsOnOthers && own === this.composedFor) return undefined;
-    const content = this.compose(isAnswered ? own : undefined);
+    const content = this.compose(isAnswered ? own : this.#earlierAnswer());
     this.composedFor = content ? own : null;
     if (!content) return undefined;
     const { latest, wasLive } = answers.all.get(this.#names[0]!)!;
@@ -94,9 +95,21 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
 
   /** Of those that the device has. */
   protected largestAnswer(): Known | undefined {
-    return this.#names
-      .map((name) => this.held.known.get(name))
-      .find((it) => it?.loading.completeAtMs !== undefined);
+    const known = this.#names.map((name) => this.held.known.get(name));
+    return known.find((it) => it?.loading.completeAtMs !== undefined) ?? this.#earlierAnswer();
+  }
+
+  /** Offline, what an earlier release has stored for this query. If that may have other rows, it counts as late. */
+  #earlierAnswer(): Known | undefined {
+    const { selection, table } = this;
+    if (selection.indexing === undefined) return undefined;
+    const earlier = this.held.known.get(earlierNameOf(splitName(table.name)[0], selection));
+    if (earlier?.loading.completeAtMs === undefined) return undefined;
+    const needsAllFields = comparisonsIn(selection).some(
+      (it) => it.field === selection.fields.at(-1),
+    );
+    const isSame = selection.indexing === 'stored' && needsAllFields;
+    return { ...earlier, selection, isLate: !isSame || !!earlier.isLate };
   }
 
   protected activate(): void {

@@ -36,6 +36,10 @@ const mayHaveRowsOf = (wanted: Selection, stored: Selection): boolean =>
       wanted.ranges.some(([start, end]) => from < end && start < to),
     ));
 
+/** The name under which a release that knew no `indexing` has stored the answer to the same query. */
+export const earlierNameOf = (topic: string, selection: Selection): string =>
+  nameOf(topic, { ...selection, indexing: undefined });
+
 export class StoredAnswers {
   readonly #room: RoomContext;
   readonly #storage: RoomStorage;
@@ -71,11 +75,14 @@ export class StoredAnswers {
     void storedSelections(this.#storage, { room: room.name, topic })
       .catch((error: unknown) => (this.#answers.all.size > 0 && room.report(error), []))
       .then((stored) => {
-        const found = this.#sought
-          .splice(0)
-          .flatMap((wanted) =>
-            stored.filter((it) => mayHaveRowsOf(wanted, it)).slice(0, BORROWED_AT_ONCE_MAX),
-          );
+        const found = this.#sought.splice(0).flatMap((wanted) => {
+          const earlierName = wanted.indexing && earlierNameOf(topic, wanted);
+          const others = stored.filter((it) => mayHaveRowsOf(wanted, it));
+          return [
+            ...others.slice(0, BORROWED_AT_ONCE_MAX),
+            ...stored.filter((it) => earlierName && nameOf(topic, it) === earlierName),
+          ];
+        });
         for (const it of this.#searched.size > 0 ? new Set(found) : []) this.#borrow(it);
         this.#answers.onChange();
       });
