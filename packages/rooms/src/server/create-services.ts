@@ -1,8 +1,10 @@
 /** Creates what the pages and the streams of a room server share. */
+import { slipsOfIndexes } from '../app/check-indexes.ts';
 import { storingTopicOf, tablesOf } from '../app/tables.ts';
-import { readViewedSchemas, warnOfSlips } from './admission/schema-fields.ts';
+import { readViewedSchemas } from './admission/schema-fields.ts';
 import type { RecheckOptions, RoomServerOptions } from './api.ts';
 import { controlTopicOf } from './log/create-topics.ts';
+import { FormerIndexes } from './log/former-indexes.ts';
 import { LeaderWatch } from './log/leader-watch.ts';
 import { OtherTopics } from './log/other-topics.ts';
 import { PartitionClient } from './log/partition-client.ts';
@@ -45,7 +47,10 @@ export function createServices(
 } {
   const { app, cluster, localBroker, stores, logger, budgets, isAlone = false } = options;
   const { clock, random } = cluster.host;
-  warnOfSlips(app, logger);
+  const described = [...app.topics.values(), ...(app.tables?.values() ?? [])];
+  for (const { message, ...fields } of described.flatMap(slipsOfIndexes))
+    logger.warn(message, fields);
+  const viewed = new Set(Object.values(app.viewed ?? {}).flat());
   readViewedSchemas(app);
   const warnings = new RareWarnings(logger, clock);
   const counters = new Counters(app.topics.keys(), clock);
@@ -66,7 +71,9 @@ export function createServices(
     counters,
     isShared: isSharing,
     tablesOf: (name) =>
-      app.topics.has(name) ? [app.topics.get(name)!, ...tablesOf(app, name)] : [],
+      (app.topics.has(name) ? [app.topics.get(name)!, ...tablesOf(app, name)] : []).map(
+        (table) => ({ ...table, isViewed: viewed.has(table.name) }),
+      ),
     beforeDelivery: () => (hasReaders() ? rechecks.beforeDelivery() : undefined),
     mayDeliver: () => !hasReaders() || rechecks.mayDeliver(),
     onGap() {
@@ -84,6 +91,12 @@ export function createServices(
     ...common,
     ...{ presence, rechecks, quotas, whyClosed },
     handledTopics: new Set(app.handlers?.map(({ topic }) => storingTopicOf(topic).name)),
+    formerIndexes: new FormerIndexes(described, {
+      logs,
+      warnings,
+      heardIds,
+      serverId: isAlone ? '' : serverId,
+    }),
     shares,
     calls,
     counters,

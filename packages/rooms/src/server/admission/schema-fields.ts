@@ -1,5 +1,4 @@
-/** Finds names in views and indexes that the schema does not have, and other slips in the descriptions of topics. */
-import type { Logger } from '@odradek/ports';
+/** Finds names in views that the schema does not have. */
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import type { AnyTopic, App } from '../../app/rules.ts';
 import { topicOrTable } from '../../app/tables.ts';
@@ -165,19 +164,5 @@ export function readViewedSchemas(app: App): void {
   for (const name of Object.values(app.viewed ?? {}).flat()) {
     const topic = topicOrTable(app, name);
     if (topic !== undefined) knownOf(topic);
-  }
-}
-
-export function warnOfSlips({ topics, tables }: App, logger: Logger): void {
-  for (const topic of [...topics.values(), ...(tables?.values() ?? [])]) {
-    for (const [index, fields] of Object.entries(topic.indexes ?? {})) {
-      const field = fields.find((name) => knownOf(topic).declared?.includes(name) === false);
-      if (field !== undefined)
-        logger.warn('an index has a field that the schema lacks, so its queries find no rows', {
-          topic: topic.name,
-          index,
-          field,
-        });
-    }
   }
 }

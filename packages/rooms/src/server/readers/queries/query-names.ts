@@ -29,7 +29,7 @@ export interface Query {
 }
 
 export interface NoQuery {
-  readonly errorName: 'InvalidRequest' | 'Unavailable';
+  readonly errorName: 'InvalidRequest' | 'Unavailable' | 'PageOutdated';
   readonly reason: string;
 }
 
@@ -66,10 +66,12 @@ export function queryIn(
   if (changes === false && limit < Infinity) return invalid('a loop cannot follow a query');
   const fullName = joinName(topic, table);
   const described = tableOf(app, topic, table);
-  if (described === undefined) return lacking(`the table ${fullName}`);
+  const absent = (what: string): NoQuery =>
+    services.formerIndexes.isGone(fullName, described ? fields : []) ? gone(what) : lacking(what);
+  if (described === undefined) return absent(`the table ${fullName}`);
   const indexes = [[], ...Object.values(described.indexes ?? {})].map((it) => JSON.stringify(it));
-  if (!indexes.includes(JSON.stringify(fields))) return lacking(`this index of ${fullName}`);
-  const mismatch = mismatchIn(described, selection);
+  if (!indexes.includes(JSON.stringify(fields))) return absent(`this index of ${fullName}`);
+  const mismatch = mismatchIn(described, selection) ?? partition.whyUnstable(selection);
   if (mismatch !== undefined) return invalid(mismatch);
   warnOfAbsentTypes(services, partition, room, described, selection);
   const isViewed = app.rulesOf(room)?.view?.has(fullName) ?? false;
@@ -86,6 +88,11 @@ const lacking = (what: string): NoQuery => ({
   reason: `this server has a version of the app without ${what}`,
 });
 
+const gone = (what: string): NoQuery => ({
+  errorName: 'PageOutdated',
+  reason: `the app no longer has ${what}: reload the page`,
+});
+
 /** False while the store cannot be asked. A `Subscription` waits for it, and leaves out such rows, too. */
 function hasTableRows(partition: FollowedPartition, room: string): boolean {
   let has = false;
@@ -97,9 +104,10 @@ function hasTableRows(partition: FollowedPartition, room: string): boolean {
 function parsed(topic: string, name: string): Selection | undefined {
   try {
     const selection = selectionIn(name);
-    const { table, fields, ranges, limit } = selection;
+    const { table, fields, indexing, ranges, limit } = selection;
     const isValid =
       Array.isArray(fields) &&
+      (indexing === undefined || (fields.length > 0 && ['output', 'stored'].includes(indexing))) &&
       [table, ...fields, ...ranges.flat()].every((text) => typeof text === 'string') &&
       (table === '' || TABLE_NAME.test(table)) &&
       ranges.length <= RANGES_MAX &&

@@ -6,12 +6,19 @@ import type { Position } from '../../../records/room-record.ts';
 import { SCAN_BYTES } from '../../../store/engine/port.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { View } from '../../admission/views.ts';
+import { IndexCursor, type Viewer } from '../../log/index-cursor.ts';
 import { LogRecord } from '../../log/log-record.ts';
 import { COSTS } from '../../users/accounts.ts';
 import type { Range } from '../differing-ranges.ts';
 import type { SavedAnswer } from '../saved-request.ts';
-import type { Answer, Beginning, Outlet, RowChange, Tools } from './answer.ts';
-import { Frontier } from './frontier.ts';
+import {
+  viewerOf,
+  type Answer,
+  type Beginning,
+  type Outlet,
+  type RowChange,
+  type Tools,
+} from './answer.ts';
 import { positionOf, tombstoneOf } from './made-records.ts';
 
 /** A copy of at most so many rows is compared in one round trip. */
@@ -42,7 +49,7 @@ export class WindowAnswer implements Answer {
   bytes = 0;
   readonly #outlet: Outlet;
   readonly #selection: Selection;
-  /** All rows up to the frontier, in their order. */
+  /** All rows that the cursor has passed, in their order. */
   readonly #places: Place[] = [];
   readonly #byKey = new Map<string, Place>();
   readonly #sent = new Map<string, Place>();
@@ -50,8 +57,8 @@ export class WindowAnswer implements Answer {
   readonly #due = new Set<string>();
   /** Their rows, as far as they have come since the last `flush`. */
   #atHand: Map<string, LogRecord> | undefined;
-  #frontier: Frontier;
-  #view: View | undefined;
+  #cursor: IndexCursor;
+  #viewer: Viewer | undefined;
   /** Set until `#sent` has what the page has. */
   #unsettled: Beginning | undefined;
   /** After a suspension it reads its rows only when one of them changes. */
@@ -61,14 +68,14 @@ export class WindowAnswer implements Answer {
     const { after, saved } = beginning;
     this.#outlet = outlet;
     this.#selection = selection;
-    this.#frontier = new Frontier(selection);
+    this.#cursor = new IndexCursor(outlet.room, selection);
     this.#asleep = saved;
     if (saved || after !== undefined) this.#unsettled = beginning;
-    if (saved) this.#frontier.moveTo(saved.edge);
+    if (saved) this.#cursor.moveTo(saved.edge);
   }
 
   get ranges(): readonly IndexRange[] {
-    return this.#frontier.ranges;
+    return this.#cursor.ranges;
   }
 
   get hasWork(): boolean {
@@ -88,18 +95,23 @@ export class WindowAnswer implements Answer {
   }
 
   open(view: View): void {
-    this.#view = view;
+    this.#viewer = viewerOf(this.#outlet, this.#selection, view);
+  }
+
+  hasOnlyHiddenPartOf(row: LogRecord): boolean {
+    return this.#viewer !== undefined && this.#cursor.missesPartOf(row, this.#viewer);
   }
 
   doubt(): void {
-    [this.#frontier, this.#asleep] = [new Frontier(this.#selection), undefined];
+    this.#cursor = new IndexCursor(this.#outlet.room, this.#selection);
+    this.#asleep = undefined;
     while (this.#places.length > 0) this.#remove(this.#places.at(-1)!.key);
   }
 
   apply({ key, after, to }: RowChange): void {
     if (this.#asleep) return this.doubt();
-    const shown = this.#frontier.covers(to) && this.#view!(after!);
-    if (shown) this.#put(to!, shown);
+    const placed = this.#cursor.find(after, to, this.#viewer);
+    if (placed) this.#put(placed.indexKey, placed.row);
     else this.#remove(key);
   }
 
@@ -140,7 +152,7 @@ export class WindowAnswer implements Answer {
   }
 
   save(): SavedAnswer {
-    return this.#asleep ?? { digest: this.digest, edge: this.#frontier.edge };
+    return this.#asleep ?? { digest: this.digest, edge: this.#cursor.edge };
   }
 
   /** The row behind the window. */
@@ -149,7 +161,7 @@ export class WindowAnswer implements Answer {
   }
 
   get #lacksRows(): boolean {
-    return !this.#frontier.isAll && this.#next === undefined;
+    return !this.#cursor.isAll && this.#next === undefined;
   }
 
   #rows(): Place[] {
@@ -161,16 +173,13 @@ export class WindowAnswer implements Answer {
     return place === this.#next ? undefined : place;
   }
 
-  #scan({ indexes }: RoomStore, count: number): number {
-    const { room } = this.#outlet;
-    const step = indexes.scan(room, this.#selection, { after: this.#frontier.edge, count });
-    this.#frontier.pass(step);
-    for (const { indexKey, row } of step.rows) {
-      const shown = this.#view!(new LogRecord({ room, row }));
-      if (shown) this.#put(indexKey, shown);
+  #scan(store: RoomStore, count: number): number {
+    const { rows, cost } = this.#cursor.read(store, count, this.#viewer);
+    for (const { indexKey, row } of rows) {
+      this.#put(indexKey, row);
       if (this.#next) break;
     }
-    return step.scanned;
+    return cost;
   }
 
   #readDue({ rows }: RoomStore, count: number): number {
@@ -181,7 +190,8 @@ export class WindowAnswer implements Answer {
       if (place === undefined || bytes >= SCAN_BYTES) continue;
       const row = rows.get(room, key);
       // A view that looks at more than its arguments may answer otherwise by now.
-      const shown = row && this.#view!(new LogRecord({ room, row }));
+      const whole = row && new LogRecord({ room, row });
+      const shown = whole && this.#viewer ? this.#viewer.view(whole) : whole;
       if (shown) this.#put(place.indexKey, shown);
       else this.#remove(key);
       read++;
@@ -228,7 +238,7 @@ export class WindowAnswer implements Answer {
     const next = this.#next;
     if (next === undefined) return;
     this.#note(next.key);
-    if (next.indexKey !== this.#frontier.edge) this.#frontier.moveTo(next.indexKey);
+    if (next.indexKey !== this.#cursor.edge) this.#cursor.moveTo(next.indexKey);
   }
 
   #remove(key: string): void {
