@@ -17,6 +17,7 @@ import {
 import type { EndOfTurn, Identify, Identity, Origin } from './api.ts';
 import { identityOf } from '../log/lineage.ts';
 import { writerKeyOf } from '../log/log-record.ts';
+import type { RecheckOptions } from '../rechecks/api.ts';
 import type { Account } from '../users/accounts.ts';
 import { Allowance } from '../users/allowance.ts';
 import { Changes, fraction, type MaybePromise } from '../waiting.ts';
@@ -183,9 +184,11 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
     this.rooms?.doubtViews(undefined);
   }
 
-  /** Asks the rules again for one room. Without a room, it asks `authenticate` and the rules of all rooms. */
-  recheck(room: string | undefined): void {
-    this.#askAgain(room);
+  /** Asks the rules again, for one room or all. It asks `authenticate` too, unless only a room is named. */
+  recheck({ user, room }: RecheckOptions): void {
+    if (user !== undefined) this.login?.checkIfUser(user);
+    else if (room === undefined) this.login?.check();
+    this.rooms?.recheck(room);
     this.rooms?.doubtViews(room);
   }
 
@@ -258,9 +261,9 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
   }
 
   /** Views take a scan, so by itself this evaluates them only if the user has changed. */
-  #askAgain(room: string | undefined): void {
-    if (room === undefined) this.login?.check();
-    this.rooms?.recheck(room);
+  #askAgain(): void {
+    this.login?.check();
+    this.rooms?.recheck(undefined);
   }
 
   #noteEnd(bye: Bye): void {
@@ -444,7 +447,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
     this.rooms?.onBeat?.();
     if (nowMs + ALARM_STEP_MS + 1 >= (this.#recheckAtMs ?? Infinity)) {
       this.#recheckIn(app.limits.recheckIntervalMs);
-      this.#askAgain(undefined);
+      this.#askAgain();
     }
     this.#beatLater(isBusy ? HEARTBEAT_MS - quietMs : HEARTBEAT_MS);
   }

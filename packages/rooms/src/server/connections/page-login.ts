@@ -20,6 +20,8 @@ const RENEW_AHEAD_MS_MAX = 60_000;
 const LATE_RENEWAL_MS = 10_000;
 /** Then the page has to connect again. */
 const ATTEMPTS_MAX = 4;
+/** With more rechecks during a sign-in, `authenticate` is asked again whoever the user is. */
+const RECHECKED_IDS_MAX = 256;
 
 export type Bye = Omit<MessageOf<FromServer, 'bye'>, 'type'>;
 
@@ -47,6 +49,8 @@ export class PageLogin {
   #renewal: 'due' | 'requested' | undefined;
   /** Set while `authenticate` is asked. */
   #caller: RuleCaller | undefined;
+  /** The users who were rechecked while `authenticate` was asked about a page whose user is not known yet. */
+  #recheckedIds: Set<string> | undefined;
   #version = 0;
   #timer: TimerHandle | undefined;
 
@@ -105,6 +109,15 @@ export class PageLogin {
     this.#ask(this.#caller, isSigningIn).catch(() => {});
   }
 
+  /** As `check`, if the page is this user's or turns out to be. So the rechecks of other users do not delay a sign-in. */
+  checkIfUser(id: string): void {
+    if (id === this.expectedId) return this.check();
+    if (this.expectedId !== undefined || this.#caller === undefined) return;
+    this.#recheckedIds ??= new Set();
+    if (this.#recheckedIds.size < RECHECKED_IDS_MAX) this.#recheckedIds.add(id);
+    else this.check();
+  }
+
   close(): void {
     forgetCalls(this.#caller);
     if (this.#timer !== undefined) this.#host.services.clock.clearTimeout(this.#timer);
@@ -127,6 +140,7 @@ export class PageLogin {
       try {
         const answer = authenticate(caller, () => this.#host.identify(this.token), version);
         const identity = answer instanceof Promise || !isSigningIn ? await answer : answer;
+        if (this.#wasRechecked(identity)) this.#version++;
         if (version === this.#version && !changes.isClosed) return this.#accept(identity);
       } catch (error) {
         if (!(error instanceof Withdrawn)) warnings.warn('authenticate has failed', { error });
@@ -139,6 +153,13 @@ export class PageLogin {
         if (!(error instanceof Late)) await changes.pause(retryPauseMs(random, failures, Infinity));
       }
     }
+  }
+
+  /** Whether a recheck has made this answer out of date. A refusal names no user, so any recheck may have. */
+  #wasRechecked(identity: Identity | undefined): boolean {
+    const ids = this.#recheckedIds;
+    this.#recheckedIds = undefined;
+    return ids !== undefined && (!identity?.user || ids.has(identity.user.id));
   }
 
   #accept(identity: Identity | undefined): void {

@@ -142,10 +142,10 @@ export class Pages implements PageList {
     return this.#byWriter.get(key)?.writer;
   }
 
-  recheck({ user, room }: RecheckOptions): void {
-    const pages =
-      user === undefined ? this.#all() : [...(this.#byUser.get(user) ?? []), ...this.#strangers];
-    for (const page of pages) page.recheck(room);
+  recheck(selection: RecheckOptions): void {
+    const { user } = selection;
+    const pages = user === undefined ? this.#all() : [...this.ofUser(user), ...this.#strangers];
+    for (const page of pages) page.recheck(selection);
   }
 
   /** The pages connect again, and name their positions. */

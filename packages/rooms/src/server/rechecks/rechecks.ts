@@ -22,6 +22,22 @@ const TIMEOUT_MS = 60_000;
 /** Of the JSON of those that wait. More become one recheck of everybody. */
 const CHARACTERS_MAX = 64 * 1024;
 
+/**
+ * A recheck in the control topic. Earlier versions do not ask `authenticate` if it has `room`. So the room of a single user
+ * is sent as `inRoom`, which they ignore: they recheck all rooms of that user.
+ */
+interface SentRecheck extends RecheckOptions {
+  readonly inRoom?: string;
+}
+
+const toSent = ({ user, room }: RecheckOptions): SentRecheck =>
+  user !== undefined && room !== undefined ? { user, inRoom: room } : { user, room };
+
+const fromSent = ({ user, room, inRoom }: SentRecheck): RecheckOptions => ({
+  user,
+  room: room ?? inRoom,
+});
+
 export interface Rechecks {
   announce(selection: RecheckOptions, isOfBridge: boolean): Promise<void>;
   /** Renews the lease in good time, because a record is expected. */
@@ -43,7 +59,7 @@ export const localRechecks = (apply: (selection: RecheckOptions) => void): Reche
 export class LeasedRechecks implements Rechecks {
   readonly #channel: ControlChannel;
   readonly #clock: Clock;
-  #waiting: RecheckOptions[] = [];
+  #waiting: SentRecheck[] = [];
   #characters = 0;
   /** No other server has begun a lease later, unless by a message that is still to be read. */
   #otherLeaseMs: number | undefined;
@@ -53,7 +69,7 @@ export class LeasedRechecks implements Rechecks {
   constructor(channel: ControlChannel, clock: Clock, apply: (selection: RecheckOptions) => void) {
     this.#channel = channel;
     this.#clock = clock;
-    channel.add<{ rechecks?: readonly RecheckOptions[] }>({
+    channel.add<{ rechecks?: readonly SentRecheck[] }>({
       collect: (charactersMax) => {
         const rechecks = this.#waiting.splice(0);
         if (rechecks.length === 0) return {};
@@ -64,7 +80,7 @@ export class LeasedRechecks implements Rechecks {
         // Anybody's messages can lie in front of the first one that is read.
         if (server !== channel.serverId || this.#otherLeaseMs === undefined)
           this.#otherLeaseMs = clock.monotonicMs();
-        rechecks.forEach(apply);
+        for (const sent of rechecks) apply(fromSent(sent));
       },
       onGap: () => {
         this.#otherLeaseMs = clock.monotonicMs();
@@ -74,7 +90,7 @@ export class LeasedRechecks implements Rechecks {
   }
 
   async announce(selection: RecheckOptions, isOfBridge: boolean): Promise<void> {
-    this.#add(selection);
+    this.#add(toSent(selection));
     const { changes } = this.#channel;
     const number = this.#channel.send();
     if (!(await changes.until(() => this.#channel.confirmed.number >= number, TIMEOUT_MS)))
@@ -109,7 +125,7 @@ export class LeasedRechecks implements Rechecks {
     return this.#channel.confirmed.sentMs >= atMs - LEASE_MS;
   }
 
-  #add(selection: RecheckOptions): void {
+  #add(selection: SentRecheck): void {
     if (this.#waiting.push(selection) === 1) this.#characters = 0;
     this.#characters += JSON.stringify(selection).length + 1;
     if (this.#characters > CHARACTERS_MAX) this.#waiting = [{}];
