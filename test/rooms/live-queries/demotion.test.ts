@@ -92,8 +92,9 @@ describe('while answers are slow', () => {
   });
 
   it('a load that was cut goes on for the same user', async () => {
-    const { world, page, shown, reload, recheck } = await start();
+    const { desk, world, page, shown, reload, recheck } = await start();
     page.receivedRecords = 0;
+    desk.banned.add('k0');
     await recheck();
     for (let second = 0; second < 200 && page.receivedRecords < ROWS / 2; second++)
       await world.wait(1000);
@@ -101,7 +102,7 @@ describe('while answers are slow', () => {
     await reload();
     page.receivedRecords = 0;
     await world.wait(200_000);
-    expect(shown()).toEqual([3, ROWS, ROWS]);
+    expect(shown()).toEqual([3, ROWS - 1, ROWS - 1]);
     expect(page.receivedRecords).toBeLessThan(ROWS * 0.75);
   });
 
@@ -116,7 +117,7 @@ describe('while answers are slow', () => {
     expect(await stored()).toHaveLength(4);
     desk.bosses.delete('ann');
     await recheck();
-    await world.wait(4000);
+    await world.wait(6000);
     expect(await stored()).toEqual([expect.stringContaining('notes')]);
   });
 });

@@ -45,6 +45,10 @@ interface Written {
 export class Desk {
   /** They see all. Others see their own tickets, without prices. */
   readonly bosses = new Set(['boss']);
+  /** The keys of tickets that the view hides from everybody. */
+  readonly banned = new Set<string>();
+  /** What `authenticate` adds to each user. No view reads it. */
+  extras: object = {};
   readonly history: Written[] = [];
   viewCalls = 0;
   world!: RoomsWorld;
@@ -68,15 +72,16 @@ export class Desk {
       limits,
       authenticate: (request, { token }) => {
         const id = token?.split(' ')[0] ?? request.headers.get('x-user')!;
-        return { id, name: this.bosses.has(id) ? 'Boss' : 'Guest' };
+        return { id, name: this.bosses.has(id) ? 'Boss' : 'Guest', ...this.extras };
       },
       rooms: {
         'desk/:id': {
           read: () => true,
           write: { tickets: () => true, notes: () => true },
           view: {
-            tickets: ({ id, name }, { value }) => {
+            tickets: ({ id, name }, { key, value }) => {
               this.viewCalls++;
+              if (this.banned.has(key)) return false;
               return name === 'Boss' || (value.owner === id && { except: ['price'] });
             },
           },

@@ -16,6 +16,8 @@ export const PAGE_RECORDS_MAX = 1000;
 export const VERIFIED_MAX = 500;
 /** The most offsets that one `compare` or `drop` may name. */
 export const BOUNDS_MAX = 8192;
+/** The most rows that the answer to one `list` names. */
+export const LISTED_ROWS_MAX = 2048;
 /** Unread counts end here. */
 export const UNREAD_MAX = 9999;
 
@@ -71,7 +73,8 @@ export type EarlyMessage =
    * Events come with their last edit, and removed ones are left out. With `changes: true`, later edits, removals and
    * erasures come as records (records/changes.ts). A page that names neither true nor false is made to begin again.
    *
-   * `topic` may name a query (queries/virtual-topic.ts). With `views`, the page's digests use `digestTimeOf`.
+   * `topic` may name a query (queries/virtual-topic.ts). With `views`, the page's digests use `digestTimeOf`. With `lists`, it
+   * answers `list`.
    */
   | {
       type: 'follow';
@@ -83,6 +86,7 @@ export type EarlyMessage =
       changes?: boolean;
       differs?: boolean;
       views?: boolean;
+      lists?: boolean;
     };
 
 export type FromPage =
@@ -109,8 +113,8 @@ export type FromPage =
   | EarlyMessage
   /** Also ends the room's requests and this page's presence there. */
   | { type: 'leave'; room: string }
-  /** Answers `compare`. */
-  | { type: 'digests'; id: number; digests: readonly number[] }
+  /** Answers `compare`, or with `isListed` it answers `list`. That is false if the page shows rows that it cannot list. */
+  | { type: 'digests'; id: number; digests: readonly number[]; isListed?: boolean }
   /** Asks for the `count` events in front of the offset `before`. Answered by `records`, oldest first, and `done`. */
   | { type: 'older'; id: number; room: string; topic: string; before: number; count: number }
   /**
@@ -124,9 +128,9 @@ export type FromPage =
   | { type: 'cancel'; id: number }
   /**
    * Asks whether a stored copy of a room that is not joined may be kept. `after` is its latest record. Answered by
-   * `checked`, or by `failed` if the server cannot tell now. `topic` and `views` are as in `follow`.
+   * `checked`, or by `failed` if the server cannot tell now. `topic`, `views` and `lists` are as in `follow`.
    */
-  | { type: 'check'; id: number; room: string; topic: string; after: Position; views?: boolean }
+  | { type: 'check'; id: number; room: string; topic: string; after: Position; views?: boolean; lists?: boolean }
   /**
    * Asks whether the log still has what it has accepted from this writer, newest first. Answered by `verified`, or by
    * `failed`. The room need not be joined. Only for a server whose `welcome` has `verifies`.
@@ -269,6 +273,11 @@ export type FromServer =
    */
   | { type: 'compare' | 'drop'; id: number; bounds: readonly number[] }
   /**
+   * Asks for the page's first `LISTED_ROWS_MAX` rows from this offset on, with and without its partial records. For each
+   * row, in ascending order, `digests` has its offset and then the digest of that row alone.
+   */
+  | { type: 'list'; id: number; from: number }
+  /**
    * The page has caught up. Comes again after each `reset`. Events: `hasOlder` is set if the server has begun with the
    * `last` records, and tells whether there are more. Rows: `digest` is that of all rows (`toggleRow`). If the page's
    * differs, it follows again: with `differs` and its partial records if the server `compares`, and otherwise without its
@@ -313,7 +322,10 @@ export type FromServer =
       lastOffset: number;
       atMs?: number;
     }
-  /** `changedAt` is the offset of the last edit or removal of an event. `digest` is as in `live`. */
+  /**
+   * `changedAt` is the offset of the last edit or removal of an event. `digest` is as in `live`. The page follows the topic
+   * if its digest differs, or if `changedAt` is behind its position. A server also uses that for a query that takes long.
+   */
   | {
       type: 'checked';
       id: number;

@@ -78,7 +78,8 @@ export class Checker {
       if (!head || !after || !cache.spare.has(key)) continue;
       if (this.#catchingUp.size < CATCHING_UP_MAX) this.#after(SLOW_MS);
       const { room, topic } = head;
-      return void server.request({ type: 'check', room, topic, after, views: true }, (answer) => {
+      const check = { type: 'check', room, topic, after, views: true, lists: true } as const;
+      return void server.request(check, (answer) => {
         const isLater = answer.type === 'failed' && answer.errorName === 'Unavailable';
         if (isLater) this.#due.add(key);
         const isUnchanged = cache.spare.has(key) && cache.heads.get(key) === head;

@@ -176,6 +176,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       changes: true,
       views: true,
       differs: kind === 'rows' ? differs : undefined,
+      lists: kind === 'rows' || undefined,
     };
   }
 

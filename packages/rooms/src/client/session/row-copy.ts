@@ -1,5 +1,5 @@
 import { EMPTY_DIGEST, digestTimeOf, toggleRow } from '../../records/digest.ts';
-import type { FromServer, MessageOf } from '../../wire/messages.ts';
+import { LISTED_ROWS_MAX, type FromServer, type MessageOf } from '../../wire/messages.ts';
 import type { CopiedRecord } from '../storage/format.ts';
 import { Copy } from './copy.ts';
 import type { ViewState } from './copy.ts';
@@ -68,6 +68,7 @@ export class RowCopy extends Copy<'rows'> {
 
   protected override receive(answer: Answer, body: Uint8Array): void {
     if ('bounds' in answer) return this.#compare(answer);
+    if (answer.type === 'list') return this.#list(answer);
     if (answer.type !== 'live') return super.receive(answer, body);
     if (answer.digest === undefined) {
       this.discard();
@@ -108,6 +109,18 @@ export class RowCopy extends Copy<'rows'> {
       (digest, [, row, earlier]) => toggled(toggled(digest, row), earlier),
       this.digest ?? EMPTY_DIGEST,
     );
+  }
+
+  #list({ id, from }: MessageOf<FromServer, 'list'>): void {
+    const { records, draft } = this.stored;
+    const digests = [...new Set([...records.scan(), ...(draft?.records.scan() ?? [])])]
+      .filter(({ offset }) => offset >= from)
+      .sort(byOffset)
+      .slice(0, LISTED_ROWS_MAX)
+      .flatMap((row) => [row.offset, toggled(EMPTY_DIGEST, row)]);
+    // While a copy is replaced, views still show the rows that it has dropped.
+    const isListed = this.phase !== 'replacing';
+    this.context.server.send({ type: 'digests', id, digests, isListed });
   }
 
   #compare({ type, id, bounds }: MessageOf<FromServer, 'compare' | 'drop'>): void {

@@ -61,10 +61,12 @@ const FIELDS: {
     changes: optional(boolean),
     differs: optional(boolean),
     views: optional(boolean),
+    lists: optional(boolean),
   },
   digests: {
     id: number,
     digests: (value) => Array.isArray(value) && value.length <= BOUNDS_MAX && value.every(number),
+    isListed: optional(boolean),
   },
   older: {
     ...request,
@@ -74,7 +76,7 @@ const FIELDS: {
   count: { ...request, after: optional(position) },
   read: { id: number, offset: integer(-1, 1e15) },
   cancel: { id: number },
-  check: { ...request, topic: topicOrQuery, after: position, views: optional(boolean) },
+  check: { ...request, topic: topicOrQuery, after: position, views: optional(boolean), lists: optional(boolean) },
   review: { ...request, from: number, after: optional(position) },
   verify: {
     ...request,

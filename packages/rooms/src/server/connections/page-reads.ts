@@ -100,8 +100,10 @@ export class PageReads implements ReadOwner {
     if (request instanceof UnreadCount) request.markRead(offset);
   }
 
-  takeDigests(id: number, digests: readonly number[]): void {
-    this.#requests.get(id)?.takeDigests?.(digests);
+  takeDigests({ id, digests, isListed }: MessageOf<FromPage, 'digests'>): void {
+    const request = this.#requests.get(id);
+    if (isListed === undefined) request?.takeDigests?.(digests);
+    else if (request instanceof LiveQuery) request.takeList(isListed ? digests : undefined);
   }
 
   onEnd(request: Request, { id, membership }: ReadParts): void {

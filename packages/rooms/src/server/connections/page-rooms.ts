@@ -96,7 +96,7 @@ export class PageRooms implements MembershipOwner {
       case 'read':
         return this.#reads.markRead(message.id, message.offset);
       case 'digests':
-        return this.#reads.takeDigests(message.id, message.digests);
+        return this.#reads.takeDigests(message);
       case 'cancel':
         return this.#reads.cancel(message.id);
       case 'check':

@@ -26,6 +26,7 @@ export interface QueryWishes {
   readonly changes?: boolean | undefined;
   readonly differs?: boolean | undefined;
   readonly views?: boolean | undefined;
+  readonly lists?: boolean | undefined;
 }
 
 /** It is small for an answer of any size. Each kind of answer has some of the fields. */

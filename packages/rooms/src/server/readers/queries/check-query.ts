@@ -14,7 +14,7 @@ import { isSuspect, stampOf } from './user-stamp.ts';
 /** A change during the scan can make the digest wrong. Then the page follows the query for a moment. */
 export async function checkQuery(
   page: Recipient,
-  { id, room, topic: name, views, after }: MessageOf<FromPage, 'check'>,
+  { id, room, topic: name, views, lists, after }: MessageOf<FromPage, 'check'>,
   query: Query | NoQuery,
   doubtedMs: number,
 ): Promise<FromServer> {
@@ -30,11 +30,14 @@ export async function checkQuery(
   // A head or a count has no rows to take back.
   if (!selection || (selection.limit === 0 && !isUrgent))
     return { type: 'checked', id, verdict: 'valid' };
+  // A page that can list its rows follows the query, and then loses its copy only if that has something hidden.
+  const whenLate: FromServer = lists
+    ? { type: 'checked', id, verdict: 'valid', changedAt: after.offset + 1 }
+    : { type: 'checked', id, verdict: 'deleted' };
   const { partition } = services.logs.of(topic, room);
   const outlet: Outlet = { partition, room, isViewed, wishes: { views }, maySend: true, send() {} };
   const answer = createAnswer(outlet, selection, {});
-  if (isUrgent && !(await isIndexed(partition, room, selection)))
-    return { type: 'checked', id, verdict: 'deleted' };
+  if (isUrgent && !(await isIndexed(partition, room, selection))) return whenLate;
   await whenIndexed(partition, room, selection);
   answer.open(viewFor(services, await page.user(), outlet, selection));
   const pace = new ScanPace(page);
@@ -59,6 +62,7 @@ export async function checkQuery(
     });
     return { type: 'checked', id, verdict: 'valid', digest: digestOfAnswer(answer) };
   } catch (error) {
+    if (error instanceof Late) return whenLate;
     if (isUrgent) return { type: 'checked', id, verdict: 'deleted' };
     throw error;
   } finally {

@@ -2,6 +2,8 @@ import type { Recipient } from '../recipient.ts';
 
 /** Longer than a page waits before it begins its checks. */
 const INTERVAL_MS = 5000;
+/** With more, the oldest is forgotten. */
+const LOSSES_MAX = 64;
 
 /** The last recheck or change of the user. After those of several rooms it counts for all. */
 export interface Doubt {
@@ -15,6 +17,8 @@ export class HiddenNotice {
   doubt: Doubt | undefined;
   readonly #page: Recipient;
   #sentMs = -Infinity;
+  /** The tables in which the page has lost rows since the last doubt. */
+  #losses: string[] | undefined;
 
   constructor(page: Recipient) {
     this.#page = page;
@@ -27,7 +31,19 @@ export class HiddenNotice {
   onDoubt(room: string | undefined): void {
     if (this.doubt && this.doubt.room !== room) room = undefined;
     this.doubt = { room, atMs: this.#page.services.clock.wallTimeMs() };
+    this.#losses = undefined;
     this.request();
+  }
+
+  /** `tableId` stands for one table in one room. */
+  onLoss(tableId: string): void {
+    if (this.hasLost(tableId)) return;
+    this.#losses = [...(this.#losses ?? []), tableId].slice(-LOSSES_MAX);
+    this.#page.changes.notify();
+  }
+
+  hasLost(tableId: string): boolean {
+    return this.#losses?.includes(tableId) ?? false;
   }
 
   request(): void {

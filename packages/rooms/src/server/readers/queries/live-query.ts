@@ -12,6 +12,7 @@ import { CopyComparison, type ComparedRows } from '../copy-comparison.ts';
 import { RoomRead, type Attempt, type ReadParts } from '../room-read.ts';
 import type { QueryWishes, SavedAnswer, SavedRequest } from '../saved-request.ts';
 import { SHOW_ALL, type Answer, type Beginning, type RowChange, type Scan } from './answer.ts';
+import { CopyAudit, type AuditResult, type Audited } from './copy-audit.ts';
 import { NO_ANSWER, createAnswer, viewFor } from './create-answer.ts';
 import type { HiddenNotice } from './hidden-notice.ts';
 import type { Interval, IntervalTree } from './interval-tree.ts';
@@ -46,7 +47,7 @@ interface Start extends QueryWishes {
   readonly saved?: SavedAnswer;
 }
 
-export class LiveQuery extends RoomRead implements Member, RangeListener {
+export class LiveQuery extends RoomRead implements Member, RangeListener, Audited {
   readonly kind: Member['kind'];
   readonly #query: Query;
   readonly #sender: QuerySender;
@@ -61,17 +62,21 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
   #chargedBytes = 0;
   /** The position of the page's copy, until the user is known. */
   #unjudged: Position | undefined;
-  /** Set while the page has a suspect copy. */
+  /** When a suspect copy is audited, unless the answer is complete by then. */
   #deadline: TimerHandle | undefined;
+  /** Set under a view, if the page can list its rows. Any other page loses a suspect copy at the deadline. */
+  readonly #audit: CopyAudit | undefined;
 
   constructor(parts: ReadParts, query: Query, start: Start, hiddenNotice: HiddenNotice) {
     super(parts);
-    const { after, saved, changes, differs, views } = start;
+    const { after, saved, changes, differs, views, lists } = start;
     const { selection, isViewed } = query;
     this.kind = selection === undefined ? 'head' : selection.limit === Infinity ? 'table' : 'range';
     this.#query = query;
-    this.#sender = new QuerySender(parts, { changes, differs, views }, isViewed, saved);
+    this.#sender = new QuerySender(parts, { changes, differs, views, lists }, isViewed, saved);
     this.#hiddenNotice = hiddenNotice;
+    if (isViewed && views && lists)
+      this.#audit = new CopyAudit(parts, selection!, hiddenNotice, this);
     this.#unjudged = after;
     this.#charge(query.bytes);
     const resume = (store: RoomStore): void => {
@@ -114,10 +119,26 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
     this.#comparison?.takeDigests(digests);
   }
 
+  takeList(listed: readonly number[] | undefined): void {
+    this.#audit?.takeList(listed);
+  }
+
+  async presentView(): Promise<View> {
+    const { page } = this.parts.membership;
+    return viewFor(page.services, await page.user(), this.#sender, this.#query.selection!);
+  }
+
+  onAudited(result: AuditResult): void {
+    if (result !== 'intact') return this.#takeBack();
+    this.#sender.isSuspect = false;
+    this.#clearDeadline();
+  }
+
   doubtView(): void {
     const state = this.#state;
     if (!this.#query.isViewed || state.phase === 'ended') return;
     this.#answer.doubt();
+    this.#audit?.doubt();
     this.#suspect();
     if (state.phase === 'asleep') this.#wake();
     else this.#work('view' in state ? { phase: 'doubting' } : state);
@@ -185,9 +206,14 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
     const { clock } = membership.page.services;
     this.#deadline ??= clock.setTimeout(() => {
       // It is ready, and is about to stop waiting for a slow one.
-      if (this.#isAtRest) this.#deadline = clock.setTimeout(() => this.#takeBack(), HOLD_MS_MAX);
-      else this.#takeBack();
+      if (this.#isAtRest) this.#deadline = clock.setTimeout(() => this.#onDeadline(), HOLD_MS_MAX);
+      else this.#onDeadline();
     }, HOLD_MS_MAX);
+  }
+
+  #onDeadline(): void {
+    if (this.#audit) this.#audit.start();
+    else this.#takeBack();
   }
 
   #takeBack(): void {
@@ -206,6 +232,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
     if (this.#deadline !== undefined)
       this.parts.membership.page.services.clock.clearTimeout(this.#deadline);
     this.#deadline = undefined;
+    this.#audit?.stop();
   }
 
   get #isAtRest(): boolean {
@@ -242,16 +269,15 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
 
   async #open(attempt: Attempt, state: State): Promise<View> {
     const { membership, partition } = this.parts;
-    const { room, page } = membership;
+    const { room } = membership;
     const { selection, isViewed } = this.#query;
     if (isViewed) await this.#judgeCopy(attempt);
     while (selection && !(await attempt.step(() => isIndexed(partition, room, selection))))
       await attempt.until(() => false, BUILD_POLL_MS);
     const after = state.phase === 'starting' ? state.after : undefined;
     const isInLog = after === undefined || (await attempt.step(() => partition.reach(after)));
-    const view = isViewed
-      ? viewFor(page.services, await page.user(), this.#sender, selection!)
-      : SHOW_ALL;
+    const plain = isViewed ? await this.presentView() : SHOW_ALL;
+    const view = this.#audit && selection!.limit === 0 ? this.#audit.sampling(plain) : plain;
     const open = (store: RoomStore): void => {
       if (state.phase === 'starting') {
         const isDeleted = store.rooms.get(room).deletedAt > (after ?? Infinity);

@@ -12,7 +12,7 @@ import { blankRecord, positionOf, summaryRecord } from './made-records.ts';
 import type { Moment } from './page-queries.ts';
 import { NO_STAMP, stamped } from './user-stamp.ts';
 
-/** For so long the page's other queries wait for a scan of this one, and a page keeps a suspect copy. */
+/** For so long the page's other queries wait for a scan of this one, and a suspect copy stays without an audit. */
 export const HOLD_MS_MAX = 250;
 
 export type ResetCause = MessageOf<FromServer, 'reset'>['cause'];
