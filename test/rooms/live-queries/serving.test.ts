@@ -297,28 +297,6 @@ describe('a view', () => {
     }
   });
 
-  it('holds for a loop, which begins again if a recheck changes its rows', async () => {
-    const desk = await start();
-    const { wire } = await StrictPage.open(desk, 'ann');
-    const id = wire.request({
-      type: 'follow',
-      room: ROOM,
-      topic: 'tickets',
-      changes: false,
-      after: { offset: desk.history[15]!.offset, timestampMs: 0 },
-    });
-    await desk.world.result(desk.server.recheck());
-    for (const key of ['k0', 'k1']) await desk.put('tickets', key, null);
-    expect(wire.records(id).map(({ key, value }) => [key, value])).toEqual([
-      ['k16', { n: 16, owner: 'ann' }],
-      ['k18', { n: 18, owner: 'ann' }],
-      ['k0', null],
-    ]);
-    desk.bosses.add('ann');
-    await desk.world.result(desk.server.recheck());
-    expect([wire.all('reset').length, wire.records(id).length]).toEqual([1, 18]);
-  });
-
   it('keeps the deletions of others out of a review', async () => {
     const desk = await start();
     const { wire } = await StrictPage.open(desk, 'ann');

@@ -243,7 +243,11 @@ export interface FollowOptions extends WaitOptions {
     | 'earliest'
     | { readonly last: number }
     | Pick<RoomMessage<unknown>, 'offset' | 'timestampMs'>;
-  /** Called if the room was deleted or the server has lost records. The loop then begins again at the room's first record. */
+  /**
+   * Called if the room was deleted or the server has lost records. The loop then begins again at the room's first record.
+   * That also happens to a loop that continues behind a message under a view, if the server cannot tell which rows have left
+   * the view since. Without `onReset` that loop throws `RoomError`.
+   */
   readonly onReset?: () => void;
 }
 

@@ -32,10 +32,25 @@ export interface Kinds {
       readonly after?: Position;
       readonly last?: number;
       readonly holdsWrites?: boolean;
+      /** As in `follow`. Only a loop that knows its rows names it. */
+      readonly differs?: boolean | undefined;
+      /** Answers `compare`. The feed goes on. */
+      readonly digests?: readonly number[] | undefined;
     };
+    /** A session of an earlier release sends none of the optional fields. */
     update:
-      | { readonly type: 'records'; readonly writer: string; readonly records: CopiedRecord[] }
-      | { readonly type: 'live' | 'reset' | 'interrupted' }
+      | {
+          readonly type: 'records';
+          readonly writer: string;
+          readonly records: CopiedRecord[];
+          readonly hasRows?: boolean;
+        }
+      /** With a `digest`, the loop's rows are right only if they have it. */
+      | { readonly type: 'live'; readonly digest?: number | undefined }
+      /** With `resendsRows`, the room is intact, but the server cannot tell which rows have left. */
+      | { readonly type: 'reset'; readonly resendsRows?: boolean }
+      | { readonly type: 'compare' | 'drop'; readonly bounds: readonly number[] }
+      | { readonly type: 'interrupted' }
       | { readonly type: 'failed'; readonly failure: Failure };
   };
   watch: {

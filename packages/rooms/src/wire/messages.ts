@@ -71,6 +71,9 @@ export type EarlyMessage =
    * Events come with their last edit, and removed ones are left out. With `changes: true`, later edits, removals and
    * erasures come as records (records/changes.ts). A page that names neither true nor false is made to begin again.
    *
+   * A loop names `changes: false`. If it has `after` under a view and does not name `differs`, it gets `reset` unless the
+   * server remembers what it had there (server/readers/queries/loop-history.ts).
+   *
    * `topic` may name a query (queries/virtual-topic.ts). With `views`, the page's digests use `digestTimeOf`.
    */
   | {

@@ -2,10 +2,11 @@ import { ClientClosed } from '@odradek/client/client-errors';
 import type { Position } from '../../records/room-record.ts';
 import { PAGE_RECORDS_MAX } from '../../wire/messages.ts';
 import type { FollowOptions, RoomMessage } from '../api.ts';
-import { RoomError } from '../errors.ts';
+import { RoomError, type Failure } from '../errors.ts';
 import type { Update } from '../link.ts';
 import { bytesOf } from '../record-bytes.ts';
 import type { CopiedRecord } from '../storage/format.ts';
+import { KnownRows } from './known-rows.ts';
 import type { Activity, RoomContext } from './lazy-store.ts';
 import { decodeMessage, eventIdOf, isNewer, skip } from './messages.ts';
 import type { AnyTopic } from './messages.ts';
@@ -15,6 +16,8 @@ type Item = { readonly id: string; readonly record: CopiedRecord } | 'reset';
 
 /** With more in its buffer, a loop stops its feed. It asks for a new one when it has worked through the buffer. */
 const BUFFER_BYTES = 2 * 2 ** 20;
+/** So often a loop asks for its rows again without having caught up in between. */
+const REPAIRS_MAX = 4;
 const DONE = { done: true, value: undefined } as const;
 
 /** Throws RangeError. Returns how many of the last records the loop begins with, if it does. */
@@ -50,6 +53,13 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
   #after: Position | undefined;
   /** Set until the beginning is fixed. With 0, the loop asks for the last record only to learn its position. */
   #last: number | undefined;
+  /** Undefined if the loop has events, has begun at a position, or has too many rows. */
+  #rows: KnownRows | undefined;
+  /** Set while the server sends all rows again, for which `#after` has gone back. */
+  #reached: Position | undefined;
+  #repairs = 0;
+  /** Set only for the moment in which the feed is told. */
+  #digests: readonly number[] | undefined;
   #feed: Wanted | undefined;
   #error: Error | undefined;
   #isEnded = false;
@@ -62,6 +72,7 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
     this.#last = lastOf(options);
     if (typeof from === 'object' && 'offset' in from)
       this.#after = { offset: from.offset, timestampMs: from.timestampMs };
+    else this.#rows = new KnownRows();
     if (!room.begin(this)) throw new ClientClosed('the client is closed');
     // The room stays joined between two feeds.
     this.#joined = room.wants.add({ want: () => ({ kind: 'status', room: room.name }) });
@@ -139,7 +150,8 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
     return item;
   }
 
-  #startFeed(): void {
+  /** With `differs`, the server compares the loop's rows with its own. */
+  #startFeed(differs = false): void {
     const before = this.#feed;
     const { name: room, wants } = this.#room;
     this.#feed = wants.add<'feed'>({
@@ -149,6 +161,8 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
           room,
           topic: this.#topic.followedAs ?? this.#topic.name,
           after: this.#after,
+          differs: this.#rows && differs,
+          digests: this.#digests,
         },
         // What is published after the loop has begun must not count as the past.
         ...(this.#last !== undefined && { last: Math.max(1, this.#last), holdsWrites: true }),
@@ -174,28 +188,101 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
   #receive(update: Update<'feed'>): void {
     switch (update.type) {
       case 'records':
-        for (const record of update.records) {
-          if (record.offset <= (this.#after?.offset ?? -1)) continue;
-          this.#after = { offset: record.offset, timestampMs: record.timestampMs };
-          if (this.#last === 0) continue;
-          this.#last = undefined;
-          this.#arrived.push({ id: eventIdOf(update.writer, record), record });
-          this.#bufferBytes += bytesOf(record);
+        if (!update.hasRows) this.#rows = undefined;
+        for (const record of update.records)
+          if (this.#advance(record, update.hasRows))
+            this.#add(eventIdOf(update.writer, record), record);
+        if (this.#rows?.isFull) {
+          // The next feed tells the server that the loop cannot compare any more.
+          this.#rows = undefined;
+          return this.#stopFeed();
         }
         return this.#bufferBytes > BUFFER_BYTES ? this.#stopFeed() : undefined;
+      case 'compare':
+        this.#digests = this.#rows?.digestsBefore(update.bounds);
+        this.#feed?.refresh();
+        return void (this.#digests = undefined);
+      case 'drop':
+        return this.#rows?.drop(update.bounds);
       case 'live':
-        return void (this.#last = undefined);
+        return this.#onLive(update.digest);
       case 'reset':
-        this.#after = this.#last = undefined;
-        this.#clear();
-        this.#arrived.push('reset');
-        return this.#startFeed();
+        return update.resendsRows ? this.#resendRows() : this.#reset();
       case 'interrupted':
         this.#fixBeginning();
         return this.#startFeed();
       case 'failed':
-        this.#error = new RoomError(update.failure, this.#room.name);
-        return this.#stopFeed();
+        return this.#fail(update.failure);
     }
+  }
+
+  /** Notes that a record has arrived, and returns whether it is new to the loop. */
+  #advance(record: CopiedRecord, isRow: boolean | undefined): boolean {
+    const { key, value, offset, timestampMs } = record;
+    // A server of an earlier release ends a repair with a record that is no row.
+    if (isRow && key === null) return false;
+    const isAhead = offset > (this.#after?.offset ?? -1);
+    if (isAhead) this.#after = { offset, timestampMs };
+    // A row that enters the view keeps its old offset.
+    if (this.#rows && value) return this.#rows.add(record);
+    if (isAhead) this.#rows?.delete(key!);
+    return isAhead;
+  }
+
+  #add(id: string, record: CopiedRecord): void {
+    if (this.#last === 0) return;
+    this.#last = undefined;
+    this.#arrived.push({ id, record });
+    this.#bufferBytes += bytesOf(record);
+  }
+
+  #onLive(digest: number | undefined): void {
+    const rows = this.#rows;
+    if (rows && digest !== undefined && digest !== rows.digest) {
+      if (this.#mayRepair()) this.#startFeed(true);
+      return;
+    }
+    for (const key of rows?.takeDropped() ?? []) {
+      const { offset, timestampMs } = this.#after ?? this.#reached!;
+      const tombstone = { offset, timestampMs, key, author: null, value: null, headers: [] };
+      this.#add(`${offset}@${timestampMs}/${key}`, tombstone);
+    }
+    this.#last = this.#reached = undefined;
+    this.#repairs = 0;
+  }
+
+  /** Loads all rows again, because that is the only way to learn which have left. */
+  #resendRows(): void {
+    if (!this.#mayRepair()) return;
+    if (this.#rows) {
+      this.#rows.drop([0, Infinity]);
+      this.#reached = this.#after ?? this.#reached;
+      this.#after = undefined;
+      return this.#startFeed();
+    }
+    if (this.#options.onReset) return this.#reset();
+    const reason = `the server cannot tell which rows of ${this.#topic.name} have left the view since the loop's position: give \`follow\` an \`onReset\`, or begin with 'earliest'`;
+    this.#fail({ errorName: 'CopyDiffers', reason });
+  }
+
+  /** If it may not, the loop ends with an error. */
+  #mayRepair(): boolean {
+    if (this.#repairs++ < REPAIRS_MAX) return true;
+    const reason = `the loop's rows of ${this.#topic.name} differ from the server's, also after fetching them again`;
+    this.#fail({ errorName: 'CopyDiffers', reason });
+    return false;
+  }
+
+  #reset(): void {
+    this.#after = this.#last = undefined;
+    this.#rows = new KnownRows();
+    this.#clear();
+    this.#arrived.push('reset');
+    this.#startFeed();
+  }
+
+  #fail(failure: Failure): void {
+    this.#error = new RoomError(failure, this.#room.name);
+    this.#stopFeed();
   }
 }

@@ -11,13 +11,17 @@ export class Feed extends Part<'feed'> {
 
   wanted(interest: Interest<'feed'>): void {
     this.#interest = interest;
+    const { digests } = interest.want;
+    if (digests && this.#request)
+      return this.context.server.send({ type: 'digests', id: this.#request.id, digests });
     if (interest.want.holdsWrites) this.#releaseWrites ??= this.context.sender.hold(this.room.name);
     this.restart();
   }
 
   override nextFollow(): Follow {
-    const { room, topic, after, last } = this.#interest.want;
-    return { type: 'follow', room, topic, after, last, changes: false };
+    const { room, topic, after, last, differs } = this.#interest.want;
+    const views = differs === undefined ? undefined : true;
+    return { type: 'follow', room, topic, after, last, changes: false, differs, views };
   }
 
   restart(): void {
@@ -38,14 +42,24 @@ export class Feed extends Part<'feed'> {
     this.#letWritesGo();
   }
 
+  get #hasRows(): boolean {
+    return this.context.server.welcome!.rows.includes(this.#interest.want.topic.split('?')[0]!);
+  }
+
   #receive(answer: Answer, body: Uint8Array): void {
     const interest = this.#interest;
     if (answer.type === 'records') {
       const { writer } = this.context.outbox;
-      interest.tell({ type: 'records', writer, records: recordsOf(answer, body) });
-    } else if (answer.type === 'live' || answer.type === 'reset') {
-      interest.tell({ type: answer.type });
-      if (answer.type === 'live') this.#letWritesGo();
+      const records = recordsOf(answer, body);
+      interest.tell({ type: 'records', writer, records, hasRows: this.#hasRows });
+    } else if (answer.type === 'live') {
+      const isToCheck = answer.compares || answer.isCompared;
+      interest.tell({ type: 'live', digest: isToCheck ? answer.digest : undefined });
+      this.#letWritesGo();
+    } else if (answer.type === 'reset') {
+      interest.tell({ type: 'reset', resendsRows: answer.cause === 'behind' && this.#hasRows });
+    } else if (answer.type === 'compare' || answer.type === 'drop') {
+      interest.tell({ type: answer.type, bounds: answer.bounds });
     } else if (answer.type === 'failed') {
       // Each interruption makes a new feed, which knows nothing of earlier failures.
       this.failures = 2;

@@ -13,6 +13,7 @@ import type { FollowedPartition } from '../../log/followed-partition.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import type { ComparedRows } from '../copy-comparison.ts';
 import type { QueryWishes, SavedAnswer } from '../saved-request.ts';
+import type { LoopHistory } from './loop-history.ts';
 
 /** A change of a row, for one index. */
 export interface RowChange {
@@ -32,6 +33,8 @@ export interface Outlet {
   readonly wishes: QueryWishes;
   readonly isViewed: boolean;
   readonly maySend: boolean;
+  /** Only a loop under a view has it. */
+  readonly history?: LoopHistory | undefined;
   /** As partial records. */
   send(records: readonly LogRecord[]): void;
   /** The number of the rows in a long first load. */
@@ -43,6 +46,8 @@ export interface Beginning {
   /** Its copy was right at this offset. */
   readonly after?: number | undefined;
   readonly differs?: boolean | undefined;
+  /** The digest of its rows at `after`, if the server remembers it. */
+  readonly digest?: number | undefined;
   /** It has everything so far. */
   readonly saved?: SavedAnswer | undefined;
 }

@@ -70,7 +70,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
     const { selection, isViewed } = query;
     this.kind = selection === undefined ? 'head' : selection.limit === Infinity ? 'table' : 'range';
     this.#query = query;
-    this.#sender = new QuerySender(parts, { changes, differs, views }, isViewed, saved);
+    this.#sender = new QuerySender(parts, { changes, differs, views }, query, saved);
     this.#hiddenNotice = hiddenNotice;
     this.#unjudged = after;
     this.#charge(query.bytes);

@@ -8,8 +8,10 @@ import type { ReadParts } from '../room-read.ts';
 import type { QueryWishes, SavedAnswer } from '../saved-request.ts';
 import type { Answer, Beginning, Outlet } from './answer.ts';
 import { digestOfAnswer } from './create-answer.ts';
+import { LoopHistory } from './loop-history.ts';
 import { blankRecord, positionOf, summaryRecord } from './made-records.ts';
 import type { Moment } from './page-queries.ts';
+import type { Query } from './query-names.ts';
 import { NO_STAMP, stamped } from './user-stamp.ts';
 
 /** For so long the page's other queries wait for a scan of this one, and a page keeps a suspect copy. */
@@ -32,6 +34,7 @@ export class QuerySender implements Outlet {
   readonly room: string;
   readonly wishes: QueryWishes;
   readonly isViewed: boolean;
+  readonly history: LoopHistory | undefined;
   /** What the next moment has to end. */
   news: 'none' | 'position' | 'rows' = 'none';
   /** As in `SavedAnswer`. */
@@ -53,13 +56,15 @@ export class QuerySender implements Outlet {
   constructor(
     { id, membership, partition }: ReadParts,
     wishes: QueryWishes,
-    isViewed: boolean,
+    { name, isViewed }: Query,
     saved: SavedAnswer | undefined,
   ) {
     this.partition = partition;
     this.room = membership.room;
     this.wishes = wishes;
     this.isViewed = isViewed;
+    if (isViewed && wishes.changes === false)
+      this.history = LoopHistory.of(membership.page, membership.room, name);
     this.told = saved?.told;
     this.stamp = this.#toldStamp = saved?.stamp ?? NO_STAMP;
     if (saved) this.#reached = partition.nextOffset - 1;
@@ -76,9 +81,13 @@ export class QuerySender implements Outlet {
     return this.#phase === 'live' || this.#phase === 'repairing';
   }
 
-  /** The digests of a page that does not know views can miss a change of the fields that are shown. */
+  /**
+   * The digests of a page that does not know views can miss a change of the fields that are shown. A loop without a view
+   * needs no comparison, because it gets the stored tombstones.
+   */
   get isComparable(): boolean {
-    return this.wishes.differs !== undefined && (!!this.wishes.views || !this.isViewed);
+    const { differs, views, changes } = this.wishes;
+    return differs !== undefined && (this.isViewed ? !!views : changes !== false);
   }
 
   /** Decides what a copy with the position `after` is good for. */
@@ -86,16 +95,20 @@ export class QuerySender implements Outlet {
     const { changes, views, differs } = this.wishes;
     const last = this.partition.nextOffset - 1;
     if (after !== undefined && this.isViewed && !views && changes !== false) cause ??= 'behind';
+    const digest = after === undefined ? undefined : this.history?.digestAt(after);
+    if (after !== undefined && this.history && !this.isComparable && digest === undefined)
+      cause ??= 'behind';
     this.#wasCompared = false;
     this.#reached = cause === undefined ? (after ?? -1) : -1;
     if (cause !== undefined) {
+      this.history?.clear();
       const compares = cause === 'changed' && this.isComparable && last >= 0;
       this.#tell({ type: 'reset', id: this.#id, cause, ...(compares && { compares }) });
       return compares ? { after: last, differs: true } : {};
     }
     if (after === undefined) return {};
     if (!differs && this.isComparable) this.#phase = 'resuming';
-    return { after, differs };
+    return { after, differs, digest };
   }
 
   /** The others go on without it. */
@@ -111,6 +124,7 @@ export class QuerySender implements Outlet {
   }
 
   onCompare(): void {
+    this.history?.clear();
     [this.#phase, this.#wasCompared] = [this.isLive ? 'repairing' : 'loading', true];
   }
 

@@ -62,16 +62,22 @@ export class TableAnswer implements Answer {
   #owedBytes = 0;
   /** The stored tombstones behind this offset are sent. */
   readonly #tombstonesAfter: number;
+  /** Whether the page certainly has the rows of `#sent`. If not, it checks their digest when it has caught up. */
+  #isVouchedFor: boolean;
 
-  constructor(outlet: Outlet, { table, ranges }: Selection, { after, differs, saved }: Beginning) {
+  constructor(outlet: Outlet, { table, ranges }: Selection, beginning: Beginning) {
+    const { after, differs, saved, digest } = beginning;
     const { isViewed, wishes, partition } = outlet;
     this.ranges = ranges;
     this.#outlet = outlet;
     this.#rows = new TableRows(outlet, table);
-    this.#sent = new Tally(undefined, saved ? Infinity : (after ?? -1), saved);
+    this.#sent = new Tally(undefined, saved ? Infinity : (after ?? -1), saved ?? { digest });
     this.#tombstonesAfter = isViewed ? Infinity : (after ?? partition.nextOffset - 1);
     const needsDigest = isViewed || wishes.changes !== false;
-    this.#copy = differs ? 'differs' : after !== undefined && needsDigest ? 'claimed' : 'known';
+    if (differs) this.#copy = 'differs';
+    else if (digest !== undefined && wishes.differs === undefined) this.#copy = 'doubted';
+    else this.#copy = after !== undefined && needsDigest ? 'claimed' : 'known';
+    this.#isVouchedFor = after === undefined || digest !== undefined;
   }
 
   get hasWork(): boolean {
@@ -104,11 +110,11 @@ export class TableAnswer implements Answer {
     this.#recount?.add(before, -1);
     const had = sent.add(before, -1) !== undefined || this.#settle(key);
     const row = sent.add(after, 1);
-    if (row) return outlet.send([row]);
+    if (row) return this.#send([row]);
     if (after && !outlet.isViewed) return outlet.send(this.hasWork ? [] : [after]);
     if (!had || (after === undefined && outlet.wishes.changes === false)) return;
     const { offset, timestampMs } = after ?? positionOf(outlet.partition);
-    if (!this.hasWork) return outlet.send([tombstoneOf(key, { offset, timestampMs })]);
+    if (!this.hasWork) return this.#send([tombstoneOf(key, { offset, timestampMs })]);
     this.#owed.set(key, { offset, timestampMs });
     this.#owedBytes += owedBytesOf(key);
   }
@@ -128,6 +134,14 @@ export class TableAnswer implements Answer {
     return { count, digest, plainDigest };
   }
 
+  /** Takes records in the order of the log, which `#sent` has counted. */
+  #send(records: readonly LogRecord[]): void {
+    const { history } = this.#outlet;
+    this.#outlet.send(records);
+    if (history && records.length > 0 && this.#isVouchedFor && this.#owed.size === 0)
+      history.add(records.at(-1)!.offset, this.#sent.digest);
+  }
+
   #stopAt(offset: number): void {
     if (!this.hasWork) this.#sent.upTo = offset - 1;
   }
@@ -145,6 +159,7 @@ export class TableAnswer implements Answer {
     recount.upTo = step.reached;
     for (const row of step.records) recount.add(row, 1);
     if (recount.upTo < sent.upTo) return step.scanned;
+    if (recount.digest !== sent.digest) this.#isVouchedFor = false;
     if (this.#copy === 'doubted' && recount.digest !== sent.digest) this.#copy = 'differs';
     else if (this.#copy !== 'differs') this.#copy = 'known';
     [this.#sent, this.#recount] = [recount, undefined];
@@ -153,6 +168,7 @@ export class TableAnswer implements Answer {
 
   async #repair({ step, compare }: Tools): Promise<void> {
     const { upTo, count: rows, view } = this.#sent;
+    this.#isVouchedFor = false;
     const read = async ({ from, to }: Range, take: (rows: LogRecord[]) => void): Promise<void> => {
       for (let after = from - 1; after + 1 < to;)
         await step((store, count) => {
@@ -202,7 +218,8 @@ export class TableAnswer implements Answer {
       this.#settle(key);
     }
     if (!this.hasWork) this.#rows.release();
-    this.#outlet.send(records.sort((one, other) => one.offset - other.offset));
+    this.#send(records.sort((one, other) => one.offset - other.offset));
+    this.#isVouchedFor ||= !this.hasWork;
     return step.scanned + deleted.scanned;
   }
 }
