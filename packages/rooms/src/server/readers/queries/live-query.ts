@@ -73,7 +73,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     const { selection, isViewed } = query;
     this.kind = selection === undefined ? 'head' : selection.limit === Infinity ? 'table' : 'range';
     this.#query = query;
-    this.#sender = new QuerySender(parts, { changes, differs, views, lists }, isViewed, saved);
+    this.#sender = new QuerySender(parts, { changes, differs, views, lists }, query, saved);
     this.#hiddenNotice = hiddenNotice;
     if (isViewed && views && lists)
       this.#audit = new CopyAudit(parts, selection!, hiddenNotice, this);
