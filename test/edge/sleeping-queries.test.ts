@@ -2,6 +2,7 @@
 import { count, query } from '@odradek/rooms/strict';
 import { expect, it } from 'vitest';
 import { Desk, ROOM, TABLES, type Row, type TableName } from '../rooms/live-queries/desk.ts';
+import { FamilyDesk } from '../rooms/live-queries/family-desk.ts';
 import { VirtualObject } from './virtual-object.ts';
 
 const NAMES = ['tickets', 'notes'] as const;
@@ -59,6 +60,43 @@ it.each([60_000, 3_600_000])('keeps queries and views through sleeps of %i ms', 
     await change();
     expect(object.instances).toBe(instances + 1);
     await expectRightAndSleep();
+  }
+  expect([object.links.length, object.logged]).toEqual([1, []]);
+});
+
+it('shows and hides children when a parent changes during a sleep', async () => {
+  const desk = new FamilyDesk();
+  const object = await VirtualObject.start({ app: desk.app() });
+  async function put(of: TableName, key: string, value: Row | null): Promise<void> {
+    const { offset } = await object.result(
+      object.server.rooms.room(ROOM).publish(TABLES[of], { key, value }),
+    );
+    desk.history.push({ of, key, value, offset });
+  }
+  await put('tickets', '1', { n: 0, owner: 'ann' });
+  for (let n = 1; n < 7; n++) await put('notes', `k${n}`, { n, price: 1 + (n % 2) });
+  const room = (await object.connect('ann')).room(ROOM);
+  const window = query(room, TABLES.notes, { index: 'n', limit: 2 });
+  const total = count(room, TABLES.notes);
+  const all = room.rows(TABLES.notes);
+  for (const store of [window, total, all]) store.subscribe(() => {});
+  const keysOf = (limit?: number): string[] =>
+    Object.keys(desk.answer({ of: 'notes', index: 'n', limit }, 'ann')).filter(Boolean);
+  const changes: [string, Row | null][] = [
+    ['2', { n: 0, owner: 'ann' }],
+    ['1', { n: 2, owner: 'ann' }],
+    ['2', { n: 0, owner: 'bob' }],
+    ['1', null],
+  ];
+  for (const [key, value] of changes) {
+    await object.wait(60_000);
+    const { instances } = object;
+    await put('tickets', key, value);
+    await object.wait(1000);
+    expect(object.instances).toBe(instances + 1);
+    expect(window.getSnapshot().rows.map(({ id }) => id)).toEqual(keysOf(2));
+    expect([...all.getSnapshot().rows.keys()].sort()).toEqual(keysOf());
+    expect(total.getSnapshot().count).toBe(keysOf().length);
   }
   expect([object.links.length, object.logged]).toEqual([1, []]);
 });

@@ -1,6 +1,6 @@
 /** The module `odradek/rooms`, for Node and for pages. */
 export { topic } from '@odradek/client/topic';
-export { defineApp, refuse } from './app/index.ts';
+export { childOf, defineApp, refuse } from './app/index.ts';
 export type {
   ActorEvent,
   ActorKind,
@@ -8,6 +8,7 @@ export type {
   App,
   AppOptions,
   AppRequest,
+  ChildRow,
   Edit,
   HandledErasure,
   HandledWrite,

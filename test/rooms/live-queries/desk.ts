@@ -1,5 +1,5 @@
 /** A room with tickets that have a view, in virtual time. It remembers all writes, so it knows each answer at each offset. */
-import { defineApp, table, topic, type LimitOptions } from '@odradek/rooms/strict';
+import { defineApp, table, topic, type LimitOptions, type ViewRule } from '@odradek/rooms/strict';
 import { startBoard, type RoomsWorld } from '@odradek/simulator/testing/rooms';
 import { selectionOf, wholeTable } from '../../../packages/rooms/src/queries/selection.ts';
 import { headOf, nameOf } from '../../../packages/rooms/src/queries/virtual-topic.ts';
@@ -57,7 +57,7 @@ export class Desk {
     limits: LimitOptions = {},
     options: Parameters<typeof startBoard>[1] = {},
   ): Promise<Desk> {
-    const desk = new Desk();
+    const desk = new this();
     desk.world = await startBoard(desk.app(limits), {
       stores: { memoryBytes: 2 ** 18 },
       ...options,
@@ -79,6 +79,7 @@ export class Desk {
           read: () => true,
           write: { tickets: () => true, notes: () => true },
           view: {
+            ...this.furtherViews(),
             tickets: ({ id, name }, { key, value }) => {
               this.viewCalls++;
               if (this.banned.has(key)) return false;
@@ -88,6 +89,10 @@ export class Desk {
         },
       },
     });
+  }
+
+  protected furtherViews(): { notes?: ViewRule<unknown, unknown, Row> } {
+    return {};
   }
 
   get server() {

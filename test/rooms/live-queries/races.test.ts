@@ -4,6 +4,7 @@ import { SeededRandom } from '@odradek/simulator/testing/rooms';
 import { expect, it } from 'vitest';
 import { campaign } from '../../support/campaign.ts';
 import { Desk, type Question } from './desk.ts';
+import { FamilyDesk } from './family-desk.ts';
 import { StrictPage } from './strict-page.ts';
 
 const { seeds, rounds } = campaign('query-races', 3);
@@ -26,10 +27,14 @@ function questionOf(random: SeededRandom): Question {
 }
 
 const next = Array.from({ length: rounds }, (_, round) => first! + round * STRIDE);
-it.each([...next, ...failed])('shows only states of the log, with seed %i', async (seed) => {
+const runs = [...next, ...failed].flatMap((seed) => [
+  ['plain notes', seed, Desk] as const,
+  ['notes that are children', seed, FamilyDesk] as const,
+]);
+it.each(runs)('shows only states of the log, with %s and seed %i', async (_, seed, Kind) => {
   const random = new SeededRandom(seed, 'races');
   const connection = { scannedRowsPerSecond: [30, 100, 10_000][seed % 3]! };
-  const desk = await Desk.start({ connection }, { seed, inBrokers: random.happens(0.5) });
+  const desk = await Kind.start({ connection }, { seed, inBrokers: random.happens(0.5) });
   const { world, bosses } = desk;
   const padded = random.pick([0, 0.3]);
   const pending: Promise<unknown>[] = [];

@@ -4,6 +4,7 @@ import { ACTOR_TOPICS } from '../records/actors.ts';
 import { problemOfRoom } from '../records/keys.ts';
 import { match } from '../records/patterns.ts';
 import { checkedKinds, kindOf, writeRuleOf } from './actor-rules.ts';
+import { checkParents } from './ancestry.ts';
 import { checkedHandlers, checkedRetired } from './check-handlers.ts';
 import { checkIndexes } from './check-indexes.ts';
 import { checkedMutations } from './check-mutations.ts';
@@ -187,6 +188,7 @@ function checkedRules(
   const edit = checkedChanges(`${subject}.edit`, rules.edit, topics);
   const remove = checkedChanges(`${subject}.remove`, rules.remove, topics);
   const view = checkedViews(`${subject}.view`, rules.view, topics);
+  checkParents(`${subject}.view`, view, topics);
   return {
     read,
     view,

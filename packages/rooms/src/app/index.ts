@@ -1,3 +1,4 @@
+export { childOf, type ChildRow } from './child-of.ts';
 export { defineApp, isApp } from './define-app.ts';
 export type { Limits, LimitOptions, Rates } from './limits.ts';
 export { refuse } from './rules.ts';

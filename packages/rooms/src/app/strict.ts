@@ -62,6 +62,7 @@ export type {
   ServerWriteOptions,
   UpdateOptions,
 } from '../server/api.ts';
+export { childOf, type ChildRow } from './child-of.ts';
 export { UnclearOwnership } from '../app/unclear-ownership.ts';
 export type { PublicUser } from '../wire/messages.ts';
 export type { LimitOptions, Limits, Rates } from './limits.ts';

@@ -225,8 +225,8 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
     if (isAhead) this.#after = { offset, timestampMs };
     // A row that enters the view keeps its old offset.
     if (this.#rows && value) return this.#rows.add(record);
-    if (isAhead) this.#rows?.delete(key!);
-    return isAhead;
+    // The children of a parent that is hidden now all leave at one offset.
+    return this.#rows?.delete(record) || isAhead;
   }
 
   #add(id: string, record: CopiedRecord): void {

@@ -40,8 +40,9 @@ export class KnownRows {
     return known?.offset !== row.offset || known.time !== time;
   }
 
-  delete(key: string): void {
-    this.#rows.delete(key);
+  /** Takes a tombstone. Returns false if the loop lacks the row, or has a later version. */
+  delete({ key, offset }: RoomRecord): boolean {
+    return (this.#rows.get(key!)?.offset ?? Infinity) <= offset && this.#rows.delete(key!);
   }
 
   /** Answers the server's `compare`. */

@@ -8,6 +8,7 @@ import type { Accepted, Refused } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
 import { whyRefused, type Asking, type RuleCaller } from '../users/rule-evaluator.ts';
 import { andThen, type MaybePromise } from '../waiting.ts';
+import { whyNoParent } from './authorize-child.ts';
 import { decoded, presentValue, uncheckedValue, type Decoded } from './decode.ts';
 import {
   checkVersion,
@@ -46,6 +47,8 @@ interface Authorization {
   seen: unknown;
   previous: Previous | undefined;
   userId: string;
+  /** True until the parent of the new row has been checked. */
+  needsParent: boolean;
 }
 
 type Verdict = MaybePromise<Accepted | Refused>;
@@ -76,9 +79,19 @@ export function authorizeWrite(
     seen: undefined,
     previous: undefined,
     userId: '',
+    needsParent: plan.ancestry !== undefined && write.value !== null,
   };
+  if (plan.ancestry !== undefined) return asChild(it);
   if (row !== undefined && plan.hasView) return underView(it, row);
   return andThen(validateWellFormed(WRITERS.user, sender, topic, write, row), it, withValue);
+}
+
+async function asChild(it: Authorization): Promise<Accepted | Refused> {
+  const { sender, write, topic, row } = it;
+  // The parent may have been written through another server just before.
+  await sender.services.logs.of(write.topic, write.room).partition.sync();
+  if (row !== undefined) return underView(it, row);
+  return withValue(it, await validateWellFormed(WRITERS.user, sender, topic, write, row));
 }
 
 async function underView(it: Authorization, row: LogRecord): Promise<Accepted | Refused> {
@@ -140,7 +153,15 @@ function previousOf(
   return { value: uncheckedValue(services, topic, record), author, timestampMs, problem };
 }
 
+async function withParent(it: Authorization, user: User): Promise<Accepted | Refused> {
+  const { room, topic } = it.write;
+  const child = { room, topic, ancestry: it.plan.ancestry!, value: it.seen };
+  it.needsParent = false;
+  return (await whyNoParent(it.sender.services, user, child)) ?? withUser(it, user);
+}
+
 function withUser(it: Authorization, user: User): Verdict {
+  if (it.needsParent) return withParent(it, user);
   const { sender, topic, plan, row, seen, previous } = it;
   const { room } = it.write;
   const key = plan.tableName ? keyInTable(it.write.key!) : it.write.key;

@@ -25,7 +25,7 @@ function start(rule: () => unknown, value: z.ZodType = Order) {
   });
   const warn = vi.fn<(message: string) => void>();
   const show = (row = rowOf(), id = 'ann', table = '') =>
-    viewOf({ app, warnings: { warn } as never }, { id }, 'firm', 'work', table)!(row);
+    viewOf({ app, warnings: { warn } } as never, { id }, 'firm', 'work', table)!(row);
   return { show, warn };
 }
 

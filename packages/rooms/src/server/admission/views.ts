@@ -1,16 +1,19 @@
 /** What a user sees of a row. Whatever goes wrong here hides the row. */
 import { lifted, withVersion } from '@odradek/client/versions';
 import { utf8Decode } from '@odradek/protocol/core';
+import { parentLinkOf, type ParentLink } from '../../app/child-of.ts';
 import type { AnyTopic, User, ViewRule, ViewedRow, Visibility } from '../../app/rules.ts';
 import { decodeOwnValue } from '../../records/own-value.ts';
-import { tableOf } from '../../app/tables.ts';
-import { joinName, keyInTable } from '../../queries/tables.ts';
+import { tableOf, topicOrTable } from '../../app/tables.ts';
+import { joinName, keyInTable, splitName } from '../../queries/tables.ts';
 import { hashOfText } from '../../records/digest.ts';
 import { VIEW_HEADER } from '../../records/keys.ts';
 import { fieldsOf, joinFields } from '../../records/patch.ts';
 import { beginCollecting, endCollecting } from '../../refusals/ledger.ts';
 import { textHeader, type LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
+import { parentForRule } from './parent-fields.ts';
+import { parentFinder } from './parent-rows.ts';
 import { lacksField } from './schema-fields.ts';
 
 /** How many different parts of one record are kept for further users. */
@@ -31,7 +34,7 @@ export interface Sight {
   readonly hides?: (field: string) => boolean;
 }
 
-type Viewing = Pick<Services, 'app' | 'warnings'>;
+type Viewing = Pick<Services, 'app' | 'warnings' | 'logs'>;
 
 interface Parsed {
   /** In the server's version. */
@@ -58,12 +61,13 @@ export function viewOf(
 
 /** As `viewOf`, and says which fields are hidden. */
 export function sightOf(
-  { app, warnings }: Viewing,
+  services: Viewing,
   user: User,
   room: string,
   topic: string,
   table: string,
 ): ((row: LogRecord) => Sight | undefined) | undefined {
+  const { app, warnings } = services;
   const name = joinName(topic, table);
   const described = tableOf(app, topic, table);
   const rules = app.rulesOf(room);
@@ -71,6 +75,8 @@ export function sightOf(
   const rule = rules.view?.get(name);
   if (rule === undefined) return undefined;
   const { params } = rules;
+  const link = parentLinkOf(rule);
+  const parentOf = link && visibleParents(services, user, room, link);
   return (row) => {
     if (row.value === null || row.key === null) return undefined;
     const key = keyInTable(row.key);
@@ -79,6 +85,11 @@ export function sightOf(
       const parsed = parsedOf(described!, row);
       problem = FAILED;
       const subject = { room, params, key, value: parsed.value, author: row.author };
+      if (parentOf !== undefined) {
+        const parent = parentOf(row, subject.value);
+        if (parent === undefined) return undefined;
+        Object.assign(subject, { parent });
+      }
       const verdict = verdictOf(rule, user, subject);
       if (typeof verdict === 'boolean') return verdict ? { shown: row } : undefined;
       const hides = hiddenBy(atOnce(verdict, 'a view'), parsed);
@@ -91,6 +102,29 @@ export function sightOf(
       warnings.warn(problem, { topic: name, room, key, error }, name);
       return undefined;
     }
+  };
+}
+
+/** The value that a view gets. Throws if the row does not fit. */
+export const valueForView = (topic: AnyTopic, row: LogRecord): unknown =>
+  parsedOf(topic, row).value;
+
+/** The result takes a child and its value, and returns the parent for its rule, unless that is hidden or missing. */
+function visibleParents(
+  services: Viewing,
+  user: User,
+  room: string,
+  link: ParentLink,
+): (child: LogRecord, value: unknown) => object | undefined {
+  const [topic, table] = splitName(link.parent.name);
+  const find = parentFinder(services.logs.of(topic, room).partition, room, link);
+  const see = sightOf(services, user, room, topic, table);
+  const described = topicOrTable(services.app, link.parent.name)!;
+  const valueOf = (row: LogRecord): unknown => valueForView(described, row);
+  return (child, value) => {
+    const parent = find(child, value);
+    const isShown = parent !== undefined && (see === undefined || see(parent) !== undefined);
+    return isShown ? parentForRule(link, parent, valueOf) : undefined;
   };
 }
 

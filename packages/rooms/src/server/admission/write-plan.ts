@@ -1,4 +1,5 @@
 /** Works out once what applies to users' writes to one room and topic, so that no write has to look it up. */
+import { ancestryOf, type Ancestry } from '../../app/ancestry.ts';
 import type { ActorKind, AnyTopic, Params, Rule, User, Write } from '../../app/rules.ts';
 import { tableOf } from '../../app/tables.ts';
 import { tableOfKey } from '../../queries/tables.ts';
@@ -20,6 +21,7 @@ export interface WritePlan {
   readonly params: Params<string> | undefined;
   /** Each of the following switches on a stage that other writes do not pass. */
   readonly hasView: boolean;
+  readonly ancestry: Ancestry | undefined;
   readonly hasHandler: boolean;
   readonly hasStream: boolean;
   readonly actorKind: ActorKind | undefined;
@@ -44,6 +46,7 @@ export function planOf(
     rule: table && rules?.write.get(table.name),
     params: rules?.params,
     hasView: table !== undefined && rules?.view?.has(table.name) === true,
+    ancestry: table && ancestryOf(app, rules?.view, table.name),
     hasHandler: handledTopics.has(topic.name),
     hasStream: rules?.streams !== undefined,
     actorKind: kindOfTopic(app, topic.name),

@@ -1,6 +1,7 @@
 /** One write of a page, from its frame to its answer. Its lane may ask for its decision several times. */
 import type { User } from '../../app/rules.ts';
 import { callOf, type Call } from '../../mutations/call.ts';
+import { tableOfKey } from '../../queries/tables.ts';
 import { EDITED_HEADER } from '../../records/changes.ts';
 import type { Content } from '../../records/room-record.ts';
 import type { DelayName, FromPage, MessageOf } from '../../wire/messages.ts';
@@ -152,6 +153,21 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   override dependsOn(key: string, change: LogRecord): boolean {
     if (this.scope === undefined || this.acceptedMs !== undefined) return true;
     return this.#runner?.dependsOn(key, change) ?? false;
+  }
+
+  /** A page may write a parent and then its child without waiting in between. */
+  override waitsForEarlier(): boolean {
+    const { ancestry, tableName } = this.#plan;
+    if (ancestry === undefined || this.call !== undefined) return false;
+    for (let earlier = this.previous; earlier !== undefined; earlier = earlier.previous) {
+      // A mutation has the turn of the whole room anyway.
+      if (earlier.scope !== undefined) continue;
+      const table = tableOfKey(earlier.key);
+      // That one has waited in the same way, unless it was refused before it had its turn.
+      if (table === tableName && earlier.markedRefusal === undefined) return false;
+      if (table !== tableName && ancestry.some((it) => it.table === table)) return true;
+    }
+    return false;
   }
 
   user(): MaybePromise<User> {

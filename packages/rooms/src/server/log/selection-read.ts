@@ -3,10 +3,18 @@ import type { Versioned } from '@odradek/client/versions';
 import type { Selection } from '../../queries/selection.ts';
 import { keyInTable, tableOfKey } from '../../queries/tables.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
-import type { StoredRow } from '../../store/state/row-format.ts';
 import { IndexCursor, type RowView } from './index-cursor.ts';
 import { LogRecord } from './log-record.ts';
 import { ROWS_PER_STEP, placeIn } from './select-rows.ts';
+
+export interface ChangeReceiver {
+  onChange(before: LogRecord | undefined, after: LogRecord | undefined): void;
+  /** What has been read so far does not hold any more. */
+  startAgain(): void;
+}
+
+/** Tells a read of changes until `close`. It may hold them back until `settle`, which comes before each step. */
+export type ChangeSource = (receiver: ChangeReceiver) => { settle?(): void; close(): void };
 
 export interface ReadRequest {
   readonly room: string;
@@ -15,6 +23,8 @@ export interface ReadRequest {
   readonly selection: Selection;
   /** It must not throw. */
   readonly view: RowView | undefined;
+  /** For a view that depends on more than the row. By default the read hears of the store's changes as they come. */
+  readonly changes?: ChangeSource | undefined;
 }
 
 export interface Selected {
@@ -25,6 +35,17 @@ export interface Selected {
   readonly last: string | undefined;
 }
 
+const changesOfRows =
+  (store: RoomStore, room: string): ChangeSource =>
+  ({ onChange }) => ({
+    close: store.rows.watchChanges(room, (before, after) =>
+      onChange(
+        before && new LogRecord({ room, row: before }),
+        after && new LogRecord({ room, row: after }),
+      ),
+    ),
+  });
+
 /** Close it. */
 export class SelectionRead {
   /** Of the rows that it holds. */
@@ -34,6 +55,7 @@ export class SelectionRead {
   readonly close: () => void;
   readonly #store: RoomStore;
   readonly #request: ReadRequest;
+  readonly #changes: ReturnType<ChangeSource>;
   /** By index key. */
   readonly #rows = new Map<string, LogRecord>();
   #count = 0;
@@ -47,22 +69,24 @@ export class SelectionRead {
     this.#request = request;
     this.#cursor = new IndexCursor(request.room, request.selection);
     this.#deletedAt = store.rooms.get(request.room).deletedAt;
-    this.close = store.rows.watchChanges(request.room, (before, after) => {
-      this.#changed(before, -1);
-      this.#changed(after, 1);
-      if (this.#rows.size > 2 * request.selection.limit + 1) this.#trim();
+    this.#changes = (request.changes ?? changesOfRows(store, request.room))({
+      onChange: (before, after) => {
+        this.#changed(before, -1);
+        this.#changed(after, 1);
+        if (this.#rows.size > 2 * request.selection.limit + 1) this.#trim();
+      },
+      startAgain: () => this.#startAgain(),
     });
+    this.close = this.#changes.close;
   }
 
   /** Returns the answer if it has it at this moment. */
   step(): Selected | undefined {
     const { room, selection } = this.#request;
     const { deletedAt } = this.#store.rooms.get(room);
-    if (deletedAt !== this.#deletedAt) {
-      this.#rows.clear();
-      [this.#deletedAt, this.#count, this.bytes] = [deletedAt, 0, 0];
-      this.#cursor = new IndexCursor(room, selection);
-    }
+    this.#changes.settle?.();
+    if (deletedAt !== this.#deletedAt) this.#startAgain();
+    this.#deletedAt = deletedAt;
     this.cost = 1;
     if (!this.#isDone) this.cost += this.#scan();
     if (!this.#isDone) return undefined;
@@ -72,6 +96,13 @@ export class SelectionRead {
       count: this.#count,
       last: this.#rows.size > keys.length ? keys.at(-1) : undefined,
     };
+  }
+
+  #startAgain(): void {
+    this.#rows.clear();
+    this.#count = 0;
+    this.bytes = 0;
+    this.#cursor = new IndexCursor(this.#request.room, this.#request.selection);
   }
 
   get #isDone(): boolean {
@@ -94,14 +125,14 @@ export class SelectionRead {
     return cost;
   }
 
-  #changed(row: StoredRow | undefined, sign: 1 | -1): void {
-    const { room, table, selection } = this.#request;
-    const key = row?.record.key ?? '';
-    if (!row?.record.value || tableOfKey(key) !== selection.table || keyInTable(key) === '') return;
-    const indexKey = placeIn(table, selection, key, row.record);
+  #changed(row: LogRecord | undefined, sign: 1 | -1): void {
+    const { table, selection } = this.#request;
+    const key = row?.key ?? '';
+    if (!row?.value || tableOfKey(key) !== selection.table || keyInTable(key) === '') return;
+    const indexKey = placeIn(table, selection, key, row);
     if (!this.#cursor.covers(indexKey)) return;
     this.#drop(indexKey);
-    const shown = this.#shown(new LogRecord({ room, row }));
+    const shown = this.#shown(row);
     if (shown === undefined) return;
     if (selection.limit === 0) this.#count += sign;
     else if (sign > 0) this.#put(indexKey, shown);

@@ -1,4 +1,5 @@
 /** Answers a query of the app's server code, with all rows or with what one user sees of them. */
+import { ancestryOf } from '../../app/ancestry.ts';
 import type { AnyTopic, User } from '../../app/rules.ts';
 import { RoomError } from '../../client/errors.ts';
 import type { Selection } from '../../queries/selection.ts';
@@ -15,6 +16,7 @@ import { RuleFailed } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
 import { whyUnreadable } from '../users/rule-evaluator.ts';
 import { shownTo } from './actor-records.ts';
+import { childChanges } from './child-changes.ts';
 import { warnOfAbsentTypes } from './held-types.ts';
 import { positionOf } from './queries/made-records.ts';
 
@@ -67,7 +69,10 @@ async function readInSteps(
   await whenIndexed(partition, room, selection);
   const store = await partition.ask((it) => it);
   const view = viewFor(services, request);
-  const read = new SelectionRead(store, { room, table, selection, view });
+  const ancestry = user && ancestryOf(services.app, services.app.rulesOf(room)?.view, table.name);
+  const changes =
+    ancestry && childChanges({ services, partition, store, room }, ancestry, selection, user);
+  const read = new SelectionRead(store, { room, table, selection, view, changes });
   const account = user && services.accounts.enter(user.id);
   const isWhole = (): boolean => !partition.router.rounds.isOpen(room);
   const step = (): (Answer & { readonly isWhole: boolean }) | undefined => {

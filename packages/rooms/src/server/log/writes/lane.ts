@@ -270,6 +270,8 @@ export class Lane {
     const { rows, partition } = this.#options;
     // Of the read rule. No row has been read yet, so a lost turn voids nothing.
     noteAnswer(write);
+    // The end of each write wakes the lane.
+    if (write.waitsForEarlier?.()) return false;
     if (rows.enter(write.room, claimOf(write), write)) return true;
     const blockers = rows.watch(write.room);
     if (blockers !== undefined)

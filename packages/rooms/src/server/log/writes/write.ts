@@ -121,6 +121,8 @@ export abstract class Write {
    * app's code decides.
    */
   dependsOn?(key: string, change: LogRecord): boolean;
+  /** Whether its decision needs a row that an earlier write of its lane has yet to change. */
+  waitsForEarlier?(): boolean;
   /** Asked before the row is read, so that not even the time of the answer tells a stranger what the room contains. */
   whyForbidden?(): MaybePromise<Refused | undefined>;
   /** Runs the reading of the row and `decide`, when the writer may have that much memory. */

@@ -24,6 +24,8 @@ export interface RowChange {
   /** The index keys of the two. */
   readonly from: string | undefined;
   readonly to: string | undefined;
+  /** Set if only a parent has changed. `before` and `after` are then the same version of the row (family-batch.ts). */
+  readonly isOfParent?: boolean;
 }
 
 /** For whom an answer is. */

@@ -1,8 +1,11 @@
 /** One `follow` of a query. It gives the answer its turns, its view, its changes and its memory. */
 import type { TimerHandle } from '@odradek/ports';
+import { ancestryOf } from '../../../app/ancestry.ts';
+import type { User } from '../../../app/rules.ts';
 import { tableOf } from '../../../app/tables.ts';
 import type { JoinedRoom } from '../../../operator/user-report.ts';
 import { joinName } from '../../../queries/tables.ts';
+import { digestTimeOf } from '../../../records/digest.ts';
 import type { Position } from '../../../records/room-record.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { View } from '../../admission/views.ts';
@@ -12,6 +15,7 @@ import { CopyComparison, type ComparedRows } from '../copy-comparison.ts';
 import { RoomRead, type Attempt, type ReadParts } from '../room-read.ts';
 import type { QueryWishes, SavedAnswer, SavedRequest } from '../saved-request.ts';
 import { SHOW_ALL, type Answer, type Beginning, type RowChange, type Scan } from './answer.ts';
+import type { ChildQuery } from './child-queries.ts';
 import { CopyAudit, type AuditResult, type Audited } from './copy-audit.ts';
 import { NO_ANSWER, createAnswer, viewFor } from './create-answer.ts';
 import type { HiddenNotice } from './hidden-notice.ts';
@@ -42,13 +46,20 @@ type State =
   | { readonly phase: 'scanning' | 'idle'; readonly view: View }
   | { readonly phase: 'asleep' | 'doubting' | 'ended' };
 
+/** Whether a change of a parent leaves a row as the user has seen it. */
+function isShownAlike(view: View, { before, after }: RowChange): boolean {
+  const [one, other] = [view(before!), view(after!)];
+  return one && other ? digestTimeOf(one) === digestTimeOf(other) : one === other;
+}
+
 interface Start extends QueryWishes {
   readonly after?: Position | undefined;
   readonly saved?: SavedAnswer;
 }
 
-export class LiveQuery extends RoomRead implements Member, RangeListener, Audited {
+export class LiveQuery extends RoomRead implements Member, RangeListener, Audited, ChildQuery {
   readonly kind: Member['kind'];
+  readonly isResumed: boolean;
   readonly #query: Query;
   readonly #sender: QuerySender;
   readonly #hiddenNotice: HiddenNotice;
@@ -58,6 +69,10 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
   #page: PageQueries | undefined;
   #tree: IntervalTree<RangeListener> | undefined;
   #intervals: readonly Interval<RangeListener>[] = [];
+  /** Set with the first answer if its rows have parents. */
+  #leaveChildQueries: (() => void) | undefined;
+  /** The user of the view in `#state`. */
+  #user: User | undefined;
   #comparison: CopyComparison | undefined;
   #chargedBytes = 0;
   /** The position of the page's copy, until the user is known. */
@@ -72,6 +87,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     const { after, saved, changes, differs, views, lists } = start;
     const { selection, isViewed } = query;
     this.kind = selection === undefined ? 'head' : selection.limit === Infinity ? 'table' : 'range';
+    this.isResumed = saved !== undefined;
     this.#query = query;
     this.#sender = new QuerySender(parts, { changes, differs, views, lists }, query, saved);
     this.#hiddenNotice = hiddenNotice;
@@ -93,6 +109,16 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     return this.#sender.news === 'rows';
   }
 
+  get selection(): Query['selection'] {
+    return this.#query.selection;
+  }
+
+  get viewer(): ChildQuery['viewer'] {
+    const state = this.#state;
+    if ('view' in state) return this.#user;
+    return state.phase === 'asleep' || state.phase === 'waking' ? 'unknown' : undefined;
+  }
+
   describe(): JoinedRoom['subscriptions'][number] {
     const topic = joinName(this.parts.partition.client.topic, this.#query.selection?.table ?? '');
     return { topic, isLive: this.#sender.isLive };
@@ -110,6 +136,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     this.#clearDeadline();
     this.#setAnswer(NO_ANSWER);
     this.#charge(0);
+    this.#leaveChildQueries?.();
     this.#page?.remove(this);
     this.#page = undefined;
     super.end();
@@ -135,6 +162,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
   }
 
   doubtView(): void {
+    this.#page?.settle();
     const state = this.#state;
     if (!this.#query.isViewed || state.phase === 'ended') return;
     this.#answer.doubt();
@@ -148,6 +176,11 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     if (this.#state.phase === 'asleep') this.#wake();
     const state = this.#state;
     const { before, after } = change;
+    if (change.isOfParent && state.phase !== 'waking') {
+      if (!('view' in state) || isShownAlike(state.view, change)) return;
+      // A page that cannot compare takes the rows of a whole table only in the order of the log.
+      if (this.kind === 'table' && !this.#sender.isComparable) return this.doubtView();
+    }
     this.#page?.touch(this);
     if (state.phase === 'waking') {
       state.changes.push(change);
@@ -269,16 +302,19 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
 
   async #open(attempt: Attempt, state: State): Promise<View> {
     const { membership, partition } = this.parts;
-    const { room } = membership;
+    const { room, page } = membership;
     const { selection, isViewed } = this.#query;
     if (isViewed) await this.#judgeCopy(attempt);
     while (selection && !(await attempt.step(() => isIndexed(partition, room, selection))))
       await attempt.until(() => false, BUILD_POLL_MS);
     const after = state.phase === 'starting' ? state.after : undefined;
     const isInLog = after === undefined || (await attempt.step(() => partition.reach(after)));
-    const plain = isViewed ? await this.presentView() : SHOW_ALL;
+    const user = isViewed ? await page.user() : undefined;
+    const plain = user ? viewFor(page.services, user, this.#sender, selection!) : SHOW_ALL;
     const view = this.#audit && selection!.limit === 0 ? this.#audit.sampling(plain) : plain;
     const open = (store: RoomStore): void => {
+      this.#page?.settle();
+      attempt.check();
       if (state.phase === 'starting') {
         const isDeleted = store.rooms.get(room).deletedAt > (after ?? Infinity);
         const beginning = this.#sender.begin(
@@ -290,6 +326,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
       }
       this.#answer.open(view);
       this.#state = { phase: 'scanning', view };
+      this.#user = user;
       if (state.phase === 'waking')
         for (const change of state.changes.splice(0)) this.onChange(change);
     };
@@ -299,12 +336,19 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
 
   #join(store: RoomStore, beginning: Beginning): void {
     const { membership, partition } = this.parts;
-    const { app } = membership.page.services;
+    const { services } = membership.page;
+    const { app } = services;
     const { selection } = this.#query;
     const all = RoomQueries.of(partition, store, membership.room);
     this.#page = all.join(membership, this);
-    this.#tree =
-      selection && all.treeOf(tableOf(app, partition.client.topic, selection.table)!, selection);
+    // The changes that wait are already in the store, which the new answer is going to read.
+    all.settle();
+    const table = selection && tableOf(app, partition.client.topic, selection.table)!;
+    this.#tree = table && all.treeOf(table, selection);
+    if (table && this.#query.isViewed) {
+      const ancestry = ancestryOf(app, app.rulesOf(membership.room)!.view, table.name);
+      this.#leaveChildQueries ??= ancestry && all.addChildQuery(services, this, ancestry);
+    }
     this.#setAnswer(createAnswer(this.#sender, selection, beginning));
   }
 
@@ -315,6 +359,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
 
   async #step(attempt: Attempt, pace: ScanPace, scan: Scan): Promise<void> {
     const run = (store: RoomStore): boolean => {
+      this.#page?.settle();
       attempt.check();
       if (!this.#sender.maySend || !pace.tryStep(store, scan)) return false;
       this.#keepUp();

@@ -34,6 +34,7 @@ interface Room {
   /** If so, `advanceSoon` is called afterwards. */
   waitsForRound(page: PageQueries): boolean;
   onEmpty(page: PageQueries, writer: string): void;
+  settle(): void;
 }
 
 export class PageQueries {
@@ -77,6 +78,11 @@ export class PageQueries {
       this.#room.onEmpty(this, this.#membership.page.output.writer!);
   }
 
+  /** Delivers the changes of rows with parents that have waited for the end of their batch. */
+  settle(): void {
+    this.#room.settle();
+  }
+
   touch(member: Member): void {
     this.#touched.add(member);
     this.advanceSoon();
@@ -104,6 +110,7 @@ export class PageQueries {
   #advance(store: RoomStore): void {
     const membership = this.#membership;
     const touched = this.#touched;
+    this.settle();
     membership.rouse();
     let isReady = true;
     for (const member of touched) {

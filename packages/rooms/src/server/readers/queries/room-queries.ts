@@ -1,4 +1,5 @@
 /** All live queries of one topic in one room. A change reaches only those whose ranges it touches. */
+import type { Ancestry } from '../../../app/ancestry.ts';
 import type { AnyTopic } from '../../../app/rules.ts';
 import { indexKeyOf, jsonOf } from '../../../queries/index-key.ts';
 import type { Selection } from '../../../queries/selection.ts';
@@ -8,8 +9,11 @@ import type { StoredRow } from '../../../store/state/row-format.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
 import { LogRecord } from '../../log/log-record.ts';
 import type { RoomListener } from '../../log/record-router.ts';
+import type { Services } from '../../services.ts';
+import type { PinnedChange } from '../family-batch.ts';
 import type { RoomAccess } from '../recipient.ts';
 import type { RowChange } from './answer.ts';
+import { ChildQueries, type ChildQuery } from './child-queries.ts';
 import { IntervalTree } from './interval-tree.ts';
 import { PageQueries, type Member } from './page-queries.ts';
 
@@ -32,6 +36,7 @@ const byStore = /*@__PURE__*/ new WeakMap<RoomStore, Map<string, RoomQueries>>()
 
 export class RoomQueries implements RoomListener {
   readonly #partition: FollowedPartition;
+  readonly #store: RoomStore;
   readonly #room: string;
   readonly #tables = new Map<string, WatchedTable>();
   /** By the key of the writer, which has one connection at a time. */
@@ -39,6 +44,8 @@ export class RoomQueries implements RoomListener {
   /** Those that wait for the end of a bridge's round. */
   readonly #waiting = new Set<PageQueries>();
   readonly #close: () => void;
+  /** Undefined until a query of rows with parents joins. */
+  #children: ChildQueries | undefined;
 
   /** `join` must follow. */
   static of(partition: FollowedPartition, store: RoomStore, room: string): RoomQueries {
@@ -49,6 +56,7 @@ export class RoomQueries implements RoomListener {
     const rooms = byStore.get(store) ?? new Map<string, RoomQueries>();
     byStore.set(store, rooms.set(room, this));
     this.#partition = partition;
+    this.#store = store;
     this.#room = room;
     const unwatch = store.rows.watchChanges(room, (before, after) => this.#onChange(before, after));
     partition.router.add(room, this);
@@ -65,6 +73,19 @@ export class RoomQueries implements RoomListener {
     this.#pages.set(writer, page);
     page.add(member);
     return page;
+  }
+
+  /** For a query whose rows have parents, after `join`. Returns a function that removes it. */
+  addChildQuery(services: Services, query: ChildQuery, ancestry: Ancestry): () => void {
+    this.#children ??= new ChildQueries(
+      { services, partition: this.#partition, store: this.#store, room: this.#room },
+      (change, affected) => this.#deliver(change, affected),
+    );
+    return this.#children.add(query, ancestry);
+  }
+
+  settle(): void {
+    this.#children?.settle();
   }
 
   onEmpty(page: PageQueries, writer: string): void {
@@ -112,11 +133,17 @@ export class RoomQueries implements RoomListener {
   }
 
   #onChange(...rows: [before: StoredRow | undefined, after: StoredRow | undefined]): void {
+    if (this.#children?.note(...rows)) return;
     const key = (rows[0] ?? rows[1])!.record.key!;
-    const table = this.#tables.get(tableOfKey(key));
-    const ownKey = keyInTable(key);
-    if (table === undefined || ownKey === '') return;
+    if (!this.#tables.has(tableOfKey(key)) || keyInTable(key) === '') return;
     const [before, after] = rows.map((row) => row && new LogRecord({ room: this.#room, row }));
+    this.#deliver({ key, before, after }, undefined);
+  }
+
+  /** With `affected`, only a parent has changed, and only these queries hear of it. */
+  #deliver({ key, before, after }: PinnedChange, affected: ReadonlySet<unknown> | undefined): void {
+    const table = this.#tables.get(tableOfKey(key))!;
+    const ownKey = keyInTable(key);
     let values: unknown[] | undefined;
     for (const { fields, tree } of table.indexes.values()) {
       if (tree.isEmpty) continue;
@@ -127,8 +154,8 @@ export class RoomQueries implements RoomListener {
       const touched = new Set<RangeListener>();
       if (from !== undefined) tree.collect(from, touched);
       if (to !== undefined && to !== from) tree.collect(to, touched);
-      const change = { key, before, after, from, to };
-      for (const listener of touched) listener.onChange(change);
+      const change = { key, before, after, from, to, isOfParent: affected !== undefined };
+      for (const listener of touched) if (affected?.has(listener) ?? true) listener.onChange(change);
     }
   }
 }

@@ -9,6 +9,7 @@ import { COSTS } from '../../users/accounts.ts';
 import type { Range } from '../differing-ranges.ts';
 import type { SavedAnswer } from '../saved-request.ts';
 import type { Answer, Beginning, Outlet, RowChange, Tools } from './answer.ts';
+import { DueChildren } from './due-children.ts';
 import { positionOf, tombstoneOf } from './made-records.ts';
 import { TableRows } from './table-rows.ts';
 
@@ -60,6 +61,8 @@ export class TableAnswer implements Answer {
    */
   readonly #owed = new Map<string, Position>();
   #owedBytes = 0;
+  /** `#sent` counts them as the view shows them now. */
+  #dueChildren: DueChildren | undefined;
   /** The stored tombstones behind this offset are sent. */
   readonly #tombstonesAfter: number;
   /** Whether the page certainly has the rows of `#sent`. If not, it checks their digest when it has caught up. */
@@ -85,7 +88,7 @@ export class TableAnswer implements Answer {
   }
 
   get bytes(): number {
-    return this.#rows.bytes + this.#owedBytes;
+    return this.#rows.bytes + this.#owedBytes + (this.#dueChildren?.bytes ?? 0);
   }
 
   get digest(): number {
@@ -103,6 +106,7 @@ export class TableAnswer implements Answer {
   }
 
   apply(change: RowChange): void {
+    if (change.isOfParent) return this.#applyOfParent(change);
     const { key, before, after } = change;
     const outlet = this.#outlet;
     const sent = this.#sent;
@@ -140,6 +144,21 @@ export class TableAnswer implements Answer {
     this.#outlet.send(records);
     if (history && records.length > 0 && this.#isVouchedFor && this.#owed.size === 0)
       history.add(records.at(-1)!.offset, this.#sent.digest);
+  }
+
+  /** A parent has shown or hidden a row, which stays at its offset. */
+  #applyOfParent({ key, before, after }: RowChange): void {
+    const outlet = this.#outlet;
+    if (!outlet.maySend) this.#stopAt(outlet.partition.nextOffset);
+    // A position no longer tells which rows a loop has.
+    outlet.history?.clear();
+    this.#recount?.add(before, -1);
+    this.#recount?.add(after, 1);
+    if (after!.offset > this.#sent.upTo) return;
+    this.#sent.add(before, -1);
+    const shown = this.#sent.add(after, 1);
+    if (this.hasWork) (this.#dueChildren ??= new DueChildren()).add(key);
+    else outlet.send([shown ?? tombstoneOf(key, positionOf(outlet.partition))]);
   }
 
   #stopAt(offset: number): void {
@@ -197,6 +216,8 @@ export class TableAnswer implements Answer {
   #catchUp(store: RoomStore, count: number): number {
     this.#copy = 'known';
     const sent = this.#sent;
+    const children = this.#dueChildren?.send(store, this.#outlet, sent.view!, sent.upTo, count);
+    if (this.#dueChildren?.isEmpty === false) return children!;
     const end = this.#outlet.partition.nextOffset;
     const range = { after: Math.max(sent.upTo, this.#tombstonesAfter), before: end };
     const deleted =
@@ -220,6 +241,6 @@ export class TableAnswer implements Answer {
     if (!this.hasWork) this.#rows.release();
     this.#send(records.sort((one, other) => one.offset - other.offset));
     this.#isVouchedFor ||= !this.hasWork;
-    return step.scanned + deleted.scanned;
+    return step.scanned + deleted.scanned + (children ?? 0);
   }
 }

@@ -1,0 +1,51 @@
+/** Decides whether the change of a parent can change what a user sees of the rows below it. It reads none of these. */
+import type { Ancestry } from '../../app/ancestry.ts';
+import type { User } from '../../app/rules.ts';
+import { splitName } from '../../queries/tables.ts';
+import { differsForRule } from '../admission/parent-fields.ts';
+import { valueForView, viewOf } from '../admission/views.ts';
+import type { LogRecord } from '../log/log-record.ts';
+import type { Services } from '../services.ts';
+import type { AncestorChange } from './family-batch.ts';
+
+export class AncestorEffect {
+  readonly #services: Services;
+  readonly #room: string;
+  readonly #ancestry: Ancestry;
+  readonly #change: AncestorChange;
+  readonly #byUser = new Map<User, 'hidden' | 'shown' | 'flipped'>();
+  #differsForRule: boolean | undefined;
+
+  constructor(services: Services, room: string, ancestry: Ancestry, change: AncestorChange) {
+    this.#services = services;
+    this.#room = room;
+    this.#ancestry = ancestry;
+    this.#change = change;
+  }
+
+  /** With `isResumed`, an earlier process has asked the rule of `childOf`, so nobody knows which fields that has read. */
+  reaches(user: User, isResumed = false): boolean {
+    if (!this.#byUser.has(user)) this.#byUser.set(user, this.#visibilityFor(user));
+    const visibility = this.#byUser.get(user);
+    if (visibility !== 'shown') return visibility === 'flipped';
+    const { before, after, level } = this.#change;
+    const link = this.#ancestry[level - 1]!.link!;
+    if (!link.hasRule) return false;
+    const { described } = this.#ancestry[level]!;
+    this.#differsForRule ??= differsForRule(link, before!, after!, (row) =>
+      valueForView(described, row),
+    );
+    return isResumed || this.#differsForRule;
+  }
+
+  #visibilityFor(user: User): 'hidden' | 'shown' | 'flipped' {
+    const { before, after, level } = this.#change;
+    const [topic, table] = splitName(this.#ancestry[level]!.described.name);
+    const view = viewOf(this.#services, user, this.#room, topic, table);
+    const isShown = (row: LogRecord | undefined): boolean =>
+      !!row?.value && (view === undefined || view(row) !== undefined);
+    const wasShown = isShown(before);
+    if (wasShown !== isShown(after)) return 'flipped';
+    return wasShown ? 'shown' : 'hidden';
+  }
+}

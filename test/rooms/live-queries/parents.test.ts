@@ -1,0 +1,282 @@
+/** Tests views that depend on a parent row. races.test.ts checks them under steady writes. */
+import {
+  childOf,
+  count,
+  defineApp,
+  mutation,
+  query,
+  table,
+  topic,
+  type LimitOptions,
+} from '@odradek/rooms/strict';
+import { ClientPage, WirePage, startBoard } from '@odradek/simulator/testing/rooms';
+import { describe, expect, it } from 'vitest';
+import { wholeTable } from '../../../packages/rooms/src/queries/selection.ts';
+import { nameOf } from '../../../packages/rooms/src/queries/virtual-topic.ts';
+import { DESCENDANTS_MAX } from '../../../packages/rooms/src/server/readers/family-batch.ts';
+import { watched } from '../../../packages/simulator/src/testing/client-page.ts';
+
+const ROOM = 'project/1';
+const BOB = { id: 'bob' };
+
+interface Issue {
+  readonly isPublic: boolean;
+  readonly owner?: string;
+  readonly title?: string;
+}
+interface Comment {
+  readonly issue: string;
+  readonly isInternal?: boolean;
+  readonly mail?: string;
+}
+
+const issues = topic<Issue>('issues', { keep: 'latest' });
+const comments = table<Comment>(issues, 'comments', { indexes: { byIssue: ['issue'] } });
+const likes = table<{ comment: string }>(issues, 'likes', {
+  indexes: { byComment: ['comment'] },
+  events: true,
+});
+
+/** Writes a comment and its issue, in the given order. */
+const writeBoth = mutation('writeBoth', {
+  topic: issues,
+  args: 'json',
+  async run(tx, args) {
+    const { isPublic, isChildFirst } = args as { isPublic: boolean; isChildFirst: boolean };
+    if (isChildFirst) await tx.table(comments).set('secret', { issue: 'a' });
+    await tx.set('a', { isPublic });
+    if (!isChildFirst) await tx.table(comments).set('secret', { issue: 'a' });
+  },
+});
+const like = mutation('like', {
+  topic: issues,
+  args: 'json',
+  run: async (tx, comment) => void (await tx.append(likes, { comment: comment as string })),
+});
+
+/** The public issue `a` has the comments a1 and a2, and the private issue `b` has b1. Each comment has a like. */
+async function start(limits: LimitOptions = {}) {
+  const calls = { ofComments: 0 };
+  const world = await startBoard(
+    defineApp({
+      topics: { issues, comments, likes },
+      limits,
+      authenticate: (_, { token }) => ({ id: token! }),
+      rooms: {
+        'project/:id': {
+          read: () => true,
+          write: { issues: () => true, comments: () => true },
+          mutations: [writeBoth, like],
+          view: {
+            issues: (_, { value }) => value.isPublic,
+            comments: childOf(issues, 'issue', (user, { value, parent }) => {
+              calls.ofComments++;
+              return parent.value.owner === user.id || (!value.isInternal && { except: ['mail'] });
+            }),
+            likes: childOf(comments, 'comment'),
+          },
+        },
+      },
+    }),
+  );
+  const server = world.servers[0]!.server!.room(ROOM);
+  const done = async (...writes: Promise<unknown>[]): Promise<void> => {
+    await world.result(Promise.all(writes));
+    await world.wait(1000);
+  };
+  const setIssue = (key: string, value: Issue | null) => server.publish(issues, { key, value });
+  const setComment = (key: string, value: Comment) => server.publish(comments, { key, value });
+  await done(setIssue('a', { isPublic: true }), setIssue('b', { isPublic: false }));
+  for (const key of ['a1', 'a2', 'b1'])
+    await done(setComment(key, { issue: key[0]!, mail: 'x' }), server.mutate(like, key));
+  const page = new ClientPage(world, 'bob');
+  const room = page.front().room(ROOM);
+  await page.lead();
+  return { world, server, calls, page, room, done, setIssue, setComment };
+}
+
+type Started = Awaited<ReturnType<typeof start>>;
+
+/** Opens every kind of answer. The result checks that each has exactly these comments, and returns their values. */
+async function openAll({ world, room, server }: Started) {
+  const window = watched(query(room, comments, { index: 'byIssue', limit: 10 }));
+  const total = watched(count(room, comments));
+  const all = watched(room.rows(comments));
+  const liked = watched(query(room, likes, { limit: 10 }));
+  const loop = new Map<string, unknown>();
+  void (async () => {
+    for await (const { key, value } of room.follow(comments, { from: 'earliest' }))
+      if (value) loop.set(key!, value);
+      else loop.delete(key!);
+  })().catch((error: unknown) => loop.set('error', error));
+  await world.wait(1000);
+  return async (...keys: string[]): Promise<unknown[]> => {
+    const values = keys.map((key) => all().rows.get(key)?.value);
+    const expected = Object.fromEntries(keys.map((key, at) => [key, values[at]]));
+    const read = await world.result(server.query(comments, { user: BOB }));
+    expect([...all().rows.keys()].sort()).toEqual(keys);
+    expect(Object.fromEntries(window().rows.map((it) => [it.key, it.value]))).toEqual(expected);
+    expect(Object.fromEntries(loop)).toEqual(expected);
+    expect([total().count, read.length]).toEqual([keys.length, keys.length]);
+    expect(liked().rows.map(({ value }) => value.comment)).toEqual(keys);
+    return values;
+  };
+}
+
+describe('children', () => {
+  it('and their children come and go with a parent, in every kind of answer', async () => {
+    const started = await start();
+    const { done, setIssue } = started;
+    const expectShown = await openAll(started);
+    await expectShown('a1', 'a2');
+    await done(setIssue('b', { isPublic: true }));
+    await expectShown('a1', 'a2', 'b1');
+    await done(setIssue('a', { isPublic: false }));
+    await expectShown('b1');
+    await done(setIssue('b', null), setIssue('a', { isPublic: true }));
+    await expectShown('a1', 'a2');
+  });
+
+  it('follow the fields of the parent that the rule reads, and move between parents', async () => {
+    const started = await start();
+    const { done, setIssue, setComment } = started;
+    const expectShown = await openAll(started);
+    await done(setComment('a2', { issue: 'a', isInternal: true }));
+    expect(await expectShown('a1')).toEqual([{ issue: 'a' }]);
+    await done(setIssue('a', { isPublic: true, owner: 'bob' }));
+    expect((await expectShown('a1', 'a2'))[0]).toEqual({ issue: 'a', mail: 'x' });
+    await done(setComment('a1', { issue: 'b' }), setComment('b1', { issue: 'a' }));
+    await expectShown('a2', 'b1');
+  });
+
+  it('are right after a parent has changed while the page was away', async () => {
+    const started = await start();
+    const { world, page, done, setIssue } = started;
+    const expectShown = await openAll(started);
+    page.setOffline(true);
+    await done(setIssue('a', { isPublic: false }), setIssue('b', { isPublic: true }));
+    page.setOffline(false);
+    await world.wait(3000);
+    await expectShown('b1');
+  });
+
+  it('leave in the same render as their parent', async () => {
+    const { world, room, done, setIssue } = await start();
+    const parents = query(room, issues);
+    const children = query(room, comments);
+    const total = count(room, comments);
+    const all = room.rows(comments);
+    const renders = new Set<string>();
+    const note = (): void => {
+      const sizes = [parents, children].map((it) => it.getSnapshot().rows.length);
+      renders.add([...sizes, total.getSnapshot().count, all.getSnapshot().rows.size].join());
+    };
+    for (const store of [parents, children, total, all]) store.subscribe(note);
+    await world.wait(1000);
+    renders.clear();
+    await done(setIssue('a', { isPublic: false }));
+    expect([...renders]).toEqual(['0,0,0,0']);
+  });
+
+  it.each([true, false])(
+    'are not sent between the rows of a mutation (the child comes first: %s)',
+    async (isChildFirst) => {
+      const { world, server, done } = await start();
+      const wire = await WirePage.open(world, 'bob');
+      const wishes = { after: undefined, changes: true, views: true, differs: false };
+      const id = await wire.follow(ROOM, nameOf('issues', wholeTable('comments')), wishes);
+      const secrets = () => wire.records(id).filter(({ key }) => key?.endsWith('secret'));
+      await done(server.mutate(writeBoth, { isPublic: false, isChildFirst }));
+      expect(secrets()).toEqual([]);
+      await done(server.mutate(writeBoth, { isPublic: true, isChildFirst }));
+      expect(secrets()).toHaveLength(1);
+    },
+  );
+
+  it('are read only if a change of their parent can matter', async () => {
+    const started = await start();
+    const { calls, done, setIssue, setComment } = started;
+    await done(...Array.from({ length: 50 }, (_, n) => setComment(`c${n}`, { issue: 'c' })));
+    await done(setIssue('c', { isPublic: true }));
+    await openAll(started);
+    calls.ofComments = 0;
+    await done(setIssue('a', { isPublic: true, title: 'renamed' }));
+    await done(setIssue('b', { isPublic: false, owner: 'bob' }));
+    expect(calls.ofComments).toBe(0);
+    await done(setIssue('a', { isPublic: false }));
+    expect(calls.ofComments).toBeLessThan(50);
+  });
+
+  it('also leave if they are too many to be passed on one by one', async () => {
+    const { world, room, done, setIssue, setComment } = await start();
+    const many = Array.from({ length: DESCENDANTS_MAX }, (_, n) => `many${n}`);
+    await done(...many.map((key) => setComment(key, { issue: 'a' })));
+    const total = watched(count(room, comments));
+    const window = watched(query(room, comments, { limit: 3 }));
+    await world.until(() => total().count === DESCENDANTS_MAX + 2);
+    await done(setIssue('a', { isPublic: false }), setIssue('b', { isPublic: true }));
+    await world.wait(3000);
+    expect([total().count, window().rows.map(({ key }) => key)]).toEqual([1, ['b1']]);
+  });
+
+  it('are those of the last moment in a slow read of server code', async () => {
+    const rate = { scannedRowsPerSecond: 50 };
+    const { world, server, done, setIssue, setComment } = await start({ user: rate });
+    const others = Array.from({ length: 600 }, (_, n) => `z${n}`);
+    await done(...others.map((key) => setComment(key, { issue: 'none' })));
+    const rows = server.query(comments, { user: BOB });
+    const total = server.count(comments, { user: BOB });
+    await world.wait(4000);
+    await done(setIssue('a', { isPublic: false }), setIssue('b', { isPublic: true }));
+    expect((await world.result(rows)).map(({ key }) => key)).toEqual(['b1']);
+    expect(await world.result(total)).toBe(1);
+  });
+});
+
+describe("a page's write", () => {
+  async function writer() {
+    const started = await start();
+    const { world, room } = started;
+    const write = async (key: string, value: Comment | null): Promise<unknown> => {
+      const sent = await world.result(room.publish(comments, { key, value }));
+      const { state, errorName, reason } = (await world.result(sent.settled())) as never;
+      return { state, errorName, reason };
+    };
+    return { ...started, write };
+  }
+
+  it('is refused under a hidden parent just as under a missing one', async () => {
+    const { write } = await writer();
+    const missing = await write('new', { issue: 'none' });
+    expect(missing).toMatchObject({ state: 'refused', errorName: 'NotAllowed' });
+    expect(await write('new', { issue: 'b' })).toEqual(missing);
+    expect(await write('a1', { issue: 'b' })).toEqual(missing);
+    expect(await write('b1', { issue: 'b' })).toEqual(missing);
+    expect(await write('new', { issue: '\u001fcomments\u001fa1' })).toEqual(missing);
+    expect(await write('new', { issue: 'a' })).toMatchObject({ state: 'sent' });
+  });
+
+  it('changes no hidden child', async () => {
+    const { world, server, write } = await writer();
+    expect(await write('b1', { issue: 'a' })).toMatchObject({ state: 'refused' });
+    await write('b1', null);
+    expect((await world.result(server.get(comments, 'b1')))?.value.issue).toBe('b');
+  });
+
+  it('is decided by the parent that the same page has written just before', async () => {
+    const { world, page, room } = await start();
+    page.setOffline(true);
+    const writes = await world.result(
+      Promise.all([
+        room.publish(issues, { key: 'c', value: { isPublic: true } }),
+        room.publish(comments, { key: 'c1', value: { issue: 'c' } }),
+        room.publish(comments, { key: 'c2', value: { issue: 'c' } }),
+        room.publish(issues, { key: 'c', value: { isPublic: false } }),
+        room.publish(comments, { key: 'c3', value: { issue: 'c' } }),
+      ]),
+    );
+    page.setOffline(false);
+    const outcomes = await world.result(Promise.all(writes.map((it) => it.settled())));
+    expect(outcomes.map(({ state }) => state)).toEqual(['sent', 'sent', 'sent', 'sent', 'refused']);
+  });
+});
