@@ -141,16 +141,16 @@ it('a count without a list goes at once if a counted row is hidden', async () =>
 it('a page cannot tell a hidden row from a missing one by listing it', async () => {
   const desk = await startDesk();
   const { world } = desk;
-  const boss = await StrictPage.open(desk, 'boss', { of: 'tickets', index: 'n', from: 0, limit: 1 });
+  const boss = await StrictPage.open(desk, 'boss', {
+    of: 'tickets',
+    index: 'n',
+    from: 0,
+    limit: 1,
+  });
   const [hidden] = [...boss.copies[1]!.draft.values()].filter(({ offset }) => offset >= 0);
   const wire = await WirePage.open(world, 'ann');
   wire.send({ type: 'join', room: ROOM });
-  const lists = [
-    [hidden!.offset, digestOf([hidden!])],
-    [10 ** 9, 1],
-    [5, 1, 4, 1],
-    [5],
-  ];
+  const lists = [[hidden!.offset, digestOf([hidden!])], [10 ** 9, 1], [5, 1, 4, 1], [5]];
   for (const digests of lists) {
     const id = wire.request({
       ...{ type: 'follow', room: ROOM, topic: nameFor({ of: 'tickets' }) },

@@ -130,7 +130,15 @@ export type FromPage =
    * Asks whether a stored copy of a room that is not joined may be kept. `after` is its latest record. Answered by
    * `checked`, or by `failed` if the server cannot tell now. `topic`, `views` and `lists` are as in `follow`.
    */
-  | { type: 'check'; id: number; room: string; topic: string; after: Position; views?: boolean; lists?: boolean }
+  | {
+      type: 'check';
+      id: number;
+      room: string;
+      topic: string;
+      after: Position;
+      views?: boolean;
+      lists?: boolean;
+    }
   /**
    * Asks whether the log still has what it has accepted from this writer, newest first. Answered by `verified`, or by
    * `failed`. The room need not be joined. Only for a server whose `welcome` has `verifies`.

@@ -76,7 +76,13 @@ const FIELDS: {
   count: { ...request, after: optional(position) },
   read: { id: number, offset: integer(-1, 1e15) },
   cancel: { id: number },
-  check: { ...request, topic: topicOrQuery, after: position, views: optional(boolean), lists: optional(boolean) },
+  check: {
+    ...request,
+    topic: topicOrQuery,
+    after: position,
+    views: optional(boolean),
+    lists: optional(boolean),
+  },
   review: { ...request, from: number, after: optional(position) },
   verify: {
     ...request,
