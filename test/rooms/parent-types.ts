@@ -10,14 +10,24 @@ const comments = table(issues, 'comments', {
 });
 const chat = topic('chat', { value: z.object({ text: z.string() }) });
 
+interface Account {
+  readonly id: string;
+  readonly role: string;
+}
+
 defineApp({
   topics: { issues, comments },
   authenticate: (request) => ({ id: request.url, role: 'guest' }),
   rooms: {
     'plain/:id': { read: () => true, view: { comments: childOf(issues, 'issue') } },
+    annotated: {
+      read: () => true,
+      view: { comments: childOf(issues, 'issue', (user: Account) => user.role === 'office') },
+    },
     'ruled/:id': {
       read: () => true,
       view: {
+        issues: (user, { value }) => value.owner === user.id,
         comments: childOf(issues, 'issue', (user, { value, parent, params }) => {
           expectTypeOf(user.role).toEqualTypeOf<string>();
           expectTypeOf(value.mail).toEqualTypeOf<string | undefined>();

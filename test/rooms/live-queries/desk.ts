@@ -1,5 +1,12 @@
 /** A room with tickets that have a view, in virtual time. It remembers all writes, so it knows each answer at each offset. */
-import { defineApp, table, topic, type LimitOptions, type ViewRule } from '@odradek/rooms/strict';
+import {
+  defineApp,
+  table,
+  topic,
+  type LimitOptions,
+  type User,
+  type ViewRule,
+} from '@odradek/rooms/strict';
 import { startBoard, type RoomsWorld } from '@odradek/simulator/testing/rooms';
 import { selectionOf, wholeTable } from '../../../packages/rooms/src/queries/selection.ts';
 import { headOf, nameOf } from '../../../packages/rooms/src/queries/virtual-topic.ts';
@@ -91,7 +98,7 @@ export class Desk {
     });
   }
 
-  protected furtherViews(): { notes?: ViewRule<unknown, unknown, Row> } {
+  protected furtherViews(): { notes?: ViewRule<User, unknown, Row> } {
     return {};
   }
 

@@ -1,11 +1,11 @@
 /** A desk whose notes are children of tickets. A note's price is the key of its ticket, and a rule hides a third of them. */
-import { childOf, type ViewRule } from '@odradek/rooms/strict';
+import { childOf, type User, type ViewRule } from '@odradek/rooms/strict';
 import { Desk, tickets, type Question, type Row, type TableName } from './desk.ts';
 
 const passesRule = (note: Row, ticket: Row): boolean => note.n % 3 !== ticket.n % 3;
 
 export class FamilyDesk extends Desk {
-  protected override furtherViews(): { notes: ViewRule<unknown, unknown, Row> } {
+  protected override furtherViews(): { notes: ViewRule<User, unknown, Row> } {
     return {
       notes: childOf(tickets, 'price', (_, { value, parent }) => passesRule(value, parent.value)),
     };

@@ -7,12 +7,24 @@ const [a, b, c, d, e] = [...'abcde'].map((name) => table(root, name, { indexes }
 const unindexed = table(root, 'unindexed');
 const unlisted = table(root, 'unlisted');
 const other = topic('other', { keep: 'latest' });
-const topics: Record<string, AnyTopic> = { root, a: a!, b: b!, c: c!, d: d!, e: e!, unindexed, other };
+const topics: Record<string, AnyTopic> = {
+  root,
+  a: a!,
+  b: b!,
+  c: c!,
+  d: d!,
+  e: e!,
+  unindexed,
+  other,
+};
 
 /** Takes the parent of each child. */
 function define(parents: Record<string, AnyTopic | undefined>): void {
   const view = Object.fromEntries(
-    Object.entries(parents).map(([name, parent]) => [name, childOf(parent as never, 'up' as never)]),
+    Object.entries(parents).map(([name, parent]) => [
+      name,
+      childOf(parent as never, 'up' as never),
+    ]),
   );
   defineApp({
     topics,

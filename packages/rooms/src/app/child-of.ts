@@ -1,6 +1,6 @@
 /** Declares a view that depends on a parent row. */
 import type { FieldOf, Queryable } from '../queries/api.ts';
-import type { AnyTopic, ViewRule, ViewedRow, Visibility } from './rules.ts';
+import type { AnyTopic, User, ViewRule, ViewedRow, Visibility } from './rules.ts';
 
 /** What the rule of `childOf` decides about. */
 export interface ChildRow<Value, P, Parent> extends ViewedRow<Value, P> {
@@ -23,6 +23,9 @@ type Unchecked = any;
  * Returns a view that shows a row exactly if the user may see its parent. The parent is the row of `parent` whose key is in
  * the child's `field`. Both must be in the same topic, and the child needs an index that begins with `field`. A row whose
  * parent is missing is hidden. `rule` can hide more, as any view can, and also gets the parent.
+ *
+ * TypeScript knows the type of `user` in `rule` if an earlier rule of the app has that parameter, as the parent's view
+ * usually does. Otherwise give it a type.
  *
  * @throws RangeError when an argument is invalid
  *
@@ -48,10 +51,10 @@ type Unchecked = any;
  * });
  * ```
  */
-export function childOf<U, P, In, Out, Parent>(
+export function childOf<U extends User, P, In, Out, Parent>(
   parent: Queryable<Unchecked, Parent>,
   field: NoInfer<FieldOf<Out>>,
-  rule?: NoInfer<(user: U, row: ChildRow<Out, P, Parent>) => Visibility<In>>,
+  rule?: (user: U, row: NoInfer<ChildRow<Out, P, Parent>>) => NoInfer<Visibility<In>>,
 ): ViewRule<U, P, In, Out> {
   if (parent?.keep !== 'latest' || typeof field !== 'string' || field === '')
     throw new RangeError(

@@ -155,7 +155,8 @@ export class RoomQueries implements RoomListener {
       if (from !== undefined) tree.collect(from, touched);
       if (to !== undefined && to !== from) tree.collect(to, touched);
       const change = { key, before, after, from, to, isOfParent: affected !== undefined };
-      for (const listener of touched) if (affected?.has(listener) ?? true) listener.onChange(change);
+      for (const listener of touched)
+        if (affected?.has(listener) ?? true) listener.onChange(change);
     }
   }
 }
