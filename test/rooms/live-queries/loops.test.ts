@@ -140,7 +140,10 @@ describe('a loop under a view', () => {
       await desk.world.wait(1000);
       after = wire.records(id).at(-1) ?? after;
       wire.connection.destroy();
-      return [...wire.all('reset').map(({ type }) => type), ...wire.records(id).map((it) => it.key)];
+      return [
+        ...wire.all('reset').map(({ type }) => type),
+        ...wire.records(id).map((it) => it.key),
+      ];
     };
     expect(await comeBack()).toEqual(['k0', 'k2']);
     await desk.put('tickets', 'k1', null);

@@ -12,12 +12,15 @@ import {
 import { ClientPage, WirePage, startBoard } from '@odradek/simulator/testing/rooms';
 import { describe, expect, it } from 'vitest';
 import { wholeTable } from '../../../packages/rooms/src/queries/selection.ts';
+import { keyInTable, storedKeyOf } from '../../../packages/rooms/src/queries/tables.ts';
 import { nameOf } from '../../../packages/rooms/src/queries/virtual-topic.ts';
 import { DESCENDANTS_MAX } from '../../../packages/rooms/src/server/readers/family-batch.ts';
 import { watched } from '../../../packages/simulator/src/testing/client-page.ts';
 
 const ROOM = 'project/1';
 const BOB = { id: 'bob' };
+const ALL_COMMENTS = nameOf('issues', wholeTable('comments'));
+const AS_COPY = { after: undefined, changes: true, views: true, differs: false };
 
 interface Issue {
   readonly isPublic: boolean;
@@ -28,6 +31,7 @@ interface Comment {
   readonly issue: string;
   readonly isInternal?: boolean;
   readonly mail?: string;
+  readonly pad?: string;
 }
 
 const issues = topic<Issue>('issues', { keep: 'latest' });
@@ -183,8 +187,7 @@ describe('children', () => {
     async (isChildFirst) => {
       const { world, server, done } = await start();
       const wire = await WirePage.open(world, 'bob');
-      const wishes = { after: undefined, changes: true, views: true, differs: false };
-      const id = await wire.follow(ROOM, nameOf('issues', wholeTable('comments')), wishes);
+      const id = await wire.follow(ROOM, ALL_COMMENTS, AS_COPY);
       const secrets = () => wire.records(id).filter(({ key }) => key?.endsWith('secret'));
       await done(server.mutate(writeBoth, { isPublic: false, isChildFirst }));
       expect(secrets()).toEqual([]);
@@ -192,6 +195,57 @@ describe('children', () => {
       expect(secrets()).toHaveLength(1);
     },
   );
+
+  it("are not sent within a bridge's round", async () => {
+    const started = await start();
+    const { world, done } = started;
+    const expectShown = await openAll(started);
+    const wire = await WirePage.open(world, 'bob');
+    const id = await wire.follow(ROOM, ALL_COMMENTS, AS_COPY);
+    const log = world.servers[0]!.server!.bridgePort().logOf('db');
+    const write = (position: number, key: string, json: object, hasMore: boolean) => {
+      const row = { key, value: Buffer.from(JSON.stringify(json)), version: 1, author: null };
+      const source = { position, transaction: '1', isOfTable: true, hasMore };
+      return done(log.write(ROOM, 'issues', [{ ...row, ...source }]));
+    };
+    await write(1, storedKeyOf('comments', 'secret'), { issue: 'a' }, true);
+    await write(2, 'b', { isPublic: true }, true);
+    await write(3, 'a', { isPublic: false }, false);
+    expect(wire.records(id).filter(({ key }) => key?.endsWith('secret'))).toEqual([]);
+    await expectShown('b1');
+  });
+
+  it('reach a slow page when it reads again', async () => {
+    const { world, done, setIssue, setComment } = await start();
+    const wire = await WirePage.open(world, 'bob');
+    const id = await wire.follow(ROOM, ALL_COMMENTS, AS_COPY);
+    wire.connection.pause();
+    const issue = 'a';
+    const pad = 'x'.repeat(50_000);
+    for (let n = 0; n < 20; n++) await done(setComment('long', { issue, pad }));
+    await done(setIssue('a', { isPublic: false }), setIssue('b', { isPublic: true }));
+    wire.connection.resume();
+    await world.wait(3000);
+    const copy = new Map(wire.records(id).map(({ key, value }) => [keyInTable(key ?? ''), value]));
+    expect([...copy].flatMap(([key, value]) => (value ? key : []))).toEqual(['b1']);
+  });
+
+  it('make a loop begin again that does not know its keys', async () => {
+    const { world, done, setIssue } = await start();
+    const wire = await WirePage.open(world, 'bob');
+    const wishes = { after: undefined, changes: false };
+    await wire.follow(ROOM, ALL_COMMENTS, wishes);
+    await done(setIssue('a', { isPublic: true, title: 'renamed' }));
+    expect(wire.all('reset')).toEqual([]);
+    await done(setIssue('b', { isPublic: true }));
+    expect(wire.all('reset')).toHaveLength(1);
+  });
+
+  it('are in a preload only under a visible parent', async () => {
+    const { world, server } = await start();
+    const preloaded = JSON.stringify(await world.result(server.preload(comments, { user: BOB })));
+    expect([preloaded.includes('a1'), preloaded.includes('b1')]).toEqual([true, false]);
+  });
 
   it('are read only if a change of their parent can matter', async () => {
     const started = await start();

@@ -348,6 +348,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     if (table && this.#query.isViewed) {
       const ancestry = ancestryOf(app, app.rulesOf(membership.room)!.view, table.name);
       this.#leaveChildQueries ??= ancestry && all.addChildQuery(services, this, ancestry);
+      this.#sender.hasParents = ancestry !== undefined;
     }
     this.#setAnswer(createAnswer(this.#sender, selection, beginning));
   }
@@ -372,6 +373,8 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
       const { waitMs } = pace;
       if (this.#sender.fallsBehind(waitMs)) this.#page?.touch(this);
       if (waitMs > 0) await attempt.until(() => false, waitMs);
+      if (this.#sender.waitsForRound)
+        await this.parts.partition.changes.until(() => !this.#sender.waitsForRound, BUILD_POLL_MS);
     } while (!(await attempt.step(inTurn)));
     attempt.check();
   }

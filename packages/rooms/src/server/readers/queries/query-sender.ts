@@ -41,6 +41,8 @@ export class QuerySender implements Outlet {
   told: number | undefined;
   /** Whether the page's copy may have what the view hides by now. */
   isSuspect = false;
+  /** Whether its rows have parents. */
+  hasParents = false;
   /** Of the user whose view is applied. */
   stamp: number;
   #toldStamp: number;
@@ -74,7 +76,12 @@ export class QuerySender implements Outlet {
   }
 
   get maySend(): boolean {
-    return this.#membership.maySend;
+    return this.#membership.maySend && !this.waitsForRound;
+  }
+
+  /** A bridge's round can span batches, and a later one may hide the parent of a row that an earlier one has written. */
+  get waitsForRound(): boolean {
+    return this.hasParents && this.partition.router.rounds.isOpen(this.room);
   }
 
   get isLive(): boolean {
