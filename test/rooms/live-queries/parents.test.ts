@@ -11,6 +11,7 @@ import {
 } from '@odradek/rooms/strict';
 import { ClientPage, WirePage, startBoard } from '@odradek/simulator/testing/rooms';
 import { describe, expect, it } from 'vitest';
+import { z } from 'zod';
 import { wholeTable } from '../../../packages/rooms/src/queries/selection.ts';
 import { keyInTable, storedKeyOf } from '../../../packages/rooms/src/queries/tables.ts';
 import { nameOf } from '../../../packages/rooms/src/queries/virtual-topic.ts';
@@ -35,7 +36,7 @@ interface Comment {
 }
 
 const issues = topic<Issue>('issues', { keep: 'latest' });
-const comments = table<Comment>(issues, 'comments', { indexes: { byIssue: ['issue'] } });
+const comments = table<Comment>(issues, 'comments', { indexes: { byIssue: ['issue', 'mail'] } });
 const likes = table<{ comment: string }>(issues, 'likes', {
   indexes: { byComment: ['comment'] },
   events: true,
@@ -285,6 +286,32 @@ describe('children', () => {
     expect((await world.result(rows)).map(({ key }) => key)).toEqual(['b1']);
     expect(await world.result(total)).toBe(1);
   });
+});
+
+it('finds the children by the key that their schema makes, also for a page without the schema', async () => {
+  const indexes = { byIssue: ['issue'] } as const;
+  const value = z.object({ issue: z.string().toLowerCase() });
+  const notes = table(issues, 'notes', { value, indexes });
+  const bare = table(topic('issues', { keep: 'latest' }), 'notes', { indexes });
+  const app = defineApp({
+    topics: { issues, notes },
+    authenticate: (_, { token }) => ({ id: token! }),
+    rooms: { 'project/:id': { read: () => true, view: { notes: childOf(issues, 'issue') } } },
+  });
+  const world = await startBoard(app);
+  const server = world.servers[0]!.server!.room(ROOM);
+  await world.result(server.publish(issues, { key: 'a', value: { isPublic: true } }));
+  await world.result(server.publish(notes, { key: 'upper', value: { issue: 'A' } }));
+  const page = new ClientPage(world, 'bob');
+  const room = page.front().room(ROOM);
+  const converted = watched(count(room, notes, { index: 'byIssue', where: { issue: 'a' } }));
+  const stored = watched(count(room, bare, { index: 'byIssue', where: { issue: 'A' } }));
+  await page.lead();
+  await world.wait(1000);
+  expect([converted().count, stored().count]).toEqual([1, 1]);
+  await world.result(server.publish(issues, { key: 'a', value: null }));
+  await world.wait(1000);
+  expect([converted().count, stored().count]).toEqual([0, 0]);
 });
 
 describe("a page's write", () => {

@@ -1,4 +1,5 @@
 /** Follows the chain of parents that the views of a room declare with `childOf`. */
+import { whyUnusable } from '../queries/index-problems.ts';
 import { splitName } from '../queries/tables.ts';
 import { parentLinkOf, type ParentLink } from './child-of.ts';
 import type { AnyTopic, App, MatchedRules } from './rules.ts';
@@ -37,7 +38,7 @@ export function ancestryOf(
 
 /** The fields of the index that finds the children of a row. */
 export const indexOfChildren = (child: AnyTopic, field: string): readonly string[] | undefined =>
-  Object.values(child.indexes ?? {}).find((fields) => fields.length === 1 && fields[0] === field);
+  Object.values(child.indexes ?? {}).find((fields) => fields[0] === field);
 
 /** `topics` has the app's topics and tables by the names of their rules. Throws RangeError. */
 export function checkParents(
@@ -63,9 +64,11 @@ export function checkParents(
     }
     if (chain.length > ANCESTORS_MAX + 1)
       throw invalid(`a chain may have ${ANCESTORS_MAX} parents, but is ${chain.join(', ')}`);
+    const problem = whyUnusable(child.value, [field]);
+    if (problem !== undefined) throw invalid(problem);
     if (indexOfChildren(child, field) === undefined)
       throw invalid(
-        `${child.name} needs an index to find the children of a row, such as { byParent: ['${field}'] }`,
+        `${child.name} needs an index that begins with the parent's key, such as { byParent: ['${field}'] }`,
       );
   }
 }

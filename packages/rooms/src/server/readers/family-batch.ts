@@ -8,6 +8,7 @@
  */
 import { indexOfChildren, type Ancestry, type Generation } from '../../app/ancestry.ts';
 import { ABOVE, partOf } from '../../queries/index-key.ts';
+import { indexingOf } from '../../queries/row-keys.ts';
 import type { IndexRange } from '../../queries/selection.ts';
 import { keyInTable, tableOfKey } from '../../queries/tables.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
@@ -108,7 +109,10 @@ export class FamilyBatch {
     budget: { rows: number; bytes: number },
   ): boolean {
     const fields = indexOfChildren(described, link!.field)!;
-    const selection = { table, fields, ranges: rangesOfChildren(parentKey), isDescending: false };
+    // In this way the index has the key that the view gets, also of a row that lacks a later field.
+    const indexing = indexingOf(described.value, fields) ?? 'stored';
+    const ranges = rangesOfChildren(parentKey);
+    const selection = { table, fields, indexing, ranges, isDescending: false };
     if (!this.#store.indexes.isBuilt(this.#room, selection)) return false;
     for (const cursor = new IndexCursor(this.#room, selection); !cursor.isAll;) {
       for (const { row } of cursor.read(this.#store, budget.rows + 1, undefined).rows) {

@@ -4,6 +4,7 @@
  */
 import type { Ancestry } from '../../../app/ancestry.ts';
 import type { User } from '../../../app/rules.ts';
+import { IndexedField } from '../../../queries/indexed-field.ts';
 import type { Selection } from '../../../queries/selection.ts';
 import { tableOfKey } from '../../../queries/tables.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
@@ -127,10 +128,14 @@ function selectsBelow(
   ancestry: Ancestry,
   { key, level }: AncestorChange,
 ): (selection: Selection) => boolean {
-  const { field } = ancestry[0]!.link!;
+  const { described, link } = ancestry[0]!;
+  const { field } = link!;
+  const { isConverted } = IndexedField.of(described.value, field);
   const own = rangesOfChildren(key);
-  return ({ fields, ranges }) =>
+  return ({ fields, indexing, ranges }) =>
     level > 1 ||
     fields[0] !== field ||
+    // A page without the schema selects by the stored value, which need not be the parent's key.
+    (isConverted && indexing !== 'output') ||
     ranges.some(([from, to]) => own.some(([first, end]) => from < end && first < to));
 }
