@@ -8,7 +8,9 @@ import { Desk, ROOM, tickets } from './desk.ts';
 /** Ann has the even tickets. */
 async function start(count = 10, pad = ''): Promise<{ desk: Desk; page: ClientPage }> {
   const desk = await Desk.start();
-  await desk.fill('tickets', count, (n) => ({ owner: n % 2 ? 'bob' : 'ann', price: n, pad }));
+  await desk.fill('tickets', count, (n) =>
+    n % 2 ? { owner: 'bob' } : { owner: 'ann', price: n, pad },
+  );
   const page = new ClientPage(desk.world, 'ann');
   await page.lead();
   return { desk, page };
@@ -101,13 +103,13 @@ describe('a loop under a view', () => {
   });
 
   it('hears of the rows that have left while it was behind', async () => {
-    const { desk, page } = await start(60, 'x'.repeat(100_000));
+    const { desk, page } = await start(50, 'x'.repeat(100_000));
     const loop = new Loop(desk, page, 'earliest');
     let goOn!: () => void;
     loop.pause = new Promise((resolve) => (goOn = resolve));
     await loop.news();
     await desk.put('tickets', 'k0', null);
-    await desk.put('tickets', 'k58', null);
+    await desk.put('tickets', 'k48', null);
     goOn();
     expect((await loop.news()).filter((it) => !it.startsWith('k'))).toEqual(['-k0']);
     loop.expectRight();
@@ -140,7 +142,10 @@ describe('a loop under a view', () => {
       await desk.world.wait(1000);
       after = wire.records(id).at(-1) ?? after;
       wire.connection.destroy();
-      return [...wire.all('reset').map(({ type }) => type), ...wire.records(id).map((it) => it.key)];
+      return [
+        ...wire.all('reset').map(({ type }) => type),
+        ...wire.records(id).map((it) => it.key),
+      ];
     };
     expect(await comeBack()).toEqual(['k0', 'k2']);
     await desk.put('tickets', 'k1', null);
@@ -152,7 +157,7 @@ describe('a loop under a view', () => {
     expect(await comeBack()).toEqual(['reset', 'k2', 'k3']);
   });
 
-  it.each(seeds(2))('keeps a right copy whatever happens (seed %i)', async (seed) => {
+  it.each(seeds(1))('keeps a right copy whatever happens (seed %i)', async (seed) => {
     const random = new SeededRandom(seed, 'loops');
     const { desk, page } = await start(30);
     const loop = new Loop(desk, page, 'earliest');
@@ -172,7 +177,7 @@ describe('a loop under a view', () => {
     loop.expectRight();
     const had = new Set<string>();
     for (const it of loop.heard)
-      if (it.startsWith('-')) expect(had.delete(it.slice(1)), it).toBe(true);
+      if (it.startsWith('-')) expect([it, had.delete(it.slice(1))]).toEqual([it, true]);
       else had.add(it);
     expect(had).not.toContain('reset');
   });

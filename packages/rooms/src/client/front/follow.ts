@@ -225,8 +225,7 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
     if (isAhead) this.#after = { offset, timestampMs };
     // A row that enters the view keeps its old offset.
     if (this.#rows && value) return this.#rows.add(record);
-    if (isAhead) this.#rows?.delete(key!);
-    return isAhead;
+    return isAhead && (this.#rows?.delete(key!) ?? true);
   }
 
   #add(id: string, record: CopiedRecord): void {

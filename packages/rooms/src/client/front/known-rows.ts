@@ -19,6 +19,8 @@ interface KnownRow {
 
 export class KnownRows {
   readonly #rows = new Map<string, KnownRow>();
+  /** Only a loop under a view is repaired. */
+  #wasRepaired = false;
 
   get isFull(): boolean {
     return this.#rows.size > ROWS_MAX;
@@ -40,8 +42,9 @@ export class KnownRows {
     return known?.offset !== row.offset || known.time !== time;
   }
 
-  delete(key: string): void {
-    this.#rows.delete(key);
+  /** Returns false for a row that has entered the view and left it again within a repair, so that the loop never got it. */
+  delete(key: string): boolean {
+    return this.#rows.delete(key) || !this.#wasRepaired;
   }
 
   /** Answers the server's `compare`. */
@@ -55,6 +58,7 @@ export class KnownRows {
 
   /** Obeys the server's `drop`: each pair of bounds is a range of offsets. */
   drop(bounds: readonly number[]): void {
+    this.#wasRepaired = true;
     for (const [at, rows] of this.#split(bounds).entries())
       if (at % 2 === 1) for (const row of rows) row.isDropped = true;
   }

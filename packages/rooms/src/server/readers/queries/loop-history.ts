@@ -33,7 +33,8 @@ export class LoopHistory {
 
   add(offset: number, digest: number): void {
     this.#digests.set(offset, digest);
-    if (this.#digests.size > POSITIONS_MAX) this.#digests.delete(this.#digests.keys().next().value!);
+    if (this.#digests.size > POSITIONS_MAX)
+      this.#digests.delete(this.#digests.keys().next().value!);
   }
 
   /** To be called when the loop's rows turn out to be wrong. A position then no longer tells what the loop has. */

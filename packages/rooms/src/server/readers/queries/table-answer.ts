@@ -113,6 +113,11 @@ export class TableAnswer implements Answer {
     if (row) return this.#send([row]);
     if (after && !outlet.isViewed) return outlet.send(this.hasWork ? [] : [after]);
     if (!had || (after === undefined && outlet.wishes.changes === false)) return;
+    if (this.#copy === 'claimed' && outlet.wishes.changes === false) {
+      // The loop may have had another view, and so never have seen this key. Its digest will tell.
+      this.#isVouchedFor = false;
+      return;
+    }
     const { offset, timestampMs } = after ?? positionOf(outlet.partition);
     if (!this.hasWork) return this.#send([tombstoneOf(key, { offset, timestampMs })]);
     this.#owed.set(key, { offset, timestampMs });
