@@ -225,8 +225,9 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
     if (isAhead) this.#after = { offset, timestampMs };
     // A row that enters the view keeps its old offset.
     if (this.#rows && value) return this.#rows.add(record);
-    // The children of a parent that is hidden now all leave at one offset.
-    return this.#rows?.delete(record) || isAhead;
+    // The children of a parent that is hidden now all leave at one offset, so at most the first is ahead.
+    const isNew = isAhead || this.#rows?.hasVersionUpTo(key!, offset) === true;
+    return isNew && (this.#rows?.delete(key!) ?? true);
   }
 
   #add(id: string, record: CopiedRecord): void {

@@ -19,6 +19,8 @@ interface KnownRow {
 
 export class KnownRows {
   readonly #rows = new Map<string, KnownRow>();
+  /** Only a loop under a view is repaired. */
+  #wasRepaired = false;
 
   get isFull(): boolean {
     return this.#rows.size > ROWS_MAX;
@@ -40,9 +42,13 @@ export class KnownRows {
     return known?.offset !== row.offset || known.time !== time;
   }
 
-  /** Takes a tombstone. Returns false if the loop lacks the row, or has a later version. */
-  delete({ key, offset }: RoomRecord): boolean {
-    return (this.#rows.get(key!)?.offset ?? Infinity) <= offset && this.#rows.delete(key!);
+  hasVersionUpTo(key: string, offset: number): boolean {
+    return (this.#rows.get(key)?.offset ?? Infinity) <= offset;
+  }
+
+  /** Returns false for a row that has entered the view and left it again within a repair, so that the loop never got it. */
+  delete(key: string): boolean {
+    return this.#rows.delete(key) || !this.#wasRepaired;
   }
 
   /** Answers the server's `compare`. */
@@ -56,6 +62,7 @@ export class KnownRows {
 
   /** Obeys the server's `drop`: each pair of bounds is a range of offsets. */
   drop(bounds: readonly number[]): void {
+    this.#wasRepaired = true;
     for (const [at, rows] of this.#split(bounds).entries())
       if (at % 2 === 1) for (const row of rows) row.isDropped = true;
   }
