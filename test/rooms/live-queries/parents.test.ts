@@ -296,17 +296,23 @@ it('finds the children by the key that their schema makes, also for a page witho
   const app = defineApp({
     topics: { issues, notes },
     authenticate: (_, { token }) => ({ id: token! }),
-    rooms: { 'project/:id': { read: () => true, view: { notes: childOf(issues, 'issue') } } },
+    rooms: {
+      'project/:id': {
+        read: () => true,
+        write: { notes: () => true },
+        view: { notes: childOf(issues, 'issue') },
+      },
+    },
   });
   const world = await startBoard(app);
   const server = world.servers[0]!.server!.room(ROOM);
   await world.result(server.publish(issues, { key: 'a', value: { isPublic: true } }));
-  await world.result(server.publish(notes, { key: 'upper', value: { issue: 'A' } }));
   const page = new ClientPage(world, 'bob');
   const room = page.front().room(ROOM);
   const converted = watched(count(room, notes, { index: 'byIssue', where: { issue: 'a' } }));
   const stored = watched(count(room, bare, { index: 'byIssue', where: { issue: 'A' } }));
   await page.lead();
+  await world.result(room.publish(bare, { key: 'upper', value: { issue: 'A' } }));
   await world.wait(1000);
   expect([converted().count, stored().count]).toEqual([1, 1]);
   await world.result(server.publish(issues, { key: 'a', value: null }));
