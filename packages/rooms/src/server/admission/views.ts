@@ -2,9 +2,10 @@
 import { withVersion } from '@odradek/client/versions';
 import { messageOf } from '@odradek/ports/errors';
 import { utf8Decode } from '@odradek/protocol/core';
+import { parentLinkOf, type ParentLink } from '../../app/child-of.ts';
 import type { AnyTopic, User, ViewRule, ViewedRow, Visibility } from '../../app/rules.ts';
-import { tableOf } from '../../app/tables.ts';
-import { joinName, keyInTable } from '../../queries/tables.ts';
+import { tableOf, topicOrTable } from '../../app/tables.ts';
+import { joinName, keyInTable, splitName } from '../../queries/tables.ts';
 import { hashOfText } from '../../records/digest.ts';
 import { HIDDEN_HEADER, VIEW_HEADER } from '../../records/keys.ts';
 import { fieldsOf, joinFields } from '../../records/patch.ts';
@@ -22,6 +23,8 @@ import {
   type Choice,
 } from './hidden-names.ts';
 import { atOnce, isAllKnown, knownRowOf, outputOf, type KnownRow } from './known-row.ts';
+import { parentForRule } from './parent-fields.ts';
+import { parentFinder } from './parent-rows.ts';
 import { isJson } from './validate-form.ts';
 
 /** How many different parts of one record are kept for further users. */
@@ -47,7 +50,7 @@ export interface Sight {
   readonly row: KnownRow;
 }
 
-type Viewing = Pick<Services, 'app' | 'warnings'>;
+type Viewing = Pick<Services, 'app' | 'warnings' | 'logs'>;
 
 /** What the views of all users share for one record. */
 interface Parsed {
@@ -73,12 +76,13 @@ export function viewOf(
 
 /** As `viewOf`, and says which fields are hidden. */
 export function sightOf(
-  { app, warnings }: Viewing,
+  services: Viewing,
   user: User,
   room: string,
   topic: string,
   table: string,
 ): ((row: LogRecord) => Sight | undefined) | undefined {
+  const { app, warnings } = services;
   const name = joinName(topic, table);
   const described = tableOf(app, topic, table);
   const rules = app.rulesOf(room);
@@ -86,6 +90,8 @@ export function sightOf(
   const rule = rules.view?.get(name);
   if (rule === undefined) return undefined;
   const { params } = rules;
+  const link = parentLinkOf(rule);
+  const parentOf = link && visibleParents(services, user, room, link);
   return (row) => {
     if (row.value === null || row.key === null) return undefined;
     const key = keyInTable(row.key);
@@ -94,6 +100,11 @@ export function sightOf(
       const parsed = parsedOf(described!, row);
       problem = FAILED;
       const subject = { room, params, key, value: parsed.row.output, author: row.author };
+      if (parentOf !== undefined) {
+        const parent = parentOf(row, subject.value);
+        if (parent === undefined) return undefined;
+        Object.assign(subject, { parent });
+      }
       const verdict = verdictOf(rule, user, subject);
       if (verdict === false) return undefined;
       if (verdict === true) return (parsed.whole ??= wholeSight(described!, row, parsed.row));
@@ -111,6 +122,29 @@ export function sightOf(
       warnings.warn(warningFor(error) ?? problem, { topic: name, room, key, error }, name);
       return undefined;
     }
+  };
+}
+
+/** The value that a view gets. Throws if the row does not fit. */
+export const valueForView = (topic: AnyTopic, row: LogRecord): unknown =>
+  parsedOf(topic, row).row.output;
+
+/** The result takes a child and its value, and returns the parent for its rule, unless that is hidden or missing. */
+function visibleParents(
+  services: Viewing,
+  user: User,
+  room: string,
+  link: ParentLink,
+): (child: LogRecord, value: unknown) => object | undefined {
+  const [topic, table] = splitName(link.parent.name);
+  const find = parentFinder(services.logs.of(topic, room).partition, room, link);
+  const see = sightOf(services, user, room, topic, table);
+  const described = topicOrTable(services.app, link.parent.name)!;
+  const valueOf = (row: LogRecord): unknown => valueForView(described, row);
+  return (child, value) => {
+    const parent = find(child, value);
+    const isShown = parent !== undefined && (see === undefined || see(parent) !== undefined);
+    return isShown ? parentForRule(link, parent, valueOf) : undefined;
   };
 }
 

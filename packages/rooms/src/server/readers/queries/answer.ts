@@ -14,6 +14,7 @@ import type { Viewer } from '../../log/index-cursor.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import type { ComparedRows } from '../copy-comparison.ts';
 import type { QueryWishes, SavedAnswer } from '../saved-request.ts';
+import type { LoopHistory } from './loop-history.ts';
 
 /** A change of a row, for one index. */
 export interface RowChange {
@@ -24,6 +25,8 @@ export interface RowChange {
   /** The index keys of the two as whole rows. */
   readonly from: string | undefined;
   readonly to: string | undefined;
+  /** Set if only a parent has changed. `before` and `after` are then the same version of the row (family-batch.ts). */
+  readonly isOfParent?: boolean;
 }
 
 /** For whom an answer is. */
@@ -33,6 +36,8 @@ export interface Outlet {
   readonly wishes: QueryWishes;
   readonly isViewed: boolean;
   readonly maySend: boolean;
+  /** Only a loop under a view has it. */
+  readonly history?: LoopHistory | undefined;
   /** As partial records. */
   send(records: readonly LogRecord[]): void;
   /** The number of the rows in a long first load. */
@@ -44,6 +49,8 @@ export interface Beginning {
   /** Its copy was right at this offset. */
   readonly after?: number | undefined;
   readonly differs?: boolean | undefined;
+  /** The digest of its rows at `after`, if the server remembers it. */
+  readonly digest?: number | undefined;
   /** It has everything so far. */
   readonly saved?: SavedAnswer | undefined;
 }
