@@ -30,6 +30,8 @@ export class Device {
   followed = new Map<string, Value>();
   loopError: unknown;
   isOnline = true;
+  /** Set when it connects, and at a recheck. Only then are the stored copies checked that no tab uses. */
+  isCheckDue = false;
   /** The texts that the user can see during the present step, and all keys that the user has ever seen. */
   readonly #allowed = new Set<string>();
 
@@ -38,7 +40,10 @@ export class Device {
     this.person = person;
     this.#earlier = earlier;
     this.page.client = earlier ?? this.page.client;
-    this.page.onConnection = (connection) => this.#watch(connection);
+    this.page.onConnection = (connection) => {
+      this.isCheckDue = true;
+      this.#watch(connection);
+    };
   }
 
   /** Opens a new tab on the same storage. */

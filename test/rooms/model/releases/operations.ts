@@ -127,7 +127,10 @@ async function otherRole(step: Step): Promise<unknown> {
   }));
   const rechecks = random.shuffled([own, ...others]).map((it) => site.server.recheck(it));
   await site.world.result(Promise.all(rechecks));
-  return { role: person.role, own, others: others.length, writes: await serverWrites(step) };
+  // Unused copies do not follow later writes, so they are compared only if there are none.
+  device.isCheckDue = random.happens(0.5);
+  const writes = device.isCheckDue ? [] : await serverWrites(step);
+  return { role: person.role, own, others: others.length, writes };
 }
 
 async function needlessRecheck({ site, device, random }: Step): Promise<unknown> {

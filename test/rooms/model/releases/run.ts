@@ -34,9 +34,11 @@ async function agree(site: Site): Promise<string[]> {
     try {
       for (const device of online) {
         expectEqual('connection', device.front.getSnapshot().connection, 'online');
-        await expectCleanStorage(site, device);
+        if (device.isCheckDue) await expectCleanStorage(site, device);
       }
-      return online.flatMap((device) => expectPage(site, device));
+      const compared = online.flatMap((device) => expectPage(site, device));
+      for (const device of online) device.isCheckDue = false;
+      return compared;
     } catch (error) {
       if (attempt === WAITS_MS.length - 1) throw error;
     }
