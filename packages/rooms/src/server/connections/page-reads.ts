@@ -14,7 +14,7 @@ import { failRequest } from '../readers/fail-request.ts';
 import type { SavedRequest } from '../readers/saved-request.ts';
 import { HiddenNotice } from '../readers/queries/hidden-notice.ts';
 import { LiveQuery } from '../readers/queries/live-query.ts';
-import { queryIn, topicIn } from '../readers/queries/query-names.ts';
+import { hasViews, queryIn, topicIn } from '../readers/queries/query-names.ts';
 import { NO_STAMP, isStamped, isSuspect, stampOf } from '../readers/queries/user-stamp.ts';
 
 const REQUESTS_PER_ROOM_MAX = 128;
@@ -54,7 +54,11 @@ export class PageReads implements ReadOwner {
     if (!services.app.topics.has(topic)) return void failUnknown(this.#page, { id, room, topic });
     const { partition } = services.logs.of(topic, room);
     const query = message.type === 'follow' ? queryIn(services, message) : undefined;
-    if (query && 'reason' in query) return fail(query.errorName, query.reason);
+    if (query && 'reason' in query) {
+      // This server can never compare the copy, and a deploy may have changed the view without changing the user.
+      if ('after' in message && hasViews(services.app, room, topic)) this.#takeBack(id);
+      return failRequest(this.#page, { id, room, topic }, query.errorName, query.reason);
+    }
     const problem =
       whyTooMany(membership, query !== undefined) ??
       account.whyFull(costOf(message.type === 'count') + (query?.bytes ?? 0));
@@ -119,8 +123,12 @@ export class PageReads implements ReadOwner {
     // It rejects only when the connection closes.
     if (user instanceof Promise) user.catch(() => {});
     const stamp = user instanceof Promise ? NO_STAMP : stampOf(this.#page.services, user);
-    if (isSuspect(after, stamp, this.hiddenNotice.doubtedMs(room)))
-      this.#page.output.send({ type: 'reset', id, cause: 'behind', hides: true });
+    if (isSuspect(after, stamp, this.hiddenNotice.doubtedMs(room))) this.#takeBack(id);
+  }
+
+  /** The page drops its copy, and shows nothing in its place. */
+  #takeBack(id: number): void {
+    this.#page.output.send({ type: 'reset', id, cause: 'behind', hides: true });
   }
 
   #add(parts: ReadParts, create: (parts: ReadParts) => Request): void {
