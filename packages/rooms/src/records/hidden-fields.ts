@@ -5,7 +5,8 @@
 import { versionOf, type Versions } from '@odradek/client/versions';
 import { utf8Encode } from '@odradek/protocol/utf8';
 import { headerText } from './changes.ts';
-import { HIDDEN_HEADER } from './keys.ts';
+import { HIDDEN_HEADER, VIEW_HEADER } from './keys.ts';
+import { fieldsOf } from './patch.ts';
 import type { Content } from './room-record.ts';
 
 type Headed = Pick<Content, 'headers'>;
@@ -52,4 +53,20 @@ export function hidingAs<Row extends Headed>(
   if (names.length === 0) return row;
   const header = { key: HIDDEN_HEADER, value: utf8Encode(JSON.stringify(names)) };
   return { ...row, headers: [...row.headers, header] };
+}
+
+/** Whether a view has cut `later`, and it lacks a value of `earlier`. Names are not compared, because a migration may have changed them. */
+export function mayHidePartOf(later: Content, earlier: Content): boolean {
+  if (headerText(later, VIEW_HEADER) === undefined) return false;
+  try {
+    const values = [...fieldsOf(later.value!).values()];
+    return [...fieldsOf(earlier.value!).values()].some((value) => {
+      const at = values.indexOf(value);
+      if (at >= 0) values.splice(at, 1);
+      return at < 0;
+    });
+  } catch {
+    // Values that are not JSON objects cannot be compared.
+    return true;
+  }
 }

@@ -1,6 +1,6 @@
 import { whenKnown, type MaybePromise } from '@odradek/client/maybe-promise';
 import { tableOfKey } from '../../queries/tables.ts';
-import { hidingAs } from '../../records/hidden-fields.ts';
+import { hidingAs, mayHidePartOf } from '../../records/hidden-fields.ts';
 import { updatedRow } from '../../records/updates.ts';
 import type { Loading, RoomMessage, Rows, RowsSnapshot } from '../api.ts';
 import type { CopyUpdate, Want } from '../link.ts';
@@ -76,12 +76,12 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     );
   }
 
-  /** The row has not gone, so it stays as this page has last understood it. */
-  ignores(record: CopiedRecord): boolean {
+  /** A row of a newer version has not gone. So it stays as this page has last understood it, unless a view may hide a part of that. */
+  ignores(record: CopiedRecord, known: CopiedRecord): boolean {
     const topic = this.tableOf(record.key!);
-    const isUnknown = !!topic && isNewer(topic, record);
-    if (isUnknown) skip(this.room, topic, record);
-    return isUnknown;
+    if (!topic || !isNewer(topic, record)) return false;
+    skip(this.room, topic, record);
+    return !mayHidePartOf(record, known);
   }
 
   /** As in a `Map`, a new row comes last, and a changed one stays where it is. */

@@ -17,7 +17,7 @@ export interface RecordKind<V> {
   /** Whether `run` gives the same for both. */
   isSameInput(one: CopiedRecord | undefined, other: CopiedRecord | undefined): boolean;
   /** Whether a record is ignored in favour of the one that it would replace. */
-  ignores?(record: CopiedRecord): boolean;
+  ignores?(record: CopiedRecord, known: CopiedRecord): boolean;
   placeOf(record: CopiedRecord, before: Entry<V> | undefined): number;
   /** Undefined if the record does not fit the topic. */
   decode(id: string, record: CopiedRecord): MaybePromise<RoomMessage<V> | undefined>;
@@ -90,7 +90,7 @@ export class RecordStore<V> {
     }
     for (const [id, record] of arrived) {
       const known = overlay.confirmed(id);
-      if (!isSameRecord(known, record) && !(known && record && this.#kind.ignores?.(record)))
+      if (!isSameRecord(known, record) && !(known && record && this.#kind.ignores?.(record, known)))
         overlay.confirm(id, record);
     }
   }
