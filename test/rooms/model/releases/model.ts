@@ -55,6 +55,12 @@ export const nameOf = ({ fields }: Release, id: string): string =>
 export const visibleFields = (release: Release, { role }: Person): Field[] =>
   release.fields.filter(({ id }) => !(id in release.hidden[role]));
 
+/** What the schema makes of a field. A `publish` stores that. */
+export function outputOf(field: Field, stored: string | undefined): string | undefined {
+  const text = stored ?? (field.hasDefault ? defaultOf(field) : undefined);
+  return field.isLowered ? text?.toLowerCase() : text;
+}
+
 /** Everybody sees the open rows and their own, and the office sees all. Nobody sees a row of a later version. */
 export function seenBy(
   person: Person,
@@ -67,8 +73,8 @@ export function seenBy(
     if (person.role !== 'office' && state !== 'open' && owner !== person.id) continue;
     const value: Record<string, string> = { owner, state };
     for (const field of visibleFields(release, person)) {
-      const text = values[field.id] ?? (field.hasDefault ? defaultOf(field) : undefined);
-      if (text !== undefined) value[field.name] = field.isLowered ? text.toLowerCase() : text;
+      const text = outputOf(field, values[field.id]);
+      if (text !== undefined) value[field.name] = text;
     }
     seen.set(key, value);
   }

@@ -3,7 +3,7 @@ import type { SeededRandom } from '@odradek/simulator/testing/rooms';
 import { ROOM } from './app.ts';
 import { CHANGES } from './changes.ts';
 import type { Device } from './device.ts';
-import { ROLES, keyOf, nameOf, textOf, versionOf, visibleFields } from './model.ts';
+import { ROLES, keyOf, nameOf, outputOf, secretsIn, textOf, versionOf, visibleFields } from './model.ts';
 import type { Field, Person, Question, Row } from './model.ts';
 import { expectEqual } from './readers.ts';
 import type { Site } from './site.ts';
@@ -52,7 +52,14 @@ export async function reload({ site, device, random }: Step): Promise<unknown> {
 function setRow(site: Site, key: string, row: Omit<Row, 'version'> | undefined): void {
   if (row === undefined) site.rows.delete(key);
   else site.rows.set(key, { ...row, version: versionOf(site.release) });
+  for (const [id, text] of Object.entries(row?.values ?? {}))
+    for (const secret of secretsIn(text)) site.fieldIds.set(secret, id);
   site.allowPresent();
+}
+
+function published(fields: readonly Field[], values: Row['values']): Row['values'] {
+  const outputs = fields.map((field) => [field.id, outputOf(field, values[field.id])]);
+  return Object.fromEntries(outputs.filter(([, text]) => text !== undefined));
 }
 
 /** Nothing waits for the pages between these writes. A row of a later version is left alone. */
@@ -81,7 +88,7 @@ export async function serverWrites(step: Step, count = 1 + step.random.below(6))
       await world.result(room.publish(staff, { key, value: null }));
     } else if (type === 'set') {
       const owner = random.pick(site.people).id;
-      setRow(site, key, { owner, state, values });
+      setRow(site, key, { owner, state, values: published(release.fields, values) });
       await world.result(room.publish(staff, { key, value: { owner, state, ...named } }));
     } else {
       setRow(site, key, { ...before!, state, values: { ...before!.values, ...values } });
@@ -106,7 +113,7 @@ async function pageWrite(step: Step): Promise<unknown> {
   const before = site.rows.get(key)!;
   const values = { ...before.values };
   for (const { id, name } of fields) if (name in value) values[id] = value[name]!;
-  setRow(site, key, { ...before, values });
+  setRow(site, key, { ...before, values: { ...values, ...(isWhole && published(fields, values)) } });
   const write = await site.world.result(
     isWhole ? room.publish(staff, { key, value }) : room.update(staff, key, value),
   );

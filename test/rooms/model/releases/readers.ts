@@ -3,7 +3,7 @@ import { deepStrictEqual } from 'node:assert';
 import { preloadedQuery } from '@odradek/rooms';
 import { optionsOf } from './app.ts';
 import type { Device } from './device.ts';
-import { answerTo, nameOf, secretsIn } from './model.ts';
+import { answerTo, nameOf, secretsIn, visibleFields } from './model.ts';
 import type { Person, Question, Release, Value } from './model.ts';
 import type { Site } from './site.ts';
 
@@ -54,7 +54,12 @@ export function expectPage(site: Site, device: Device): string[] {
 function expectOtherPage(site: Site, device: Device): string[] {
   const { person, queries, release } = device;
   const shown = [[...device.shown()], queries.map(({ rows }) => pairsOf(rows.getSnapshot().rows))];
-  expectNoneHidden(site, person, 'a page of another release', secretsIn(JSON.stringify(shown)));
+  // It keeps the earlier texts of a row that it cannot read any more.
+  const visible = visibleFields(site.release, person).map(({ id }) => id);
+  const doubtful = secretsIn(JSON.stringify(shown)).filter(
+    (secret) => !visible.includes(site.fieldIds.get(secret)!),
+  );
+  expectNoneHidden(site, person, 'a page of another release', doubtful);
   if (release === undefined || release.number > site.release.number) return ['other page'];
   const indexes = site.release.indexes.map((index) => fieldsOf(index, site.release));
   if (queries.every(({ question }) => indexes.includes(fieldsOf(question.index, release))))

@@ -26,6 +26,8 @@ export class Site {
     { id: 'otto', role: 'sales' },
   ];
   readonly rows = new Map<string, Row>();
+  /** By each secret text that a row has ever had, the id of its field. */
+  readonly fieldIds = new Map<string, string>();
   /** All so far. After a rollback, the running one is not the last. */
   readonly releases: Release[] = [FIRST_RELEASE];
   release = FIRST_RELEASE;
