@@ -3,7 +3,16 @@ import type { SeededRandom } from '@odradek/simulator/testing/rooms';
 import { ROOM } from './app.ts';
 import { CHANGES } from './changes.ts';
 import type { Device } from './device.ts';
-import { ROLES, keyOf, nameOf, outputOf, secretsIn, textOf, versionOf, visibleFields } from './model.ts';
+import {
+  ROLES,
+  keyOf,
+  nameOf,
+  outputOf,
+  secretsIn,
+  textOf,
+  versionOf,
+  visibleFields,
+} from './model.ts';
 import type { Field, Person, Question, Row } from './model.ts';
 import { expectEqual } from './readers.ts';
 import type { Site } from './site.ts';
@@ -113,7 +122,10 @@ async function pageWrite(step: Step): Promise<unknown> {
   const before = site.rows.get(key)!;
   const values = { ...before.values };
   for (const { id, name } of fields) if (name in value) values[id] = value[name]!;
-  setRow(site, key, { ...before, values: { ...values, ...(isWhole && published(fields, values)) } });
+  setRow(site, key, {
+    ...before,
+    values: { ...values, ...(isWhole && published(fields, values)) },
+  });
   const write = await site.world.result(
     isWhole ? room.publish(staff, { key, value }) : room.update(staff, key, value),
   );

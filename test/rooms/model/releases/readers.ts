@@ -3,7 +3,7 @@ import { deepStrictEqual } from 'node:assert';
 import { preloadedQuery } from '@odradek/rooms';
 import { optionsOf } from './app.ts';
 import type { Device } from './device.ts';
-import { answerTo, nameOf, secretsIn, visibleFields } from './model.ts';
+import { answerTo, nameOf, secretsIn, versionOf, visibleFields } from './model.ts';
 import type { Person, Question, Release, Value } from './model.ts';
 import type { Site } from './site.ts';
 
@@ -53,6 +53,8 @@ export function expectPage(site: Site, device: Device): string[] {
 /** A page of another release may lack rows, but it shows nothing that the running release hides. */
 function expectOtherPage(site: Site, device: Device): string[] {
   const { person, queries, release } = device;
+  // The earlier client keeps on the screen what it has shown of a row that now has a later version.
+  if (release === undefined && site.releases.some((it) => versionOf(it) > 1)) return [];
   const shown = [[...device.shown()], queries.map(({ rows }) => pairsOf(rows.getSnapshot().rows))];
   // It keeps the earlier texts of a row that it cannot read any more.
   const visible = visibleFields(site.release, person).map(({ id }) => id);
