@@ -2,6 +2,7 @@
  * The one way in which a server reads an index: in bounded steps, each of which has a price in rows. The caller decides
  * when the next step may run, and what to do about rows that change between two steps.
  */
+import { lacksField } from '../../queries/index-key.ts';
 import {
   hiddenPlacesOf,
   hideableIn,
@@ -109,10 +110,10 @@ export class IndexCursor {
     return placed && passed.includes(placed.indexKey) ? placed : undefined;
   }
 
-  /** Whether the viewer sees only a part of the row, and the steps so far have not passed the place of that part. */
+  /** Whether the viewer sees the row without one of the indexed fields, at a place that the steps so far have not passed. */
   missesPartOf(whole: LogRecord, viewer: Viewer): boolean {
     const placed = this.#placed(whole, undefined, viewer);
-    return placed !== undefined && !this.covers(placed.indexKey);
+    return placed !== undefined && lacksField(placed.indexKey) && !this.covers(placed.indexKey);
   }
 
   /** Undefined is the end. */
