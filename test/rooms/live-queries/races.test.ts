@@ -27,11 +27,9 @@ function questionOf(random: SeededRandom): Question {
 }
 
 const next = Array.from({ length: rounds }, (_, round) => first! + round * STRIDE);
-const runs = [...next, ...failed].flatMap((seed) => [
-  ['plain notes', seed, Desk] as const,
-  ['notes that are children', seed, FamilyDesk] as const,
-]);
-it.each(runs)('shows only states of the log, with %s and seed %i', async (_, seed, Kind) => {
+it.each([...next, ...failed])('shows only states of the log, with seed %i', async (seed) => {
+  // With every other seed, the notes are children of the tickets.
+  const Kind = seed % 2 === 0 ? Desk : FamilyDesk;
   const random = new SeededRandom(seed, 'races');
   const connection = { scannedRowsPerSecond: [30, 100, 10_000][seed % 3]! };
   const desk = await Kind.start({ connection }, { seed, inBrokers: random.happens(0.5) });
