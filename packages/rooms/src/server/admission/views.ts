@@ -217,9 +217,12 @@ function shownAs(
 ): LogRecord {
   const names = filled.length === 0 ? '' : JSON.stringify(filled);
   const text = isJson(topic) ? utf8Decode(value) : value.join();
-  const headers = [textHeader(VIEW_HEADER, hashOfText(text + names).toString(36)), ...others];
+  const { version = 1 } = topic;
+  // After a rollback the same text can come in an earlier version, which more pages can read.
+  const checksum = hashOfText(text + names + (version > 1 ? version : ''));
+  const headers = [textHeader(VIEW_HEADER, checksum.toString(36)), ...others];
   if (names !== '') headers.push(textHeader(HIDDEN_HEADER, names));
-  return record.with({ value, headers: withVersion(headers, topic.version ?? 1) });
+  return record.with({ value, headers: withVersion(headers, version) });
 }
 
 function warningFor(error: unknown): string | undefined {
