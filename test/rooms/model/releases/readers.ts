@@ -3,7 +3,7 @@ import { deepStrictEqual } from 'node:assert';
 import { preloadedQuery } from '@odradek/rooms';
 import { optionsOf } from './app.ts';
 import type { Device } from './device.ts';
-import { answerTo, nameOf, secretsIn, versionOf, visibleFields } from './model.ts';
+import { answerTo, isKey, nameOf, secretsIn, versionOf } from './model.ts';
 import type { Person, Question, Release, Value } from './model.ts';
 import type { Site } from './site.ts';
 
@@ -31,8 +31,9 @@ export function expectPage(site: Site, device: Device): string[] {
   if (device.release !== release) return expectOtherPage(site, device);
   const seen = site.seenBy(person);
   expectEqual(`the rows of ${person.id}`, device.shown(), seen);
-  expectEqual(`the error of ${person.id}'s loop`, device.loopError, undefined);
-  expectEqual(`the loop of ${person.id}`, device.followed, seen);
+  // A loop ends with an error when it meets a later version, which was deployed before a rollback.
+  if (!String(device.loopError).includes('it needs a newer version of the app'))
+    expectEqual(`the loop of ${person.id}`, device.loopError ?? device.followed, seen);
   return queries.flatMap(({ question, ...stores }) => {
     const all = answerTo(question, release, seen);
     const { rows, isComplete, hasMore } = stores.rows.getSnapshot();
@@ -57,9 +58,9 @@ function expectOtherPage(site: Site, device: Device): string[] {
   if (release === undefined && site.releases.some((it) => versionOf(it) > 1)) return [];
   const shown = [[...device.shown()], queries.map(({ rows }) => pairsOf(rows.getSnapshot().rows))];
   // It keeps the earlier texts of a row that it cannot read any more.
-  const visible = visibleFields(site.release, person).map(({ id }) => id);
+  const hidden = site.release.hidden[person.role];
   const doubtful = secretsIn(JSON.stringify(shown)).filter(
-    (secret) => !visible.includes(site.fieldIds.get(secret)!),
+    (secret) => isKey(secret) || site.fieldIds.get(secret)! in hidden,
   );
   expectNoneHidden(site, person, 'a page of another release', doubtful);
   if (release === undefined || release.number > site.release.number) return ['other page'];
