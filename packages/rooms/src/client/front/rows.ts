@@ -78,10 +78,15 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
 
   /** A row of a newer version has not gone. So it stays as this page has last understood it, unless a view may hide a part of that. */
   ignores(record: CopiedRecord, known: CopiedRecord): boolean {
+    return this.reportIfNewer(record) && !mayHidePartOf(record, known);
+  }
+
+  /** Returns whether the record is of a newer version than this page knows. */
+  protected reportIfNewer(record: CopiedRecord): boolean {
     const topic = this.tableOf(record.key!);
-    if (!topic || !isNewer(topic, record)) return false;
-    skip(this.room, topic, record);
-    return !mayHidePartOf(record, known);
+    const isUnknown = !!topic && isNewer(topic, record);
+    if (isUnknown) skip(this.room, topic, record);
+    return isUnknown;
   }
 
   /** As in a `Map`, a new row comes last, and a changed one stays where it is. */

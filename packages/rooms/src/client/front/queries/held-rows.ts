@@ -79,7 +79,7 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
 
   /** Each reader decodes the rows that it shows, with its own description. */
   override decode(_: string, record: CopiedRecord): RoomMessage<unknown> {
-    this.ignores(record);
+    this.reportIfNewer(record);
     return record as never;
   }
 
