@@ -4,6 +4,7 @@
  */
 
 export const KNOWN_BUGS: readonly { readonly name: string }[];
+export const RELEASE_BUGS: readonly { readonly name: string; readonly seed: number }[];
 export const ROOM_BUGS: readonly {
   readonly name: string;
   readonly seed: number;

@@ -12,7 +12,9 @@ export interface RoomBug extends Pick<KnownBug, 'name' | 'what' | 'edits'> {
 
 const ROOMS = 'packages/rooms/src';
 
-const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
+export type RoomEdit = Omit<RoomBug, 'edits'> & SourceEdit;
+
+const BUGS: readonly RoomEdit[] = [
   {
     name: 'rooms.unknownFields',
     what: 'updates of server code, backends and mutations store fields that the schema lacks',
@@ -188,7 +190,9 @@ const BUGS: readonly (Omit<RoomBug, 'edits'> & SourceEdit)[] = [
   },
 ];
 
-export const ROOM_BUGS: readonly RoomBug[] = BUGS.map(({ file, find, replace, ...bug }) => {
+export function roomBugOf({ file, find, replace, ...bug }: RoomEdit): RoomBug {
   const isPlanted = `(globalThis.plantedBug === '${bug.name}')`;
   return { ...bug, edits: [{ file, find, replace: replace.replaceAll('PLANTED', isPlanted) }] };
-});
+}
+
+export const ROOM_BUGS: readonly RoomBug[] = BUGS.map(roomBugOf);

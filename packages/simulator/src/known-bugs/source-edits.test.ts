@@ -1,6 +1,13 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { ACTOR_BUGS, applyEdits, KNOWN_BUGS, occurrencesOf, ROOM_BUGS } from './index.ts';
+import {
+  ACTOR_BUGS,
+  applyEdits,
+  KNOWN_BUGS,
+  occurrencesOf,
+  RELEASE_BUGS,
+  ROOM_BUGS,
+} from './index.ts';
 
 const root = new URL('../../../../', import.meta.url);
 
@@ -28,7 +35,7 @@ Then check that the simulator still finds the bug: ${searchFor(bug)}
 `;
 
 describe('the source edits of the known bug', () => {
-  it.each([...KNOWN_BUGS, ...ACTOR_BUGS, ...ROOM_BUGS])(
+  it.each([...KNOWN_BUGS, ...ACTOR_BUGS, ...ROOM_BUGS, ...RELEASE_BUGS])(
     '$name fit the production code',
     ({ name, edits }) => {
       expect(edits.length).toBeGreaterThan(0);

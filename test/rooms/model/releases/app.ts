@@ -1,5 +1,5 @@
 /** Makes the app of a release, as its developer would write it. */
-import { defineApp, topic, type App, type Topic } from '@odradek/rooms';
+import { childOf, defineApp, table, topic, type App, type Topic } from '@odradek/rooms';
 import { z } from 'zod';
 import { defaultOf, nameOf, versionOf, visibleFields } from './model.ts';
 import type { Field, Person, Question, Release, Value } from './model.ts';
@@ -34,6 +34,13 @@ export function topicOf(release: Release): Staff {
   return topic('staff', options as never) as never;
 }
 
+/** No release changes this table. */
+export const remarksOf = (staff: Staff): Staff =>
+  table(staff as never, 'remarks', {
+    value: z.object({ of: z.string(), text: z.string() }),
+    indexes: { byRow: ['of'] },
+  }) as never;
+
 /** The options of `query` and `count`. */
 export function optionsOf({ index, equals, order, limit }: Question, release: Release): never {
   const where = equals === undefined ? {} : { [nameOf(release, index[0]!)]: equals };
@@ -52,14 +59,16 @@ export function appOf(release: Release, people: readonly Person[], limits: objec
   const view = (person: Person, { value }: { value: Value }): boolean | object =>
     (person.role === 'office' || value['state'] === 'open' || value['owner'] === person.id) &&
     fieldsFor(person, release);
+  const staff = topicOf(release);
+  const views = { staff: view, remarks: childOf(staff as never, 'of' as never) };
   return defineApp({
-    topics: { staff: topicOf(release) },
+    topics: { staff, remarks: remarksOf(staff) },
     authenticate: (_, { token }) => structuredClone(people.find(({ id }) => id === token)),
     rooms: {
       'firm/:id': {
         read: () => true,
         write: { staff: () => true },
-        view: { staff: view as never },
+        view: views as never,
       },
     },
     limits,

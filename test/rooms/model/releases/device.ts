@@ -4,7 +4,7 @@ import { count, query } from '@odradek/rooms';
 import type { CountSnapshot, LiveStore, Query, Room } from '@odradek/rooms';
 import type { RoomFront } from '@odradek/rooms/client';
 import { ClientPage, type RoomsWorld } from '@odradek/simulator/testing/rooms';
-import { ROOM, optionsOf, topicOf, type Staff } from './app.ts';
+import { ROOM, optionsOf, remarksOf, topicOf, type Staff } from './app.ts';
 import { isKey, secretsIn, type Person, type Question, type Release, type Value } from './model.ts';
 
 /** The client of an earlier version of the package. */
@@ -23,6 +23,7 @@ export class Device {
   /** Undefined for the earlier client, which has no schema. */
   release: Release | undefined;
   staff!: Staff;
+  remarks!: Staff;
   front!: RoomFront;
   room!: Room;
   queries: OpenQuery[] = [];
@@ -60,6 +61,9 @@ export class Device {
     this.room.rows(this.staff).subscribe(() => {});
     if (this.#earlier !== undefined) return;
     this.release = release;
+    this.remarks = remarksOf(this.staff);
+    this.room.rows(this.remarks).subscribe(() => {});
+    count(this.room, this.remarks as never).subscribe(() => {});
     this.queries = questions.map((question) => {
       const options = optionsOf(question, release);
       const rows = query<never, Value>(this.room, this.staff as never, options);
@@ -81,8 +85,8 @@ export class Device {
   }
 
   /** The values of the rows that it shows, by key. */
-  shown(): Map<string, Value> {
-    const { rows } = this.room.rows(this.staff).getSnapshot();
+  shown(of = this.staff): Map<string, Value> {
+    const { rows } = this.room.rows(of).getSnapshot();
     return new Map(Array.from(rows.values(), ({ key, value }) => [key!, value]));
   }
 

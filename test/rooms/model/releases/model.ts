@@ -35,6 +35,9 @@ export interface Row {
   readonly values: Readonly<Record<string, string>>;
 }
 
+/** It is visible exactly if the row with the key `of` is. */
+export type Remark = { readonly of: string; readonly text: string };
+
 /** A row's value as a page shows it. */
 export type Value = Readonly<Record<string, string>>;
 
@@ -80,6 +83,11 @@ export function seenBy(
   }
   return seen;
 }
+
+export const remarksOn = (
+  seen: ReadonlyMap<string, Value>,
+  remarks: ReadonlyMap<string, Remark>,
+): Map<string, Remark> => new Map([...remarks].filter(([, { of }]) => seen.has(of)));
 
 /** Returns all rows, whatever the limit. A row needs the index's first field, and a later field that is missing comes first. */
 export function answerTo(

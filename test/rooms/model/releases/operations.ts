@@ -1,6 +1,6 @@
 /** The table of what happens to an app and its users. Each entry returns what it has done, or undefined if it has found nothing to do. */
 import type { SeededRandom } from '@odradek/simulator/testing/rooms';
-import { ROOM } from './app.ts';
+import { ROOM, remarksOf } from './app.ts';
 import { CHANGES } from './changes.ts';
 import type { Device } from './device.ts';
 import {
@@ -27,6 +27,7 @@ export interface Step {
 type Operation = readonly [weight: number, run: (step: Step) => unknown];
 
 const KEYS = 12;
+const REMARKS = 10;
 const TEXTS_PER_STEP = 1000;
 /** Their order differs from that in lower case. */
 const LETTERS = ['a', 'B', 'd', 'E'];
@@ -103,6 +104,23 @@ export async function serverWrites(step: Step, count = 1 + step.random.below(6))
       setRow(site, key, { ...before!, state, values: { ...before!.values, ...values } });
       await world.result(room.update(staff, key, { state, ...named }));
     }
+  }
+  return writes;
+}
+
+/** A remark may move to another row, or belong to one that does not exist. */
+async function remarkWrites(step: Step): Promise<unknown> {
+  const { site, random } = step;
+  const newText = textsOf(step);
+  const writes: unknown[] = [];
+  for (let left = 1 + random.below(5); left > 0; left--) {
+    const key = keyOf(KEYS + random.below(REMARKS));
+    const value = random.happens(0.15) ? null : { of: keyOf(random.below(KEYS)), text: newText() };
+    if (value === null) site.remarks.delete(key);
+    else site.remarks.set(key, value);
+    site.allowPresent();
+    writes.push([key, value]);
+    await site.world.result(site.room.publish(remarksOf(site.staff), { key, value }));
   }
   return writes;
 }
@@ -200,6 +218,7 @@ function setOnline({ device }: Step, isOnline: boolean): true | undefined {
 
 export const OPERATIONS: Readonly<Record<string, Operation>> = {
   'writes of the server': [10, (step) => serverWrites(step)],
+  'writes of remarks': [6, remarkWrites],
   'write of a page': [10, pageWrite],
   reload: [16, reload],
   offline: [3, (step) => setOnline(step, false)],

@@ -1,7 +1,7 @@
 /** Compares each reader with the model. Each function throws if they differ. */
 import { deepStrictEqual } from 'node:assert';
-import { preloadedQuery } from '@odradek/rooms';
-import { optionsOf } from './app.ts';
+import { count, preloadedQuery } from '@odradek/rooms';
+import { optionsOf, remarksOf } from './app.ts';
 import type { Device } from './device.ts';
 import { answerTo, isKey, nameOf, secretsIn, versionOf } from './model.ts';
 import type { Person, Question, Release, Value } from './model.ts';
@@ -24,10 +24,21 @@ function expectNoneHidden(site: Site, person: Person, subject: string, secrets: 
 const fieldsOf = (index: readonly string[], release: Release): string =>
   index.map((id) => nameOf(release, id)).join();
 
+function expectRemarks(site: Site, device: Device): void {
+  const { person, room, remarks } = device;
+  const seen = site.remarksSeenBy(person);
+  expectEqual(
+    `the remarks of ${person.id}`,
+    { rows: device.shown(remarks), count: count(room, remarks as never).getSnapshot().count },
+    { rows: seen, count: seen.size },
+  );
+}
+
 /** The page must be online. Returns the kinds of comparisons that it has made. */
 export function expectPage(site: Site, device: Device): string[] {
   const { person, queries } = device;
   const { release } = site;
+  if (device.release !== undefined) expectRemarks(site, device);
   if (device.release !== release) return expectOtherPage(site, device);
   const seen = site.seenBy(person);
   expectEqual(`the rows of ${person.id}`, device.shown(), seen);
@@ -92,6 +103,8 @@ export async function expectServer(
   }
   expectEqual(`get for ${user.id}`, got, seen);
   expectEqual(`read for ${user.id}`, new Map(pairsOf(await room.read(staff, { user }))), seen);
+  const remarks = await room.read(remarksOf(site.staff) as never, { user });
+  expectEqual(`remarks for ${user.id}`, new Map(pairsOf(remarks)), site.remarksSeenBy(user));
   const everything = await room.preload(staff, { user });
   expectNoneHidden(site, user, 'a preload', secretsIn(JSON.stringify(everything)));
   if (question === undefined) return;

@@ -9,7 +9,16 @@ import { LAYOUTS, stopBroker } from '../site.ts';
 import { ROOM, appOf, topicOf, type Staff } from './app.ts';
 import { FIRST_RELEASE } from './changes.ts';
 import { Device, type EarlierClient } from './device.ts';
-import { secretsIn, seenBy, type Person, type Release, type Row, type Value } from './model.ts';
+import {
+  secretsIn,
+  remarksOn,
+  seenBy,
+  type Person,
+  type Remark,
+  type Release,
+  type Row,
+  type Value,
+} from './model.ts';
 
 /** With it, reading a room again for one user takes longer than a page waits for a new answer. */
 const SLOW_SCANS = { connection: { scannedRowsPerSecond: 40 } };
@@ -26,6 +35,7 @@ export class Site {
     { id: 'otto', role: 'sales' },
   ];
   readonly rows = new Map<string, Row>();
+  readonly remarks = new Map<string, Remark>();
   /** By each secret text that a row has ever had, the id of its field. */
   readonly fieldIds = new Map<string, string>();
   /** All so far. After a rollback, the running one is not the last. */
@@ -86,8 +96,12 @@ export class Site {
     return seenBy(person, this.release, this.rows);
   }
 
+  remarksSeenBy(person: Person): Map<string, Remark> {
+    return remarksOn(this.seenBy(person), this.remarks);
+  }
+
   secretsOf(person: Person): string[] {
-    return secretsIn(JSON.stringify([...this.seenBy(person)]));
+    return secretsIn(JSON.stringify([...this.seenBy(person), ...this.remarksSeenBy(person)]));
   }
 
   /** Call it after each change of the model's rows. */
