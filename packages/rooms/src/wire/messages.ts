@@ -272,7 +272,7 @@ export type FromServer =
    */
   | { type: 'compare' | 'drop'; id: number; bounds: readonly number[] }
   /**
-   * The page has caught up. Comes again after each `reset`. Events: `hasOlder` is set if the server has begun with the
+   * The page has caught up. Comes again after each `reset`, and may when a page with rows was behind. Events: `hasOlder` is set if the server has begun with the
    * `last` records, and tells whether there are more. Rows: `digest` is that of all rows (`toggleRow`). If the page's
    * differs, it follows again: with `differs` and its partial records if the server `compares`, and otherwise without its
    * copy. With `isCompared`, records in front of its position count, too, and the last record is its new position.

@@ -152,7 +152,12 @@ export class PageChecks {
     const isOutdated = Math.max(deletedAt, erasedAt) > check.after.offset;
     const verdict = isOutdated ? 'deleted' : 'valid';
     const query = queryIn(services, check);
-    if (query)
+    const hasStoredDigest =
+      query &&
+      'isPlain' in query &&
+      query.isPlain &&
+      !(await partition.ask(({ rows }) => rows.hasTableRows(room)));
+    if (query && !hasStoredDigest)
       return isOutdated
         ? { type: 'checked', id, verdict }
         : checkQuery(this.#page, check, query, this.#reads.hiddenNotice.doubtedMs(room));

@@ -15,6 +15,7 @@ import type { SavedRequest } from '../readers/saved-request.ts';
 import { HiddenNotice } from '../readers/queries/hidden-notice.ts';
 import { LiveQuery } from '../readers/queries/live-query.ts';
 import { queryIn, topicIn } from '../readers/queries/query-names.ts';
+import { RowForwarder } from '../readers/queries/row-forwarder.ts';
 import { NO_STAMP, isStamped, isSuspect, stampOf } from '../readers/queries/user-stamp.ts';
 
 const REQUESTS_PER_ROOM_MAX = 128;
@@ -56,12 +57,14 @@ export class PageReads implements ReadOwner {
     const query = message.type === 'follow' ? queryIn(services, message) : undefined;
     if (query && 'reason' in query) return fail(query.errorName, query.reason);
     const problem =
-      whyTooMany(membership, query !== undefined) ??
+      whyTooMany(membership, query?.isPlain === false) ??
       account.whyFull(costOf(message.type === 'count') + (query?.bytes ?? 0));
     if (problem !== undefined) return fail('TooManyRequests', problem);
     if (partition.hasRows && message.type !== 'follow')
       return fail('InvalidRequest', `${topic} has rows, so it has no older or unread events`);
     this.#add({ id, membership, partition, owner: this }, (parts) => {
+      if (message.type === 'follow' && query?.isPlain)
+        return new RowForwarder(parts, message.after?.offset, message);
       if (message.type === 'follow' && query)
         return new LiveQuery(parts, query, message, this.hiddenNotice);
       if (message.type === 'follow') return new Subscription(parts, message.after, message);
@@ -78,10 +81,17 @@ export class PageReads implements ReadOwner {
     if (partition.nextOffset !== saved.nextOffset)
       throw new Error(`${saved.topic} has changed while the page was suspended`);
     this.#add({ id: saved.id, membership, partition, owner: this }, (parts) => {
-      if (saved.type === 'follow') return new Subscription(parts, 'live', saved);
       if (saved.type === 'count') return new UnreadCount(parts, saved.unread);
-      const query = queryIn(services, { room: membership.room, topic: saved.name });
-      if (!query || 'reason' in query) throw new Error(`a query of ${saved.topic} cannot go on`);
+      if (saved.type === 'follow' && !partition.hasRows)
+        return new Subscription(parts, 'live', saved);
+      const name = saved.type === 'query' ? saved.name : saved.topic;
+      const query = queryIn(services, { room: membership.room, topic: name });
+      const outdated = (): Error => new Error(`a query of ${saved.topic} cannot go on`);
+      if (!query || 'reason' in query) throw outdated();
+      if (query.isPlain)
+        return new RowForwarder(parts, 'live', saved.type === 'query' ? saved.wishes : saved);
+      // The topic has got a view or a table, and nothing was saved for that.
+      if (saved.type === 'follow') throw outdated();
       return new LiveQuery(
         parts,
         query,

@@ -8,7 +8,7 @@ import { applyRecord } from './apply-record.ts';
 import { changeIn, changeMark, erasureMark, ownerOf } from './change-marks.ts';
 import { LogRecord } from './log-record.ts';
 import { FIRST, Partition, bytes, idle } from './partition.testing.ts';
-import { RowSnapshot, mapRows } from './room-rows.ts';
+import { mapRows } from './room-rows.ts';
 import { storedBytesOf } from './sizes.ts';
 
 const MIB = 1024 * 1024;
@@ -282,21 +282,6 @@ describe('a snapshot of rows', () => {
         partition.add({ mark: 'deleted', value: null }),
       ]),
     ).toEqual([]);
-  });
-
-  it('is lost when its account has no memory for further replaced rows', async () => {
-    const partition = await new Partition(true).open();
-    await partition.addMany(20);
-    const account = {
-      held: 0,
-      mayLookUp: true,
-      addOffsets: (count: number): void => void (account.mayLookUp = (account.held += count) < 10),
-    };
-    const snapshot = new RowSnapshot(partition.followed, partition.state, 'r', { account });
-    await partition.addMany(10);
-    expect([account.held, (await snapshot.read())?.reached]).toEqual([10, FIRST]);
-    await partition.addMany(20);
-    expect([account.held, await snapshot.read()]).toEqual([0, undefined]);
   });
 });
 

@@ -15,11 +15,7 @@ export async function readCurrent(
   offsets: readonly number[],
 ): Promise<Read> {
   const read = await partition.read(room, offsets);
-  if (partition.hasRows)
-    return {
-      ...read,
-      records: read.records.map((it) => (it.mark === undefined ? it : asSent(it))),
-    };
+  if (partition.hasRows) return read;
   const values = await partition.ask(({ events }) =>
     read.records.map((record) => events.valueAt(room, editedOffsetOf(record))),
   );

@@ -1,4 +1,4 @@
-/** Reads the rows of a room as they were at one moment, in steps, while writes go on. */
+/** For the server's own work. Reads the rows of a room as they were at one moment, in steps, while writes go on. */
 import { retired } from '../../store/table/buffered-table.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
 import { hasNoRowBehind, type Room } from '../../store/state/rooms.ts';
@@ -13,10 +13,6 @@ export interface SnapshotOptions {
   readonly after?: number;
   /** About the most rows of one step. */
   readonly count?: number;
-  /** The offsets of marks that go between the rows. */
-  readonly marks?: readonly number[];
-  /** Pays for the memory. */
-  readonly account?: { readonly mayLookUp: boolean; addOffsets(count: number): void };
 }
 
 export interface Step {
@@ -26,7 +22,7 @@ export interface Step {
 }
 
 /** It holds only the offsets of rows that are replaced before their turn, and reads those from the log. Close it. */
-export class RowSnapshot {
+class RowSnapshot {
   /** As it was at that moment. */
   readonly room: Room;
   /** Everything up to this offset was read. The reader sets it to the `reached` of each step that it has used. */
@@ -37,9 +33,7 @@ export class RowSnapshot {
   readonly #end: number;
   readonly #count: number;
   readonly #hasTombstones: boolean;
-  readonly #account: SnapshotOptions['account'];
-  #inLog: number[];
-  #chargedOffsets = 0;
+  #inLog: number[] = [];
   #steps = 0;
   #unwatch: (() => void) | undefined;
 
@@ -47,7 +41,7 @@ export class RowSnapshot {
     partition: FollowedPartition,
     store: RoomStore,
     room: string,
-    { after = -1, count = ROWS_PER_STEP, marks = [], account }: SnapshotOptions,
+    { after = -1, count = ROWS_PER_STEP }: SnapshotOptions,
   ) {
     this.room = store.rooms.get(room);
     this.after = after;
@@ -57,23 +51,18 @@ export class RowSnapshot {
     this.#end = partition.nextOffset;
     this.#hasTombstones = after >= 0;
     this.#count = count;
-    this.#account = account;
-    this.#inLog = [...marks];
     this.#unwatch = store.rows.watch(room, (offset, isTombstone) => {
       if (offset <= this.after || offset >= this.#end || (isTombstone && after < 0)) return;
-      if (account?.mayLookUp === false) return this.close();
       this.#inLog.push(offset);
-      this.#chargedOffsets++;
-      account?.addOffsets(1);
     });
-    if (marks.length === 0 && hasNoRowBehind(this.room, after)) this.after = this.#end - 1;
+    if (hasNoRowBehind(this.room, after)) this.after = this.#end - 1;
   }
 
   get isDone(): boolean {
     return this.after + 1 >= this.#end;
   }
 
-  /** The records behind `after`. Undefined if the snapshot is lost: with its room, its store, or the account's memory. */
+  /** The records behind `after`. Undefined if the snapshot is lost: with its room or its store. */
   async read(): Promise<Step | undefined> {
     const partition = this.#partition;
     // What the reader does with the rows holds the thread, too.
@@ -100,8 +89,8 @@ export class RowSnapshot {
 
   close(): void {
     this.#unwatch?.();
-    this.#account?.addOffsets(-this.#chargedOffsets);
-    [this.#unwatch, this.#inLog, this.#chargedOffsets] = [undefined, [], 0];
+    this.#unwatch = undefined;
+    this.#inLog = [];
   }
 
   #fromStore(): (Step & { readonly inLog: number[] }) | undefined {

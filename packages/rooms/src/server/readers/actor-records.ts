@@ -4,6 +4,8 @@ import type { ActorKind, User } from '../../app/rules.ts';
 import { REMOVED_HEADER } from '../../records/actors.ts';
 import { LogRecord, NO_HEADERS } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
+import type { MaybePromise } from '../waiting.ts';
+import type { Recipient } from './recipient.ts';
 
 /** It takes the place of a record, so that a page finds no gap. */
 const HIDDEN = /*@__PURE__*/ utf8Encode('{"type":"odradek.hidden"}');
@@ -37,6 +39,18 @@ export function shownTo(
     cache?.set(record, shown);
     return shown;
   };
+}
+
+/** As `shownTo`, for the page's present user. It waits only if the kind has a view. */
+export function shownToPage(
+  page: Recipient,
+  kind: ActorKind,
+  topic: string,
+): MaybePromise<(record: LogRecord) => LogRecord> {
+  const user = kind.options.view === undefined ? undefined : page.user();
+  return user instanceof Promise
+    ? user.then((it) => shownTo(page.services, kind, topic, it))
+    : shownTo(page.services, kind, topic, user);
 }
 
 const isRemoval = ({ key }: { readonly key: string }): boolean => key === REMOVED_HEADER;

@@ -8,16 +8,15 @@ import type { QueryOptions } from '../../queries/api.ts';
 import { PAGE_LIMIT, selectionOf, wholeTable, type Selection } from '../../queries/selection.ts';
 import { splitName } from '../../queries/tables.ts';
 import { nameOf } from '../../queries/virtual-topic.ts';
-import { viewOf } from '../admission/views.ts';
 import { eventsAt } from '../log/current-events.ts';
 import { isOfPage, writerKeyOf, type LogRecord } from '../log/log-record.ts';
 import { shownTo } from './actor-records.ts';
 import { kindOfTopic } from '../admission/actor-version.ts';
 import type { Services } from '../services.ts';
 import { blankRecord, summaryRecord } from './queries/made-records.ts';
+import { queryIn } from './queries/query-names.ts';
 import { stampOf, stamped } from './queries/user-stamp.ts';
-import { checkRight, selectOnce } from './select-once.ts';
-import { RowSnapshot } from '../log/room-rows.ts';
+import { checkRight, selectOnce, type SelectRequest } from './select-once.ts';
 
 /** A page stores these in one transaction. */
 const ROWS_MAX = 5000;
@@ -48,34 +47,13 @@ export async function preload(services: Services, request: PreloadRequest): Prom
 }
 
 async function contentOf(services: Services, request: PreloadRequest): Promise<Content> {
-  const { room, from, user, last, query } = request;
+  const { room, from, query } = request;
   const [topic, table] = splitName(from.name);
   if (query !== undefined)
     return packSelection(services, request, selectionOf(from, query, PAGE_LIMIT));
-  const { partition } = services.logs.of(topic, room);
-  if (table || (partition.hasRows && viewOf(services, user, room, topic, table)))
-    return packSelection(services, request, wholeTable(table));
-  await partition.sync();
-  const found = await partition.ask<RowSnapshot | number[] | undefined>((store) => {
-    if (partition.hasRows)
-      return store.rows.hasTableRows(room)
-        ? undefined
-        : new RowSnapshot(partition, store, room, {});
-    return store.events.offsets(
-      room,
-      { after: -1, before: partition.nextOffset },
-      last + 1,
-      'newest',
-    );
-  });
-  if (found === undefined) return packSelection(services, request, wholeTable(table));
-  try {
-    // The rule comes second, so that nothing is included that was written after the user has lost the right.
-    await checkRight(services, user, room);
-    return await pack(services, request, found);
-  } finally {
-    if (found instanceof RowSnapshot) found.close();
-  }
+  return services.logs.of(topic, room).partition.hasRows
+    ? packSelection(services, request, wholeTable(table))
+    : packEvents(services, request);
 }
 
 /** The records are those that a page gets if it follows the selection. */
@@ -84,10 +62,16 @@ async function packSelection(
   { room, from: table, user }: PreloadRequest,
   selection: Selection,
 ): Promise<Content> {
-  const request = { room, table, selection, user, rowsMax: ROWS_MAX, bytesMax: BYTES_MAX };
-  const { rows: records, last, position } = await selectOnce(services, request);
   const [topic] = splitName(table.name);
   const name = nameOf(topic, selection);
+  const query = name === topic ? queryIn(services, { room, topic }) : undefined;
+  const isPlain = query !== undefined && 'isPlain' in query && query.isPlain;
+  const request = { room, table, selection, user, rowsMax: ROWS_MAX, bytesMax: BYTES_MAX };
+  const {
+    rows: records,
+    last,
+    position,
+  } = await (isPlain ? selectPlain : selectOnce)(services, request);
   records.sort((one, other) => one.offset - other.offset);
   if (selection.limit < Infinity) records.push(summaryRecord(last === undefined ? {} : { last }));
   const isViewed = services.app.rulesOf(room)?.view?.has(table.name);
@@ -105,42 +89,51 @@ async function packSelection(
   };
 }
 
-async function pack(
+/** As in a page's first load, the user's rate does not pay for these rows, and they include the one with the empty key. */
+async function selectPlain(
+  services: Services,
+  request: SelectRequest & { readonly user: User },
+): ReturnType<typeof selectOnce> {
+  const { room, table, user } = request;
+  await checkRight(services, user, room);
+  const answer = await selectOnce(services, { ...request, user: undefined });
+  const keyless = await services.logs.of(table.name, room).partition.row(room, '');
+  // Once more, so that nothing is included that was written after the user has lost the right.
+  await checkRight(services, user, room);
+  const rows = keyless ? [...answer.rows, keyless] : answer.rows;
+  const kind = kindOfTopic(services.app, table.name);
+  return { ...answer, rows: kind ? rows.map(shownTo(services, kind, table.name, user)) : rows };
+}
+
+async function packEvents(
   services: Services,
   { room, from, user, last }: PreloadRequest,
-  found: RowSnapshot | number[],
 ): Promise<Content> {
   const topic = from.name;
   const { partition } = services.logs.of(topic, room);
-  const hasRows = found instanceof RowSnapshot;
-  const hasOlder = !hasRows && found.length > last;
-
-  const tooLarge = (limit: string): RoomError =>
-    new RoomError({ errorName: 'TooLarge', reason: `at most ${limit} can be preloaded` }, room);
-  if (hasRows && found.room.rows > ROWS_MAX) throw tooLarge(`${ROWS_MAX} rows of ${topic}`);
+  await partition.sync();
+  const offsets = await partition.ask(({ events }) =>
+    events.offsets(room, { after: -1, before: partition.nextOffset }, last + 1, 'newest'),
+  );
+  // The rule comes second, so that nothing is included that was written after the user has lost the right.
+  await checkRight(services, user, room);
+  const hasOlder = offsets.length > last;
   const kind = kindOfTopic(services.app, topic);
   const show = kind && shownTo(services, kind, topic, user);
   const records: Preloaded['records'][number][] = [];
-  const steps = hasRows
-    ? found.steps()
-    : eventsAt(partition, room, hasOlder ? found.slice(1) : found);
   let bytes = 0;
-  for await (const step of steps) {
+  for await (const step of eventsAt(partition, room, hasOlder ? offsets.slice(1) : offsets)) {
     for (const record of show ? step.map(show) : step) {
       bytes += record.sizeBytes;
-      if (bytes > BYTES_MAX) throw tooLarge(`${BYTES_MAX} bytes of ${topic}`);
+      if (bytes > BYTES_MAX) {
+        const reason = `at most ${BYTES_MAX} bytes of ${topic} can be preloaded`;
+        throw new RoomError({ errorName: 'TooLarge', reason }, room);
+      }
       records.push(packed(record, originOf(record, user)));
     }
   }
-  const { changedAt, deletedAt } = await partition.ask(({ rooms }) => rooms.get(room));
-  if (hasRows && deletedAt !== found.room.deletedAt) records.length = 0;
-  return {
-    kind: hasRows ? 'rows' : 'events',
-    topic,
-    hasOlder,
-    ...(changedAt >= 0 && { hasChanges: true }),
-    records,
-  };
+  const { changedAt } = await partition.ask(({ rooms }) => rooms.get(room));
+  return { kind: 'events', topic, hasOlder, ...(changedAt >= 0 && { hasChanges: true }), records };
 }
 
 function originOf({ author, writer, sequence }: LogRecord, user: User): PreloadedRecord['origin'] {

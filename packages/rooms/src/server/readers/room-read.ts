@@ -1,15 +1,13 @@
 /** The base of the requests that read a topic in a room: waiting for the right, the page and the log, and ending. */
-import { tableOfKey } from '../../queries/tables.ts';
 import { readCurrent } from '../log/current-events.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import { retryPauseMs, type MaybePromise } from '../waiting.ts';
-import { shownTo } from './actor-records.ts';
+import { shownToPage } from './actor-records.ts';
 import { kindOfTopic } from '../admission/actor-version.ts';
 import type { Request, RoomAccess } from './recipient.ts';
 import { failRequest } from './fail-request.ts';
 import type { SavedRequest } from './saved-request.ts';
-import type { RowSnapshot } from '../log/room-rows.ts';
 
 const RETRY_MS_MAX = 2000;
 const OFFSETS_PER_READ = 500;
@@ -25,8 +23,6 @@ export interface ReadParts {
 export interface ReadOwner {
   onEnd(request: Request, parts: ReadParts): void;
 }
-
-export type RowSource = Pick<RowSnapshot, 'after' | 'isDone' | 'read'>;
 
 /** Thrown into work that has ended or has begun anew. */
 class Outdated extends Error {}
@@ -45,8 +41,6 @@ export interface Attempt {
   whenAllowed(send: () => void): Promise<void>;
   /** Sends the records at these offsets, as fast as the page reads them. */
   sendAll(offsets: readonly number[], isPartial?: true): Promise<void>;
-  /** The same for rows. It ends before the snapshot is done if that is lost. */
-  sendRows(snapshot: RowSource, isPartial?: true): Promise<void>;
 }
 
 export abstract class RoomRead implements Request {
@@ -80,13 +74,7 @@ export abstract class RoomRead implements Request {
   /** Undefined if the page gets the records as they are. */
   protected get showing(): MaybePromise<(record: LogRecord) => LogRecord> | undefined {
     const kind = this.actorKind;
-    if (kind === undefined) return undefined;
-    const { page } = this.parts.membership;
-    const { topic } = this.parts.partition.client;
-    const user = kind.options.view === undefined ? undefined : page.user();
-    return user instanceof Promise
-      ? user.then((it) => shownTo(page.services, kind, topic, it))
-      : shownTo(page.services, kind, topic, user);
+    return kind && shownToPage(this.parts.membership.page, kind, this.parts.partition.client.topic);
   }
 
   /** Begins the work anew. An earlier attempt sends nothing more. */
@@ -150,16 +138,6 @@ export abstract class RoomRead implements Request {
       output.sendRecords(id, show ? records.map(show) : records, isPartial);
       return true;
     };
-    const sendRows = async (snapshot: RowSource, isPartial?: true): Promise<void> => {
-      for (let isLost = false; !isLost && !snapshot.isDone;)
-        isLost = await step(async () => {
-          const read = await snapshot.read();
-          // The first row of an unknown table may have come since the `follow`. Then the digest makes the page ask again.
-          const rows = read?.records.filter(({ key }) => !tableOfKey(key)) ?? [];
-          if (read && (await trySend(rows, isPartial))) snapshot.after = read.reached;
-          return read === undefined;
-        });
-    };
     const sendAll = async (offsets: readonly number[], isPartial?: true): Promise<void> => {
       account.addOffsets(offsets.length);
       try {
@@ -175,7 +153,7 @@ export abstract class RoomRead implements Request {
       }
     };
     const lookUp: Attempt['lookUp'] = (run) => step(run, true);
-    work({ check, step, lookUp, until, whenAllowed, sendAll, sendRows }).catch((error: unknown) => {
+    work({ check, step, lookUp, until, whenAllowed, sendAll }).catch((error: unknown) => {
       if (!isOutdated()) this.giveUp(error);
     });
   }

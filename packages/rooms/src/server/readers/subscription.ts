@@ -1,10 +1,9 @@
 /**
- * Sends a page the records of one topic in one room. A subscription is *live* while it passes records on as they
+ * Sends a page the events of one topic in one room. A subscription is *live* while it passes records on as they
  * arrive. If the page is slow or its right is in doubt, it only keeps its position, and catches up from the log later.
  */
 
 import type { JoinedRoom } from '../../operator/user-report.ts';
-import { tableOfKey } from '../../queries/tables.ts';
 import type { Position } from '../../records/room-record.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
 import { PAGE_RECORDS_MAX, type FromServer, type MessageOf } from '../../wire/messages.ts';
@@ -12,28 +11,22 @@ import { assert } from '../invariants.ts';
 import { asSent, changeIn } from '../log/change-marks.ts';
 import { recentEventsSince } from '../log/current-events.ts';
 import type { LogRecord } from '../log/log-record.ts';
-import { ROUND_SILENCE_MS_MAX } from '../log/open-rounds.ts';
 import type { RoomListener } from '../log/record-router.ts';
-import { RowSnapshot } from '../log/room-rows.ts';
 import type { SavedRequest } from './saved-request.ts';
 import { RoomRead, type Attempt, type ReadParts } from './room-read.ts';
-import { RowComparison } from './row-comparison.ts';
 
 /** What may arrive during the last step of catching up. With more there is another step. */
 const HELD_MAX = 256;
 const HELD_BYTES_MAX = 256 * 1024;
-/** So often a page that loads rows waits for a moment between two rounds. */
-const ROUND_WAITS_MAX = 3;
 /** So many missed events are looked up at once. */
 const FEW_EVENTS = 32;
-const SHORT_LOAD_ROWS = 500;
-const SHORT_LOAD_BYTES = 2 ** 20;
 
 /** What a page lacks at one moment. */
-type Missed = { readonly ownSequence?: number | undefined } & (
-  | { readonly rows: RowSnapshot }
-  | { readonly offsets: readonly number[]; readonly reached: number; readonly isAll: boolean }
-);
+interface Missed {
+  readonly offsets: readonly number[];
+  readonly reached: number;
+  readonly isAll: boolean;
+}
 
 type ResetCause = MessageOf<FromServer, 'reset'>['cause'];
 
@@ -41,7 +34,6 @@ type ResetCause = MessageOf<FromServer, 'reset'>['cause'];
 interface Wishes {
   readonly last?: number | undefined;
   readonly changes?: boolean | undefined;
-  readonly differs?: boolean | undefined;
 }
 
 export class Subscription extends RoomRead implements RoomListener {
@@ -51,32 +43,21 @@ export class Subscription extends RoomRead implements RoomListener {
   /** Only a timeline names both a position and `last`. */
   readonly #isTimeline: boolean;
   #isLive = false;
-  #comparison: RowComparison | undefined;
   /** The page has all records of the room up to this offset. */
   #after = -1;
   #held: { readonly records: LogRecord[]; bytes: number } | undefined;
   /** Whether the page holds back records that were sent as partial. */
   #isPartial = false;
-  /** What the page learns when they take effect. */
-  #ownSequence: number | undefined;
-  #snapshot: RowSnapshot | undefined;
 
   /** With 'live', the page has everything so far. */
-  constructor(
-    parts: ReadParts,
-    after: Position | 'live' | undefined,
-    { last, changes, differs }: Wishes,
-  ) {
+  constructor(parts: ReadParts, after: Position | 'live' | undefined, { last, changes }: Wishes) {
     super(parts);
     this.#last = last;
     this.#wantsChanges = changes;
     this.#isTimeline = typeof after === 'object' && last !== undefined;
     parts.partition.router.add(parts.membership.room, this);
     if (after === 'live') [this.#isLive, this.#after] = [true, parts.partition.nextOffset - 1];
-    else if (after !== undefined && differs !== undefined && parts.partition.hasRows)
-      this.begin((attempt) => this.#resumeRows(attempt, after, differs));
-    else if (after === undefined || parts.partition.hasRows)
-      this.begin((attempt) => this.#start(attempt, after, undefined));
+    else if (after === undefined) this.begin((attempt) => this.#start(attempt, after, undefined));
     else if (!this.#resumeAtOnce(after))
       this.begin((attempt) => this.#resumeEvents(attempt, after));
   }
@@ -93,17 +74,11 @@ export class Subscription extends RoomRead implements RoomListener {
 
   override end(): void {
     this.parts.partition.router.remove(this.parts.membership.room, this);
-    this.#snapshot?.close();
     super.end();
-  }
-
-  takeDigests(digests: readonly number[]): void {
-    this.#comparison?.takeDigests(digests);
   }
 
   onRecord(record: LogRecord): void {
     const { id, membership, partition } = this.parts;
-    if (partition.hasRows && tableOfKey(record.key)) return this.#onCall(record);
     if (!this.#isLive) return this.#hold(record);
     if (!membership.maySend) return this.#fallBehind();
     const show = this.actorKind && this.showing;
@@ -115,14 +90,13 @@ export class Subscription extends RoomRead implements RoomListener {
     assert(record.offset > this.#after, 'a page gets each record once, and in order');
     // Only bridges have rounds.
     const hasMore = record.group?.hasMore ?? (partition.router.rounds.hasSource && this.#isInRound);
-    this.#isPartial = hasMore || this.#ownSequence !== undefined;
+    this.#isPartial = hasMore;
     membership.page.output.sendRecord(
       id,
       show ? show(record) : record,
       this.#isPartial || undefined,
     );
     this.#after = record.offset;
-    if (this.#isPartial && !hasMore) this.#complete();
   }
 
   /** Keeps what arrives during the last step of catching up. */
@@ -135,7 +109,6 @@ export class Subscription extends RoomRead implements RoomListener {
   }
 
   onMark(mark: LogRecord): void {
-    if (mark.mark === 'called') return this.#onCall(mark);
     if (changeIn(mark) === undefined) return;
     if (this.#wantsChanges) return this.onRecord(asSent(mark));
     if (!this.#mustReload(mark.mark === 'erased')) return;
@@ -144,35 +117,22 @@ export class Subscription extends RoomRead implements RoomListener {
     this.fail('Unavailable', 'an event has changed: ask again');
   }
 
-  /** A call that has changed nothing, or only a table that the app lacks, has no record that would end its prediction. */
-  #onCall({ writer, sequence, group }: LogRecord): void {
-    if (writer === this.parts.membership.page.output.writer) {
-      if (this.#isLive) [this.#isPartial, this.#ownSequence] = [true, sequence];
-      else this.#held = undefined;
-    }
-    if (!group?.hasMore && !this.#isInRound) this.#completeIfLive();
-  }
-
   onRoundAbandoned(): void {
-    this.#completeIfLive();
+    if (!this.#isLive || !this.#isPartial) return;
+    if (this.parts.membership.maySend) this.#complete();
+    else this.#fallBehind();
   }
 
   get #isInRound(): boolean {
     return this.parts.partition.router.rounds.isOpen(this.parts.membership.room);
   }
 
-  #completeIfLive(): void {
-    if (!this.#isLive || !this.#isPartial) return;
-    if (this.parts.membership.maySend) this.#complete();
-    else this.#fallBehind();
-  }
-
   /** Lets the partial records take effect. */
   #complete(): void {
     if (!this.#isPartial) return;
     const { id, membership } = this.parts;
-    membership.page.output.send({ type: 'records', id, ownSequence: this.#ownSequence });
-    [this.#isPartial, this.#ownSequence] = [false, undefined];
+    membership.page.output.send({ type: 'records', id });
+    this.#isPartial = false;
   }
 
   onDeleted(): void {
@@ -181,13 +141,12 @@ export class Subscription extends RoomRead implements RoomListener {
 
   /** Whether a change reaches this page only if it loads the events again. */
   #mustReload(isErasure: boolean): boolean {
-    if (this.#wantsChanges !== undefined || this.parts.partition.hasRows) return false;
+    if (this.#wantsChanges !== undefined) return false;
     return isErasure || this.#last !== undefined;
   }
 
   #reset(cause: ResetCause): void {
     [this.#isLive, this.#held] = [false, undefined];
-    this.#snapshot?.close();
     this.begin((attempt) => this.#start(attempt, undefined, cause));
   }
 
@@ -211,8 +170,7 @@ export class Subscription extends RoomRead implements RoomListener {
     const isResumed = after !== undefined && cause === undefined;
     const last = this.#last;
     this.#after = isResumed ? after.offset : -1;
-    if (partition.hasRows || last === undefined || (isResumed && last === 0))
-      return this.#catchUp(attempt, {});
+    if (last === undefined || (isResumed && last === 0)) return this.#catchUp(attempt, {});
     const [end, offsets] = await attempt.lookUp(() => {
       const range = { after: this.#after, before: partition.nextOffset };
       return Promise.all([
@@ -262,35 +220,12 @@ export class Subscription extends RoomRead implements RoomListener {
     await (missed ? this.#catchUp(attempt, {}, missed) : this.#start(attempt, after, undefined));
   }
 
-  /** For a page that can compare its rows with the server's. */
-  async #resumeRows(attempt: Attempt, after: Position, differs: boolean): Promise<void> {
-    const { id, membership } = this.parts;
-    const cause = await attempt.step(() => this.#whyUnusable(after));
-    if (cause === 'changed')
-      await attempt.whenAllowed(() =>
-        membership.page.output.send({ type: 'reset', id, cause, compares: true }),
-      );
-    else if (cause !== undefined) return this.#start(attempt, undefined, cause);
-    else if (!differs) {
-      this.#after = after.offset;
-      return this.#catchUp(attempt, { compares: true });
-    }
-    this.#comparison = new RowComparison(this.parts, attempt);
-    const reached = await this.#comparison.run().finally(() => (this.#comparison = undefined));
-    if (reached === undefined) return this.#start(attempt, undefined, 'behind');
-    await attempt.whenAllowed(() => ([this.#after, this.#isPartial] = [reached, true]));
-    await this.#catchUp(attempt, { isCompared: true });
-  }
-
   async #whyUnusable({ offset, timestampMs }: Position): Promise<ResetCause | undefined> {
     const { membership, partition } = this.parts;
     if (!(await partition.reach(offset))) return 'changed';
     const [{ deletedAt, changedAt, erasedAt }, isThere] = await partition.ask(
       ({ rooms, events }) =>
-        [
-          rooms.get(membership.room),
-          partition.hasRows || events.has(membership.room, offset, timestampMs),
-        ] as const,
+        [rooms.get(membership.room), events.has(membership.room, offset, timestampMs)] as const,
     );
     if (deletedAt > offset) return 'deleted';
     if (!isThere) return erasedAt > offset ? 'behind' : 'changed';
@@ -300,12 +235,12 @@ export class Subscription extends RoomRead implements RoomListener {
   /** With `live`, the page is told when it has caught up. */
   async #catchUp(
     attempt: Attempt,
-    live: Pick<MessageOf<FromServer, 'live'>, 'hasOlder' | 'compares' | 'isCompared'> | undefined,
+    live: Pick<MessageOf<FromServer, 'live'>, 'hasOlder'> | undefined,
     known?: Missed,
   ): Promise<void> {
-    const { id, membership, partition } = this.parts;
+    const { id, membership } = this.parts;
     const { output } = membership.page;
-    for (let isDone = false, waits = 0; !isDone; known = undefined) {
+    for (let isDone = false; !isDone; known = undefined) {
       let wasInRound = false;
       const missed =
         known ??
@@ -313,24 +248,15 @@ export class Subscription extends RoomRead implements RoomListener {
           wasInRound = this.#isInRound;
           return this.#missed();
         }));
-      const { ownSequence } = missed;
-      // Only the latest record of each row is sent, so any part of them may have half a mutation or round.
-      const showsRounds = partition.router.rounds.hasSource && (this.#after >= 0 || !live);
-      this.#isPartial ||= ownSequence !== undefined || (partition.hasRows && showsRounds);
-      this.#ownSequence = ownSequence;
-      if (live && 'rows' in missed) await this.#announce(attempt, missed.rows);
-      if (!(await this.#send(attempt, missed))) continue;
-      if (wasInRound && live && partition.hasRows && waits++ < ROUND_WAITS_MAX) {
-        await partition.changes.until(() => !this.#isInRound, ROUND_SILENCE_MS_MAX);
-        continue;
-      }
+      await attempt.sendAll(missed.offsets, this.#isPartial || undefined);
+      this.#after = missed.reached;
+      if (!missed.isAll) continue;
       const { showing } = this;
       const show = showing && (await showing);
       await attempt.whenAllowed(() => {
         if (live !== undefined) {
-          const ofRows = 'rows' in missed && summaryOf(missed.rows);
-          output.send({ type: 'live', id, ...live, ...ofRows, ownSequence });
-          [this.#isPartial, this.#ownSequence] = [false, undefined];
+          output.send({ type: 'live', id, ...live });
+          this.#isPartial = false;
         } else if (!wasInRound) this.#complete();
         live = undefined;
         if (this.#held === undefined) return;
@@ -344,48 +270,14 @@ export class Subscription extends RoomRead implements RoomListener {
     }
   }
 
-  /** Tells a copy how many rows a long first load has. */
-  async #announce(attempt: Attempt, { room, after }: RowSnapshot): Promise<void> {
-    const { id, membership } = this.parts;
-    const isLong = room.rows > SHORT_LOAD_ROWS || room.rowBytes > SHORT_LOAD_BYTES;
-    if (!this.#wantsChanges || after >= 0 || !isLong) return;
-    await attempt.whenAllowed(() =>
-      membership.page.output.send({ type: 'records', id, isPartial: true, total: room.rows }),
-    );
-  }
-
-  /** Resolves with whether that was all which the page lacked. */
-  async #send(attempt: Attempt, missed: Missed): Promise<boolean> {
-    if ('offsets' in missed) {
-      await attempt.sendAll(missed.offsets, this.#isPartial || undefined);
-      this.#after = missed.reached;
-      return missed.isAll;
-    }
-    await attempt.sendRows(missed.rows, this.#isPartial || undefined);
-    missed.rows.close();
-    [this.#after, this.#snapshot] = [missed.rows.after, undefined];
-    return missed.rows.isDone;
-  }
-
   /** Looks up what the page lacks at this moment. What arrives from now on is held. */
   #missed(): Promise<Missed> {
     const { membership, partition } = this.parts;
-    const { room, page } = membership;
+    const { room } = membership;
     const range = { after: this.#after, before: partition.nextOffset };
     this.#held = { records: [], bytes: 0 };
     return partition.ask(async (store) => {
       const marks = this.#wantsChanges ? store.events.changes(room, range, PAGE_RECORDS_MAX) : [];
-      if (partition.hasRows) {
-        const isMutated = page.services.app.mutatedTopics?.has(partition.client.topic);
-        const ownSequence = isMutated ? store.writes.last(room, page.output.writer!) : undefined;
-        this.#snapshot?.close();
-        this.#snapshot = new RowSnapshot(partition, store, room, {
-          after: range.after,
-          marks,
-          account: page.account,
-        });
-        return { rows: this.#snapshot, ownSequence };
-      }
       const events = await store.events.offsets(room, range, PAGE_RECORDS_MAX, 'oldest');
       const offsets = [...events, ...marks].sort((a, b) => a - b).slice(0, PAGE_RECORDS_MAX);
       const isAll = offsets.length < PAGE_RECORDS_MAX;
@@ -393,8 +285,3 @@ export class Subscription extends RoomRead implements RoomListener {
     });
   }
 }
-
-const summaryOf = ({
-  room: { digest, deletedAt },
-}: RowSnapshot): { digest: number; deletedAt?: number } =>
-  deletedAt < 0 ? { digest } : { digest, deletedAt };

@@ -32,6 +32,8 @@ export interface Outlet {
   readonly room: string;
   readonly wishes: QueryWishes;
   readonly isViewed: boolean;
+  /** As in `Query`. */
+  readonly isPlain: boolean;
   readonly maySend: boolean;
   /** Only a loop under a view has it. */
   readonly history?: LoopHistory | undefined;
@@ -57,8 +59,11 @@ export type Scan = (store: RoomStore, count: number) => number;
 
 /** Both reject when the work is not wanted any more. */
 export interface Tools {
-  /** Runs when the user's rate allows it, and the page may get records. */
-  step(scan: Scan): Promise<void>;
+  /**
+   * Runs when the user's rate allows it, and the page may get records. A scan that sends all that it reads `isFree` of the
+   * rate, because the connection slows it down.
+   */
+  step(scan: Scan, isFree?: boolean): Promise<void>;
   /** If the page cannot compare, a new answer takes this one's place. */
   compare(rows: ComparedRows): Promise<void>;
 }

@@ -24,14 +24,22 @@ export async function checkQuery(
   if ('reason' in query ? hasViews(services.app, room, topic) : query.isViewed && !views)
     return { type: 'checked', id, verdict: 'deleted' };
   if ('reason' in query) return { type: 'failed', id, ...query };
-  const { selection, isViewed } = query;
+  const { selection, isViewed, isPlain } = query;
   const isUrgent = isViewed && isSuspect(after, stampOf(services, await page.user()), doubtedMs);
   const untilMs = services.clock.monotonicMs() + (isUrgent ? HOLD_MS_MAX : Infinity);
   // A head or a count has no rows to take back.
   if (!selection || (selection.limit === 0 && !isUrgent))
     return { type: 'checked', id, verdict: 'valid' };
   const { partition } = services.logs.of(topic, room);
-  const outlet: Outlet = { partition, room, isViewed, wishes: { views }, maySend: true, send() {} };
+  const outlet: Outlet = {
+    partition,
+    room,
+    isViewed,
+    isPlain,
+    wishes: { views },
+    maySend: true,
+    send() {},
+  };
   const answer = createAnswer(outlet, selection, {});
   if (isUrgent && !(await isIndexed(partition, room, selection)))
     return { type: 'checked', id, verdict: 'deleted' };

@@ -51,6 +51,12 @@ export function viewFor(
   return wishes.views || wishes.changes === false ? inIndex : (row) => withOwnTime(inIndex(row));
 }
 
+/** The argument of `open` in the topic of an actor. `show` changes values, and hides no row. */
+export const actorViewOf =
+  (show: (row: LogRecord) => LogRecord): View =>
+  (row) =>
+    row.value === null ? undefined : show(row);
+
 /** An open tab that does not know views keeps a row through a reset, unless its offset or its time differs. */
 function withOwnTime(row: LogRecord | undefined): LogRecord | undefined {
   if (row === undefined || digestTimeOf(row) === row.timestampMs) return row;

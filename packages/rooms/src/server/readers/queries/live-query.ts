@@ -12,14 +12,14 @@ import { CopyComparison, type ComparedRows } from '../copy-comparison.ts';
 import { RoomRead, type Attempt, type ReadParts } from '../room-read.ts';
 import type { QueryWishes, SavedAnswer, SavedRequest } from '../saved-request.ts';
 import { SHOW_ALL, type Answer, type Beginning, type RowChange, type Scan } from './answer.ts';
-import { NO_ANSWER, createAnswer, viewFor } from './create-answer.ts';
+import { NO_ANSWER, actorViewOf, createAnswer, viewFor } from './create-answer.ts';
 import type { HiddenNotice } from './hidden-notice.ts';
 import type { Interval, IntervalTree } from './interval-tree.ts';
 import type { Member, Moment, PageQueries } from './page-queries.ts';
 import type { Query } from './query-names.ts';
 import { HOLD_MS_MAX, QuerySender, type ResetCause } from './query-sender.ts';
 import { RoomQueries, type RangeListener } from './room-queries.ts';
-import { ScanPace } from './scan-pace.ts';
+import { ScanPace, UNPACED, type Pace } from './scan-pace.ts';
 import { isSuspect, stampOf } from './user-stamp.ts';
 
 /** A wait for the partition would outlive a request that is cancelled. */
@@ -44,10 +44,14 @@ type State =
 interface Start extends QueryWishes {
   readonly after?: Position | undefined;
   readonly saved?: SavedAnswer;
+  /** Called at each moment at which the page has been sent everything. It may end the query. */
+  readonly onCaughtUp?: () => void;
 }
 
 export class LiveQuery extends RoomRead implements Member, RangeListener {
   readonly kind: Member['kind'];
+  readonly isPlain: boolean;
+  readonly #onCaughtUp: Start['onCaughtUp'];
   readonly #query: Query;
   readonly #sender: QuerySender;
   readonly #hiddenNotice: HiddenNotice;
@@ -69,6 +73,8 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
     const { after, saved, changes, differs, views } = start;
     const { selection, isViewed } = query;
     this.kind = selection === undefined ? 'head' : selection.limit === Infinity ? 'table' : 'range';
+    this.isPlain = query.isPlain;
+    this.#onCaughtUp = start.onCaughtUp;
     this.#query = query;
     this.#sender = new QuerySender(parts, { changes, differs, views }, query, saved);
     this.#hiddenNotice = hiddenNotice;
@@ -159,7 +165,9 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
 
   complete(moment: Moment): boolean {
     this.#clearDeadline();
-    return this.#sender.complete(this.#answer, moment);
+    const hasTold = this.#sender.complete(this.#answer, moment);
+    this.#onCaughtUp?.();
+    return hasTold;
   }
 
   protected override fail(errorName: 'Unavailable' | 'TooManyRequests', reason: string): void {
@@ -231,7 +239,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
       attempt.check();
       const pace = new ScanPace(this.parts.membership.page);
       await this.#answer.work({
-        step: (scan) => this.#step(attempt, pace, scan),
+        step: (scan, isFree) => this.#step(attempt, isFree ? UNPACED : pace, scan),
         compare: (rows) => this.#compare(attempt, rows),
       });
       attempt.check();
@@ -245,13 +253,21 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
     const { room, page } = membership;
     const { selection, isViewed } = this.#query;
     if (isViewed) await this.#judgeCopy(attempt);
-    while (selection && !(await attempt.step(() => isIndexed(partition, room, selection))))
+    while (
+      selection?.fields.length &&
+      !(await attempt.step(() => isIndexed(partition, room, selection)))
+    )
       await attempt.until(() => false, BUILD_POLL_MS);
     const after = state.phase === 'starting' ? state.after : undefined;
-    const isInLog = after === undefined || (await attempt.step(() => partition.reach(after)));
+    const isInLog =
+      after === undefined ||
+      after < partition.nextOffset ||
+      (await attempt.step(() => partition.reach(after)));
     const view = isViewed
       ? viewFor(page.services, await page.user(), this.#sender, selection!)
-      : SHOW_ALL;
+      : this.actorKind
+        ? actorViewOf(await this.showing!)
+        : SHOW_ALL;
     const open = (store: RoomStore): void => {
       if (state.phase === 'starting') {
         const isDeleted = store.rooms.get(room).deletedAt > (after ?? Infinity);
@@ -287,7 +303,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
     this.#listen();
   }
 
-  async #step(attempt: Attempt, pace: ScanPace, scan: Scan): Promise<void> {
+  async #step(attempt: Attempt, pace: Pace, scan: Scan): Promise<void> {
     const run = (store: RoomStore): boolean => {
       attempt.check();
       if (!this.#sender.maySend || !pace.tryStep(store, scan)) return false;

@@ -11,7 +11,6 @@ import {
 import { TABLE_NAME, joinName, splitName } from '../../../queries/tables.ts';
 import { headOf, nameOf, selectionIn } from '../../../queries/virtual-topic.ts';
 import { kindOfTopic } from '../../admission/actor-version.ts';
-import type { FollowedPartition } from '../../log/followed-partition.ts';
 import type { Services } from '../../services.ts';
 import { COSTS } from '../../users/accounts.ts';
 import { warnOfAbsentTypes } from '../held-types.ts';
@@ -24,6 +23,11 @@ export interface Query {
   /** Undefined for the head. */
   readonly selection: Selection | undefined;
   readonly isViewed: boolean;
+  /**
+   * Whether it asks for all rows of a topic that has neither a table nor a view. Such a copy stands alone: no head ends its
+   * changes, and it has a row with an empty key, too.
+   */
+  readonly isPlain: boolean;
   /** Its memory without any rows. */
   readonly bytes: number;
 }
@@ -42,7 +46,18 @@ export const hasAnyView = ({ viewed = {} }: App): boolean =>
 export const hasViews = (app: App, room: string, topic: string): boolean =>
   [...(app.rulesOf(room)?.view?.keys() ?? [])].some((name) => splitName(name)[0] === topic);
 
-/** Undefined for a topic whose records the page gets as they are. */
+const OWN_ROWS = /*@__PURE__*/ wholeTable('');
+
+/** The memory of a request covers it. */
+export const plainQueryOf = (topic: string): Query => ({
+  name: topic,
+  selection: OWN_ROWS,
+  isViewed: false,
+  isPlain: true,
+  bytes: 0,
+});
+
+/** Undefined for a topic of events, and for a topic that the app lacks. */
 export function queryIn(
   services: Services,
   {
@@ -54,12 +69,16 @@ export function queryIn(
   const { app, logs } = services;
   const topic = topicIn(name);
   const { partition } = logs.of(topic, room);
-  const isPlain = name === topic;
-  if (!app.topics.has(topic)) return isPlain ? undefined : lacking(`the topic ${topic}`);
-  if (!partition.hasRows || kindOfTopic(app, topic) !== undefined)
-    return isPlain ? undefined : invalid(`${topic} has no rows that can be queried`);
+  const isTopic = name === topic;
+  if (!app.topics.has(topic)) return isTopic ? undefined : lacking(`the topic ${topic}`);
+  if (!partition.hasRows || kindOfTopic(app, topic) !== undefined) {
+    if (!isTopic) return invalid(`${topic} has no rows that can be queried`);
+    return partition.hasRows ? plainQueryOf(topic) : undefined;
+  }
+  if (isTopic && !app.rulesOf(room)?.view?.has(topic) && tablesOf(app, topic).length === 0)
+    return plainQueryOf(topic);
   if (name === headOf(topic))
-    return { name, selection: undefined, isViewed: false, bytes: COSTS.query };
+    return { name, selection: undefined, isViewed: false, isPlain: false, bytes: COSTS.query };
   const selection = parsed(topic, name);
   if (selection === undefined) return invalid(`a query of ${topic} is malformed`);
   const { table, fields, ranges, limit } = selection;
@@ -73,10 +92,8 @@ export function queryIn(
   if (mismatch !== undefined) return invalid(mismatch);
   warnOfAbsentTypes(services, partition, room, described, selection);
   const isViewed = app.rulesOf(room)?.view?.has(fullName) ?? false;
-  if (isPlain && !isViewed && tablesOf(app, topic).length === 0 && !hasTableRows(partition, room))
-    return undefined;
   const bytes = COSTS.query + COSTS.range * ranges.length + BYTES_PER_CHARACTER * name.length;
-  return { name, selection, isViewed, bytes };
+  return { name, selection, isViewed, isPlain: false, bytes };
 }
 
 const invalid = (reason: string): NoQuery => ({ errorName: 'InvalidRequest', reason });
@@ -85,13 +102,6 @@ const lacking = (what: string): NoQuery => ({
   errorName: 'Unavailable',
   reason: `this server has a version of the app without ${what}`,
 });
-
-/** False while the store cannot be asked. A `Subscription` waits for it, and leaves out such rows, too. */
-function hasTableRows(partition: FollowedPartition, room: string): boolean {
-  let has = false;
-  partition.ask(({ rows }) => (has = rows.hasTableRows(room))).catch(() => {});
-  return has;
-}
 
 /** Accepts only what `nameOf` makes of a valid selection. */
 function parsed(topic: string, name: string): Selection | undefined {

@@ -34,6 +34,7 @@ export class QuerySender implements Outlet {
   readonly room: string;
   readonly wishes: QueryWishes;
   readonly isViewed: boolean;
+  readonly isPlain: boolean;
   readonly history: LoopHistory | undefined;
   /** What the next moment has to end. */
   news: 'none' | 'position' | 'rows' = 'none';
@@ -56,13 +57,14 @@ export class QuerySender implements Outlet {
   constructor(
     { id, membership, partition }: ReadParts,
     wishes: QueryWishes,
-    { name, isViewed }: Query,
+    { name, isViewed, isPlain }: Query,
     saved: SavedAnswer | undefined,
   ) {
     this.partition = partition;
     this.room = membership.room;
     this.wishes = wishes;
     this.isViewed = isViewed;
+    this.isPlain = isPlain;
     if (isViewed && wishes.changes === false)
       this.history = LoopHistory.of(membership.page, membership.room, name);
     this.told = saved?.told;

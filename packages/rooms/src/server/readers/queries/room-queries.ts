@@ -14,6 +14,8 @@ import { IntervalTree } from './interval-tree.ts';
 import { PageQueries, type Member } from './page-queries.ts';
 
 export interface RangeListener {
+  /** Only a plain query has the row with the empty key. */
+  readonly isPlain: boolean;
   /** Runs while a record is applied, and must not throw. */
   onChange(change: RowChange): void;
 }
@@ -115,7 +117,7 @@ export class RoomQueries implements RoomListener {
     const key = (rows[0] ?? rows[1])!.record.key!;
     const table = this.#tables.get(tableOfKey(key));
     const ownKey = keyInTable(key);
-    if (table === undefined || ownKey === '') return;
+    if (table === undefined) return;
     const [before, after] = rows.map((row) => row && new LogRecord({ room: this.#room, row }));
     let values: unknown[] | undefined;
     for (const { fields, tree } of table.indexes.values()) {
@@ -128,7 +130,8 @@ export class RoomQueries implements RoomListener {
       if (from !== undefined) tree.collect(from, touched);
       if (to !== undefined && to !== from) tree.collect(to, touched);
       const change = { key, before, after, from, to };
-      for (const listener of touched) listener.onChange(change);
+      for (const listener of touched)
+        if (ownKey !== '' || listener.isPlain) listener.onChange(change);
     }
   }
 }

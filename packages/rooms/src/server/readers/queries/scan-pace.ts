@@ -39,3 +39,14 @@ export class ScanPace {
     this.#page.allowance.take(RATE, rows + 1);
   }
 }
+
+export type Pace = Pick<ScanPace, 'waitMs' | 'tryStep'>;
+
+/** For a scan that is free of the rate. */
+export const UNPACED: Pace = {
+  waitMs: 0,
+  tryStep(store, scan) {
+    scan(store, ROWS_PER_STEP);
+    return true;
+  },
+};

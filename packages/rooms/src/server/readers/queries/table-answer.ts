@@ -3,6 +3,7 @@ import type { IndexRange, Selection } from '../../../queries/selection.ts';
 import { EMPTY_DIGEST, digestTimeOf, toggleRow } from '../../../records/digest.ts';
 import type { Position } from '../../../records/room-record.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
+import type { Room } from '../../../store/state/rooms.ts';
 import type { View } from '../../admission/views.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import { COSTS } from '../../users/accounts.ts';
@@ -41,6 +42,13 @@ class Tally {
   }
 }
 
+/** For a page that has every row of its room. The store sums those up, so this only shows them. */
+class RoomTally extends Tally {
+  override add(row: LogRecord | undefined): LogRecord | undefined {
+    return row && row.offset <= this.upTo ? this.view!(row) : undefined;
+  }
+}
+
 const owedBytesOf = (key: string): number => COSTS.windowRow + 2 * key.length;
 
 export class TableAnswer implements Answer {
@@ -48,6 +56,8 @@ export class TableAnswer implements Answer {
   readonly summary = undefined;
   readonly #outlet: Outlet;
   readonly #rows: TableRows;
+  /** False for a plain query only if the room has rows of a table that the app lacks. */
+  readonly #isWholeRoom: boolean;
   /** The page's rows, without those that are owed. Its offset is Infinity while changes are passed on at once. */
   #sent: Tally;
   /** Set while the same rows are summed up by a new view. */
@@ -67,13 +77,15 @@ export class TableAnswer implements Answer {
 
   constructor(outlet: Outlet, { table, ranges }: Selection, beginning: Beginning) {
     const { after, differs, saved, digest } = beginning;
-    const { isViewed, wishes, partition } = outlet;
+    const { isViewed, isPlain, wishes, partition, room } = outlet;
     this.ranges = ranges;
     this.#outlet = outlet;
     this.#rows = new TableRows(outlet, table);
-    this.#sent = new Tally(undefined, saved ? Infinity : (after ?? -1), saved ?? { digest });
+    this.#isWholeRoom = isPlain && partition.peek(({ rows }) => rows.hasTableRows(room)) === false;
+    const Sums = this.#isWholeRoom ? RoomTally : Tally;
+    this.#sent = new Sums(undefined, saved ? Infinity : (after ?? -1), saved ?? { digest });
     this.#tombstonesAfter = isViewed ? Infinity : (after ?? partition.nextOffset - 1);
-    const needsDigest = isViewed || wishes.changes !== false;
+    const needsDigest = isViewed || (wishes.changes !== false && !this.#isWholeRoom);
     if (differs) this.#copy = 'differs';
     else if (digest !== undefined && wishes.differs === undefined) this.#copy = 'doubted';
     else this.#copy = after !== undefined && needsDigest ? 'claimed' : 'known';
@@ -89,12 +101,13 @@ export class TableAnswer implements Answer {
   }
 
   get digest(): number {
+    if (this.#isWholeRoom) return this.#entryOfRoom?.digest ?? EMPTY_DIGEST;
     return this.#outlet.wishes.views ? this.#sent.digest : this.#sent.plainDigest;
   }
 
   open(view: View): void {
     this.#sent.view ??= view;
-    if (this.#copy !== 'known') this.#recount = new Tally(view, -1);
+    if (this.#copy !== 'known' && !this.#isWholeRoom) this.#recount = new Tally(view, -1);
   }
 
   doubt(): void {
@@ -123,15 +136,23 @@ export class TableAnswer implements Answer {
     const { isViewed, wishes } = this.#outlet;
     const wantsTotal = !isViewed && !!wishes.changes && this.#sent.upTo < 0;
     const total = await this.#rows.prepare((this.#recount ?? this.#sent).upTo, wantsTotal, tools);
-    if (total !== undefined) await tools.step(() => (this.#outlet.announce?.(total), 0));
+    if (total !== undefined)
+      await tools.step(() => (this.#outlet.announce?.(total), 0), this.#isWholeRoom);
     while (this.#recount) await tools.step((store, count) => this.#sumUp(store, count));
     if (this.#copy === 'differs') await this.#repair(tools);
-    while (this.hasWork) await tools.step((store, count) => this.#catchUp(store, count));
+    while (this.hasWork)
+      await tools.step((store, count) => this.#catchUp(store, count), this.#isWholeRoom);
   }
 
   save(): SavedAnswer {
     const { count, digest, plainDigest } = this.#sent;
     return { count, digest, plainDigest };
+  }
+
+  /** Undefined only if the store has failed, which disconnects its pages. */
+  get #entryOfRoom(): Room | undefined {
+    const { partition, room } = this.#outlet;
+    return partition.peek(({ rooms }) => rooms.get(room));
   }
 
   /** Takes records in the order of the log, which `#sent` has counted. */
@@ -167,7 +188,9 @@ export class TableAnswer implements Answer {
   }
 
   async #repair({ step, compare }: Tools): Promise<void> {
-    const { upTo, count: rows, view } = this.#sent;
+    const { upTo, view } = this.#sent;
+    // The room's count includes the rows behind `upTo`, which only makes the ranges a little wider.
+    const rows = this.#isWholeRoom ? (this.#entryOfRoom?.rows ?? 0) : this.#sent.count;
     this.#isVouchedFor = false;
     const read = async ({ from, to }: Range, take: (rows: LogRecord[]) => void): Promise<void> => {
       for (let after = from - 1; after + 1 < to;)
@@ -210,7 +233,8 @@ export class TableAnswer implements Answer {
     );
     sent.upTo = step.reached + 1 < end ? step.reached : Infinity;
     const records = step.records.flatMap((row) => sent.add(row, 1) ?? []);
-    for (const { key } of records) this.#settle(key!);
+    const rowCount = records.length;
+    if (this.#owed.size > 0) for (const { key } of records) this.#settle(key!);
     records.push(...deleted.records.filter(({ offset }) => offset <= step.reached));
     for (const [key, position] of this.#owed) {
       if (position.offset > step.reached) break;
@@ -218,7 +242,8 @@ export class TableAnswer implements Answer {
       this.#settle(key);
     }
     if (!this.hasWork) this.#rows.release();
-    this.#send(records.sort((one, other) => one.offset - other.offset));
+    if (records.length > rowCount) records.sort((one, other) => one.offset - other.offset);
+    this.#send(records);
     this.#isVouchedFor ||= !this.hasWork;
     return step.scanned + deleted.scanned;
   }

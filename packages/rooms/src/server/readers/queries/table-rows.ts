@@ -3,6 +3,7 @@ import { wholeTable } from '../../../queries/selection.ts';
 import { keyInTable, tableOfKey } from '../../../queries/tables.ts';
 import { SCAN_BYTES } from '../../../store/engine/port.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
+import { hasNoRowBehind } from '../../../store/state/rooms.ts';
 import type { RowsOptions } from '../../../store/state/rows.ts';
 import type { Between } from '../../../store/table/keys.ts';
 import { LogRecord } from '../../log/log-record.ts';
@@ -13,6 +14,8 @@ import { Frontier } from './frontier.ts';
 
 /** Fewer rows are simply passed over. */
 const PASSED_ROWS_MAX = 500;
+/** A first load of more bytes is long, however few its rows are. */
+const SHORT_LOAD_BYTES = 2 ** 20;
 /** A table with more rows, or with a larger share of its room, is not listed. */
 const LISTED_MAX = 50_000;
 const LISTED_SHARE_MAX = 1 / 8;
@@ -42,7 +45,8 @@ export class TableRows {
    * With `wantsTotal`, it resolves with about the number of the rows if they are many.
    */
   async prepare(from: number, wantsTotal: boolean, { step }: Tools): Promise<number | undefined> {
-    const { partition, room } = this.#outlet;
+    const { partition, room, isPlain } = this.#outlet;
+    if (isPlain) return wantsTotal ? this.#totalOfRoom() : undefined;
     const [end, all] = [partition.nextOffset, wholeTable(this.#table)];
     if (end - from <= PASSED_ROWS_MAX) return undefined;
     const passed = Math.min(end - from, await partition.ask(({ rooms }) => rooms.get(room).rows));
@@ -101,11 +105,22 @@ export class TableRows {
     return { records, reached: before - 1, scanned };
   }
 
+  #totalOfRoom(): number | undefined {
+    const { partition, room } = this.#outlet;
+    const { rows = 0, rowBytes = 0 } = partition.peek(({ rooms }) => rooms.get(room)) ?? {};
+    return rows > PASSED_ROWS_MAX || rowBytes > SHORT_LOAD_BYTES ? rows : undefined;
+  }
+
   #passOver(store: RoomStore, range: Between, options: RowsOptions): TableStep {
-    const { room } = this.#outlet;
+    const { room, isPlain } = this.#outlet;
+    if (hasNoRowBehind(store.rooms.get(room), range.after))
+      return { records: [], reached: range.before - 1, scanned: 0 };
     const { rows, isAll } = store.rows.between(room, range, options);
     const records = rows
-      .filter(({ record: { key } }) => tableOfKey(key) === this.#table && keyInTable(key!) !== '')
+      .filter(
+        ({ record: { key } }) =>
+          tableOfKey(key) === this.#table && (isPlain || keyInTable(key!) !== ''),
+      )
       .map((row) => new LogRecord({ room, row }));
     const reached = isAll ? range.before - 1 : rows.at(-1)!.record.offset;
     return { records, reached, scanned: rows.length };

@@ -1,0 +1,229 @@
+/**
+ * One `follow` of a plain topic of rows (see `Query.isPlain`). While the page has all rows, each record goes to it as it is, so
+ * this is all that the server keeps. It reads no row itself: whenever the page lacks something, a `LiveQuery` loads, catches up
+ * or repairs, and is dropped when it has finished.
+ */
+import type { ActorKind } from '../../../app/rules.ts';
+import type { JoinedRoom } from '../../../operator/user-report.ts';
+import { tableOfKey } from '../../../queries/tables.ts';
+import type { RoomStore } from '../../../store/state/room-store.ts';
+import { hasNoRowBehind } from '../../../store/state/rooms.ts';
+import type { FromPage, FromServer, MessageOf } from '../../../wire/messages.ts';
+import { kindOfTopic } from '../../admission/actor-version.ts';
+import { assert } from '../../invariants.ts';
+import { asSent, changeIn } from '../../log/change-marks.ts';
+import type { LogRecord } from '../../log/log-record.ts';
+import type { RoomListener } from '../../log/record-router.ts';
+import { shownToPage } from '../actor-records.ts';
+import type { Request } from '../recipient.ts';
+import type { ReadOwner, ReadParts } from '../room-read.ts';
+import type { SavedRequest } from '../saved-request.ts';
+import { HiddenNotice } from './hidden-notice.ts';
+import { LiveQuery } from './live-query.ts';
+import { positionOf } from './made-records.ts';
+import { plainQueryOf } from './query-names.ts';
+
+type Wishes = Pick<MessageOf<FromPage, 'follow'>, 'changes' | 'differs'>;
+
+export class RowForwarder implements Request, RoomListener, ReadOwner {
+  readonly #parts: ReadParts;
+  readonly #actorKind: ActorKind | undefined;
+  readonly #wantsChanges: boolean | undefined;
+  /** As in the page's `follow`, until the page has caught up for the first time. */
+  #differs: boolean | undefined;
+  /** Set while the page lacks something. No record is forwarded then. */
+  #query: LiveQuery | undefined;
+  /** The page has all rows of the room up to this offset. Undefined if it has none. */
+  #after: number | undefined;
+  /** Whether the page holds back records that were sent as partial. */
+  #isPartial = false;
+  /** What the page learns when they take effect. */
+  #ownSequence: number | undefined;
+  /** The last mark of an erasure that has come while the page was behind. It makes the page review its kept writes. */
+  #missedErasure: LogRecord | undefined;
+
+  /** With 'live', the page has everything so far. */
+  constructor(parts: ReadParts, after: number | 'live' | undefined, { changes, differs }: Wishes) {
+    const { membership, partition } = parts;
+    this.#parts = parts;
+    this.#actorKind = kindOfTopic(membership.page.services.app, partition.client.topic);
+    this.#wantsChanges = changes;
+    this.#differs = differs;
+    this.#after = after === 'live' ? partition.nextOffset - 1 : after;
+    partition.router.add(membership.room, this);
+    if (after !== 'live' && !this.#resumeAtOnce()) this.#startQuery();
+  }
+
+  save(): SavedRequest | undefined {
+    if (this.#query || this.#isPartial) return undefined;
+    const { id, partition } = this.#parts;
+    const place = { id, topic: partition.client.topic, nextOffset: partition.nextOffset };
+    return { ...place, type: 'follow', last: undefined, changes: this.#wantsChanges };
+  }
+
+  describe(): JoinedRoom['subscriptions'][number] {
+    return { topic: this.#parts.partition.client.topic, isLive: this.#query === undefined };
+  }
+
+  end(): void {
+    const { membership, partition, owner } = this.#parts;
+    this.#dropQuery();
+    partition.router.remove(membership.room, this);
+    owner.onEnd(this, this.#parts);
+  }
+
+  /** A query ends by itself only when it has failed, and has told the page so. */
+  onEnd(query: Request): void {
+    if (query !== this.#query) return;
+    this.#query = undefined;
+    this.end();
+  }
+
+  takeDigests(digests: readonly number[]): void {
+    this.#query?.takeDigests(digests);
+  }
+
+  /** A query shows an actor as the user was at its start. */
+  doubtView(): void {
+    if (this.#query && this.#actorKind?.options.view) this.#startQuery();
+  }
+
+  onRecord(record: LogRecord): void {
+    if (this.#query) return;
+    if (tableOfKey(record.key)) return this.#onCall(record);
+    const { id, membership, partition } = this.#parts;
+    if (!membership.maySend) return this.#fallBehind();
+    const kind = this.#actorKind;
+    const show = kind && shownToPage(membership.page, kind, partition.client.topic);
+    if (show instanceof Promise) {
+      // The query waits for the user again.
+      show.catch(() => {});
+      return this.#fallBehind();
+    }
+    assert(record.offset > this.#after!, 'a page gets each record once, and in order');
+    // Only bridges have rounds.
+    const hasMore = record.group?.hasMore ?? (partition.router.rounds.hasSource && this.#isInRound);
+    this.#isPartial = hasMore || this.#ownSequence !== undefined;
+    membership.page.output.sendRecord(
+      id,
+      show ? show(record) : record,
+      this.#isPartial || undefined,
+    );
+    this.#after = record.offset;
+    if (this.#isPartial && !hasMore) this.#complete();
+  }
+
+  onMark(mark: LogRecord): void {
+    if (mark.mark === 'called' && !this.#query) return this.#onCall(mark);
+    if (!this.#wantsChanges || changeIn(mark) === undefined) return;
+    this.onRecord(asSent(mark));
+    if (this.#query) this.#missedErasure = mark;
+  }
+
+  onDeleted(): void {
+    if (!this.#query) this.#startQuery();
+  }
+
+  onRoundAbandoned(): void {
+    if (!this.#query) this.#completeIfAllowed();
+  }
+
+  get #isInRound(): boolean {
+    return this.#parts.partition.router.rounds.isOpen(this.#parts.membership.room);
+  }
+
+  /** A call that has changed nothing, or only a table that the app lacks, has no record that would end its prediction. */
+  #onCall({ writer, sequence, group }: LogRecord): void {
+    if (writer === this.#parts.membership.page.output.writer) {
+      this.#isPartial = true;
+      this.#ownSequence = sequence;
+    }
+    if (!group?.hasMore && !this.#isInRound) this.#completeIfAllowed();
+  }
+
+  #completeIfAllowed(): void {
+    if (!this.#isPartial) return;
+    if (this.#parts.membership.maySend) this.#complete();
+    else this.#fallBehind();
+  }
+
+  /** Lets the partial records take effect. */
+  #complete(): void {
+    const { id, membership } = this.#parts;
+    membership.page.output.send({ type: 'records', id, ownSequence: this.#ownSequence });
+    this.#isPartial = false;
+    this.#ownSequence = undefined;
+  }
+
+  /** Most pages that return have missed nothing, which the room's entry in the store tells. */
+  #resumeAtOnce(): boolean {
+    const { id, membership, partition } = this.#parts;
+    const { room, page } = membership;
+    const after = this.#after;
+    if (after === undefined || after >= partition.nextOffset) return false;
+    if (this.#differs || !membership.maySend || this.#isInRound) return false;
+    const live = partition.peek(({ rooms, rows, writes }: RoomStore): FromServer | undefined => {
+      const entry = rooms.get(room);
+      const { digest, deletedAt, changedAt } = entry;
+      if (Math.max(deletedAt, changedAt) > after || !hasNoRowBehind(entry, after)) return undefined;
+      if (rows.hasTableRows(room)) return undefined;
+      const isMutated = page.services.app.mutatedTopics?.has(partition.client.topic);
+      return {
+        type: 'live',
+        id,
+        digest,
+        compares: this.#differs === undefined || this.#wantsChanges === false ? undefined : true,
+        deletedAt: deletedAt < 0 ? undefined : deletedAt,
+        ownSequence: isMutated ? writes.last(room, page.output.writer!) : undefined,
+      };
+    });
+    if (live === undefined) return false;
+    page.output.send(live);
+    this.#after = partition.nextOffset - 1;
+    return true;
+  }
+
+  #fallBehind(): void {
+    const { output, services } = this.#parts.membership.page;
+    if (output.isBlocked) services.counters.subscriptionsFallenBehind++;
+    this.#startQuery();
+  }
+
+  #startQuery(): void {
+    const { membership, partition } = this.#parts;
+    const offset = this.#after;
+    this.#dropQuery();
+    this.#query = new LiveQuery(
+      { ...this.#parts, owner: this },
+      plainQueryOf(partition.client.topic),
+      {
+        // The time counts only under a view.
+        after: offset === undefined ? undefined : { offset, timestampMs: 0 },
+        changes: this.#wantsChanges,
+        differs: this.#differs,
+        onCaughtUp: () => this.#forwardFromNow(),
+      },
+      // Nothing is hidden here. The page's own notice would stay in memory with the idle page.
+      new HiddenNotice(membership.page),
+    );
+  }
+
+  #forwardFromNow(): void {
+    const { id, membership, partition } = this.#parts;
+    const erasure = this.#missedErasure;
+    this.#dropQuery();
+    // With its own offset it would take the page's position back.
+    if (erasure) membership.page.output.sendRecord(id, asSent(erasure).with(positionOf(partition)));
+    this.#missedErasure = undefined;
+    this.#after = partition.nextOffset - 1;
+    this.#differs &&= false;
+    this.#isPartial = false;
+    this.#ownSequence = undefined;
+  }
+
+  #dropQuery(): void {
+    const query = this.#query;
+    this.#query = undefined;
+    query?.end();
+  }
+}
