@@ -12,8 +12,10 @@ import { blankRecord, positionOf } from './made-records.ts';
 export interface Moment {
   /** Undefined in an empty log. */
   readonly blank: LogRecord | undefined;
-  readonly ownSequence: number | undefined;
+  /** The first call may read the store. */
+  ownSequence(): number | undefined;
   readonly deletedAt: number;
+  readonly erasedAt: number;
 }
 
 export interface Member {
@@ -132,12 +134,17 @@ export class PageQueries {
 
   #momentIn({ rooms, writes }: RoomStore): Moment {
     const { room, page } = this.#membership;
-    if (this.#ownSequence === 'unknown') this.#ownSequence = writes.last(room, page.output.writer!);
     const position = positionOf(this.#partition);
+    const { deletedAt, erasedAt } = rooms.get(room);
     return {
       blank: position.offset < 0 ? undefined : blankRecord(position),
-      ownSequence: this.#ownSequence,
-      deletedAt: rooms.get(room).deletedAt,
+      ownSequence: () => {
+        if (this.#ownSequence === 'unknown')
+          this.#ownSequence = writes.last(room, page.output.writer!);
+        return this.#ownSequence;
+      },
+      deletedAt,
+      erasedAt,
     };
   }
 

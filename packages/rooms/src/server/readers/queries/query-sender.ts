@@ -162,7 +162,12 @@ export class QuerySender implements Outlet {
   }
 
   /** Returns whether there was anything to tell. */
-  complete(answer: Answer, { blank, ownSequence, deletedAt }: Moment): boolean {
+  complete(answer: Answer, moment: Moment): boolean {
+    const { blank, deletedAt, erasedAt } = moment;
+    const { mutatedTopics } = this.#membership.page.services.app;
+    // In a plain copy, only the prediction of a mutation needs it to end.
+    const needsSequence = !this.isPlain || mutatedTopics?.has(this.partition.client.topic);
+    const ownSequence = needsSequence ? moment.ownSequence() : undefined;
     const { summary } = answer;
     const phase = this.#phase;
     const told = summary && (summary.count ?? hashOfText(summary.last ?? ''));
@@ -170,7 +175,9 @@ export class QuerySender implements Outlet {
       this.send([summaryRecord(summary)]);
       this.told = told;
     }
-    const plain = this.wishes.changes ? blank : undefined;
+    // The last record of a plain copy is its position, unless that lies in front of a repair or an erasure.
+    const needsBlank = !this.isPlain || this.#wasCompared || erasedAt > this.#reached;
+    const plain = this.wishes.changes && needsBlank ? blank : undefined;
     const last = plain && this.isViewed ? blankRecord(stamped(plain, this.stamp)) : plain;
     const hasNews = this.news !== 'none' || phase !== 'live' || this.stamp !== this.#toldStamp;
     const { output } = this.#membership.page;

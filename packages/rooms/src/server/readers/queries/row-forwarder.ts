@@ -31,8 +31,8 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
   readonly #wantsChanges: boolean | undefined;
   /** As in the page's `follow`, until the page has caught up for the first time. */
   #differs: boolean | undefined;
-  /** Set while the page lacks something. No record is forwarded then. */
-  #query: LiveQuery | undefined;
+  /** Set while the page lacks something, or may do so and the read rule has not answered. No record is forwarded then. */
+  #query: LiveQuery | 'undecided' | undefined;
   /** The page has all rows of the room up to this offset. Undefined if it has none. */
   #after: number | undefined;
   /** Whether the page holds back records that were sent as partial. */
@@ -51,7 +51,9 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
     this.#differs = differs;
     this.#after = after === 'live' ? partition.nextOffset - 1 : after;
     partition.router.add(membership.room, this);
-    if (after !== 'live' && !this.#resumeAtOnce()) this.#startQuery();
+    if (after === 'live') return;
+    if (after !== undefined && membership.state === 'checking') this.#resumeWhenDecided();
+    else if (!this.#resumeAtOnce()) this.#startQuery();
   }
 
   save(): SavedRequest | undefined {
@@ -68,6 +70,7 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
   end(): void {
     const { membership, partition, owner } = this.#parts;
     this.#dropQuery();
+    membership.page.changes.notify();
     partition.router.remove(membership.room, this);
     owner.onEnd(this, this.#parts);
   }
@@ -80,12 +83,12 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
   }
 
   takeDigests(digests: readonly number[]): void {
-    this.#query?.takeDigests(digests);
+    if (this.#query instanceof LiveQuery) this.#query.takeDigests(digests);
   }
 
   /** A query shows an actor as the user was at its start. */
   doubtView(): void {
-    if (this.#query && this.#actorKind?.options.view) this.#startQuery();
+    if (this.#query instanceof LiveQuery && this.#actorKind?.options.view) this.#startQuery();
   }
 
   onRecord(record: LogRecord): void {
@@ -153,6 +156,20 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
     membership.page.output.send({ type: 'records', id, ownSequence: this.#ownSequence });
     this.#isPartial = false;
     this.#ownSequence = undefined;
+  }
+
+  #resumeWhenDecided(): void {
+    const { membership } = this.#parts;
+    const resume = (): void => {
+      if (this.#query !== 'undecided') return;
+      this.#query = undefined;
+      if (!this.#resumeAtOnce()) this.#startQuery();
+    };
+    this.#query = 'undecided';
+    // It rejects only when the connection closes.
+    membership.page.changes
+      .until(() => this.#query !== 'undecided' || membership.state !== 'checking')
+      .then(resume, () => {});
   }
 
   /** Most pages that return have missed nothing, which the room's entry in the store tells. */
@@ -224,6 +241,6 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
   #dropQuery(): void {
     const query = this.#query;
     this.#query = undefined;
-    query?.end();
+    if (query instanceof LiveQuery) query.end();
   }
 }

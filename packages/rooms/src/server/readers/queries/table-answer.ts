@@ -237,7 +237,11 @@ export class TableAnswer implements Answer {
       { count },
     );
     sent.upTo = step.reached + 1 < end ? step.reached : Infinity;
-    const records = step.records.flatMap((row) => sent.add(row, 1) ?? []);
+    const records: LogRecord[] = [];
+    for (const row of step.records) {
+      const shown = sent.add(row, 1);
+      if (shown) records.push(shown);
+    }
     const rowCount = records.length;
     if (this.#owed.size > 0) for (const { key } of records) this.#settle(key!);
     records.push(...deleted.records.filter(({ offset }) => offset <= step.reached));

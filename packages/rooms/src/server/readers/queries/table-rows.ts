@@ -116,12 +116,12 @@ export class TableRows {
     if (hasNoRowBehind(store.rooms.get(room), range.after))
       return { records: [], reached: range.before - 1, scanned: 0 };
     const { rows, isAll } = store.rows.between(room, range, options);
-    const records = rows
-      .filter(
-        ({ record: { key } }) =>
-          tableOfKey(key) === this.#table && (isPlain || keyInTable(key!) !== ''),
-      )
-      .map((row) => new LogRecord({ room, row }));
+    const records: LogRecord[] = [];
+    for (const row of rows) {
+      const { key } = row.record;
+      if (tableOfKey(key) === this.#table && (isPlain || keyInTable(key!) !== ''))
+        records.push(new LogRecord({ room, row }));
+    }
     const reached = isAll ? range.before - 1 : rows.at(-1)!.record.offset;
     return { records, reached, scanned: rows.length };
   }
