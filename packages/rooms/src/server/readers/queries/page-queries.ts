@@ -11,7 +11,7 @@ import { blankRecord, positionOf } from './made-records.ts';
 
 export interface Moment {
   /** Undefined in an empty log. */
-  readonly blank: LogRecord | undefined;
+  blank(): LogRecord | undefined;
   /** The first call may read the store. */
   ownSequence(): number | undefined;
   readonly deletedAt: number;
@@ -134,10 +134,12 @@ export class PageQueries {
 
   #momentIn({ rooms, writes }: RoomStore): Moment {
     const { room, page } = this.#membership;
-    const position = positionOf(this.#partition);
+    const partition = this.#partition;
+    let blank: LogRecord | undefined;
     const { deletedAt, erasedAt } = rooms.get(room);
     return {
-      blank: position.offset < 0 ? undefined : blankRecord(position),
+      blank: () =>
+        partition.nextOffset > 0 ? (blank ??= blankRecord(positionOf(partition))) : undefined,
       ownSequence: () => {
         if (this.#ownSequence === 'unknown')
           this.#ownSequence = writes.last(room, page.output.writer!);

@@ -163,7 +163,7 @@ export class QuerySender implements Outlet {
 
   /** Returns whether there was anything to tell. */
   complete(answer: Answer, moment: Moment): boolean {
-    const { blank, deletedAt, erasedAt } = moment;
+    const { deletedAt, erasedAt } = moment;
     const { mutatedTopics } = this.#membership.page.services.app;
     // In a plain copy, only the prediction of a mutation needs it to end.
     const needsSequence = !this.isPlain || mutatedTopics?.has(this.partition.client.topic);
@@ -177,7 +177,7 @@ export class QuerySender implements Outlet {
     }
     // The last record of a plain copy is its position, unless that lies in front of a repair or an erasure.
     const needsBlank = !this.isPlain || this.#wasCompared || erasedAt > this.#reached;
-    const plain = this.wishes.changes && needsBlank ? blank : undefined;
+    const plain = this.wishes.changes && needsBlank ? moment.blank() : undefined;
     const last = plain && this.isViewed ? blankRecord(stamped(plain, this.stamp)) : plain;
     const hasNews = this.news !== 'none' || phase !== 'live' || this.stamp !== this.#toldStamp;
     const { output } = this.#membership.page;
