@@ -37,7 +37,7 @@ export interface Outlet {
   readonly maySend: boolean;
   /** Only a loop under a view has it. */
   readonly history?: LoopHistory | undefined;
-  /** As partial records. */
+  /** As partial records, unless no rows of the topic belong together. */
   send(records: readonly LogRecord[]): void;
   /** The number of the rows in a long first load. */
   announce?(total: number): void;

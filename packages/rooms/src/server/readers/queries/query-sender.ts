@@ -156,17 +156,17 @@ export class QuerySender implements Outlet {
     this.news = 'rows';
     if (this.isViewed && this.wishes.views && this.wishes.changes)
       records = this.#withStamp(records);
-    if (records.length === 1) return output.sendRecord(this.#id, records[0]!, true);
+    const isPartial = !this.#hasLooseRows || records.at(-1)!.group?.hasMore || undefined;
+    if (records.length === 1) return output.sendRecord(this.#id, records[0]!, isPartial);
     output.expectMore();
-    output.sendRecords(this.#id, records, true);
+    output.sendRecords(this.#id, records, isPartial);
   }
 
   /** Returns whether there was anything to tell. */
   complete(answer: Answer, moment: Moment): boolean {
     const { deletedAt, erasedAt } = moment;
-    const { mutatedTopics } = this.#membership.page.services.app;
     // In a plain copy, only the prediction of a mutation needs it to end.
-    const needsSequence = !this.isPlain || mutatedTopics?.has(this.partition.client.topic);
+    const needsSequence = !this.isPlain || this.#hasMutations;
     const ownSequence = needsSequence ? moment.ownSequence() : undefined;
     const { summary } = answer;
     const phase = this.#phase;
@@ -202,6 +202,22 @@ export class QuerySender implements Outlet {
       false,
     ];
     return hasNews;
+  }
+
+  get #hasMutations(): boolean {
+    return (
+      this.#membership.page.services.app.mutatedTopics?.has(this.partition.client.topic) ?? false
+    );
+  }
+
+  /** Whether no rows belong together. A page that is too slow to ever catch up then still shows what it gets. */
+  get #hasLooseRows(): boolean {
+    return (
+      this.isPlain &&
+      !this.#wasCompared &&
+      !this.#hasMutations &&
+      !this.partition.router.rounds.hasSource
+    );
   }
 
   /** A row would become the position of a load that is cut. */
