@@ -1,5 +1,12 @@
 /** A room with tickets that have a view, in virtual time. It remembers all writes, so it knows each answer at each offset. */
-import { defineApp, table, topic, type LimitOptions } from '@odradek/rooms/strict';
+import {
+  defineApp,
+  table,
+  topic,
+  type LimitOptions,
+  type User,
+  type ViewRule,
+} from '@odradek/rooms/strict';
 import { startBoard, type RoomsWorld } from '@odradek/simulator/testing/rooms';
 import { selectionOf, wholeTable } from '../../../packages/rooms/src/queries/selection.ts';
 import { headOf, nameOf } from '../../../packages/rooms/src/queries/virtual-topic.ts';
@@ -45,6 +52,10 @@ interface Written {
 export class Desk {
   /** They see all. Others see their own tickets, without prices. */
   readonly bosses = new Set(['boss']);
+  /** The keys of tickets that the view hides from everybody. */
+  readonly banned = new Set<string>();
+  /** What `authenticate` adds to each user. No view reads it. */
+  extras: object = {};
   readonly history: Written[] = [];
   viewCalls = 0;
   world!: RoomsWorld;
@@ -53,7 +64,7 @@ export class Desk {
     limits: LimitOptions = {},
     options: Parameters<typeof startBoard>[1] = {},
   ): Promise<Desk> {
-    const desk = new Desk();
+    const desk = new this();
     desk.world = await startBoard(desk.app(limits), {
       stores: { memoryBytes: 2 ** 18 },
       ...options,
@@ -68,21 +79,27 @@ export class Desk {
       limits,
       authenticate: (request, { token }) => {
         const id = token?.split(' ')[0] ?? request.headers.get('x-user')!;
-        return { id, name: this.bosses.has(id) ? 'Boss' : 'Guest' };
+        return { id, name: this.bosses.has(id) ? 'Boss' : 'Guest', ...this.extras };
       },
       rooms: {
         'desk/:id': {
           read: () => true,
           write: { tickets: () => true, notes: () => true },
           view: {
-            tickets: ({ id, name }, { value }) => {
+            ...this.furtherViews(),
+            tickets: ({ id, name }, { key, value }) => {
               this.viewCalls++;
+              if (this.banned.has(key)) return false;
               return name === 'Boss' || (value.owner === id && { except: ['price'] });
             },
           },
         },
       },
     });
+  }
+
+  protected furtherViews(): { notes?: ViewRule<User, unknown, Row> } {
+    return {};
   }
 
   get server() {

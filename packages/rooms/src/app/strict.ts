@@ -62,6 +62,7 @@ export type {
   ServerWriteOptions,
   UpdateOptions,
 } from '../server/api.ts';
+export { childOf, type ChildRow } from './child-of.ts';
 export { UnclearOwnership } from '../app/unclear-ownership.ts';
 export type { PublicUser } from '../wire/messages.ts';
 export type { LimitOptions, Limits, Rates } from './limits.ts';
@@ -137,7 +138,10 @@ export interface RowsOptions extends Omit<EventsOptions, 'keep'> {
  *
  * @throws RangeError when `keep`, `partitions` or `version` is invalid
  */
-export function topic<const V extends Format, const I extends Indexes<SentAs<V>> = {}>(
+export function topic<
+  const V extends Format,
+  const I extends Indexes<SentAs<V> | ReceivedAs<V>> = {},
+>(
   name: string,
   options: RowsOptions & { readonly value: V; readonly indexes?: I },
 ): RowsTopic<SentAs<V>, ReceivedAs<V>, I>;

@@ -42,6 +42,10 @@ export class KnownRows {
     return known?.offset !== row.offset || known.time !== time;
   }
 
+  hasVersionUpTo(key: string, offset: number): boolean {
+    return (this.#rows.get(key)?.offset ?? Infinity) <= offset;
+  }
+
   /** Returns false for a row that has entered the view and left it again within a repair, so that the loop never got it. */
   delete(key: string): boolean {
     return this.#rows.delete(key) || !this.#wasRepaired;

@@ -35,7 +35,7 @@ function start(rule: () => unknown, value: z.ZodType = Order, ...migrations: Mig
   });
   const warn = vi.fn<(message: string) => void>();
   const show = (row = rowOf(), id = 'ann', table = '') =>
-    viewOf({ app, warnings: { warn } as never }, { id }, 'firm', 'work', table)!(row);
+    viewOf({ app, warnings: { warn } } as never, { id }, 'firm', 'work', table)!(row);
   const text = (json: string, version = 1): string | undefined => {
     const shown = show(rowOf(json, version));
     return shown && utf8Decode(shown.value!);

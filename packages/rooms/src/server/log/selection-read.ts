@@ -1,20 +1,31 @@
 /** Answers a query once, in steps. What it has passed is kept current, so the answer is that of its last moment. */
-import type { Versioned } from '@odradek/client/versions';
+import { jsonOf } from '../../queries/index-key.ts';
+import { indexKeyOfJson, type RowsDescription } from '../../queries/row-keys.ts';
 import type { Selection } from '../../queries/selection.ts';
 import { keyInTable, tableOfKey } from '../../queries/tables.ts';
-import type { ScanStep } from '../../store/state/indexes.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
-import type { StoredRow } from '../../store/state/row-format.ts';
+import { IndexCursor, type RowView, type Viewer } from './index-cursor.ts';
 import { LogRecord } from './log-record.ts';
-import { KEYS_PER_READ, KEYS_PER_STEP, ROWS_PER_STEP, isUpTo, placeIn } from './select-rows.ts';
+import { ROWS_PER_STEP } from './select-rows.ts';
+
+export interface ChangeReceiver {
+  onChange(before: LogRecord | undefined, after: LogRecord | undefined): void;
+  /** What has been read so far does not hold any more. */
+  startAgain(): void;
+}
+
+/** Tells a read of changes until `close`. It may hold them back until `settle`, which comes before each step. */
+export type ChangeSource = (receiver: ChangeReceiver) => { settle?(): void; close(): void };
 
 export interface ReadRequest {
   readonly room: string;
-  readonly table: Versioned;
+  readonly table: RowsDescription;
   /** Its limit is finite. */
   readonly selection: Selection;
   /** It must not throw. */
-  readonly view: ((row: LogRecord) => LogRecord | undefined) | undefined;
+  readonly view: RowView | undefined;
+  /** For a view that depends on more than the row. By default the read hears of the store's changes as they come. */
+  readonly changes?: ChangeSource | undefined;
 }
 
 export interface Selected {
@@ -25,6 +36,17 @@ export interface Selected {
   readonly last: string | undefined;
 }
 
+const changesOfRows =
+  (store: RoomStore, room: string): ChangeSource =>
+  ({ onChange }) => ({
+    close: store.rows.watchChanges(room, (before, after) =>
+      onChange(
+        before && new LogRecord({ room, row: before }),
+        after && new LogRecord({ room, row: after }),
+      ),
+    ),
+  });
+
 /** Close it. */
 export class SelectionRead {
   /** Of the rows that it holds. */
@@ -34,36 +56,44 @@ export class SelectionRead {
   readonly close: () => void;
   readonly #store: RoomStore;
   readonly #request: ReadRequest;
+  readonly #changes: ReturnType<ChangeSource>;
+  readonly #viewer: Viewer | undefined;
   /** By index key. */
   readonly #rows = new Map<string, LogRecord>();
+  /** The index keys of the same rows, by their stored keys. A view may place a row elsewhere the next time. */
+  readonly #places = new Map<string, string>();
   #count = 0;
-  /** How many rows it has read that the view hides. */
-  #hidden = 0;
-  #passed: Pick<ScanStep, 'isAll' | 'reached'> = { isAll: false, reached: undefined };
+  /** What its scans have cost so far. The steps grow by that while a view hides what they find. */
+  #spent = 0;
+  #cursor: IndexCursor;
   #deletedAt: number;
 
   constructor(store: RoomStore, request: ReadRequest) {
     this.#store = store;
     this.#request = request;
+    this.#viewer = request.view && { table: request.table, view: request.view };
+    this.#cursor = new IndexCursor(request.room, request.selection);
     this.#deletedAt = store.rooms.get(request.room).deletedAt;
-    this.close = store.rows.watchChanges(request.room, (before, after) => {
-      this.#changed(before, -1);
-      this.#changed(after, 1);
-      if (this.#rows.size > 2 * request.selection.limit + 1) this.#trim();
+    this.#changes = (request.changes ?? changesOfRows(store, request.room))({
+      onChange: (before, after) => {
+        this.#changed(before, -1);
+        this.#changed(after, 1);
+        if (this.#rows.size > 2 * request.selection.limit + 1) this.#trim();
+      },
+      startAgain: () => this.#startAgain(),
     });
+    this.close = this.#changes.close;
   }
 
   /** Returns the answer if it has it at this moment. */
   step(): Selected | undefined {
     const { room, selection } = this.#request;
     const { deletedAt } = this.#store.rooms.get(room);
-    if (deletedAt !== this.#deletedAt) {
-      this.#rows.clear();
-      [this.#deletedAt, this.#count, this.bytes] = [deletedAt, 0, 0];
-      this.#passed = { isAll: false, reached: undefined };
-    }
+    this.#changes.settle?.();
+    if (deletedAt !== this.#deletedAt) this.#startAgain();
+    this.#deletedAt = deletedAt;
     this.cost = 1;
-    if (!this.#isDone) this.#passed = this.#scan();
+    if (!this.#isDone) this.cost += this.#scan();
     if (!this.#isDone) return undefined;
     const keys = this.#sortedKeys().slice(0, selection.limit);
     return {
@@ -73,61 +103,65 @@ export class SelectionRead {
     };
   }
 
+  #startAgain(): void {
+    this.#rows.clear();
+    this.#places.clear();
+    this.#count = 0;
+    this.bytes = 0;
+    this.#cursor = new IndexCursor(this.#request.room, this.#request.selection);
+  }
+
   get #isDone(): boolean {
-    return this.#passed.isAll || this.#rows.size > this.#request.selection.limit;
+    return this.#cursor.isAll || this.#rows.size > this.#request.selection.limit;
   }
 
-  #scan(): ScanStep {
-    const { room, selection, view } = this.#request;
-    const after = this.#passed.reached;
-    if (selection.limit === 0 && view === undefined) {
-      const step = this.#store.indexes.count(room, selection, { after, count: KEYS_PER_STEP });
-      this.#count += step.count;
-      this.cost += step.scanned / KEYS_PER_READ;
-      return step;
+  /** Returns its cost. */
+  #scan(): number {
+    const { selection } = this.#request;
+    const viewer = this.#viewer;
+    if (selection.limit === 0) {
+      const { count, cost } = this.#cursor.count(this.#store, ROWS_PER_STEP, viewer);
+      this.#count += count;
+      return cost;
     }
-    const wanted = selection.limit === 0 ? Infinity : selection.limit + 1 - this.#rows.size;
-    const count = Math.min(ROWS_PER_STEP, wanted + this.#hidden);
-    const step = this.#store.indexes.scan(room, selection, { after, count });
-    for (const { indexKey, row } of step.rows) if (!this.#note(indexKey, row, 1)) this.#hidden++;
-    this.cost += step.scanned;
-    return step;
+    const wanted = selection.limit + 1 - this.#rows.size + this.#spent;
+    const { rows, cost } = this.#cursor.read(this.#store, Math.min(ROWS_PER_STEP, wanted), viewer);
+    for (const { indexKey, row } of rows) this.#put(indexKey, row);
+    this.#spent += cost;
+    return cost;
   }
 
-  #changed(row: StoredRow | undefined, sign: 1 | -1): void {
+  #changed(row: LogRecord | undefined, sign: 1 | -1): void {
     const { table, selection } = this.#request;
-    const key = row?.record.key ?? '';
-    if (!row?.record.value || tableOfKey(key) !== selection.table || keyInTable(key) === '') return;
-    const { isAll, reached } = this.#passed;
-    const indexKey = placeIn(table, selection, key, row.record);
-    if (indexKey && (isAll || (reached && isUpTo(selection, indexKey, reached))))
-      this.#note(indexKey, row, sign);
+    const key = row?.key ?? '';
+    if (!row?.value || tableOfKey(key) !== selection.table || keyInTable(key) === '') return;
+    const json = selection.fields.length > 0 ? jsonOf(table, row) : undefined;
+    const ownKey = indexKeyOfJson(table, selection, keyInTable(key), json);
+    const placed = this.#cursor.find(row, ownKey, this.#viewer);
+    if (selection.limit === 0) this.#count += placed ? sign : 0;
+    else if (placed && sign > 0) this.#put(placed.indexKey, placed.row);
+    else this.#drop(this.#places.get(key));
   }
 
-  /** Returns whether the user has the row in this index. A hidden field is like a missing one. */
-  #note(indexKey: string, row: StoredRow, sign: 1 | -1): boolean {
-    const { room, table, selection, view } = this.#request;
-    const whole = new LogRecord({ room, row });
-    const shown = view ? view(whole) : whole;
-    this.#drop(indexKey);
-    if (!shown || (shown !== whole && !placeIn(table, selection, whole.key!, shown))) return false;
-    if (selection.limit === 0) this.#count += sign;
-    else if (sign > 0) {
-      this.#rows.set(indexKey, shown);
-      this.bytes += shown.sizeBytes;
-    }
-    return true;
+  #put(indexKey: string, row: LogRecord): void {
+    this.#drop(this.#places.get(row.key!));
+    this.#places.set(row.key!, indexKey);
+    this.#rows.set(indexKey, row);
+    this.bytes += row.sizeBytes;
   }
 
-  #drop(indexKey: string): void {
-    this.bytes -= this.#rows.get(indexKey)?.sizeBytes ?? 0;
-    this.#rows.delete(indexKey);
+  #drop(indexKey: string | undefined): void {
+    const row = indexKey === undefined ? undefined : this.#rows.get(indexKey);
+    if (row === undefined) return;
+    this.bytes -= row.sizeBytes;
+    this.#rows.delete(indexKey!);
+    this.#places.delete(row.key!);
   }
 
   #trim(): void {
     const keys = this.#sortedKeys();
     for (const key of keys.splice(this.#request.selection.limit + 1)) this.#drop(key);
-    this.#passed = { isAll: false, reached: keys.at(-1) };
+    this.#cursor.moveTo(keys.at(-1));
   }
 
   #sortedKeys(): string[] {

@@ -3,13 +3,17 @@ import type { Summary } from '../../../queries/virtual-topic.ts';
 import { EMPTY_DIGEST } from '../../../records/digest.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { View } from '../../admission/views.ts';
-import { LogRecord } from '../../log/log-record.ts';
+import { IndexCursor, type Viewer } from '../../log/index-cursor.ts';
+import type { LogRecord } from '../../log/log-record.ts';
 import type { SavedAnswer } from '../saved-request.ts';
-import type { Answer, Beginning, Outlet, RowChange, Tools } from './answer.ts';
-import { Frontier } from './frontier.ts';
-
-/** Without a view only keys are read, and so many cost as much as a row. */
-export const KEYS_PER_ROW = 10;
+import {
+  viewerOf,
+  type Answer,
+  type Beginning,
+  type Outlet,
+  type RowChange,
+  type Tools,
+} from './answer.ts';
 
 /** Counts once, and then adds the differences. */
 export class CountAnswer implements Answer {
@@ -17,24 +21,24 @@ export class CountAnswer implements Answer {
   readonly digest: number = EMPTY_DIGEST;
   readonly #outlet: Outlet;
   readonly #selection: Selection;
-  #frontier: Frontier;
-  #view: View | undefined;
+  #cursor: IndexCursor;
+  #viewer: Viewer | undefined;
   #count: number;
 
   constructor(outlet: Outlet, selection: Selection, { saved }: Beginning) {
     this.#outlet = outlet;
     this.#selection = selection;
-    this.#frontier = new Frontier(selection);
+    this.#cursor = new IndexCursor(outlet.room, selection);
     this.#count = saved?.count ?? 0;
-    if (saved) this.#frontier.moveTo(undefined);
+    if (saved) this.#cursor.moveTo(undefined);
   }
 
   get ranges(): readonly IndexRange[] {
-    return this.#frontier.ranges;
+    return this.#cursor.ranges;
   }
 
   get hasWork(): boolean {
-    return !this.#frontier.isAll;
+    return !this.#cursor.isAll;
   }
 
   get summary(): Summary {
@@ -42,16 +46,21 @@ export class CountAnswer implements Answer {
   }
 
   open(view: View): void {
-    this.#view = view;
+    this.#viewer = viewerOf(this.#outlet, this.#selection, view);
+  }
+
+  hasOnlyHiddenPartOf(row: LogRecord): boolean {
+    return this.#viewer !== undefined && this.#cursor.missesPartOf(row, this.#viewer);
   }
 
   doubt(): void {
-    [this.#frontier, this.#count] = [new Frontier(this.#selection), 0];
+    this.#cursor = new IndexCursor(this.#outlet.room, this.#selection);
+    this.#count = 0;
   }
 
   apply({ before, after, from, to }: RowChange): void {
-    if (this.#frontier.covers(from) && this.#view!(before!)) this.#count--;
-    if (this.#frontier.covers(to) && this.#view!(after!)) this.#count++;
+    if (this.#cursor.find(before, from, this.#viewer)) this.#count--;
+    if (this.#cursor.find(after, to, this.#viewer)) this.#count++;
   }
 
   async work({ step }: Tools): Promise<void> {
@@ -62,18 +71,9 @@ export class CountAnswer implements Answer {
     return { count: this.#count };
   }
 
-  #scan({ indexes }: RoomStore, count: number): number {
-    const { room, isViewed } = this.#outlet;
-    const after = this.#frontier.edge;
-    if (isViewed) {
-      const step = indexes.scan(room, this.#selection, { after, count });
-      for (const { row } of step.rows) if (this.#view!(new LogRecord({ room, row }))) this.#count++;
-      this.#frontier.pass(step);
-      return step.scanned;
-    }
-    const step = indexes.count(room, this.#selection, { after, count: count * KEYS_PER_ROW });
-    this.#count += step.count;
-    this.#frontier.pass(step);
-    return step.scanned / KEYS_PER_ROW;
+  #scan(store: RoomStore, costMax: number): number {
+    const { count, cost } = this.#cursor.count(store, costMax, this.#viewer);
+    this.#count += count;
+    return cost;
   }
 }

@@ -1,8 +1,11 @@
 /** One `follow` of a query. It gives the answer its turns, its view, its changes and its memory. */
 import type { TimerHandle } from '@odradek/ports';
+import { ancestryOf } from '../../../app/ancestry.ts';
+import type { User } from '../../../app/rules.ts';
 import { tableOf } from '../../../app/tables.ts';
 import type { JoinedRoom } from '../../../operator/user-report.ts';
 import { joinName } from '../../../queries/tables.ts';
+import { digestTimeOf } from '../../../records/digest.ts';
 import type { Position } from '../../../records/room-record.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { View } from '../../admission/views.ts';
@@ -12,6 +15,8 @@ import { CopyComparison, type ComparedRows } from '../copy-comparison.ts';
 import { RoomRead, type Attempt, type ReadParts } from '../room-read.ts';
 import type { QueryWishes, SavedAnswer, SavedRequest } from '../saved-request.ts';
 import { SHOW_ALL, type Answer, type Beginning, type RowChange, type Scan } from './answer.ts';
+import type { ChildQuery } from './child-queries.ts';
+import { CopyAudit, type AuditResult, type Audited } from './copy-audit.ts';
 import { NO_ANSWER, actorViewOf, createAnswer, viewFor } from './create-answer.ts';
 import type { HiddenNotice } from './hidden-notice.ts';
 import type { Interval, IntervalTree } from './interval-tree.ts';
@@ -41,6 +46,12 @@ type State =
   | { readonly phase: 'scanning' | 'idle'; readonly view: View }
   | { readonly phase: 'asleep' | 'doubting' | 'ended' };
 
+/** Whether a change of a parent leaves a row as the user has seen it. */
+function isShownAlike(view: View, { before, after }: RowChange): boolean {
+  const [one, other] = [view(before!), view(after!)];
+  return one && other ? digestTimeOf(one) === digestTimeOf(other) : one === other;
+}
+
 interface Start extends QueryWishes {
   readonly after?: Position | undefined;
   readonly saved?: SavedAnswer;
@@ -48,10 +59,11 @@ interface Start extends QueryWishes {
   readonly onCaughtUp?: () => void;
 }
 
-export class LiveQuery extends RoomRead implements Member, RangeListener {
+export class LiveQuery extends RoomRead implements Member, RangeListener, Audited, ChildQuery {
   readonly kind: Member['kind'];
   readonly isPlain: boolean;
   readonly #onCaughtUp: Start['onCaughtUp'];
+  readonly isResumed: boolean;
   readonly #query: Query;
   readonly #sender: QuerySender;
   readonly #hiddenNotice: HiddenNotice;
@@ -61,23 +73,32 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
   #page: PageQueries | undefined;
   #tree: IntervalTree<RangeListener> | undefined;
   #intervals: readonly Interval<RangeListener>[] = [];
+  /** Set with the first answer if its rows have parents. */
+  #leaveChildQueries: (() => void) | undefined;
+  /** The user of the view in `#state`. */
+  #user: User | undefined;
   #comparison: CopyComparison | undefined;
   #chargedBytes = 0;
   /** The position of the page's copy, until the user is known. */
   #unjudged: Position | undefined;
-  /** Set while the page has a suspect copy. */
+  /** When a suspect copy is audited, unless the answer is complete by then. */
   #deadline: TimerHandle | undefined;
+  /** Set under a view, if the page can list its rows. Any other page loses a suspect copy at the deadline. */
+  readonly #audit: CopyAudit | undefined;
 
   constructor(parts: ReadParts, query: Query, start: Start, hiddenNotice: HiddenNotice) {
     super(parts);
-    const { after, saved, changes, differs, views } = start;
+    const { after, saved, changes, differs, views, lists } = start;
     const { selection, isViewed } = query;
     this.kind = selection === undefined ? 'head' : selection.limit === Infinity ? 'table' : 'range';
     this.isPlain = query.isPlain;
     this.#onCaughtUp = start.onCaughtUp;
+    this.isResumed = saved !== undefined;
     this.#query = query;
-    this.#sender = new QuerySender(parts, { changes, differs, views }, query, saved);
+    this.#sender = new QuerySender(parts, { changes, differs, views, lists }, query, saved);
     this.#hiddenNotice = hiddenNotice;
+    if (isViewed && views && lists)
+      this.#audit = new CopyAudit(parts, selection!, hiddenNotice, this);
     this.#unjudged = after;
     this.#charge(query.bytes);
     const resume = (store: RoomStore): void => {
@@ -92,6 +113,16 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
 
   get hasSentRows(): boolean {
     return this.#sender.news === 'rows';
+  }
+
+  get selection(): Query['selection'] {
+    return this.#query.selection;
+  }
+
+  get viewer(): ChildQuery['viewer'] {
+    const state = this.#state;
+    if ('view' in state) return this.#user;
+    return state.phase === 'asleep' || state.phase === 'waking' ? 'unknown' : undefined;
   }
 
   describe(): JoinedRoom['subscriptions'][number] {
@@ -111,6 +142,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
     this.#clearDeadline();
     this.#setAnswer(NO_ANSWER);
     this.#charge(0);
+    this.#leaveChildQueries?.();
     this.#page?.remove(this);
     this.#page = undefined;
     super.end();
@@ -120,10 +152,27 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
     this.#comparison?.takeDigests(digests);
   }
 
+  takeList(listed: readonly number[] | undefined): void {
+    this.#audit?.takeList(listed);
+  }
+
+  async presentView(): Promise<View> {
+    const { page } = this.parts.membership;
+    return viewFor(page.services, await page.user(), this.#sender, this.#query.selection!);
+  }
+
+  onAudited(result: AuditResult): void {
+    if (result !== 'intact') return this.#takeBack();
+    this.#sender.isSuspect = false;
+    this.#clearDeadline();
+  }
+
   doubtView(): void {
+    this.#page?.settle();
     const state = this.#state;
     if (!this.#query.isViewed || state.phase === 'ended') return;
     this.#answer.doubt();
+    this.#audit?.doubt();
     this.#suspect();
     if (state.phase === 'asleep') this.#wake();
     else this.#work('view' in state ? { phase: 'doubting' } : state);
@@ -133,6 +182,11 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
     if (this.#state.phase === 'asleep') this.#wake();
     const state = this.#state;
     const { before, after } = change;
+    if (change.isOfParent && state.phase !== 'waking') {
+      if (!('view' in state) || isShownAlike(state.view, change)) return;
+      // A page that cannot compare takes the rows of a whole table only in the order of the log.
+      if (this.kind === 'table' && !this.#sender.isComparable) return this.doubtView();
+    }
     this.#page?.touch(this);
     if (state.phase === 'waking') {
       state.changes.push(change);
@@ -142,7 +196,8 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
     this.#answer.apply(change);
     // The page may have the row in other copies, too.
     const view = this.#query.isViewed && 'view' in state && state.view;
-    if (before && view && !(after && view(after)) && view(before)) this.#hiddenNotice.request();
+    const hasLeft = before && view && !(after && view(after)) && view(before);
+    if (hasLeft && !this.#answer.hasOnlyHiddenPartOf?.(before)) this.#hiddenNotice.request();
   }
 
   onDeleted(): void {
@@ -193,9 +248,14 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
     const { clock } = membership.page.services;
     this.#deadline ??= clock.setTimeout(() => {
       // It is ready, and is about to stop waiting for a slow one.
-      if (this.#isAtRest) this.#deadline = clock.setTimeout(() => this.#takeBack(), HOLD_MS_MAX);
-      else this.#takeBack();
+      if (this.#isAtRest) this.#deadline = clock.setTimeout(() => this.#onDeadline(), HOLD_MS_MAX);
+      else this.#onDeadline();
     }, HOLD_MS_MAX);
+  }
+
+  #onDeadline(): void {
+    if (this.#audit) this.#audit.start();
+    else this.#takeBack();
   }
 
   #takeBack(): void {
@@ -214,6 +274,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
     if (this.#deadline !== undefined)
       this.parts.membership.page.services.clock.clearTimeout(this.#deadline);
     this.#deadline = undefined;
+    this.#audit?.stop();
   }
 
   get #isAtRest(): boolean {
@@ -263,12 +324,13 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
       after === undefined ||
       after < partition.nextOffset ||
       (await attempt.step(() => partition.reach(after)));
-    const view = isViewed
-      ? viewFor(page.services, await page.user(), this.#sender, selection!)
-      : this.actorKind
-        ? actorViewOf(await this.showing!)
-        : SHOW_ALL;
+    const user = isViewed ? await page.user() : undefined;
+    const unviewed = this.actorKind ? actorViewOf(await this.showing!) : SHOW_ALL;
+    const plain = user ? viewFor(page.services, user, this.#sender, selection!) : unviewed;
+    const view = this.#audit && selection!.limit === 0 ? this.#audit.sampling(plain) : plain;
     const open = (store: RoomStore): void => {
+      this.#page?.settle();
+      attempt.check();
       if (state.phase === 'starting') {
         const isDeleted = store.rooms.get(room).deletedAt > (after ?? Infinity);
         const beginning = this.#sender.begin(
@@ -280,6 +342,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
       }
       this.#answer.open(view);
       this.#state = { phase: 'scanning', view };
+      this.#user = user;
       if (state.phase === 'waking')
         for (const change of state.changes.splice(0)) this.onChange(change);
     };
@@ -289,12 +352,20 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
 
   #join(store: RoomStore, beginning: Beginning): void {
     const { membership, partition } = this.parts;
-    const { app } = membership.page.services;
+    const { services } = membership.page;
+    const { app } = services;
     const { selection } = this.#query;
     const all = RoomQueries.of(partition, store, membership.room);
     this.#page = all.join(membership, this);
-    this.#tree =
-      selection && all.treeOf(tableOf(app, partition.client.topic, selection.table)!, selection);
+    // The changes that wait are already in the store, which the new answer is going to read.
+    all.settle();
+    const table = selection && tableOf(app, partition.client.topic, selection.table)!;
+    this.#tree = table && all.treeOf(table, selection);
+    if (table && this.#query.isViewed) {
+      const ancestry = ancestryOf(app, app.rulesOf(membership.room)!.view, table.name);
+      this.#leaveChildQueries ??= ancestry && all.addChildQuery(services, this, ancestry);
+      this.#sender.hasParents = ancestry !== undefined;
+    }
     this.#setAnswer(createAnswer(this.#sender, selection, beginning));
   }
 
@@ -305,6 +376,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
 
   async #step(attempt: Attempt, pace: Pace, scan: Scan): Promise<void> {
     const run = (store: RoomStore): boolean => {
+      this.#page?.settle();
       attempt.check();
       if (!this.#sender.maySend || !pace.tryStep(store, scan)) return false;
       this.#keepUp();
@@ -317,6 +389,8 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
       const { waitMs } = pace;
       if (this.#sender.fallsBehind(waitMs)) this.#page?.touch(this);
       if (waitMs > 0) await attempt.until(() => false, waitMs);
+      if (this.#sender.waitsForRound)
+        await this.parts.partition.changes.until(() => !this.#sender.waitsForRound, BUILD_POLL_MS);
     } while (!(await attempt.step(inTurn)));
     attempt.check();
   }

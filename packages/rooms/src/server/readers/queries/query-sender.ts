@@ -14,7 +14,7 @@ import type { Moment } from './page-queries.ts';
 import type { Query } from './query-names.ts';
 import { NO_STAMP, stamped } from './user-stamp.ts';
 
-/** For so long the page's other queries wait for a scan of this one, and a page keeps a suspect copy. */
+/** For so long the page's other queries wait for a scan of this one, and a suspect copy stays without an audit. */
 export const HOLD_MS_MAX = 250;
 
 export type ResetCause = MessageOf<FromServer, 'reset'>['cause'];
@@ -42,6 +42,8 @@ export class QuerySender implements Outlet {
   told: number | undefined;
   /** Whether the page's copy may have what the view hides by now. */
   isSuspect = false;
+  /** Whether its rows have parents. */
+  hasParents = false;
   /** Of the user whose view is applied. */
   stamp: number;
   #toldStamp: number;
@@ -76,7 +78,12 @@ export class QuerySender implements Outlet {
   }
 
   get maySend(): boolean {
-    return this.#membership.maySend;
+    return this.#membership.maySend && !this.waitsForRound;
+  }
+
+  /** A bridge's round can span batches, and a later one may hide the parent of a row that an earlier one has written. */
+  get waitsForRound(): boolean {
+    return this.hasParents && this.partition.router.rounds.isOpen(this.room);
   }
 
   get isLive(): boolean {

@@ -1,6 +1,8 @@
 /** All live queries of one topic in one room. A change reaches only those whose ranges it touches. */
+import type { Ancestry } from '../../../app/ancestry.ts';
 import type { AnyTopic } from '../../../app/rules.ts';
-import { indexKeyOf, jsonOf } from '../../../queries/index-key.ts';
+import { jsonOf } from '../../../queries/index-key.ts';
+import { hiddenPlacesOf, indexKeyOfJson, type IndexOrder } from '../../../queries/row-keys.ts';
 import type { Selection } from '../../../queries/selection.ts';
 import { keyInTable, tableOfKey } from '../../../queries/tables.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
@@ -8,8 +10,11 @@ import type { StoredRow } from '../../../store/state/row-format.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
 import { LogRecord } from '../../log/log-record.ts';
 import type { RoomListener } from '../../log/record-router.ts';
+import type { Services } from '../../services.ts';
+import type { PinnedChange } from '../family-batch.ts';
 import type { RoomAccess } from '../recipient.ts';
 import type { RowChange } from './answer.ts';
+import { ChildQueries, type ChildQuery } from './child-queries.ts';
 import { IntervalTree } from './interval-tree.ts';
 import { PageQueries, type Member } from './page-queries.ts';
 
@@ -20,13 +25,16 @@ export interface RangeListener {
   onChange(change: RowChange): void;
 }
 
+interface WatchedIndex extends IndexOrder {
+  /** The positions of the fields for which it has hidden places. */
+  readonly hideable: readonly number[];
+  readonly tree: IntervalTree<RangeListener>;
+}
+
 interface WatchedTable {
   readonly described: AnyTopic;
-  /** By their fields as JSON. */
-  readonly indexes: Map<
-    string,
-    { readonly fields: readonly string[]; readonly tree: IntervalTree<RangeListener> }
-  >;
+  /** By their `IndexOrder` as JSON. */
+  readonly indexes: Map<string, WatchedIndex>;
 }
 
 /** When a store is replaced, all pages are disconnected. */
@@ -34,6 +42,7 @@ const byStore = /*@__PURE__*/ new WeakMap<RoomStore, Map<string, RoomQueries>>()
 
 export class RoomQueries implements RoomListener {
   readonly #partition: FollowedPartition;
+  readonly #store: RoomStore;
   readonly #room: string;
   readonly #tables = new Map<string, WatchedTable>();
   /** By the key of the writer, which has one connection at a time. */
@@ -41,6 +50,8 @@ export class RoomQueries implements RoomListener {
   /** Those that wait for the end of a bridge's round. */
   readonly #waiting = new Set<PageQueries>();
   readonly #close: () => void;
+  /** Undefined until a query of rows with parents joins. */
+  #children: ChildQueries | undefined;
 
   /** `join` must follow. */
   static of(partition: FollowedPartition, store: RoomStore, room: string): RoomQueries {
@@ -51,6 +62,7 @@ export class RoomQueries implements RoomListener {
     const rooms = byStore.get(store) ?? new Map<string, RoomQueries>();
     byStore.set(store, rooms.set(room, this));
     this.#partition = partition;
+    this.#store = store;
     this.#room = room;
     const unwatch = store.rows.watchChanges(room, (before, after) => this.#onChange(before, after));
     partition.router.add(room, this);
@@ -69,6 +81,19 @@ export class RoomQueries implements RoomListener {
     return page;
   }
 
+  /** For a query whose rows have parents, after `join`. Returns a function that removes it. */
+  addChildQuery(services: Services, query: ChildQuery, ancestry: Ancestry): () => void {
+    this.#children ??= new ChildQueries(
+      { services, partition: this.#partition, store: this.#store, room: this.#room },
+      (change, affected) => this.#deliver(change, affected),
+    );
+    return this.#children.add(query, ancestry);
+  }
+
+  settle(): void {
+    this.#children?.settle();
+  }
+
   onEmpty(page: PageQueries, writer: string): void {
     this.#pages.delete(writer);
     this.#waiting.delete(page);
@@ -82,11 +107,14 @@ export class RoomQueries implements RoomListener {
   }
 
   /** Only for an index that the app declares. */
-  treeOf(described: AnyTopic, { table, fields }: Selection): IntervalTree<RangeListener> {
+  treeOf(described: AnyTopic, selection: Selection): IntervalTree<RangeListener> {
+    const { table, fields, indexing } = selection;
     if (!this.#tables.has(table)) this.#tables.set(table, { described, indexes: new Map() });
     const { indexes } = this.#tables.get(table)!;
-    const name = JSON.stringify(fields);
-    if (!indexes.has(name)) indexes.set(name, { fields, tree: new IntervalTree() });
+    const name = JSON.stringify([fields, indexing]);
+    const hideable = this.#store.indexes.hideableIn(selection);
+    if (!indexes.has(name))
+      indexes.set(name, { fields, indexing, hideable, tree: new IntervalTree() });
     return indexes.get(name)!.tree;
   }
 
@@ -114,24 +142,37 @@ export class RoomQueries implements RoomListener {
   }
 
   #onChange(...rows: [before: StoredRow | undefined, after: StoredRow | undefined]): void {
+    if (this.#children?.note(...rows)) return;
     const key = (rows[0] ?? rows[1])!.record.key!;
-    const table = this.#tables.get(tableOfKey(key));
-    const ownKey = keyInTable(key);
-    if (table === undefined) return;
+    if (!this.#tables.has(tableOfKey(key))) return;
     const [before, after] = rows.map((row) => row && new LogRecord({ room: this.#room, row }));
-    let values: unknown[] | undefined;
-    for (const { fields, tree } of table.indexes.values()) {
+    this.#deliver({ key, before, after }, undefined);
+  }
+
+  /** With `affected`, only a parent has changed, and only these queries hear of it. */
+  #deliver({ key, before, after }: PinnedChange, affected: ReadonlySet<unknown> | undefined): void {
+    const table = this.#tables.get(tableOfKey(key))!;
+    const ownKey = keyInTable(key);
+    let values: (object | undefined)[] | undefined;
+    for (const index of table.indexes.values()) {
+      const { fields, hideable, tree } = index;
       if (tree.isEmpty) continue;
       if (fields.length > 0)
-        values ??= [before, after].map((row) => row?.value && jsonOf(table.described, row));
-      const from = before && indexKeyOf(fields, ownKey, values?.[0]);
-      const to = after && indexKeyOf(fields, ownKey, values?.[1]);
+        values ??= [before, after].map((row) =>
+          row?.value ? jsonOf(table.described, row) : undefined,
+        );
+      const from = before && indexKeyOfJson(table.described, index, ownKey, values?.[0]);
+      const to = after && indexKeyOfJson(table.described, index, ownKey, values?.[1]);
       const touched = new Set<RangeListener>();
-      if (from !== undefined) tree.collect(from, touched);
-      if (to !== undefined && to !== from) tree.collect(to, touched);
-      const change = { key, before, after, from, to };
+      for (const ownPlace of from === to ? [from] : [from, to]) {
+        if (ownPlace === undefined) continue;
+        tree.collect(ownPlace, touched);
+        for (const place of hiddenPlacesOf(ownPlace, hideable)) tree.collect(place, touched);
+      }
+      const change = { key, before, after, from, to, isOfParent: affected !== undefined };
       for (const listener of touched)
-        if (ownKey !== '' || listener.isPlain) listener.onChange(change);
+        if ((ownKey !== '' || listener.isPlain) && (affected?.has(listener) ?? true))
+          listener.onChange(change);
     }
   }
 }

@@ -1,0 +1,149 @@
+/**
+ * The one way in which a server reads an index: in bounded steps, each of which has a price in rows. The caller decides
+ * when the next step may run, and what to do about rows that change between two steps.
+ */
+import {
+  hiddenPlacesOf,
+  hideableIn,
+  indexKeyOfRow,
+  type RowsDescription,
+} from '../../queries/row-keys.ts';
+import { isWithin, type IndexRange } from '../../queries/selection.ts';
+import { keyInTable } from '../../queries/tables.ts';
+import type { Scanned, ScanStep } from '../../store/state/indexes.ts';
+import type { RoomStore } from '../../store/state/room-store.ts';
+import { LogRecord } from './log-record.ts';
+
+/** To pass over so many entries of an index costs as much as to read one row. */
+export const KEYS_PER_ROW = 10;
+
+/** Returns the row as a user sees it, or undefined if it is hidden. */
+export type RowView = (row: LogRecord) => LogRecord | undefined;
+
+/**
+ * A user who reads a table through a view. For that user a row lies at the index key of what the view shows. The index
+ * has an entry at each key that this can be, and the cursor takes the one that fits.
+ */
+export interface Viewer {
+  readonly table: RowsDescription;
+  readonly view: RowView;
+}
+
+export interface PlacedRow {
+  readonly indexKey: string;
+  readonly row: LogRecord;
+}
+
+export interface CursorStep {
+  /** The price of the step, in rows. */
+  readonly cost: number;
+  /** How many entries it has passed, with or without reading their rows. */
+  readonly keys: number;
+}
+
+export class IndexCursor {
+  /** The last index key that it has passed. Undefined before the first step, and at the end. */
+  edge: string | undefined;
+  isAll = false;
+  /** The part of the selection that it has passed. */
+  ranges: readonly IndexRange[] = [];
+  readonly #room: string;
+  readonly #selection: Scanned;
+
+  constructor(room: string, selection: Scanned) {
+    this.#room = room;
+    this.#selection = selection;
+  }
+
+  covers(indexKey: string | undefined): indexKey is string {
+    return isWithin(this.ranges, indexKey);
+  }
+
+  /** Reads at most `rowsMax` rows. The view is asked as the caller takes them, so a caller that stops early saves work. */
+  read(
+    { indexes }: RoomStore,
+    rowsMax: number,
+    viewer?: Viewer,
+  ): CursorStep & { readonly rows: Iterable<PlacedRow> } {
+    const room = this.#room;
+    const count = Math.ceil(rowsMax);
+    const options = { after: this.edge, count, hasHiddenPlaces: viewer !== undefined };
+    const step = indexes.scan(room, this.#selection, options);
+    const place = (whole: LogRecord, ownKey: string | undefined): PlacedRow | undefined =>
+      this.#placed(whole, ownKey, viewer);
+    function* rows(): Generator<PlacedRow> {
+      for (const { indexKey, row, isHiddenPlace } of step.rows) {
+        const placed = place(new LogRecord({ room, row }), isHiddenPlace ? undefined : indexKey);
+        if (placed?.indexKey === indexKey) yield placed;
+      }
+    }
+    return { ...this.#pass(step, step.rows.length), rows: rows() };
+  }
+
+  /** Counts rows for a price of about `costMax`. Without a view it need not read them. */
+  count(
+    store: RoomStore,
+    costMax: number,
+    viewer?: Viewer,
+  ): CursorStep & { readonly count: number } {
+    if (viewer) {
+      const { rows, ...step } = this.read(store, costMax, viewer);
+      return { ...step, count: [...rows].length };
+    }
+    const options = { after: this.edge, count: costMax * KEYS_PER_ROW };
+    const step = store.indexes.count(this.#room, this.#selection, options);
+    return { ...this.#pass(step, 0), count: step.count };
+  }
+
+  /** Where the steps so far would have found a row, if they would have. `ownKey` is the index key of the whole row. */
+  find(
+    whole: LogRecord | undefined,
+    ownKey: string | undefined,
+    viewer?: Viewer,
+  ): PlacedRow | undefined {
+    if (!whole?.value || ownKey === undefined) return undefined;
+    const { fields, indexing } = this.#selection;
+    const hideable = viewer && indexing ? hideableIn(viewer.table.value, fields) : [];
+    const passed = [ownKey, ...hiddenPlacesOf(ownKey, hideable)].filter((it) => this.covers(it));
+    const placed = passed.length > 0 ? this.#placed(whole, ownKey, viewer) : undefined;
+    return placed && passed.includes(placed.indexKey) ? placed : undefined;
+  }
+
+  /** Whether the viewer sees only a part of the row, and the steps so far have not passed the place of that part. */
+  missesPartOf(whole: LogRecord, viewer: Viewer): boolean {
+    const placed = this.#placed(whole, undefined, viewer);
+    return placed !== undefined && !this.covers(placed.indexKey);
+  }
+
+  /** Undefined is the end. */
+  moveTo(edge: string | undefined): void {
+    const { ranges, isDescending } = this.#selection;
+    this.edge = edge;
+    this.isAll = edge === undefined;
+    this.ranges = ranges;
+    if (edge === undefined) return;
+    const cut = ([from, to]: IndexRange): IndexRange =>
+      isDescending ? [edge > from ? edge : from, to] : [from, edge < to ? `${edge}\u0000` : to];
+    this.ranges = ranges.map(cut).filter(([from, to]) => from < to);
+  }
+
+  /** Without `ownKey`, a row that is shown whole has no place. */
+  #placed(
+    whole: LogRecord,
+    ownKey: string | undefined,
+    viewer: Viewer | undefined,
+  ): PlacedRow | undefined {
+    const row = viewer ? viewer.view(whole) : whole;
+    if (row === undefined) return undefined;
+    const indexKey =
+      row === whole
+        ? ownKey
+        : indexKeyOfRow(viewer!.table, this.#selection, keyInTable(whole.key!), row);
+    return indexKey === undefined ? undefined : { indexKey, row };
+  }
+
+  #pass({ isAll, reached, scanned }: ScanStep, rowsRead: number): CursorStep {
+    this.moveTo(isAll ? undefined : reached);
+    return { cost: rowsRead + (scanned - rowsRead) / KEYS_PER_ROW, keys: scanned };
+  }
+}
