@@ -336,7 +336,8 @@ export class LiveQuery extends RoomRead implements Member, RangeListener {
   #keepUp(): void {
     const state = this.#state;
     if (state.phase === 'ended') return;
-    this.#listen();
+    // The range of a whole table never changes.
+    if (this.kind !== 'table') this.#listen();
     const bytes = this.#query.bytes + this.#answer.bytes + ('bytes' in state ? state.bytes : 0);
     const more = bytes - this.#chargedBytes;
     const problem = more > 0 ? this.parts.membership.page.account.whyFull(more) : undefined;
