@@ -48,13 +48,13 @@ export const hasViews = (app: App, room: string, topic: string): boolean =>
 
 const OWN_ROWS = /*@__PURE__*/ wholeTable('');
 
-/** The memory of a request covers it. */
+/** It is held only until the page has caught up, and has no name or ranges of its own. */
 export const plainQueryOf = (topic: string): Query => ({
   name: topic,
   selection: OWN_ROWS,
   isViewed: false,
   isPlain: true,
-  bytes: 0,
+  bytes: COSTS.query / 2,
 });
 
 /** Undefined for a topic of events, and for a topic that the app lacks. */
