@@ -17,14 +17,14 @@ import type { QueryWishes, SavedAnswer, SavedRequest } from '../saved-request.ts
 import { SHOW_ALL, type Answer, type Beginning, type RowChange, type Scan } from './answer.ts';
 import type { ChildQuery } from './child-queries.ts';
 import { CopyAudit, type AuditResult, type Audited } from './copy-audit.ts';
-import { NO_ANSWER, createAnswer, viewFor } from './create-answer.ts';
+import { NO_ANSWER, actorViewOf, createAnswer, viewFor } from './create-answer.ts';
 import type { HiddenNotice } from './hidden-notice.ts';
 import type { Interval, IntervalTree } from './interval-tree.ts';
 import type { Member, Moment, PageQueries } from './page-queries.ts';
 import type { Query } from './query-names.ts';
 import { HOLD_MS_MAX, QuerySender, type ResetCause } from './query-sender.ts';
 import { RoomQueries, type RangeListener } from './room-queries.ts';
-import { ScanPace } from './scan-pace.ts';
+import { ScanPace, UNPACED, type Pace } from './scan-pace.ts';
 import { isSuspect, stampOf } from './user-stamp.ts';
 
 /** A wait for the partition would outlive a request that is cancelled. */
@@ -55,10 +55,14 @@ function isShownAlike(view: View, { before, after }: RowChange): boolean {
 interface Start extends QueryWishes {
   readonly after?: Position | undefined;
   readonly saved?: SavedAnswer;
+  /** Called at each moment at which the page has been sent everything. It may end the query. */
+  readonly onCaughtUp?: () => void;
 }
 
 export class LiveQuery extends RoomRead implements Member, RangeListener, Audited, ChildQuery {
   readonly kind: Member['kind'];
+  readonly isPlain: boolean;
+  readonly #onCaughtUp: Start['onCaughtUp'];
   readonly isResumed: boolean;
   readonly #query: Query;
   readonly #sender: QuerySender;
@@ -87,6 +91,8 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     const { after, saved, changes, differs, views, lists } = start;
     const { selection, isViewed } = query;
     this.kind = selection === undefined ? 'head' : selection.limit === Infinity ? 'table' : 'range';
+    this.isPlain = query.isPlain;
+    this.#onCaughtUp = start.onCaughtUp;
     this.isResumed = saved !== undefined;
     this.#query = query;
     this.#sender = new QuerySender(parts, { changes, differs, views, lists }, query, saved);
@@ -214,7 +220,9 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
 
   complete(moment: Moment): boolean {
     this.#clearDeadline();
-    return this.#sender.complete(this.#answer, moment);
+    const hasTold = this.#sender.complete(this.#answer, moment);
+    this.#onCaughtUp?.();
+    return hasTold;
   }
 
   protected override fail(errorName: 'Unavailable' | 'TooManyRequests', reason: string): void {
@@ -292,7 +300,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
       attempt.check();
       const pace = new ScanPace(this.parts.membership.page);
       await this.#answer.work({
-        step: (scan) => this.#step(attempt, pace, scan),
+        step: (scan, isFree) => this.#step(attempt, isFree ? UNPACED : pace, scan),
         compare: (rows) => this.#compare(attempt, rows),
       });
       attempt.check();
@@ -306,12 +314,19 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     const { room, page } = membership;
     const { selection, isViewed } = this.#query;
     if (isViewed) await this.#judgeCopy(attempt);
-    while (selection && !(await attempt.step(() => isIndexed(partition, room, selection))))
+    while (
+      selection?.fields.length &&
+      !(await attempt.step(() => isIndexed(partition, room, selection)))
+    )
       await attempt.until(() => false, BUILD_POLL_MS);
     const after = state.phase === 'starting' ? state.after : undefined;
-    const isInLog = after === undefined || (await attempt.step(() => partition.reach(after)));
+    const isInLog =
+      after === undefined ||
+      after < partition.nextOffset ||
+      (await attempt.step(() => partition.reach(after)));
     const user = isViewed ? await page.user() : undefined;
-    const plain = user ? viewFor(page.services, user, this.#sender, selection!) : SHOW_ALL;
+    const unviewed = this.actorKind ? actorViewOf(await this.showing!) : SHOW_ALL;
+    const plain = user ? viewFor(page.services, user, this.#sender, selection!) : unviewed;
     const view = this.#audit && selection!.limit === 0 ? this.#audit.sampling(plain) : plain;
     const open = (store: RoomStore): void => {
       this.#page?.settle();
@@ -359,7 +374,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     this.#listen();
   }
 
-  async #step(attempt: Attempt, pace: ScanPace, scan: Scan): Promise<void> {
+  async #step(attempt: Attempt, pace: Pace, scan: Scan): Promise<void> {
     const run = (store: RoomStore): boolean => {
       this.#page?.settle();
       attempt.check();
@@ -395,7 +410,8 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
   #keepUp(): void {
     const state = this.#state;
     if (state.phase === 'ended') return;
-    this.#listen();
+    // The range of a whole table never changes.
+    if (this.kind !== 'table') this.#listen();
     const bytes = this.#query.bytes + this.#answer.bytes + ('bytes' in state ? state.bytes : 0);
     const more = bytes - this.#chargedBytes;
     const problem = more > 0 ? this.parts.membership.page.account.whyFull(more) : undefined;

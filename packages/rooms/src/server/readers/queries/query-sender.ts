@@ -34,6 +34,7 @@ export class QuerySender implements Outlet {
   readonly room: string;
   readonly wishes: QueryWishes;
   readonly isViewed: boolean;
+  readonly isPlain: boolean;
   readonly history: LoopHistory | undefined;
   /** What the next moment has to end. */
   news: 'none' | 'position' | 'rows' = 'none';
@@ -58,13 +59,14 @@ export class QuerySender implements Outlet {
   constructor(
     { id, membership, partition }: ReadParts,
     wishes: QueryWishes,
-    { name, isViewed }: Query,
+    { name, isViewed, isPlain }: Query,
     saved: SavedAnswer | undefined,
   ) {
     this.partition = partition;
     this.room = membership.room;
     this.wishes = wishes;
     this.isViewed = isViewed;
+    this.isPlain = isPlain;
     if (isViewed && wishes.changes === false)
       this.history = LoopHistory.of(membership.page, membership.room, name);
     this.told = saved?.told;
@@ -161,13 +163,18 @@ export class QuerySender implements Outlet {
     this.news = 'rows';
     if (this.isViewed && this.wishes.views && this.wishes.changes)
       records = this.#withStamp(records);
-    if (records.length === 1) return output.sendRecord(this.#id, records[0]!, true);
+    const isPartial = !this.#hasLooseRows || records.at(-1)!.group?.hasMore || undefined;
+    if (records.length === 1) return output.sendRecord(this.#id, records[0]!, isPartial);
     output.expectMore();
-    output.sendRecords(this.#id, records, true);
+    output.sendRecords(this.#id, records, isPartial);
   }
 
   /** Returns whether there was anything to tell. */
-  complete(answer: Answer, { blank, ownSequence, deletedAt }: Moment): boolean {
+  complete(answer: Answer, moment: Moment): boolean {
+    const { deletedAt, erasedAt } = moment;
+    // In a plain copy, only the prediction of a mutation needs it to end.
+    const needsSequence = !this.isPlain || this.#hasMutations;
+    const ownSequence = needsSequence ? moment.ownSequence() : undefined;
     const { summary } = answer;
     const phase = this.#phase;
     const told = summary && (summary.count ?? hashOfText(summary.last ?? ''));
@@ -175,7 +182,9 @@ export class QuerySender implements Outlet {
       this.send([summaryRecord(summary)]);
       this.told = told;
     }
-    const plain = this.wishes.changes ? blank : undefined;
+    // The last record of a plain copy is its position, unless that lies in front of a repair or an erasure.
+    const needsBlank = !this.isPlain || this.#wasCompared || erasedAt > this.#reached;
+    const plain = this.wishes.changes && needsBlank ? moment.blank() : undefined;
     const last = plain && this.isViewed ? blankRecord(stamped(plain, this.stamp)) : plain;
     const hasNews = this.news !== 'none' || phase !== 'live' || this.stamp !== this.#toldStamp;
     const { output } = this.#membership.page;
@@ -200,6 +209,22 @@ export class QuerySender implements Outlet {
       false,
     ];
     return hasNews;
+  }
+
+  get #hasMutations(): boolean {
+    return (
+      this.#membership.page.services.app.mutatedTopics?.has(this.partition.client.topic) ?? false
+    );
+  }
+
+  /** Whether no rows belong together. A page that is too slow to ever catch up then still shows what it gets. */
+  get #hasLooseRows(): boolean {
+    return (
+      this.isPlain &&
+      !this.#wasCompared &&
+      !this.#hasMutations &&
+      !this.partition.router.rounds.hasSource
+    );
   }
 
   /** A row would become the position of a load that is cut. */

@@ -19,6 +19,8 @@ import { IntervalTree } from './interval-tree.ts';
 import { PageQueries, type Member } from './page-queries.ts';
 
 export interface RangeListener {
+  /** Only a plain query has the row with the empty key. */
+  readonly isPlain: boolean;
   /** Runs while a record is applied, and must not throw. */
   onChange(change: RowChange): void;
 }
@@ -142,7 +144,7 @@ export class RoomQueries implements RoomListener {
   #onChange(...rows: [before: StoredRow | undefined, after: StoredRow | undefined]): void {
     if (this.#children?.note(...rows)) return;
     const key = (rows[0] ?? rows[1])!.record.key!;
-    if (!this.#tables.has(tableOfKey(key)) || keyInTable(key) === '') return;
+    if (!this.#tables.has(tableOfKey(key))) return;
     const [before, after] = rows.map((row) => row && new LogRecord({ room: this.#room, row }));
     this.#deliver({ key, before, after }, undefined);
   }
@@ -169,7 +171,8 @@ export class RoomQueries implements RoomListener {
       }
       const change = { key, before, after, from, to, isOfParent: affected !== undefined };
       for (const listener of touched)
-        if (affected?.has(listener) ?? true) listener.onChange(change);
+        if ((ownKey !== '' || listener.isPlain) && (affected?.has(listener) ?? true))
+          listener.onChange(change);
     }
   }
 }
