@@ -125,13 +125,13 @@ describe('a loop under a view', () => {
     expect(await new Loop(desk, page, from).news()).toEqual(['new']);
     await desk.put('tickets', 'k0', null);
     const [told, untold] = [new Loop(desk, page, from), new Loop(desk, page, from, false)];
-    expect([await told.news(), await untold.news()]).toEqual([['k2', 'new', 'reset'], []]);
-    expect(untold.error).toMatchObject({ errorName: 'CopyDiffers' });
+    expect([await told.news(), await untold.news()]).toEqual([['k2', 'new', 'reset'], ['new']]);
+    expect([untold.error, page.errors]).toMatchObject([undefined, [{ errorName: 'CopyDiffers' }]]);
     await away(page, () => desk.put('tickets', 'k2', null));
-    expect(await told.news()).toEqual(['-k2']);
+    expect([await told.news(), await untold.news()]).toEqual([['-k2'], ['-k2']]);
   });
 
-  it('of an earlier release begins again only if its rows have changed', async () => {
+  it('of an earlier release goes on behind its position, and gets no row twice', async () => {
     const { desk } = await start(4);
     let after: Loop['position'];
     const comeBack = async (): Promise<unknown[]> => {
@@ -151,10 +151,8 @@ describe('a loop under a view', () => {
     await desk.put('tickets', 'k1', null);
     expect(await comeBack()).toEqual([]);
     await desk.put('tickets', 'k0', null);
-    expect(await comeBack()).toEqual(['reset', 'k2']);
-    expect(await comeBack()).toEqual([]);
-    desk.bosses.add('ann');
-    expect(await comeBack()).toEqual(['reset', 'k2', 'k3']);
+    await desk.put('tickets', 'new', { n: 9, owner: 'ann' });
+    expect(await comeBack()).toEqual(['new']);
   });
 
   it.each(seeds(1))('keeps a right copy whatever happens (seed %i)', async (seed) => {

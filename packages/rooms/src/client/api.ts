@@ -246,7 +246,7 @@ export interface FollowOptions extends WaitOptions {
   /**
    * Called if the room was deleted or the server has lost records. The loop then begins again at the room's first record.
    * That also happens to a loop that continues behind a message under a view, if the server cannot tell which rows have left
-   * the view since. Without `onReset` that loop throws `RoomError`.
+   * the view since. Without `onReset` that loop goes on, and `onError` gets a `RoomError`.
    */
   readonly onReset?: () => void;
 }

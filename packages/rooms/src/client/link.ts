@@ -32,6 +32,8 @@ export interface Kinds {
       readonly after?: Position;
       readonly last?: number;
       readonly holdsWrites?: boolean;
+      /** As in `follow`. A loop of an earlier release does not name it, and is not told what it has missed. */
+      readonly views?: true;
       /** As in `follow`. Only a loop that knows its rows names it. */
       readonly differs?: boolean | undefined;
       /** Answers `compare`. The feed goes on. */

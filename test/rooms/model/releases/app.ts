@@ -1,5 +1,6 @@
 /** Makes the app of a release, as its developer would write it. */
-import { childOf, defineApp, table, topic, type App, type Topic } from '@odradek/rooms';
+import type { Topic } from '@odradek/client';
+import { childOf, defineApp, table, topic, type App } from '@odradek/rooms';
 import { z } from 'zod';
 import { defaultOf, nameOf, versionOf, visibleFields } from './model.ts';
 import type { Field, Person, Question, Release, Value } from './model.ts';

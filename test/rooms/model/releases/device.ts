@@ -66,7 +66,7 @@ export class Device {
     count(this.room, this.remarks as never).subscribe(() => {});
     this.queries = questions.map((question) => {
       const options = optionsOf(question, release);
-      const rows = query<never, Value>(this.room, this.staff as never, options);
+      const rows = query(this.room, this.staff as never, options) as Query<Value>;
       const open = { question, rows, count: count(this.room, this.staff as never, options) };
       open.rows.subscribe(() => {});
       open.count.subscribe(() => {});
@@ -109,7 +109,7 @@ export class Device {
     const keepCopy = async (): Promise<void> => {
       for await (const { key, value } of this.room.follow(this.staff, options))
         if (value === null) copy.delete(key!);
-        else copy.set(key!, value);
+        else copy.set(key!, value as Value);
     };
     this.followed = copy;
     this.loopError = undefined;

@@ -13,7 +13,7 @@ import {
   versionOf,
   visibleFields,
 } from './model.ts';
-import type { Field, Person, Question, Row } from './model.ts';
+import type { Field, Person, Question, Row, Value } from './model.ts';
 import { expectEqual } from './readers.ts';
 import type { Site } from './site.ts';
 
@@ -95,7 +95,7 @@ export async function serverWrites(step: Step, count = 1 + step.random.below(6))
     writes.push([type, key, state, named]);
     if (type === 'delete') {
       setRow(site, key, undefined);
-      await world.result(room.publish(staff, { key, value: null }));
+      await world.result(room.publish(staff, { key, value: null as never }));
     } else if (type === 'set') {
       const owner = random.pick(site.people).id;
       setRow(site, key, { owner, state, values: published(release.fields, values) });
@@ -120,7 +120,7 @@ async function remarkWrites(step: Step): Promise<unknown> {
     else site.remarks.set(key, value);
     site.allowPresent();
     writes.push([key, value]);
-    await site.world.result(site.room.publish(remarksOf(site.staff), { key, value }));
+    await site.world.result(site.room.publish(remarksOf(site.staff), { key, value: value as Value }));
   }
   return writes;
 }

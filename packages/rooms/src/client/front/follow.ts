@@ -57,6 +57,8 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
   #rows: KnownRows | undefined;
   /** Set while the server sends all rows again, for which `#after` has gone back. */
   #reached: Position | undefined;
+  /** While the loop learns the keys of its rows, those up to this offset are no news to it. */
+  #knownUpTo = -1;
   #repairs = 0;
   /** Set only for the moment in which the feed is told. */
   #digests: readonly number[] | undefined;
@@ -161,6 +163,7 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
           room,
           topic: this.#topic.followedAs ?? this.#topic.name,
           after: this.#after,
+          views: true,
           differs: this.#rows && differs,
           digests: this.#digests,
         },
@@ -224,9 +227,10 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
     const isAhead = offset > (this.#after?.offset ?? -1);
     if (isAhead) this.#after = { offset, timestampMs };
     // A row that enters the view keeps its old offset.
-    if (this.#rows && value) return this.#rows.add(record);
+    const isNews = offset > this.#knownUpTo;
+    if (this.#rows && value) return this.#rows.add(record) && isNews;
     // The children of a parent that is hidden now all leave at one offset, so at most the first is ahead.
-    const isNew = isAhead || this.#rows?.hasVersionUpTo(key!, offset) === true;
+    const isNew = (isAhead && isNews) || this.#rows?.hasVersionUpTo(key!, offset) === true;
     return isNew && (this.#rows?.delete(key!) ?? true);
   }
 
@@ -249,21 +253,27 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
       this.#add(`${offset}@${timestampMs}/${key}`, tombstone);
     }
     this.#last = this.#reached = undefined;
+    this.#knownUpTo = -1;
     this.#repairs = 0;
   }
 
   /** Loads all rows again, because that is the only way to learn which have left. */
   #resendRows(): void {
     if (!this.#mayRepair()) return;
-    if (this.#rows) {
-      this.#rows.drop([0, Infinity]);
-      this.#reached = this.#after ?? this.#reached;
-      this.#after = undefined;
-      return this.#startFeed();
-    }
-    if (this.#options.onReset) return this.#reset();
+    if (this.#rows) this.#rows.drop([0, Infinity]);
+    else if (this.#options.onReset) return this.#reset();
+    else this.#goOnWithoutKeys();
+    this.#reached = this.#after ?? this.#reached;
+    this.#after = undefined;
+    this.#startFeed();
+  }
+
+  /** A loop without `onReset` may keep no copy at all. So it goes on behind its position, and the app is told what it may miss. */
+  #goOnWithoutKeys(): void {
     const reason = `the server cannot tell which rows of ${this.#topic.name} have left the view since the loop's position: give \`follow\` an \`onReset\`, or begin with 'earliest'`;
-    this.#fail({ errorName: 'CopyDiffers', reason });
+    this.#room.report(new RoomError({ errorName: 'CopyDiffers', reason }, this.#room.name));
+    this.#knownUpTo = Math.max(this.#knownUpTo, this.#after?.offset ?? -1);
+    this.#rows = new KnownRows();
   }
 
   /** If it may not, the loop ends with an error. */
@@ -276,6 +286,7 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
 
   #reset(): void {
     this.#after = this.#last = undefined;
+    this.#knownUpTo = -1;
     this.#rows = new KnownRows();
     this.#clear();
     this.#arrived.push('reset');

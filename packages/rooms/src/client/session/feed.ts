@@ -19,8 +19,7 @@ export class Feed extends Part<'feed'> {
   }
 
   override nextFollow(): Follow {
-    const { room, topic, after, last, differs } = this.#interest.want;
-    const views = differs === undefined ? undefined : true;
+    const { room, topic, after, last, differs, views } = this.#interest.want;
     return { type: 'follow', room, topic, after, last, changes: false, differs, views };
   }
 

@@ -38,7 +38,7 @@ export interface Outlet {
   /** As in `Query`. */
   readonly isPlain: boolean;
   readonly maySend: boolean;
-  /** Only a loop under a view has it. */
+  /** Only a loop under a view has it, and none of an earlier release. */
   readonly history?: LoopHistory | undefined;
   /** As partial records, unless no rows of the topic belong together. */
   send(records: readonly LogRecord[]): void;

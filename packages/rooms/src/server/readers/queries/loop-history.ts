@@ -1,6 +1,6 @@
 /**
  * Remembers what a page's loop over a table with a view has been sent: the digest of its rows at each of its last positions.
- * A loop that cannot compare its rows, because it begins at a stored position or is of an earlier release, goes on from such
+ * A loop that cannot compare its rows, because it begins at a stored position or has too many rows, goes on from such
  * a position if the digest still holds. From any other it has to begin again.
  */
 import type { Recipient } from '../recipient.ts';

@@ -67,7 +67,7 @@ export class QuerySender implements Outlet {
     this.wishes = wishes;
     this.isViewed = isViewed;
     this.isPlain = isPlain;
-    if (isViewed && wishes.changes === false)
+    if (isViewed && wishes.changes === false && wishes.views)
       this.history = LoopHistory.of(membership.page, membership.room, name);
     this.told = saved?.told;
     this.stamp = this.#toldStamp = saved?.stamp ?? NO_STAMP;

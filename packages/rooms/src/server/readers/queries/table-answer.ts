@@ -130,7 +130,7 @@ export class TableAnswer implements Answer {
     if (row) return this.#send([row]);
     if (after && !outlet.isViewed) return outlet.send(this.hasWork ? [] : [after]);
     if (!had || (after === undefined && outlet.wishes.changes === false)) return;
-    if (this.#copy === 'claimed' && outlet.wishes.changes === false) {
+    if (this.#copy === 'claimed' && outlet.history) {
       // The loop may have had another view, and so never have seen this key. Its digest will tell.
       this.#isVouchedFor = false;
       return;
