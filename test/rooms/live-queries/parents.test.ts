@@ -320,6 +320,13 @@ it('finds the children by the key that their schema makes, also for a page witho
   expect([converted().count, stored().count]).toEqual([0, 0]);
 });
 
+it.each([BOB, { asUser: BOB }])('reads nothing with the options %j', async (it) => {
+  const { server } = await start();
+  await expect(server.get(issues, 'b', it as never)).rejects.toThrow('pass { user }');
+  await expect(async () => server.read(issues, it as never)).rejects.toThrow('pass { user }');
+  await expect(async () => server.members(it as never)).rejects.toThrow('pass { user }');
+});
+
 describe("a page's write", () => {
   async function writer() {
     const started = await start();
@@ -341,6 +348,53 @@ describe("a page's write", () => {
     expect(await write('b1', { issue: 'b' })).toEqual(missing);
     expect(await write('new', { issue: '\u001fcomments\u001fa1' })).toEqual(missing);
     expect(await write('new', { issue: 'a' })).toMatchObject({ state: 'sent' });
+  });
+
+  it('does not take over the children of a deleted parent, or tell that there are any', async () => {
+    const { world, room, done, setIssue } = await start();
+    const create = async (key: string): Promise<unknown> => {
+      const sent = await world.result(room.publish(issues, { key, value: { isPublic: true } }));
+      const { state, errorName, reason } = (await world.result(sent.settled())) as never;
+      return { state, errorName, reason };
+    };
+    const asHidden = await create('b');
+    expect(asHidden).toMatchObject({ state: 'refused', errorName: 'NotAllowed' });
+    await done(setIssue('b', null));
+    expect(await create('b')).toEqual(asHidden);
+    expect(await create('a')).toMatchObject({ state: 'sent' });
+    expect(await create('c')).toMatchObject({ state: 'sent' });
+  });
+
+  it('does not take them over through a mutation, unless that writes them all', async () => {
+    const { world, room, server, done, setIssue } = await start();
+    const call = async (): Promise<string> => {
+      const args = { isPublic: true, isChildFirst: false };
+      return (await world.result((await world.result(room.mutate(writeBoth, args))).settled()))
+        .state;
+    };
+    expect(await call()).toBe('sent');
+    await done(setIssue('a', null));
+    expect(await call()).toBe('refused');
+    await done(...['a1', 'a2'].map((key) => server.publish(comments, { key, value: null })));
+    expect(await call()).toBe('sent');
+  });
+
+  it('creates a parent again after the same page has deleted it with its children', async () => {
+    const { world, page, room, server, done, setIssue } = await start();
+    await done(setIssue('a', { isPublic: true, owner: 'bob' }));
+    page.setOffline(true);
+    const writes = await world.result(
+      Promise.all([
+        room.publish(comments, { key: 'a1', value: null }),
+        room.publish(comments, { key: 'a2', value: null }),
+        room.publish(issues, { key: 'a', value: null }),
+        room.publish(issues, { key: 'a', value: { isPublic: true } }),
+      ]),
+    );
+    page.setOffline(false);
+    const outcomes = await world.result(Promise.all(writes.map((it) => it.settled())));
+    expect(outcomes.map(({ state }) => state)).toEqual(['sent', 'sent', 'sent', 'sent']);
+    expect((await world.result(server.read(comments))).map(({ key }) => key)).toEqual(['b1']);
   });
 
   it('changes no hidden child', async () => {

@@ -36,6 +36,29 @@ export function ancestryOf(
   return ancestry;
 }
 
+/** A table whose rows have parents. */
+export interface ChildTable {
+  readonly described: AnyTopic;
+  readonly link: ParentLink;
+}
+
+/** The tables whose rows have their parents in this table, which is named as for `ancestryOf`. */
+export const childTablesOf = (app: App, views: MatchedRules['view'], name: string): ChildTable[] =>
+  [...(views ?? [])].flatMap(([child, view]) => {
+    const link = parentLinkOf(view);
+    return link?.parent.name === name ? [{ described: topicOrTable(app, child)!, link }] : [];
+  });
+
+/** The tables above and below this one, without the topic's name. */
+export function relativesOf(app: App, views: MatchedRules['view'], name: string): string[] {
+  const above = ancestryOf(app, views, name)?.slice(1) ?? [];
+  const below = [...(views?.keys() ?? [])].flatMap((other) => {
+    const [own, ...ancestors] = ancestryOf(app, views, other) ?? [];
+    return ancestors.some(({ described }) => described.name === name) ? [own!] : [];
+  });
+  return [...above, ...below].map(({ table }) => table);
+}
+
 /** The fields of the index that finds the children of a row. */
 export const indexOfChildren = (child: AnyTopic, field: string): readonly string[] | undefined =>
   Object.values(child.indexes ?? {}).find((fields) => fields[0] === field);

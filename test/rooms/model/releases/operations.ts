@@ -120,7 +120,9 @@ async function remarkWrites(step: Step): Promise<unknown> {
     else site.remarks.set(key, value);
     site.allowPresent();
     writes.push([key, value]);
-    await site.world.result(site.room.publish(remarksOf(site.staff), { key, value: value as Value }));
+    await site.world.result(
+      site.room.publish(remarksOf(site.staff), { key, value: value as Value }),
+    );
   }
   return writes;
 }

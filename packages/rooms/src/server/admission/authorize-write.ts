@@ -19,12 +19,12 @@ import {
 } from './gate.ts';
 import { validateUnderView } from './keep-unknown.ts';
 import { reserveSpace, workOf, type Payer } from './metering.ts';
-import { refused } from './validate-form.ts';
+import { wouldAdopt } from './orphans.ts';
+import { MAY_NOT_WRITE, refused } from './validate-form.ts';
 import { sightOf } from './views.ts';
 import type { WritePlan } from './write-plan.ts';
 import { WRITERS } from './writers.ts';
 
-const MAY_NOT_WRITE = 'you may not write this record';
 /** Ends a write in the log, and changes no row. */
 const NO_CHANGE: Accepted = { value: null, headers: [], mark: 'called' };
 
@@ -103,7 +103,7 @@ async function underView(it: Authorization, row: LogRecord): Promise<Accepted | 
   const sight = see(row);
   if (sight !== undefined)
     return withValue(it, await validateUnderView(sender, topic, write, sight));
-  const asMissing = await authorizeWrite(sender, it.plan, write, undefined);
+  const asMissing = await authorizeWrite(sender, { ...it.plan, children: [] }, write, undefined);
   if ('reason' in asMissing) return asMissing;
   return write.value === null ? NO_CHANGE : refused('NotAllowed', MAY_NOT_WRITE);
 }
@@ -181,6 +181,18 @@ function withUser(it: Authorization, user: User): Verdict {
 
 function withVerdict(it: Authorization, reason: string | undefined): Verdict {
   if (reason !== undefined) return refused('NotAllowed', reason);
+  const isNewParent = it.plan.children.length > 0 && !it.row && it.content.value !== null;
+  return isNewParent ? asNewParent(it) : allowed(it);
+}
+
+async function asNewParent(it: Authorization): Promise<Accepted | Refused> {
+  const { room, topic, key } = it.write;
+  const place = { services: it.sender.services, room, topic };
+  const isRefused = await wouldAdopt(place, it.plan.children, key!);
+  return isRefused ? refused('NotAllowed', MAY_NOT_WRITE) : allowed(it);
+}
+
+function allowed(it: Authorization): Verdict {
   const { sender, topic } = it;
   const { value, headers } = it.content;
   const isDeletion = value === null && topic.keep === 'latest';

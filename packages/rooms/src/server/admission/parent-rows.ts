@@ -1,6 +1,10 @@
 /** Finds the parent of a row, for a view that `childOf` has made. */
+import { indexOfChildren, type ChildTable } from '../../app/ancestry.ts';
 import type { ParentLink } from '../../app/child-of.ts';
-import { splitName, storedKeyOf, tableOfKey } from '../../queries/tables.ts';
+import { ABOVE, partOf } from '../../queries/index-key.ts';
+import { indexingOf } from '../../queries/row-keys.ts';
+import type { IndexRange, Selection } from '../../queries/selection.ts';
+import { keyInTable, splitName, storedKeyOf, tableOfKey } from '../../queries/tables.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
 import type { StoredRow } from '../../store/state/row-format.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
@@ -28,6 +32,27 @@ export function parentKeyOf({ parent, field }: ParentLink, value: unknown): stri
   const storedKey = storedKeyOf(table, String(key));
   // A key of the topic's own rows must not lead into one of its tables.
   return tableOfKey(storedKey) === table ? storedKey : undefined;
+}
+
+/** The ranges with the children of a row, in any index that begins with the field that holds its key. */
+export function rangesOfChildren(storedKey: string): IndexRange[] {
+  const key = keyInTable(storedKey);
+  const values = String(Number(key)) === key ? [Number(key), key] : [key];
+  return values.flatMap((value) => partOf(value) ?? []).map((part) => [part, part + ABOVE]);
+}
+
+/** Selects all children of a row in one table. */
+export function selectionOfChildren({ described, link }: ChildTable, storedKey: string): Selection {
+  const fields = indexOfChildren(described, link.field)!;
+  return {
+    table: splitName(described.name)[1],
+    fields,
+    // In this way the index has the key that the view gets, also of a row that lacks a later field.
+    indexing: indexingOf(described.value, fields) ?? 'stored',
+    ranges: rangesOfChildren(storedKey),
+    isDescending: false,
+    limit: Infinity,
+  };
 }
 
 export function parentFinder(

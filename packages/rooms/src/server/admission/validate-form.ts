@@ -40,6 +40,8 @@ export function targetIn(content: Content): Target | undefined {
   };
 }
 
+export const MAY_NOT_WRITE = 'you may not write this record';
+
 export const refused = (errorName: RefusalName, reason: string): Refused => ({ errorName, reason });
 
 export const isJson = (topic: AnyTopic): boolean => topic.value.format?.serde === 'json';

@@ -1,5 +1,11 @@
 /** Works out once what applies to users' writes to one room and topic, so that no write has to look it up. */
-import { ancestryOf, type Ancestry } from '../../app/ancestry.ts';
+import {
+  ancestryOf,
+  childTablesOf,
+  relativesOf,
+  type Ancestry,
+  type ChildTable,
+} from '../../app/ancestry.ts';
 import type { ActorKind, AnyTopic, Params, Rule, User, Write } from '../../app/rules.ts';
 import { tableOf } from '../../app/tables.ts';
 import { tableOfKey } from '../../queries/tables.ts';
@@ -22,6 +28,8 @@ export interface WritePlan {
   /** Each of the following switches on a stage that other writes do not pass. */
   readonly hasView: boolean;
   readonly ancestry: Ancestry | undefined;
+  readonly children: readonly ChildTable[];
+  readonly relatives: readonly string[];
   readonly hasHandler: boolean;
   readonly hasStream: boolean;
   readonly actorKind: ActorKind | undefined;
@@ -47,6 +55,8 @@ export function planOf(
     params: rules?.params,
     hasView: table !== undefined && rules?.view?.has(table.name) === true,
     ancestry: table && ancestryOf(app, rules?.view, table.name),
+    children: table ? childTablesOf(app, rules?.view, table.name) : [],
+    relatives: table ? relativesOf(app, rules?.view, table.name) : [],
     hasHandler: handledTopics.has(topic.name),
     hasStream: rules?.streams !== undefined,
     actorKind: kindOfTopic(app, topic.name),

@@ -155,17 +155,17 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     return this.#runner?.dependsOn(key, change) ?? false;
   }
 
-  /** A page may write a parent and then its child without waiting in between. */
+  /** A page may write a parent and then its child, or delete them in the opposite order, without waiting in between. */
   override waitsForEarlier(): boolean {
-    const { ancestry, tableName } = this.#plan;
-    if (ancestry === undefined || this.call !== undefined) return false;
+    const { relatives, tableName } = this.#plan;
+    if (relatives.length === 0 || this.call !== undefined) return false;
     for (let earlier = this.previous; earlier !== undefined; earlier = earlier.previous) {
       // A mutation has the turn of the whole room anyway.
       if (earlier.scope !== undefined) continue;
       const table = tableOfKey(earlier.key);
       // That one has waited in the same way, unless it was refused before it had its turn.
       if (table === tableName && earlier.markedRefusal === undefined) return false;
-      if (table !== tableName && ancestry.some((it) => it.table === table)) return true;
+      if (relatives.includes(table)) return true;
     }
     return false;
   }

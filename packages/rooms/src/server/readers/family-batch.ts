@@ -6,14 +6,11 @@
  * before the batch, and one with the parents after it. If only a parent has changed, both are the same version of the child.
  * No view is asked about a state within the batch, so a mutation can write a parent and a child in any order.
  */
-import { indexOfChildren, type Ancestry, type Generation } from '../../app/ancestry.ts';
-import { ABOVE, partOf } from '../../queries/index-key.ts';
-import { indexingOf } from '../../queries/row-keys.ts';
-import type { IndexRange } from '../../queries/selection.ts';
+import type { Ancestry, Generation } from '../../app/ancestry.ts';
 import { keyInTable, tableOfKey } from '../../queries/tables.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
 import type { StoredRow } from '../../store/state/row-format.ts';
-import { parentKeyOf, pinParent } from '../admission/parent-rows.ts';
+import { parentKeyOf, pinParent, selectionOfChildren } from '../admission/parent-rows.ts';
 import { valueForView } from '../admission/views.ts';
 import { IndexCursor } from '../log/index-cursor.ts';
 import { LogRecord } from '../log/log-record.ts';
@@ -35,13 +32,6 @@ export interface AncestorChange extends PinnedChange {
 }
 
 type Side = 'before' | 'after';
-
-/** The ranges with the children of a row, in any index that begins with the field that holds its key. */
-export function rangesOfChildren(storedKey: string): IndexRange[] {
-  const key = keyInTable(storedKey);
-  const values = String(Number(key)) === key ? [Number(key), key] : [key];
-  return values.flatMap((value) => partOf(value) ?? []).map((part) => [part, part + ABOVE]);
-}
 
 /** Use it before the store takes further records. Its methods throw if the store cannot be read. */
 export class FamilyBatch {
@@ -103,16 +93,12 @@ export class FamilyBatch {
 
   /** Returns whether it has found all. */
   #addChildren(
-    { table, described, link }: Generation,
+    { described, link }: Generation,
     parentKey: string,
     found: LogRecord[],
     budget: { rows: number; bytes: number },
   ): boolean {
-    const fields = indexOfChildren(described, link!.field)!;
-    // In this way the index has the key that the view gets, also of a row that lacks a later field.
-    const indexing = indexingOf(described.value, fields) ?? 'stored';
-    const ranges = rangesOfChildren(parentKey);
-    const selection = { table, fields, indexing, ranges, isDescending: false };
+    const selection = selectionOfChildren({ described, link: link! }, parentKey);
     if (!this.#store.indexes.isBuilt(this.#room, selection)) return false;
     for (const cursor = new IndexCursor(this.#room, selection); !cursor.isAll;) {
       for (const { row } of cursor.read(this.#store, budget.rows + 1, undefined).rows) {

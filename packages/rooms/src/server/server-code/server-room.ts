@@ -79,9 +79,17 @@ function checkUser(user: User | undefined): void {
 
 /** Undefined only if the options do not name a user. A visitor who is not logged in must not get all rows. */
 function userIn(options: ServerQueryOptions | undefined): User | undefined {
-  if (!('user' in Object(options))) return undefined;
+  if (!namesUser(options)) return undefined;
   checkUser(options!.user);
   return options!.user;
+}
+
+function namesUser(options: ServerQueryOptions | undefined): boolean {
+  if ('user' in Object(options)) return true;
+  // A user without braces, or a name such as `asUser` or `userId`.
+  const stray = Object.keys(Object(options)).find((name) => /^id$|user/i.test(name));
+  if (stray === undefined) return false;
+  throw new RangeError(`\`${stray}\` is not an option: to read as a user, pass { user }`);
 }
 
 function checkAuthor(author: unknown): void {
@@ -391,7 +399,7 @@ export class TrustedRoom implements ServerRoom {
   members(): OnlineMember[];
   members(options?: ServerQueryOptions): OnlineMember[] | Promise<OnlineMember[]> {
     checkOptions('room.members', options, USER_OPTIONS, this.#services.warnings);
-    if ('user' in Object(options)) return this.#membersFor(options!);
+    if (namesUser(options)) return this.#membersFor(options!);
     const members = this.#services.presence.membersOf(this.name);
     return members.map(({ id, user, state }) => ({ id, user, state: JSON.parse(state) }));
   }

@@ -23,6 +23,8 @@ import {
   type Write,
 } from '../../log/writes/write.ts';
 import { eventKeysOf } from '../event-keys.ts';
+import { wouldAdoptAny } from '../orphans.ts';
+import { MAY_NOT_WRITE, refused } from '../validate-form.ts';
 import { ReadRows } from './read-rows.ts';
 import { storedResult } from './result.ts';
 import { rowsOfLostCall } from '../lost-writes.ts';
@@ -144,6 +146,9 @@ export class CallRunner {
     const origin = { services: this.#services, allowance: calling.allowance };
     const changed = await validateRows(origin, mutation.topic.name, room, drafted, read);
     if ('reason' in changed) return this.#refusal(room, this.#withoutHidden(calling, changed));
+    const place = { services: this.#services, room, topic: mutation.topic.name };
+    if (calling.allowance !== undefined && (await wouldAdoptAny(place, read, changed)))
+      return refused('NotAllowed', MAY_NOT_WRITE);
     const refusal = await calling.admit?.(changed, stored.result, read);
     if (refusal !== undefined) return refusal;
     const all = changed.map((row) => ({ ...row, author }));

@@ -9,16 +9,12 @@ import type { Selection } from '../../../queries/selection.ts';
 import { tableOfKey } from '../../../queries/tables.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { StoredRow } from '../../../store/state/row-format.ts';
+import { rangesOfChildren } from '../../admission/parent-rows.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
 import type { Services } from '../../services.ts';
 import { Later } from '../../waiting.ts';
 import { AncestorEffect } from '../ancestor-effect.ts';
-import {
-  FamilyBatch,
-  rangesOfChildren,
-  type AncestorChange,
-  type PinnedChange,
-} from '../family-batch.ts';
+import { FamilyBatch, type AncestorChange, type PinnedChange } from '../family-batch.ts';
 
 export interface ChildQuery {
   readonly selection: Selection | undefined;

@@ -1,0 +1,70 @@
+/**
+ * An orphan is a child whose parent has been deleted. A new row with the parent's key would become its parent, and so show
+ * it to whoever has chosen that key. So a user cannot create such a row. The refusal is that of a hidden row, and only the
+ * server's log tells why.
+ */
+import { childTablesOf, type ChildTable } from '../../app/ancestry.ts';
+import { isEventTable, tableOf } from '../../app/tables.ts';
+import { keyInTable, tableOfKey } from '../../queries/tables.ts';
+import { whenIndexed } from '../log/select-rows.ts';
+import type { Services } from '../services.ts';
+import { ReadRows } from './mutations/read-rows.ts';
+import { selectionOfChildren } from './parent-rows.ts';
+
+/** Where rows are written. The topic is the one that stores them. */
+interface Place {
+  readonly services: Services;
+  readonly room: string;
+  readonly topic: string;
+}
+
+/** For a user's write of a row that does not exist. `key` is the stored key. */
+export async function wouldAdopt(
+  place: Place,
+  children: readonly ChildTable[],
+  key: string,
+): Promise<boolean> {
+  const { services, room, topic } = place;
+  const { partition } = services.logs.of(topic, room);
+  await partition.sync();
+  for (const child of children) await whenIndexed(partition, room, selectionOfChildren(child, key));
+  return hasOrphans(place, new ReadRows(services.app, partition, room), children, key, new Set());
+}
+
+/** For the changes of a mutation that a page has called. A child that the mutation itself writes is no orphan. */
+export async function wouldAdoptAny(
+  place: Place,
+  read: ReadRows,
+  changed: readonly { readonly key: string | null; readonly value: unknown }[],
+): Promise<boolean> {
+  const { app } = place.services;
+  const views = app.rulesOf(place.room)?.view;
+  if (views === undefined) return false;
+  const written = new Set(changed.map(({ key }) => key!));
+  for (const { key, value } of changed) {
+    const table = tableOf(app, place.topic, tableOfKey(key))!;
+    // The server makes the keys of events.
+    if (value === null || isEventTable(table)) continue;
+    const children = childTablesOf(app, views, table.name);
+    if (children.length === 0 || (await read.get(key!)) !== undefined) continue;
+    if (await hasOrphans(place, read, children, key!, written)) return true;
+  }
+  return false;
+}
+
+async function hasOrphans(
+  { services, room }: Place,
+  read: ReadRows,
+  children: readonly ChildTable[],
+  key: string,
+  written: ReadonlySet<string>,
+): Promise<boolean> {
+  for (const child of children) {
+    const found = await read.select({ ...selectionOfChildren(child, key), limit: 1 }, written);
+    if (found.size === 0) continue;
+    const message = 'a user may not create a row whose key still has children: delete those first';
+    services.warnings.warn(message, { topic: child.described.name, room, key: keyInTable(key) });
+    return true;
+  }
+  return false;
+}
