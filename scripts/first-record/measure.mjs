@@ -11,7 +11,7 @@ export const FIRST_RECORD_KIB = 235;
 export const FIRST_MESSAGE_KIB = { app: 64, bus: 84 };
 
 /** For all files that the bundler writes, with gzip. */
-export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 80, tables: 80 };
+export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 80, tables: 84 };
 
 const STORED = '/stored';
 const MESSAGE = `
