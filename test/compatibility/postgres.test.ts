@@ -28,6 +28,7 @@ const STORED = readdirSync(new URL('.', import.meta.url)).flatMap(
 const OTHER_ROWS = { 'of the server': 0, published: 0 };
 const ROWS = { sum: 111, kept: 0, changed: 2, doomed: 0, private: 0, inserted: 0, ...OTHER_ROWS };
 const NEWS = ['added 1', 'added 10', 'waiting', 'added 100'];
+const LOGS = 'select distinct log from odradek.cursors';
 const publish = (text: string): string =>
   `select odradek.publish('shop', 'news', null, '"${text}"')`;
 
@@ -123,6 +124,7 @@ it.each(STORED)('a bridge goes on from %s, and loses and repeats nothing', async
   // A restored table is another one, which a bridge takes two seconds to notice.
   if (name !== FIRST) await watchTables(pool, quietLogger('shop'));
   const source = await column('select id from odradek.source');
+  const logs = name === FIRST ? undefined : await column(LOGS);
   const { room, rowsOf, newsUpTo } = await serve();
   expect(await newsUpTo('added 100')).toEqual(NEWS);
   for (const [n, value] of [
@@ -136,6 +138,8 @@ it.each(STORED)('a bridge goes on from %s, and loses and repeats nothing', async
   expect(await rowsOf('items')).toEqual({ ...ROWS, sum: 1111 });
   expect(await rowsOf('labels')).toEqual({ '\\1': 'NEW) as key, (', '\\2': 'SALE) as key, (' });
   expect([await sourceOf(pool)]).toEqual(source);
+  // The log has the writes that the stored cursors name, so it keeps its id.
+  if (logs !== undefined) expect(await column(LOGS)).toEqual(logs);
   expect(await column('select room from odradek.rejected')).toEqual(['a|b']);
   expect(await column("select proname from pg_proc where proname ~ '^sync_'")).toEqual([]);
   expect(await db.syncTable('items', ITEMS)).toBe(0);

@@ -57,7 +57,7 @@ export interface SourceLog {
    * passes all changes of the room and topic in order.
    */
   write(room: string, topic: string, changes: readonly OutsideChange[]): Promise<Witness>;
-  /** Whether the log still has a write. It waits for a store that is being built only if it does not find the write's record. */
+  /** Whether the log still has a write. It does not wait for a store that is being built. */
   hasWritten(topic: string, witness: Witness): Promise<boolean>;
   /** Resolves when this server has read all that any server has written to the topic. The methods below do not wait for that. */
   sync(topic: string): Promise<void>;

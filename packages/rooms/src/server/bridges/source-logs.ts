@@ -12,7 +12,7 @@ import type { BridgePort, OutsideChange, StoredRow, Witness } from './api.ts';
 import { ChangeWriter } from './change-writer.ts';
 import { sourceOf } from './chunks.ts';
 import { effectsOf, rowsOf } from './stored-rows.ts';
-import { isInLog } from './witnesses.ts';
+import { searchLog } from './witnesses.ts';
 import { logIdOf } from '../log/log-id.ts';
 
 /** How often an idle bridge asks the owners. */
@@ -27,7 +27,7 @@ interface WithChanges extends InTopic {
 }
 
 interface PositionRequest extends InPartition, OfSource, InTopic {
-  /** If the log has this write, a store that is being built is not awaited. Owners of earlier versions ignore it. */
+  /** Only this write is sought, so a store that is being built is not awaited. Owners of earlier versions ignore it. */
   readonly witness?: Witness;
 }
 
@@ -105,8 +105,9 @@ export function sourceLogs(
     const last = (): Promise<number> => it.ask(({ writes }) => writes.last(room, source.writer));
     if (witness === undefined) return whenRead(it, last);
     // After a failed search the store gives the answer, or reports why the log cannot be read.
-    const isFound = !it.hasCaughtUp && (await isInLog(it, source, witness).catch(() => false));
-    return isFound ? witness.position : it.whenSynced(last);
+    const isFound = await searchLog(it, source, witness).catch(() => undefined);
+    if (isFound === undefined) return it.whenSynced(last);
+    return isFound ? witness.position : -1;
   });
   const effects = readings.call(
     'bridge effects',
