@@ -81,7 +81,9 @@ describe('a deletion', () => {
   it('is finished after a kill, and the erasures behind it do not wait for that', async () => {
     const { world, node, run, room, said, holdRebuild, waits } = await startWithRecords();
     await holdRebuild();
-    expect(await waits(room('a').delete())).toBe(true);
+    // They are more than a server takes up at once.
+    const others = Array.from({ length: 70 }, (_, at) => `a${at}`);
+    expect(await waits(Promise.race(['a', ...others].map((it) => room(it).delete())))).toBe(true);
     const [event] = await run(room('b').read(chat));
     const stateLog = (): string =>
       [...world.brokers[0]!.disk.memory.files.values()]
@@ -166,8 +168,8 @@ it('lets a bridge start and write to other topics, and answers about this one wh
   expect(await run(answers)).toMatchObject([7, ['none'], { value: [{ room: 'a', key: 'k' }] }]);
 });
 
-it('finds the last write of a bridge in the log, and leaves one that it does not find to the store', async () => {
-  const { node, run, room, holdRebuild, waits } = await start();
+it('tells from the log alone whether it has the last write of a bridge', async () => {
+  const { node, run, room, holdRebuild } = await start();
   const change: OutsideChange = {
     ...{ position: 7, transaction: '7', key: 'k', value: utf8Encode('"new"') },
     ...{ version: 1, author: null, isOfTable: true, hasMore: false },
@@ -177,22 +179,20 @@ it('finds the last write of a bridge in the log, and leaves one that it does not
   const keys = Array.from({ length: 1100 }, (_, key) => String(key));
   await run(Promise.all(keys.map((key) => room('b').publish(archive, { key, value: 1 }))));
   const late = await run(logOf().write('c', 'archive', [{ ...change, position: 8 }]));
-  const release = await holdRebuild();
+  await holdRebuild();
 
   const ofEarlierVersion = ({ partition, room, position }: Witness) => ({
     partition,
     room,
     position,
   });
-  for (const witness of [early, late, ofEarlierVersion(late)])
+  for (const witness of [early, late, ofEarlierVersion(early), ofEarlierVersion(late)])
     expect(await run(logOf().hasWritten('archive', witness))).toBe(true);
   const answers = [
-    logOf().hasWritten('archive', ofEarlierVersion(early)),
+    logOf().hasWritten('archive', { ...late, position: 9, endOffset: late.endOffset! + 1 }),
     logOf().hasWritten('archive', { ...late, position: 9 }),
     logOf().hasWritten('archive', { ...late, room: 'b' }),
     logOf('other').hasWritten('archive', late),
   ];
-  expect(await waits(Promise.race(answers))).toBe(true);
-  release();
-  expect(await run(Promise.all(answers))).toEqual([true, false, false, false]);
+  expect(await run(Promise.all(answers))).toEqual([false, false, false, false]);
 });

@@ -15,6 +15,8 @@ import { inSteps } from './steps.ts';
 
 /** A room of the state topic that no page can name. */
 const NOTES = '\u0000unfinished';
+/** An erasure may wait long for a store that is being built. After this time the next ones begin beside it. */
+const HEAD_START_MS = 250;
 const PAUSES = { firstMs: 60_000, maxMs: 3_600_000 };
 
 export interface RoomDeletion {
@@ -124,15 +126,22 @@ export class UnfinishedErasures {
     if ((await countRows(partition, NOTES)) === 0) return 'done';
     const notes = (await readRows(partition, NOTES)).filter(({ offset }) => offset < before);
     let outcome: 'left' | 'failed' = 'left';
-    // They run side by side, as their calls did, because one may wait long for a store that is being built.
+    const attempts: Promise<void>[] = [];
     await inSteps(notes, async (row) => {
-      try {
-        await this.#finishOne(finish, row);
-      } catch (error) {
-        this.#warn({ erasure: row.key, error });
-        outcome = 'failed';
-      }
+      let hasEnded = false;
+      const attempt = this.#finishOne(finish, row)
+        .catch((error: unknown) => {
+          this.#warn({ erasure: row.key, error });
+          outcome = 'failed';
+        })
+        .finally(() => {
+          hasEnded = true;
+          partition.changes.notify();
+        });
+      attempts.push(attempt);
+      await partition.changes.until(() => hasEnded, HEAD_START_MS);
     });
+    await Promise.all(attempts);
     return (await countRows(partition, NOTES)) === 0 ? 'done' : outcome;
   }
 
