@@ -12,6 +12,7 @@ import { createTopic, fetchFrom, produce } from '../../packages/broker/src/testi
 import { startTestBroker, type TestBroker } from '../../packages/broker/src/testing/test-broker.ts';
 import { campaign } from '../support/campaign.ts';
 import { until } from '../support/until.ts';
+import { collectGarbage } from './harness/cost.ts';
 import { Peer } from './peer.ts';
 import { Requests, TOPICS } from './requests.ts';
 
@@ -37,6 +38,11 @@ const MEBIBYTE = 1024 * 1024;
  */
 const GROWTH_FACTOR_MAX = 8;
 const OWN_BYTES_MAX = 256 * MEBIBYTE;
+/**
+ * The processes of tests put off their major collections (scripts/v8-flags.mjs). So the test collects the garbage after this many
+ * frames. Otherwise a long run would measure the garbage that it has left, and not the memory that the broker needs.
+ */
+const FRAMES_A_COLLECTION = 10_000;
 
 const describeError = (error: unknown): string =>
   error instanceof Error ? (error.stack ?? error.message) : String(error);
@@ -80,7 +86,7 @@ describe.each(seeds)('a broker that gets damaged requests (seed %d)', (seed) => 
     await test.stop();
   });
 
-  it(`answers ${FRAMES.toLocaleString('en')} of them or closes the connection, and still serves others`, async () => {
+  it('answers each or closes the connection, and still serves others', async () => {
     const topicIds = TOPICS.map((name) => test.broker.image.topics.get(name)!.topicId);
     const randomness = seeded(seed);
     // The requests name existing topics and groups, so that they pass the first checks.
@@ -109,6 +115,8 @@ describe.each(seeds)('a broker that gets damaged requests (seed %d)', (seed) => 
     const before = process.memoryUsage().rss;
     let bytes = 0;
     let longestStallMs = 0;
+    let largestRss = before;
+    let collectedAt = 0;
     for (let sent = 0; sent < FRAMES;) {
       for (let at = 0; at < CONNECTIONS && sent < FRAMES; at++) {
         if (peers[at]!.isClosed || peers[at]!.sent >= FRAMES_A_CONNECTION) {
@@ -133,6 +141,11 @@ describe.each(seeds)('a broker that gets damaged requests (seed %d)', (seed) => 
       await turn();
       const { user, system } = process.cpuUsage(usedBefore);
       longestStallMs = Math.max(longestStallMs, (user + system) / 1_000);
+      if (sent - collectedAt >= FRAMES_A_COLLECTION) {
+        largestRss = Math.max(largestRss, process.memoryUsage().rss);
+        collectGarbage();
+        collectedAt = sent;
+      }
     }
     await until(() => peers.every(isDone));
     for (const peer of peers) disconnect(peer);
@@ -143,7 +156,7 @@ describe.each(seeds)('a broker that gets damaged requests (seed %d)', (seed) => 
     expect(counts.answered).toBeGreaterThan(FRAMES / 4);
     expect(counts.closed).toBeGreaterThan(0);
     expect(longestStallMs).toBeLessThan(STALL_MS_MAX);
-    expect(process.memoryUsage().rss - before).toBeLessThan(
+    expect(Math.max(largestRss, process.memoryUsage().rss) - before).toBeLessThan(
       Math.max(GROWTH_FACTOR_MAX * bytes, OWN_BYTES_MAX),
     );
     const client = test.connect();

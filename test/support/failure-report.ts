@@ -103,7 +103,10 @@ const failuresIn = (module: TestModule): readonly Failure[] => {
 
 const describe = ({ name, file, project, message, brokerLogs, pattern }: Failure): string => {
   const seed = /\(seed (\d+)\)/.exec(name)?.[1] ?? process.env['TEST_SEED'];
-  const variables = `TEST_SEED=${seed ?? process.env['FIXED_SEED']}`;
+  const rounds = process.env['TEST_ROUNDS'];
+  const settings = [`TEST_SEED=${seed ?? process.env['FIXED_SEED']}`];
+  if (rounds !== undefined) settings.push(`TEST_ROUNDS=${rounds}`);
+  const variables = settings.join(' ');
   const test = pattern === undefined ? '' : ` -t ${quoted(escaped(pattern))}`;
   return [
     `FAILED  ${name}`,
