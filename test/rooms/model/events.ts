@@ -1,7 +1,7 @@
 /** The table of what happens between writes. */
 import { compact, move, promoteALink } from './cluster-work.ts';
 import { ROOMS, USERS } from './model.ts';
-import { unclearRows, type Version } from './room.ts';
+import { mustAskAbout, unclearRows, type Version } from './room.ts';
 import type { Site } from './site.ts';
 import { settle, type Operation, type Pair, type Step } from './step.ts';
 import { WRITERS, writeWith } from './writers.ts';
@@ -55,7 +55,7 @@ export const EVENTS: Readonly<Record<string, Operation>> = {
         if (mayAsk && (error as Error).name === 'UnclearOwnership') return say('(rejected)');
         throw error;
       }
-      if (unclear.some(({ author }) => author === user))
+      if (unclear.some((row) => mustAskAbout(row, user)))
         site.fail('the erasure has not asked about a row that others have written');
       model.erase(user, false);
     },

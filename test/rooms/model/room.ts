@@ -47,8 +47,9 @@ export interface Stored<V = Value> {
 
 /** A deleted row has the value null. */
 export interface Row extends Stored<Value | null> {
-  /** These two are about all writes since it was created. */
+  /** These three are about all writes since it was created. The lists leave out the users who were erased since. */
   readonly authors: readonly (string | null)[];
+  readonly authorsOfCalls: readonly (string | null)[];
   readonly isMutated: boolean;
 }
 
@@ -113,6 +114,7 @@ export function apply(room: Room, write: Write, at: number, isEarly: boolean): b
       author,
       at: Math.max(at, before?.at ?? 0),
       authors: [...(existing?.authors ?? []), author],
+      authorsOfCalls: [...(existing?.authorsOfCalls ?? []), ...(write.isCall ? [author] : [])],
       isMutated: write.isCall || existing?.isMutated === true,
     });
   }
@@ -159,12 +161,16 @@ export function versionNeeded(room: Room, { change, version, isCall }: Write): n
   return Math.max(change.type === 'remove' ? 1 : version, ...changed.map((item) => item.version));
 }
 
-/** The rows that the user has written, but that may belong to others or to the app. An erasure must ask about them. */
+/** The rows that the user has written, but that may belong to others or to the app. An erasure may ask about them. */
 export const unclearRows = ({ rows }: Room, user: string): Row[] =>
   [...rows.values()].filter(
     ({ value, authors, isMutated }) =>
       value && authors.includes(user) && (isMutated || authors.some((it) => it !== user)),
   );
+
+/** An erasure takes the user's calls out of the log, too. So they cannot make a later erasure ask about a row. */
+export const mustAskAbout = ({ author, authors, authorsOfCalls }: Row, user: string): boolean =>
+  author === user && (authorsOfCalls.length > 0 || authors.some((it) => it !== user));
 
 /**
  * Takes the user's events, but not the user's edits of others' events. The rows that the user has written last are
@@ -175,7 +181,8 @@ export function erase(room: Room, user: string, keepsRows: boolean, at: number):
   const texts = own.map(({ value }) => value.text);
   room.erasedAt.set(user, at);
   for (const { name } of own) room.removed.add(name as number);
-  for (const [key, row] of room.rows) {
+  for (const [key, before] of room.rows) {
+    const row = { ...before, authorsOfCalls: before.authorsOfCalls.filter((it) => it !== user) };
     const authors = row.authors.filter((author) => author !== user);
     if (row.author !== user || !row.value) room.rows.set(key, { ...row, authors });
     else if (keepsRows)
