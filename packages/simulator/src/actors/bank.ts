@@ -143,5 +143,7 @@ export function accountsOf(outside: Outside, version: Version = 1): Accounts {
   return durable<AnyStateMachine>(KIND, machine, {
     version,
     migrate: (it) => ({ ...it, value: 'open' }),
+    // The simulation may kill many hosts in a row while a clearing runs, which would otherwise be taken for their cause.
+    promises: { clear: { crashesMax: 1000 } },
   });
 }
