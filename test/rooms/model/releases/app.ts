@@ -68,7 +68,7 @@ export function appOf(release: Release, people: readonly Person[], limits: objec
     rooms: {
       'firm/:id': {
         read: () => true,
-        write: { staff: () => true },
+        write: { staff: () => true, remarks: () => true },
         view: views as never,
       },
     },

@@ -34,6 +34,7 @@ const LETTERS = ['a', 'B', 'd', 'E'];
 /** Together with the last number, their rechecks exceed what a server keeps of them. */
 const OTHER_USERS = [0, 0, 30, 400];
 const RECHECK_MS = 10_000;
+const RECONNECT_MS = 10_000;
 
 function textsOf({ random, id }: Step): () => string {
   let count = 0;
@@ -128,7 +129,7 @@ async function remarkWrites(step: Step): Promise<unknown> {
 }
 
 /** A form saves the whole row as it is shown, or one field. Either keeps the fields that the user does not see. */
-async function pageWrite(step: Step): Promise<unknown> {
+async function pageWrite(step: Step, isWhole = step.random.happens(0.5)): Promise<unknown> {
   const { site, device, random } = step;
   const { room, staff, person } = device;
   if (!device.isOnline || device.release !== site.release) return undefined;
@@ -137,7 +138,6 @@ async function pageWrite(step: Step): Promise<unknown> {
   if (entry === undefined || fields.length === 0) return undefined;
   const [key, shown] = entry;
   const changed = { [random.pick(fields).name]: textsOf(step)() };
-  const isWhole = random.happens(0.5);
   const value = isWhole ? { ...shown, ...changed } : changed;
   const before = site.rows.get(key)!;
   const values = { ...before.values };
@@ -152,6 +152,58 @@ async function pageWrite(step: Step): Promise<unknown> {
   const { state, reason } = (await site.world.result(write.settled())) as Record<string, unknown>;
   expectEqual(`the write of ${JSON.stringify(value)} to ${key}`, reason ?? state, 'sent');
   return { key, value, isWhole };
+}
+
+async function verdictOn(site: Site, publishing: ReturnType<Device['room']['publish']>) {
+  const write = await site.world.result(publishing);
+  return (await site.world.result(write.settled())).state;
+}
+
+/** A user cannot take over the remarks of a deleted row by creating another row with its key. */
+async function pageCreates({ site, device, random }: Step): Promise<unknown> {
+  if (!device.isOnline || device.release !== site.release) return undefined;
+  const keys = Array.from({ length: KEYS }, (_, number) => keyOf(number));
+  const [key] = random.shuffled(keys.filter((it) => !site.rows.has(it)));
+  if (key === undefined) return undefined;
+  const value = { owner: device.person.id, state: 'open' } as const;
+  const hasOrphans = [...site.remarks.values()].some(({ of }) => of === key);
+  if (!hasOrphans) setRow(site, key, { ...value, values: published(site.release.fields, {}) });
+  device.allow([key]);
+  const state = await verdictOn(site, device.room.publish(device.staff, { key, value }));
+  expectEqual(`the new row ${key}`, state, hasOrphans ? 'refused' : 'sent');
+  return { key, hasOrphans };
+}
+
+/** A user can remark only on a row that this user sees. */
+async function pageRemarks(step: Step): Promise<unknown> {
+  const { site, device, random } = step;
+  if (!device.isOnline || device.release !== site.release) return undefined;
+  const key = keyOf(KEYS + REMARKS + step.id);
+  const value = { of: keyOf(random.below(KEYS)), text: 'of a page' };
+  const isSeen = site.seenBy(device.person).has(value.of);
+  // A row of a later version makes the write wait for a later release.
+  if ((site.rows.get(value.of)?.version ?? 1) > versionOf(site.release)) return undefined;
+  if (isSeen) site.remarks.set(key, value);
+  site.allowPresent();
+  device.allow([key, value.of]);
+  const state = await verdictOn(site, device.room.publish(device.remarks, { key, value }));
+  expectEqual(`the remark on ${value.of}`, state, isSeen ? 'sent' : 'refused');
+  return { key, value, isSeen };
+}
+
+/** The release that comes back shows whether a user's write has kept the field that was retired meanwhile. */
+async function saveBeforeRollback(step: Step): Promise<unknown> {
+  if (!step.device.isOnline) return undefined;
+  const release = await deploy(step, CHANGES['retired field']!);
+  if (release === undefined) return undefined;
+  await step.site.world.wait(RECONNECT_MS);
+  await reload(step);
+  await step.site.world.wait(RECONNECT_MS);
+  const write = await pageWrite(step, true);
+  await step.site.world.wait(RECONNECT_MS);
+  await moveBy(step, -1);
+  await step.site.world.wait(RECONNECT_MS);
+  return { release, write, reload: await reload(step) };
 }
 
 /** The recheck that matters is one of many. No frame may have what is written after it has resolved, and is hidden by then. */
@@ -221,7 +273,10 @@ function setOnline({ device }: Step, isOnline: boolean): true | undefined {
 export const OPERATIONS: Readonly<Record<string, Operation>> = {
   'writes of the server': [10, (step) => serverWrites(step)],
   'writes of remarks': [6, remarkWrites],
-  'write of a page': [10, pageWrite],
+  'write of a page': [10, (step) => pageWrite(step)],
+  'new row of a page': [3, pageCreates],
+  'remark of a page': [2, pageRemarks],
+  'write before a rollback': [1, saveBeforeRollback],
   reload: [16, reload],
   offline: [3, (step) => setOnline(step, false)],
   online: [8, (step) => setOnline(step, true)],
