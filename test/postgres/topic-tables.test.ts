@@ -1,7 +1,7 @@
 /** Tests several tables of Postgres in the tables of one topic. */
 import { readFileSync } from 'node:fs';
 import { postgres } from '@odradek/postgres';
-import { defineApp, mutation, refuse, table, topic } from '@odradek/rooms/strict';
+import { childOf, defineApp, mutation, refuse, table, topic } from '@odradek/rooms/strict';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
@@ -18,6 +18,7 @@ const parts = table(work, 'parts', {
   migrate: { 2: {} },
 });
 const audit = table(work, 'audit', { value: z.object({ n: z.number() }), events: true });
+const notes = table<{ order: string }>(work, 'notes', { indexes: { byOrder: ['order'] } });
 const complete = mutation('complete', { topic: work, args: z.number(), run() {} });
 
 let server: PostgresServer;
@@ -48,9 +49,11 @@ async function start() {
     return n < 0 ? refuse('negative') : undefined;
   });
   const app = defineApp({
-    topics: { work, parts, audit },
+    topics: { work, parts, audit, notes },
     authenticate: () => undefined,
-    rooms: { 'firm/:id': { read: () => true, mutations: [inSql] } },
+    rooms: {
+      'firm/:id': { read: () => true, mutations: [inSql], view: { notes: childOf(work, 'order') } },
+    },
   });
   const broker = await startBroker({ app, port: 0, logger: quietLogger(name) });
   const bridge = db.bridge(broker);
@@ -119,6 +122,18 @@ it('checks, reconciles and ends each table by itself', async () => {
   expect(await valuesOf(parts)).toEqual([]);
   expect(await valuesOf(work)).toEqual([{ done: 1 }, { done: 9 }]);
   expect(await valuesOf(audit)).toEqual([{ n: 1 }]);
+});
+
+it("sets a row aside that is published in a user's name under the key of a deleted parent", async () => {
+  const { pool, room, valuesOf } = await start();
+  await room.publish(notes, { key: 'left', value: { order: 'gone' } });
+  await pool.query(`select odradek.publish('${ROOM}', 'work', 'gone', '{"done": 1}', 'bob')`);
+  expect(await valuesOf(work)).toEqual([{ done: 0 }]);
+  expect((await pool.query('select key, author, problem from odradek.rejected')).rows).toEqual([
+    { key: 'gone', author: 'bob', problem: expect.stringContaining('still has children') },
+  ]);
+  await pool.query(`select odradek.publish('${ROOM}', 'work', 'gone', '{"done": 2}')`);
+  expect(await valuesOf(work)).toEqual([{ done: 0 }, { done: 2 }]);
 });
 
 it('refuses events until it has replaced the `publish` of an earlier release', async () => {

@@ -107,19 +107,26 @@ export class Delivery {
 
   /** Resolves with false if a room had later changes already, and so has not taken these. */
   async write(tallies: Tallies): Promise<boolean> {
-    await this.#setAside(tallies);
+    await this.#setAside(this.rejected, tallies);
+    const leftOut: Collected[] = [];
     let ahead = 0;
     await this.#forEachLane(async ({ room, topic, changes, isNew }) => {
       for (const portion of portionsOf(changes, isNew ? PORTION_NEW_ROWS : PORTION_ROWS)) {
-        const witness = await this.#cursors.log.write(room, topic, portion);
+        const { refused = [], ...witness } = await this.#cursors.log.write(room, topic, portion);
+        for (const { position, problem } of refused) {
+          const change = portion.find((it) => it.position === position)!;
+          leftOut.push({ ...change, room, topic, value: utf8Decode(change.value!), problem });
+        }
         if (!this.witnesses.has(topic)) this.witnesses.set(topic, []);
         const { position } = portion.at(-1)!;
         if (witness.position >= portion[0]!.position) this.witnesses.get(topic)!.push(witness);
         // Another bridge may only be some portions ahead in the same changes.
         if (witness.position > changes.at(-1)!.position) ahead = Math.max(ahead, witness.position);
-        else if (witness.position <= position) tallies.written.add(topic, portion.length);
+        else if (witness.position <= position)
+          tallies.written.add(topic, portion.length - refused.length);
       }
     });
+    await this.#setAside(leftOut, tallies);
     if (ahead > 0) await this.#pass(ahead);
     return ahead === 0;
   }
@@ -163,8 +170,8 @@ export class Delivery {
     return port.validate(it.room, it.topic, { ...empty, key: null, isVoid: true });
   }
 
-  async #setAside(tallies: Tallies): Promise<void> {
-    const [cursors, { rejected }] = [this.#cursors, this];
+  async #setAside(rejected: readonly Collected[], tallies: Tallies): Promise<void> {
+    const cursors = this.#cursors;
     if (rejected.length === 0) return;
     const ofTables = new Set(rejected.flatMap((it) => (it.isOfTable ? it.topic : [])));
     await cursors.sql.run(

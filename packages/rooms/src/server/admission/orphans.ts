@@ -1,21 +1,38 @@
 /**
  * An orphan is a child whose parent has been deleted. A new row with the parent's key would become its parent, and so show
- * it to whoever has chosen that key. So a user cannot create such a row. The refusal is that of a hidden row, and only the
- * server's log tells why.
+ * it to whoever has chosen that key. So such a row cannot be created by a user, or in a user's name. A page gets the same
+ * refusal as for a hidden row, and only the server's log tells why.
  */
 import { childTablesOf, type ChildTable } from '../../app/ancestry.ts';
 import { isEventTable, tableOf } from '../../app/tables.ts';
 import { keyInTable, tableOfKey } from '../../queries/tables.ts';
 import { whenIndexed } from '../log/select-rows.ts';
+import type { Refused } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
 import { ReadRows } from './mutations/read-rows.ts';
 import { selectionOfChildren } from './parent-rows.ts';
+import { refused } from './validate-form.ts';
 
 /** Where rows are written. The topic is the one that stores them. */
-interface Place {
+export interface Place {
   readonly services: Services;
   readonly room: string;
   readonly topic: string;
+}
+
+/** For the app's own code, which may know the reason. */
+export const HAS_ORPHANS: Refused = /*@__PURE__*/ refused(
+  'NotAllowed',
+  "a row whose key still has children cannot be created in a user's name: delete the children first, or restore the row without a user or an author",
+);
+
+/** The tables in which a new row with this stored key could find orphans. */
+export function tablesBelow({ services, room, topic }: Place, key: string): ChildTable[] {
+  const { app } = services;
+  const views = app.rulesOf(room)?.view;
+  const table = views && tableOf(app, topic, tableOfKey(key));
+  // The server makes the keys of events.
+  return table && !isEventTable(table) ? childTablesOf(app, views, table.name) : [];
 }
 
 /** For a user's write of a row that does not exist. `key` is the stored key. */
@@ -31,21 +48,16 @@ export async function wouldAdopt(
   return hasOrphans(place, new ReadRows(services.app, partition, room), children, key, new Set());
 }
 
-/** For the changes of a mutation that a page has called. A child that the mutation itself writes is no orphan. */
+/** For the changes of a mutation that has a user. A child that the mutation itself writes is no orphan. */
 export async function wouldAdoptAny(
   place: Place,
   read: ReadRows,
   changed: readonly { readonly key: string | null; readonly value: unknown }[],
 ): Promise<boolean> {
-  const { app } = place.services;
-  const views = app.rulesOf(place.room)?.view;
-  if (views === undefined) return false;
+  if (place.services.app.rulesOf(place.room)?.view === undefined) return false;
   const written = new Set(changed.map(({ key }) => key!));
   for (const { key, value } of changed) {
-    const table = tableOf(app, place.topic, tableOfKey(key))!;
-    // The server makes the keys of events.
-    if (value === null || isEventTable(table)) continue;
-    const children = childTablesOf(app, views, table.name);
+    const children = value === null ? [] : tablesBelow(place, key!);
     if (children.length === 0 || (await read.get(key!)) !== undefined) continue;
     if (await hasOrphans(place, read, children, key!, written)) return true;
   }

@@ -38,6 +38,12 @@ export interface Witness {
   readonly endOffset?: number;
 }
 
+/** The outcome of a `write`. */
+export interface WriteResult extends Witness {
+  /** The changes that this call has left out, because the rows of the room forbid them. */
+  readonly refused?: readonly { readonly position: number; readonly problem: string }[];
+}
+
 export interface StoredRow {
   readonly room: string;
   readonly key: string;
@@ -56,7 +62,7 @@ export interface SourceLog {
    * Appends those changes whose positions the room has not reached. Any number of servers may do so at once, if each
    * passes all changes of the room and topic in order.
    */
-  write(room: string, topic: string, changes: readonly OutsideChange[]): Promise<Witness>;
+  write(room: string, topic: string, changes: readonly OutsideChange[]): Promise<WriteResult>;
   /** Whether the log still has a write. It does not wait for a store that is being built. */
   hasWritten(topic: string, witness: Witness): Promise<boolean>;
   /** Resolves when this server has read all that any server has written to the topic. The methods below do not wait for that. */

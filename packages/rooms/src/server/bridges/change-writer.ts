@@ -1,12 +1,20 @@
 /** Takes the changes of a database into the log, each once. The store knows the last position of each room and topic. */
 import { problemOfRoom } from '../../records/keys.ts';
 import { eventKeysOf } from '../admission/event-keys.ts';
+import { HAS_ORPHANS } from '../admission/orphans.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
 import type { Services } from '../services.ts';
-import type { OutsideChange, Witness } from './api.ts';
+import { AdoptionGuard } from './adoption-guard.ts';
+import type { OutsideChange, WriteResult } from './api.ts';
 import { chunksOf, recordsOfChunk, type Source } from './chunks.ts';
 import { isNewEvent } from './validate-change.ts';
 import { Turns } from '../users/turns.ts';
+
+interface Appended {
+  /** That of the room. */
+  readonly position: number;
+  readonly refused: ReadonlySet<OutsideChange>;
+}
 
 export class ChangeWriter {
   readonly #services: Services;
@@ -22,55 +30,69 @@ export class ChangeWriter {
     room: string,
     topic: string,
     changes: readonly OutsideChange[],
-  ): Promise<Witness> {
+  ): Promise<WriteResult> {
     return this.#turns.run(`${topic}|${room}`, async () => {
       const log = this.#services.logs.of(topic, room);
       const problem = problemOfRoom(room);
       if (problem !== undefined && !changes.every(({ isVoid }) => isVoid))
         throw new RangeError(problem);
+      const place = { services: this.#services, room, topic };
+      const guard = log.partition.hasRows ? AdoptionGuard.of(place, changes) : undefined;
+      const refused: { position: number; problem: string }[] = [];
       let position = -1;
-      for (const chunk of chunksOf(room, changes))
-        position = await this.#append(log, source, room, chunk);
+      for (const chunk of chunksOf(room, changes)) {
+        const appended = await this.#append(log, source, room, chunk, guard);
+        position = appended.position;
+        for (const change of appended.refused)
+          refused.push({ position: change.position, problem: HAS_ORPHANS.reason });
+      }
       const { client, nextOffset } = log.partition;
-      return { partition: client.partition, room, position, endOffset: nextOffset };
+      const witness = { partition: client.partition, room, position, endOffset: nextOffset };
+      return refused.length > 0 ? { ...witness, refused } : witness;
     });
   }
 
-  /** Resolves with the position of the room. */
   async #append(
     log: RoomLog,
     source: Source,
     room: string,
     chunk: readonly OutsideChange[],
-  ): Promise<number> {
+    guard: AdoptionGuard | undefined,
+  ): Promise<Appended> {
     const { serverWriter, rechecks } = this.#services;
     const { partition } = log;
     const id = source.writer;
     const sequence = chunk.at(-1)!.position;
     const bytes = chunk.reduce((sum, { value }) => sum + (value?.length ?? 0), 0);
     let last = -1;
+    let refused = new Set<OutsideChange>();
     rechecks.expectRecord();
     const { offset } = await serverWriter.submit(log, bytes, {
       room,
       key: null,
       author: null,
-      needsPrevious: false,
+      needsPrevious: guard !== undefined,
+      dependsOn: guard && ((key, change) => guard.dependsOn(key, change)),
       scope: 'room',
       as: { writer: { id, key: id, mayBeRepeated: false }, sequence },
       async decide(_, own) {
         last = await partition.ask(({ writes }) => writes.last(room, id));
         const eventKeyOf = eventKeysOf(partition, own);
-        const rest = chunk
+        let rest = chunk
           .filter(({ position }) => position > last)
           .map((it, at) =>
             partition.hasRows && isNewEvent(it) ? { ...it, key: it.key + eventKeyOf(at) } : it,
           );
+        if (guard !== undefined) {
+          refused = await guard.refusedAmong(rest);
+          rest = rest.map((it) => (refused.has(it) ? { ...it, isVoid: true } : it));
+        }
         const isAwaited = partition.router.rounds.isOpen(room);
         return rest.some(({ isVoid }) => isAwaited || !isVoid)
           ? { records: recordsOfChunk(source, room, rest) }
           : { offset: -1 };
       },
     });
-    return offset < 0 ? last : sequence;
+    return { position: offset < 0 ? last : sequence, refused };
   }
 }

@@ -30,7 +30,7 @@ export function sourceOf(id: string): Source {
 }
 
 /** A call ends its group. */
-function transactionsOf(changes: readonly OutsideChange[]): OutsideChange[][] {
+export function transactionsOf(changes: readonly OutsideChange[]): OutsideChange[][] {
   const groups: OutsideChange[][] = [];
   let last: OutsideChange | undefined;
   for (const change of changes) {

@@ -7,6 +7,7 @@ import { admitUpdate } from '../admission/app-writes.ts';
 import { eventKeysOf } from '../admission/event-keys.ts';
 import type { Candidate } from '../admission/gate.ts';
 import { CallRunner } from '../admission/mutations/call-runner.ts';
+import { HAS_ORPHANS, tablesBelow, wouldAdopt, type Place } from '../admission/orphans.ts';
 import { OnlyAtCaller, routed, type Call } from '../peers/calls/api.ts';
 import { ownTopic, type InTopic } from '../peers/calls/same-topic.ts';
 import { purgedAt } from '../log/erased-events.ts';
@@ -47,7 +48,7 @@ export function ownerWrites(services: Services): Call<RoomWrite, Written> {
       if (attempt !== undefined) ownTopic(app, request);
       rechecks.expectRecord();
       const log = logs.of(splitName(topic)[0], room);
-      const { needsPrevious, scope, dependsOn, decide } = decisionOf(
+      const { needsPrevious, scope, dependsOn, readsTables, decide } = decisionOf(
         services,
         log.partition,
         request,
@@ -60,6 +61,7 @@ export function ownerWrites(services: Services): Call<RoomWrite, Written> {
         needsPrevious,
         scope,
         dependsOn,
+        readsTables,
         decide,
       };
       return ticket === undefined
@@ -77,14 +79,31 @@ export function ownerWrites(services: Services): Call<RoomWrite, Written> {
 
 type Decision = Omit<DecidedWrite, keyof ServerWrite>;
 
+/** For a row that is published in a user's name. Undefined if its table has no children. */
+function decisionOfParent(place: Place, key: string, content: Accepted): Decision | undefined {
+  const children = tablesBelow(place, key);
+  if (children.length === 0) return undefined;
+  return {
+    needsPrevious: true,
+    readsTables: children.map(({ described }) => splitName(described.name)[1]),
+    decide: async (row) =>
+      row === undefined && (await wouldAdopt(place, children, key)) ? HAS_ORPHANS : content,
+  };
+}
+
 function decisionOf(
   services: Services,
   partition: FollowedPartition,
-  { room, topic, author, change }: RoomWrite,
+  { room, topic, key: rowKey, author, change }: RoomWrite,
 ): Decision {
   switch (change.type) {
-    case 'record':
-      return { needsPrevious: false, decide: () => change.content };
+    case 'record': {
+      const isRowOfUser = author !== null && partition.hasRows && change.content.value !== null;
+      const ofParent = isRowOfUser
+        ? decisionOfParent({ services, room, topic }, rowKey!, change.content)
+        : undefined;
+      return ofParent ?? { needsPrevious: false, decide: () => change.content };
+    }
     case 'update':
       return { needsPrevious: true, decide: (row) => admitUpdate(services, change.update, row) };
     case 'mark':

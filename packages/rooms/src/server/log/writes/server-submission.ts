@@ -2,6 +2,7 @@
 import { RecordTooLarge } from '@odradek/client';
 import { messageOf } from '@odradek/ports/errors';
 import { RoomError } from '../../../client/errors.ts';
+import { tableOfKey } from '../../../queries/tables.ts';
 import type { DelayName } from '../../../wire/messages.ts';
 import { CALLER_WRITER, type LogRecord } from '../log-record.ts';
 import type { RoomLog } from './appender.ts';
@@ -25,6 +26,8 @@ export interface DecidedWrite extends ServerWrite, Pick<Write, 'needsPrevious' |
   readonly scope?: Write['scope'];
   /** For a bridge, which numbers its writes itself. */
   readonly as?: Identity;
+  /** The tables whose rows its decision reads. It waits for the earlier writes of its lane to these. */
+  readonly readsTables?: readonly string[] | undefined;
   decide(
     previous: LogRecord | undefined,
     own: Identity & Pick<Write, 'hasEnded'>,
@@ -77,6 +80,21 @@ export class ServerSubmission extends Write implements UnansweredWrite {
 
   decide(previous: LogRecord | undefined): ReturnType<Write['decide']> {
     return this.#write.decide(previous, this);
+  }
+
+  override waitsForEarlier(): boolean {
+    const { readsTables } = this.#write;
+    if (readsTables === undefined) return false;
+    for (let earlier = this.previous; earlier !== undefined; earlier = earlier.previous) {
+      // A mutation has the turn of the whole room anyway.
+      if (earlier.scope !== undefined) continue;
+      const table = tableOfKey(earlier.key);
+      if (readsTables.includes(table)) return true;
+      // That one has waited in the same way, so a bulk of such writes is not searched again and again.
+      const hasWaited = earlier instanceof ServerSubmission && earlier.#write.readsTables;
+      if (hasWaited && table === tableOfKey(this.key)) return false;
+    }
+    return false;
   }
 
   override onDelay(errorName: DelayName, error: unknown): void {
