@@ -23,7 +23,7 @@ import {
   type Write,
 } from '../../log/writes/write.ts';
 import { eventKeysOf } from '../event-keys.ts';
-import { wouldAdoptAny } from '../orphans.ts';
+import { HAS_ORPHANS, wouldAdoptAny } from '../orphans.ts';
 import { MAY_NOT_WRITE, refused } from '../validate-form.ts';
 import { ReadRows } from './read-rows.ts';
 import { storedResult } from './result.ts';
@@ -147,8 +147,8 @@ export class CallRunner {
     const changed = await validateRows(origin, mutation.topic.name, room, drafted, read);
     if ('reason' in changed) return this.#refusal(room, this.#withoutHidden(calling, changed));
     const place = { services: this.#services, room, topic: mutation.topic.name };
-    if (calling.allowance !== undefined && (await wouldAdoptAny(place, read, changed)))
-      return refused('NotAllowed', MAY_NOT_WRITE);
+    if (author !== null && (await wouldAdoptAny(place, read, changed)))
+      return calling.allowance === undefined ? HAS_ORPHANS : refused('NotAllowed', MAY_NOT_WRITE);
     const refusal = await calling.admit?.(changed, stored.result, read);
     if (refusal !== undefined) return refusal;
     const all = changed.map((row) => ({ ...row, author }));
