@@ -36,7 +36,7 @@ export interface Selected {
   readonly last: string | undefined;
 }
 
-const changesOfRows =
+export const changesOfRows =
   (store: RoomStore, room: string): ChangeSource =>
   ({ onChange }) => ({
     close: store.rows.watchChanges(room, (before, after) =>

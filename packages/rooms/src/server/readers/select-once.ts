@@ -90,17 +90,26 @@ async function readInSteps(
         now === store ? store.step(step) : Promise.reject(retired()),
       );
       if (answer === undefined) continue;
-      if (answer.isWhole) return answer;
-      const waitMs = untilMs - services.clock.monotonicMs();
-      if (waitMs > 0 && (await partition.changes.until(isWhole, waitMs))) continue;
-      const message = 'a bridge is within a long transaction: a query has only a part of it';
-      services.warnings.warn(message, { topic: table.name, room });
-      return answer;
+      if (answer.isWhole || !(await waitForRound(services, request, untilMs))) return answer;
     }
   } finally {
     read.close();
     if (account) services.accounts.leave(account);
   }
+}
+
+/** Resolves with true when the room's open round has ended. If that has not happened by `untilMs`, it warns instead. */
+export async function waitForRound(
+  { logs, clock, warnings }: Services,
+  { room, table }: Pick<SelectRequest, 'room' | 'table'>,
+  untilMs: number,
+): Promise<boolean> {
+  const { changes, router } = logs.of(splitName(table.name)[0], room).partition;
+  const waitMs = untilMs - clock.monotonicMs();
+  if (waitMs > 0 && (await changes.until(() => !router.rounds.isOpen(room), waitMs))) return true;
+  const message = 'a bridge is within a long transaction: a query has only a part of it';
+  warnings.warn(message, { topic: table.name, room });
+  return false;
 }
 
 /** Undefined if the user gets all records as they are. */
