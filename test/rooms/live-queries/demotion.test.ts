@@ -49,6 +49,38 @@ describe('while answers are slow', () => {
     expect([shown(), first().isComplete, total().isComplete]).toEqual([[1, 1, 1], true, true]);
   });
 
+  it('the pages of two peers keep the lists that are intact, and lose the others', async () => {
+    const peers = { servers: 2, sharesPartitions: { standbys: 0 } };
+    const desk = await Desk.start({ user: { scannedRowsPerSecond: 10 } }, peers);
+    const { world } = desk;
+    await world.wait(10_000);
+    await desk.fill('tickets', 150, (n) => ({ owner: ['ann', 'bob'][n] ?? 'cy' }));
+    const pages = ['ann', 'bob'].map((user, server) =>
+      Object.assign(new ClientPage(world, user), { server }),
+    );
+    const lists = pages.map((page) => watched(page.front().room(ROOM).rows(tickets)));
+    const sizesAfter = async (change: () => void): Promise<number[][]> => {
+      change();
+      for (const page of pages) page.received.length = 0;
+      await world.result(desk.server.recheck());
+      await world.wait(900);
+      const early = lists.map((list) => list().rows.size);
+      await world.wait(60_000);
+      for (const page of pages) expect(page.received).toContain('list');
+      return [early, lists.map((list) => list().rows.size)];
+    };
+    for (const page of pages) await page.lead();
+    await world.until(() => lists.every((list) => list().isReady));
+    expect(await sizesAfter(() => desk.bosses.add('ann').add('bob'))).toEqual([
+      [1, 1],
+      [150, 150],
+    ]);
+    expect(await sizesAfter(() => desk.bosses.clear())).toEqual([
+      [0, 0],
+      [1, 1],
+    ]);
+  });
+
   it('a page of c8019ccf loses them, too', async () => {
     const { desk, world, recheck } = await start();
     const files = await storedData<StoredFiles>('rooms-client-c8019ccf');

@@ -22,6 +22,11 @@ const ROOM = 'project/1';
 const BOB = { id: 'bob' };
 const ALL_COMMENTS = nameOf('issues', wholeTable('comments'));
 const AS_COPY = { after: undefined, changes: true, views: true, differs: false };
+const SLOW = { scannedRowsPerSecond: 10 };
+const NOT_ALLOWED = { errorName: 'NotAllowed' };
+
+const numbered = (prefix: string, length: number): string[] =>
+  Array.from({ length }, (_, n) => `${prefix}${n}`);
 
 interface Issue {
   readonly isPublic: boolean;
@@ -60,7 +65,7 @@ const like = mutation('like', {
 });
 
 /** The public issue `a` has the comments a1 and a2, and the private issue `b` has b1. Each comment has a like. */
-async function start(limits: LimitOptions = {}) {
+async function start(limits: LimitOptions = {}, options: Parameters<typeof startBoard>[1] = {}) {
   const calls = { ofComments: 0 };
   const world = await startBoard(
     defineApp({
@@ -83,6 +88,7 @@ async function start(limits: LimitOptions = {}) {
         },
       },
     }),
+    options,
   );
   const server = world.servers[0]!.server!.room(ROOM);
   const done = async (...writes: Promise<unknown>[]): Promise<void> => {
@@ -125,6 +131,39 @@ async function openAll({ world, room, server }: Started) {
     expect([total().count, read.length]).toEqual([keys.length, keys.length]);
     expect(liked().rows.map(({ value }) => value.comment)).toEqual(keys);
     return values;
+  };
+}
+
+/**
+ * Waits until the page counts so many comments. The result checks every render since then, when the issue `b` has taken
+ * the place of `a`.
+ */
+async function watchFamily({ world, room }: Pick<Started, 'world' | 'room'>, commentCount: number) {
+  const parents = watched(query(room, issues));
+  const window = query(room, comments, { limit: 1 });
+  const total = count(room, comments);
+  const renders = new Set<string>();
+  const note = (): void => {
+    const { rows, isComplete } = window.getSnapshot();
+    const sum = total.getSnapshot();
+    const parent = parents().rows.map(({ key }) => key);
+    renders.add(`${parent}: [${rows.map(({ key }) => key)}] ${isComplete}`);
+    renders.add(`${parent}: ${sum.count} ${sum.isComplete}`);
+  };
+  for (const store of [window, total, query(room, issues)]) store.subscribe(note);
+  await world.until(() => total.getSnapshot().count === commentCount);
+  renders.clear();
+  return async (): Promise<void> => {
+    await world.until(() => renders.has('b: [b1] true') && renders.has('b: 1 true'));
+    const allowed = [
+      'b: [] false',
+      'b: [b1] false',
+      'b: [b1] true',
+      'b: 0 false',
+      'b: 1 false',
+      'b: 1 true',
+    ];
+    expect([...renders].filter((it) => it.startsWith('b') && !allowed.includes(it))).toEqual([]);
   };
 }
 
@@ -263,15 +302,66 @@ describe('children', () => {
   });
 
   it('also leave if they are too many to be passed on one by one', async () => {
-    const { world, room, done, setIssue, setComment } = await start();
-    const many = Array.from({ length: DESCENDANTS_MAX }, (_, n) => `many${n}`);
-    await done(...many.map((key) => setComment(key, { issue: 'a' })));
-    const total = watched(count(room, comments));
-    const window = watched(query(room, comments, { limit: 3 }));
-    await world.until(() => total().count === DESCENDANTS_MAX + 2);
+    const { world, room, done, setIssue, setComment } = await start({
+      user: { scannedRowsPerSecond: 400 },
+    });
+    await done(...numbered('many', DESCENDANTS_MAX).map((key) => setComment(key, { issue: 'a' })));
+    const expectInStep = await watchFamily({ world, room }, DESCENDANTS_MAX + 2);
     await done(setIssue('a', { isPublic: false }), setIssue('b', { isPublic: true }));
-    await world.wait(3000);
-    expect([total().count, window().rows.map(({ key }) => key)]).toEqual([1, ['b1']]);
+    await expectInStep();
+  });
+
+  it('do not outlast their parent on the screen while their answers take long', async () => {
+    const { world, room, done, setIssue, setComment } = await start({ user: SLOW });
+    await done(...numbered('z', 150).map((key) => setComment(key, { issue: 'none' })));
+    const expectInStep = await watchFamily({ world, room }, 2);
+    await done(setIssue('a', { isPublic: false }), setIssue('b', { isPublic: true }));
+    await expectInStep();
+  });
+
+  it('do not outlast a parent that was hidden while the page was away', async () => {
+    const { world, page, room, done, setIssue, setComment } = await start({ user: SLOW });
+    await done(...numbered('z', 250).map((key) => setComment(key, { issue: 'none' })));
+    const all = watched(room.rows(comments));
+    await world.until(() => all().rows.size === 2);
+    page.setOffline(true);
+    await done(setIssue('a', { isPublic: false }));
+    page.setOffline(false);
+    await world.wait(900);
+    expect(all().rows.size).toBe(0);
+  });
+
+  it('are those of the last moment in a slow read of events', async () => {
+    const { world, server, done, setIssue } = await start({ user: SLOW });
+    await done(
+      ...numbered('', 170).map(() => server.publish(likes, { value: { comment: 'none' } })),
+    );
+    await done(server.mutate(like, 'a1'));
+    const events = server.read(likes, { user: BOB });
+    await world.wait(1000);
+    await done(setIssue('a', { isPublic: false }), setIssue('b', { isPublic: true }));
+    expect((await world.result(events)).map(({ value }) => value?.comment)).toEqual(['b1']);
+  });
+
+  it('follow their parent for pages and server code on each of two peers', async () => {
+    const started = await start({}, { servers: 2, sharesPartitions: { standbys: 0 } });
+    const { world, done, setIssue } = started;
+    await world.wait(10_000);
+    const page = Object.assign(new ClientPage(world, 'bob'), { server: 1 });
+    const other = { room: page.front().room(ROOM), server: world.servers[1]!.server!.room(ROOM) };
+    await page.lead();
+    const checks = [await openAll(started), await openAll({ ...started, ...other })];
+    await done(setIssue('a', { isPublic: false }), setIssue('b', { isPublic: true }));
+    for (const expectShown of checks) await expectShown('b1');
+    await done(setIssue('a', null));
+    for (const { server } of [started, other]) {
+      const events = await world.result(server.read(likes, { user: BOB }));
+      expect(events.map(({ value }) => value?.comment)).toEqual(['b1']);
+      const message = { key: 'a', value: { isPublic: true }, author: 'bob' };
+      await expect(world.result(server.publish(issues, message))).rejects.toMatchObject(
+        NOT_ALLOWED,
+      );
+    }
   });
 
   it('are those of the last moment in a slow read of server code', async () => {
@@ -325,6 +415,63 @@ it.each([BOB, { asUser: BOB }])('reads nothing with the options %j', async (it) 
   await expect(server.get(issues, 'b', it as never)).rejects.toThrow('pass { user }');
   await expect(async () => server.read(issues, it as never)).rejects.toThrow('pass { user }');
   await expect(async () => server.members(it as never)).rejects.toThrow('pass { user }');
+});
+
+describe("a write in a user's name", () => {
+  const PUBLIC = { isPublic: true };
+
+  it('takes over no children through server code, which can restore a parent by itself', async () => {
+    const { world, server, done, setIssue } = await start();
+    const asBob = (key: string) => server.publish(issues, { key, value: PUBLIC, author: 'bob' });
+    const args = { isPublic: true, isChildFirst: false };
+    await done(setIssue('a', null));
+    await expect(world.result(asBob('a'))).rejects.toThrow('still has children');
+    const called = world.result(server.mutate(writeBoth, args, { user: BOB }));
+    await expect(called).rejects.toMatchObject(NOT_ALLOWED);
+    expect(await world.result(server.get(issues, 'a'))).toBeUndefined();
+    await done(server.mutate(writeBoth, args), asBob('a'), asBob('new'));
+    await done(setIssue('a', null), setIssue('a', PUBLIC));
+    await done(setIssue('b', null));
+    await done(server.publish(comments, { key: 'b1', value: null }), asBob('b'));
+  });
+
+  it('takes over no children through a bridge, unless the row is of a synced table', async () => {
+    const { world, server, done, setIssue } = await start();
+    const log = world.servers[0]!.server!.bridgePort().logOf('db');
+    let position = 0;
+    const row = (transaction: string, key: string | null, json: object | null, more = {}) => ({
+      ...{ position: ++position, transaction, key, version: 1, author: null },
+      value: json && Buffer.from(JSON.stringify(json)),
+      ...{ isOfTable: false, hasMore: false, ...more },
+    });
+    const ofBob = { author: 'bob' };
+    const call = (transaction: string) =>
+      row(transaction, null, null, { ...ofBob, call: { writer: 'w', sequence: position } });
+    const comment = (transaction: string, issue: string, json: object | null = { issue }) =>
+      row(transaction, storedKeyOf('comments', `${issue}1`), json);
+    const refusedOf = async (...changes: ReturnType<typeof row>[]): Promise<unknown[]> => {
+      const { refused = [] } = await world.result(log.write(ROOM, 'issues', changes));
+      return refused.map((it) => changes.find((change) => change.position === it.position)!.key);
+    };
+    await done(setIssue('a', null));
+    expect(await refusedOf(row('1', 'a', PUBLIC, ofBob), row('1', 'c', PUBLIC, ofBob))).toEqual([
+      'a',
+    ]);
+    expect(await refusedOf(row('2', 'a', PUBLIC), call('2'))).toEqual(['a']);
+    // The store has none of these yet when they are decided.
+    expect(
+      await refusedOf(
+        ...[comment('3', 'c'), row('4', 'c', null), row('5', 'c', PUBLIC, ofBob)],
+        ...[comment('6', 'b', null), row('6', 'b', null), row('7', 'b', PUBLIC, ofBob)],
+        ...[comment('8', 'd'), row('8', 'd', PUBLIC, ofBob)],
+      ),
+    ).toEqual(['c']);
+    const keys = async () => (await world.result(server.read(issues))).map(({ key }) => key);
+    expect(await keys()).toEqual(['b', 'd']);
+    const synced = row('9', 'a', PUBLIC, { isOfTable: true });
+    expect(await refusedOf(synced, call('9'), row('10', 'c', PUBLIC))).toEqual([]);
+    expect(await keys()).toEqual(['b', 'd', 'a', 'c']);
+  });
 });
 
 describe("a page's write", () => {

@@ -8,12 +8,15 @@ import type { LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
 import type { AncestorChange } from './family-batch.ts';
 
+/** Of the parent. The first two hold both before and after the change. */
+type Visibility = 'hidden' | 'shown' | 'entered' | 'left';
+
 export class AncestorEffect {
   readonly #services: Services;
   readonly #room: string;
   readonly #ancestry: Ancestry;
   readonly #change: AncestorChange;
-  readonly #byUser = new Map<User, 'hidden' | 'shown' | 'flipped'>();
+  readonly #byUser = new Map<User, Visibility>();
   #differsForRule: boolean | undefined;
 
   constructor(services: Services, room: string, ancestry: Ancestry, change: AncestorChange) {
@@ -25,9 +28,8 @@ export class AncestorEffect {
 
   /** With `isResumed`, an earlier process has asked the rule of `childOf`, so nobody knows which fields that has read. */
   reaches(user: User, isResumed = false): boolean {
-    if (!this.#byUser.has(user)) this.#byUser.set(user, this.#visibilityFor(user));
-    const visibility = this.#byUser.get(user);
-    if (visibility !== 'shown') return visibility === 'flipped';
+    const visibility = this.#visibilityOf(user);
+    if (visibility !== 'shown') return visibility !== 'hidden';
     const { before, after, level } = this.#change;
     const link = this.#ancestry[level - 1]!.link!;
     if (!link.hasRule) return false;
@@ -38,14 +40,25 @@ export class AncestorEffect {
     return isResumed || this.#differsForRule;
   }
 
-  #visibilityFor(user: User): 'hidden' | 'shown' | 'flipped' {
+  /** Whether the user may have seen rows below it before the change. */
+  wasShown(user: User): boolean {
+    const visibility = this.#visibilityOf(user);
+    return visibility === 'shown' || visibility === 'left';
+  }
+
+  #visibilityOf(user: User): Visibility {
+    if (!this.#byUser.has(user)) this.#byUser.set(user, this.#visibilityFor(user));
+    return this.#byUser.get(user)!;
+  }
+
+  #visibilityFor(user: User): Visibility {
     const { before, after, level } = this.#change;
     const [topic, table] = splitName(this.#ancestry[level]!.described.name);
     const view = viewOf(this.#services, user, this.#room, topic, table);
     const isShown = (row: LogRecord | undefined): boolean =>
       !!row?.value && (view === undefined || view(row) !== undefined);
     const wasShown = isShown(before);
-    if (wasShown !== isShown(after)) return 'flipped';
+    if (wasShown !== isShown(after)) return wasShown ? 'left' : 'entered';
     return wasShown ? 'shown' : 'hidden';
   }
 }

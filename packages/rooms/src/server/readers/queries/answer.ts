@@ -7,6 +7,7 @@ import { indexKeyOfRow } from '../../../queries/row-keys.ts';
 import type { IndexRange, Selection } from '../../../queries/selection.ts';
 import { keyInTable } from '../../../queries/tables.ts';
 import type { Summary } from '../../../queries/virtual-topic.ts';
+import type { Position } from '../../../records/room-record.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { View } from '../../admission/views.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
@@ -46,6 +47,16 @@ export interface Outlet {
   announce?(total: number): void;
 }
 
+/** A state of an answer that the room has had, and that the page has been sent by now (table-snapshot.ts). */
+export interface PastState {
+  readonly position: Position;
+  /** These two are as in `Answer`. */
+  readonly digest: number;
+  readonly summary?: Summary | undefined;
+  readonly ownSequence: number | undefined;
+  readonly deletedAt: number;
+}
+
 /** What the page has when an answer begins. Without any of these it has nothing. */
 export interface Beginning {
   /** Its copy was right at this offset. */
@@ -60,7 +71,18 @@ export interface Beginning {
 /** Reads about `count` rows at most, and returns how many it has. */
 export type Scan = (store: RoomStore, count: number) => number;
 
-/** Both reject when the work is not wanted any more. */
+export interface SnapshotTools {
+  /** Reads the first `count` of these ascending offsets from the log, when the page may get records. */
+  read(
+    offsets: readonly number[],
+  ): Promise<{ readonly records: readonly LogRecord[]; readonly count: number }>;
+  /** The sequence number of the page's last write that the store has, if the page needs it. */
+  ownSequenceIn(store: RoomStore): number | undefined;
+  /** Lets the page show this state, while the answer goes on. To be called within a step. */
+  show(state: PastState): void;
+}
+
+/** Its promises reject when the work is not wanted any more. */
 export interface Tools {
   /**
    * Runs when the user's rate allows it, and the page may get records. A scan that sends all that it reads `isFree` of the
@@ -69,6 +91,8 @@ export interface Tools {
   step(scan: Scan, isFree?: boolean): Promise<void>;
   /** If the page cannot compare, a new answer takes this one's place. */
   compare(rows: ComparedRows): Promise<void>;
+  /** Set if the page holds back its records until they are a state that the room has had. A loop does not. */
+  readonly snapshots?: SnapshotTools | undefined;
 }
 
 export interface Answer {
@@ -90,6 +114,8 @@ export interface Answer {
   hasOnlyHiddenPartOf?(row: LogRecord): boolean;
   /** Follows soon after changes. Sends the rows that it has at hand, or lets go of them. */
   flush?(): void;
+  /** It does not show the earlier state to which it is bringing the page. Also called when the answer is not needed any more. */
+  dropSnapshot?(): void;
   work(tools: Tools): Promise<void>;
   save(): SavedAnswer;
 }

@@ -20,13 +20,15 @@ export interface ChildQuery {
   readonly selection: Selection | undefined;
   /**
    * The user of its view. With 'unknown' it has yet to ask for its user, and wants all that may concern it. Undefined while it
-   * is going to read all its rows anyway.
+   * has no answer.
    */
   readonly viewer: User | 'unknown' | undefined;
   /** Whether an earlier process has read its rows. */
   readonly isResumed: boolean;
   /** Makes it read all its rows again, if the children of a parent cannot be passed on one by one. */
   doubtView(): void;
+  /** Follows the changes of a batch in which a parent may have hidden some of its rows, or fields of them. */
+  onParentHides?(): void;
   giveUp(error: unknown): void;
 }
 
@@ -96,9 +98,11 @@ export class ChildQueries {
   }
 
   #settleTable(batch: FamilyBatch, { ancestry, queries }: ChildTable): void {
-    for (const change of batch.ownChanges(ancestry)) this.#deliver(change);
+    const written = batch.ownChanges(ancestry);
+    for (const change of written) this.#deliver(change);
     const { services, room } = this.#place;
     const affected = new Set<ChildQuery>();
+    const losing = new Set<ChildQuery>();
     const ancestors = batch.ancestorChanges(ancestry).filter((change) => {
       const effect = new AncestorEffect(services, room, ancestry, change);
       const maySelect = selectsBelow(ancestry, change);
@@ -108,6 +112,7 @@ export class ChildQueries {
         if (viewer === undefined || !maySelect(query.selection!)) continue;
         if (viewer !== 'unknown' && !effect.reaches(viewer, query.isResumed)) continue;
         affected.add(query);
+        if (viewer === 'unknown' || effect.wasShown(viewer)) losing.add(query);
         isNeeded = true;
       }
       return isNeeded;
@@ -116,6 +121,8 @@ export class ChildQueries {
     const children = batch.childrenBelow(ancestry, ancestors);
     if (children === undefined) for (const query of affected) query.doubtView();
     else for (const change of children) this.#deliver(change, affected);
+    if (children?.length === 0 && written.length === 0) return;
+    for (const query of losing) query.onParentHides?.();
   }
 }
 

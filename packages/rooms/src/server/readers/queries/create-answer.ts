@@ -5,7 +5,14 @@ import { EMPTY_DIGEST, digestTimeOf, toggleRow } from '../../../records/digest.t
 import { viewOf, type View } from '../../admission/views.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import type { Services } from '../../services.ts';
-import { SHOW_ALL, viewInIndex, type Answer, type Beginning, type Outlet } from './answer.ts';
+import {
+  SHOW_ALL,
+  viewInIndex,
+  type Answer,
+  type Beginning,
+  type Outlet,
+  type PastState,
+} from './answer.ts';
 import { CountAnswer } from './count-answer.ts';
 import { summaryRecord } from './made-records.ts';
 import { TableAnswer } from './table-answer.ts';
@@ -66,7 +73,7 @@ function withOwnTime(row: LogRecord | undefined): LogRecord | undefined {
 }
 
 /** As a page computes it. */
-export function digestOfAnswer({ digest, summary }: Answer): number {
+export function digestOfAnswer({ digest, summary }: Pick<PastState, 'digest' | 'summary'>): number {
   const record = summary && summaryRecord(summary);
   return record ? toggleRow(digest, record.offset, record.timestampMs) : digest;
 }

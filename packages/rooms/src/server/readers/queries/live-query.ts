@@ -14,7 +14,15 @@ import { COSTS } from '../../users/accounts.ts';
 import { CopyComparison, type ComparedRows } from '../copy-comparison.ts';
 import { RoomRead, type Attempt, type ReadParts } from '../room-read.ts';
 import type { QueryWishes, SavedAnswer, SavedRequest } from '../saved-request.ts';
-import { SHOW_ALL, type Answer, type Beginning, type RowChange, type Scan } from './answer.ts';
+import {
+  SHOW_ALL,
+  type Answer,
+  type Beginning,
+  type PastState,
+  type RowChange,
+  type Scan,
+  type SnapshotTools,
+} from './answer.ts';
 import type { ChildQuery } from './child-queries.ts';
 import { CopyAudit, type AuditResult, type Audited } from './copy-audit.ts';
 import { NO_ANSWER, actorViewOf, createAnswer, viewFor } from './create-answer.ts';
@@ -52,6 +60,16 @@ function isShownAlike(view: View, { before, after }: RowChange): boolean {
   return one && other ? digestTimeOf(one) === digestTimeOf(other) : one === other;
 }
 
+/**
+ * What the page shows of the answer.
+ *
+ * - nothing: its first load is not complete, or its copy was taken back.
+ * - copy: an earlier state.
+ * - exposed: the same, and a parent has since hidden rows that it may have. If the page's other answers go on without this
+ *   one, the copy is taken back, so that no child outlasts its parent on the screen.
+ */
+type Shown = 'nothing' | 'copy' | 'exposed';
+
 interface Start extends QueryWishes {
   readonly after?: Position | undefined;
   readonly saved?: SavedAnswer;
@@ -69,6 +87,9 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
   readonly #hiddenNotice: HiddenNotice;
   #state: State = { phase: 'asleep' };
   #answer: Answer = NO_ANSWER;
+  #shown: Shown;
+  /** As in `Member`. */
+  missedMoments = 0;
   /** These two are set with the first answer. */
   #page: PageQueries | undefined;
   #tree: IntervalTree<RangeListener> | undefined;
@@ -100,6 +121,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     if (isViewed && views && lists)
       this.#audit = new CopyAudit(parts, selection!, hiddenNotice, this);
     this.#unjudged = after;
+    this.#shown = after || saved ? 'copy' : 'nothing';
     this.#charge(query.bytes);
     const resume = (store: RoomStore): void => {
       this.#join(store, { saved });
@@ -121,7 +143,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
 
   get viewer(): ChildQuery['viewer'] {
     const state = this.#state;
-    if ('view' in state) return this.#user;
+    if ('view' in state || state.phase === 'doubting') return this.#user;
     return state.phase === 'asleep' || state.phase === 'waking' ? 'unknown' : undefined;
   }
 
@@ -139,6 +161,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
 
   override end(): void {
     this.#state = { phase: 'ended' };
+    this.#shown = 'nothing';
     this.#clearDeadline();
     this.#setAnswer(NO_ANSWER);
     this.#charge(0);
@@ -200,6 +223,25 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     if (hasLeft && !this.#answer.hasOnlyHiddenPartOf?.(before)) this.#hiddenNotice.request();
   }
 
+  onParentHides(): void {
+    this.#answer.dropSnapshot?.();
+    // No single change has told of it, and the page may have these rows in other copies, too.
+    if (this.#state.phase === 'doubting') this.#hiddenNotice.request();
+    const isUntouched = this.#isAtRest && !this.#answer.hasWork && !this.hasSentRows;
+    if (isUntouched || this.#shown === 'nothing' || this.#sender.wishes.changes === false) return;
+    this.#shown = 'exposed';
+    this.#page?.touch(this);
+  }
+
+  stayBehind(): void {
+    this.#sender.stop();
+    this.onOvertaken();
+  }
+
+  onOvertaken(): void {
+    if (this.#shown === 'exposed') this.#takeBack();
+  }
+
   onDeleted(): void {
     this.#startAgain('deleted');
   }
@@ -215,18 +257,22 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     const state = this.#state;
     if (state.phase === 'idle' && this.#answer.hasWork) this.#work({ ...state, phase: 'scanning' });
     if (this.#isAtRest) return 'ready';
-    return this.#sender.isLive && this.#sender.wishes.changes !== false ? 'working' : 'behind';
+    if (this.#sender.isLive && this.#sender.wishes.changes !== false) return 'working';
+    this.onOvertaken();
+    return 'behind';
   }
 
   complete(moment: Moment): boolean {
     this.#clearDeadline();
+    this.#shown = 'copy';
+    this.missedMoments = 0;
     const hasTold = this.#sender.complete(this.#answer, moment);
     this.#onCaughtUp?.();
     return hasTold;
   }
 
   protected override fail(errorName: 'Unavailable' | 'TooManyRequests', reason: string): void {
-    if (this.#sender.isSuspect) this.#sender.takeBack();
+    if (this.#sender.isSuspect || this.#shown === 'exposed') this.#sender.takeBack();
     super.fail(errorName, reason);
   }
 
@@ -242,7 +288,8 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     await attempt.until(() => membership.state === 'granted');
     attempt.check();
     const doubtedMs = this.#hiddenNotice.doubtedMs(membership.room);
-    if (this.#unjudged && isSuspect(this.#unjudged, stamp, doubtedMs)) this.#suspect();
+    const copy = this.#unjudged;
+    if (copy && (isSuspect(copy, stamp, doubtedMs) || this.#mayMissParents(copy))) this.#suspect();
     [this.#unjudged, this.#sender.stamp] = [undefined, stamp];
     if (!this.#sender.isSuspect) return;
     const { clock } = membership.page.services;
@@ -251,6 +298,15 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
       if (this.#isAtRest) this.#deadline = clock.setTimeout(() => this.#onDeadline(), HOLD_MS_MAX);
       else this.#onDeadline();
     }, HOLD_MS_MAX);
+  }
+
+  /** Whether a parent may have hidden rows of the page's copy since this position. */
+  #mayMissParents({ offset }: Position): boolean {
+    const { membership, partition } = this.parts;
+    const { app } = membership.page.services;
+    const name = joinName(partition.client.topic, this.#query.selection!.table);
+    const ancestry = ancestryOf(app, app.rulesOf(membership.room)!.view, name);
+    return ancestry !== undefined && offset + 1 < partition.nextOffset;
   }
 
   #onDeadline(): void {
@@ -265,6 +321,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     if (!this.#sender.wishes.views)
       return this.fail('Unavailable', 'the rows are read again for this user');
     this.#sender.takeBack();
+    this.#shown = 'nothing';
     this.#setAnswer(NO_ANSWER);
     // The old position has yet to tell whether the room was deleted.
     this.#work(state.phase === 'starting' ? { cause: 'behind', ...state } : { phase: 'starting' });
@@ -302,9 +359,11 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
       await this.#answer.work({
         step: (scan, isFree) => this.#step(attempt, isFree ? UNPACED : pace, scan),
         compare: (rows) => this.#compare(attempt, rows),
+        snapshots: this.#snapshotTools(attempt),
       });
       attempt.check();
       this.#state = { phase: 'idle', view };
+      if (this.parts.membership.page.output.isBlocked) this.missedMoments++;
       this.#page!.touch(this);
     });
   }
@@ -370,6 +429,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
   }
 
   #setAnswer(answer: Answer): void {
+    this.#answer.dropSnapshot?.();
     this.#answer = answer;
     this.#listen();
   }
@@ -393,6 +453,24 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
         await this.parts.partition.changes.until(() => !this.#sender.waitsForRound, BUILD_POLL_MS);
     } while (!(await attempt.step(inTurn)));
     attempt.check();
+  }
+
+  #snapshotTools(attempt: Attempt): SnapshotTools | undefined {
+    if (this.#sender.wishes.changes === false) return undefined;
+    const { membership, partition } = this.parts;
+    return {
+      read: (offsets) => attempt.step(() => partition.read(membership.room, offsets)),
+      ownSequenceIn: (store) => this.#sender.ownSequenceIn(store),
+      show: (past) => this.#show(past),
+    };
+  }
+
+  #show(past: PastState): void {
+    // A snapshot is dropped when a parent hides rows, so this one has none of them.
+    this.#shown = 'copy';
+    this.#page!.beforeLoneMoment();
+    this.#sender.show(past);
+    this.#page!.touch(this);
   }
 
   async #compare(attempt: Attempt, rows: ComparedRows): Promise<void> {

@@ -9,6 +9,12 @@ import { Later } from '../../waiting.ts';
 import type { RoomAccess } from '../recipient.ts';
 import { blankRecord, positionOf } from './made-records.ts';
 
+/**
+ * On a connection that is slower than the writes, answers can take turns: whenever one has caught up, another has fallen
+ * behind again. After so many times they no longer wait for each other.
+ */
+const MISSED_MOMENTS_MAX = 3;
+
 export interface Moment {
   /** Undefined in an empty log. */
   blank(): LogRecord | undefined;
@@ -22,12 +28,18 @@ export interface Member {
   readonly kind: 'head' | 'table' | 'range';
   /** Since the last moment. */
   readonly hasSentRows: boolean;
+  /** How often it has caught up on a full connection since its last moment. */
+  readonly missedMoments: number;
   /** Sends what it has at hand, and begins its other work. The others wait for one that is 'working', but not 'behind'. */
   prepare(): 'ready' | 'working' | 'behind';
   /** Returns whether it had anything to tell. */
   complete(moment: Moment): boolean;
   /** It will tell the next moment, also if nothing of it has changed. */
   move(): void;
+  /** For one that is 'working'. The others go on without it. */
+  stayBehind(): void;
+  /** The page is about to show a later state of another answer than it has of this one. */
+  onOvertaken(): void;
   onDeleted(): void;
   giveUp(error: unknown): void;
 }
@@ -90,6 +102,11 @@ export class PageQueries {
     this.advanceSoon();
   }
 
+  /** One answer is about to show a state by itself. */
+  beforeLoneMoment(): void {
+    for (const member of this.#touched) member.onOvertaken();
+  }
+
   /** A page can follow a whole table without the head, and has to end its prediction there, too. */
   onOwnWrite(): void {
     this.#ownSequence = 'unknown';
@@ -114,13 +131,20 @@ export class PageQueries {
     const touched = this.#touched;
     this.settle();
     membership.rouse();
-    let isReady = true;
+    const working: Member[] = [];
+    let isOverdue = false;
     for (const member of touched) {
       const state = member.prepare();
       if (state === 'behind') touched.delete(member);
-      else if (state === 'working') isReady = false;
+      else if (state === 'working') working.push(member);
+      else isOverdue ||= member.missedMoments >= MISSED_MOMENTS_MAX;
     }
-    if (!isReady || touched.size === 0 || this.#room.waitsForRound(this)) return;
+    if (working.length > 0 && !isOverdue) return;
+    if (touched.size === 0 || this.#room.waitsForRound(this)) return;
+    for (const member of working) {
+      member.stayBehind();
+      touched.delete(member);
+    }
     // A page that is blocked by the last rows of each moment would never get the end of one.
     const mayTell =
       membership.maySend ||

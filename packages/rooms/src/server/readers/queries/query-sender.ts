@@ -1,12 +1,13 @@
 /** Says to a page what concerns one of its queries, and knows what the page has been told. */
 import { hashOfText } from '../../../records/digest.ts';
+import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { FromServer, MessageOf } from '../../../wire/messages.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import type { RoomAccess } from '../recipient.ts';
 import type { ReadParts } from '../room-read.ts';
 import type { QueryWishes, SavedAnswer } from '../saved-request.ts';
-import type { Answer, Beginning, Outlet } from './answer.ts';
+import type { Answer, Beginning, Outlet, PastState } from './answer.ts';
 import { digestOfAnswer } from './create-answer.ts';
 import { LoopHistory } from './loop-history.ts';
 import { blankRecord, positionOf, summaryRecord } from './made-records.ts';
@@ -169,12 +170,32 @@ export class QuerySender implements Outlet {
     output.sendRecords(this.#id, records, isPartial);
   }
 
+  ownSequenceIn({ writes }: RoomStore): number | undefined {
+    if (!this.#needsSequence) return undefined;
+    return writes.last(this.room, this.#membership.page.output.writer!);
+  }
+
+  /** The page shows this state, and its other queries go on without this one. */
+  show(past: PastState): void {
+    const { position, summary, ownSequence, deletedAt } = past;
+    const { output } = this.#membership.page;
+    const hasStamp = this.isViewed && !this.isSuspect;
+    const last = blankRecord(hasStamp ? stamped(position, this.stamp) : position);
+    output.together(() => {
+      if (summary) this.send([summaryRecord(summary)]);
+      if (this.wishes.changes) output.sendRecord(this.#id, last, true);
+      this.#tellLive(digestOfAnswer(past), ownSequence, deletedAt);
+      this.#phase = 'live';
+      this.stop();
+    });
+    this.#reached = position.offset;
+    this.#wasCompared = false;
+  }
+
   /** Returns whether there was anything to tell. */
   complete(answer: Answer, moment: Moment): boolean {
     const { deletedAt, erasedAt } = moment;
-    // In a plain copy, only the prediction of a mutation needs it to end.
-    const needsSequence = !this.isPlain || this.#hasMutations;
-    const ownSequence = needsSequence ? moment.ownSequence() : undefined;
+    const ownSequence = this.#needsSequence ? moment.ownSequence() : undefined;
     const { summary } = answer;
     const phase = this.#phase;
     const told = summary && (summary.count ?? hashOfText(summary.last ?? ''));
@@ -192,12 +213,7 @@ export class QuerySender implements Outlet {
       // A page whose copy differs cancels at `live`, and so does not get the new stamp.
       const isUnproven = this.isSuspect && phase === 'resuming';
       if (last) output.sendRecord(this.#id, isUnproven ? plain! : last, true);
-      this.#tell({
-        ...{ type: 'live', id: this.#id, digest: digestOfAnswer(answer), ownSequence },
-        ...(phase === 'resuming' && { compares: true }),
-        ...(this.#wasCompared && { isCompared: true }),
-        ...(deletedAt >= 0 && { deletedAt }),
-      });
+      this.#tellLive(digestOfAnswer(answer), ownSequence, deletedAt);
       if (isUnproven) output.complete(this.#id, last, ownSequence);
     } else if (hasNews) output.complete(this.#id, last, ownSequence);
     if (hasNews && last) this.#reached = last.offset;
@@ -211,13 +227,27 @@ export class QuerySender implements Outlet {
     return hasNews;
   }
 
+  #tellLive(digest: number, ownSequence: number | undefined, deletedAt: number): void {
+    this.#tell({
+      ...{ type: 'live', id: this.#id, digest, ownSequence },
+      ...(this.#phase === 'resuming' && { compares: true }),
+      ...(this.#wasCompared && { isCompared: true }),
+      ...(deletedAt >= 0 && { deletedAt }),
+    });
+  }
+
+  /** In a plain copy, only the prediction of a mutation needs it to end. */
+  get #needsSequence(): boolean {
+    return !this.isPlain || this.#hasMutations;
+  }
+
   get #hasMutations(): boolean {
     return (
       this.#membership.page.services.app.mutatedTopics?.has(this.partition.client.topic) ?? false
     );
   }
 
-  /** Whether no rows belong together. A page that is too slow to ever catch up then still shows what it gets. */
+  /** Whether no rows belong together. A page that has fallen behind then shows each record as it gets it. */
   get #hasLooseRows(): boolean {
     return (
       this.isPlain &&

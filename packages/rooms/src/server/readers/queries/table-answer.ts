@@ -1,5 +1,6 @@
 /** All rows of a table that a user sees. In place of the rows it keeps an offset, up to which the page has them. */
 import type { IndexRange, Selection } from '../../../queries/selection.ts';
+import { keyInTable, tableOfKey } from '../../../queries/tables.ts';
 import { EMPTY_DIGEST, digestTimeOf, toggleRow } from '../../../records/digest.ts';
 import type { Position } from '../../../records/room-record.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
@@ -9,10 +10,11 @@ import type { LogRecord } from '../../log/log-record.ts';
 import { COSTS } from '../../users/accounts.ts';
 import type { Range } from '../differing-ranges.ts';
 import type { SavedAnswer } from '../saved-request.ts';
-import type { Answer, Beginning, Outlet, RowChange, Tools } from './answer.ts';
+import type { Answer, Beginning, Outlet, RowChange, SnapshotTools, Tools } from './answer.ts';
 import { DueChildren } from './due-children.ts';
 import { positionOf, tombstoneOf } from './made-records.ts';
 import { TableRows } from './table-rows.ts';
+import { Laps, TableSnapshot } from './table-snapshot.ts';
 
 /** Sums up the rows that a view shows up to an offset. */
 class Tally {
@@ -56,6 +58,7 @@ export class TableAnswer implements Answer {
   readonly ranges: readonly IndexRange[];
   readonly summary = undefined;
   readonly #outlet: Outlet;
+  readonly #table: string;
   readonly #rows: TableRows;
   /** False for a plain query only if the room has rows of a table that the app lacks. */
   readonly #isWholeRoom: boolean;
@@ -77,12 +80,15 @@ export class TableAnswer implements Answer {
   readonly #tombstonesAfter: number;
   /** Whether the page certainly has the rows of `#sent`. If not, it checks their digest when it has caught up. */
   #isVouchedFor: boolean;
+  /** Set while the page is too slow to catch up. */
+  #snapshot: TableSnapshot | undefined;
 
   constructor(outlet: Outlet, { table, ranges }: Selection, beginning: Beginning) {
     const { after, differs, saved, digest } = beginning;
     const { isViewed, isPlain, wishes, partition, room } = outlet;
     this.ranges = ranges;
     this.#outlet = outlet;
+    this.#table = table;
     this.#rows = new TableRows(outlet, table);
     this.#isWholeRoom = isPlain && partition.peek(({ rows }) => rows.hasTableRows(room)) === false;
     const Sums = this.#isWholeRoom ? RoomTally : Tally;
@@ -100,7 +106,8 @@ export class TableAnswer implements Answer {
   }
 
   get bytes(): number {
-    return this.#rows.bytes + this.#owedBytes + (this.#dueChildren?.bytes ?? 0);
+    const whileBehind = (this.#dueChildren?.bytes ?? 0) + (this.#snapshot?.bytes ?? 0);
+    return this.#rows.bytes + this.#owedBytes + whileBehind;
   }
 
   get digest(): number {
@@ -114,6 +121,7 @@ export class TableAnswer implements Answer {
   }
 
   doubt(): void {
+    this.dropSnapshot();
     this.#stopAt(this.#outlet.partition.nextOffset);
     if (this.#copy === 'known') this.#copy = 'doubted';
   }
@@ -125,7 +133,8 @@ export class TableAnswer implements Answer {
     const sent = this.#sent;
     if (!outlet.maySend) this.#stopAt(after?.offset ?? outlet.partition.nextOffset);
     this.#recount?.add(before, -1);
-    const had = sent.add(before, -1) !== undefined || this.#settle(key);
+    const isKept = this.#snapshot !== undefined && this.#keepForSnapshot(this.#snapshot, change);
+    const had = sent.add(before, -1) !== undefined || this.#settle(key) || isKept;
     const row = sent.add(after, 1);
     if (row) return this.#send([row]);
     if (after && !outlet.isViewed) return outlet.send(this.hasWork ? [] : [after]);
@@ -141,6 +150,11 @@ export class TableAnswer implements Answer {
     this.#owedBytes += owedBytesOf(key);
   }
 
+  dropSnapshot(): void {
+    this.#snapshot?.close();
+    this.#snapshot = undefined;
+  }
+
   async work(tools: Tools): Promise<void> {
     const { isViewed, wishes } = this.#outlet;
     const wantsTotal = !isViewed && !!wishes.changes && this.#sent.upTo < 0;
@@ -149,8 +163,17 @@ export class TableAnswer implements Answer {
       await tools.step(() => (this.#outlet.announce?.(total), 0), this.#isWholeRoom);
     while (this.#recount) await tools.step((store, count) => this.#sumUp(store, count));
     if (this.#copy === 'differs') await this.#repair(tools);
-    while (this.hasWork)
-      await tools.step((store, count) => this.#catchUp(store, count), this.#isWholeRoom);
+    const laps = new Laps(this.#sent.upTo, this.#outlet.partition.nextOffset);
+    const step = (store: RoomStore, count: number): number => {
+      const cost = this.#catchUp(store, count);
+      if (tools.snapshots) this.#useSnapshots(store, laps, tools.snapshots);
+      return cost;
+    };
+    while (this.hasWork) {
+      const snapshot = this.#snapshot;
+      if (snapshot && !(await snapshot.fetch())) this.dropSnapshot();
+      await tools.step(step, this.#isWholeRoom);
+    }
   }
 
   save(): SavedAnswer {
@@ -181,10 +204,65 @@ export class TableAnswer implements Answer {
     this.#recount?.add(before, -1);
     this.#recount?.add(after, 1);
     if (after!.offset > this.#sent.upTo) return;
+    this.dropSnapshot();
     this.#sent.add(before, -1);
     const shown = this.#sent.add(after, 1);
     if (this.hasWork) (this.#dueChildren ??= new DueChildren()).add(key);
     else outlet.send([shown ?? tombstoneOf(key, positionOf(outlet.partition))]);
+  }
+
+  /** To be called before a change is applied. Returns whether the page is going to get the row that it replaces. */
+  #keepForSnapshot(snapshot: TableSnapshot, { key, before, after }: RowChange): boolean {
+    const { upTo, view } = this.#sent;
+    if (after === undefined) {
+      // Retention has taken the row from the log, too.
+      this.dropSnapshot();
+      return false;
+    }
+    if (before && before.offset > upTo && snapshot.includes(before.offset) && view!(before)) {
+      snapshot.keep(before.offset);
+      return true;
+    }
+    const owed = this.#owed.get(key);
+    if (owed && snapshot.includes(owed.offset)) snapshot.keepTombstone(tombstoneOf(key, owed));
+    return false;
+  }
+
+  /** Follows each step of catching up. It shows a snapshot that has been sent, and takes one if the page is too slow. */
+  #useSnapshots(store: RoomStore, laps: Laps, tools: SnapshotTools): void {
+    const { partition, room } = this.#outlet;
+    const { upTo } = this.#sent;
+    const snapshot = this.#snapshot;
+    if (snapshot?.includes(upTo + 1)) return;
+    this.dropSnapshot();
+    if (!this.hasWork) return;
+    if (snapshot) tools.show(snapshot);
+    if (!laps.isLosing(upTo, partition.nextOffset)) return;
+    if (partition.router.rounds.isOpen(room) || this.#dueChildren?.isEmpty === false) return;
+    laps.begin(upTo, partition.nextOffset);
+    const isDue = (offset: number): boolean =>
+      offset > Math.max(this.#sent.upTo, this.#tombstonesAfter);
+    this.#snapshot = new TableSnapshot(this.#outlet, tools, store, this.digest, isDue);
+  }
+
+  /** The snapshot's records up to an offset that the store no longer has, as the page gets them. */
+  #replacedUpTo(snapshot: TableSnapshot, offset: number): LogRecord[] {
+    const { isPlain, isViewed } = this.#outlet;
+    return snapshot.take(offset).flatMap((record) => {
+      const key = record.key!;
+      if (tableOfKey(key) !== this.#table || (!isPlain && keyInTable(key) === '')) return [];
+      // A parent may hide the row by now.
+      return this.#sent.view!(record) ?? (isViewed ? tombstoneOf(key, record) : record);
+    });
+  }
+
+  #countFor(snapshot: TableSnapshot, records: readonly LogRecord[]): void {
+    if (this.#isWholeRoom) return;
+    for (const row of records) {
+      if (row.value === null) continue;
+      const timeMs = this.#outlet.wishes.views ? digestTimeOf(row) : row.timestampMs;
+      snapshot.digest = toggleRow(snapshot.digest, row.offset, timeMs);
+    }
   }
 
   #stopAt(offset: number): void {
@@ -244,9 +322,13 @@ export class TableAnswer implements Answer {
   #catchUp(store: RoomStore, count: number): number {
     this.#copy = 'known';
     const sent = this.#sent;
+    const { partition, room } = this.#outlet;
+    // An erased row must not be read from the log.
+    if (this.#snapshot?.includes(store.rooms.get(room).erasedAt) === false) this.dropSnapshot();
+    const snapshot = this.#snapshot;
     const children = this.#dueChildren?.send(store, this.#outlet, sent.view!, sent.upTo, count);
     if (this.#dueChildren?.isEmpty === false) return children!;
-    const end = this.#outlet.partition.nextOffset;
+    const end = snapshot?.readableTo ?? partition.nextOffset;
     const range = { after: Math.max(sent.upTo, this.#tombstonesAfter), before: end };
     const deleted =
       range.after + 1 < end
@@ -257,7 +339,7 @@ export class TableAnswer implements Answer {
       { after: sent.upTo, before: deleted.reached + 1 },
       { count },
     );
-    sent.upTo = step.reached + 1 < end ? step.reached : Infinity;
+    sent.upTo = step.reached + 1 < partition.nextOffset ? step.reached : Infinity;
     const records: LogRecord[] = [];
     for (const row of step.records) {
       const shown = sent.add(row, 1);
@@ -271,10 +353,13 @@ export class TableAnswer implements Answer {
       records.push(tombstoneOf(key, position));
       this.#settle(key);
     }
+    const replaced = snapshot ? this.#replacedUpTo(snapshot, step.reached) : [];
+    records.push(...replaced);
+    if (snapshot) this.#countFor(snapshot, records);
     if (!this.hasWork) this.#rows.release();
     if (records.length > rowCount) records.sort((one, other) => one.offset - other.offset);
     this.#send(records);
     this.#isVouchedFor ||= !this.hasWork;
-    return step.scanned + deleted.scanned + (children ?? 0);
+    return step.scanned + deleted.scanned + replaced.length + (children ?? 0);
   }
 }

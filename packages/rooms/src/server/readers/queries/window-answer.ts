@@ -12,14 +12,17 @@ import { COSTS } from '../../users/accounts.ts';
 import type { Range } from '../differing-ranges.ts';
 import type { SavedAnswer } from '../saved-request.ts';
 import {
+  SHOW_ALL,
   viewerOf,
   type Answer,
   type Beginning,
   type Outlet,
   type RowChange,
+  type SnapshotTools,
   type Tools,
 } from './answer.ts';
 import { positionOf, tombstoneOf } from './made-records.ts';
+import { WindowSnapshot, type DueRow } from './window-snapshot.ts';
 
 /** A copy of at most so many rows is compared in one round trip. */
 const ASKED_ONCE_ROWS_MAX = 200;
@@ -46,7 +49,6 @@ function countInFront(places: readonly Place[], isInFront: (place: Place) => boo
 }
 
 export class WindowAnswer implements Answer {
-  bytes = 0;
   readonly #outlet: Outlet;
   readonly #selection: Selection;
   /** All rows that the cursor has passed, in their order. */
@@ -63,6 +65,11 @@ export class WindowAnswer implements Answer {
   #unsettled: Beginning | undefined;
   /** After a suspension it reads its rows only when one of them changes. */
   #asleep: SavedAnswer | undefined;
+  #placeBytes = 0;
+  /** How many records it has sent since its work began, or since its last snapshot. */
+  #sentCount = 0;
+  /** Set while the page is too slow to catch up. Nothing else is sent meanwhile. */
+  #snapshot: WindowSnapshot<Place> | undefined;
 
   constructor(outlet: Outlet, selection: Selection, beginning: Beginning) {
     const { after, saved } = beginning;
@@ -78,7 +85,12 @@ export class WindowAnswer implements Answer {
     return this.#cursor.ranges;
   }
 
+  get bytes(): number {
+    return this.#placeBytes + (this.#snapshot?.bytes ?? 0);
+  }
+
   get hasWork(): boolean {
+    if (this.#snapshot) return true;
     return !this.#asleep && (this.#lacksRows || !!this.#unsettled || this.#due.size > 0);
   }
 
@@ -103,6 +115,7 @@ export class WindowAnswer implements Answer {
   }
 
   doubt(): void {
+    this.dropSnapshot();
     this.#cursor = new IndexCursor(this.#outlet.room, this.#selection);
     this.#asleep = undefined;
     while (this.#places.length > 0) this.#remove(this.#places.at(-1)!.key);
@@ -118,7 +131,7 @@ export class WindowAnswer implements Answer {
   flush(): void {
     const [outlet, atHand] = [this.#outlet, this.#atHand];
     this.#atHand = undefined;
-    if (this.#due.size === 0 || !outlet.maySend) return;
+    if (this.#due.size === 0 || !outlet.maySend || this.#snapshot) return;
     const records: LogRecord[] = [];
     let bytes = 0;
     // The rest of a scan may find a row again that seems to have left.
@@ -132,12 +145,19 @@ export class WindowAnswer implements Answer {
       this.#set(this.#sent, key, place);
       this.#due.delete(key);
     }
+    this.#sentCount += records.length;
     outlet.send(records);
   }
 
+  dropSnapshot(): void {
+    this.#snapshot = undefined;
+  }
+
   async work(tools: Tools): Promise<void> {
+    this.#sentCount = 0;
     for (let scanned = 0; this.hasWork;)
-      if (this.#unsettled && !this.#lacksRows) await this.#settle(this.#unsettled, tools);
+      if (this.#snapshot) await this.#sendPartOf(this.#snapshot, tools);
+      else if (this.#unsettled && !this.#lacksRows) await this.#settle(this.#unsettled, tools);
       else
         await tools.step((store, count) => {
           // The steps grow while a view hides what they find.
@@ -147,6 +167,7 @@ export class WindowAnswer implements Answer {
             : this.#readDue(store, count);
           scanned += cost;
           this.flush();
+          if (tools.snapshots) this.#takeSnapshotIfLosing(store, tools.snapshots);
           return cost;
         });
   }
@@ -198,6 +219,35 @@ export class WindowAnswer implements Answer {
       bytes += row?.encoded.length ?? 0;
     }
     return read;
+  }
+
+  /** A page that has been sent more than the whole window and still lacks rows does not gain on the writes. */
+  #takeSnapshotIfLosing(store: RoomStore, tools: SnapshotTools): void {
+    const { partition, room } = this.#outlet;
+    if (this.#due.size === 0 || this.#sentCount <= 2 * this.#places.length) return;
+    if (this.#lacksRows || this.#unsettled || partition.router.rounds.isOpen(room)) return;
+    const due = [...this.#due].map((key): DueRow<Place> => [key, this.#wanted(key)]);
+    this.#snapshot = new WindowSnapshot(this.#outlet, tools, store, this, due);
+    this.#sentCount = 0;
+  }
+
+  async #sendPartOf(snapshot: WindowSnapshot<Place>, { step, snapshots }: Tools): Promise<void> {
+    await snapshot.fetch();
+    await step(({ rooms }) => {
+      // An erased row must not be sent from the log.
+      const isErased = rooms.get(this.#outlet.room).erasedAt > snapshot.position.offset;
+      const isWanted = snapshot === this.#snapshot && !isErased;
+      const part = isWanted ? snapshot.take(this.#viewer?.view ?? SHOW_ALL) : undefined;
+      if (part === undefined || snapshot.isSent) this.dropSnapshot();
+      if (part === undefined) return 0;
+      for (const [key, place] of part.rows) {
+        this.#set(this.#sent, key, place);
+        this.#note(key);
+      }
+      this.#outlet.send(part.records);
+      if (snapshot.isSent && this.hasWork) snapshots!.show(snapshot);
+      return part.rows.length;
+    });
   }
 
   /** If nothing speaks against it, the page is taken to have the rows. The digest in `live` tells it otherwise. */
@@ -271,7 +321,7 @@ export class WindowAnswer implements Answer {
   }
 
   #set(map: Map<string, Place>, key: string, place: Place | undefined): void {
-    this.bytes += bytesOf(place) - bytesOf(map.get(key));
+    this.#placeBytes += bytesOf(place) - bytesOf(map.get(key));
     if (place) map.set(key, place);
     else map.delete(key);
   }
