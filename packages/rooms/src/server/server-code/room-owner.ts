@@ -33,7 +33,6 @@ export interface RoomOwner {
   readonly write: Call<RoomWrite, Written>;
   readonly get: Call<InTopic & { readonly key: string }, RoomRecord | undefined>;
   readonly read: Call<RoomRead, RoomRecord[]>;
-  /** It has its own name, because an owner of an earlier version would ignore a `user` in `read`. */
   readonly readAs: Call<UserRead, RoomRecord[]>;
   readonly select: Call<
     InTopic & Pick<SelectRequest, 'selection' | 'user'>,

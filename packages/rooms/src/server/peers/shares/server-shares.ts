@@ -26,8 +26,11 @@ import { ServerGroup } from './server-group.ts';
 import { NO_ROLES, rolesIn, type Claim, type ShareMap } from './share-map.ts';
 import { shareMetrics } from './share-metrics.ts';
 
-/** Of everything that peers tell each other. */
-const PROTOCOL_VERSION = 1;
+/**
+ * Of everything that peers tell each other, and of what an owner can be trusted to do with it. An owner of version 1 lets
+ * fields through a view that the schema lacks, and places rows in an index by their stored values.
+ */
+const PROTOCOL_VERSION = 2;
 const GROUP_SUFFIX_BYTES = 6;
 const STANDBYS_DEFAULT = 1;
 /** The server that asks may have got the new map first. */
