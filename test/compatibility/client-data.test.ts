@@ -13,7 +13,7 @@ import * as product from '../../packages/rooms/src/entry.ts';
 import { offline, open } from '../rooms/devices/stage.ts';
 import { siteOf } from '../rooms/hosting/team-site.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { ADDRESS, ROWS, appOf, shelfOf } from './client-data/app.ts';
+import { ADDRESS, ROWS, appOf, shelfOf, staffOf } from './client-data/app.ts';
 import { storedData, unpack, type StoredFiles } from './stored-data.ts';
 
 type Data = Record<'server' | 'device', StoredFiles> &
@@ -121,6 +121,19 @@ it('stored answers show offline, and an unsent call has the params of its room',
   expect(['a', 'b'].map((key) => lent.get(key)?.value)).toEqual([1, { name: 'shop' }]);
   await (await connect(await storageWith(data.tables))).front.flush();
   expect(await shop.count(loans)).toBe(2);
+});
+
+it('a stored row shows no default for its hidden field, and needs no repair', async () => {
+  const { app, staff } = staffOf(product);
+  const { data, dial, connect } = await start('hidden-default-2df26a91', app);
+  for (const network of [noNetwork, dial]) {
+    const { front, frames } = await connect(await storageWith(data.tables), network);
+    const rows = front.room('shop').rows(staff);
+    rows.subscribe(() => {});
+    await expect.poll(() => rows.getSnapshot().isReady).toBe(true);
+    expect(rows.get('bob')?.value).toStrictEqual({ name: 'Bob' });
+    expect(frames()).not.toMatch(/loads without a copy|is reset|differs=true/);
+  }
 });
 
 it('the files of a device have its users, their copies and their writes', async () => {

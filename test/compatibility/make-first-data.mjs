@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|cancelled|dead-letters|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-storage|folder-address|gaps|handler-ids|identities|indexes|jms|journal|kept-writes|last-cancel|long-index|mutations|own-app|page-build|postgres|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|sqlite-blocks|streams|taking-back|unfinished|users|versions CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|cancelled|dead-letters|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-storage|folder-address|gaps|handler-ids|hidden-default|identities|indexes|jms|journal|kept-writes|last-cancel|long-index|mutations|own-app|page-build|postgres|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|servers|sqlite-blocks|streams|taking-back|unfinished|users|versions CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -15,6 +15,7 @@ import { clientDataMakers } from './client-data/make.mjs';
 import { bundled, commandOf, fillBrowser, startBroker, takeFiles } from './earlier-version.mjs';
 import { makeIndexes } from './indexes/make.mjs';
 import { makeRoomState } from './room-state/make.mjs';
+import { makeServers } from './servers/make.mjs';
 import { makeSqliteBlocks } from './sqlite-blocks/make.mjs';
 import { makeUnfinished } from './unfinished/make.mjs';
 
@@ -521,6 +522,8 @@ const MAKERS = {
 
   'room-state': () => makeRoomState(writeProgram),
   indexes: () => makeIndexes(writeProgram),
+
+  servers: () => makeServers(writeProgram),
   unfinished: () => makeUnfinished(writeProgram),
   'sqlite-blocks': () => makeSqliteBlocks(writeProgram),
 

@@ -1,4 +1,5 @@
 /** The app of make.mjs and of client-data.test.ts. Each passes its own version of the product. */
+import { z } from 'zod';
 import type * as Rooms from '../../../packages/rooms/src/entry.ts';
 
 export const ROWS = 600;
@@ -27,6 +28,18 @@ export function shelfOf({ defineApp, mutation, table, topic }: typeof Rooms) {
   });
   const asked = { index: 'byYear', where: { title: 'é !', year: { gt: -1.5 } }, limit: 1 };
   return { app, books, loans, lend, asked };
+}
+
+/** For the commits that hide a field with a default. */
+export function staffOf({ defineApp, topic }: typeof Rooms) {
+  const value = z.object({ name: z.string(), salary: z.number().default(0) });
+  const staff = topic('staff', { keep: 'latest', partitions: 1, value });
+  const app = defineApp({
+    topics: { staff },
+    authenticate: () => ({ id: 'ada' }),
+    rooms: { shop: { read: () => true, view: { staff: () => ({ except: ['salary'] }) } } },
+  });
+  return { app, staff };
 }
 
 export const appOf = ({ defineApp, topic }: typeof Rooms): Rooms.App =>

@@ -120,6 +120,17 @@ const FILLERS = {
     return { tables: dumps.at(-1) };
   },
 
+  /** A copy of a row whose hidden field has a default. */
+  async 'hidden-default'(stage) {
+    const { staff } = stage.product.staffOf(stage.product.rooms);
+    await stage.room.publish(staff, { key: 'bob', value: { name: 'Bob', salary: 9 } });
+    const { front, session, dumps, room } = await startClient(stage);
+    room.rows(staff).subscribe(() => {});
+    await until(() => dumps.at(-1).includes('odradek.hidden'));
+    await Promise.all([front.close(), session.close()]);
+    return { tables: dumps.at(-1) };
+  },
+
   'folder-address': ({ broker }) => ({ pid: process.pid, brokers: broker.brokers }),
 };
 
@@ -138,8 +149,8 @@ async function make(kind, writeProgram) {
     `)
   );
   const dataDir = await mkdtemp(join(tmpdir(), 'shop-'));
-  const app =
-    kind === 'answers' ? product.shelfOf(product.rooms).app : product.appOf(product.rooms);
+  const describe = { answers: product.shelfOf, 'hidden-default': product.staffOf }[kind];
+  const app = describe?.(product.rooms).app ?? product.appOf(product.rooms);
   const broker = await product.startBroker({ app, port: 0, dataDir });
   const site = createServer();
   broker.attach(site);
