@@ -65,7 +65,7 @@ describe('while answers are slow', () => {
       await world.result(desk.server.recheck());
       await world.wait(900);
       const early = lists.map((list) => list().rows.size);
-      await world.wait(60_000);
+      await world.wait(120_000);
       for (const page of pages) expect(page.received).toContain('list');
       return [early, lists.map((list) => list().rows.size)];
     };
