@@ -74,6 +74,8 @@ export class IndexedField {
   readonly containers: 'always' | 'sometimes' | 'never' | undefined;
   /** It changes with the effect on the field, as far as the schema's definition shows that. */
   readonly fingerprint: string = '';
+  /** Whether the effect can change although the fingerprint and the default stay. */
+  readonly mayChangeUnseen: boolean = false;
   /** Such a default is not indexed, so a row that does not store the field lacks it. */
   hasChangingDefault = false;
   /** The schema that gives the value: the row's, or that of a row with this field alone. */
@@ -125,6 +127,7 @@ export class IndexedField {
       definition?.hasAsyncFunction ||
       samples.some((row) => outcomeOf(this.#schema, row, true).kind === 'asynchronous');
     if (this.isAsync) return;
+    this.mayChangeUnseen = !isAlone || (definition?.hasClosure ?? true);
     this.#narrowed = narrowed;
     this.#opaque = definition ? undefined : format;
     this.#defaults = this.#readDefaults();

@@ -163,11 +163,15 @@ function partInValibot(schema: Inside): SchemaPart {
 /** These are no part of what a schema does, or may differ each time that they are read. */
 const IGNORED = /^(~.*|reference|error|errorMap|message|description|default|defaultValue)$/;
 const DESCRIBED_MAX = 20_000;
+/** The source of a function such as `(input) => input.trim()`, which uses nothing outside it. */
+const METHOD_CALL = /^\(?([\w$]+)\)? ?=> ?\1\.\w+\(\)$/;
 
 export interface Definition {
   /** It has the source of the schema's functions, but neither their closures nor the values of defaults. */
   readonly text: string;
   readonly hasAsyncFunction: boolean;
+  /** Whether one of these functions may use a constant or a helper outside it. */
+  readonly hasClosure: boolean;
 }
 
 /** Undefined for a schema of another library. */
@@ -175,8 +179,12 @@ export function definitionOf(root: Schema): Definition | undefined {
   if (!/^(zod|valibot)$/.test(root['~standard'].vendor)) return undefined;
   const numbers = new Map<unknown, number>();
   let hasAsyncFunction = false;
+  let hasClosure = false;
 
-  function describe(value: Inside): string {
+  function describe(value: Inside, property?: string): string {
+    // Zod gives its own checks of a length a function `when`.
+    if (typeof value === 'function' && property !== 'when')
+      hasClosure ||= !METHOD_CALL.test(String(value));
     if (value?.[Symbol.toStringTag] === 'AsyncFunction' || value?.async === true)
       hasAsyncFunction = true;
     if (typeof value !== 'object' || value === null || value instanceof RegExp)
@@ -191,10 +199,11 @@ export function definitionOf(root: Schema): Definition | undefined {
       .filter((name) => !IGNORED.test(name) && name !== 'shape' && name !== 'entries')
       .map((name) => [name, inside[name]] as const);
     const check = value['_zod']?.def.check === 'custom' ? String(value['_zod'].check) : '';
-    return `{${[...fields, ...others].map(([name, it]) => `${name}:${describe(it)}`)}${check}}`;
+    hasClosure ||= check !== '' || numbers.size > DESCRIBED_MAX;
+    return `{${[...fields, ...others].map(([name, it]) => `${name}:${describe(it, name)}`)}${check}}`;
   }
 
-  return { text: describe(root), hasAsyncFunction };
+  return { text: describe(root), hasAsyncFunction, hasClosure };
 }
 
 export type Outcome =

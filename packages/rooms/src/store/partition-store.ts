@@ -58,7 +58,7 @@ export class PartitionStore implements Buffered {
   state!: RoomStore;
   /** The store is of no use until its owner has called `load` or `clear`. */
   onFailure: (error: unknown) => void = () => {};
-  /** The build of an index has come further. */
+  /** The build or the check of an index has come further. */
   onBuildStep: () => void = () => {};
   onFull: Buffered['onFull'] = () => {};
   unwrittenLogBytes = 0;
@@ -369,6 +369,7 @@ export class PartitionStore implements Buffered {
       ...{ table: this.#table, header, clock, slices, hasRows: this.#hasRows },
       hashes: new Hashes(header.hashKey),
       staleIndexes: this.staleIndexes,
+      onIndexChecked: () => this.onBuildStep(),
       fail: (error) => this.fail(error),
       async run(steps) {
         let step = steps.next();

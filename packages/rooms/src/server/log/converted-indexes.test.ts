@@ -70,6 +70,62 @@ describe('an index over converted fields', () => {
     expect(keysIn(partition, 10)).toEqual(['k0']);
   });
 
+  const migratedBy = (factor: number): IndexedTable => ({
+    ...tableWith({ a: z.int() }),
+    version: 2,
+    migrate: { 2: { convert: { a: (it: number) => (it === 150 ? it * factor : it) } } },
+  });
+
+  it.each([
+    ['conversion', (factor: number) => scaledBy(factor, 150)],
+    ['migration', migratedBy],
+  ])('is not read before each row was compared with its %s', async (_, tableBy) => {
+    const partition = new Partition(true);
+    const selection = selectionOf(tableBy(1), { index: 'all' });
+    const isBuilt = (): boolean => partition.state.indexes.isBuilt('r', selection);
+    await deploy(partition, tableBy(1));
+    for (let a = 0; a < 300; a++) partition.add({ key: `k${100 + a}`, value: json({ a }) });
+    await partition.advance();
+    expect(isBuilt()).toBe(true);
+
+    expect([await deploy(partition, tableBy(1)), isBuilt()]).toEqual([false, false]);
+    await idle();
+    expect(isBuilt()).toBe(true);
+
+    expect([await deploy(partition, tableBy(10)), isBuilt()]).toEqual([false, false]);
+    await idle();
+    expect(partition.store.isRetired).toBe(true);
+    await partition.store.load();
+    await partition.catchUp();
+    while (!isBuilt()) await idle();
+    expect([keysIn(partition, 150), keysIn(partition, 1500)]).toEqual([[], ['k250']]);
+  });
+
+  it('needs no such check without a function of the app', async () => {
+    const table = tableWith({ a: z.string().min(1).trim().default('x'), b: z.coerce.date() }, [
+      'a',
+      'b',
+    ]);
+    const partition = new Partition(true);
+    await deploy(partition, table);
+    await partition.addMany(300, { value: json({ b: 0 }) });
+    await deploy(partition, table);
+    expect(partition.state.indexes.isBuilt('r', selectionOf(table, { index: 'all' }))).toBe(true);
+  });
+
+  it('is built again when the function of a default begins to give a value', async () => {
+    const withDefault = (value?: number) => tableWith({ a: z.int().default(() => value!) });
+    const partition = new Partition(true);
+    await deploy(partition, withDefault());
+    for (let a = 0; a < 20; a++)
+      partition.add({ key: `k${a}`, value: json(a === 10 ? {} : { a }) });
+    await partition.advance();
+    expect([await deploy(partition, withDefault(99)), keysIn(partition, 99)]).toEqual([
+      true,
+      ['k10'],
+    ]);
+  });
+
   it('is built again when a read finds that, and is given up if it happens again', async () => {
     let factor = 1;
     const table = tableWith({ a: z.int().transform((it) => (it === 50 ? it * factor : it)) });

@@ -135,7 +135,7 @@ describe('indexes', () => {
     expect(lift.mock.calls.length).toBeLessThan(1000);
     expect(partition.state.writes.find('r', 'ada|w', 5)).toMatchObject({ offset: FIRST + 5 });
     await reopen(partition, tables);
-    expect(partition.state.indexes.isBuilt('r', BY_A)).toBe(true);
+    expect(partition.state.indexEntries.unbuilt).toEqual([]);
   });
 
   it('follow a new version and a mended migration, and know of newer rows', async () => {

@@ -10,9 +10,12 @@ import { ServerOutdated } from './writes/write.ts';
 
 export const ROWS_PER_STEP = 128;
 
+/** The check of an index in most rooms takes less. A mutation that waits for it need not be tried again. */
+const CHECK_WAIT_MS = 200;
+
 /**
- * False while the index is being built for the room. Rejects with `ServerOutdated` if the app does not declare it, and with
- * a `RoomError` if it cannot work.
+ * False while the index is being built for the room, or needs a long check. Rejects with `ServerOutdated` if the app does
+ * not declare it, and with a `RoomError` if it cannot work.
  */
 export const isIndexed = (
   partition: FollowedPartition,
@@ -22,12 +25,25 @@ export const isIndexed = (
   partition.ask(({ indexes }) => {
     const reason = partition.whyUnstable(selection);
     if (reason !== undefined) throw new RoomError({ errorName: 'InvalidRequest', reason }, room);
-    if (indexes.has(selection)) return indexes.isBuilt(room, selection);
-    const name = joinName(partition.client.topic, selection.table);
-    throw new ServerOutdated(
-      `${name} has no index over ${selection.fields.join(', ')} on this server`,
-    );
+    if (!indexes.has(selection)) {
+      const name = joinName(partition.client.topic, selection.table);
+      throw new ServerOutdated(
+        `${name} has no index over ${selection.fields.join(', ')} on this server`,
+      );
+    }
+    if (indexes.isBuilt(room, selection)) return true;
+    return indexes.isBeingChecked(room, selection) && passesCheckSoon(partition, room, selection);
   });
+
+const passesCheckSoon = (
+  partition: FollowedPartition,
+  room: string,
+  selection: Scanned,
+): Promise<boolean> =>
+  partition.changes.until(
+    () => partition.peek(({ indexes }) => indexes.isBuilt(room, selection)) === true,
+    CHECK_WAIT_MS,
+  );
 
 /** Waits until `isIndexed`. */
 export async function whenIndexed(

@@ -10,6 +10,7 @@ import { endOfNumber, keysUnder, numberKey, textKey } from '../table/keys.ts';
 import type { Steps } from '../table/lists.ts';
 import {
   carriedOver,
+  dependsOnFunctions,
   fieldsOf,
   firstVersionOf,
   hashOfDefaults,
@@ -56,6 +57,8 @@ export interface IndexTraits {
   readonly isConverted: boolean;
   /** The positions of the fields for which it has hidden places. */
   readonly hideable: readonly number[];
+  /** The entries of the rows below this offset may have been made by functions that have changed since (index-checks.ts). */
+  readonly uncheckedBefore: number;
 }
 
 /** The keys of a row's entries, behind the prefix of the index and the room. */
@@ -124,6 +127,7 @@ export class IndexEntries {
         this.#traits.set(index.id, {
           isConverted: fieldsOf(described, fields).some(({ isConverted }) => isConverted),
           hideable: hideableOf(described, fields),
+          uncheckedBefore: kept && dependsOnFunctions(kept, described) ? header.end : 0,
         });
       }
     const unused = stored.map(({ id }) => id).filter((id) => !indexes.some((it) => it.id === id));
@@ -151,14 +155,16 @@ export class IndexEntries {
     return this.#all.filter((index) => this.traitsOf(index).isConverted);
   }
 
-  /** Whether the schema still gives the index key under which a row was entered. */
+  /** Whether migrations and schema still give the index keys under which a row was entered. `entered` is that of its output. */
   isCurrent(index: StoredIndex, roomKey: string, row: RoomRecord, entered?: string): boolean {
     const key = keyInTable(row.key!);
     if (key === '' || tableOfKey(row.key) !== index.table) return true;
     const described = this.#tables.get(index.table)!;
     const json = isPlain(index, row) ? storedJsonOf(index.table, row) : jsonOf(described, row);
-    entered ??= this.#enteredKeys(index, prefixOf(index.id, roomKey), row, json).output;
-    return entered === this.#keysOf(index, key, json).output;
+    const now = this.#keysOf(index, key, json);
+    if (entered !== undefined) return entered === now.output;
+    const { stored, output } = this.#enteredKeys(index, prefixOf(index.id, roomKey), row, json);
+    return stored === now.stored && output === now.output;
   }
 
   get unbuilt(): StoredIndex[] {
@@ -198,12 +204,11 @@ export class IndexEntries {
         ? this.#enteredKeys(index, prefix, before, earlierJson, true)
         : NO_KEYS;
       const isMigrated = after !== undefined && !isPlain(index, after);
-      const now = this.#keysOf(
-        index,
-        key,
-        isMigrated ? (migrated ??= jsonOf(described, after)) : json,
-      );
+      const present = isMigrated ? (migrated ??= jsonOf(described, after)) : json;
+      const now = this.#keysOf(index, key, present);
       if (isMigrated || now.stored !== now.output) this.#putNote(index, prefix, after!, now);
+      if (index.defaults === undefined && present && this.#usesDefaults(index, present, now))
+        this.#update(index.id, { defaults: hashOfDefaults(described, index.fields) });
       const isSame = earlier.stored === now.stored && earlier.output === now.output;
       if (isSame && index.build === undefined) continue;
       const traits = this.traitsOf(index);
@@ -270,6 +275,13 @@ export class IndexEntries {
     return { stored, output: indexKeyOfJson(this.#tables.get(table)!, order, key, json) };
   }
 
+  /** A row that lacks a field depends on its default also while that is `undefined`, and so changes no key. */
+  #usesDefaults(index: StoredIndex, json: object, { stored, output }: RowKeys): boolean {
+    if (!this.traitsOf(index).isConverted) return false;
+    const fields = fieldsOf(this.#tables.get(index.table)!, index.fields);
+    return stored !== output || fields.some((it) => it.isConverted && !(it.name in json));
+  }
+
   /** Migrations and schemas are the app's code. If they gave another result the next time, an entry would stay for good. */
   #putNote(index: StoredIndex, prefix: string, row: RoomRecord, keys: RowKeys): void {
     const { table } = this.#shared;
@@ -282,8 +294,6 @@ export class IndexEntries {
     }
     const note = keys.stored === keys.output ? keys.stored : keys;
     if (note !== undefined) table.put(prefix + OF_INDEX.notes + at, note, NOTE);
-    if (note === keys && index.defaults === undefined)
-      this.#update(index.id, { defaults: hashOfDefaults(described, index.fields) });
     if (!isPlain(index, row) && index.migrations === undefined)
       this.#update(index.id, { migrations: hashOfMigrations(described, index) });
   }

@@ -64,10 +64,23 @@ export function carriedOver(
   return { ...index, version, firstVersion, build, newerFrom: undefined };
 }
 
+/** Whether functions of the app have made entries of the index. `carriedOver` sees only their source. */
+export function dependsOnFunctions(index: StoredIndex, table: IndexedTable): boolean {
+  if (fieldsOf(table, index.fields).some(({ mayChangeUnseen }) => mayChangeUnseen)) return true;
+  if (index.migrations === undefined) return false;
+  for (let to = 2; to <= firstVersionOf(index); to++) if (hasFunction(table, to)) return true;
+  return false;
+}
+
+function hasFunction(table: Versioned, to: number): boolean {
+  const { convert = {}, add = {}, value } = changesTo(table, to);
+  const given = [value, ...Object.values(convert), ...Object.values(add)];
+  return given.some((it) => typeof it === 'function');
+}
+
 /** Any function can throw, which takes the row out of all indexes. */
 function mayChange(table: Versioned, to: number, fields: readonly string[]): boolean {
-  const { rename = {}, convert = {}, add = {}, remove = [], value } = changesTo(table, to);
+  const { rename = {}, add = {}, remove = [] } = changesTo(table, to);
   const named = [...Object.entries(rename).flat(), ...Object.keys(add), ...remove];
-  const given = [value, ...Object.values(convert), ...Object.values(add)];
-  return given.some((it) => typeof it === 'function') || named.some((it) => fields.includes(it));
+  return hasFunction(table, to) || named.some((it) => fields.includes(it));
 }

@@ -5,6 +5,8 @@ import { keyInTable, storedKeyOf, tableOfKey } from '../../queries/tables.ts';
 import { DamagedStore, SCAN_BYTES } from '../engine/port.ts';
 import { retired } from '../table/buffered-table.ts';
 import { EVERYTHING, textIn, textKey, type KeyRange } from '../table/keys.ts';
+import type { Steps } from '../table/lists.ts';
+import { IndexChecks } from './index-checks.ts';
 import { ENTRY, prefixOf, type IndexEntries } from './index-entries.ts';
 import { endOfTable, lowestKeyFrom } from './key-order.ts';
 import { OF_INDEX, type Shared, type StoredIndex } from './layout.ts';
@@ -19,6 +21,7 @@ const SKIPPED_MAX = 512;
 const SAMPLED_ROWS = 4;
 const SAMPLED_ROOMS = 4;
 const VISITED_ROOMS_MAX = 32;
+const CHECKED_ROWS_PER_STEP = 128;
 
 export type Scanned = Omit<Selection, 'limit'>;
 
@@ -55,12 +58,14 @@ export class Indexes {
   readonly #rooms: Rooms;
   readonly #rows: Rows;
   readonly #entries: IndexEntries;
+  readonly #checks: IndexChecks;
 
   constructor(shared: Shared, rooms: Rooms, rows: Rows, entries: IndexEntries) {
     this.#shared = shared;
     this.#rooms = rooms;
     this.#rows = rows;
     this.#entries = entries;
+    this.#checks = new IndexChecks(shared);
   }
 
   /** Whether the app declares the index. */
@@ -68,11 +73,20 @@ export class Indexes {
     return selection.fields.length === 0 || this.#entries.find(selection) !== undefined;
   }
 
-  /** Whether it can be read. That stays so. */
+  /** Whether it can be read from now on. If it needs a check in this room first, that begins. */
   isBuilt(room: string, selection: Scanned): boolean {
     if (selection.fields.length === 0) return true;
     const index = this.#entries.find(selection);
-    return index !== undefined && this.#entries.isBuiltFor(index, this.#rooms.get(room));
+    const entry = this.#rooms.get(room);
+    if (index === undefined || !this.#entries.isBuiltFor(index, entry)) return false;
+    const hasOldRows = entry.id > 0 && entry.id <= this.#entries.traitsOf(index).uncheckedBefore;
+    if (!hasOldRows || this.#shared.staleIndexes.isGivenUp(index)) return true;
+    return this.#checks.hasPassed(index, entry, () => this.#compareRows(index, room));
+  }
+
+  isBeingChecked(room: string, selection: Scanned): boolean {
+    const index = this.#entries.find(selection);
+    return index !== undefined && this.#checks.isRunning(index, this.#rooms.get(room));
   }
 
   /** The positions of the fields for which the index has hidden places. */
@@ -81,7 +95,10 @@ export class Indexes {
     return index && selection.indexing ? this.#entries.traitsOf(index).hideable : [];
   }
 
-  /** Compares a few rows of each index with what its schema gives now. A fingerprint cannot see into a closure. */
+  /**
+   * Compares a few rows of each index with what its schema gives now. This finds most changes that a fingerprint misses
+   * before any page is connected, and also those of a library or a time zone.
+   */
   findStale(): StoredIndex[] {
     const indexes = this.#entries.converted.filter(({ build }) => build === undefined);
     if (indexes.length === 0) return [];
@@ -117,10 +134,7 @@ export class Indexes {
     const isRight = ({ indexKey, row, isHiddenPlace }: IndexedRow): boolean =>
       isHiddenPlace || this.#entries.isCurrent(index, key, row.record, indexKey);
     if (step.rows.every(isRight)) return step;
-    // Live answers have relied on the index, so all readers have to begin again.
-    this.#shared.staleIndexes.note(index);
-    this.#shared.fail(new IndexDisagrees(index));
-    throw retired();
+    return this.#reject(index);
   }
 
   /** As `scan`, but it reads no row. */
@@ -132,6 +146,28 @@ export class Indexes {
     let count = 0;
     const step = this.#walk(room, selection, options, () => ++count < options.count);
     return { ...step, count };
+  }
+
+  /** Live answers have relied on the index, so all readers have to begin again. */
+  #reject(index: StoredIndex): never {
+    this.#shared.staleIndexes.note(index);
+    this.#shared.fail(new IndexDisagrees(index));
+    throw retired();
+  }
+
+  /** It goes by key, so that it also meets the rows that the index lacks. */
+  *#compareRows(index: StoredIndex, room: string): Steps {
+    const { uncheckedBefore } = this.#entries.traitsOf(index);
+    const all = wholeTable(index.table);
+    for (let after: string | undefined; ; yield) {
+      const step = this.#read(room, all, { after, count: CHECKED_ROWS_PER_STEP });
+      const { key } = this.#rooms.get(room);
+      for (const { record } of step.rows.map(({ row }) => row))
+        if (record.offset < uncheckedBefore && !this.#entries.isCurrent(index, key, record))
+          this.#reject(index);
+      if (step.isAll) return;
+      after = step.reached;
+    }
   }
 
   #hasStaleRow(index: StoredIndex, room: string, isBackward: boolean): boolean {
@@ -250,9 +286,11 @@ export class Indexes {
   }
 
   #prefixOf(room: string, selection: Scanned): string {
-    if (!this.isBuilt(room, selection))
+    const index = this.#entries.find(selection);
+    const entry = this.#rooms.get(room);
+    if (index === undefined || !this.#entries.isBuiltFor(index, entry))
       throw new Error(`the index over ${selection.fields.join(', ')} is not built`);
-    return prefixOf(this.#entries.find(selection)!.id, this.#rooms.get(room).key);
+    return prefixOf(index.id, entry.key);
   }
 }
 

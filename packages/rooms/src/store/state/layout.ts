@@ -92,7 +92,7 @@ export interface StoredIndex {
   readonly migrations?: number | undefined;
   /** What its entries depend on besides rows and migrations (index-versions.ts). */
   readonly scheme?: string | undefined;
-  /** A hash of the defaults of its fields, once the schema has changed the key of a row. */
+  /** A hash of the defaults of its fields, once a row has lacked one or the schema has changed the key of a row. */
   readonly defaults?: number | undefined;
   readonly build?: IndexBuild | undefined;
 }
@@ -146,6 +146,8 @@ export interface Shared {
   /** For when a change may have been made in part. */
   readonly fail: (error: unknown) => void;
   readonly staleIndexes: StaleIndexes;
+  /** An index has passed its check in a room (index-checks.ts). */
+  readonly onIndexChecked: () => void;
   /** Does the first step at once. */
   readonly run: <Result>(steps: Steps<Result>) => Promise<Result>;
 }

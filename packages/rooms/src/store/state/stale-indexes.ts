@@ -63,10 +63,13 @@ export class StaleIndexes {
     return true;
   }
 
+  isGivenUp(index: IndexName): boolean {
+    return this.#findings.size > 0 && this.#findings.get(keyOf(index))?.state === 'unstable';
+  }
+
   /** Says why the output of a schema cannot be read from this index, if it was given up. */
   whyUnstable(index: IndexName): string | undefined {
-    if (this.#findings.size === 0 || this.#findings.get(keyOf(index))?.state !== 'unstable')
-      return undefined;
+    if (!this.isGivenUp(index)) return undefined;
     return `the index over ${index.fields.join(', ')} cannot work, because the schema gives these fields other values each time`;
   }
 }
