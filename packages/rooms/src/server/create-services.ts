@@ -93,6 +93,7 @@ export function createServices(
     handledTopics: new Set(app.handlers?.map(({ topic }) => storingTopicOf(topic).name)),
     formerIndexes: new FormerIndexes(described, {
       logs,
+      clock,
       warnings,
       heardIds,
       serverId: isAlone ? '' : serverId,

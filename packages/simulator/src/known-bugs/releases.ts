@@ -82,8 +82,8 @@ const BUGS: readonly RoomEdit[] = [
     what: 'a page whose index has gone is not told',
     seed: 1,
     file: `${ROOMS}/client/front/queries/selection-store.ts`,
-    find: 'this.room.outdated(error.reason);',
-    replace: 'PLANTED || this.room.outdated(error.reason);',
+    find: 'this.room.outdated(error.reason, this.#indexName);',
+    replace: 'PLANTED || this.room.outdated(error.reason, this.#indexName);',
   },
   {
     name: 'releases.answerOfGoneIndex',

@@ -35,7 +35,8 @@ export class RoomFront implements Store<RoomsSnapshot> {
     ...{ unauthenticated: undefined, stalled: undefined, storageProblem: undefined },
   };
   #patterns: string | undefined;
-  #outdated: string | undefined;
+  /** Why the page is outdated, by the table or index that the server lacks. Newer records have the empty name. */
+  readonly #outdated = new Map<string, string>();
   #snapshot: RoomsSnapshot;
   #link: object | undefined;
   #closing: Promise<void> | undefined;
@@ -61,10 +62,15 @@ export class RoomFront implements Store<RoomsSnapshot> {
       status: () => this.#status,
       user: () => this.#status.user,
       patterns: () => this.#patterns,
-      outdated: (reason) => {
-        if (this.#outdated !== undefined) return;
-        report(new RoomError({ errorName: 'PageOutdated', reason: (this.#outdated = reason) }));
+      outdated: (reason, lacking = '') => {
+        if (this.#outdated.has(lacking)) return;
+        this.#outdated.set(lacking, reason);
+        if (this.#outdated.size > 1) return;
+        report(new RoomError({ errorName: 'PageOutdated', reason }));
         this.#changed();
+      },
+      served: (name) => {
+        if (this.#outdated.delete(name)) this.#changed();
       },
       isClosed: () => this.#status.connection === 'closed',
       topicOf: (topic) => this.#topicOf(topic as AnyTopic | string),
@@ -185,7 +191,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
 
   #changed(): void {
     const [before, status, counts] = [this.#snapshot, this.#status, this.#context.mirror.counts()];
-    const outdated = this.#outdated;
+    const outdated = this.#outdated.size > 0 ? [...this.#outdated.values()][0] : undefined;
     this.#context.mirror.lanes.tellListeners();
     if (hasAll(before, counts) && hasAll(before, status) && before.outdated === outdated) return;
     // A spread of two objects costs several times as much, and this runs for each write.

@@ -22,7 +22,10 @@ export interface RoomContext {
   patterns(): string | undefined;
   status(): ConnectionStatus;
   report(error: unknown): void;
-  outdated(reason: string): void;
+  /** `lacking` names a table or an index that the server lacks. Without it, the page stays outdated. */
+  outdated(reason: string, lacking?: string): void;
+  /** The server has answered from this table or index, so a deploy has brought it if it was lacking. */
+  served(name: string): void;
   /** Returns false if the client is closed. */
   begin(activity: Activity): boolean;
   ended(activity: Activity): void;

@@ -4,10 +4,13 @@
  * in one row of the state topic.
  */
 import { changesTo } from '@odradek/client/versions';
+import type { Clock } from '@odradek/ports';
 import { utf8Decode } from '@odradek/protocol/core';
 import type { AnyTopic } from '../../app/rules.ts';
 import { isTable } from '../../app/tables.ts';
 import { ClientClosed } from '@odradek/client';
+import { jsonSchemaOf } from '../../queries/field-types.ts';
+import { hashOfText } from '../../records/digest.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
 import type { RoomLogs } from './room-logs.ts';
 
@@ -16,6 +19,12 @@ const ROOM = '\u0000indexes';
 const KEY = 'declared';
 /** Of the names that the app lacks, the row keeps the latest. */
 const FORMER_MAX = 500;
+/** The row describes so many of the last starts. */
+const STARTS_MAX = 250;
+/** Other servers answer the first message of a new one within this time. */
+const LISTENING_MS = 2000;
+/** The name of a declaration that describes a start. In place of a version, it has a hash of all names of that app. */
+const START = '';
 
 /** A result of `nameOf`, with the version of its table and the last server that has started with it. */
 type Declaration = readonly [name: string, version: number, serverId: string];
@@ -25,6 +34,7 @@ const nameOf = (table: string, fields: readonly string[]): string => table + JSO
 
 export interface FormerIndexesParts {
   readonly logs: RoomLogs;
+  readonly clock: Clock;
   readonly warnings: RareWarnings;
   /** Empty for a server that never has another beside it, so that it need not write the row at each start. */
   readonly serverId: string;
@@ -37,6 +47,9 @@ export class FormerIndexes {
   readonly #parts: FormerIndexesParts;
   /** What servers had declared before this one started. */
   #earlier = new Set<string>();
+  /** The hash of the names of this server's app. */
+  #hash = 0;
+  #openedMs = Infinity;
 
   /** `tables` are the app's topics and tables. */
   constructor(tables: readonly AnyTopic[], parts: FormerIndexesParts) {
@@ -46,18 +59,23 @@ export class FormerIndexes {
 
   /** To be called when the state topic has been read. It does not wait for its write, so a full disk holds up no start. */
   open(): void {
-    const { logs, warnings, serverId } = this.#parts;
+    const { logs, clock, warnings, serverId } = this.#parts;
     this.#earlier = new Set(this.#stored().map(([name]) => name));
     const own = this.#tables.flatMap((table) =>
       [...(isTable(table) ? [[]] : []), ...Object.values(table.indexes ?? {})].map(
         (fields): Declaration => [nameOf(table.name, fields), table.version ?? 1, serverId],
       ),
     );
-    if (own.length === 0) return;
     const names = new Set(own.map(([name]) => name));
+    this.#hash = hashOfText([...names].sort().join());
+    this.#openedMs = clock.monotonicMs();
+    if (own.length === 0 && this.#earlier.size === 0) return;
+    const start: Declaration[] = serverId === '' ? [] : [[START, this.#hash, serverId]];
     const next = (stored = '[]'): string | undefined => {
-      const others = (JSON.parse(stored) as Declaration[]).filter(([name]) => !names.has(name));
-      const text = JSON.stringify([...others.slice(-FORMER_MAX), ...own]);
+      const all = JSON.parse(stored) as Declaration[];
+      const starts = [...all.filter(([name]) => name === START), ...start].slice(-STARTS_MAX);
+      const others = all.filter(([name]) => name !== START && !names.has(name));
+      const text = JSON.stringify([...starts, ...others.slice(-FORMER_MAX), ...own]);
       return text === stored ? undefined : text;
     };
     logs.changeState(ROOM, KEY, next).catch((error: unknown) => {
@@ -72,13 +90,23 @@ export class FormerIndexes {
   isGone(table: string, fields: readonly string[]): boolean {
     const name = nameOf(table, fields);
     const described = this.#tables.find((it) => it.name === table);
-    const declared = this.#stored().find(([other]) => other === name);
+    const stored = this.#stored();
+    if (this.#mayBeInDeploy(stored)) return false;
+    const declared = stored.find(([other]) => other === name);
     // Earlier releases have noted nothing.
     if (declared === undefined)
       return described !== undefined && hasMigratedAway(described, fields);
-    const [, version, serverId] = declared;
+    const [, version] = declared;
     const isNewer = described !== undefined && version > (described.version ?? 1);
-    return this.#earlier.has(name) && !isNewer && !this.#parts.heardIds().includes(serverId);
+    return this.#earlier.has(name) && !isNewer;
+  }
+
+  /** False only if all running servers are known to have the indexes and tables of this one. */
+  #mayBeInDeploy(stored: readonly Declaration[]): boolean {
+    const { clock, serverId, heardIds } = this.#parts;
+    if (serverId !== '' && clock.monotonicMs() - this.#openedMs < LISTENING_MS) return true;
+    const alike = stored.filter(([name, hash]) => name === START && hash === this.#hash);
+    return heardIds().some((heard) => !alike.some(([, , id]) => id === heard));
   }
 
   #stored(): Declaration[] {
@@ -88,7 +116,7 @@ export class FormerIndexes {
   }
 }
 
-/** Whether a migration has renamed or removed one of the fields, and no later one has brought it back. */
+/** Whether a migration has renamed or removed one of the fields, and neither a later one nor the schema has brought it back. */
 function hasMigratedAway(table: AnyTopic, fields: readonly string[]): boolean {
   const away = new Set<string>();
   for (let to = 2; to <= (table.version ?? 1); to++) {
@@ -97,5 +125,7 @@ function hasMigratedAway(table: AnyTopic, fields: readonly string[]): boolean {
     for (const name of [...Object.values(rename), ...Object.keys(add)]) away.delete(name);
     for (const name of remove) away.add(name);
   }
-  return fields.some((name) => away.has(name));
+  const isDeclared = (name: string): boolean =>
+    jsonSchemaOf(table.value)?.properties?.[name] !== undefined;
+  return fields.some((name) => away.has(name) && !isDeclared(name));
 }

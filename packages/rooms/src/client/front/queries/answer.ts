@@ -9,6 +9,15 @@ import { NOT_READY, loadingAfter } from '../loading.ts';
 import type { Wanted } from '../wants.ts';
 import type { Known } from './coverage.ts';
 
+/** A server of 0.3.0 takes a selection with an `indexing` for an index that its app lacks. Later servers name the fields. */
+function explained(update: CopyUpdate, { indexing }: Selection): CopyUpdate {
+  const { failure } = update;
+  if (!indexing || !failure?.reason.includes(' without this index of ')) return update;
+  const reason =
+    'this server runs Odradek 0.3.0, which cannot answer this query: upgrade the servers before the pages';
+  return { ...update, failure: { ...failure, reason } };
+}
+
 /** The session's copy of one virtual topic, in a tab. Updates wait until a render takes them. */
 export class Answer {
   readonly rows = new Map<string, CopiedRecord>();
@@ -52,7 +61,7 @@ export class Answer {
         if (update.change) [seed, this.arrivedOffset] = [undefined, update.change.lastOffset];
         this.#isLive = update.isReady && !update.failure && room.status().connection === 'online';
         this.wasLive ||= this.#isLive;
-        this.#arrived.push((this.latest = update));
+        this.#arrived.push((this.latest = explained(update, selection)));
         onUpdate();
       },
     });

@@ -33,6 +33,8 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
   /** Of the same answers, the largest first. */
   #names: string[] = [];
   readonly #status: Room;
+  /** Without fields it is the name of the table. */
+  readonly #indexName: string;
 
   constructor(
     room: Room,
@@ -43,6 +45,7 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     const held = heldRowsOf(room, table);
     super(held.room);
     this.#status = room;
+    this.#indexName = [table.name, ...selection.fields].join();
     this.held = held;
     this.table = table;
     this.selection = selection;
@@ -61,7 +64,8 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     const own = known.get(this.#names[0]!);
     const { isReady, error, completeAtMs, progress } = own?.loading ?? NOT_READY;
     if (error instanceof RoomError && error.errorName === 'PageOutdated')
-      this.room.outdated(error.reason);
+      this.room.outdated(error.reason, this.#indexName);
+    else if (answers.all.get(this.#names[0]!)?.rank === Infinity) this.room.served(this.#indexName);
     const isAnswered = completeAtMs !== undefined;
     const dependsOnOthers = isReady && !(isAnswered && before.isReady);
     if (!this.isTouched() && !dependsOnOthers && own === this.composedFor) return undefined;

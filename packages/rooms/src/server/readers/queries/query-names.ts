@@ -17,6 +17,8 @@ import { warnOfAbsentTypes } from '../held-types.ts';
 
 /** A name is held as it is, and as both bounds of its ranges. */
 const BYTES_PER_CHARACTER = 6;
+/** The fields in a reason come from the page. */
+const NAMED_LENGTH_MAX = 200;
 
 export interface Query {
   readonly name: string;
@@ -89,7 +91,8 @@ export function queryIn(
     services.formerIndexes.isGone(fullName, described ? fields : []) ? gone(what) : lacking(what);
   if (described === undefined) return absent(`the table ${fullName}`);
   const indexes = [[], ...Object.values(described.indexes ?? {})].map((it) => JSON.stringify(it));
-  if (!indexes.includes(JSON.stringify(fields))) return absent(`this index of ${fullName}`);
+  if (!indexes.includes(JSON.stringify(fields)))
+    return absent(`the index of ${fullName} over ${fields.join(', ').slice(0, NAMED_LENGTH_MAX)}`);
   const mismatch = mismatchIn(described, selection) ?? partition.whyUnstable(selection);
   if (mismatch !== undefined) return invalid(mismatch);
   warnOfAbsentTypes(services, partition, room, described, selection);
