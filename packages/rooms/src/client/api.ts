@@ -234,7 +234,8 @@ export interface RoomStatus {
 
 export interface FollowOptions extends WaitOptions {
   /**
-   * Where to begin. A message continues behind that message.
+   * Where to begin. A message continues behind that message. `last` counts events: with rows, any number above 0 begins
+   * with all rows.
    *
    * @defaultValue 'latest'
    */
@@ -245,8 +246,8 @@ export interface FollowOptions extends WaitOptions {
     | Pick<RoomMessage<unknown>, 'offset' | 'timestampMs'>;
   /**
    * Called if the room was deleted or the server has lost records. The loop then begins again at the room's first record.
-   * That also happens to a loop that continues behind a message under a view, if the server cannot tell which rows have left
-   * the view since. Without `onReset` that loop goes on, and `onError` gets a `RoomError`.
+   * That also happens to a loop that continues behind a message, if the server cannot tell which rows were deleted or have
+   * left the view since. Without `onReset` that loop goes on, and `onError` gets a `RoomError`.
    */
   readonly onReset?: () => void;
 }
@@ -341,7 +342,10 @@ export interface RoomsSnapshot extends ConnectionStatus {
   readonly oldestTimestampMs: number | undefined;
   /** How many refused writes were neither discarded nor resent. */
   readonly refused: number;
-  /** Set when the page has got a record of a newer version, which it does not show. Offer a reload: unsent writes stay. */
+  /**
+   * Set when the page has got a record of a newer version, which it does not show, and while it needs an index or a table
+   * that a deploy has removed. Offer a reload: unsent writes stay.
+   */
   readonly outdated?: string | undefined;
 }
 

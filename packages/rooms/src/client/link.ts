@@ -36,6 +36,8 @@ export interface Kinds {
       readonly views?: true;
       /** As in `follow`. Only a loop that knows its rows names it. */
       readonly differs?: boolean | undefined;
+      /** The last time at which the loop lacked no deletion, by the wall clock. */
+      readonly completeAtMs?: number | undefined;
       /** Answers `compare`. The feed goes on. */
       readonly digests?: readonly number[] | undefined;
     };
@@ -46,6 +48,8 @@ export interface Kinds {
           readonly writer: string;
           readonly records: CopiedRecord[];
           readonly hasRows?: boolean;
+          /** As in the server's `records`. */
+          readonly pastUpTo?: number | undefined;
         }
       /** With a `digest`, the loop's rows are right only if they have it. */
       | { readonly type: 'live'; readonly digest?: number | undefined }

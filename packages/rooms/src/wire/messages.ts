@@ -74,7 +74,8 @@ export type EarlyMessage =
    * erasures come as records (records/changes.ts). A page that names neither true nor false is made to begin again.
    *
    * A loop names `changes: false`. If it has `after` under a view and does not name `differs`, it gets `reset` unless the
-   * server remembers what it had there (server/readers/queries/loop-history.ts).
+   * server remembers what it had there (server/readers/queries/loop-history.ts). Without a view it gets `reset` if
+   * tombstones may have expired within `awayMs`, which is the time since it last lacked no deletion.
    *
    * `topic` may name a query (queries/virtual-topic.ts). With `views`, the page's digests use `digestTimeOf`. With `lists`, it
    * answers `list`.
@@ -90,6 +91,7 @@ export type EarlyMessage =
       differs?: boolean;
       views?: boolean;
       lists?: boolean;
+      awayMs?: number;
     };
 
 export type FromPage =
@@ -276,6 +278,8 @@ export type FromServer =
       isPartial?: boolean;
       /** A long first load of rows begins with their number. */
       total?: number;
+      /** The first load of a loop that names `differs` begins with this. Rows up to this offset are older than the request. */
+      pastUpTo?: number;
       ownSequence?: number;
     }
   /**

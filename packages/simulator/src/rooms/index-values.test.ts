@@ -183,6 +183,26 @@ describe('an index', () => {
     }
   });
 
+  it("counts and finds a row that a conversion's constant has moved into a range", async () => {
+    const tasksBy = (aliases: Record<string, string>): Tasks =>
+      tasksWith({ state: z.string().transform((it) => aliases[it] ?? it), due });
+    const { world, server, deploy, open, ready } = await start({}, appOf(tasksBy({})));
+    const stateAt = (at: number): string => (at === 150 ? 'new' : at < 150 ? 'done' : 'waiting');
+    const writes = Array.from({ length: 300 }, (_, at) =>
+      server().publish('tasks', { key: `k${100 + at}`, value: { state: stateAt(at) } }),
+    );
+    await world.result(Promise.all(writes));
+    const tasks = tasksBy({ new: 'open' });
+    await world.result(world.servers[0]!.server!.close());
+    await deploy(appOf(tasks));
+    expect(await world.result(server().count(tasks, OPEN))).toBe(1);
+    const list = await ready(query((await open()).room, tasks, OPEN));
+    expect(keysOf(list())).toBe('k250');
+    expect(JSON.stringify(world.trace.lastLines(world.servers[0]!.machine, 500))).toContain(
+      'an entry of the index over state, due',
+    );
+  });
+
   it('follows a schema that has changed unnoticed, and fails if that never ends', async () => {
     let state = 'open';
     const tasks = tasksWith({ state: z.string().transform(() => state), due });
@@ -213,6 +233,29 @@ describe('a page whose index or table the server lacks', () => {
     await world.until(() => front.getSnapshot().outdated !== undefined, 120_000);
     await deploy(appOf(BARE));
     await world.until(() => keysOf(list()) === 'd,c');
+    expect(front.getSnapshot().outdated).toBeUndefined();
+  });
+
+  it('waits while any server with the index runs, also if the last one to start has stopped', async () => {
+    const { world, deploy, open, ready } = await start(ROWS, appOf(BARE), 3);
+    await deploy(appOf(BARE), 2);
+    await world.wait(1000);
+    world.servers[2]!.kill();
+    await deploy(appOf(plain));
+    const { page, room } = await open();
+    const list = await ready(query(room, BARE, OPEN));
+    await world.wait(15_000);
+    expect([list().error, page.errors]).toMatchObject([{ errorName: 'Unavailable' }, []]);
+  });
+
+  it("waits for an index over a new field that has a renamed one's name", async () => {
+    const versions = { version: 2, migrate: { 2: { rename: { due: 'end' } } } };
+    const tasks = tasksWith({ end: due, due }, { ...versions, indexes: {} });
+    const newer = tasksWith({ end: due, due }, { ...versions, indexes: { byDue: ['due'] } });
+    const { world, open, ready } = await start({}, appOf(tasks));
+    await world.wait(3000);
+    const list = await ready(query((await open()).room, newer, { index: 'byDue' }));
+    expect(list().error).toMatchObject({ errorName: 'Unavailable' });
   });
 
   it('is outdated without its table', async () => {
@@ -221,8 +264,16 @@ describe('a page whose index or table the server lacks', () => {
     const { world, deploy, open, ready } = await start({}, appOf(tasks, {}, { notes }));
     const { front, room } = await open();
     await ready(room.rows(notes));
+    const other = await open();
+    const ending = other.room
+      .follow(notes)
+      [Symbol.asyncIterator]()
+      .next()
+      .catch((it) => it);
     await deploy(appOf(plain));
     await world.until(() => front.getSnapshot().outdated !== undefined, 120_000);
+    expect(await world.result(ending)).toMatchObject({ errorName: 'PageOutdated' });
+    expect(other.front.getSnapshot().outdated).toContain('the table tasks/notes');
   });
 
   it('waits if it is newer than the server', async () => {

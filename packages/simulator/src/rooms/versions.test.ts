@@ -123,7 +123,10 @@ describe('an older page', () => {
     await world.result(roomOn(0).publish(newer, { value: '1' }));
     const { room } = await open();
     const loop = room.follow(likes, { from: 'earliest' })[Symbol.asyncIterator]();
-    await expect(world.result(loop.next())).rejects.toThrow(/newer version/);
+    await expect(world.result(loop.next())).rejects.toMatchObject({
+      errorName: 'PageOutdated',
+      reason: 'likes has records of a newer version of the app: reload the page',
+    });
   });
 
   it('is refused an update that the migration cannot lift, and one with a hidden field', async () => {

@@ -8,7 +8,7 @@ import { bytesOf } from '../record-bytes.ts';
 import type { CopiedRecord } from '../storage/format.ts';
 import { KnownRows } from './known-rows.ts';
 import type { Activity, RoomContext } from './lazy-store.ts';
-import { decodeMessage, eventIdOf, isNewer, skip } from './messages.ts';
+import { decodeMessage, eventIdOf, isNewer, reasonForNewer, skip } from './messages.ts';
 import type { AnyTopic } from './messages.ts';
 import type { Wanted } from './wants.ts';
 
@@ -59,6 +59,12 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
   #reached: Position | undefined;
   /** While the loop learns the keys of its rows, those up to this offset are no news to it. */
   #knownUpTo = -1;
+  /** In a table of events, the last `count` of those. The loop begins with them. */
+  #past: { readonly count: number; readonly items: Exclude<Item, 'reset'>[] } | undefined;
+  /** The last time at which the loop lacked no deletion. The server tells from it whether tombstones may have expired. */
+  #completeAtMs: number | undefined;
+  /** Whether the present feed has caught up. */
+  #isLive = false;
   #repairs = 0;
   /** Set only for the moment in which the feed is told. */
   #digests: readonly number[] | undefined;
@@ -75,6 +81,7 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
     if (typeof from === 'object' && 'offset' in from)
       this.#after = { offset: from.offset, timestampMs: from.timestampMs };
     else this.#rows = new KnownRows();
+    this.#completeAtMs = this.#after?.timestampMs;
     if (!room.begin(this)) throw new ClientClosed('the client is closed');
     // The room stays joined between two feeds.
     this.#joined = room.wants.add({ want: () => ({ kind: 'status', room: room.name }) });
@@ -108,7 +115,8 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
         if (!isNewer(this.#topic, item.record)) continue;
         // To go on would pass over a record that the app's next version can handle.
         this.end();
-        throw error;
+        const reason = reasonForNewer(this.#topic);
+        throw new RoomError({ errorName: 'PageOutdated', reason }, this.#room.name);
       }
     }
   }
@@ -156,6 +164,7 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
   #startFeed(differs = false): void {
     const before = this.#feed;
     const { name: room, wants } = this.#room;
+    this.#isLive = false;
     this.#feed = wants.add<'feed'>({
       want: () => ({
         ...{
@@ -166,6 +175,7 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
           views: true,
           differs: this.#rows && differs,
           digests: this.#digests,
+          completeAtMs: this.#completeAtMs,
         },
         // What is published after the loop has begun must not count as the past.
         ...(this.#last !== undefined && { last: Math.max(1, this.#last), holdsWrites: true }),
@@ -192,9 +202,13 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
     switch (update.type) {
       case 'records':
         if (!update.hasRows) this.#rows = undefined;
+        if (update.pastUpTo !== undefined) this.#beginBehind(update.pastUpTo);
+        if (this.#isLive || this.#after === undefined)
+          this.#completeAtMs = this.#room.clock.wallTimeMs();
         for (const record of update.records)
           if (this.#advance(record, update.hasRows))
             this.#add(eventIdOf(update.writer, record), record);
+          else if (this.#past) this.#keepPast(eventIdOf(update.writer, record), record);
         if (this.#rows?.isFull) {
           // The next feed tells the server that the loop cannot compare any more.
           this.#rows = undefined;
@@ -215,8 +229,32 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
         this.#fixBeginning();
         return this.#startFeed();
       case 'failed':
+        if (update.failure.errorName === 'PageOutdated')
+          this.#room.outdated(update.failure.reason, this.#topic.name);
         return this.#fail(update.failure);
     }
+  }
+
+  /** A server sends all rows whatever `last` is. So the loop itself leaves out those that it has not asked for. */
+  #beginBehind(offset: number): void {
+    const count = this.#last;
+    if (count === undefined || (count > 0 && !this.#topic.events)) return;
+    this.#last = undefined;
+    this.#knownUpTo = offset;
+    if (count > 0) this.#past = { count, items: [] };
+  }
+
+  #keepPast(id: string, record: CopiedRecord): void {
+    const { count, items } = this.#past!;
+    // A repair sends rows again.
+    if (!record.value || record.offset <= (items.at(-1)?.record.offset ?? -1)) return;
+    if (items.push({ id, record }) > count) items.shift();
+  }
+
+  #addPast(): void {
+    const items = this.#past?.items ?? [];
+    this.#past = undefined;
+    for (const { id, record } of items) this.#add(id, record);
   }
 
   /** Notes that a record has arrived, and returns whether it is new to the loop. */
@@ -236,6 +274,7 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
 
   #add(id: string, record: CopiedRecord): void {
     if (this.#last === 0) return;
+    if (this.#past) this.#addPast();
     this.#last = undefined;
     this.#arrived.push({ id, record });
     this.#bufferBytes += bytesOf(record);
@@ -247,6 +286,7 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
       if (this.#mayRepair()) this.#startFeed(true);
       return;
     }
+    this.#addPast();
     for (const key of rows?.takeDropped() ?? []) {
       const { offset, timestampMs } = this.#after ?? this.#reached!;
       const tombstone = { offset, timestampMs, key, author: null, value: null, headers: [] };
@@ -255,6 +295,9 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
     this.#last = this.#reached = undefined;
     this.#knownUpTo = -1;
     this.#repairs = 0;
+    this.#isLive = true;
+    this.#completeAtMs = this.#room.clock.wallTimeMs();
+    this.#room.served(this.#topic.name);
   }
 
   /** Loads all rows again, because that is the only way to learn which have left. */
@@ -270,7 +313,7 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
 
   /** A loop without `onReset` may keep no copy at all. So it goes on behind its position, and the app is told what it may miss. */
   #goOnWithoutKeys(): void {
-    const reason = `the server cannot tell which rows of ${this.#topic.name} have left the view since the loop's position: give \`follow\` an \`onReset\`, or begin with 'earliest'`;
+    const reason = `the server cannot tell which rows of ${this.#topic.name} were deleted or have left the view since the loop's position: give \`follow\` an \`onReset\`, or begin with 'earliest'`;
     this.#room.report(new RoomError({ errorName: 'CopyDiffers', reason }, this.#room.name));
     this.#knownUpTo = Math.max(this.#knownUpTo, this.#after?.offset ?? -1);
     this.#rows = new KnownRows();
@@ -285,7 +328,7 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
   }
 
   #reset(): void {
-    this.#after = this.#last = undefined;
+    this.#after = this.#last = this.#past = undefined;
     this.#knownUpTo = -1;
     this.#rows = new KnownRows();
     this.#clear();

@@ -19,7 +19,7 @@ interface KnownRow {
 
 export class KnownRows {
   readonly #rows = new Map<string, KnownRow>();
-  /** Only a loop under a view is repaired. */
+  /** Until then, a loop without a view also gets the tombstones of rows that it never had. */
   #wasRepaired = false;
 
   get isFull(): boolean {

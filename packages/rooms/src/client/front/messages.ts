@@ -40,6 +40,8 @@ export interface AnyTopic extends Topic<string, unknown, unknown, unknown> {
   readonly tables?: ReadonlyMap<string, AnyTopic>;
   /** Set by `table`, in both. It makes the store for `room.rows`. */
   readonly rowsIn?: (room: Room, of: AnyTopic) => Rows<unknown>;
+  /** Set by `table`, for a table of events. */
+  readonly events?: boolean;
   /** The virtual topic with all rows of a table. */
   readonly followedAs?: string;
 }
@@ -191,6 +193,9 @@ export const decodeOrSkip = <V>(
 export const isNewer = (topic: AnyTopic, record: RoomRecord): boolean =>
   record.value !== null && versionOf(record) > (topic.version ?? 1);
 
+export const reasonForNewer = ({ name }: AnyTopic): string =>
+  `${name} has records of a newer version of the app: reload the page`;
+
 /** Tells the app that a record is not shown: by the status if this page is too old for it, otherwise by an error. */
 export function skip(
   room: RoomContext,
@@ -199,10 +204,7 @@ export function skip(
   cause?: unknown,
 ): void {
   const { offset, key } = record;
-  if (isNewer(topic, record))
-    return room.outdated(
-      `${topic.name} has records of a newer version of the app: reload the page`,
-    );
+  if (isNewer(topic, record)) return room.outdated(reasonForNewer(topic));
   const subject = offset < 0 ? 'a pending write' : `the record at offset ${offset}`;
   const text = `${room.name}: ${subject} of ${topic.name} is skipped: ${messageOf(cause)}`;
   const place = { room: room.name, topic: topic.name, key, offset };

@@ -3,6 +3,10 @@ import type { Interest } from './part.ts';
 import { Part, failureOf, recordsOf } from './part.ts';
 import type { Answer, OpenRequest } from './server-link.ts';
 
+const MINUTE_MS = 60_000;
+/** A stored position can have any time, and a server accepts no number that is much larger. */
+const AWAY_MINUTES_MAX = 1e9;
+
 /** Passes one `follow` on to a front's loop. The front knows the position, and asks again after an interruption. */
 export class Feed extends Part<'feed'> {
   #interest!: Interest<'feed'>;
@@ -19,8 +23,9 @@ export class Feed extends Part<'feed'> {
   }
 
   override nextFollow(): Follow {
-    const { room, topic, after, last, differs, views } = this.#interest.want;
-    return { type: 'follow', room, topic, after, last, changes: false, differs, views };
+    const { room, topic, after, last, differs, views, completeAtMs } = this.#interest.want;
+    const awayMs = after && completeAtMs !== undefined ? this.#msSince(completeAtMs) : undefined;
+    return { type: 'follow', room, topic, after, last, changes: false, differs, views, awayMs };
   }
 
   restart(): void {
@@ -41,6 +46,12 @@ export class Feed extends Part<'feed'> {
     this.#letWritesGo();
   }
 
+  /** In whole minutes, so that a request equals the guess that was sent with the `hello`. */
+  #msSince(timeMs: number): number {
+    const minutes = Math.ceil((this.context.clock.wallTimeMs() - timeMs) / MINUTE_MS);
+    return Math.min(Math.max(1, minutes), AWAY_MINUTES_MAX) * MINUTE_MS;
+  }
+
   get #hasRows(): boolean {
     return this.context.server.welcome!.rows.includes(this.#interest.want.topic.split('?')[0]!);
   }
@@ -50,7 +61,8 @@ export class Feed extends Part<'feed'> {
     if (answer.type === 'records') {
       const { writer } = this.context.outbox;
       const records = recordsOf(answer, body);
-      interest.tell({ type: 'records', writer, records, hasRows: this.#hasRows });
+      const { pastUpTo } = answer;
+      interest.tell({ type: 'records', writer, records, hasRows: this.#hasRows, pastUpTo });
     } else if (answer.type === 'live') {
       const isToCheck = answer.compares || answer.isCompared;
       interest.tell({ type: 'live', digest: isToCheck ? answer.digest : undefined });
@@ -62,7 +74,8 @@ export class Feed extends Part<'feed'> {
     } else if (answer.type === 'failed') {
       // Each interruption makes a new feed, which knows nothing of earlier failures.
       this.failures = 2;
-      if (!this.retries(answer, () => this.#interrupt()))
+      // A loop has no other way to show an error than to end.
+      if (answer.errorName === 'PageOutdated' || !this.retries(answer, () => this.#interrupt()))
         interest.tell({ type: 'failed', failure: failureOf(answer) });
     }
   }

@@ -62,6 +62,7 @@ const FIELDS: {
     differs: optional(boolean),
     views: optional(boolean),
     lists: optional(boolean),
+    awayMs: optional(number),
   },
   digests: {
     id: number,

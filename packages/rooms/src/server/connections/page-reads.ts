@@ -56,8 +56,10 @@ export class PageReads implements ReadOwner {
     const { partition } = services.logs.of(topic, room);
     const query = message.type === 'follow' ? queryIn(services, message) : undefined;
     if (query && 'reason' in query) {
+      // A loop has no copy, and a reset would make it repeat its rows.
+      const isLoop = message.type === 'follow' && message.changes === false;
       // This server can never compare the copy, and a deploy may have changed the view without changing the user.
-      if ('after' in message && hasViews(services.app, room, topic)) this.#takeBack(id);
+      if ('after' in message && !isLoop && hasViews(services.app, room, topic)) this.#takeBack(id);
       return failRequest(this.#page, { id, room, topic }, query.errorName, query.reason);
     }
     const problem =

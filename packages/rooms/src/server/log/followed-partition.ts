@@ -146,6 +146,11 @@ export class FollowedPartition {
     return this.#position.wholeFrom;
   }
 
+  /** How long the log keeps a tombstone at least. */
+  get tombstonesMs(): number {
+    return this.#options.tombstonesMs;
+  }
+
   /** Whether the store would know a write at this offset, even if its record has left the log. */
   knowsWriteAt(offset: number): boolean {
     return offset >= this.wholeFrom || this.#check.hasInheritedWriteAt(offset);

@@ -15,6 +15,7 @@ import type { LogRecord } from '../../log/log-record.ts';
 import type { ComparedRows } from '../copy-comparison.ts';
 import type { QueryWishes, SavedAnswer } from '../saved-request.ts';
 import type { LoopHistory } from './loop-history.ts';
+import type { ShownKeys } from './shown-keys.ts';
 
 /** A change of a row, for one index. */
 export interface RowChange {
@@ -40,6 +41,8 @@ export interface Outlet {
   readonly maySend: boolean;
   /** Only a loop under a view has it, and none of an earlier release. */
   readonly history?: LoopHistory | undefined;
+  /** Only a loop of an earlier release under a view has them. */
+  readonly shownKeys?: ShownKeys | undefined;
   /** As partial records, unless no rows of the topic belong together. */
   send(records: readonly LogRecord[]): void;
   /** The number of the rows in a long first load. */

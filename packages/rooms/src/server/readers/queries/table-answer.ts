@@ -73,8 +73,11 @@ export class TableAnswer implements Answer {
   #owedBytes = 0;
   /** `#sent` counts them as the view shows them now. */
   #dueChildren: DueChildren | undefined;
-  /** The stored tombstones behind this offset are sent. */
-  readonly #tombstonesAfter: number;
+  /**
+   * The stored tombstones behind this offset are sent. Under a view that holds only for the `shownKeys` of a loop that has
+   * yet to catch up, and their hidden rows then count as tombstones.
+   */
+  #tombstonesAfter: number;
   /** Whether the page certainly has the rows of `#sent`. If not, it checks their digest when it has caught up. */
   #isVouchedFor: boolean;
 
@@ -87,7 +90,8 @@ export class TableAnswer implements Answer {
     this.#isWholeRoom = isPlain && partition.peek(({ rows }) => rows.hasTableRows(room)) === false;
     const Sums = this.#isWholeRoom ? RoomTally : Tally;
     this.#sent = new Sums(undefined, saved ? Infinity : (after ?? -1), saved ?? { digest });
-    this.#tombstonesAfter = isViewed ? Infinity : (after ?? partition.nextOffset - 1);
+    if (!isViewed) this.#tombstonesAfter = after ?? partition.nextOffset - 1;
+    else this.#tombstonesAfter = outlet.shownKeys ? (after ?? Infinity) : Infinity;
     const needsDigest = isViewed || (wishes.changes !== false && !this.#isWholeRoom);
     if (differs) this.#copy = 'differs';
     else if (digest !== undefined && wishes.differs === undefined) this.#copy = 'doubted';
@@ -166,8 +170,9 @@ export class TableAnswer implements Answer {
 
   /** Takes records in the order of the log, which `#sent` has counted. */
   #send(records: readonly LogRecord[]): void {
-    const { history } = this.#outlet;
+    const { history, shownKeys } = this.#outlet;
     this.#outlet.send(records);
+    if (shownKeys) for (const record of records) shownKeys.note(record);
     if (history && records.length > 0 && this.#isVouchedFor && this.#owed.size === 0)
       history.add(records.at(-1)!.offset, this.#sent.digest);
   }
@@ -202,7 +207,11 @@ export class TableAnswer implements Answer {
     const [recount, sent] = [this.#recount!, this.#sent];
     const step = this.#rows.read(store, { after: recount.upTo, before: sent.upTo + 1 }, { count });
     recount.upTo = step.reached;
-    for (const row of step.records) recount.add(row, 1);
+    for (const row of step.records) {
+      const shown = recount.add(row, 1);
+      // Another server may have sent it.
+      if (shown) this.#outlet.shownKeys?.note(shown);
+    }
     if (recount.upTo < sent.upTo) return step.scanned;
     if (recount.digest !== sent.digest) this.#isVouchedFor = false;
     if (this.#copy === 'doubted' && recount.digest !== sent.digest) this.#copy = 'differs';
@@ -259,22 +268,34 @@ export class TableAnswer implements Answer {
     );
     sent.upTo = step.reached + 1 < end ? step.reached : Infinity;
     const records: LogRecord[] = [];
+    const absent = deleted.records.filter(({ offset }) => offset <= step.reached);
     for (const row of step.records) {
       const shown = sent.add(row, 1);
       if (shown) records.push(shown);
+      else if (row.offset > this.#tombstonesAfter) absent.push(row);
     }
     const rowCount = records.length;
     if (this.#owed.size > 0) for (const { key } of records) this.#settle(key!);
-    records.push(...deleted.records.filter(({ offset }) => offset <= step.reached));
+    records.push(...this.#tombstonesFor(absent));
     for (const [key, position] of this.#owed) {
       if (position.offset > step.reached) break;
       records.push(tombstoneOf(key, position));
       this.#settle(key);
     }
     if (!this.hasWork) this.#rows.release();
+    if (!this.hasWork && this.#outlet.isViewed) this.#tombstonesAfter = Infinity;
     if (records.length > rowCount) records.sort((one, other) => one.offset - other.offset);
     this.#send(records);
     this.#isVouchedFor ||= !this.hasWork;
     return step.scanned + deleted.scanned + (children ?? 0);
+  }
+
+  /** Takes stored tombstones and hidden rows that lie behind `#tombstonesAfter`. */
+  #tombstonesFor(absent: readonly LogRecord[]): readonly LogRecord[] {
+    const { isViewed, shownKeys } = this.#outlet;
+    if (!isViewed) return absent;
+    return absent
+      .filter(({ key }) => !this.#owed.has(key!) && shownKeys!.mayHave(key!, this.#tombstonesAfter))
+      .map(({ key, offset, timestampMs }) => tombstoneOf(key!, { offset, timestampMs }));
   }
 }
