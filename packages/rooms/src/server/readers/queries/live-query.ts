@@ -54,6 +54,8 @@ function isShownAlike(view: View, { before, after }: RowChange): boolean {
 
 interface Start extends QueryWishes {
   readonly after?: Position | undefined;
+  /** As in `follow`. */
+  readonly awayMs?: number | undefined;
   readonly saved?: SavedAnswer;
   /** Called at each moment at which the page has been sent everything. It may end the query. */
   readonly onCaughtUp?: () => void;
@@ -96,6 +98,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     this.isResumed = saved !== undefined;
     this.#query = query;
     this.#sender = new QuerySender(parts, { changes, differs, views, lists }, query, saved);
+    this.#sender.awayMs = start.awayMs;
     this.#hiddenNotice = hiddenNotice;
     if (isViewed && views && lists)
       this.#audit = new CopyAudit(parts, selection!, hiddenNotice, this);

@@ -8,10 +8,12 @@ import type { ReadParts } from '../room-read.ts';
 import type { QueryWishes, SavedAnswer } from '../saved-request.ts';
 import type { Answer, Beginning, Outlet } from './answer.ts';
 import { digestOfAnswer } from './create-answer.ts';
+import { mayLackTombstones } from './expired-tombstones.ts';
 import { LoopHistory } from './loop-history.ts';
 import { blankRecord, positionOf, summaryRecord } from './made-records.ts';
 import type { Moment } from './page-queries.ts';
 import type { Query } from './query-names.ts';
+import { ShownKeys } from './shown-keys.ts';
 import { NO_STAMP, stamped } from './user-stamp.ts';
 
 /** For so long the page's other queries wait for a scan of this one, and a suspect copy stays without an audit. */
@@ -36,6 +38,9 @@ export class QuerySender implements Outlet {
   readonly isViewed: boolean;
   readonly isPlain: boolean;
   readonly history: LoopHistory | undefined;
+  readonly shownKeys: ShownKeys | undefined;
+  /** As in the page's `follow`. */
+  awayMs: number | undefined;
   /** What the next moment has to end. */
   news: 'none' | 'position' | 'rows' = 'none';
   /** As in `SavedAnswer`. */
@@ -69,6 +74,8 @@ export class QuerySender implements Outlet {
     this.isPlain = isPlain;
     if (isViewed && wishes.changes === false && wishes.views)
       this.history = LoopHistory.of(membership.page, membership.room, name);
+    else if (isViewed && wishes.changes === false)
+      this.shownKeys = ShownKeys.of(membership.page, membership.room, name);
     this.told = saved?.told;
     this.stamp = this.#toldStamp = saved?.stamp ?? NO_STAMP;
     if (saved) this.#reached = partition.nextOffset - 1;
@@ -107,6 +114,9 @@ export class QuerySender implements Outlet {
     const digest = after === undefined ? undefined : this.history?.digestAt(after);
     if (after !== undefined && this.history && !this.isComparable && digest === undefined)
       cause ??= 'behind';
+    const needsTombstones = after !== undefined && !this.isViewed;
+    if (needsTombstones && mayLackTombstones(this.partition, this.room, after, this.awayMs))
+      cause ??= 'behind';
     this.#wasCompared = false;
     this.#reached = cause === undefined ? (after ?? -1) : -1;
     if (cause !== undefined) {
@@ -115,6 +125,8 @@ export class QuerySender implements Outlet {
       this.#tell({ type: 'reset', id: this.#id, cause, ...(compares && { compares }) });
       return compares ? { after: last, differs: true } : {};
     }
+    if (after === undefined && changes === false && differs !== undefined)
+      this.#tell({ type: 'records', id: this.#id, isPartial: true, pastUpTo: last });
     if (after === undefined) return {};
     if (!differs && this.isComparable) this.#phase = 'resuming';
     return { after, differs, digest };

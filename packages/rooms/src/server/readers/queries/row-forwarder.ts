@@ -18,12 +18,13 @@ import { shownToPage } from '../actor-records.ts';
 import type { Request } from '../recipient.ts';
 import type { ReadOwner, ReadParts } from '../room-read.ts';
 import type { SavedRequest } from '../saved-request.ts';
+import { mayLackTombstones } from './expired-tombstones.ts';
 import { HiddenNotice } from './hidden-notice.ts';
 import { LiveQuery } from './live-query.ts';
 import { positionOf } from './made-records.ts';
 import { plainQueryOf } from './query-names.ts';
 
-type Wishes = Pick<MessageOf<FromPage, 'follow'>, 'changes' | 'differs'>;
+type Wishes = Pick<MessageOf<FromPage, 'follow'>, 'changes' | 'differs' | 'awayMs'>;
 
 export class RowForwarder implements Request, RoomListener, ReadOwner {
   readonly #parts: ReadParts;
@@ -31,6 +32,7 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
   readonly #wantsChanges: boolean | undefined;
   /** As in the page's `follow`, until the page has caught up for the first time. */
   #differs: boolean | undefined;
+  #awayMs: number | undefined;
   /** Set while the page lacks something, or may do so and the read rule has not answered. No record is forwarded then. */
   #query: LiveQuery | 'undecided' | undefined;
   /** The page has all rows of the room up to this offset. Undefined if it has none. */
@@ -43,12 +45,14 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
   #missedErasure: LogRecord | undefined;
 
   /** With 'live', the page has everything so far. */
-  constructor(parts: ReadParts, after: number | 'live' | undefined, { changes, differs }: Wishes) {
+  constructor(parts: ReadParts, after: number | 'live' | undefined, wishes: Wishes) {
+    const { changes, differs, awayMs } = wishes;
     const { membership, partition } = parts;
     this.#parts = parts;
     this.#actorKind = kindOfTopic(membership.page.services.app, partition.client.topic);
     this.#wantsChanges = changes;
     this.#differs = differs;
+    this.#awayMs = awayMs;
     this.#after = after === 'live' ? partition.nextOffset - 1 : after;
     partition.router.add(membership.room, this);
     if (after === 'live') return;
@@ -179,6 +183,7 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
     const after = this.#after;
     if (after === undefined || after >= partition.nextOffset) return false;
     if (this.#differs || !membership.maySend || this.#isInRound) return false;
+    if (mayLackTombstones(partition, room, after, this.#awayMs)) return false;
     const live = partition.peek(({ rooms, rows, writes }: RoomStore): FromServer | undefined => {
       const entry = rooms.get(room);
       const { digest, deletedAt, changedAt } = entry;
@@ -197,6 +202,7 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
     if (live === undefined) return false;
     page.output.send(live);
     this.#after = partition.nextOffset - 1;
+    this.#awayMs = undefined;
     return true;
   }
 
@@ -218,6 +224,7 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
         after: offset === undefined ? undefined : { offset, timestampMs: 0 },
         changes: this.#wantsChanges,
         differs: this.#differs,
+        awayMs: this.#awayMs,
         onCaughtUp: () => this.#forwardFromNow(),
       },
       // Nothing is hidden here. The page's own notice would stay in memory with the idle page.
@@ -234,6 +241,7 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
     this.#missedErasure = undefined;
     this.#after = partition.nextOffset - 1;
     this.#differs &&= false;
+    this.#awayMs = undefined;
     this.#isPartial = false;
     this.#ownSequence = undefined;
   }
