@@ -43,7 +43,7 @@ export function expectPage(site: Site, device: Device): string[] {
   const seen = site.seenBy(person);
   expectEqual(`the rows of ${person.id}`, device.shown(), seen);
   // A loop ends with an error when it meets a later version, which was deployed before a rollback.
-  if (!String(device.loopError).includes('it needs a newer version of the app'))
+  if (!String(device.loopError).includes('has records of a newer version of the app'))
     expectEqual(`the loop of ${person.id}`, device.loopError ?? device.followed, seen);
   return queries.flatMap(({ question, ...stores }) => {
     const all = answerTo(question, release, seen);
