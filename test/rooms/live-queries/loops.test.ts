@@ -131,7 +131,7 @@ describe('a loop under a view', () => {
     expect([await told.news(), await untold.news()]).toEqual([['-k2'], ['-k2']]);
   });
 
-  it('of an earlier release goes on behind its position, and gets no row twice', async () => {
+  it('of an earlier release gets no row twice, and a tombstone for each of its own that has left', async () => {
     const { desk } = await start(4);
     let after: Loop['position'];
     const comeBack = async (): Promise<unknown[]> => {
@@ -144,7 +144,7 @@ describe('a loop under a view', () => {
       wire.connection.destroy();
       return [
         ...wire.all('reset').map(({ type }) => type),
-        ...wire.records(id).map((it) => it.key),
+        ...wire.records(id).map(({ key, value }) => (value ? key : `-${key}`)),
       ];
     };
     expect(await comeBack()).toEqual(['k0', 'k2']);
@@ -152,7 +152,15 @@ describe('a loop under a view', () => {
     expect(await comeBack()).toEqual([]);
     await desk.put('tickets', 'k0', null);
     await desk.put('tickets', 'new', { n: 9, owner: 'ann' });
-    expect(await comeBack()).toEqual(['new']);
+    await desk.put('tickets', 'k2', { n: 2, owner: 'bob' });
+    await desk.put('tickets', 'k3', { n: 30, owner: 'bob' });
+    const before = after;
+    expect(await comeBack()).toEqual(['-k0', 'new', '-k2']);
+    // These messages were lost.
+    after = before;
+    expect(await comeBack()).toEqual(['-k0', 'new', '-k2']);
+    await desk.put('tickets', 'k2', { n: 20, owner: 'bob' });
+    expect(await comeBack()).toEqual([]);
   });
 
   it.each(seeds(1))('keeps a right copy whatever happens (seed %i)', async (seed) => {
