@@ -72,6 +72,8 @@ type Shown = 'nothing' | 'copy' | 'exposed';
 
 interface Start extends QueryWishes {
   readonly after?: Position | undefined;
+  /** As in `follow`. */
+  readonly awayMs?: number | undefined;
   readonly saved?: SavedAnswer;
   /** Called at each moment at which the page has been sent everything. It may end the query. */
   readonly onCaughtUp?: () => void;
@@ -117,6 +119,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     this.isResumed = saved !== undefined;
     this.#query = query;
     this.#sender = new QuerySender(parts, { changes, differs, views, lists }, query, saved);
+    this.#sender.awayMs = start.awayMs;
     this.#hiddenNotice = hiddenNotice;
     if (isViewed && views && lists)
       this.#audit = new CopyAudit(parts, selection!, hiddenNotice, this);
