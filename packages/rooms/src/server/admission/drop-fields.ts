@@ -112,7 +112,7 @@ export function* dropUnknownFields(topic: object, search: Search): Trials<Droppe
 }
 
 /** Whether `value` is as `seen`, except where a second run of the schema differs, too, as a random default does. */
-function agrees(value: unknown, seen: unknown, again: unknown): boolean {
+export function agrees(value: unknown, seen: unknown, again: unknown): boolean {
   if (isSameValue(seen, again)) return isSameValue(value, seen);
   const names = typeof seen === 'object' && seen !== null ? Object.keys(seen) : [];
   return names.every((name) =>

@@ -4,9 +4,15 @@
  */
 import { fieldOf, isSameValue, type Fields } from '@odradek/client/same-value';
 import type { AnyTopic } from '../../app/rules.ts';
-import type { Choice } from './hidden-names.ts';
+import { outcomeOf } from '../../queries/schema-parts.ts';
 import { inputOf, trySchema, type KnownPart } from './known-row.ts';
-import { listedFields } from './schema-fields.ts';
+import { convertsRows, listedFields } from './schema-fields.ts';
+
+/** What a view has returned, other than true and false. */
+export interface Choice {
+  readonly kind: 'only' | 'except';
+  readonly names: readonly string[];
+}
 
 /** Values that are put into a hidden field, to see which fields of the output follow it. */
 const SAMPLES = [7, '7', true, false, '2001-02-03T04:05:06.000Z', [7], ['7']];
@@ -37,6 +43,18 @@ export function filledFields(
   const hidden = kind === 'except' ? names : [...(listed?.keys() ?? filled)].filter(isHidden);
   const following = hidden.flatMap((name) => trial.followers(name, computed));
   return [...new Set([...filled, ...following])].toSorted();
+}
+
+/** By topic, the names that its schema has been seen to compute from an optional field. */
+const computedByTopic = /*@__PURE__*/ new WeakMap<AnyTopic, Set<string>>();
+
+/** Whether the schema's output would have the field `name` if the row had one more of the optional fields. */
+export function mayCompute(topic: AnyTopic, row: KnownPart, name: string): boolean {
+  if (!convertsRows(topic)) return false;
+  const computed = computedByTopic.get(topic) ?? new Set<string>();
+  computedByTopic.set(topic, computed);
+  if (!computed.has(name) && new Trial(topic, row).mayAdd(name)) computed.add(name);
+  return computed.has(name);
 }
 
 /** Runs the schema on the shown row with one more field. */
@@ -73,6 +91,34 @@ class Trial {
       return changed.filter((name) => !this.#differs(again, name));
     }
     return [];
+  }
+
+  /** Whether a value in one of the other fields that the row lacks gives the output a field of this name. */
+  mayAdd(name: string): boolean {
+    return this.#missingFields().some((missing) => {
+      const samples = listedFields(this.#topic)?.get(missing)?.enum?.slice(0, 1) ?? [
+        ...SAMPLES,
+        {},
+      ];
+      const adds = (sample: unknown): boolean =>
+        Object.hasOwn(this.#outputWith({ [missing]: sample }) ?? {}, name);
+      return missing !== name && samples.some(adds);
+    });
+  }
+
+  /** The fields that the schema looks for in the row, and does not find. */
+  #missingFields(): string[] {
+    const missing = new Set<string>();
+    const note = (row: object, name: string | symbol): boolean => {
+      if (typeof name === 'string' && !(name in row)) missing.add(name);
+      return name in row;
+    };
+    const watched = new Proxy(inputOf(this.#topic, this.#shown.bytes) as object, {
+      has: note,
+      get: (row, name): unknown => (note(row, name) ? Reflect.get(row, name) : undefined),
+    });
+    outcomeOf(this.#topic.value.schema, watched);
+    return [...missing];
   }
 
   #outputWith(fields: Fields): Fields | undefined {

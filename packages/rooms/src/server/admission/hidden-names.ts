@@ -1,15 +1,13 @@
 /** Works out which fields of a row a view's `only` or `except` hides. */
 import { isPlainObject } from '@odradek/client/same-value';
+import { versionOf } from '@odradek/client/versions';
 import type { AnyTopic } from '../../app/rules.ts';
+import { mayCompute, type Choice } from './filled-fields.ts';
 import { inputOf, trySchema, type KnownRow } from './known-row.ts';
-import { copiesOf, mayBeMoved, trailOf, type Trail } from './migrated-names.ts';
-import { declaresField, lacksField } from './schema-fields.ts';
-
-/** What a view has returned, other than true and false. */
-export interface Choice {
-  readonly kind: 'only' | 'except';
-  readonly names: readonly string[];
-}
+import { mayBeMoved, namesAt, trailOf, versionsWithFunctions } from './migrated-names.ts';
+import type { Trail } from './migrated-names.ts';
+import { MigrationTrial } from './migration-trials.ts';
+import { convertsRows, declaresField, lacksField } from './schema-fields.ts';
 
 /** A name in `except` that does not tell which field it means. */
 export class UnknownField extends RangeError {}
@@ -33,7 +31,8 @@ export function choiceOf(verdict: unknown): Choice {
  * The names of `only` that are shown. If a migration has given a name to another field, the view may still mean the
  * earlier one. It is known to mean the new one if it also lists the earlier field under its present name.
  */
-export function shownNames(topic: AnyTopic, names: readonly string[]): string[] {
+export function shownNames(topic: AnyTopic, row: KnownRow, names: readonly string[]): string[] {
+  checkShownValues(topic, row, names);
   return names.filter((name) => {
     const { isReused, successors } = trailOf(topic, name);
     return !isReused || (successors.length > 0 && successors.every((it) => names.includes(it)));
@@ -47,10 +46,11 @@ export function hiddenNames(
   stored: readonly string[],
   names: readonly string[],
 ): string[] {
+  checkCopies(topic, row, stored, names);
   return names.flatMap((name) => {
     const trail = trailOf(topic, name);
     if (!stored.includes(name)) checkSpelling(topic, row, stored, name, trail);
-    if (trail.hasFunction && isMoved(topic, row, stored, names, name, trail))
+    if (trail.hasFunction && isMoved(topic, row, stored, name, trail))
       throw new MovedField(`a migration of ${topic.name} may have moved ${name}`);
     if (trail.successors.length === 0) return name;
     // If a new field has taken the name, the view may mean either. But no view can mean a field that the schema requires.
@@ -60,21 +60,20 @@ export function hiddenNames(
 }
 
 /**
- * A name that only the schema's output has may stand for any stored field that the output lacks, because the schema may
- * have renamed that. Returns those fields.
+ * Whether one of the names of `except` is only in the schema's output. It may then stand for any field that the output
+ * lacks, because the schema may have renamed that. The answer is the same whether or not this row has the hidden field.
  */
-export function possibleSources(
+export function namesComputedField(
   topic: AnyTopic,
   row: KnownRow,
   stored: readonly string[],
   names: readonly string[],
-): string[] {
-  const output = Object(row.output) as Record<string, unknown>;
+): boolean {
   const isOnlyInOutput = (name: string): boolean =>
-    output[name] !== undefined &&
     !stored.includes(name) &&
-    !declaresField(topic, name, row.bytes, stored);
-  return names.some(isOnlyInOutput) ? stored.filter((name) => !(name in output)) : [];
+    !declaresField(topic, name, row.bytes, stored) &&
+    (name in Object(row.output) || mayCompute(topic, row, name));
+  return convertsRows(topic) && names.some(isOnlyInOutput);
 }
 
 /** For a name that is not among the row's known fields. Throws unless the field is optional, renamed or retired. */
@@ -88,34 +87,88 @@ function checkSpelling(
   if (name in Object(row.output) || trail.isMigrated) return;
   if (!lacksField(topic, name, row.bytes, stored)) return;
   if (hasField(topic, row.whole, [name]) || hasField(topic, row.record.value!, [name])) return;
+  if (mayCompute(topic, row, name)) return;
   throw new UnknownField(`${name} is no top-level field of ${topic.name}`);
 }
 
-/** Whether the function of a migration may have put the field `name` where the view, with all its `names`, shows it. */
-function isMoved(
+/** Whether the schema still has a field of `except`. The view is then taken to be up to date for rows of later versions. */
+function isCurrent(
   topic: AnyTopic,
   row: KnownRow,
   stored: readonly string[],
-  names: readonly string[],
   name: string,
   trail: Trail,
 ): boolean {
   const present = [name, ...trail.successors];
-  const isThere = hasField(topic, row.whole, present);
-  // The view of a field that the schema still has is up to date, unless this very row has lost the field.
-  const isCurrent =
+  return (
     present.some((it) => declaresField(topic, it, row.bytes, stored)) ||
-    (!isThere && name in Object(row.output));
-  if (isCurrent) {
-    const earlier = [name, ...trail.steps.flatMap((step) => step.names)];
-    const isLost = !isThere && hasField(topic, row.record.value!, earlier);
-    return isLost && mayBeMoved(topic, row.record, trail);
-  }
-  if (!isThere && mayBeMoved(topic, row.record, trail)) return true;
-  const isShown = (copy: string): boolean =>
-    ![copy, ...trailOf(topic, copy).successors].some((it) => names.includes(it));
-  return copiesOf(topic, row.record, trail).some(isShown);
+    (name in Object(row.output) && !hasField(topic, row.whole, present))
+  );
 }
+
+/** Whether the row lacks the field `name`, and the function of a migration may have taken it to another place. */
+function isMoved(
+  topic: AnyTopic,
+  row: KnownRow,
+  stored: readonly string[],
+  name: string,
+  trail: Trail,
+): boolean {
+  if (hasField(topic, row.whole, [name, ...trail.successors])) return false;
+  const earlier = [name, ...trail.steps.flatMap((step) => step.names)];
+  const isSuspect =
+    !isCurrent(topic, row, stored, name, trail) || hasField(topic, row.record.value!, earlier);
+  return isSuspect && mayBeMoved(topic, row.record, trail);
+}
+
+/** Throws if the function of a migration computes a field that is shown from one of the `names` of `except`. */
+function checkCopies(
+  topic: AnyTopic,
+  row: KnownRow,
+  stored: readonly string[],
+  names: readonly string[],
+): void {
+  for (const version of versionsWithFunctions(topic)) {
+    const isReal = versionOf(row.record) < version;
+    const hidden = names.flatMap((name) => {
+      const trail = trailOf(topic, name);
+      return isReal || !isCurrent(topic, row, stored, name, trail) ? namesAt(trail, version) : [];
+    });
+    if (hidden.length === 0) continue;
+    const trial = new MigrationTrial(topic, row.record, version);
+    const moved = isReal ? [] : hidden.flatMap((name) => trial.destinationsOf(name));
+    const copies = [...trial.dependentFields(hidden), ...moved];
+    const shown = copies.find((copy) => !isAmong(topic, copy, names));
+    if (shown !== undefined)
+      throw new MovedField(`a migration of ${topic.name} computes ${shown} from a hidden field`);
+  }
+}
+
+/**
+ * Throws if the function of a migration puts a field that `only` does not list into one that it lists. A field that the
+ * migration brings is exempt: a view that names it was written for that migration.
+ */
+function checkShownValues(topic: AnyTopic, row: KnownRow, names: readonly string[]): void {
+  for (const version of versionsWithFunctions(topic)) {
+    if (versionOf(row.record) >= version) continue;
+    const trial = new MigrationTrial(topic, row.record, version);
+    const isOlder = (name: string): boolean =>
+      Object.hasOwn(trial.row, name) || trial.dependentFields([name]).length > 0;
+    const changed = trial.changedFields().filter((it) => isAmong(topic, it, names) && isOlder(it));
+    if (changed.length === 0) continue;
+    const listed = names.flatMap((name) => namesAt(trailOf(topic, name), version));
+    const hidden = Object.keys(trial.row).filter(
+      (name) => !listed.includes(name) && !isAmong(topic, name, names),
+    );
+    const shown = trial.dependentFields(hidden).find((name) => changed.includes(name));
+    if (shown !== undefined)
+      throw new MovedField(`a migration of ${topic.name} computes ${shown} from a hidden field`);
+  }
+}
+
+/** Whether a view has this field among its `names`, perhaps as a later migration has renamed it. */
+const isAmong = (topic: AnyTopic, field: string, names: readonly string[]): boolean =>
+  [field, ...trailOf(topic, field).successors].some((it) => names.includes(it));
 
 function hasField(topic: AnyTopic, bytes: Uint8Array, names: readonly string[]): boolean {
   const input = inputOf(topic, bytes);

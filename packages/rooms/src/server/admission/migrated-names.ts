@@ -1,5 +1,5 @@
 /** Follows the name of a field through a topic's migrations. A view does not say which version its names are of. */
-import { fieldOf, isPlainObject, isSameValue, type Fields } from '@odradek/client/same-value';
+import { fieldOf, isPlainObject, type Fields } from '@odradek/client/same-value';
 import { changesTo, lifted, versionOf, withChanges } from '@odradek/client/versions';
 import type { FieldChanges, Valued } from '@odradek/client/versions';
 import type { AnyTopic } from '../../app/rules.ts';
@@ -54,18 +54,17 @@ export function mayBeMoved(topic: AnyTopic, record: Valued, trail: Trail): boole
   return trialsOf(topic, record, trail).some((trial) => !leavesInPlace(trial));
 }
 
-/** The fields that the function of a migration is seen to compute from this one. */
-export function copiesOf(topic: AnyTopic, record: Valued, trail: Trail): string[] {
-  return trialsOf(topic, record, trail).flatMap((trial) => {
-    const [first, ...others] = [undefined, ...SAMPLES]
-      .map((it) => resultWith(trial, it))
-      .filter((it) => it !== undefined);
-    const differing = others.flatMap((other) =>
-      Object.keys({ ...first, ...other }).filter((it) => !isSameValue(first![it], other[it])),
-    );
-    return differing.filter((it) => it !== trial.name);
-  });
+/** The versions whose migrations have a function that gets whole rows. */
+export function versionsWithFunctions(topic: AnyTopic): number[] {
+  const versions: number[] = [];
+  for (let version = 2; version <= (topic.version ?? 1); version++)
+    if (getsRows(changesTo(topic, version))) versions.push(version);
+  return versions;
 }
+
+/** The names that the fields of a trail have when the function of the migration to `version` gets them. */
+export const namesAt = ({ steps }: Trail, version: number): readonly string[] =>
+  steps[version - 2]!.names;
 
 /** One migration with a function, and the name that the field has in it. */
 interface Trial {
@@ -82,21 +81,6 @@ function trialsOf(topic: AnyTopic, record: Valued, { steps }: Trail): Trial[] {
     const bytes = lifted(topic, record, Math.max(version - 1, versionOf(record))).value!;
     return names.map((name) => ({ changes, name, rowOf: () => inputOf(topic, bytes) }));
   });
-}
-
-/** Runs the migration with a sample in the field, or else with the row's own value. Undefined if it fails. */
-function resultWith({ changes, name, rowOf }: Trial, sample: unknown): Fields | undefined {
-  const { rename = {}, convert = {}, add = {}, remove = [], value: migrate } = changes;
-  try {
-    const row = withChanges(rowOf(), { rename, convert }) as Record<string, unknown>;
-    for (const added of Object.keys(add)) if (added !== name) delete row[added];
-    if (sample !== undefined) row[name] = sample;
-    const changed = withChanges(row, { remove }, add);
-    const result = migrate ? migrate(changed) : changed;
-    return isPlainObject(result) ? result : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 const isFunction = (value: unknown): value is (object: Fields) => unknown =>

@@ -3,6 +3,7 @@ import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import type { AnyTopic, App } from '../../app/rules.ts';
 import { topicOrTable } from '../../app/tables.ts';
 import { jsonSchemaOf, type JsonSchema } from '../../queries/field-types.ts';
+import { partOfSchema, type Schema, type SchemaPart } from '../../queries/schema-parts.ts';
 import { PROBE, showsProbe, type Path } from './hidden-fields.ts';
 
 const PROBED_MAX = 256;
@@ -15,6 +16,7 @@ interface Known {
   readonly root: JsonSchema | undefined;
   /** The top-level fields that it names, also if it takes others. Undefined if it names none. */
   readonly listed: ReadonlyMap<string, JsonSchema> | undefined;
+  readonly convertsRows: boolean;
   /** What it does with a field, by its name and the other fields of the row. */
   readonly probed: Map<string, Reaction>;
 }
@@ -31,10 +33,36 @@ function knownOf(topic: AnyTopic): Known {
     const members = root ? membersOf(root, root) : [];
     const fields = members.flatMap(({ properties = {} }) => Object.entries(properties));
     const listed = fields.length > 0 ? new Map(fields) : undefined;
-    known = { declared: root && namesIn(root), root, listed, probed: new Map() };
+    const { schema } = topic.value;
+    const converts = schema !== undefined && hasConversion(schema);
+    const declared = root && namesIn(root);
+    known = { declared, root, listed, convertsRows: converts, probed: new Map() };
     knownByTopic.set(topic, known);
   }
   return known;
+}
+
+/** Whether the schema may convert a row as a whole, so that one field of its output can depend on another of its input. */
+export const convertsRows = (topic: AnyTopic): boolean => knownOf(topic).convertsRows;
+
+function hasConversion(root: Schema): boolean {
+  const all = new Set([root]);
+  for (const schema of all) {
+    const part = partOrConversion(schema);
+    if (part.kind === 'conversion' || all.size > PROBED_MAX) return true;
+    if (part.kind === 'default') all.add(part.inner);
+    if (part.kind === 'group') for (const member of part.members) all.add(member);
+  }
+  return false;
+}
+
+function partOrConversion(schema: Schema): SchemaPart {
+  try {
+    return partOfSchema(schema);
+  } catch {
+    // An app may wrap a schema, so that it has the name of a library without its insides.
+    return { kind: 'conversion' };
+  }
 }
 
 const membersBySchema = /*@__PURE__*/ new WeakMap<JsonSchema, JsonSchema[]>();

@@ -195,6 +195,53 @@ describe.each([
     expect(seen('{"id":1,"cents":200}')).toStrictEqual({ id: 1 });
   });
 
+  it.each<[string, z.ZodType]>([
+    ['does not declare', Order],
+    ['declares', Order.extend({ total: z.number().optional(), isPriced: z.boolean().optional() })],
+  ])('a stored value from a hidden field is not sent if the schema %s it', (_name, input) => {
+    const schema = (input as typeof Order).transform((it) => ({
+      ...it,
+      total: (it.price ?? 0) * 2,
+      isPriced: it.price !== undefined,
+    }));
+    const { text } = start(() => ({ except: ['price'] }), as(schema));
+    expect(text('{"id":1,"price":21,"total":42,"isPriced":true}')).toBe('{"id":1}');
+    expect(text('{"id":1,"total":0,"isPriced":false}')).toBe('{"id":1}');
+  });
+
+  it('a stored value from a hidden field is not sent within a list, or in a required field', () => {
+    const schema = Order.extend({ items: z.array(Item), total: z.number() }).transform((it) => ({
+      ...it,
+      items: it.items.map((item) => ({ ...item, share: it.price ?? 0 })),
+      total: it.price ?? 0,
+    }));
+    const { text } = start(() => ({ except: ['price'] }), as(schema));
+    expect(text('{"id":1,"price":21,"items":[{"id":2,"share":21}],"total":21}')).toBe(
+      '{"id":1,"items":[{"id":2}],"total":0}',
+    );
+  });
+
+  it('a field that the schema converts with a hidden one keeps its input', () => {
+    const schema = Order.transform((it) => ({ ...it, id: it.id * (it.price ?? 2) }));
+    const { text } = start(() => ({ except: ['price'] }), as(schema));
+    expect(text('{"id":1,"price":21}')).toBe('{"id":1}');
+  });
+
+  it.each<[string, (price: number | undefined) => object]>([
+    ['undefined', (euros) => ({ euros })],
+    ['absent', (euros) => (euros === undefined ? {} : { euros })],
+  ])('rows look the same with and without a renamed hidden field that is %s', (_name, rename) => {
+    const schema = Order.extend({ old_note: z.string().optional() }).transform((it) => ({
+      id: it.id,
+      note: it.old_note,
+      ...rename(it.price),
+    }));
+    const { text } = start(() => ({ except: ['euros'] }), as(schema));
+    expect(text('{"id":1,"old_note":"a"}')).toBe('{"id":1}');
+    expect(text('{"id":1,"old_note":"a","price":2}')).toBe('{"id":1}');
+    expect(start(() => ({ except: ['euro'] }), as(schema)).text('{"id":1}')).toBeUndefined();
+  });
+
   it('a retired name in `except` works for the rows that have the field', () => {
     const { text } = start(() => ({ except: ['salary'] }), as(Order));
     expect(text('{"id":1,"salary":5}')).toBe('{"id":1}');
@@ -294,6 +341,64 @@ describe('the names of a view after migrations', () => {
       expect(warn.mock.calls[0]![0]).toContain('may have moved');
       expect(text('{"id":1,"cost":2}', 2)).toBeUndefined();
     }
+  });
+
+  const Wide = Cost.extend({ price: z.number().optional(), band: z.unknown().optional() });
+
+  it.each<[string, Migration]>([
+    ['copies it', (row) => ({ ...row, cost: row.price })],
+    ['compares it', (row) => ({ ...row, band: row.price > 1000 ? 'high' : 'low' })],
+    ['tells whether it is there', { add: { band: (row) => 'price' in row } }],
+    ['changes another field', (row) => ({ ...row, id: row.id + (row.price ?? 0) })],
+    ['moves a high one', (row) => (row.price > 1000 ? { id: row.id, cost: row.price } : row)],
+  ])('hide old rows with any value if the schema has the field, and a function %s', (_, change) => {
+    const { text, warn } = start(hidePrice, Wide, change);
+    for (const row of ['{"id":1,"price":5000}', '{"id":1,"price":2}', '{"id":1}'])
+      expect(text(row)).toBeUndefined();
+    expect(warn.mock.calls[0]![0]).toContain('may have moved');
+  });
+
+  it.each<[string, Migration]>([
+    ['moves just this value', (row) => (row.price === 41 ? { id: 1, cost: row.price } : row)],
+    ['takes no other value', (row) => ({ ...row, band: { 41: 'a' }[row.price as 41].length })],
+  ])('hide the row if a function %s', (_, migration) => {
+    for (const schema of [Wide, NO_SCHEMA])
+      expect(start(hidePrice, schema, migration).text('{"id":1,"price":41}')).toBeUndefined();
+  });
+
+  it('hide a later row with a value that a function would have moved', () => {
+    const { text } = start(hidePrice, NO_SCHEMA, (row) =>
+      row.price === 41 ? { id: row.id, cost: row.price } : row,
+    );
+    expect(text('{"id":1,"cost":41}', 2)).toBeUndefined();
+  });
+
+  it('hide the row if a function takes either of two hidden fields', () => {
+    const view = () => ({ except: ['price', 'cost'] });
+    const { text } = start(view, Wide, (row) => ({ ...row, band: row.price || row.cost }));
+    expect(text('{"id":1,"price":5,"cost":5}')).toBeUndefined();
+  });
+
+  it('show the row if a function converts the field in its place, and adds others', () => {
+    let ids = 0;
+    const migration: Migration = (row) => ({ id: ++ids, price: +row.price.toFixed(), band: 'a' });
+    const { text } = start(hidePrice, Wide, migration);
+    expect(text('{"id":1,"price":2.5}')).toBe('{"id":1,"band":"a"}');
+  });
+
+  it('hide the row if a function gives a name in `only` to a field that is not listed', () => {
+    const swap: Migration = ({ title, secret }) => ({ name: title, title: secret });
+    const stale = start(() => ({ only: ['title'] }), NO_SCHEMA, swap);
+    for (const row of ['{"title":"a","secret":"b"}', '{"secret":"b"}'])
+      expect(stale.text(row)).toBeUndefined();
+    const present = start(() => ({ only: ['title', 'secret'] }), NO_SCHEMA, swap);
+    expect(present.text('{"title":"a","secret":"b"}')).toBe('{"title":"b"}');
+  });
+
+  it('show a new field in `only`, whatever a function has computed it from', () => {
+    const join: Migration = ({ first, last }) => ({ name: `${first} ${last}` });
+    const { text } = start(() => ({ only: ['name'] }), NO_SCHEMA, join);
+    expect(text('{"first":"a","last":"b"}')).toBe('{"name":"a b"}');
   });
 
   it('show the row if a function leaves the field alone, or its copy is hidden, too', () => {

@@ -12,15 +12,15 @@ import { fieldsOf, joinFields } from '../../records/patch.ts';
 import { beginCollecting, endCollecting } from '../../refusals/ledger.ts';
 import { textHeader, type LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
-import { filledFields } from './filled-fields.ts';
+import { withoutComputedValues } from './computed-values.ts';
+import { filledFields, type Choice } from './filled-fields.ts';
 import {
   MovedField,
   UnknownField,
   choiceOf,
   hiddenNames,
-  possibleSources,
+  namesComputedField,
   shownNames,
-  type Choice,
 } from './hidden-names.ts';
 import { atOnce, isAllKnown, knownRowOf, outputOf, type KnownRow } from './known-row.ts';
 import { parentForRule } from './parent-fields.ts';
@@ -34,7 +34,7 @@ const UNFIT = 'a row is hidden from all users, because its view cannot read it';
 const FAILED = 'a view has failed, so the row is hidden';
 const UNKNOWN = 'a view names a field that rows cannot have, so the whole row is hidden';
 const MOVED =
-  'a view hides a field that the function of a migration may have moved, so the whole row is hidden: give `except` the present names';
+  'a view hides a field that the function of a migration may have moved, so the whole row is hidden: give `except` the new field too, or `only` the field that it comes from';
 const REUSED =
   'a view shows a name that a migration has given to another field, so that field is hidden: list the earlier field too, or use `except`';
 const REQUIRED =
@@ -47,6 +47,8 @@ export interface Sight {
   readonly shown: LogRecord;
   /** Also for a field that the row lacks. Undefined if the user sees all fields that the app knows. */
   readonly hides?: (field: string) => boolean;
+  /** Whether each field is hidden that the schema's output lacks. `hides` knows only those that this row has. */
+  readonly hidesRenamed?: boolean;
   readonly row: KnownRow;
 }
 
@@ -183,17 +185,23 @@ function partialSight(topic: AnyTopic, record: LogRecord, row: KnownRow, given: 
   const stored = fields.map(([name]) => name);
   const { kind } = given;
   const names =
-    kind === 'only' ? shownNames(topic, given.names) : hiddenNames(topic, row, stored, given.names);
-  const sources = kind === 'only' ? [] : possibleSources(topic, row, stored, names);
+    kind === 'only'
+      ? shownNames(topic, row, given.names)
+      : hiddenNames(topic, row, stored, given.names);
+  const hidesRenamed = kind === 'except' && namesComputedField(topic, row, stored, names);
+  const sources = hidesRenamed ? stored.filter((name) => !(name in Object(row.output))) : [];
   const hides = (field: string): boolean =>
     kind === 'only' ? !names.includes(field) : names.includes(field) || sources.includes(field);
   const kept = fields.filter(([name]) => !hides(name));
-  const bytes = joinFields(kept);
-  const output = kept.length < fields.length ? outputWithout(topic, bytes) : row.output;
-  const keptNames = kept.map(([name]) => name);
+  const cut = joinFields(kept);
+  const output = kept.length < fields.length ? outputWithout(topic, cut) : row.output;
+  const bytes = withoutComputedValues(topic, { bytes: cut, output }, row.output);
+  const keptNames = bytes === cut ? kept.map(([name]) => name) : [...fieldsOf(bytes).keys()];
   const filled = filledFields(topic, { bytes, output }, keptNames, { kind, names });
   const shown = shownAs(topic, record, bytes, filled, []);
-  return kind === 'except' && names.length === 0 ? { shown, row } : { shown, hides, row };
+  return kind === 'except' && names.length === 0
+    ? { shown, row }
+    : { shown, hides, hidesRenamed, row };
 }
 
 class RequiredField extends RangeError {}
