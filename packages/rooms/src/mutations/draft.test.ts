@@ -182,6 +182,10 @@ describe('a mutation', () => {
         ['a', null],
         ['b', null],
       ]),
+      removals: new Map([
+        ['a', 'row'],
+        ['b', 'row'],
+      ]),
     });
   });
 
@@ -192,7 +196,7 @@ describe('a mutation', () => {
     void late();
     void late();
     expect([await verdict, lateUses.length]).toEqual([
-      { changes: new Map(), tables: new Map([['', cards]]) },
+      { changes: new Map(), removals: new Map(), tables: new Map([['', cards]]) },
       1,
     ]);
   });

@@ -19,6 +19,7 @@ const REASON_LENGTH_MAX = 1000;
 export interface Drafted {
   /** By stored key, each in its table's version. Null deletes a row. */
   readonly changes: ReadonlyMap<string, Uint8Array | null>;
+  readonly removals: Run['removals'];
   /** The descriptions that have encoded them, by the name of the table. */
   readonly tables: ReadonlyMap<string, Mutation['topic']>;
   readonly result: unknown;
@@ -105,8 +106,9 @@ async function runOnce(
   const pace = host && context.isServer ? pacing(host.clock, host.timeoutMs) : undefined;
   const steps = new Steps((error) => host?.onLateUse(error), pace);
   const changes: Run['changes'] = new Map();
+  const removals: Run['removals'] = new Map();
   const tables = new Map<string, Mutation['topic']>();
-  const tx = transactionOf(mutation, context, { stored, steps, changes }, tables);
+  const tx = transactionOf(mutation, context, { stored, steps, changes, removals }, tables);
   const timer = host?.clock.setTimeout(() => {
     const late = new Error(`${name} has not returned within ${host.timeoutMs} ms`);
     steps.fail(Object.assign(late, { retriable: true }));
@@ -116,7 +118,7 @@ async function runOnce(
     return await steps.run(async () => {
       try {
         const result: unknown = await run(tx, args);
-        return (own = refusalIn(result)) ?? { changes, tables, result };
+        return (own = refusalIn(result)) ?? { changes, removals, tables, result };
       } catch (cause) {
         return (own = failureOf(name, cause));
       }

@@ -36,6 +36,8 @@ export interface Run {
   readonly stored: StoredRows;
   readonly steps: Steps;
   readonly changes: Map<string, Uint8Array | null>;
+  /** By stored key, the fields that an `update` has removed, or 'row' after a `delete`. */
+  readonly removals: Map<string, readonly string[] | 'row'>;
 }
 
 /** `cause` is what `StoredRows` has thrown. */
@@ -43,6 +45,9 @@ export class ReadFailed extends Error {}
 
 const refusal = (errorName: RefusalName, reason: string): RoomError =>
   new RoomError({ errorName, reason });
+
+const removedIn = (fields: object): string[] =>
+  Object.entries(fields).flatMap(([name, value]) => (value === undefined ? name : []));
 
 async function reading<T>(read: () => T | Promise<T>): Promise<T> {
   try {
@@ -84,7 +89,7 @@ class ShownCodec extends RowCodec {
 
 export function draftOf(
   table: Mutation['topic'],
-  { stored, steps, changes }: Run,
+  { stored, steps, changes, removals }: Run,
 ): TableTransaction<unknown> {
   const [, name] = splitName(table.name);
   const codec = new ShownCodec(table);
@@ -164,15 +169,19 @@ export function draftOf(
     const row = await bytesOf(key);
     if (row === null) throw refusal('RowMissing', 'the row does not exist any more');
     change(key, await codec.encode(key, fields, (input) => merged(row, input)));
+    const earlier = removals.get(key) ?? [];
+    if (earlier !== 'row') removals.set(key, [...new Set([...earlier, ...removedIn(fields)])]);
+  }
+
+  async function remove(key: string): Promise<void> {
+    change(key, null);
+    removals.set(key, 'row');
   }
 
   async function merged(row: Uint8Array, fields: object): Promise<Uint8Array> {
     let bytes: Uint8Array;
     try {
-      const removed = Object.entries(fields).flatMap(([field, it]) =>
-        it === undefined ? field : [],
-      );
-      bytes = applyPatch(row, serdes.json.serialize(fields), removed);
+      bytes = applyPatch(row, serdes.json.serialize(fields), removedIn(fields));
     } catch (error) {
       throw refusal('InvalidRecord', `the fields cannot be merged: ${messageOf(error)}`);
     }
@@ -191,6 +200,6 @@ export function draftOf(
     count: (options) => steps.add('count', () => count(options)),
     set: (key, value) => steps.add('write', () => set(checked(key), value)),
     update: (key, fields) => steps.add('write', () => update(checked(key), fields)),
-    delete: (key) => steps.add('write', async () => change(checked(key), null)),
+    delete: (key) => steps.add('write', async () => remove(checked(key))),
   };
 }

@@ -24,11 +24,12 @@ export async function validateUnderView(
   origin: Origin,
   table: AnyTopic,
   write: Candidate,
-  { shown, hides, row }: Sight,
+  sight: Sight,
 ): Promise<Validated | Refused> {
+  const { hides, row } = sight;
   const validateAgainst = (before: Valued) =>
     hides
-      ? validateKeepingHidden(origin, table, write, before, { shown, hides })
+      ? validateKeepingHidden(origin, table, write, before, { ...sight, hides })
       : validateWellFormed(WRITERS.user, origin, table, write, before);
   if (row.bytes === row.whole || write.value === null) return validateAgainst(row.record);
   const unknown = new UnknownFields(origin, table, row);
@@ -42,7 +43,7 @@ export async function validateUnderView(
 }
 
 /** The unknown fields of one stored row. */
-class UnknownFields {
+export class UnknownFields {
   readonly #origin: Origin;
   readonly #table: AnyTopic;
   readonly #row: KnownRow;

@@ -1,5 +1,5 @@
 /** Takes the rows that a mutation has changed through the gate. */
-import { versionOf, withVersion } from '@odradek/client/versions';
+import { versionOf, withVersion, type Valued } from '@odradek/client/versions';
 import { describeExcess } from '@odradek/ports/errors';
 import { utf8Length } from '@odradek/protocol/core';
 import { tableOf } from '../../../app/tables.ts';
@@ -7,9 +7,10 @@ import type { Drafted } from '../../../mutations/draft.ts';
 import { tableOfKey } from '../../../queries/tables.ts';
 import type { GroupMember } from '../../log/writes/record-group.ts';
 import type { Refused } from '../../log/writes/write.ts';
-import { validate, type Origin } from '../gate.ts';
+import { isNewer, validate, type Origin } from '../gate.ts';
 import { refused } from '../validate-form.ts';
 import { WRITERS } from '../writers.ts';
+import { withUnknownFieldsOf } from './keep-unknown-rows.ts';
 import type { ReadRows } from './read-rows.ts';
 
 export interface ChangedRow extends Pick<GroupMember, 'value' | 'version'> {
@@ -21,18 +22,20 @@ export async function validateRows(
   origin: Origin,
   topic: string,
   room: string,
-  { changes, tables }: Drafted,
+  { changes, removals, tables }: Drafted,
   read: ReadRows,
 ): Promise<ChangedRow[] | Refused> {
   const { app } = origin.services;
   const { limits } = app;
   const rows: ChangedRow[] = [];
+  const views = app.rulesOf(room)?.view;
   let bytes = 0;
   for (const [key, value] of changes) {
     const table = tableOfKey(key);
     const { version = 1, value: codec } = tables.get(table)!;
     const headers = withVersion([], version);
-    const isEncoded = codec === tableOf(app, topic, table)!.value;
+    const described = tableOf(app, topic, table)!;
+    const isEncoded = codec === described.value;
     const write = { topic, room, key, value, headers, isEncoded };
     let verdict =
       value === null ? { content: write } : await validate(WRITERS.mutation, origin, write);
@@ -40,7 +43,12 @@ export async function validateRows(
     if ('content' in verdict && verdict.content.value !== value && read.includes(key))
       verdict = await validate(WRITERS.mutation, origin, write, await read.get(key));
     if ('reason' in verdict) return verdict;
-    const { content } = verdict;
+    let content: Valued = verdict.content;
+    const removed = removals.get(key) ?? [];
+    if (views?.has(described.name) && removed !== 'row' && !isNewer(described, content)) {
+      const stored = await read.get(key);
+      if (stored?.value) content = withUnknownFieldsOf(origin, described, content, stored, removed);
+    }
     bytes += utf8Length(key) + (content.value?.length ?? 0);
     if (bytes > limits.recordBytes) {
       // The rows that are not validated yet count as the mutation has written them.
