@@ -172,6 +172,8 @@ export type FromPage =
       /** As a `withdraw` that arrives together with the write. */
       isCancelled?: boolean;
       removed?: readonly string[];
+      /** The fields of a whole value that only have a default of the page's schema (records/field-paths.ts). */
+      defaults?: readonly string[];
       acceptedMs?: number;
       /** Of a lost write: its `proof`, or else the offset that it had at first. */
       origin?: string | number;

@@ -35,12 +35,14 @@ async function start(app: App, value: object) {
   const server = () => node.server!.room(ROOM);
   await world.result(server().publish('staff', { key: 'a', value }));
   const page = new ClientPage(world, 'tim');
-  const room = page.front().room(ROOM);
+  const front = page.front();
+  const room = front.room(ROOM);
   room.onRefused(() => {});
   await page.lead();
   return {
     world,
     page,
+    front,
     room,
     server,
     async deploy(next: App) {
@@ -103,8 +105,10 @@ describe('a field that the running schema lacks', () => {
     const note = verdict === true && { note: 'secret' };
     const value = { name: 'B', ...note, items: [{ n: 'y' }, { n: 'z' }] };
     expect(await outcome(room.publish(older, { key: 'a', value }))).toBe('sent');
-    // A page of the other release sends the field. To accept that write would lose the value in silence.
-    expect(await outcome(room.publish(newer, { key: 'a', value }))).toMatch(/^SchemaMismatch/);
+    expect(await outcome(room.publish(newer, { key: 'a', value }))).toBe('sent');
+    // To accept a value that the user has chosen would lose it in silence.
+    const chosen = { key: 'a', value: { ...value, salary: 1 } };
+    expect(await outcome(room.publish(newer, chosen))).toMatch(/^SchemaMismatch/);
     expect(await outcome(room.update(older, 'a', { name: 'C', salary: undefined }))).toBe('sent');
     for (const salary of [91_234, 1])
       expect(await outcome(room.update(newer, 'a', { salary }))).toMatch(/^SchemaMismatch/);
@@ -112,6 +116,31 @@ describe('a field that the running schema lacks', () => {
     expect(await outcome(room.publish('staff', other))).toMatch(/^SchemaMismatch/);
     await deploy(appOf(newer, () => true));
     expect(await stored()).toEqual({ ...row, name: 'C', items: [items[1], { n: 'z' }] });
+  });
+
+  it.each<[string, Mutation['run'], object]>([
+    ['`set`', (tx) => tx.set('a', { name: 'B', items: [{ n: 'y' }] }), { salary: 91_234 }],
+    [
+      '`update`, unless that removes it',
+      (tx) =>
+        tx.update('a', { name: 'B', note: undefined, salary: undefined, items: [{ n: 'y' }] }),
+      { salary: 0 },
+    ],
+    [
+      '`set`, unless the row was deleted',
+      (tx) => tx.delete('a').then(() => tx.set('a', { name: 'B', items: [{ n: 'y' }] })),
+      { salary: 0, items: [{ n: 'y' }] },
+    ],
+  ])("survives a mutation's %s", async (_, run, expected) => {
+    const change = mutation('change', { topic: staffOf(Known), run });
+    const { room, deploy, outcome, stored } = await start(
+      appOf(newer, () => true),
+      row,
+    );
+    await deploy(appOf(change.topic, () => true, [change]));
+    expect(await outcome(room.mutate(change))).toBe('sent');
+    await deploy(appOf(newer, () => true));
+    expect(await stored()).toEqual({ name: 'B', items: [items[1]], ...expected });
   });
 
   it('does not block a deletion', async () => {
@@ -142,6 +171,53 @@ describe('a field that the running schema lacks', () => {
     await deploy(appOf(any, () => true));
     expect(await stored()).toEqual({ kind: 'b', later: 6 });
   });
+});
+
+describe.each([z.object, z.strictObject])('a retired field with a default', (objectOf) => {
+  let ids = 0;
+  const kept = { name: z.string(), id: z.number().default(() => ++ids) };
+  const Item = z.object({ n: z.number(), isDone: z.boolean().default(false) });
+  const old = staffOf(z.object({ ...kept, rank: z.number().default(3), items: z.array(Item) }));
+  const next = staffOf(objectOf({ ...kept, items: z.array(objectOf({ n: z.number() })) }));
+  const value = { name: 'A', items: [{ n: 1 }, { n: 2 }] };
+
+  it('is left out of the writes of an old page, also of those from before the deploy', async () => {
+    const { world, page, room, server, deploy, outcome, stored } = await start(
+      appOf(next, () => true),
+      value,
+    );
+    await deploy(appOf(old, () => true));
+    const rows = room.rows(old);
+    rows.subscribe(() => {});
+    await world.until(() => rows.get('a') !== undefined);
+    page.setOffline(true);
+    const created = room.publish(old, { key: 'b', value });
+    await world.result(created);
+    const { id } = rows.get('b')!.value as { id: number };
+    await deploy(appOf(next, () => true));
+    page.setOffline(false);
+    expect(await outcome(created)).toBe('sent');
+    expect((await world.result(server().get('staff', 'b')))?.value).toEqual({ ...value, id });
+    const edited = { ...rows.get('a')!.value, name: 'B' };
+    expect(await outcome(room.publish(old, { key: 'a', value: edited }))).toBe('sent');
+    expect(await stored()).toMatchObject({ name: 'B' });
+    expect(await stored()).not.toHaveProperty('rank');
+  });
+});
+
+it('a page is outdated if it chooses a value for a retired field, but not for a misspelt one', async () => {
+  const Name = z.object({ name: z.string() });
+  const old = staffOf(Name.extend({ rank: z.number().default(3) }));
+  const { world, front, room, outcome } = await start(
+    appOf(staffOf(Name), () => true),
+    { name: 'A' },
+  );
+  expect(await outcome(room.update(old, 'a', { rnak: 1 }))).toMatch(/^SchemaMismatch/);
+  await world.wait(100);
+  expect(front.getSnapshot().outdated).toBeUndefined();
+  const write = room.publish(old, { key: 'a', value: { name: 'B', rank: 1 } });
+  expect(await outcome(write)).toMatch(/^SchemaMismatch/);
+  await world.until(() => front.getSnapshot().outdated !== undefined);
 });
 
 describe('a hidden field with a default', () => {
@@ -210,7 +286,34 @@ describe('a hidden field with a default', () => {
     const refusal = 'NotAllowed: you may not write the field "price"';
     expect(await outcome(room.publish(staff, { key: 'a', value: row }))).toBe(refusal);
     expect(await outcome(room.update(staff, 'a', { price: 0 }))).toBe(refusal);
+    for (const to of [staff, 'staff']) {
+      const write = room.publish(to, { key: 'a', value: { name: 'C', code: -7 } });
+      expect(await outcome(write)).toBe('NotAllowed: you may not write the field "code"');
+    }
     expect(await stored()).toEqual({ name: 'B', price: 90, code: -1 });
+  });
+
+  it.each([z.number().default(5), z.number().optional()])(
+    'does not block a page whose release has another default',
+    async (price) => {
+      const Name = z.object({ name: z.string() });
+      const old = staffOf(Name.extend({ price: z.number().default(0) }));
+      const app = appOf(staffOf(Name.extend({ price })), hidePrice);
+      const { room, outcome, stored } = await start(app, row);
+      for (const value of [{ name: 'B' }, { name: 'C', price: 0 }])
+        expect(await outcome(room.publish(old, { key: 'a', value }))).toBe('sent');
+      expect(await stored()).toEqual({ name: 'C', price: 90 });
+    },
+  );
+
+  it('cannot be written under its stored name if the view has the name in the output', async () => {
+    const Stored = z.object({ name: z.string(), cents: z.number().optional() });
+    const staff = staffOf(Stored.transform(({ name, cents }) => ({ name, euros: cents })));
+    const app = appOf(staff, () => ({ except: ['euros'] }));
+    const { room, outcome } = await start(app, { name: 'A' });
+    for (const cents of [1, undefined])
+      expect(await outcome(room.update(staff, 'a', { cents }))).toMatch(/^NotAllowed/);
+    expect(await outcome(room.update(staff, 'a', { name: 'B' }))).toBe('sent');
   });
 
   it('appears with its default when a recheck reveals it', async () => {

@@ -20,8 +20,9 @@ export function append(
     const next = { ...head, sequence, pending: head.pending + 1, bytes };
     if (!fits(next)) return undefined;
     head = next;
-    const { room, topic, key, timestampMs, body, removed } = write;
-    const stored = { room, topic, key, timestampMs, body, removed, sequence, outcome: undefined };
+    const { room, topic, key, timestampMs, body, removed, defaults } = write;
+    const content = { room, topic, key, timestampMs, body, removed };
+    const stored = { ...content, ...(defaults && { defaults }), sequence, outcome: undefined };
     transaction.put(WRITES, sequence, stored);
     return stored;
   });

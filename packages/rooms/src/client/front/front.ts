@@ -55,17 +55,25 @@ export class RoomFront implements Store<RoomsSnapshot> {
     });
     const publisher = new Publisher(options, mirror, wants);
     const topicOf = (name: string): AnyTopic | undefined => this.#describedTopics.get(name);
-    const refusals: Refusals = new Refusals({ clock, mirror, publisher, report, topicOf });
+    const outdated = (reason: string): void => {
+      if (this.#outdated !== undefined) return;
+      report(new RoomError({ errorName: 'PageOutdated', reason: (this.#outdated = reason) }));
+      this.#changed();
+    };
+    const refusals: Refusals = new Refusals({
+      clock,
+      mirror,
+      publisher,
+      report,
+      topicOf,
+      outdated,
+    });
     this.#context = {
       ...{ clock, storage, wants, mirror, publisher, refusals, report },
       status: () => this.#status,
       user: () => this.#status.user,
       patterns: () => this.#patterns,
-      outdated: (reason) => {
-        if (this.#outdated !== undefined) return;
-        report(new RoomError({ errorName: 'PageOutdated', reason: (this.#outdated = reason) }));
-        this.#changed();
-      },
+      outdated,
       isClosed: () => this.#status.connection === 'closed',
       topicOf: (topic) => this.#topicOf(topic as AnyTopic | string),
     };

@@ -16,6 +16,7 @@ import type { Prediction, Room, RoomMessage, RoomWrite, Rows } from '../api.ts';
 import type { CopiedRecord, NewWrite, StoredWrite } from '../storage/format.ts';
 import type { OrderedMap } from '../store/ordered-map.ts';
 import type { Below, Layer, Records } from '../store/overlay.ts';
+import { defaultsOf } from './defaults.ts';
 import type { RoomContext } from './lazy-store.ts';
 import type { Selection } from '../../queries/selection.ts';
 import { keyInTable, splitName, storedKeyOf, tableOfKey } from '../../queries/tables.ts';
@@ -62,7 +63,7 @@ export interface Predictor {
   reportFailures(layers: OrderedMap<number, Layer>): void;
 }
 
-export type Encoded = Pick<NewWrite, 'key' | 'body' | 'removed'>;
+export type Encoded = Pick<NewWrite, 'key' | 'body' | 'removed' | 'defaults'>;
 
 export type Changed = Pick<RoomMessage<unknown>, 'id' | 'offset' | 'timestampMs'>;
 
@@ -88,7 +89,8 @@ export function encodeMessage(
   }: Pick<OutgoingMessage<string, unknown>, 'key' | 'value' | 'headers'>,
 ): MaybePromise<Encoded> {
   if (key !== null) key = checkedKey(topic, key);
-  return whenKnown(toRecord(topic, { key, value, headers: given }, true), (record) => {
+  const encoding = toRecord(topic, { key, value, headers: given }, true);
+  return whenKnown(encoding, (record) => {
     const { headers = [] } = record;
     if (headers.some((it) => it.key.startsWith(RESERVED_HEADERS) && it.key !== VERSION_HEADER))
       throw new RangeError(`the names of headers cannot begin with "${RESERVED_HEADERS}"`);
@@ -97,8 +99,30 @@ export function encodeMessage(
       value: record.value ?? null,
       headers: withVersion(headers, topic.version ?? 1),
     });
-    return { key, body: body.slice(), removed: undefined };
+    const defaults = record.value
+      ? defaultsIn(topic, record.value, value, record === encoding)
+      : undefined;
+    return { key, body: body.slice(), removed: undefined, defaults };
   });
+}
+
+/**
+ * A row also says that it has no defaults, because the server then knows that the value of a hidden field is chosen. An
+ * asynchronous schema may ask a service, so it is not run again.
+ */
+function defaultsIn(
+  { value: codec, keep, isRaw }: AnyTopic,
+  bytes: Uint8Array,
+  given: unknown,
+  isSynchronous: boolean,
+): string[] | undefined {
+  const mayBeRow = keep === undefined || keep === 'latest';
+  if (codec.schema === undefined || codec.format?.serde !== 'json')
+    return mayBeRow ? [] : undefined;
+  const known = defaultsOf(codec.schema);
+  if (!mayBeRow && known.hasAny === false) return undefined;
+  const paths = known.pathsIn(bytes, isRaw ? serdes.json.deserialize(bytes) : given, isSynchronous);
+  return mayBeRow || paths.length > 0 ? paths : undefined;
 }
 
 /** The server checks the merged row with the schema. Only it knows the row that the fields are merged into. */
@@ -135,7 +159,8 @@ export function encodeChange(message: Changed, nowMs: number, edit?: Encoded): E
     { key: EDITED_HEADER, value: utf8Encode(`${nowMs}`) },
     ...headers,
   ];
-  return { key: null, body: encodeContent({ key: null, value, headers: all }), removed: undefined };
+  const body = encodeContent({ key: null, value, headers: all });
+  return { key: null, body, removed: undefined, defaults: edit?.defaults };
 }
 
 /** Returns the stored key. */

@@ -10,6 +10,7 @@ import { RoomError } from '../errors.ts';
 import type { Failure } from '../errors.ts';
 import type { StoredWrite } from '../storage/format.ts';
 import { Timer } from '../timer.ts';
+import { isFormerField } from './former-field.ts';
 import { contentOf, idOf } from './messages.ts';
 import type { AnyTopic } from './messages.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
@@ -22,6 +23,7 @@ export interface RefusalsOptions {
   /** The description with which the application has last used a topic. */
   readonly topicOf: (name: string) => AnyTopic | undefined;
   readonly report: (error: unknown) => void;
+  readonly outdated: (reason: string) => void;
 }
 
 interface Listening {
@@ -62,6 +64,7 @@ export class Refusals {
       .then(async () => {
         await this.#options.mirror.lanes.rendered(write);
         const refused = await this.#describe(write);
+        if (isFresh && refused.errorName === 'SchemaMismatch') await this.#checkRelease(refused);
         if (!this.#isKept(write)) return;
         const all = [...this.#listenings].filter(
           ({ room = write.room, id = refused.id }) => room === write.room && id === refused.id,
@@ -97,6 +100,12 @@ export class Refusals {
       ),
       record: { ...contentOf(write), timestampMs, removed },
     };
+  }
+
+  async #checkRelease({ topic, reason }: RefusedWrite): Promise<void> {
+    const { topicOf, outdated } = this.#options;
+    if (await isFormerField(topicOf(topic)?.value.schema, reason))
+      outdated(`the server's ${topic} lacks a field that this page writes: reload the page`);
   }
 
   #isKept(write: StoredWrite): boolean {

@@ -213,6 +213,7 @@ export class Outbox {
         if (write.body === undefined || write.outcome?.state !== 'sent') continue;
         if (!isCovered(write)) continue;
         const receipt = { ...write, key: null, body: undefined, removed: undefined };
+        delete receipt.defaults;
         writes.set(write.sequence, receipt);
         if (writes === this.receipts) stripped.push(receipt);
       }
@@ -280,12 +281,14 @@ export class Outbox {
   }
 
   async #saveRevision({ lane, removed, lost, left }: Revision): Promise<void> {
-    const revived = lost.map(
-      ({ room, topic, key, timestampMs, body, removed: names, receipt, origin = receipt[1] }) => ({
-        ...{ room, topic, key, timestampMs, body, removed: names, origin },
+    const revived = lost.map((write) => {
+      const { room, topic, key, timestampMs, body, defaults, receipt, origin = receipt[1] } = write;
+      return {
+        ...{ room, topic, key, timestampMs, body, removed: write.removed, origin },
+        ...(defaults && { defaults }),
         ...{ sequence: receipt[0], acceptedMs: receipt[2], outcome: undefined },
-      }),
-    );
+      };
+    });
     const done = await this.#storage.transact('strict', async (transaction, head) => {
       const stored = (await Promise.all(
         revived.map(({ sequence }) => transaction.get(WRITES, sequence)),
@@ -358,9 +361,10 @@ export class Outbox {
         const before = stored[index];
         if (!before || before.outcome || outcome?.state !== 'sent' || acceptedMs === undefined)
           return [];
-        const { room, topic, key, timestampMs, body, removed } = before;
+        const { room, topic, key, timestampMs, body, removed, defaults } = before;
         const receipt = [sequence, outcome.offset, acceptedMs] as const;
-        return { room, topic, key, timestampMs, body, removed, receipt, keptAtMs, origin };
+        const kept = { room, topic, key, timestampMs, body, removed, receipt, keptAtMs, origin };
+        return defaults ? { ...kept, defaults } : kept;
       });
       const onDone = await this.#kept.add(transaction, accepted);
       let { pending, refused, bytes, cancelled } = head;

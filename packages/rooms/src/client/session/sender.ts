@@ -147,11 +147,14 @@ export class Sender {
       this.#clock.monotonicMs() - monotonicMs,
     );
     for (let write; (write = this.#window?.next());) {
-      const { sequence, room, topic, removed, body, acceptedMs, origin } = write;
+      const { sequence, room, topic, removed, defaults, body, acceptedMs, origin } = write;
       const isNew = this.#neverSent.delete(sequence) && ageMs <= CONFIRMED_MS;
       const { isCancelled } = this.#outbox.pending.get(sequence) ?? write;
       const flags = isNew ? {} : { isRepeated: true, isCancelled, acceptedMs, origin };
-      this.#server.send({ type: 'write', sequence, room, topic, removed, ...flags }, body);
+      this.#server.send(
+        { type: 'write', sequence, room, topic, removed, defaults, ...flags },
+        body,
+      );
     }
   }
 }

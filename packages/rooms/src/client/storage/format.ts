@@ -58,6 +58,8 @@ export interface NewWrite {
   readonly body: Uint8Array | undefined;
   /** Set for a patch. */
   readonly removed: readonly string[] | undefined;
+  /** As in the message `write`. A session of an earlier version does not send it. */
+  readonly defaults?: readonly string[] | undefined;
   /** As in the message `write`. */
   readonly origin?: string | number | undefined;
 }

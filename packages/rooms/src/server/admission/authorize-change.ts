@@ -19,7 +19,8 @@ export async function authorizeChange(
   write: SentWrite,
 ): Promise<Accepted | Refused> {
   const { services, allowance } = sender;
-  const { room, value, headers } = write;
+  const { room, headers, defaults } = write;
+  let { value } = write;
   const { topic } = plan;
   const rules = services.app.rulesOf(room)!;
   const verb = value === null ? 'remove' : 'edit';
@@ -33,9 +34,10 @@ export async function authorizeChange(
   allowance.take('work', 1 + event.sizeBytes / BYTES_PER_RECORD);
   const { key } = event;
   if (value !== null) {
-    const edited = { topic: topic.name, room, key, value, headers };
+    const edited = { topic: topic.name, room, key, value, headers, defaults };
     const asNew = await authorizeWrite(sender, plan, edited, undefined);
     if ('reason' in asNew) return asNew;
+    value = asNew.value;
   }
   const subject = {
     ...{ room, params: rules.params },
@@ -54,6 +56,6 @@ export async function authorizeChange(
   } as const;
   const reason = await whyRefused(sender, question);
   if (reason !== undefined) return refused('NotAllowed', reason);
-  const mark = changeMark(event, write);
+  const mark = changeMark(event, { value, headers });
   return { ...mark, headers: [...mark.headers, ...proofHeaders(sender, write, event)] };
 }

@@ -2,6 +2,7 @@
 import { withVersion, type Valued } from '@odradek/client/versions';
 import type { AnyTopic, User, Write } from '../../app/rules.ts';
 import { keyInTable } from '../../queries/tables.ts';
+import { EACH_ITEM } from '../../records/field-paths.ts';
 import { checkActorVersion } from './actor-version.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { Accepted, Refused } from '../log/writes/write.ts';
@@ -20,8 +21,9 @@ import {
 import { validateUnderView } from './keep-unknown.ts';
 import { reserveSpace, workOf, type Payer } from './metering.ts';
 import { wouldAdopt } from './orphans.ts';
+import { mayFitWithoutDefaults, validateWithoutDefaults } from './page-defaults.ts';
 import { MAY_NOT_WRITE, refused } from './validate-form.ts';
-import { sightOf } from './views.ts';
+import { sightOf, type Sight } from './views.ts';
 import type { WritePlan } from './write-plan.ts';
 import { WRITERS } from './writers.ts';
 
@@ -102,14 +104,34 @@ async function underView(it: Authorization, row: LogRecord): Promise<Accepted | 
   const see = sightOf(sender.services, user, write.room, write.topic, it.plan.tableName)!;
   const sight = see(row);
   if (sight !== undefined)
-    return withValue(it, await validateUnderView(sender, topic, write, sight));
+    return withValue(it, await validateUnderView(sender, topic, write, sight), sight);
   const asMissing = await authorizeWrite(sender, { ...it.plan, children: [] }, write, undefined);
   if ('reason' in asMissing) return asMissing;
   return write.value === null ? NO_CHANGE : refused('NotAllowed', MAY_NOT_WRITE);
 }
 
-function withValue(it: Authorization, validated: Validated | Refused): Verdict {
-  if ('reason' in validated) return validated;
+/** `sight` is what the user sees of the row, if it has a view. */
+async function withoutDefaults(
+  it: Authorization,
+  refusal: Refused,
+  sight: Sight | undefined,
+): Promise<Accepted | Refused> {
+  const { sender, topic, row } = it;
+  const pathsInLists = it.write.defaults!.filter((path) => path.includes(EACH_ITEM));
+  sender.allowance.take('work', pathsInLists.length * workOf(topic, it.write.value!));
+  const verdict = await validateWithoutDefaults(topic, it.write, refusal, (write) =>
+    sight
+      ? validateUnderView(sender, topic, write, sight)
+      : validateWellFormed(WRITERS.user, sender, topic, write, row),
+  );
+  return 'reason' in verdict ? verdict : withValue(it, verdict);
+}
+
+function withValue(it: Authorization, validated: Validated | Refused, sight?: Sight): Verdict {
+  if ('reason' in validated)
+    return mayFitWithoutDefaults(it.topic, it.write, validated)
+      ? withoutDefaults(it, validated, sight)
+      : validated;
   it.content = validated.content;
   it.seen = validated.seen;
   const { sender, topic, row } = it;

@@ -47,6 +47,8 @@ export interface Candidate extends Content {
   readonly room: string;
   /** Set for an update. The value then has the changed fields. */
   readonly removed?: readonly string[] | undefined;
+  /** The paths of the fields that have a default of the page's schema. Undefined if the writer does not tell. */
+  readonly defaults?: readonly string[] | undefined;
   /** Whether the topic's own codec has just made the value, or a database has made it as JSON for a topic of JSON. */
   readonly isEncoded?: boolean;
 }

@@ -5,6 +5,7 @@
  * A schema that converts may also lack a field because it has renamed it. So each missing field is tried with a value
  * that no declared field takes. It is hidden if the schema accepts that value, and shows it nowhere.
  */
+import { UNKNOWN_FIELD } from '../../records/field-paths.ts';
 
 const PROBE_NAME = 'odradek.probe';
 export const PROBE = [[{ [PROBE_NAME]: [] }]];
@@ -64,7 +65,7 @@ export async function whyHidden(suspects: Suspects): Promise<string | undefined>
     const converted = await convert(record);
     parent[name] = original;
     if (converted !== undefined && !showsProbe(converted.value, new Set()))
-      return `the schema does not have the field ${JSON.stringify(path.join('.').slice(0, 200))}`;
+      return UNKNOWN_FIELD + JSON.stringify(path.join('.').slice(0, 200));
   }
   return undefined;
 }

@@ -12,10 +12,14 @@ import { parse } from './decode.ts';
 import { withNumbersOf } from './exact-numbers.ts';
 import { validateWellFormed, type Candidate, type Origin, type Validated } from './gate.ts';
 import { outputOf } from './known-row.ts';
+import { defaultedFields } from './page-defaults.ts';
 import { listedFields } from './schema-fields.ts';
 import { refused } from './validate-form.ts';
 import type { Sight } from './views.ts';
 import { WRITERS } from './writers.ts';
+
+const IGNORED =
+  'a write has a value for a hidden field, which is taken for a default and ignored: its page does not name its defaults';
 
 /** Fails as `validate` does. */
 export async function validateKeepingHidden(
@@ -23,7 +27,7 @@ export async function validateKeepingHidden(
   table: AnyTopic,
   write: Candidate,
   row: Valued,
-  { shown, hides }: Required<Pick<Sight, 'shown' | 'hides'>>,
+  { shown, hides, hidesRenamed }: Sight & Required<Pick<Sight, 'hides'>>,
 ): Promise<Validated | Refused> {
   if (write.value === null)
     return refused('NotAllowed', 'you may not delete a row of which you see only some fields');
@@ -31,8 +35,11 @@ export async function validateKeepingHidden(
   if ('reason' in visible) return visible;
   const own = presentFields(table, visible.content);
   if (own === undefined) return refused('InvalidRecord', 'the row must stay an object');
-  const hidden = namedFields(table, write).filter(hides);
-  const named = write.removed ? hidden[0] : firstChosen(table, shown, new Map(own), hidden);
+  const isHidden = (name: string): boolean =>
+    hides(name) ||
+    (hidesRenamed === true && !(name in Object(visible.seen)) && !fieldsOf(shown.value!).has(name));
+  const hidden = namedFields(table, write).filter(isHidden);
+  const named = write.removed ? hidden[0] : firstChosen(origin, table, write, own, hidden);
   if (named !== undefined)
     return refused(
       'NotAllowed',
@@ -40,7 +47,7 @@ export async function validateKeepingHidden(
     );
   const value = joinFields([
     // A migration may have added a hidden field.
-    ...own.filter(([name]) => !hides(name)),
+    ...own.filter(([name]) => !isHidden(name)),
     ...presentFields(table, row)!.filter(([name]) => hides(name)),
   ]);
   const headers = withVersion(write.headers, table.version ?? 1);
@@ -55,24 +62,39 @@ export async function validateKeepingHidden(
   return refused(verdict.errorName, 'the write does not fit the rest of the row');
 }
 
-/**
- * A page publishes the schema's output, with its defaults. Returns the first of the `hidden` fields whose value the user
- * must have chosen. That can be told only if the schema has no default for it, or one that never changes.
- */
+/** A page publishes the schema's output, with its defaults. Returns the first of the `hidden` fields whose value the user has chosen. */
 function firstChosen(
+  { services }: Origin,
   table: AnyTopic,
-  shown: Valued,
-  sent: ReadonlyMap<string, string>,
+  write: Candidate,
+  own: readonly [string, string][],
   hidden: readonly string[],
 ): string | undefined {
-  if (hidden.length === 0) return undefined;
-  const output = Object(outputOf(table, shown.value!)) as Fields;
-  return hidden.find((name) => {
+  const defaulted = defaultedFields(table, write);
+  const doubted = hidden.filter((name) => !defaulted.includes(name));
+  if (doubted.length === 0) return undefined;
+  const sent = new Map(own);
+  const output = outputOrNothing(table, joinFields(own.filter(([name]) => !hidden.includes(name))));
+  const others = doubted.filter(
+    (name) => !isSameValue(fieldOf(output, name), JSON.parse(sent.get(name) ?? 'null')),
+  );
+  if (write.defaults !== undefined) return others[0];
+  // A page of an earlier release does not name its defaults, so any value may be one that its schema has computed.
+  const chosen = others.find((name) => {
     const filled = fieldOf(output, name);
-    if (filled === undefined) return true;
-    const isConstant = isSameValue(filled, listedFields(table)?.get(name)?.default);
-    return isConstant && !isSameValue(filled, JSON.parse(sent.get(name) ?? 'null'));
+    return filled === undefined || isSameValue(filled, listedFields(table)?.get(name)?.default);
   });
+  if (chosen === undefined && others.length > 0)
+    services.warnings.warn(IGNORED, { topic: table.name, field: others[0] }, table.name);
+  return chosen;
+}
+
+function outputOrNothing(table: AnyTopic, bytes: Uint8Array): Fields {
+  try {
+    return Object(outputOf(table, bytes)) as Fields;
+  } catch {
+    return {};
+  }
 }
 
 /** Undefined if the value is no object. */

@@ -1,5 +1,6 @@
 /** Checks the shape of what a page has sent. Nothing else in the server trusts a page's types. */
 import { NAME_BYTES_MAX } from '../../queries/virtual-topic.ts';
+import { PATHS_LENGTH_MAX, PATHS_MAX } from '../../records/field-paths.ts';
 import { InvalidFrame } from '../../wire/frames.ts';
 import { BOUNDS_MAX, PAGE_RECORDS_MAX, VERIFIED_MAX, type FromPage } from '../../wire/messages.ts';
 
@@ -35,6 +36,11 @@ const topicOrQuery: Check = (value) =>
   name(value) || (text(NAME_BYTES_MAX)(value) && name((value as string).split('?', 1)[0]));
 const mayBeEarly: Check = (value) =>
   isObject(value) && (value.type === 'join' || value.type === 'follow');
+const paths: Check = (value) =>
+  Array.isArray(value) &&
+  value.length <= PATHS_MAX &&
+  value.every(anyText) &&
+  value.join('').length <= PATHS_LENGTH_MAX;
 const request = { id: number, room: name, topic: name };
 
 const FIELDS: {
@@ -97,6 +103,7 @@ const FIELDS: {
     topic: name,
     isRepeated: optional(boolean),
     isCancelled: optional(boolean),
+    defaults: optional(paths),
     removed: optional(
       (value) => Array.isArray(value) && value.length <= REMOVED_FIELDS_MAX && value.every(name),
     ),

@@ -40,11 +40,12 @@ export interface PageEntry<Entry> extends LedgerEntry<Entry> {
 }
 
 export function heldBytesOf(
-  { origin, removed }: MessageOf<FromPage, 'write'>,
+  { origin, removed, defaults }: MessageOf<FromPage, 'write'>,
   bodyBytes: number,
 ): number {
   let bytes = COSTS.write + bodyBytes + (typeof origin === 'string' ? 4 * origin.length : 0);
   if (removed !== undefined) for (const name of removed) bytes += NAME_BYTES + 2 * name.length;
+  if (defaults !== undefined) for (const path of defaults) bytes += NAME_BYTES + 2 * path.length;
   return bytes;
 }
 

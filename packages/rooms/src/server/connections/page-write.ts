@@ -54,6 +54,7 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   readonly value: Content['value'];
   readonly headers: Content['headers'];
   readonly removed: SentWrite['removed'];
+  readonly defaults: SentWrite['defaults'];
   readonly acceptedMs: SentWrite['acceptedMs'];
   readonly origin: SentWrite['origin'];
   readonly call: Call | undefined;
@@ -100,6 +101,7 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     this.value = content.value;
     this.headers = headers;
     this.removed = message.removed;
+    this.defaults = message.defaults;
     this.acceptedMs = acceptedMs && Math.min(acceptedMs, Math.ceil(services.clock.wallTimeMs()));
     this.origin = message.origin;
     this.isRepeated = message.isRepeated === true;
