@@ -193,6 +193,9 @@ describe.each([z.object, z.strictObject])('a retired field with a default', (obj
     page.setOffline(true);
     const created = room.publish(old, { key: 'b', value });
     await world.result(created);
+    // Devices keep this across versions of the package.
+    const outbox = await world.result(page.storage.transact('read', (it) => it.list('writes')));
+    expect(outbox).toMatchObject([{ defaults: ['id', 'rank', 'items.*.isDone'] }]);
     const { id } = rows.get('b')!.value as { id: number };
     await deploy(appOf(next, () => true));
     page.setOffline(false);
