@@ -56,19 +56,27 @@ export class RoomFront implements Store<RoomsSnapshot> {
     });
     const publisher = new Publisher(options, mirror, wants);
     const topicOf = (name: string): AnyTopic | undefined => this.#describedTopics.get(name);
-    const refusals: Refusals = new Refusals({ clock, mirror, publisher, report, topicOf });
+    const outdated = (reason: string, lacking = ''): void => {
+      if (this.#outdated.has(lacking)) return;
+      this.#outdated.set(lacking, reason);
+      if (this.#outdated.size > 1) return;
+      report(new RoomError({ errorName: 'PageOutdated', reason }));
+      this.#changed();
+    };
+    const refusals: Refusals = new Refusals({
+      clock,
+      mirror,
+      publisher,
+      report,
+      topicOf,
+      outdated,
+    });
     this.#context = {
       ...{ clock, storage, wants, mirror, publisher, refusals, report },
       status: () => this.#status,
       user: () => this.#status.user,
       patterns: () => this.#patterns,
-      outdated: (reason, lacking = '') => {
-        if (this.#outdated.has(lacking)) return;
-        this.#outdated.set(lacking, reason);
-        if (this.#outdated.size > 1) return;
-        report(new RoomError({ errorName: 'PageOutdated', reason }));
-        this.#changed();
-      },
+      outdated,
       served: (name) => {
         if (this.#outdated.delete(name)) this.#changed();
       },
