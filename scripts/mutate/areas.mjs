@@ -8,16 +8,19 @@
 export const AREAS = {
   views: [
     'records/hidden-fields.ts',
+    'server/admission/computed-values.ts',
     'server/admission/filled-fields.ts',
     'server/admission/hidden-names.ts',
     'server/admission/keep-hidden.ts',
     'server/admission/keep-unknown.ts',
     'server/admission/known-row.ts',
     'server/admission/migrated-names.ts',
+    'server/admission/migration-trials.ts',
     'server/admission/parent-fields.ts',
     'server/admission/parent-rows.ts',
     'server/admission/views.ts',
     'server/readers/ancestor-effect.ts',
+    'server/readers/shown-events.ts',
     'server/server-code/user-reads.ts',
   ],
   digests: [
@@ -42,6 +45,7 @@ export const AREAS = {
     'server/admission/authorize-child.ts',
     'server/admission/authorize-write.ts',
     'server/admission/orphans.ts',
+    'server/bridges/adoption-guard.ts',
     'server/connections/membership.ts',
     'server/streams/rights.ts',
   ],
@@ -53,5 +57,7 @@ export const TESTS = [
   'packages/rooms/src/records/',
   'packages/rooms/src/server/',
   'packages/simulator/src/rooms/',
+  'test/rooms/erasure-files.test.ts',
+  'test/rooms/live-queries/',
   'test/rooms/model/releases/releases.test.ts',
 ];
