@@ -21,7 +21,7 @@ export function outcomeOf(promise: unknown): { state: string; result?: unknown }
 }
 
 export interface FakeServices {
-  readonly app: { readonly limits: ReturnType<typeof limitsOf> };
+  readonly app: { readonly limits: ReturnType<typeof limitsOf>; readonly authenticate: () => void };
   readonly clock: ManualClock;
   readonly random: ReturnType<typeof seededRandom>;
   readonly ruleCalls: RuleCalls;

@@ -7,6 +7,7 @@ import { childOf } from '../../app/child-of.ts';
 import { defineApp } from '../../app/define-app.ts';
 import { table } from '../../queries/table.ts';
 import { storedKeyOf } from '../../queries/tables.ts';
+import { ACTOR_VERSION_HEADER } from '../../records/actors.ts';
 import { textHeader, type LogRecord } from '../log/log-record.ts';
 import { ServerOutdated } from '../log/writes/write.ts';
 import { MemoryLogs, textOf } from '../memory-logs.testing.ts';
@@ -14,11 +15,12 @@ import { Rights } from '../streams/rights.ts';
 import { BYTES_PER_RECORD } from '../users/allowance.ts';
 import { authorizeChange } from './authorize-change.ts';
 import { authorizeWrite } from './authorize-write.ts';
+import { workOf } from './metering.ts';
 import { ReadRows } from './mutations/read-rows.ts';
 import { tablesBelow, wouldAdoptAny } from './orphans.ts';
 import { planOf } from './write-plan.ts';
 
-const Text = z.object({ text: z.string() });
+const Text = z.strictObject({ text: z.string() });
 const notes = topic('notes', { keep: 'forever', value: Text });
 const cards = topic('cards', { keep: 'latest', value: Text, version: 2, migrate: { 2: {} } });
 const free = topic('free', { keep: 'latest' });
@@ -67,10 +69,21 @@ async function start(quotas?: object) {
   };
   const planFor = (name: string, room: string, key: string | null) =>
     planOf(services, room, app.topics.get(name)!, key);
-  async function put(name: string, key: string | null, text: string | null, fields = {}) {
+  async function put(
+    name: string,
+    key: string | null,
+    text: string | null,
+    fields = {},
+    planned = {},
+  ) {
     const sent = { topic: name, room: 'a', key, value: bytesOf(text), headers: [], ...fields };
     const row = key === null ? undefined : await logs.partition(name).row(sent.room, key);
-    return authorizeWrite(sender as never, planFor(name, sent.room, key), sent, row);
+    return authorizeWrite(
+      sender as never,
+      { ...planFor(name, sent.room, key), ...planned },
+      sent,
+      row,
+    );
   }
   function change(event: LogRecord, text: string | null, fields = {}) {
     const sent = { topic: 'notes', room: event.room, value: bytesOf(text), headers: [], ...fields };
@@ -115,6 +128,43 @@ describe('a write', () => {
     >;
     expect([value, rest]).toEqual([given.value, { author: 'bob', timestampMs }]);
     expect(typeof problem).toBe(given.isFit ? 'undefined' : 'string');
+  });
+
+  it('waits for a server that knows the version of its actor', async () => {
+    const { put } = await start();
+    const fields = { headers: [textHeader(ACTOR_VERSION_HEADER, '2')] };
+    const ofActor = (version: number) =>
+      put('free', 'k', '1', fields, { actorKind: { options: { version } } });
+    await expect(ofActor(1)).rejects.toThrow(ServerOutdated);
+    expect(await ofActor(2)).toMatchObject({ value: bytesOf('1') });
+  });
+
+  it("has to pass its topic's own check of rows, also as a new row", async () => {
+    const { logs, put, rule } = await start();
+    const problemOfRow = vi.fn<(...given: unknown[]) => string>(() => 'it is not in order');
+    const planned = { table: { ...free, problemOfRow } };
+    const refusal = { errorName: 'InvalidRecord', reason: 'it is not in order' };
+    expect(await put('free', 'k', '2', {}, planned)).toEqual(refusal);
+    logs.partition('free').put({ key: 'k' });
+    expect(await put('free', 'k', '2', {}, planned)).toEqual(refusal);
+    expect(problemOfRow.mock.calls).toEqual([
+      ['k', 2, undefined],
+      ['k', 2, 1],
+    ]);
+    expect(rule).not.toHaveBeenCalled();
+    await put('notes', null, '{"text":"x"}', {}, { table: { ...notes, problemOfRow } });
+    expect(rule).toHaveBeenCalledOnce();
+  });
+
+  it('loses the defaults that the schema does not take, and pays for those in lists', async () => {
+    const { put, work } = await start();
+    const text = '{"text":"x","color":"red"}';
+    const defaults = ['color', 'tags.*.a', 'tags.*.b'];
+    const accepted = await put('notes', null, text, { defaults });
+    expect(accepted).toMatchObject({ value: bytesOf('{"text":"x"}') });
+    expect(work).toContain(2 * workOf(notes as never, bytesOf(text)!));
+    const refusal = await put('notes', null, '{"text":1,"color":"red"}', { defaults });
+    expect(refusal).toMatchObject({ errorName: 'SchemaMismatch' });
   });
 
   it('needs space in the quotas, unless it deletes a row', async () => {

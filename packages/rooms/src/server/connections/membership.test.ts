@@ -141,6 +141,16 @@ describe('the rule', () => {
     expect([types(), read.mock.calls.length]).toEqual([['denied', 'delayed', 'joined'], 2]);
   });
 
+  it('that was slow has no say after a recheck', async () => {
+    const { membership, holdAnswer, recheck, types, app, wait } = start();
+    const answer = holdAnswer();
+    membership.check();
+    await wait(app.limits.ruleTimeoutMs);
+    await recheck(false);
+    await answer(true);
+    expect(types()).toEqual(['delayed', 'denied']);
+  });
+
   it('has no say after the page has left', async () => {
     const { membership, request, holdAnswer, types } = start();
     membership.check(true);

@@ -147,6 +147,31 @@ describe('a sign-in', () => {
     expect([identify.mock.calls.length, warned]).toEqual([calls, []]);
   });
 
+  it('takes turns of its own until its user is known', () => {
+    const { login, ruleCalls } = start('ann');
+    const call = vi.spyOn(ruleCalls, 'call');
+    for (let round = 0; round < 2; round++) login.check(undefined, true);
+    expect(call.mock.calls.map(([{ who }]) => who === login || who)).toEqual([true, 'ann']);
+  });
+
+  it('that waits for its turn is dropped without a warning when the connection ends', async () => {
+    const { login, identify, changes, ruleCalls, app, warned } = start();
+    const invocation = { kind: 'authenticate', rule: app.authenticate } as const;
+    const answers: ((value: unknown) => void)[] = [];
+    for (let who = 0; who < app.limits.ruleCalls; who++)
+      void ruleCalls.call(
+        { who },
+        invocation,
+        () => new Promise((resolve) => answers.push(resolve)),
+      );
+    login.check();
+    changes.close();
+    login.close();
+    for (const answer of answers) answer(undefined);
+    await settle();
+    expect([identify.mock.calls, warned]).toEqual([[], []]);
+  });
+
   it('is not repeated for a recheck that came before it', () => {
     const { login, identify } = start();
     login.checkIfUser('ann');

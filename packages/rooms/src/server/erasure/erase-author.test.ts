@@ -6,6 +6,7 @@ import { defineApp } from '../../app/define-app.ts';
 import { table } from '../../queries/table.ts';
 import { storedKeyOf } from '../../queries/tables.ts';
 import { RESULT_HEADER, VIEW_HEADER } from '../../records/keys.ts';
+import { outcomeOf, settle } from '../fake-services.testing.ts';
 import { erasedBefore, erasedRows, rewriteIn } from '../log/change-marks.ts';
 import { ERASED_ERROR, FAILURES_ROOM, parseFailure } from '../log/handler-rows.ts';
 import { textHeader } from '../log/log-record.ts';
@@ -421,4 +422,40 @@ describe('the stores of peers', () => {
     await storeEraser(logs.services())({});
     expect(logs.steps).toEqual([]);
   });
+});
+
+it.each([
+  { options: { dryRun: true }, isApproved: false },
+  { options: { rows: { 'cards/like': 'keep' } }, isApproved: false },
+  { options: {}, isApproved: true },
+])('lets the owner of each partition go on after %j', async ({ options, isApproved }) => {
+  const { logs, write } = await start();
+  write('k', 'bob');
+  const procedures = new Map<string, (request: object) => Promise<unknown>>();
+  const answers: ReturnType<typeof outcomeOf>[] = [];
+  const calls = {
+    serve: procedures.set.bind(procedures),
+    call(name: string, request: object) {
+      const answer = procedures.get(name)!(request);
+      if (name === 'erase author') answers.push(outcomeOf(answer));
+      return answer;
+    },
+  };
+  const unfinished = { during: (_: unknown, work: () => unknown) => work() };
+  const eraser = authorEraser(logs.services({ calls }), async () => {}, unfinished as never);
+  await eraser.erase('bob', options as EraseOptions).catch(() => {});
+  await settle();
+  expect(answers.map(({ state, result }) => [state, result !== undefined])).toEqual(
+    [isApproved, false, false, false].map((isErased) => ['resolved', isErased]),
+  );
+});
+
+it('also takes an event that arrives before the mark is written', async () => {
+  const { erase, notes } = await start();
+  notes.put();
+  vi.spyOn(notes, 'despiteDamage').mockImplementationOnce((work) =>
+    work().finally(() => notes.put()),
+  );
+  await erase();
+  expect(erasedBefore(notes.log[2]!)).toBe(2);
 });

@@ -207,6 +207,20 @@ describe('the reader', () => {
     expect(heard).toEqual(expected);
   });
 
+  it('counts only failures in a row, and not the one with which it closes', async () => {
+    const { channel, log, warned, wait } = await start();
+    await log.put('note', 'a');
+    for (const isLast of [false, true]) {
+      await log.failReads(new Error('the connection is lost'));
+      for (let round = 0; round < 3; round++) await wait(1300);
+      if (isLast) channel.close();
+      await log.failReads(undefined);
+      await wait(1300);
+      await log.put('note', 'b');
+    }
+    expect(warned).toEqual([]);
+  });
+
   it('also doubts the log after a new connection', async () => {
     const { client, log, heard, wait } = await start();
     await log.put('note', 'a');
