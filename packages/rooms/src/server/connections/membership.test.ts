@@ -145,10 +145,10 @@ describe('the rule', () => {
     const { membership, holdAnswer, recheck, types, app, wait } = start();
     const answer = holdAnswer();
     membership.check();
-    await wait(app.limits.ruleTimeoutMs);
     await recheck(false);
+    await wait(app.limits.ruleTimeoutMs);
     await answer(true);
-    expect(types()).toEqual(['delayed', 'denied']);
+    expect(types()).toEqual(['denied']);
   });
 
   it('has no say after the page has left', async () => {
