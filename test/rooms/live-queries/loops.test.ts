@@ -46,9 +46,9 @@ class Loop {
     run().catch((error: unknown) => (this.error = error));
   }
 
-  /** Returns what it has heard since the last call. */
+  /** Returns what it has heard since the last call. After short connections, a page pauses for up to 4 s before the next. */
   async news(): Promise<string[]> {
-    await this.#desk.world.wait(3000);
+    await this.#desk.world.wait(6000);
     return this.heard.splice(0).sort();
   }
 

@@ -18,6 +18,7 @@ export class RoomsWorld extends ClusterWorld {
   /** Those in brokers come first. */
   readonly servers: readonly ServerNode[];
   readonly gateways: readonly ServerNode[];
+  #nameCount = 0;
 
   constructor({
     app,
@@ -42,6 +43,11 @@ export class RoomsWorld extends ClusterWorld {
     if (sharesPartitions)
       for (const node of this.servers)
         node.sharing = sharesPartitions === true ? {} : sharesPartitions;
+  }
+
+  /** A machine's name decides its random numbers. So it must not depend on the tests that the process has run before. */
+  newName(prefix: string): string {
+    return `${prefix}${++this.#nameCount}`;
   }
 
   /** Starts brokers and servers at the same moment. */

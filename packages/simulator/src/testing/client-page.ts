@@ -15,8 +15,6 @@ import { ROOMS_PORT } from '../rooms/server-node.ts';
 import type { Process } from '../time/process.ts';
 import { startClient } from '../workload/client-host.ts';
 
-let pageCount = 0;
-
 export class ClientPage {
   readonly machine: string;
   readonly errors: (Error & { errorName?: string })[] = [];
@@ -55,7 +53,7 @@ export class ClientPage {
   #isOffline = false;
   #starts = 0;
 
-  constructor(world: RoomsWorld, user: string, machine = `browser${++pageCount}`) {
+  constructor(world: RoomsWorld, user: string, machine = world.newName('browser')) {
     const memory = new MemoryStorage();
     this.machine = machine;
     this.world = world;

@@ -33,8 +33,6 @@ export interface WriteOptions {
   readonly removed?: readonly string[];
 }
 
-let pageCount = 0;
-
 export class WirePage {
   readonly machine: string;
   readonly messages: FromServer[] = [];
@@ -48,7 +46,7 @@ export class WirePage {
 
   private constructor(world: RoomsWorld) {
     this.#world = world;
-    this.machine = `page${++pageCount}`;
+    this.machine = world.newName('page');
   }
 
   /** Resolves after the server's `welcome` or `bye`. */
