@@ -7,7 +7,7 @@ const BUGS: readonly RoomEdit[] = [
   {
     name: 'releases.retiredField',
     what: 'a stored field that the schema lacks reaches users under a view',
-    seed: 1,
+    seed: 3,
     file: `${ROOMS}/server/admission/known-row.ts`,
     find: 'if (paths.length === 0)',
     replace: 'if (PLANTED || paths.length === 0)',
@@ -23,7 +23,7 @@ const BUGS: readonly RoomEdit[] = [
   {
     name: 'releases.hiddenDefault',
     what: 'a hidden field is shown with its default',
-    seed: 2,
+    seed: 4,
     file: `${ROOMS}/server/admission/views.ts`,
     find: "if (names !== '') headers",
     replace: "if (!PLANTED && names !== '') headers",
@@ -31,7 +31,7 @@ const BUGS: readonly RoomEdit[] = [
   {
     name: 'releases.partsByCount',
     what: 'users who lack equally many fields share one part of a row',
-    seed: 9,
+    seed: 16,
     file: `${ROOMS}/server/admission/views.ts`,
     find: 'choice.kind + JSON.stringify(choice.names)',
     replace:
@@ -56,7 +56,7 @@ const BUGS: readonly RoomEdit[] = [
   {
     name: 'releases.largeRecheckDropped',
     what: 'rechecks are dropped if their message is too large',
-    seed: 4,
+    seed: 8,
     file: `${ROOMS}/server/rechecks/rechecks.ts`,
     find: 'takeBack: ({ rechecks = [] }) =>',
     replace: 'takeBack: ({ rechecks = [] }) => PLANTED ||',
@@ -80,7 +80,7 @@ const BUGS: readonly RoomEdit[] = [
   {
     name: 'releases.notToldOutdated',
     what: 'a page whose index has gone is not told',
-    seed: 1,
+    seed: 5,
     file: `${ROOMS}/client/front/queries/selection-store.ts`,
     find: 'this.room.outdated(error.reason, this.#indexName);',
     replace: 'PLANTED || this.room.outdated(error.reason, this.#indexName);',
@@ -88,7 +88,7 @@ const BUGS: readonly RoomEdit[] = [
   {
     name: 'releases.answerOfGoneIndex',
     what: 'an answer whose index has gone keeps what the new release hides',
-    seed: 1,
+    seed: 4,
     file: `${ROOMS}/server/connections/page-reads.ts`,
     find: "if ('after' in message &&",
     replace: "if (!PLANTED && 'after' in message &&",
@@ -96,7 +96,7 @@ const BUGS: readonly RoomEdit[] = [
   {
     name: 'releases.unknownFieldLost',
     what: "a user's write loses the fields that the running schema lacks",
-    seed: 1,
+    seed: 7,
     file: `${ROOMS}/server/admission/keep-unknown.ts`,
     find: 'const content = unknown.putInto(verdict.content);',
     replace: 'const content = PLANTED ? verdict.content : unknown.putInto(verdict.content);',
@@ -104,7 +104,7 @@ const BUGS: readonly RoomEdit[] = [
   {
     name: 'releases.recheckEmpties',
     what: 'a recheck that changes nothing empties a slow answer',
-    seed: 1,
+    seed: 5,
     file: `${ROOMS}/server/readers/queries/live-query.ts`,
     find: 'if (this.#audit) this.#audit.start();',
     replace: 'if (this.#audit && !PLANTED) this.#audit.start();',
@@ -112,7 +112,7 @@ const BUGS: readonly RoomEdit[] = [
   {
     name: 'releases.orphansAdopted',
     what: "a user takes over a deleted row's children by creating a row with its key",
-    seed: 1,
+    seed: 12,
     file: `${ROOMS}/server/admission/authorize-write.ts`,
     find: 'return isNewParent ?',
     replace: 'return isNewParent && !PLANTED ?',

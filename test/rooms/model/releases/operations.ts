@@ -34,6 +34,7 @@ const LETTERS = ['a', 'B', 'd', 'E'];
 /** Together with the last number, their rechecks exceed what a server keeps of them. */
 const OTHER_USERS = [0, 0, 30, 400];
 const RECHECK_MS = 10_000;
+const NEEDLESS_RECHECKS_MAX = 12;
 const RECONNECT_MS = 10_000;
 
 function textsOf({ random, id }: Step): () => string {
@@ -224,7 +225,8 @@ async function otherRole(step: Step): Promise<unknown> {
   return { role: person.role, own, others: others.length, writes };
 }
 
-async function needlessRecheck({ site, device, random }: Step): Promise<unknown> {
+async function needlessRecheck(step: Step): Promise<unknown> {
+  const { site, device, random } = step;
   if (!device.isOnline || device.release !== site.release) return undefined;
   const screen = (): string =>
     JSON.stringify([
@@ -239,7 +241,9 @@ async function needlessRecheck({ site, device, random }: Step): Promise<unknown>
   );
   const user = device.person.id;
   const selection = random.pick([{}, { room: ROOM }, { user }, { user, room: ROOM }]);
-  await site.world.result(site.server.recheck(selection));
+  // Several in a row use up the rate of scans.
+  for (let left = 1 + (step.id % NEEDLESS_RECHECKS_MAX); left > 0; left--)
+    await site.world.result(site.server.recheck(selection));
   await site.world.wait(RECHECK_MS);
   for (const end of ends) end();
   expectEqual(`what ${user} has seen meanwhile`, [...screens].slice(1), []);
