@@ -135,6 +135,21 @@ describe('the history of a row', () => {
   });
 });
 
+it('finds the erasure of a former author among many others in the room', async () => {
+  const others: NewRecord[] = Array(150).fill({ ...erasureMark(0), author: 'cy' });
+  const ofAnn = { ...erasureMark(1), author: 'ann' };
+  const { doubts } = await start('cards', [ANN, BOB, ...others, ofAnn, ...others]);
+  expect(await doubts()).toEqual([undefined]);
+});
+
+it("reads others' records only once when it searches the log", async () => {
+  const { logs, partition, survey } = await start('cards', [ANN, ANN]);
+  const read = vi.spyOn(partition.client as { read(): unknown }, 'read');
+  logs.replicaCounts = [3];
+  partition.wholeFrom = partition.nextOffset;
+  expect([(await survey()).records, read.mock.calls.length]).toEqual([0, 1]);
+});
+
 describe('a row is in doubt', () => {
   const OF_CALL = { key: 'other', author: 'ann', headers: [MORE] };
   const OF_BRIDGE = { ...OF_CALL, headers: [MORE, textHeader(SOURCE_HEADER, 'db:1')] };
