@@ -22,6 +22,7 @@ import { validateUnderView } from './keep-unknown.ts';
 import { reserveSpace, workOf, type Payer } from './metering.ts';
 import { wouldAdopt } from './orphans.ts';
 import { mayFitWithoutDefaults, validateWithoutDefaults } from './page-defaults.ts';
+import { mayHaveUnnamedDefaults, validateWithoutUnnamedDefaults } from './unnamed-defaults.ts';
 import { MAY_NOT_WRITE, refused } from './validate-form.ts';
 import { sightOf, type Sight } from './views.ts';
 import type { WritePlan } from './write-plan.ts';
@@ -103,8 +104,12 @@ async function underView(it: Authorization, row: LogRecord): Promise<Accepted | 
   const user = await sender.user();
   const see = sightOf(sender.services, user, write.room, write.topic, it.plan.tableName)!;
   const sight = see(row);
-  if (sight !== undefined)
-    return withValue(it, await validateUnderView(sender, topic, write, sight), sight);
+  if (sight !== undefined) {
+    let verdict = await validateUnderView(sender, topic, write, sight);
+    if ('reason' in verdict && mayHaveUnnamedDefaults(write, verdict))
+      verdict = await validateWithoutUnnamedDefaults(sender, topic, write, sight, verdict);
+    return withValue(it, verdict, sight);
+  }
   const asMissing = await authorizeWrite(sender, { ...it.plan, children: [] }, write, undefined);
   if ('reason' in asMissing) return asMissing;
   return write.value === null ? NO_CHANGE : refused('NotAllowed', MAY_NOT_WRITE);

@@ -57,12 +57,18 @@ export function defaultedFields(topic: AnyTopic, write: Candidate): string[] {
 }
 
 function presentSteps(topic: AnyTopic, write: Valued, path: string): string[] {
-  const steps = stepsOf(path);
+  const [first, ...inner] = stepsOf(path);
+  return [presentName(topic, write, first!), ...inner];
+}
+
+/** The name that a top-level field of a write has in the server's version. */
+export function presentName(topic: AnyTopic, write: Valued, written: string): string {
+  let name = written;
   for (let version = versionOf(write) + 1; version <= (topic.version ?? 1); version++) {
     const { rename = {} } = changesTo(topic, version);
-    steps[0] = (fieldOf(rename, steps[0]!) as string | undefined) ?? steps[0]!;
+    name = (fieldOf(rename, name) as string | undefined) ?? name;
   }
-  return steps;
+  return name;
 }
 
 function withoutFields(topic: AnyTopic, write: Candidate, paths: readonly string[]): Candidate {
