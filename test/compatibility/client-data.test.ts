@@ -13,7 +13,7 @@ import * as product from '../../packages/rooms/src/entry.ts';
 import { offline, open } from '../rooms/devices/stage.ts';
 import { siteOf } from '../rooms/hosting/team-site.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { ADDRESS, ROWS, appOf, shelfOf, staffOf } from './client-data/app.ts';
+import { ADDRESS, ROWS, appOf, ordersOf, shelfOf, staffOf } from './client-data/app.ts';
 import { storedData, unpack, type StoredFiles } from './stored-data.ts';
 
 type Data = Record<'server' | 'device', StoredFiles> &
@@ -134,6 +134,13 @@ it('a stored row shows no default for its hidden field, and needs no repair', as
     expect(rows.get('bob')?.value).toStrictEqual({ name: 'Bob' });
     expect(frames()).not.toMatch(/loads without a copy|is reset|differs=true/);
   }
+});
+
+it('an unsent write names its defaults, so a server that has retired their fields accepts it', async () => {
+  const { app, orders } = ordersOf(product, false);
+  const { data, connect, shop } = await start('unsent-defaults-d22c3b76', app);
+  await (await connect(await storageWith(data.tables))).front.flush();
+  expect((await shop.get(orders, 'a'))?.value).toEqual({ items: [{ name: 'tea' }] });
 });
 
 it('the files of a device have its users, their copies and their writes', async () => {

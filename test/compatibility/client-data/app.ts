@@ -42,6 +42,24 @@ export function staffOf({ defineApp, topic }: typeof Rooms) {
   return { app, staff };
 }
 
+/** For the commits whose pages name their defaults. Without `hasDefaults`, the app has retired the two fields that have one. */
+export function ordersOf({ defineApp, topic }: typeof Rooms, hasDefaults = true) {
+  const Item = z.object({ name: z.string() });
+  const value = hasDefaults
+    ? z.object({
+        rank: z.number().default(3),
+        items: z.array(Item.extend({ isDone: z.boolean().default(false) })),
+      })
+    : z.object({ items: z.array(Item) });
+  const orders = topic('orders', { keep: 'latest', partitions: 1, value });
+  const app = defineApp({
+    topics: { orders },
+    authenticate: () => ({ id: 'ada' }),
+    rooms: { shop: { read: () => true, write: { orders: () => true } } },
+  });
+  return { app, orders };
+}
+
 export const appOf = ({ defineApp, topic }: typeof Rooms): Rooms.App =>
   defineApp({
     topics: [

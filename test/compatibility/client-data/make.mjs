@@ -131,6 +131,16 @@ const FILLERS = {
     return { tables: dumps.at(-1) };
   },
 
+  /** An unsent row in which the schema has filled in a field, and a field of an item of a list. */
+  async 'unsent-defaults'(stage) {
+    const { orders } = stage.product.ordersOf(stage.product.rooms);
+    const { front, session, dumps, room } = await startClient(stage);
+    await session.close();
+    await room.publish(orders, { key: 'a', value: { items: [{ name: 'tea' }] } });
+    await front.close();
+    return { tables: dumps.at(-1) };
+  },
+
   'folder-address': ({ broker }) => ({ pid: process.pid, brokers: broker.brokers }),
 };
 
@@ -149,7 +159,11 @@ async function make(kind, writeProgram) {
     `)
   );
   const dataDir = await mkdtemp(join(tmpdir(), 'shop-'));
-  const describe = { answers: product.shelfOf, 'hidden-default': product.staffOf }[kind];
+  const describe = {
+    answers: product.shelfOf,
+    'hidden-default': product.staffOf,
+    'unsent-defaults': product.ordersOf,
+  }[kind];
   const app = describe?.(product.rooms).app ?? product.appOf(product.rooms);
   const broker = await product.startBroker({ app, port: 0, dataDir });
   const site = createServer();
