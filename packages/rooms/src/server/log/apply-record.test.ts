@@ -245,6 +245,18 @@ describe('expiry', () => {
     expect(partition.written()).toEqual([expect.stringMatching(/^H/)]);
   });
 
+  it('keeps a tombstone for 30 days after its arrival, however old its timestamp is', async () => {
+    const partition = await new Partition(true).open();
+    await partition.expire(100);
+    await partition.addMany(1, { value: null, timestampMs: 0 });
+    await partition.expire(29);
+    await partition.open();
+    await partition.expire(1);
+    expect(partition.state.rows.get('r', 'k0', true)?.record.timestampMs).toBe(0);
+    await partition.expire(1);
+    expect(partition.state.rows.get('r', 'k0', true)).toBeUndefined();
+  });
+
   it('leaves only the last writes of rows that were deleted and compacted 30 days ago', async () => {
     const partition = await new Partition(true).open();
     await partition.addMany(1100, { writer: 'ada|w' });

@@ -26,7 +26,10 @@ import { decodeRow, encodeNotes, type StoredRow } from './row-format.ts';
 
 const ROWS_PER_STEP = 128;
 
-/** `bytes` is what the row counts for in a quota. A tombstone has 0. `earlier` has the offsets of its last versions. */
+/**
+ * `bytes` is what the row counts for in a quota. `earlier` has the offsets of its last versions. A tombstone has 0 bytes, and
+ * its `stamp`, which no digest needs, is the time at which the store has got it.
+ */
 type Place = readonly [
   offset: number,
   stamp: number,
@@ -94,7 +97,7 @@ export class Rows {
   }
 
   put(name: string, row: StoredRow, bytes: number): void {
-    const { table, hashes } = this.#shared;
+    const { table, hashes, clock } = this.#shared;
     const { key, offset, timestampMs, author, value } = row.record;
     let room = this.#rooms.getOrCreate(name, offset);
     const placeKey = placeKeyOf(room.key, key!);
@@ -107,7 +110,7 @@ export class Rows {
       this.#history.addVersions(room.key, key!, versions.splice(0));
     const place: Place = [
       offset,
-      stampOf(timestampMs),
+      stampOf(value ? timestampMs : clock.wallTimeMs()),
       hashes.author(author),
       value ? bytes : 0,
       ...versions,
@@ -234,19 +237,23 @@ export class Rows {
     header.rowsStart = before;
   }
 
-  /** Removes old tombstones. A page that was away for longer learns of them through the digest. */
+  /**
+   * Removes the tombstones that have arrived before `sinceMs`. Their timestamps do not tell, because a Kafka program can write
+   * any. A page that was away for longer learns of them through the digest.
+   */
   *expire(sinceMs: number): Steps {
     const { table, header } = this.#shared;
     for (const entries of table.pages(keysUnder(OF_ROOM.tombstones), BYTES, ROWS_PER_STEP)) {
       for (const [key, bytes] of entries) {
         const { record } = decodeRow(bytes);
-        if (record.timestampMs >= sinceMs && record.offset >= header.logStart) continue;
-        table.delete(key);
+        const isInLog = record.offset >= header.logStart;
+        if (isInLog && record.timestampMs >= sinceMs) continue;
         const roomKey = key.slice(1, endOfNumber(key, 1));
         const placeKey = placeKeyOf(roomKey, record.key!);
-        const versions = table.get(placeKey, PLACE);
-        if (versions !== undefined)
-          this.#history.addVersions(roomKey, record.key!, versionsIn(versions));
+        const place = table.get(placeKey, PLACE);
+        if (isInLog && place !== undefined && place[1] >= sinceMs) continue;
+        table.delete(key);
+        if (place !== undefined) this.#history.addVersions(roomKey, record.key!, versionsIn(place));
         table.delete(placeKey);
       }
       yield;
