@@ -10,12 +10,13 @@ import {
   type LimitOptions,
 } from '@odradek/rooms/strict';
 import { ClientPage, WirePage, startBoard } from '@odradek/simulator/testing/rooms';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
 import { wholeTable } from '../../../packages/rooms/src/queries/selection.ts';
 import { keyInTable, storedKeyOf } from '../../../packages/rooms/src/queries/tables.ts';
 import { nameOf } from '../../../packages/rooms/src/queries/virtual-topic.ts';
 import { DESCENDANTS_MAX } from '../../../packages/rooms/src/server/readers/family-batch.ts';
+import { Indexes } from '../../../packages/rooms/src/store/state/indexes.ts';
 import { watched } from '../../../packages/simulator/src/testing/client-page.ts';
 
 const ROOM = 'project/1';
@@ -328,6 +329,46 @@ describe('children', () => {
     await done(setIssue('a', { isPublic: false }));
     page.setOffline(false);
     await world.wait(900);
+    expect(all().rows.size).toBe(0);
+  });
+
+  it.each(['its own', 'every'])(
+    'leave a resumed copy with their parent while it waits for %s index',
+    async (unbuilt) => {
+      const { world, page, room, done, setIssue } = await start();
+      const window = watched(query(room, comments, { index: 'byIssue', limit: 10 }));
+      await world.until(() => window().rows.length === 2);
+      page.setOffline(true);
+      await done(setIssue('c', { isPublic: false }));
+      const isBuilt = vi
+        .spyOn(Indexes.prototype, 'isBuilt')
+        .mockImplementation(
+          (_, selection) => unbuilt !== 'every' && Reflect.get(selection, 'limit') !== 10,
+        );
+      onTestFinished(() => isBuilt.mockRestore());
+      page.setOffline(false);
+      await world.wait(3000);
+      await done(setIssue('b', { isPublic: false, title: 'hidden' }));
+      await done(setIssue('a', { isPublic: true, title: 'unread by the rule' }));
+      expect([window().rows.length, window().isComplete]).toEqual([2, false]);
+      await done(setIssue('a', { isPublic: false }), setIssue('b', { isPublic: true }));
+      expect(window().rows).toEqual([]);
+      isBuilt.mockRestore();
+      await world.until(() => window().isComplete);
+      expect(window().rows.map(({ key }) => key)).toEqual(['b1']);
+    },
+  );
+
+  it('stay in a slow answer if their parent changes, and the rule still shows them alike', async () => {
+    const { world, room, done, setIssue, setComment } = await start({ user: SLOW });
+    await done(...numbered('z', 150).map((key) => setComment(key, { issue: 'none' })));
+    const all = watched(room.rows(comments));
+    await world.until(() => all().rows.size === 2);
+    await done(world.servers[0]!.server!.recheck());
+    await done(setIssue('a', { isPublic: true, owner: 'eve' }), setComment('z0', { issue: 'b' }));
+    expect(all().rows.size).toBe(2);
+    // The comments gain a field, which is not told apart from a loss.
+    await done(setIssue('a', { isPublic: true, owner: 'bob' }));
     expect(all().rows.size).toBe(0);
   });
 

@@ -119,7 +119,8 @@ async function start(kind: 'plain' | 'table' | 'view', slow: 'connection' | 'rat
     // A page cancels its request if a digest is wrong.
     expect([page.errors, page.sent.filter(({ type }) => type === 'cancel')]).toEqual([[], []]);
   };
-  return { room: page.front().room(ROOM), items, tickOf, expectProgress };
+  const room = page.front().room(ROOM);
+  return { world, page, room, items, change, pause, tickOf, expectProgress };
 }
 
 it.each([
@@ -141,6 +142,28 @@ it('a window moves on through past states', async () => {
   await expectProgress(true, () =>
     all.filter(({ isReady }) => isReady).map(({ rows }) => tickOf(rows)),
   );
+});
+
+it('an answer whose snapshots are dropped by rechecks is not complete', async () => {
+  const { world, page, room, items, change, pause, tickOf } = await start('view', 'connection');
+  const shown = watched(query(room, items, { limit: KEYS.length }));
+  const catchUp = async (tick: number): Promise<void> => {
+    for (let n = 0; n < 50 && tickOf(shown().rows) < tick; n++) await pause();
+    await pause();
+    expect([tickOf(shown().rows), shown().isComplete]).toEqual([tick, true]);
+  };
+  const ticks = 8;
+  await change();
+  await page.lead();
+  await catchUp(0);
+  for (let tick = 1; tick <= ticks; tick++) {
+    await change();
+    await world.result(world.servers[0]!.server!.recheck());
+    await pause();
+  }
+  expect(tickOf(shown().rows)).toBeLessThan(ticks);
+  expect(shown().isComplete).toBe(false);
+  await catchUp(ticks);
 });
 
 it('windows that catch up in turns do not wait for each other', async () => {

@@ -2,14 +2,21 @@
 import type { Ancestry } from '../../app/ancestry.ts';
 import type { User } from '../../app/rules.ts';
 import { splitName } from '../../queries/tables.ts';
+import { digestTimeOf } from '../../records/digest.ts';
 import { differsForRule } from '../admission/parent-fields.ts';
-import { valueForView, viewOf } from '../admission/views.ts';
+import { valueForView, viewOf, type View } from '../admission/views.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
-import type { AncestorChange } from './family-batch.ts';
+import type { AncestorChange, PinnedChange } from './family-batch.ts';
 
 /** Of the parent. The first two hold both before and after the change. */
 type Visibility = 'hidden' | 'shown' | 'entered' | 'left';
+
+/** Takes a row of which only a parent has changed. Returns whether the user still sees it in the same way. */
+export function isShownAlike(view: View, { before, after }: PinnedChange): boolean {
+  const [one, other] = [view(before!), view(after!)];
+  return one && other ? digestTimeOf(one) === digestTimeOf(other) : one === other;
+}
 
 export class AncestorEffect {
   readonly #services: Services;
@@ -40,10 +47,13 @@ export class AncestorEffect {
     return isResumed || this.#differsForRule;
   }
 
-  /** Whether the user may have seen rows below it before the change. */
-  wasShown(user: User): boolean {
-    const visibility = this.#visibilityOf(user);
-    return visibility === 'shown' || visibility === 'left';
+  /** Whether the user has seen the parent before the change, and does not see it afterwards. */
+  hides(user: User): boolean {
+    return this.#visibilityOf(user) === 'left';
+  }
+
+  staysShown(user: User): boolean {
+    return this.#visibilityOf(user) === 'shown';
   }
 
   #visibilityOf(user: User): Visibility {

@@ -91,6 +91,18 @@ export class FamilyBatch {
       .map(({ key }) => this.#changeOf(ancestry, 0, key!));
   }
 
+  /** Whether the child with this key lay below one of these ancestors before the batch. */
+  wasBelow(ancestry: Ancestry, childKey: string, ancestors: readonly AncestorChange[]): boolean {
+    let key: string | undefined = childKey;
+    for (let level = 0; level + 1 < ancestry.length; level++) {
+      const row = this.#pinned(ancestry, level, key, 'before');
+      key = row?.value ? parentKeyIn(ancestry[level]!, row) : undefined;
+      if (key === undefined) return false;
+      if (ancestors.some((ancestor) => ancestor.key === key)) return true;
+    }
+    return false;
+  }
+
   /** Returns whether it has found all. */
   #addChildren(
     { described, link }: Generation,

@@ -6,21 +6,22 @@ import type { Ancestry } from '../../../app/ancestry.ts';
 import type { User } from '../../../app/rules.ts';
 import { IndexedField } from '../../../queries/indexed-field.ts';
 import type { Selection } from '../../../queries/selection.ts';
-import { tableOfKey } from '../../../queries/tables.ts';
+import { splitName, tableOfKey } from '../../../queries/tables.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { StoredRow } from '../../../store/state/row-format.ts';
 import { rangesOfChildren } from '../../admission/parent-rows.ts';
+import { viewOf } from '../../admission/views.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
 import type { Services } from '../../services.ts';
 import { Later } from '../../waiting.ts';
-import { AncestorEffect } from '../ancestor-effect.ts';
+import { AncestorEffect, isShownAlike } from '../ancestor-effect.ts';
 import { FamilyBatch, type AncestorChange, type PinnedChange } from '../family-batch.ts';
 
 export interface ChildQuery {
   readonly selection: Selection | undefined;
   /**
    * The user of its view. With 'unknown' it has yet to ask for its user, and wants all that may concern it. Undefined while it
-   * has no answer.
+   * has no answer, and its page no copy.
    */
   readonly viewer: User | 'unknown' | undefined;
   /** Whether an earlier process has read its rows. */
@@ -103,6 +104,8 @@ export class ChildQueries {
     const { services, room } = this.#place;
     const affected = new Set<ChildQuery>();
     const losing = new Set<ChildQuery>();
+    /** The queries whose users still see a changed parent, of which a rule reads something else now. */
+    const judgedAnew = new Map<ChildQuery, User>();
     const ancestors = batch.ancestorChanges(ancestry).filter((change) => {
       const effect = new AncestorEffect(services, room, ancestry, change);
       const maySelect = selectsBelow(ancestry, change);
@@ -112,7 +115,8 @@ export class ChildQueries {
         if (viewer === undefined || !maySelect(query.selection!)) continue;
         if (viewer !== 'unknown' && !effect.reaches(viewer, query.isResumed)) continue;
         affected.add(query);
-        if (viewer === 'unknown' || effect.wasShown(viewer)) losing.add(query);
+        if (viewer === 'unknown' || effect.hides(viewer)) losing.add(query);
+        else if (effect.staysShown(viewer)) judgedAnew.set(query, viewer);
         isNeeded = true;
       }
       return isNeeded;
@@ -122,7 +126,22 @@ export class ChildQueries {
     if (children === undefined) for (const query of affected) query.doubtView();
     else for (const change of children) this.#deliver(change, affected);
     if (children?.length === 0 && written.length === 0) return;
+    const mayAllDiffer =
+      children === undefined || written.some(({ key }) => batch.wasBelow(ancestry, key, ancestors));
+    const areAlike = new Map<User, boolean>();
+    for (const [query, user] of judgedAnew) {
+      if (!areAlike.has(user))
+        areAlike.set(user, !mayAllDiffer && this.#areShownAlike(ancestry, children, user));
+      if (!areAlike.get(user)) losing.add(query);
+    }
     for (const query of losing) query.onParentHides?.();
+  }
+
+  #areShownAlike(ancestry: Ancestry, children: readonly PinnedChange[], user: User): boolean {
+    const { services, room } = this.#place;
+    const [topic, table] = splitName(ancestry[0]!.described.name);
+    const view = viewOf(services, user, room, topic, table)!;
+    return children.every((change) => isShownAlike(view, change));
   }
 }
 

@@ -1,16 +1,17 @@
 /** One `follow` of a query. It gives the answer its turns, its view, its changes and its memory. */
 import type { TimerHandle } from '@odradek/ports';
-import { ancestryOf } from '../../../app/ancestry.ts';
+import { ancestryOf, type Ancestry } from '../../../app/ancestry.ts';
 import type { User } from '../../../app/rules.ts';
 import { tableOf } from '../../../app/tables.ts';
 import type { JoinedRoom } from '../../../operator/user-report.ts';
+import type { Selection } from '../../../queries/selection.ts';
 import { joinName } from '../../../queries/tables.ts';
-import { digestTimeOf } from '../../../records/digest.ts';
 import type { Position } from '../../../records/room-record.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { View } from '../../admission/views.ts';
 import { isIndexed } from '../../log/select-rows.ts';
 import { COSTS } from '../../users/accounts.ts';
+import { isShownAlike } from '../ancestor-effect.ts';
 import { CopyComparison, type ComparedRows } from '../copy-comparison.ts';
 import { RoomRead, type Attempt, type ReadParts } from '../room-read.ts';
 import type { QueryWishes, SavedAnswer, SavedRequest } from '../saved-request.ts';
@@ -54,12 +55,6 @@ type State =
   | { readonly phase: 'scanning' | 'idle'; readonly view: View }
   | { readonly phase: 'asleep' | 'doubting' | 'ended' };
 
-/** Whether a change of a parent leaves a row as the user has seen it. */
-function isShownAlike(view: View, { before, after }: RowChange): boolean {
-  const [one, other] = [view(before!), view(after!)];
-  return one && other ? digestTimeOf(one) === digestTimeOf(other) : one === other;
-}
-
 /**
  * What the page shows of the answer.
  *
@@ -92,13 +87,13 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
   #shown: Shown;
   /** As in `Member`. */
   missedMoments = 0;
-  /** These two are set with the first answer. */
+  /** These two are set with the first answer. A copy of children sets the first one earlier. */
   #page: PageQueries | undefined;
   #tree: IntervalTree<RangeListener> | undefined;
   #intervals: readonly Interval<RangeListener>[] = [];
-  /** Set with the first answer if its rows have parents. */
+  /** Set together with `#page` if its rows have parents. */
   #leaveChildQueries: (() => void) | undefined;
-  /** The user of the view in `#state`. */
+  /** The user of the view in `#state`, or of the copy that waits for its answer. */
   #user: User | undefined;
   #comparison: CopyComparison | undefined;
   #chargedBytes = 0;
@@ -146,7 +141,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
 
   get viewer(): ChildQuery['viewer'] {
     const state = this.#state;
-    if ('view' in state || state.phase === 'doubting') return this.#user;
+    if ('view' in state || state.phase === 'doubting' || this.#hasWaitingCopy) return this.#user;
     return state.phase === 'asleep' || state.phase === 'waking' ? 'unknown' : undefined;
   }
 
@@ -229,7 +224,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
   onParentHides(): void {
     this.#answer.dropSnapshot?.();
     // No single change has told of it, and the page may have these rows in other copies, too.
-    if (this.#state.phase === 'doubting') this.#hiddenNotice.request();
+    if (this.#state.phase === 'doubting' || this.#hasWaitingCopy) this.#hiddenNotice.request();
     const isUntouched = this.#isAtRest && !this.#answer.hasWork && !this.hasSentRows;
     if (isUntouched || this.#shown === 'nothing' || this.#sender.wishes.changes === false) return;
     this.#shown = 'exposed';
@@ -287,15 +282,20 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
   /** The time that `authenticate` and the `read` rule take does not count. */
   async #judgeCopy(attempt: Attempt): Promise<void> {
     const { membership } = this.parts;
-    const stamp = stampOf(membership.page.services, await membership.page.user());
+    const user = await membership.page.user();
+    const stamp = stampOf(membership.page.services, user);
     await attempt.until(() => membership.state === 'granted');
     attempt.check();
     const doubtedMs = this.#hiddenNotice.doubtedMs(membership.room);
     const copy = this.#unjudged;
     if (copy && (isSuspect(copy, stamp, doubtedMs) || this.#mayMissParents(copy))) this.#suspect();
     [this.#unjudged, this.#sender.stamp] = [undefined, stamp];
-    if (!this.#sender.isSuspect) return;
-    const { clock } = membership.page.services;
+    this.#watchParents(attempt, user);
+    if (this.#sender.isSuspect) this.#setDeadline();
+  }
+
+  #setDeadline(): void {
+    const { clock } = this.parts.membership.page.services;
     this.#deadline ??= clock.setTimeout(() => {
       // It is ready, and is about to stop waiting for a slow one.
       if (this.#isAtRest) this.#deadline = clock.setTimeout(() => this.#onDeadline(), HOLD_MS_MAX);
@@ -305,11 +305,49 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
 
   /** Whether a parent may have hidden rows of the page's copy since this position. */
   #mayMissParents({ offset }: Position): boolean {
+    return this.#ancestry !== undefined && offset + 1 < this.parts.partition.nextOffset;
+  }
+
+  /** Undefined unless its rows have parents. */
+  get #ancestry(): Ancestry | undefined {
+    if (!this.#query.isViewed) return undefined;
     const { membership, partition } = this.parts;
     const { app } = membership.page.services;
     const name = joinName(partition.client.topic, this.#query.selection!.table);
-    const ancestry = ancestryOf(app, app.rulesOf(membership.room)!.view, name);
-    return ancestry !== undefined && offset + 1 < partition.nextOffset;
+    return ancestryOf(app, app.rulesOf(membership.room)!.view, name);
+  }
+
+  /** Whether the page shows a copy for which there is no answer yet. */
+  get #hasWaitingCopy(): boolean {
+    const hasCopy = this.#shown !== 'nothing' && this.#sender.wishes.changes !== false;
+    return hasCopy && this.#state.phase === 'starting';
+  }
+
+  /** Lets a copy of children hear of its parents before it has an answer. Returns whether this is such a copy. */
+  #watchParents(attempt: Attempt, user: User): boolean {
+    attempt.check();
+    if (!this.#hasWaitingCopy || this.#ancestry === undefined) return false;
+    this.#user = user;
+    this.parts.partition.peek((store) => this.#enlist(store));
+    attempt.check();
+    return true;
+  }
+
+  async #waitForIndex(attempt: Attempt, selection: Selection): Promise<void> {
+    const { membership, partition } = this.parts;
+    const isBuilt = (): Promise<boolean> =>
+      attempt.step(() => isIndexed(partition, membership.room, selection));
+    if (await isBuilt()) return;
+    if (this.#query.isViewed) {
+      const user = await membership.page.user();
+      // Only the parents' fields that a rule has read are watched (parent-fields.ts). The audit runs the rule on the copy.
+      if (this.#watchParents(attempt, user)) {
+        this.#suspect();
+        this.#setDeadline();
+      }
+    }
+    do await attempt.until(() => false, BUILD_POLL_MS);
+    while (!(await isBuilt()));
   }
 
   #onDeadline(): void {
@@ -376,11 +414,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     const { room, page } = membership;
     const { selection, isViewed } = this.#query;
     if (isViewed) await this.#judgeCopy(attempt);
-    while (
-      selection?.fields.length &&
-      !(await attempt.step(() => isIndexed(partition, room, selection)))
-    )
-      await attempt.until(() => false, BUILD_POLL_MS);
+    if (selection?.fields.length) await this.#waitForIndex(attempt, selection);
     const after = state.phase === 'starting' ? state.after : undefined;
     const isInLog =
       after === undefined ||
@@ -412,22 +446,27 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     return view;
   }
 
-  #join(store: RoomStore, beginning: Beginning): void {
+  /** Makes it one of the room's queries. It can be called again. */
+  #enlist(store: RoomStore): RoomQueries {
     const { membership, partition } = this.parts;
-    const { services } = membership.page;
-    const { app } = services;
-    const { selection } = this.#query;
     const all = RoomQueries.of(partition, store, membership.room);
     this.#page = all.join(membership, this);
     // The changes that wait are already in the store, which the new answer is going to read.
     all.settle();
+    const ancestry = this.#ancestry;
+    if (ancestry === undefined) return all;
+    this.#leaveChildQueries ??= all.addChildQuery(membership.page.services, this, ancestry);
+    this.#sender.hasParents = true;
+    return all;
+  }
+
+  #join(store: RoomStore, beginning: Beginning): void {
+    const { membership, partition } = this.parts;
+    const { app } = membership.page.services;
+    const { selection } = this.#query;
+    const all = this.#enlist(store);
     const table = selection && tableOf(app, partition.client.topic, selection.table)!;
     this.#tree = table && all.treeOf(table, selection);
-    if (table && this.#query.isViewed) {
-      const ancestry = ancestryOf(app, app.rulesOf(membership.room)!.view, table.name);
-      this.#leaveChildQueries ??= ancestry && all.addChildQuery(services, this, ancestry);
-      this.#sender.hasParents = ancestry !== undefined;
-    }
     this.#setAnswer(createAnswer(this.#sender, selection, beginning));
   }
 
@@ -443,6 +482,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
       attempt.check();
       if (!this.#sender.maySend || !pace.tryStep(store, scan)) return false;
       this.#keepUp();
+      if (this.#sender.isTooSlow()) this.#page?.touch(this);
       return true;
     };
     const inTurn = (): Promise<boolean> =>

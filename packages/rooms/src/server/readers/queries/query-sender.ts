@@ -20,6 +20,9 @@ import { NO_STAMP, stamped } from './user-stamp.ts';
 /** For so long the page's other queries wait for a scan of this one, and a suspect copy stays without an audit. */
 export const HOLD_MS_MAX = 250;
 
+/** For so long an answer counts as live while a slow connection keeps it from reaching a state that the page can show. */
+const SLOW_MS_MAX = 5000;
+
 export type ResetCause = MessageOf<FromServer, 'reset'>['cause'];
 
 /**
@@ -61,6 +64,8 @@ export class QuerySender implements Outlet {
   #wasCompared = false;
   /** Since when the others wait for it. */
   #heldSinceMs: number | undefined;
+  /** The time of its first step since the last moment. */
+  #workingSinceMs: number | undefined;
 
   constructor(
     { id, membership, partition }: ReadParts,
@@ -166,6 +171,20 @@ export class QuerySender implements Outlet {
     return true;
   }
 
+  /**
+   * After a step. Returns true as it tells the page that the answer is behind. A snapshot would say so when it is shown, but
+   * rechecks, erasures and parents can drop one snapshot after the other.
+   */
+  isTooSlow(): boolean {
+    const showsEachRecord = this.#hasLooseRows || this.wishes.changes === false;
+    if (!this.isLive || showsEachRecord) return false;
+    const nowMs = this.#membership.page.services.clock.monotonicMs();
+    this.#workingSinceMs ??= nowMs;
+    if (nowMs - this.#workingSinceMs <= SLOW_MS_MAX) return false;
+    this.stop();
+    return true;
+  }
+
   announce(total: number): void {
     this.#tell({ type: 'records', id: this.#id, isPartial: true, total });
   }
@@ -229,6 +248,7 @@ export class QuerySender implements Outlet {
       if (isUnproven) output.complete(this.#id, last, ownSequence);
     } else if (hasNews) output.complete(this.#id, last, ownSequence);
     if (hasNews && last) this.#reached = last.offset;
+    this.#workingSinceMs = undefined;
     [this.isSuspect, this.#toldStamp] = [false, this.stamp];
     [this.#phase, this.news, this.#heldSinceMs, this.#wasCompared] = [
       'live',

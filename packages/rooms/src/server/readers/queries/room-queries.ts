@@ -151,7 +151,9 @@ export class RoomQueries implements RoomListener {
 
   /** With `affected`, only a parent has changed, and only these queries hear of it. */
   #deliver({ key, before, after }: PinnedChange, affected: ReadonlySet<unknown> | undefined): void {
-    const table = this.#tables.get(tableOfKey(key))!;
+    const table = this.#tables.get(tableOfKey(key));
+    // The queries of these children have no answers yet.
+    if (table === undefined) return;
     const ownKey = keyInTable(key);
     let values: (object | undefined)[] | undefined;
     for (const index of table.indexes.values()) {
