@@ -4,16 +4,18 @@ import { EMPTY_DIGEST, toggleRow } from '../../records/digest.ts';
 import { RANGES_MAX, differingRanges } from './differing-ranges.ts';
 
 /** Both sides have the timestamp of each offset's row, or 0. */
-async function repair(server: Uint8Array, copy: Uint8Array) {
-  const cost = { bounds: 0, scanned: 0, sent: 0 };
+async function repair(server: Uint8Array, copy: Uint8Array, asksOnce = false) {
+  const cost = { questions: 0, bounds: 0, scanned: 0, sent: 0 };
   const all = { from: 0, to: server.length, rows: server.filter(Boolean).length };
   const ranges = await differingRanges(all, {
+    asksOnce,
     async scan({ from, to, rows }, visit) {
       cost.scanned += rows;
       for (let offset = from; offset < to; offset++)
         if (server[offset]) visit({ offset, timestampMs: server[offset]! });
     },
     async ask(bounds) {
+      cost.questions++;
       cost.bounds += bounds.length;
       let [at, digest] = [0, EMPTY_DIGEST];
       return bounds.map((bound) => {
@@ -60,4 +62,32 @@ it('holds a limited number of ranges if all differ', async () => {
     copy,
   );
   expect(ranges).toBeLessThanOrEqual(RANGES_MAX);
+});
+
+it('counts the ranges that it has found against that limit', async () => {
+  const server = new Uint8Array(4 * RANGES_MAX).fill(1);
+  // The copy lacks four rows, has other versions of the next four, and so on.
+  const copy = server.map((_, at) => (at % 8 < 4 ? 0 : 2));
+  expect((await repair(server, copy)).ranges).toBe(RANGES_MAX);
+});
+
+it.each([
+  ['the copy has no rows', 1, 0],
+  ['the server has no rows', 0, 1],
+])('asks no further question about a range in which %s', async (_, ofServer, ofCopy) => {
+  const cost = await repair(new Uint8Array(100).fill(ofServer), new Uint8Array(100).fill(ofCopy));
+  expect(cost.questions).toBe(1);
+});
+
+it('finds each row with one question if it is to ask once', async () => {
+  const server = new Uint8Array(300).map((_, at) => Number(at % 3 === 0));
+  const copy = server.slice();
+  copy[30] = 2;
+  copy[61] = 1;
+  expect(await repair(server, copy, true)).toMatchObject({ questions: 1, sent: 1, ranges: 2 });
+});
+
+it('gives up if the copy does not answer', async () => {
+  const sides = { scan: async () => {}, ask: async () => undefined };
+  expect(await differingRanges({ from: 0, to: 9, rows: 0 }, sides)).toBeUndefined();
 });
