@@ -9,7 +9,7 @@ import { digestTimeOf } from '../../records/digest.ts';
 import { withoutHidden } from '../../records/hidden-fields.ts';
 import { VIEW_HEADER, recordKeyOf } from '../../records/keys.ts';
 import { LogRecord, textHeader } from '../log/log-record.ts';
-import { viewOf } from './views.ts';
+import { sightOf, viewOf } from './views.ts';
 
 const Order = z.object({ id: z.number(), price: z.number().optional() });
 
@@ -45,10 +45,59 @@ function start(rule: () => unknown, value: z.ZodType = Order, ...migrations: Mig
     const shown = show(rowOf(json))!;
     return withoutHidden(app.topics.get('work')!.value.decode(shown.value!, true), shown);
   };
-  return { show, warn, text, seen };
+  return { services: { app, warnings: { warn } } as never, show, warn, text, seen };
 }
 
 describe('a view', () => {
+  it('shows nothing in a room that the app lacks, and no tombstone or record without a key', () => {
+    const { services, show, warn } = start(() => true);
+    expect(viewOf(services, { id: 'ann' }, 'shop', 'work', '')!(rowOf())).toBeUndefined();
+    expect(show(rowOf().with({ value: null }))).toBeUndefined();
+    expect(show(rowOf().with({ key: null }))).toBeUndefined();
+    expect(warn).not.toHaveBeenCalled();
+  });
+
+  it('keeps eight different parts of a record for further users', () => {
+    let choice = 0;
+    const { show } = start(() => ({ only: [`field${choice}`] }), NO_SCHEMA);
+    const row = rowOf();
+    const areKept: boolean[] = [];
+    for (; choice < 9; choice++) areKept.push(show(row) === show(row, 'bob'));
+    expect(areKept.indexOf(false)).toBe(8);
+  });
+
+  it.each<[object, boolean | undefined]>([
+    [{ except: [] }, undefined],
+    [{ except: ['price'] }, true],
+    [{ only: [] }, true],
+    [{ only: ['price'] }, false],
+  ])('says whether %j hides a field that the row lacks', (verdict, expected) => {
+    const { services } = start(() => verdict, NO_SCHEMA);
+    const sight = sightOf(services, { id: 'ann' }, 'firm', 'work', '')!(rowOf('{"id":1}'))!;
+    expect(sight.hides?.('price')).toBe(expected);
+  });
+
+  it('gives the same text another digest in each version of the topic', () => {
+    const timeIn = (...migrations: Migration[]): number =>
+      digestTimeOf(start(() => ({ only: ['id'] }), Order, ...migrations).show()!);
+    const add: Migration = { add: { price: 0 } };
+    expect(new Set([timeIn(), timeIn(add), timeIn(add, add)]).size).toBe(3);
+  });
+
+  it('names the row and the error in a warning', () => {
+    const error = new Error('no such team');
+    const { show, warn } = start(() => {
+      throw error;
+    });
+    show();
+    show(rowOf('{}'));
+    const details = { topic: 'work', room: 'firm', key: 'a' };
+    expect(warn.mock.calls).toEqual([
+      [expect.stringContaining('has failed'), { ...details, error }, 'work'],
+      [expect.stringContaining('cannot read it'), expect.objectContaining(details), 'work'],
+    ]);
+  });
+
   it('hides the row if it has called refuse() without return', () => {
     const { show, warn } = start(() => (refuse('not for guests'), true));
     expect(show()).toBeUndefined();
