@@ -135,6 +135,18 @@ describe('a stored value that the schema computes', () => {
       });
   });
 
+  it.each([true, false])(
+    'is left out if only one output has it: with the price, %s',
+    (isPriced) => {
+      const work = topicOf(
+        Order.extend({ note: z.string().optional() }).transform(({ id, price }) =>
+          (price !== undefined) === isPriced ? { id, note: 'computed' } : { id },
+        ),
+      );
+      expect(sent(work, { id: 1, note: 'costs 21' })).toEqual({ id: 1 });
+    },
+  );
+
   it('stays in a required field if it does not depend on a hidden one', () => {
     const work = topicOf(Order.transform((it) => ({ ...it, id: Math.round(it.id) })));
     expect(sent(work, { id: 1.2 })).toEqual({ id: 1.2 });
