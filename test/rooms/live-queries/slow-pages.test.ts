@@ -152,11 +152,12 @@ it('an answer whose snapshots are dropped by rechecks is not complete', async ()
     await pause();
     expect([tickOf(shown().rows), shown().isComplete]).toEqual([tick, true]);
   };
-  const ticks = 8;
   await change();
   await page.lead();
   await catchUp(0);
-  for (let tick = 1; tick <= ticks; tick++) {
+  let ticks = 0;
+  // The notice waits behind the rows that are already on their way.
+  for (; shown().isComplete && ticks < 2 * TICKS; ticks++) {
     await change();
     await world.result(world.servers[0]!.server!.recheck());
     await pause();
