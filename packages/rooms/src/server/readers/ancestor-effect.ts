@@ -47,11 +47,13 @@ export class AncestorEffect {
     return isResumed || this.#differsForRule;
   }
 
-  /** Whether the user has seen the parent before the change, and does not see it afterwards. */
-  hides(user: User): boolean {
-    return this.#visibilityOf(user) === 'left';
+  /** Whether the user may have seen rows below it before the change. */
+  wasShown(user: User): boolean {
+    const visibility = this.#visibilityOf(user);
+    return visibility === 'shown' || visibility === 'left';
   }
 
+  /** Whether the user sees the parent both before and after the change. */
   staysShown(user: User): boolean {
     return this.#visibilityOf(user) === 'shown';
   }

@@ -115,8 +115,8 @@ export class ChildQueries {
         if (viewer === undefined || !maySelect(query.selection!)) continue;
         if (viewer !== 'unknown' && !effect.reaches(viewer, query.isResumed)) continue;
         affected.add(query);
-        if (viewer === 'unknown' || effect.hides(viewer)) losing.add(query);
-        else if (effect.staysShown(viewer)) judgedAnew.set(query, viewer);
+        if (viewer !== 'unknown' && effect.staysShown(viewer)) judgedAnew.set(query, viewer);
+        else if (viewer === 'unknown' || effect.wasShown(viewer)) losing.add(query);
         isNeeded = true;
       }
       return isNeeded;
