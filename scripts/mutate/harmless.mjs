@@ -2,4 +2,7 @@
 // A name has the file, and a hash of the mutated code and of its replacement.
 
 /** @type {Record<string, string>} */
-export const HARMLESS = {};
+export const HARMLESS = {
+  'keep-hidden#55585dc7':
+    'The catch block ends the function, so an empty one returns undefined, too.',
+};
