@@ -5,4 +5,6 @@
 export const HARMLESS = {
   'keep-hidden#55585dc7':
     'The catch block ends the function, so an empty one returns undefined, too.',
+  'rechecks#e835f204':
+    'A recheck of a user without a room gets an undefined `inRoom` in place of an undefined `room`, and JSON leaves out both.',
 };
