@@ -107,14 +107,18 @@ class Story {
   }
 
   /** A word that only the storage has would be lost with it, and a tab that has not read the storage cannot miss it. */
-  #untilWordsAreOpen(): Promise<void> {
-    return until(async () => {
-      const texts = await Promise.all(this.pages.map((page) => page.evaluate(() => tab.text())));
+  async #untilWordsAreOpen(): Promise<void> {
+    let missing: string[] = [];
+    let texts: (string | undefined)[] = [];
+    await until(async () => {
+      texts = await Promise.all(this.pages.map((page) => page.evaluate(() => tab.text())));
       const open = new Set(texts.flatMap((text) => wordsIn(text ?? '')));
-      return (
-        !texts.includes(undefined) &&
-        this.made.every(({ kind, name }) => kind !== 'word' || open.has(name))
-      );
+      const words = this.made.filter(({ kind }) => kind === 'word').map(({ name }) => name);
+      missing = words.filter((name) => !open.has(name));
+      return !texts.includes(undefined) && missing.length === 0;
+    }).catch((cause: unknown) => {
+      const loading = texts.filter((text) => text === undefined).length;
+      throw new Error(`no tab has [${missing.join()}], and ${loading} tabs still load`, { cause });
     });
   }
 
