@@ -320,6 +320,23 @@ describe('children', () => {
     await expectInStep();
   });
 
+  it.each([
+    ['is hidden', { isPublic: false }],
+    ['makes the rule hide them', { isPublic: true, owner: 'eve' }],
+  ])('that have moved leave a slow copy when their former parent %s', async (_, parent) => {
+    const { world, room, done, setIssue, setComment } = await start({ user: SLOW });
+    await done(...numbered('z', 150).map((key) => setComment(key, { issue: 'none' })));
+    await done(setIssue('c', { isPublic: true, owner: 'bob' }));
+    await done(setComment('c1', { issue: 'c', isInternal: true }));
+    const all = watched(room.rows(comments));
+    await world.until(() => all().rows.has('c1'));
+    await done(world.servers[0]!.server!.recheck());
+    await done(setComment('c1', { issue: 'b' }));
+    expect(all().rows.get('c1')?.value.isInternal).toBe(true);
+    await done(setIssue('c', parent));
+    expect(all().rows.has('c1')).toBe(false);
+  });
+
   it('do not outlast a parent that was hidden while the page was away', async () => {
     const { world, page, room, done, setIssue, setComment } = await start({ user: SLOW });
     await done(...numbered('z', 250).map((key) => setComment(key, { issue: 'none' })));

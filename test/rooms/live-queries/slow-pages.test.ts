@@ -144,7 +144,7 @@ it('a window moves on through past states', async () => {
   );
 });
 
-it('an answer whose snapshots are dropped by rechecks is not complete', async () => {
+it('an answer that falls behind under rechecks is not complete', async () => {
   const { world, page, room, items, change, pause, tickOf } = await start('view', 'connection');
   const shown = watched(query(room, items, { limit: KEYS.length }));
   const catchUp = async (tick: number): Promise<void> => {

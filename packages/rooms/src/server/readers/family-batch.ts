@@ -152,7 +152,8 @@ export class FamilyBatch {
   }
 }
 
-function parentKeyIn({ described, link }: Generation, row: LogRecord): string | undefined {
+/** The stored key of the parent of a row in this table. */
+export function parentKeyIn({ described, link }: Generation, row: LogRecord): string | undefined {
   try {
     return parentKeyOf(link!, valueForView(described, row));
   } catch {

@@ -15,7 +15,9 @@ import type { Viewer } from '../../log/index-cursor.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import type { ComparedRows } from '../copy-comparison.ts';
 import type { QueryWishes, SavedAnswer } from '../saved-request.ts';
+import type { Lineage } from './lineage.ts';
 import type { LoopHistory } from './loop-history.ts';
+import type { PastRows, ReadLog } from './past-rows.ts';
 import type { ShownKeys } from './shown-keys.ts';
 
 /** A change of a row, for one index. */
@@ -75,10 +77,9 @@ export interface Beginning {
 export type Scan = (store: RoomStore, count: number) => number;
 
 export interface SnapshotTools {
-  /** Reads the first `count` of these ascending offsets from the log, when the page may get records. */
-  read(
-    offsets: readonly number[],
-  ): Promise<{ readonly records: readonly LogRecord[]; readonly count: number }>;
+  /** Undefined unless the rows have parents. */
+  readonly lineage: Lineage | undefined;
+  readonly read: ReadLog;
   /** The sequence number of the page's last write that the store has, if the page needs it. */
   ownSequenceIn(store: RoomStore): number | undefined;
   /** Lets the page show this state, while the answer goes on. To be called within a step. */
@@ -107,6 +108,8 @@ export interface Answer {
   /** Of the rows, without the summary. These two count only while it has no work. */
   readonly digest: number;
   readonly summary: Summary | undefined;
+  /** Set during a snapshot. They have to hear of each erasure, and of the changes of ancestors. */
+  readonly pastRows?: PastRows | undefined;
   /** Comes before the first `work` and `apply`, and again after `doubt`. */
   open(view: View): void;
   /** Nothing more is sent by the present view. */
@@ -117,8 +120,8 @@ export interface Answer {
   hasOnlyHiddenPartOf?(row: LogRecord): boolean;
   /** Follows soon after changes. Sends the rows that it has at hand, or lets go of them. */
   flush?(): void;
-  /** It does not show the earlier state to which it is bringing the page. Also called when the answer is not needed any more. */
-  dropSnapshot?(): void;
+  /** Called when the answer is not needed any more. */
+  close?(): void;
   work(tools: Tools): Promise<void>;
   save(): SavedAnswer;
 }

@@ -17,6 +17,14 @@ import { Later } from '../../waiting.ts';
 import { AncestorEffect, isShownAlike } from '../ancestor-effect.ts';
 import { FamilyBatch, type AncestorChange, type PinnedChange } from '../family-batch.ts';
 
+/** What one batch has done to the ancestors that a query's user has seen so far. The sets have stored keys. */
+export interface AncestorNews {
+  /** Those that are hidden or deleted now. */
+  readonly hidden: Set<string>;
+  /** Those that the user still sees, and of which a rule reads something else now. */
+  readonly changed: Set<string>;
+}
+
 export interface ChildQuery {
   readonly selection: Selection | undefined;
   /**
@@ -28,8 +36,11 @@ export interface ChildQuery {
   readonly isResumed: boolean;
   /** Makes it read all its rows again, if the children of a parent cannot be passed on one by one. */
   doubtView(): void;
-  /** Follows the changes of a batch in which a parent may have hidden some of its rows, or fields of them. */
-  onParentHides?(): void;
+  /**
+   * Follows the changes of a batch. Without `mayHideRows`, the user sees all present rows as before. The news can then still
+   * concern an earlier version of a row, which a page that is behind may have.
+   */
+  onAncestorsChange?(news: AncestorNews, mayHideRows: boolean): void;
   giveUp(error: unknown): void;
 }
 
@@ -103,9 +114,7 @@ export class ChildQueries {
     for (const change of written) this.#deliver(change);
     const { services, room } = this.#place;
     const affected = new Set<ChildQuery>();
-    const losing = new Set<ChildQuery>();
-    /** The queries whose users still see a changed parent, of which a rule reads something else now. */
-    const judgedAnew = new Map<ChildQuery, User>();
+    const allNews = new Map<ChildQuery, AncestorNews>();
     const ancestors = batch.ancestorChanges(ancestry).filter((change) => {
       const effect = new AncestorEffect(services, room, ancestry, change);
       const maySelect = selectsBelow(ancestry, change);
@@ -115,9 +124,12 @@ export class ChildQueries {
         if (viewer === undefined || !maySelect(query.selection!)) continue;
         if (viewer !== 'unknown' && !effect.reaches(viewer, query.isResumed)) continue;
         affected.add(query);
-        if (viewer !== 'unknown' && effect.staysShown(viewer)) judgedAnew.set(query, viewer);
-        else if (viewer === 'unknown' || effect.wasShown(viewer)) losing.add(query);
         isNeeded = true;
+        if (viewer !== 'unknown' && !effect.wasShown(viewer)) continue;
+        const news = allNews.get(query) ?? { hidden: new Set(), changed: new Set() };
+        allNews.set(query, news);
+        if (viewer !== 'unknown' && effect.staysShown(viewer)) news.changed.add(change.key);
+        else news.hidden.add(change.key);
       }
       return isNeeded;
     });
@@ -125,16 +137,18 @@ export class ChildQueries {
     const children = batch.childrenBelow(ancestry, ancestors);
     if (children === undefined) for (const query of affected) query.doubtView();
     else for (const change of children) this.#deliver(change, affected);
-    if (children?.length === 0 && written.length === 0) return;
     const mayAllDiffer =
       children === undefined || written.some(({ key }) => batch.wasBelow(ancestry, key, ancestors));
     const areAlike = new Map<User, boolean>();
-    for (const [query, user] of judgedAnew) {
-      if (!areAlike.has(user))
-        areAlike.set(user, !mayAllDiffer && this.#areShownAlike(ancestry, children, user));
-      if (!areAlike.get(user)) losing.add(query);
-    }
-    for (const query of losing) query.onParentHides?.();
+    const showsAlike = ({ viewer }: ChildQuery): boolean => {
+      if (mayAllDiffer || viewer === undefined || viewer === 'unknown') return false;
+      if (!areAlike.has(viewer))
+        areAlike.set(viewer, this.#areShownAlike(ancestry, children, viewer));
+      return areAlike.get(viewer)!;
+    };
+    // A hidden parent counts also without children, because a page that is behind may still have former ones.
+    for (const [query, news] of allNews)
+      query.onAncestorsChange?.(news, news.hidden.size > 0 || !showsAlike(query));
   }
 
   #areShownAlike(ancestry: Ancestry, children: readonly PinnedChange[], user: User): boolean {

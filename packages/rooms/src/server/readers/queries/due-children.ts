@@ -6,23 +6,51 @@ import { SCAN_BYTES } from '../../../store/engine/port.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { View } from '../../admission/views.ts';
 import { LogRecord } from '../../log/log-record.ts';
-import { COSTS } from '../../users/accounts.ts';
 import type { Outlet } from './answer.ts';
 import { positionOf, tombstoneOf } from './made-records.ts';
-
-const bytesOf = (key: string): number => COSTS.windowRow + 2 * key.length;
+import { bytesOfKey } from './past-rows.ts';
 
 export class DueChildren {
   bytes = 0;
-  readonly #keys = new Set<string>();
+  /** For each key, whether the page may have its row. If not, it gets no tombstone, which would tell it the key. */
+  readonly #keys = new Map<string, boolean>();
+  /** These two count since it was last empty. */
+  #sentCount = 0;
+  #sizeMax = 0;
 
   get isEmpty(): boolean {
     return this.#keys.size === 0;
   }
 
-  add(key: string): void {
-    if (!this.#keys.has(key)) this.bytes += bytesOf(key);
-    this.#keys.add(key);
+  /** Whether the parents change faster than the page takes their children. */
+  get isLosing(): boolean {
+    return this.#sentCount > 2 * this.#sizeMax;
+  }
+
+  has(key: string): boolean {
+    return this.#keys.has(key);
+  }
+
+  /** Whether the row is due, and the page certainly has no version of it. */
+  isNew(key: string): boolean {
+    return this.#keys.get(key) === false;
+  }
+
+  add(key: string, mayBeOnPage: boolean): void {
+    if (!this.#keys.has(key)) this.bytes += bytesOfKey(key);
+    this.#keys.set(key, mayBeOnPage || this.#keys.get(key) === true);
+    this.#sizeMax = Math.max(this.#sizeMax, this.#keys.size);
+  }
+
+  /** Returns whether the key was due. */
+  delete(key: string): boolean {
+    if (!this.#keys.delete(key)) return false;
+    this.bytes -= bytesOfKey(key);
+    if (this.isEmpty) {
+      this.#sentCount = 0;
+      this.#sizeMax = 0;
+    }
+    return true;
   }
 
   /**
@@ -33,17 +61,19 @@ export class DueChildren {
     const position = { ...positionOf(outlet.partition), offset: upTo };
     const records: LogRecord[] = [];
     let bytes = 0;
-    for (const key of this.#keys) {
-      if (records.length >= count || bytes >= SCAN_BYTES) break;
+    let read = 0;
+    for (const [key, mayBeOnPage] of this.#keys) {
+      if (read >= count || bytes >= SCAN_BYTES) break;
       const row = rows.get(outlet.room, key);
       const isReached = row !== undefined && row.record.offset <= upTo;
       const shown = isReached ? view(new LogRecord({ room: outlet.room, row })) : undefined;
-      records.push(shown ?? tombstoneOf(key, position));
+      if (shown || mayBeOnPage) records.push(shown ?? tombstoneOf(key, position));
       bytes += row?.encoded.length ?? 0;
-      this.#keys.delete(key);
-      this.bytes -= bytesOf(key);
+      read++;
+      this.#sentCount++;
+      this.delete(key);
     }
     outlet.send(records);
-    return records.length;
+    return read;
   }
 }

@@ -9,6 +9,7 @@ import { joinName } from '../../../queries/tables.ts';
 import type { Position } from '../../../records/room-record.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { View } from '../../admission/views.ts';
+import type { LogRecord } from '../../log/log-record.ts';
 import { isIndexed } from '../../log/select-rows.ts';
 import { COSTS } from '../../users/accounts.ts';
 import { isShownAlike } from '../ancestor-effect.ts';
@@ -24,11 +25,12 @@ import {
   type Scan,
   type SnapshotTools,
 } from './answer.ts';
-import type { ChildQuery } from './child-queries.ts';
+import type { AncestorNews, ChildQuery } from './child-queries.ts';
 import { CopyAudit, type AuditResult, type Audited } from './copy-audit.ts';
 import { NO_ANSWER, actorViewOf, createAnswer, viewFor } from './create-answer.ts';
 import type { HiddenNotice } from './hidden-notice.ts';
 import type { Interval, IntervalTree } from './interval-tree.ts';
+import { Lineage } from './lineage.ts';
 import type { Member, Moment, PageQueries } from './page-queries.ts';
 import type { Query } from './query-names.ts';
 import { HOLD_MS_MAX, QuerySender, type ResetCause } from './query-sender.ts';
@@ -203,7 +205,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     if (this.#state.phase === 'asleep') this.#wake();
     const state = this.#state;
     const { before, after } = change;
-    if (change.isOfParent && state.phase !== 'waking') {
+    if (change.isOfParent && state.phase !== 'waking' && !this.#tracksParentsInDoubt) {
       if (!('view' in state) || isShownAlike(state.view, change)) return;
       // A page that cannot compare takes the rows of a whole table only in the order of the log.
       if (this.kind === 'table' && !this.#sender.isComparable) return this.doubtView();
@@ -221,14 +223,22 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     if (hasLeft && !this.#answer.hasOnlyHiddenPartOf?.(before)) this.#hiddenNotice.request();
   }
 
-  onParentHides(): void {
-    this.#answer.dropSnapshot?.();
+  onAncestorsChange(news: AncestorNews, mayHideRows: boolean): void {
+    this.#answer.pastRows?.onAncestorsChange(news);
     // No single change has told of it, and the page may have these rows in other copies, too.
-    if (this.#state.phase === 'doubting' || this.#hasWaitingCopy) this.#hiddenNotice.request();
+    if (mayHideRows && (this.#state.phase === 'doubting' || this.#hasWaitingCopy))
+      this.#hiddenNotice.request();
     const isUntouched = this.#isAtRest && !this.#answer.hasWork && !this.hasSentRows;
     if (isUntouched || this.#shown === 'nothing' || this.#sender.wishes.changes === false) return;
-    this.#shown = 'exposed';
+    if (mayHideRows) this.#shown = 'exposed';
+    else if (this.selection!.limit > 0) this.#doubtEarlierVersions();
     this.#page?.touch(this);
+  }
+
+  /** The mark names an author and keys, so it is not sent. But `check` accepts only a position behind it. */
+  onErasure(mark: LogRecord): void {
+    this.#answer.pastRows?.onErasure(mark);
+    this.move();
   }
 
   stayBehind(): void {
@@ -272,6 +282,23 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
   protected override fail(errorName: 'Unavailable' | 'TooManyRequests', reason: string): void {
     if (this.#sender.isSuspect || this.#shown === 'exposed') this.#sender.takeBack();
     super.fail(errorName, reason);
+  }
+
+  /**
+   * Whether the answer follows the parents by its former view while it waits for the new one. Otherwise a change of a parent
+   * would look like a change of the user's rights, and cost a whole table its snapshot.
+   */
+  get #tracksParentsInDoubt(): boolean {
+    if (this.#state.phase !== 'doubting' || this.kind !== 'table') return false;
+    return this.#sender.isComparable && this.#sender.wishes.changes !== false;
+  }
+
+  /** A rule may hide the version of a row that the page has, although it shows the present one. An audit finds that out. */
+  #doubtEarlierVersions(): void {
+    this.#audit?.doubt();
+    if (this.#sender.isSuspect) return;
+    this.#suspect();
+    this.#setDeadline();
   }
 
   /** A loop has no copy. */
@@ -471,7 +498,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
   }
 
   #setAnswer(answer: Answer): void {
-    this.#answer.dropSnapshot?.();
+    this.#answer.close?.();
     this.#answer = answer;
     this.#listen();
   }
@@ -501,7 +528,9 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
   #snapshotTools(attempt: Attempt): SnapshotTools | undefined {
     if (this.#sender.wishes.changes === false) return undefined;
     const { membership, partition } = this.parts;
+    const ancestry = this.#ancestry;
     return {
+      lineage: ancestry && new Lineage(partition, membership.room, ancestry),
       read: (offsets) => attempt.step(() => partition.read(membership.room, offsets)),
       ownSequenceIn: (store) => this.#sender.ownSequenceIn(store),
       show: (past) => this.#show(past),
@@ -509,7 +538,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
   }
 
   #show(past: PastState): void {
-    // A snapshot is dropped when a parent hides rows, so this one has none of them.
+    // A snapshot leaves out the rows that a parent has hidden.
     this.#shown = 'copy';
     this.#page!.beforeLoneMoment();
     this.#sender.show(past);

@@ -40,6 +40,7 @@ export interface Member {
   stayBehind(): void;
   /** The page is about to show a later state of another answer than it has of this one. */
   onOvertaken(): void;
+  onErasure(mark: LogRecord): void;
   onDeleted(): void;
   giveUp(error: unknown): void;
 }
@@ -113,9 +114,8 @@ export class PageQueries {
     for (const member of [...this.#members.head, ...this.#members.table]) member.move();
   }
 
-  /** The mark names an author and keys, so it is not sent. But `check` accepts only a position behind it. */
-  onErasure(): void {
-    for (const member of this.#all()) member.move();
+  onErasure(mark: LogRecord): void {
+    for (const member of this.#all()) member.onErasure(mark);
   }
 
   onDeleted(): void {

@@ -173,7 +173,7 @@ export class QuerySender implements Outlet {
 
   /**
    * After a step. Returns true as it tells the page that the answer is behind. A snapshot would say so when it is shown, but
-   * rechecks, erasures and parents can drop one snapshot after the other.
+   * that can take much longer.
    */
   isTooSlow(): boolean {
     const showsEachRecord = this.#hasLooseRows || this.wishes.changes === false;

@@ -125,7 +125,7 @@ export class RoomQueries implements RoomListener {
 
   onMark(mark: LogRecord): void {
     if (mark.mark === 'called') this.onRecord(mark);
-    if (mark.mark === 'erased') for (const page of this.#pages.values()) page.onErasure();
+    if (mark.mark === 'erased') for (const page of this.#pages.values()) page.onErasure(mark);
   }
 
   onDeleted(): void {

@@ -7,12 +7,13 @@ import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { Room } from '../../../store/state/rooms.ts';
 import type { View } from '../../admission/views.ts';
 import type { LogRecord } from '../../log/log-record.ts';
-import { COSTS } from '../../users/accounts.ts';
+import { isShownAlike } from '../ancestor-effect.ts';
 import type { Range } from '../differing-ranges.ts';
 import type { SavedAnswer } from '../saved-request.ts';
 import type { Answer, Beginning, Outlet, RowChange, SnapshotTools, Tools } from './answer.ts';
 import { DueChildren } from './due-children.ts';
 import { positionOf, tombstoneOf } from './made-records.ts';
+import { bytesOfKey, type PastRows } from './past-rows.ts';
 import { TableRows } from './table-rows.ts';
 import { Laps, TableSnapshot } from './table-snapshot.ts';
 
@@ -52,8 +53,6 @@ class RoomTally extends Tally {
   }
 }
 
-const owedBytesOf = (key: string): number => COSTS.windowRow + 2 * key.length;
-
 export class TableAnswer implements Answer {
   readonly ranges: readonly IndexRange[];
   readonly summary = undefined;
@@ -85,6 +84,10 @@ export class TableAnswer implements Answer {
   #isVouchedFor: boolean;
   /** Set while the page is too slow to catch up. */
   #snapshot: TableSnapshot | undefined;
+  /** Set while the page catches up, so that a recheck does not begin the lap again. */
+  #laps: Laps | undefined;
+  /** Set from `doubt` to `open`. What the view reveals meanwhile may be hidden from the user. */
+  #isViewOutdated = false;
 
   constructor(outlet: Outlet, { table, ranges }: Selection, beginning: Beginning) {
     const { after, differs, saved, digest } = beginning;
@@ -119,13 +122,18 @@ export class TableAnswer implements Answer {
     return this.#outlet.wishes.views ? this.#sent.digest : this.#sent.plainDigest;
   }
 
+  get pastRows(): PastRows | undefined {
+    return this.#snapshot?.rows;
+  }
+
   open(view: View): void {
+    this.#isViewOutdated = false;
     this.#sent.view ??= view;
     if (this.#copy !== 'known' && !this.#isWholeRoom) this.#recount = new Tally(view, -1);
   }
 
   doubt(): void {
-    this.dropSnapshot();
+    this.#isViewOutdated = true;
     this.#stopAt(this.#outlet.partition.nextOffset);
     if (this.#copy === 'known') this.#copy = 'doubted';
   }
@@ -138,7 +146,8 @@ export class TableAnswer implements Answer {
     if (!outlet.maySend) this.#stopAt(after?.offset ?? outlet.partition.nextOffset);
     this.#recount?.add(before, -1);
     const isKept = this.#snapshot !== undefined && this.#keepForSnapshot(this.#snapshot, change);
-    const had = sent.add(before, -1) !== undefined || this.#settle(key) || isKept;
+    const isUnsent = this.#snapshot?.withheldKeys.has(key) || this.#dueChildren?.isNew(key);
+    const had = (sent.add(before, -1) !== undefined && !isUnsent) || this.#settle(key) || isKept;
     const row = sent.add(after, 1);
     if (row) return this.#send([row]);
     if (after && !outlet.isViewed) return outlet.send(this.hasWork ? [] : [after]);
@@ -151,12 +160,11 @@ export class TableAnswer implements Answer {
     const { offset, timestampMs } = after ?? positionOf(outlet.partition);
     if (!this.hasWork) return this.#send([tombstoneOf(key, { offset, timestampMs })]);
     this.#owed.set(key, { offset, timestampMs });
-    this.#owedBytes += owedBytesOf(key);
+    this.#owedBytes += bytesOfKey(key);
   }
 
-  dropSnapshot(): void {
-    this.#snapshot?.close();
-    this.#snapshot = undefined;
+  close(): void {
+    this.#dropSnapshot();
   }
 
   async work(tools: Tools): Promise<void> {
@@ -167,7 +175,7 @@ export class TableAnswer implements Answer {
       await tools.step(() => (this.#outlet.announce?.(total), 0), this.#isWholeRoom);
     while (this.#recount) await tools.step((store, count) => this.#sumUp(store, count));
     if (this.#copy === 'differs') await this.#repair(tools);
-    const laps = new Laps(this.#sent.upTo, this.#outlet.partition.nextOffset);
+    const laps = (this.#laps ??= new Laps(this.#sent.upTo, this.#outlet.partition.nextOffset));
     const step = (store: RoomStore, count: number): number => {
       const cost = this.#catchUp(store, count);
       if (tools.snapshots) this.#useSnapshots(store, laps, tools.snapshots);
@@ -175,7 +183,8 @@ export class TableAnswer implements Answer {
     };
     while (this.hasWork) {
       const snapshot = this.#snapshot;
-      if (snapshot && !(await snapshot.fetch())) this.dropSnapshot();
+      if (snapshot)
+        await snapshot.rows.fetch(tools.snapshots!.read, !snapshot.includes(this.#sent.upTo + 1));
       await tools.step(step, this.#isWholeRoom);
     }
   }
@@ -201,31 +210,60 @@ export class TableAnswer implements Answer {
   }
 
   /** A parent has shown or hidden a row, which stays at its offset. */
-  #applyOfParent({ key, before, after }: RowChange): void {
+  #applyOfParent(change: RowChange): void {
+    const { key, before, after } = change;
     const outlet = this.#outlet;
+    const sent = this.#sent;
     if (!outlet.maySend) this.#stopAt(outlet.partition.nextOffset);
     // A position no longer tells which rows a loop has.
     outlet.history?.clear();
     this.#recount?.add(before, -1);
     this.#recount?.add(after, 1);
-    if (after!.offset > this.#sent.upTo) return;
-    this.dropSnapshot();
-    this.#sent.add(before, -1);
-    const shown = this.#sent.add(after, 1);
-    if (this.hasWork) (this.#dueChildren ??= new DueChildren()).add(key);
-    else outlet.send([shown ?? tombstoneOf(key, positionOf(outlet.partition))]);
+    if (this.#isViewOutdated && isShownAlike(sent.view!, change)) return;
+    const wasShown = sent.add(before, -1);
+    const shown = sent.add(after, 1);
+    if (this.#snapshot?.includes(after!.offset))
+      return this.#withhold(this.#snapshot, key, wasShown);
+    if (after!.offset > sent.upTo) return;
+    if (!this.hasWork)
+      return outlet.send([shown ?? tombstoneOf(key, positionOf(outlet.partition))]);
+    const due = (this.#dueChildren ??= new DueChildren());
+    due.add(key, !this.#isViewOutdated || (wasShown !== undefined && !due.has(key)));
   }
 
-  /** To be called before a change is applied. Returns whether the page is going to get the row that it replaces. */
+  /** `counted` is the row as `#sent` has counted it so far. */
+  #withhold(snapshot: TableSnapshot, key: string, counted: LogRecord | undefined): void {
+    if (snapshot.withheldKeys.has(key)) return;
+    snapshot.withhold(key);
+    if (counted === undefined) return;
+    snapshot.toggle(counted);
+    (this.#dueChildren ??= new DueChildren()).add(key, true);
+  }
+
+  #dropSnapshot(): void {
+    const snapshot = this.#snapshot;
+    if (snapshot === undefined) return;
+    snapshot.close();
+    this.#snapshot = undefined;
+    for (const key of snapshot.withheldKeys)
+      (this.#dueChildren ??= new DueChildren()).add(key, false);
+  }
+
+  /** To be called before a change is applied. Returns whether the snapshot has the row that it replaces. */
   #keepForSnapshot(snapshot: TableSnapshot, { key, before, after }: RowChange): boolean {
     const { upTo, view } = this.#sent;
     if (after === undefined) {
       // Retention has taken the row from the log, too.
-      this.dropSnapshot();
+      this.#dropSnapshot();
       return false;
     }
-    if (before && before.offset > upTo && snapshot.includes(before.offset) && view!(before)) {
-      snapshot.keep(before.offset);
+    const isIncluded =
+      before && snapshot.includes(before.offset) && !snapshot.withheldKeys.has(key);
+    const shown = isIncluded ? view!(before) : undefined;
+    if (shown) {
+      const isAhead = shown.offset > upTo;
+      if (isAhead) this.#countFor(snapshot, [shown]);
+      snapshot.keep(before!, shown, isAhead || this.#dueChildren?.delete(key) === true);
       return true;
     }
     const owed = this.#owed.get(key);
@@ -238,36 +276,27 @@ export class TableAnswer implements Answer {
     const { partition, room } = this.#outlet;
     const { upTo } = this.#sent;
     const snapshot = this.#snapshot;
-    if (snapshot?.includes(upTo + 1)) return;
-    this.dropSnapshot();
+    const isSent = snapshot?.isSentAt(upTo) && this.#dueChildren?.isEmpty !== false;
+    if (snapshot && !isSent && this.hasWork) return;
+    this.#dropSnapshot();
     if (!this.hasWork) return;
     if (snapshot) tools.show(snapshot);
-    if (!laps.isLosing(upTo, partition.nextOffset)) return;
-    if (partition.router.rounds.isOpen(room) || this.#dueChildren?.isEmpty === false) return;
+    if (!laps.isLosing(upTo, partition.nextOffset) && !this.#dueChildren?.isLosing) return;
+    if (partition.router.rounds.isOpen(room)) return;
     laps.begin(upTo, partition.nextOffset);
     const isDue = (offset: number): boolean =>
       offset > Math.max(this.#sent.upTo, this.#tombstonesAfter);
     this.#snapshot = new TableSnapshot(this.#outlet, tools, store, this.digest, isDue);
   }
 
-  /** The snapshot's records up to an offset that the store no longer has, as the page gets them. */
-  #replacedUpTo(snapshot: TableSnapshot, offset: number): LogRecord[] {
-    const { isPlain, isViewed } = this.#outlet;
-    return snapshot.take(offset).flatMap((record) => {
-      const key = record.key!;
-      if (tableOfKey(key) !== this.#table || (!isPlain && keyInTable(key) === '')) return [];
-      // A parent may hide the row by now.
-      return this.#sent.view!(record) ?? (isViewed ? tombstoneOf(key, record) : record);
-    });
+  /** A snapshot also keeps the replaced tombstones of the room's other tables. */
+  #isOfTable({ key }: LogRecord): boolean {
+    return tableOfKey(key) === this.#table && (this.#outlet.isPlain || keyInTable(key!) !== '');
   }
 
-  #countFor(snapshot: TableSnapshot, records: readonly LogRecord[]): void {
-    if (this.#isWholeRoom) return;
-    for (const row of records) {
-      if (row.value === null) continue;
-      const timeMs = this.#outlet.wishes.views ? digestTimeOf(row) : row.timestampMs;
-      snapshot.digest = toggleRow(snapshot.digest, row.offset, timeMs);
-    }
+  /** The snapshot of a whole room begins with the digest of all its rows. */
+  #countFor(snapshot: TableSnapshot, rows: readonly LogRecord[]): void {
+    if (!this.#isWholeRoom) for (const row of rows) snapshot.toggle(row);
   }
 
   #stopAt(offset: number): void {
@@ -277,7 +306,7 @@ export class TableAnswer implements Answer {
   /** Returns whether the key was owed. */
   #settle(key: string): boolean {
     if (!this.#owed.delete(key)) return false;
-    this.#owedBytes -= owedBytesOf(key);
+    this.#owedBytes -= bytesOfKey(key);
     return true;
   }
 
@@ -295,6 +324,9 @@ export class TableAnswer implements Answer {
     if (this.#copy === 'doubted' && recount.digest !== sent.digest) this.#copy = 'differs';
     else if (this.#copy !== 'differs') this.#copy = 'known';
     [this.#sent, this.#recount] = [recount, undefined];
+    // The recount has not seen the replaced rows, and a repair takes them from the page.
+    if (this.#copy === 'differs') this.#dropSnapshot();
+    else this.#snapshot?.rows.doubt();
     return step.scanned;
   }
 
@@ -331,13 +363,15 @@ export class TableAnswer implements Answer {
   #catchUp(store: RoomStore, count: number): number {
     this.#copy = 'known';
     const sent = this.#sent;
-    const { partition, room } = this.#outlet;
-    // An erased row must not be read from the log.
-    if (this.#snapshot?.includes(store.rooms.get(room).erasedAt) === false) this.dropSnapshot();
+    const { partition } = this.#outlet;
+    if (this.#snapshot?.rows.isBroken) this.#dropSnapshot();
     const snapshot = this.#snapshot;
-    const children = this.#dueChildren?.send(store, this.#outlet, sent.view!, sent.upTo, count);
+    const view: View = (row) =>
+      snapshot?.withheldKeys.has(row.key!) ? undefined : sent.view!(row);
+    const children = this.#dueChildren?.send(store, this.#outlet, view, sent.upTo, count);
     if (this.#dueChildren?.isEmpty === false) return children!;
-    const end = snapshot?.readableTo ?? partition.nextOffset;
+    // A due child that has been replaced lies in front of `upTo`.
+    const end = snapshot ? Math.max(snapshot.readableTo, sent.upTo + 1) : partition.nextOffset;
     const range = { after: Math.max(sent.upTo, this.#tombstonesAfter), before: end };
     const deleted =
       range.after + 1 < end
@@ -353,10 +387,11 @@ export class TableAnswer implements Answer {
     const absent = deleted.records.filter(({ offset }) => offset <= step.reached);
     for (const row of step.records) {
       const shown = sent.add(row, 1);
-      if (shown) records.push(shown);
+      if (shown && !snapshot?.withheldKeys.has(row.key!)) records.push(shown);
       else if (row.offset > this.#tombstonesAfter) absent.push(row);
     }
     const rowCount = records.length;
+    if (snapshot) this.#countFor(snapshot, records);
     if (this.#owed.size > 0) for (const { key } of records) this.#settle(key!);
     records.push(...this.#tombstonesFor(absent));
     for (const [key, position] of this.#owed) {
@@ -364,15 +399,17 @@ export class TableAnswer implements Answer {
       records.push(tombstoneOf(key, position));
       this.#settle(key);
     }
-    const replaced = snapshot ? this.#replacedUpTo(snapshot, step.reached) : [];
-    records.push(...replaced);
-    if (snapshot) this.#countFor(snapshot, records);
-    if (!this.hasWork) this.#rows.release();
+    const replaced = snapshot?.take(sent.view!, step.reached);
+    for (const record of replaced?.records ?? []) if (this.#isOfTable(record)) records.push(record);
+    if (!this.hasWork) {
+      this.#rows.release();
+      this.#laps = undefined;
+    }
     if (!this.hasWork && this.#outlet.isViewed) this.#tombstonesAfter = Infinity;
     if (records.length > rowCount) records.sort((one, other) => one.offset - other.offset);
     this.#send(records);
     this.#isVouchedFor ||= !this.hasWork;
-    return step.scanned + deleted.scanned + replaced.length + (children ?? 0);
+    return step.scanned + deleted.scanned + (replaced?.count ?? 0) + (children ?? 0);
   }
 
   /** Takes stored tombstones and hidden rows that lie behind `#tombstonesAfter`. */

@@ -5,32 +5,44 @@
  * For such a page the answer takes a snapshot: it picks the present moment, and brings the page to exactly that state. The
  * store keeps only latest versions. So the snapshot notes the offsets of the records that are replaced before their turn,
  * and these are read from the log.
+ *
+ * A snapshot leaves out the rows that are erased or hidden before the page shows it (past-rows.ts). It also *withholds* the
+ * rows that a parent shows or hides meanwhile, until it has ended. Otherwise a parent that changes often could add work
+ * faster than the page takes it.
  */
+import { digestTimeOf, toggleRow } from '../../../records/digest.ts';
 import type { Position } from '../../../records/room-record.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
+import type { View } from '../../admission/views.ts';
 import type { LogRecord } from '../../log/log-record.ts';
-import { COSTS } from '../../users/accounts.ts';
 import type { Outlet, PastState, SnapshotTools } from './answer.ts';
-import { positionOf } from './made-records.ts';
+import { positionOf, tombstoneOf } from './made-records.ts';
+import { PastRows, bytesOfKey, type PastRow } from './past-rows.ts';
 
-const OFFSETS_PER_READ = 500;
+/** Of further replaced rows only the offsets are kept, so that a snapshot does not use up its user's memory. */
+const LISTED_ROWS_MAX = 25_000;
+
+const pastRowOf = (shown: LogRecord): PastRow => ({
+  key: shown.key!,
+  offset: shown.offset,
+  timestampMs: shown.timestampMs,
+  digestTime: digestTimeOf(shown),
+});
 
 export class TableSnapshot implements PastState {
   readonly position: Position;
   readonly ownSequence: number | undefined;
   readonly deletedAt: number;
-  /** Of the page's rows. The answer keeps it up to date. */
+  /** Of the rows that the page has, or is going to get from the log. The answer keeps it up to date. */
   digest: number;
+  /** Those that have been replaced since the snapshot's moment. */
+  readonly rows: PastRows;
   readonly close: () => void;
-  readonly #tools: SnapshotTools;
-  /** Those of replaced records that the page has yet to get. */
-  #offsets: number[] = [];
-  /** The result of the last read of the log, by offset. */
-  #fetched = new Map<number, LogRecord>();
-  #fetchedBytes = 0;
-  /** Tombstones that the log does not have, by offset. */
-  readonly #made = new Map<number, LogRecord>();
-  #madeBytes = 0;
+  readonly #knowsViews: boolean;
+  readonly #withheld = new Set<string>();
+  /** Those that the page has yet to get, and that the log does not have. */
+  #tombstones: LogRecord[] = [];
+  #keyBytes = 0;
 
   /** `isDue` tells whether the page would have got the stored tombstone at an offset. Close it. */
   constructor(
@@ -42,72 +54,76 @@ export class TableSnapshot implements PastState {
   ) {
     this.position = positionOf(outlet.partition);
     this.ownSequence = tools.ownSequenceIn(store);
-    this.#tools = tools;
     this.deletedAt = store.rooms.get(outlet.room).deletedAt;
     this.digest = digest;
+    this.#knowsViews = !!outlet.wishes.views;
+    this.rows = new PastRows(tools.lineage, (row) => {
+      this.#toggle(row);
+      this.keepTombstone(tombstoneOf(row.key, row));
+    });
     this.close = store.rows.watch(outlet.room, (offset, isTombstone) => {
-      if (isTombstone && this.includes(offset) && isDue(offset)) this.keep(offset);
+      if (isTombstone && this.includes(offset) && isDue(offset)) this.rows.makeDue(offset);
     });
   }
 
   get bytes(): number {
-    return 8 * this.#offsets.length + this.#fetchedBytes + this.#madeBytes;
+    return this.rows.bytes + this.#keyBytes;
   }
 
   /** All its records in front of this offset are in the store or at hand. */
   get readableTo(): number {
-    this.#sort();
-    return this.#offsets.find((offset) => !this.#atHand(offset)) ?? this.position.offset + 1;
+    return this.rows.firstUnread ?? this.position.offset + 1;
+  }
+
+  get withheldKeys(): ReadonlySet<string> {
+    return this.#withheld;
   }
 
   includes(offset: number): boolean {
     return offset <= this.position.offset;
   }
 
-  /** The record at this offset has left the store before the page has got it. */
-  keep(offset: number): void {
-    this.#offsets.push(offset);
+  /** Whether it can be shown when the page has been sent the store's rows up to this offset. */
+  isSentAt(upTo: number): boolean {
+    return !this.includes(upTo + 1) && this.rows.isSettled && this.#tombstones.length === 0;
+  }
+
+  /** Adds a row to the digest, or removes it again. */
+  toggle(shown: LogRecord): void {
+    this.#toggle(pastRowOf(shown));
+  }
+
+  /** One of its rows has left the store. `isDue` says that the page has not got it yet. */
+  keep(row: LogRecord, shown: LogRecord, isDue: boolean): void {
+    if (this.rows.size < LISTED_ROWS_MAX) this.rows.add(pastRowOf(shown), row);
+    else this.rows.addUnlisted();
+    if (isDue) this.rows.makeDue(row.offset);
   }
 
   keepTombstone(tombstone: LogRecord): void {
-    this.keep(tombstone.offset);
-    this.#made.set(tombstone.offset, tombstone);
-    this.#madeBytes += bytesOfMade(tombstone);
+    this.#tombstones.push(tombstone);
+    this.#keyBytes += bytesOfKey(tombstone.key!);
   }
 
-  /** Reads the next replaced records, unless they are at hand. Resolves with false if compaction has removed one. */
-  async fetch(): Promise<boolean> {
-    this.#sort();
-    if (this.#offsets.length === 0 || this.#atHand(this.#offsets[0]!)) return true;
-    const offsets = this.#offsets.slice(0, OFFSETS_PER_READ).filter((it) => !this.#made.has(it));
-    const { records, count } = await this.#tools.read(offsets);
-    this.#fetched = new Map(records.map((record) => [record.offset, record]));
-    this.#fetchedBytes = records.reduce((sum, record) => sum + record.sizeBytes, 0);
-    return offsets.slice(0, count).every((offset) => this.#fetched.has(offset));
+  /** Takes a key that it does not withhold yet. */
+  withhold(key: string): void {
+    this.#withheld.add(key);
+    this.#keyBytes += bytesOfKey(key);
   }
 
-  /** Removes and returns the replaced records up to an offset, which is in front of `readableTo`. */
-  take(upTo: number): LogRecord[] {
-    const taken = this.#offsets.filter((offset) => offset <= upTo);
-    this.#offsets = this.#offsets.filter((offset) => offset > upTo);
-    return taken.map((offset) => {
-      const record = this.#atHand(offset)!;
-      if (this.#made.delete(offset)) this.#madeBytes -= bytesOfMade(record);
-      else if (this.#fetched.delete(offset)) this.#fetchedBytes -= record.sizeBytes;
-      return record;
-    });
+  /** As `PastRows.take`, and with the tombstones that it has made. */
+  take(view: View, upTo: number): ReturnType<PastRows['take']> {
+    const { records, count } = this.rows.take(view, upTo);
+    const tombstones = this.#tombstones.filter(({ offset }) => offset <= upTo);
+    this.#tombstones = this.#tombstones.filter(({ offset }) => offset > upTo);
+    for (const { key } of tombstones) this.#keyBytes -= bytesOfKey(key!);
+    return { records: [...records, ...tombstones], count: count + tombstones.length };
   }
 
-  #atHand(offset: number): LogRecord | undefined {
-    return this.#made.get(offset) ?? this.#fetched.get(offset);
-  }
-
-  #sort(): void {
-    this.#offsets.sort((one, other) => one - other);
+  #toggle({ offset, timestampMs, digestTime }: PastRow): void {
+    this.digest = toggleRow(this.digest, offset, this.#knowsViews ? digestTime : timestampMs);
   }
 }
-
-const bytesOfMade = ({ key }: LogRecord): number => COSTS.windowRow + 2 * key!.length;
 
 /** Finds out whether a page gains on the writes. A lap ends where the log ended when it began. */
 export class Laps {

@@ -2,7 +2,6 @@
 import type { IndexRange, Selection } from '../../../queries/selection.ts';
 import type { Summary } from '../../../queries/virtual-topic.ts';
 import { EMPTY_DIGEST, digestTimeOf, toggleRow } from '../../../records/digest.ts';
-import type { Position } from '../../../records/room-record.ts';
 import { SCAN_BYTES } from '../../../store/engine/port.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { View } from '../../admission/views.ts';
@@ -22,16 +21,11 @@ import {
   type Tools,
 } from './answer.ts';
 import { positionOf, tombstoneOf } from './made-records.ts';
-import { WindowSnapshot, type DueRow } from './window-snapshot.ts';
+import type { PastRows } from './past-rows.ts';
+import { WindowSnapshot, type Place } from './window-snapshot.ts';
 
 /** A copy of at most so many rows is compared in one round trip. */
 const ASKED_ONCE_ROWS_MAX = 200;
-
-/** Its time is a result of `digestTimeOf`. */
-interface Place extends Position {
-  readonly key: string;
-  readonly indexKey: string;
-}
 
 /** Each of the two maps pays for half of a row. */
 const bytesOf = (place: Place | undefined): number =>
@@ -66,10 +60,10 @@ export class WindowAnswer implements Answer {
   /** After a suspension it reads its rows only when one of them changes. */
   #asleep: SavedAnswer | undefined;
   #placeBytes = 0;
-  /** How many records it has sent since its work began, or since its last snapshot. */
-  #sentCount = 0;
+  /** How many records it has sent since the page fell behind, or since its last snapshot. Undefined while the page keeps up. */
+  #sentCount: number | undefined;
   /** Set while the page is too slow to catch up. Nothing else is sent meanwhile. */
-  #snapshot: WindowSnapshot<Place> | undefined;
+  #snapshot: WindowSnapshot | undefined;
 
   constructor(outlet: Outlet, selection: Selection, beginning: Beginning) {
     const { after, saved } = beginning;
@@ -106,6 +100,10 @@ export class WindowAnswer implements Answer {
     return this.#next ? { last: this.#places.at(-2)!.indexKey } : {};
   }
 
+  get pastRows(): PastRows | undefined {
+    return this.#snapshot?.rows;
+  }
+
   open(view: View): void {
     this.#viewer = viewerOf(this.#outlet, this.#selection, view);
   }
@@ -115,7 +113,7 @@ export class WindowAnswer implements Answer {
   }
 
   doubt(): void {
-    this.dropSnapshot();
+    this.#snapshot?.rows.doubt();
     this.#cursor = new IndexCursor(this.#outlet.room, this.#selection);
     this.#asleep = undefined;
     while (this.#places.length > 0) this.#remove(this.#places.at(-1)!.key);
@@ -132,6 +130,8 @@ export class WindowAnswer implements Answer {
     const [outlet, atHand] = [this.#outlet, this.#atHand];
     this.#atHand = undefined;
     if (this.#due.size === 0 || !outlet.maySend || this.#snapshot) return;
+    // A snapshot needs the whole scan. If that waited for the page, each recheck would begin it again.
+    if (this.#lacksRows && this.#isLosing) return;
     const records: LogRecord[] = [];
     let bytes = 0;
     // The rest of a scan may find a row again that seems to have left.
@@ -145,16 +145,12 @@ export class WindowAnswer implements Answer {
       this.#set(this.#sent, key, place);
       this.#due.delete(key);
     }
-    this.#sentCount += records.length;
+    if (this.#sentCount !== undefined) this.#sentCount += records.length;
     outlet.send(records);
   }
 
-  dropSnapshot(): void {
-    this.#snapshot = undefined;
-  }
-
   async work(tools: Tools): Promise<void> {
-    this.#sentCount = 0;
+    this.#sentCount ??= 0;
     for (let scanned = 0; this.hasWork;)
       if (this.#snapshot) await this.#sendPartOf(this.#snapshot, tools);
       else if (this.#unsettled && !this.#lacksRows) await this.#settle(this.#unsettled, tools);
@@ -170,6 +166,7 @@ export class WindowAnswer implements Answer {
           if (tools.snapshots) this.#takeSnapshotIfLosing(store, tools.snapshots);
           return cost;
         });
+    this.#sentCount = undefined;
   }
 
   save(): SavedAnswer {
@@ -183,6 +180,11 @@ export class WindowAnswer implements Answer {
 
   get #lacksRows(): boolean {
     return !this.#cursor.isAll && this.#next === undefined;
+  }
+
+  /** A page that has been sent twice the whole window and still lacks rows does not gain on the writes. */
+  get #isLosing(): boolean {
+    return (this.#sentCount ?? 0) > 2 * Math.max(this.#places.length, this.#sent.size);
   }
 
   #rows(): Place[] {
@@ -221,32 +223,37 @@ export class WindowAnswer implements Answer {
     return read;
   }
 
-  /** A page that has been sent more than the whole window and still lacks rows does not gain on the writes. */
   #takeSnapshotIfLosing(store: RoomStore, tools: SnapshotTools): void {
-    const { partition, room } = this.#outlet;
-    if (this.#due.size === 0 || this.#sentCount <= 2 * this.#places.length) return;
-    if (this.#lacksRows || this.#unsettled || partition.router.rounds.isOpen(room)) return;
-    const due = [...this.#due].map((key): DueRow<Place> => [key, this.#wanted(key)]);
-    this.#snapshot = new WindowSnapshot(this.#outlet, tools, store, this, due);
+    const outlet = this.#outlet;
+    if (this.#due.size === 0 || !this.#isLosing) return;
+    if (this.#lacksRows || this.#unsettled || outlet.partition.router.rounds.isOpen(outlet.room))
+      return;
+    this.#snapshot = new WindowSnapshot(outlet, tools, store, this, this.#rows(), this.#due);
     this.#sentCount = 0;
   }
 
-  async #sendPartOf(snapshot: WindowSnapshot<Place>, { step, snapshots }: Tools): Promise<void> {
-    await snapshot.fetch();
-    await step(({ rooms }) => {
-      // An erased row must not be sent from the log.
-      const isErased = rooms.get(this.#outlet.room).erasedAt > snapshot.position.offset;
-      const isWanted = snapshot === this.#snapshot && !isErased;
-      const part = isWanted ? snapshot.take(this.#viewer?.view ?? SHOW_ALL) : undefined;
-      if (part === undefined || snapshot.isSent) this.dropSnapshot();
-      if (part === undefined) return 0;
-      for (const [key, place] of part.rows) {
-        this.#set(this.#sent, key, place);
-        this.#note(key);
+  async #sendPartOf(snapshot: WindowSnapshot, { step, snapshots }: Tools): Promise<void> {
+    await snapshot.rows.fetch(snapshots!.read, true);
+    await step(() => {
+      if (snapshot.isBroken) {
+        this.#snapshot = undefined;
+        return 0;
       }
-      this.#outlet.send(part.records);
-      if (snapshot.isSent && this.hasWork) snapshots!.show(snapshot);
-      return part.rows.length;
+      const { absentKeys, records, count } = snapshot.take(this.#viewer?.view ?? SHOW_ALL);
+      const tombstones = absentKeys
+        .filter((key) => this.#sent.has(key))
+        .map((key) => tombstoneOf(key, snapshot.position));
+      const part = [...tombstones, ...records];
+      for (const { key } of part) {
+        this.#set(this.#sent, key!, snapshot.placeOf(key!));
+        this.#note(key!);
+      }
+      this.#outlet.send(part);
+      if (snapshot.isSent) {
+        this.#snapshot = undefined;
+        if (this.hasWork) snapshots!.show(snapshot);
+      }
+      return count + tombstones.length;
     });
   }
 

@@ -3,80 +3,95 @@
  * window knows their offsets, so they are read from the log.
  */
 import type { Summary } from '../../../queries/virtual-topic.ts';
-import { digestTimeOf } from '../../../records/digest.ts';
+import { toggleRow } from '../../../records/digest.ts';
 import type { Position } from '../../../records/room-record.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { View } from '../../admission/views.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import { COSTS } from '../../users/accounts.ts';
 import type { Answer, Outlet, PastState, SnapshotTools } from './answer.ts';
-import { positionOf, tombstoneOf } from './made-records.ts';
+import { positionOf } from './made-records.ts';
+import { PastRows, type PastRow } from './past-rows.ts';
 
-const ROWS_PER_READ = 500;
+/** Where a row of a window is. Its time is a result of `digestTimeOf`. */
+export interface Place extends Position {
+  readonly key: string;
+  readonly indexKey: string;
+}
 
-/** A key in which the page differs, and where its row is. A row without a place has left the window. */
-export type DueRow<Place> = readonly [key: string, place: Place | undefined];
+export interface WindowPart {
+  /** The keys whose rows the page must not have. */
+  readonly absentKeys: readonly string[];
+  readonly records: readonly LogRecord[];
+  /** How many rows it has judged. */
+  readonly count: number;
+}
 
-/** The time of a place is a result of `digestTimeOf`. */
-export class WindowSnapshot<Place extends Position> implements PastState {
+export class WindowSnapshot implements PastState {
   readonly position: Position;
-  readonly digest: number;
-  readonly summary: Summary | undefined;
+  digest: number;
   readonly ownSequence: number | undefined;
   readonly deletedAt: number;
-  readonly #tools: SnapshotTools;
-  /** In the order of the log. Those without a place come first. */
-  readonly #due: DueRow<Place>[];
-  /** The result of the last read of the log, by offset. */
-  #fetched = new Map<number, LogRecord>();
-  /** How many of the due rows that read has covered. */
-  #fetchedCount = 0;
+  readonly rows: PastRows;
+  readonly #hasMore: boolean;
+  /** By key, in the order of the window, without the lost rows. */
+  readonly #places: Map<string, Place>;
+  readonly #absentKeys: string[];
 
+  /** `due` has the keys in which the page differs from `places`. */
   constructor(
     outlet: Outlet,
     tools: SnapshotTools,
     store: RoomStore,
     { digest, summary }: Answer,
-    due: DueRow<Place>[],
+    places: readonly Place[],
+    due: ReadonlySet<string>,
   ) {
     this.position = positionOf(outlet.partition);
     this.digest = digest;
-    this.summary = summary;
     this.ownSequence = tools.ownSequenceIn(store);
     this.deletedAt = store.rooms.get(outlet.room).deletedAt;
-    this.#tools = tools;
-    this.#due = due.sort(([, one], [, other]) => (one?.offset ?? -1) - (other?.offset ?? -1));
+    this.rows = new PastRows(tools.lineage, (row) => this.#onLost(row));
+    this.#hasMore = summary?.last !== undefined;
+    this.#places = new Map(places.map((place) => [place.key, place]));
+    this.#absentKeys = [...due].filter((key) => !this.#places.has(key));
+    for (const { key, offset, timestampMs } of places) {
+      this.rows.add({ key, offset, timestampMs, digestTime: timestampMs });
+      if (due.has(key)) this.rows.makeDue(offset);
+    }
+  }
+
+  /** It names the last row that is left, because the index key of a lost row has some of that row's values. */
+  get summary(): Summary {
+    return this.#hasMore ? { last: [...this.#places.values()].at(-1)!.indexKey } : {};
   }
 
   get bytes(): number {
-    const fetched = [...this.#fetched.values()].reduce((sum, row) => sum + row.sizeBytes, 0);
-    return COSTS.windowRow * this.#due.length + fetched;
+    return this.rows.bytes + COSTS.windowRow * this.#absentKeys.length;
+  }
+
+  /** Without any row, a summary could not say that there are more. */
+  get isBroken(): boolean {
+    return this.rows.isBroken || (this.#hasMore && this.#places.size === 0);
   }
 
   get isSent(): boolean {
-    return this.#due.length === 0;
+    return !this.isBroken && this.rows.isSettled && this.#absentKeys.length === 0;
   }
 
-  /** Comes before each `take`. */
-  async fetch(): Promise<void> {
-    const next = this.#due.slice(0, ROWS_PER_READ);
-    const offsets = next.flatMap(([, place]) => place?.offset ?? []);
-    const { records, count } = await this.#tools.read(offsets);
-    this.#fetched = new Map(records.map((record) => [record.offset, record]));
-    this.#fetchedCount = next.length - offsets.length + count;
+  placeOf(key: string): Place | undefined {
+    return this.#places.get(key);
   }
 
-  /** Removes the next rows, and returns their records. Undefined if the log or the view no longer has one as it was. */
-  take(view: View): { readonly rows: DueRow<Place>[]; readonly records: LogRecord[] } | undefined {
-    const rows = this.#due.splice(0, this.#fetchedCount);
-    const records: LogRecord[] = [];
-    for (const [key, place] of rows) {
-      const row = place && this.#fetched.get(place.offset);
-      const shown = row && view(row);
-      if (place && (!shown || digestTimeOf(shown) !== place.timestampMs)) return undefined;
-      records.push(shown ?? tombstoneOf(key, this.position));
-    }
-    this.#fetched.clear();
-    return { rows, records };
+  /** Removes and returns what the page is to get next. */
+  take(view: View): WindowPart {
+    const { records, count } = this.rows.take(view, this.position.offset);
+    return { absentKeys: this.#absentKeys.splice(0), records, count };
+  }
+
+  #onLost({ key, offset, digestTime }: PastRow): void {
+    this.digest = toggleRow(this.digest, offset, digestTime);
+    this.#places.delete(key);
+    this.#absentKeys.push(key);
   }
 }
