@@ -105,7 +105,7 @@ const BUGS: readonly RoomEdit[] = [
     name: 'releases.recheckEmpties',
     what: 'a recheck that changes nothing empties a slow answer',
     seed: 5,
-    file: `${ROOMS}/server/readers/queries/live-query.ts`,
+    file: `${ROOMS}/server/readers/queries/page-copy.ts`,
     find: 'if (this.#audit) this.#audit.start();',
     replace: 'if (this.#audit && !PLANTED) this.#audit.start();',
   },

@@ -1,5 +1,4 @@
 /** One `follow` of a query. It gives the answer its turns, its view, its changes and its memory. */
-import type { TimerHandle } from '@odradek/ports';
 import { ancestryOf, type Ancestry } from '../../../app/ancestry.ts';
 import type { User } from '../../../app/rules.ts';
 import { tableOf } from '../../../app/tables.ts';
@@ -26,17 +25,17 @@ import {
   type SnapshotTools,
 } from './answer.ts';
 import type { AncestorNews, ChildQuery } from './child-queries.ts';
-import { CopyAudit, type AuditResult, type Audited } from './copy-audit.ts';
 import { NO_ANSWER, actorViewOf, createAnswer, viewFor } from './create-answer.ts';
 import type { HiddenNotice } from './hidden-notice.ts';
 import type { Interval, IntervalTree } from './interval-tree.ts';
 import { Lineage } from './lineage.ts';
+import { PageCopy, type CopyOwner } from './page-copy.ts';
 import type { Member, Moment, PageQueries } from './page-queries.ts';
 import type { Query } from './query-names.ts';
-import { HOLD_MS_MAX, QuerySender, type ResetCause } from './query-sender.ts';
+import { QuerySender, type ResetCause } from './query-sender.ts';
 import { RoomQueries, type RangeListener } from './room-queries.ts';
 import { ScanPace, UNPACED, type Pace } from './scan-pace.ts';
-import { isSuspect, stampOf } from './user-stamp.ts';
+import { stampOf } from './user-stamp.ts';
 
 /** A wait for the partition would outlive a request that is cancelled. */
 const BUILD_POLL_MS = 100;
@@ -57,16 +56,6 @@ type State =
   | { readonly phase: 'scanning' | 'idle'; readonly view: View }
   | { readonly phase: 'asleep' | 'doubting' | 'ended' };
 
-/**
- * What the page shows of the answer.
- *
- * - nothing: its first load is not complete, or its copy was taken back.
- * - copy: an earlier state.
- * - exposed: the same, and a parent has since hidden rows that it may have. If the page's other answers go on without this
- *   one, the copy is taken back, so that no child outlasts its parent on the screen.
- */
-type Shown = 'nothing' | 'copy' | 'exposed';
-
 interface Start extends QueryWishes {
   readonly after?: Position | undefined;
   /** As in `follow`. */
@@ -76,7 +65,7 @@ interface Start extends QueryWishes {
   readonly onCaughtUp?: () => void;
 }
 
-export class LiveQuery extends RoomRead implements Member, RangeListener, Audited, ChildQuery {
+export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOwner, ChildQuery {
   readonly kind: Member['kind'];
   readonly isPlain: boolean;
   readonly #onCaughtUp: Start['onCaughtUp'];
@@ -86,7 +75,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
   readonly #hiddenNotice: HiddenNotice;
   #state: State = { phase: 'asleep' };
   #answer: Answer = NO_ANSWER;
-  #shown: Shown;
+  readonly #copy: PageCopy;
   /** As in `Member`. */
   missedMoments = 0;
   /** These two are set with the first answer. A copy of children sets the first one earlier. */
@@ -99,12 +88,6 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
   #user: User | undefined;
   #comparison: CopyComparison | undefined;
   #chargedBytes = 0;
-  /** The position of the page's copy, until the user is known. */
-  #unjudged: Position | undefined;
-  /** When a suspect copy is audited, unless the answer is complete by then. */
-  #deadline: TimerHandle | undefined;
-  /** Set under a view, if the page can list its rows. Any other page loses a suspect copy at the deadline. */
-  readonly #audit: CopyAudit | undefined;
 
   constructor(parts: ReadParts, query: Query, start: Start, hiddenNotice: HiddenNotice) {
     super(parts);
@@ -118,10 +101,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     this.#sender = new QuerySender(parts, { changes, differs, views, lists }, query, saved);
     this.#sender.awayMs = start.awayMs;
     this.#hiddenNotice = hiddenNotice;
-    if (isViewed && views && lists)
-      this.#audit = new CopyAudit(parts, selection!, hiddenNotice, this);
-    this.#unjudged = after;
-    this.#shown = after || saved ? 'copy' : 'nothing';
+    this.#copy = new PageCopy({ parts, query, sender: this.#sender, hiddenNotice }, start, this);
     this.#charge(query.bytes);
     const resume = (store: RoomStore): void => {
       this.#join(store, { saved });
@@ -135,6 +115,10 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
 
   get hasSentRows(): boolean {
     return this.#sender.news === 'rows';
+  }
+
+  get isAtRest(): boolean {
+    return this.#state.phase === 'idle' || this.#state.phase === 'asleep';
   }
 
   get selection(): Query['selection'] {
@@ -153,7 +137,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
   }
 
   override save(): SavedRequest | undefined {
-    if (!this.#isAtRest || !this.#page?.isIdle) return undefined;
+    if (!this.isAtRest || !this.#page?.isIdle) return undefined;
     const { told, wishes, stamp } = this.#sender;
     const answer = { ...this.#answer.save(), told, ...(this.#query.isViewed && { stamp }) };
     return { ...this.place, type: 'query', name: this.#query.name, wishes, answer };
@@ -161,8 +145,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
 
   override end(): void {
     this.#state = { phase: 'ended' };
-    this.#shown = 'nothing';
-    this.#clearDeadline();
+    this.#copy.end();
     this.#setAnswer(NO_ANSWER);
     this.#charge(0);
     this.#leaveChildQueries?.();
@@ -176,7 +159,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
   }
 
   takeList(listed: readonly number[] | undefined): void {
-    this.#audit?.takeList(listed);
+    this.#copy.takeList(listed);
   }
 
   async presentView(): Promise<View> {
@@ -184,10 +167,14 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     return viewFor(page.services, await page.user(), this.#sender, this.#query.selection!);
   }
 
-  onAudited(result: AuditResult): void {
-    if (result !== 'intact') return this.#takeBack();
-    this.#sender.isSuspect = false;
-    this.#clearDeadline();
+  onCopyLost(): void {
+    const state = this.#state;
+    // A session that does not know views shows its rows through a reset, but not through a failure after it.
+    if (!this.#sender.wishes.views)
+      return this.fail('Unavailable', 'the rows are read again for this user');
+    this.#setAnswer(NO_ANSWER);
+    // The old position has yet to tell whether the room was deleted.
+    this.#work(state.phase === 'starting' ? { cause: 'behind', ...state } : { phase: 'starting' });
   }
 
   doubtView(): void {
@@ -195,8 +182,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     const state = this.#state;
     if (!this.#query.isViewed || state.phase === 'ended') return;
     this.#answer.doubt();
-    this.#audit?.doubt();
-    this.#suspect();
+    this.#copy.doubt();
     if (state.phase === 'asleep') this.#wake();
     else this.#work('view' in state ? { phase: 'doubting' } : state);
   }
@@ -228,10 +214,10 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     // No single change has told of it, and the page may have these rows in other copies, too.
     if (mayHideRows && (this.#state.phase === 'doubting' || this.#hasWaitingCopy))
       this.#hiddenNotice.request();
-    const isUntouched = this.#isAtRest && !this.#answer.hasWork && !this.hasSentRows;
-    if (isUntouched || this.#shown === 'nothing' || this.#sender.wishes.changes === false) return;
-    if (mayHideRows) this.#shown = 'exposed';
-    else if (this.selection!.limit > 0) this.#doubtEarlierVersions();
+    const isUntouched = this.isAtRest && !this.#answer.hasWork && !this.hasSentRows;
+    if (isUntouched || !this.#copy.exists) return;
+    if (mayHideRows) this.#copy.expose();
+    else this.#copy.doubtEarlierVersions();
     this.#page?.touch(this);
   }
 
@@ -247,7 +233,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
   }
 
   onOvertaken(): void {
-    if (this.#shown === 'exposed') this.#takeBack();
+    this.#copy.onOvertaken();
   }
 
   onDeleted(): void {
@@ -264,15 +250,14 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     this.#keepUp();
     const state = this.#state;
     if (state.phase === 'idle' && this.#answer.hasWork) this.#work({ ...state, phase: 'scanning' });
-    if (this.#isAtRest) return 'ready';
+    if (this.isAtRest) return 'ready';
     if (this.#sender.isLive && this.#sender.wishes.changes !== false) return 'working';
     this.onOvertaken();
     return 'behind';
   }
 
   complete(moment: Moment): boolean {
-    this.#clearDeadline();
-    this.#shown = 'copy';
+    this.#copy.onComplete();
     this.missedMoments = 0;
     const hasTold = this.#sender.complete(this.#answer, moment);
     this.#onCaughtUp?.();
@@ -280,7 +265,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
   }
 
   protected override fail(errorName: 'Unavailable' | 'TooManyRequests', reason: string): void {
-    if (this.#sender.isSuspect || this.#shown === 'exposed') this.#sender.takeBack();
+    this.#copy.beforeFailure();
     super.fail(errorName, reason);
   }
 
@@ -293,19 +278,6 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     return this.#sender.isComparable && this.#sender.wishes.changes !== false;
   }
 
-  /** A rule may hide the version of a row that the page has, although it shows the present one. An audit finds that out. */
-  #doubtEarlierVersions(): void {
-    this.#audit?.doubt();
-    if (this.#sender.isSuspect) return;
-    this.#suspect();
-    this.#setDeadline();
-  }
-
-  /** A loop has no copy. */
-  #suspect(): void {
-    this.#sender.isSuspect = this.#sender.wishes.changes !== false;
-  }
-
   /** The time that `authenticate` and the `read` rule take does not count. */
   async #judgeCopy(attempt: Attempt): Promise<void> {
     const { membership } = this.parts;
@@ -313,26 +285,9 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     const stamp = stampOf(membership.page.services, user);
     await attempt.until(() => membership.state === 'granted');
     attempt.check();
-    const doubtedMs = this.#hiddenNotice.doubtedMs(membership.room);
-    const copy = this.#unjudged;
-    if (copy && (isSuspect(copy, stamp, doubtedMs) || this.#mayMissParents(copy))) this.#suspect();
-    [this.#unjudged, this.#sender.stamp] = [undefined, stamp];
+    this.#copy.judge(stamp, this.#ancestry !== undefined);
     this.#watchParents(attempt, user);
-    if (this.#sender.isSuspect) this.#setDeadline();
-  }
-
-  #setDeadline(): void {
-    const { clock } = this.parts.membership.page.services;
-    this.#deadline ??= clock.setTimeout(() => {
-      // It is ready, and is about to stop waiting for a slow one.
-      if (this.#isAtRest) this.#deadline = clock.setTimeout(() => this.#onDeadline(), HOLD_MS_MAX);
-      else this.#onDeadline();
-    }, HOLD_MS_MAX);
-  }
-
-  /** Whether a parent may have hidden rows of the page's copy since this position. */
-  #mayMissParents({ offset }: Position): boolean {
-    return this.#ancestry !== undefined && offset + 1 < this.parts.partition.nextOffset;
+    if (this.#sender.isSuspect) this.#copy.setDeadline();
   }
 
   /** Undefined unless its rows have parents. */
@@ -346,8 +301,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
 
   /** Whether the page shows a copy for which there is no answer yet. */
   get #hasWaitingCopy(): boolean {
-    const hasCopy = this.#shown !== 'nothing' && this.#sender.wishes.changes !== false;
-    return hasCopy && this.#state.phase === 'starting';
+    return this.#copy.exists && this.#state.phase === 'starting';
   }
 
   /** Lets a copy of children hear of its parents before it has an answer. Returns whether this is such a copy. */
@@ -369,41 +323,12 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
       const user = await membership.page.user();
       // Only the parents' fields that a rule has read are watched (parent-fields.ts). The audit runs the rule on the copy.
       if (this.#watchParents(attempt, user)) {
-        this.#suspect();
-        this.#setDeadline();
+        this.#copy.suspect();
+        this.#copy.setDeadline();
       }
     }
     do await attempt.until(() => false, BUILD_POLL_MS);
     while (!(await isBuilt()));
-  }
-
-  #onDeadline(): void {
-    if (this.#audit) this.#audit.start();
-    else this.#takeBack();
-  }
-
-  #takeBack(): void {
-    const state = this.#state;
-    this.#clearDeadline();
-    // A session that does not know views shows its rows through a reset, but not through a failure after it.
-    if (!this.#sender.wishes.views)
-      return this.fail('Unavailable', 'the rows are read again for this user');
-    this.#sender.takeBack();
-    this.#shown = 'nothing';
-    this.#setAnswer(NO_ANSWER);
-    // The old position has yet to tell whether the room was deleted.
-    this.#work(state.phase === 'starting' ? { cause: 'behind', ...state } : { phase: 'starting' });
-  }
-
-  #clearDeadline(): void {
-    if (this.#deadline !== undefined)
-      this.parts.membership.page.services.clock.clearTimeout(this.#deadline);
-    this.#deadline = undefined;
-    this.#audit?.stop();
-  }
-
-  get #isAtRest(): boolean {
-    return this.#state.phase === 'idle' || this.#state.phase === 'asleep';
   }
 
   #wake(): void {
@@ -450,7 +375,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
     const user = isViewed ? await page.user() : undefined;
     const unviewed = this.actorKind ? actorViewOf(await this.showing!) : SHOW_ALL;
     const plain = user ? viewFor(page.services, user, this.#sender, selection!) : unviewed;
-    const view = this.#audit && selection!.limit === 0 ? this.#audit.sampling(plain) : plain;
+    const view = this.#copy.sampling(plain);
     const open = (store: RoomStore): void => {
       this.#page?.settle();
       attempt.check();
@@ -538,8 +463,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, Audite
   }
 
   #show(past: PastState): void {
-    // A snapshot leaves out the rows that a parent has hidden.
-    this.#shown = 'copy';
+    this.#copy.onSnapshot();
     this.#page!.beforeLoneMoment();
     this.#sender.show(past);
     this.#page!.touch(this);
