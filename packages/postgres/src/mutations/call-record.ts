@@ -69,10 +69,15 @@ export const openCall = (
     [GUARD, 'savepoint odradek_call'],
   );
 
+/** Ends a role or a session user that the function has set. */
+export const restoringRole = ({ login, role }: Opened): string => `
+  select set_config('session_authorization', ${literal(login)}, true) where session_user <> ${literal(login)};
+  set local role ${literal(role)}`;
+
 export async function commitCall(
   sql: Queryable,
   call: Call,
-  { login, role }: Opened,
+  opened: Opened,
   verdict: Verdict,
 ): Promise<void> {
   const { user, room, topic, writer, sequence } = call;
@@ -85,8 +90,7 @@ export async function commitCall(
     'reason' in verdict
       ? `${UNDO_FUNCTION}; release savepoint odradek_call; ${store('null')}`
       : `release savepoint odradek_call;
-         select set_config('session_authorization', ${literal(login)}, true) where session_user <> ${literal(login)};
-         set local role ${literal(role)};
+         ${restoringRole(opened)};
          with added as (
            insert into odradek.changes (room, topic, author, call) values (
              ${literal(room)}, ${literal(topic)}, nullif(${literal(user.id)}, ''),

@@ -7,6 +7,7 @@ import { append } from './append.ts';
 import { callPoolOf } from './call-pool.ts';
 import { UNDO_FUNCTION, commitCall, earlierAnswer, openCall } from './call-record.ts';
 import type { Answer, Opened, Verdict } from './call-record.ts';
+import { refusalOfAdoption } from './created-parents.ts';
 import { checkIsolation, type SqlMutationOptions } from './options.ts';
 import { poolViewOf } from './pool-view.ts';
 import { NeedsIsolation, Session } from './session.ts';
@@ -70,13 +71,17 @@ export function outsideFunctionOf<Args>(
     sql: Queryable,
     lockTimeoutMs: number,
   ): Promise<Answer> {
-    const { givenUpFor } = call;
+    const { givenUpFor, orphans } = call;
     let { isolation } = options;
     for (let runs = 1; ; runs++) {
       try {
         const opened = await openCall(sql, call, isolation, lockTimeoutMs);
         if (opened === undefined) return await earlierAnswer(sql, call);
-        const verdict = givenUpFor ? failureOf(name, givenUpFor) : await decide(call, sql, opened);
+        let verdict = givenUpFor ? failureOf(name, givenUpFor) : await decide(call, sql, opened);
+        if (orphans !== undefined && !('reason' in verdict)) {
+          const open = { name, call, pool, sql, opened, lockTimeoutMs };
+          verdict = (await refusalOfAdoption(open, orphans)) ?? verdict;
+        }
         await commitCall(sql, call, opened, verdict);
         if ('reason' in verdict) return verdict;
         onCommit();

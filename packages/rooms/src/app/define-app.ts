@@ -3,6 +3,7 @@ import { checkNames, checkOptions } from '@odradek/ports/options';
 import { ACTOR_TOPICS } from '../records/actors.ts';
 import { problemOfRoom } from '../records/keys.ts';
 import { match } from '../records/patterns.ts';
+import { parentLinkOf } from './child-of.ts';
 import { checkedKinds, kindOf, writeRuleOf } from './actor-rules.ts';
 import { checkParents } from './ancestry.ts';
 import { checkedHandlers, checkedRetired } from './check-handlers.ts';
@@ -78,6 +79,12 @@ export function defineApp(options: AppOptions<User, Topics, string>): App {
     tables: new Map(tables.map((table) => [table.name, table])),
     viewed: Object.fromEntries(
       patterns.map(({ pattern, rules }) => [pattern, [...rules.view!.keys()]]),
+    ),
+    links: patterns.flatMap(({ rules }) =>
+      [...(rules.view ?? [])].flatMap(([child, view]) => {
+        const link = parentLinkOf(view);
+        return link ? [{ parent: link.parent.name, child }] : [];
+      }),
     ),
     actors,
     mutations,

@@ -1,6 +1,38 @@
 import type { OutsideCall } from './api.ts';
 import type { DraftRefused, MutationRun } from './draft.ts';
 
+/** A change of a row, with its stored key. The value is JSON, or null for a deletion. */
+export interface RowChange {
+  readonly key: string;
+  readonly value: string | null;
+  readonly version: number;
+}
+
+/** The rows that an open transaction has created in one room and topic. All keys are stored keys. */
+export interface CreatedRows {
+  readonly room: string;
+  readonly topic: string;
+  readonly keys: readonly string[];
+  /** The children that the transaction itself writes. They are no orphans. */
+  readonly written: readonly string[];
+  /** The last change of each other child that the room may not have got yet. */
+  readonly coming: readonly RowChange[];
+}
+
+/** Lets a database find out before a commit whether a new row would take over the children of a deleted parent. */
+export interface OrphanCheck {
+  /** The names of the tables that a `childOf` of any room links. */
+  readonly parents: readonly string[];
+  readonly children: readonly string[];
+  canHaveChildren(row: {
+    readonly room: string;
+    readonly topic: string;
+    readonly key: string;
+  }): boolean;
+  /** Resolves with undefined if none of the keys has orphans. Rejects if the call has to wait. */
+  refusalOf(created: CreatedRows): Promise<DraftRefused | undefined>;
+}
+
 /** A call of a mutation in a database, as a room server makes it. */
 export interface GuardedOutsideCall<Args> extends OutsideCall<Args> {
   /**
@@ -8,4 +40,6 @@ export interface GuardedOutsideCall<Args> extends OutsideCall<Args> {
    * previous run first. A server of an earlier version of this package does not pass it.
    */
   guarded?<T extends object>(run: MutationRun<T>): Promise<T | DraftRefused>;
+  /** Set if a user calls, and the app has a `childOf`. */
+  readonly orphans?: OrphanCheck | undefined;
 }

@@ -3,7 +3,8 @@
  * (admission/orphans.ts). A change is in a user's name if it has an author, or belongs to the call of a user's mutation.
  *
  * A row of a synced table is always written. The database has committed it, and a reconciliation would bring it anyway.
- * If it takes over children that the database does not have, the server logs a warning.
+ * So a user's mutation is checked before its commit (admission/outside-orphans.ts). If its row has children all the same,
+ * because they were written after that check, the server logs a warning.
  */
 import { withVersion } from '@odradek/client/versions';
 import type { ChildTable } from '../../app/ancestry.ts';

@@ -1,5 +1,6 @@
 /** Puts together what a room server offers to the bridges from databases. */
 import type { MetricFamily } from '@odradek/ports/metric-types';
+import { answerAboutOrphans } from '../admission/outside-orphans.ts';
 import type { Services } from '../services.ts';
 import type { BridgePort } from './api.ts';
 import { sourceOf } from './chunks.ts';
@@ -20,6 +21,7 @@ export function bridgesOf(services: Services, host: Host): Bridges {
   const { app, clock, random, logger, presence } = services;
   const { recheck, serving } = host;
   const { logOf, restarts } = sourceLogs(services, serving);
+  answerAboutOrphans(services);
   const readers = new Set<() => readonly MetricFamily[]>();
   return {
     metrics: () => merged([...readers].flatMap((read) => read())),

@@ -1,6 +1,11 @@
 export type { OutsideCall, OutsideFunction } from '../../mutations/api.ts';
 export { failureOf, refusalIn } from '../../mutations/draft.ts';
-export type { GuardedOutsideCall } from '../../mutations/outside-call.ts';
+export type {
+  CreatedRows,
+  GuardedOutsideCall,
+  OrphanCheck,
+  RowChange,
+} from '../../mutations/outside-call.ts';
 export { storedResult } from '../admission/mutations/result.ts';
 export * from '../failure-policy.ts';
 export { Turns } from '../users/turns.ts';

@@ -24,6 +24,7 @@ import {
 } from '../../log/writes/write.ts';
 import { eventKeysOf } from '../event-keys.ts';
 import { HAS_ORPHANS, wouldAdoptAny } from '../orphans.ts';
+import { orphanCheckOf } from '../outside-orphans.ts';
 import { MAY_NOT_WRITE, refused } from '../validate-form.ts';
 import { ReadRows } from './read-rows.ts';
 import { storedResult } from './result.ts';
@@ -180,7 +181,7 @@ export class CallRunner {
 
   /** What goes wrong is logged here, because nobody may wait for the answer any more. */
   async #runOutside(
-    { room, user, writer, sequence }: Calling,
+    { room, user, writer, sequence, author, allowance }: Calling,
     args: unknown,
   ): ReturnType<OutsideFunction<unknown>> {
     const { app, clock, warnings, ruleCalls, refusalGuard } = this.#services;
@@ -193,6 +194,8 @@ export class CallRunner {
         givenUpFor: this.#givenUpFor,
         logId: (source) => logIdOf(this.#services, source),
         guarded: (run) => guardedRun(refusalGuard, this.mutation, run),
+        orphans:
+          author === null ? undefined : orphanCheckOf(this.#services, allowance !== undefined),
       };
       const answer = await runOutside!(call);
       return 'reason' in answer ? this.#refusal(room, answer) : answer;

@@ -1,0 +1,156 @@
+/** Reads changes that no bridge has brought to the rooms yet. Tables are named `TOPIC/TABLE`, or by their topic. */
+import type { RowChange } from '@odradek/rooms/bridges';
+import { literal, type Queryable } from '../pool.ts';
+import { select } from '../tables/catalog.ts';
+import { SOURCES } from '../tables/fingerprint.ts';
+
+/** While more changes than this wait for a bridge, a call that has to know them waits, too. */
+const WAITING_MAX = 10_000;
+
+export const OWN_NOTES = 'select * from odradek.notes where transaction = pg_current_xact_id()';
+export const COMMITTED_NOTES = 'select * from odradek.new_notes()';
+
+export interface PlacedChange extends RowChange {
+  readonly room: string;
+  readonly topic: string;
+}
+
+/** The rows of an audience to which the notes of one table of Postgres lead. */
+export interface Noted {
+  readonly audience: number;
+  readonly table: string;
+  /** False if the notes are of another table, which the audience's expressions read. */
+  readonly isDirect: boolean;
+  /** Null if any row may have changed. */
+  readonly ids: readonly string[] | null;
+}
+
+/** Whether a stored key, or the name of an audience, belongs to one of the tables. */
+const isIn = (topic: string, key: string, tables: readonly string[]): string =>
+  `${topic} || coalesce('/' || substring(${key} from ${literal('^\\x1f([^\\x1f]+)\\x1f')}), '')
+   = any(array[${tables.map(literal).join(', ')}])`;
+
+export const audiencesOf = (tables: readonly string[]): string =>
+  `select * from odradek.audiences where ${isIn('topic', 'name', tables)}`;
+
+export const notedIn = (
+  sql: Queryable,
+  notes: string,
+  tables: readonly string[],
+): Promise<Noted[]> =>
+  select<Noted>(
+    sql,
+    `select audience.id as audience, audience.table_name as table,
+       exists (select from ${SOURCES} where source.tag = noted.tag and source.name = audience.options ->> 'table') as "isDirect",
+       case when audience.finders ->> noted.tag::text is not null and is_readable then array(
+         select distinct id from odradek.find(audience, audience.finders ->> noted.tag::text, texts)
+       ) end as ids
+     from odradek.audiences as audience, lateral (
+       select tag, array_agg(distinct columns collate "default") as texts, every(columns is not null) as is_readable
+       from (${notes}) as it where audience.finders ? tag::text group by tag
+     ) as noted
+     where ${isIn('audience.topic', 'audience.name', tables)}`,
+  );
+
+/** The rows as this connection sees them, each with its id. One that is in no room is left out. */
+export const rowsOf = (
+  sql: Queryable,
+  { audience, ids }: Noted,
+  hasValues = false,
+): Promise<(PlacedChange & { readonly id: string })[]> =>
+  select(
+    sql,
+    `select it.id, room, topic, key, case when $3 then value end as value, version
+     from odradek.audiences as audience, odradek.evaluate(audience, $2::text[]) as it
+     where audience.id = $1 and value is not null`,
+    [audience, ids ?? [], hasValues],
+  );
+
+/** What this transaction has published to the tables. */
+export const publishedBy = (sql: Queryable, tables: readonly string[]): Promise<PlacedChange[]> =>
+  select(
+    sql,
+    `select room, topic, key, null as value, version from odradek.changes
+     where transaction = pg_current_xact_id() and key is not null and ${isIn('topic', 'key', tables)}`,
+  );
+
+function checkWaiting(count: number): void {
+  if (count > WAITING_MAX)
+    throw new Error(
+      'the call creates a parent row, and waits until a bridge has brought the children',
+    );
+}
+
+/** The committed changes of the tables that a log may lack in these rooms, the latest last. It needs one snapshot. */
+export async function waitingFor(
+  sql: Queryable,
+  log: string,
+  tables: readonly string[],
+  rooms: readonly string[],
+): Promise<PlacedChange[]> {
+  const isWanted = `room = any($2) and key is not null and ${isIn('it.topic', 'key', tables)}`;
+  const changes = await select<PlacedChange>(
+    sql,
+    `select room, topic, key, value, version from (
+       select 1 as stage, it.position, room, it.topic, key, value, version
+       from unnest($3::text[]) as asked (topic) left join odradek.cursors on cursors.topic = asked.topic and log = $1
+       join odradek.outbox as it on it.topic = asked.topic and it.position > coalesce(cursors.position, -1) where ${isWanted}
+       union all
+       select 2, id, room, topic, key, value, version from odradek.changes as it where ${isWanted}
+       limit ${WAITING_MAX + 1}
+     ) as it order by stage, position`,
+    [log, rooms, [...new Set(tables.map((it) => it.split('/')[0]))]],
+  );
+  checkWaiting(changes.length);
+  const notes = `select * from (${COMMITTED_NOTES}) as it where audience.finders ? tag::text`;
+  const [counted] = await select<{ count: number }>(
+    sql,
+    `select count(*)::integer from (
+       select from (${audiencesOf(tables)}) as audience, lateral (${notes}) as it limit ${WAITING_MAX + 1}
+     ) as it`,
+  );
+  checkWaiting(counted!.count);
+  const left: PlacedChange[][] = [];
+  const present: PlacedChange[][] = [];
+  const all = [
+    ...(await notedIn(sql, COMMITTED_NOTES, tables)),
+    ...(await unreconciled(sql, log, tables)),
+  ];
+  for (const noted of all) {
+    const ids = noted.ids ?? (await allIdsOf(sql, noted));
+    checkWaiting(ids.length);
+    left.push(
+      await select(
+        sql,
+        `select room, topic, key, null as value, version from odradek.shown join odradek.audiences on audiences.id = audience
+         where audience = $1 and shown.id = any($2::text[]) and key is not null`,
+        [noted.audience, ids],
+      ),
+    );
+    present.push(await rowsOf(sql, { ...noted, ids }, true));
+  }
+  return [changes, ...left, ...present].flat();
+}
+
+/** The audiences of which the log may lack any row, because a copy or a reconciliation is due. */
+const unreconciled = (sql: Queryable, log: string, tables: readonly string[]): Promise<Noted[]> =>
+  select(
+    sql,
+    `select id as audience, table_name as table, true as "isDirect", null as ids from (${audiencesOf(tables)}) as it
+     where problem is not null or not exists (
+       select from odradek.cursors join odradek.topics using (topic)
+       where log = $1 and topic = it.topic and keeps = 'all' and cursors.generation >= topics.generation + requests
+     )`,
+    [log],
+  );
+
+async function allIdsOf(sql: Queryable, { audience }: Noted): Promise<string[]> {
+  const rows = await select<{ id: string }>(
+    sql,
+    `select it.id from odradek.audiences as audience, odradek.list(audience, null, ${WAITING_MAX + 1}) as it (id)
+     where audience.id = $1`,
+    [audience],
+  );
+  checkWaiting(rows.length);
+  return [...new Set(rows.map(({ id }) => id))];
+}

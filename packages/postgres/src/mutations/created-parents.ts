@@ -1,0 +1,152 @@
+/**
+ * Keeps a user's mutation from creating a synced row whose key still has children in a room. After the commit it would be
+ * too late, because a bridge has to write the row. docs/internals/postgres.md explains the steps.
+ */
+import { failureOf, keyInTable } from '@odradek/rooms/bridges';
+import type { CreatedRows, OrphanCheck, OutsideCall } from '@odradek/rooms/bridges';
+import { inTransaction, type Pool, type Queryable } from '../pool.ts';
+import { select } from '../tables/catalog.ts';
+import { restoringRole, type Opened, type Refused } from './call-record.ts';
+import {
+  OWN_NOTES,
+  audiencesOf,
+  notedIn,
+  publishedBy,
+  rowsOf,
+  waitingFor,
+} from './changed-rows.ts';
+import type { Noted, PlacedChange } from './changed-rows.ts';
+import { isSqlError, refusalOf } from './sql-errors.ts';
+
+/** One for the bridge, one for the call, and one that sees what is committed. */
+const POOL_SIZE_MIN = 3;
+
+/** A call whose function has run, and whose transaction is still open. */
+export interface OpenCall {
+  readonly name: string;
+  readonly call: OutsideCall<unknown>;
+  readonly pool: Pool & { readonly options?: { readonly max?: number } };
+  readonly sql: Queryable;
+  readonly opened: Opened;
+  readonly lockTimeoutMs: number;
+}
+
+/** It would not help to run the call again. */
+class CannotCheck extends RangeError {}
+
+const placeOf = ({ room, topic, key }: PlacedChange): string => JSON.stringify([room, topic, key]);
+
+/** Resolves with undefined if the call may commit. Rejects if it has to wait. */
+export async function refusalOfAdoption(
+  open: OpenCall,
+  check: OrphanCheck,
+): Promise<Refused | undefined> {
+  try {
+    return await decide(open, check);
+  } catch (error) {
+    if (error instanceof CannotCheck) return failureOf(open.name, error);
+    if (isSqlError(error)) return refusalOf(open.name, error);
+    throw error;
+  }
+}
+
+async function decide(open: OpenCall, check: OrphanCheck): Promise<Refused | undefined> {
+  const { call, pool, sql, opened, lockTimeoutMs } = open;
+  if (!(await hasSyncedParents(sql, opened, check))) return undefined;
+  const noted = await notedIn(sql, OWN_NOTES, check.parents);
+  checkKnown(noted);
+  const parents = (await allRowsOf(sql, noted)).filter((it) => check.canHaveChildren(it));
+  if (parents.length === 0) return undefined;
+  if ((pool.options?.max ?? Infinity) < POOL_SIZE_MIN) {
+    throw new CannotCheck(
+      `a mutation that writes the parents of a childOf needs a pool of ${POOL_SIZE_MIN} or more connections`,
+    );
+  }
+  // Neither a note nor a room can tell a new row from a changed one. But another connection still sees what is committed.
+  const questions = await inTransaction(pool, async (committed) => {
+    await committed.query(`set transaction isolation level repeatable read; set local jit = off;
+      set local lock_timeout = ${Math.ceil(lockTimeoutMs)}; set local statement_timeout = ${Math.ceil(call.timeoutMs)}`);
+    const existing = new Set((await allRowsOf(committed, noted)).map(placeOf));
+    const created = parents.filter((it) => !existing.has(placeOf(it)));
+    return created.length > 0 ? questionsAbout(created, open, committed, check) : [];
+  });
+  for (const question of questions) {
+    const refusal = await check.refusalOf(question);
+    if (refusal !== undefined) return refusal;
+  }
+  return undefined;
+}
+
+/** It also ends a role that the function has set, which may not read the schema. Rejects if notes may be missing. */
+async function hasSyncedParents(
+  sql: Queryable,
+  opened: Opened,
+  check: OrphanCheck,
+): Promise<boolean> {
+  const results: unknown = await sql.query(`${restoringRole(opened)};
+    select pg_sequence_last_value('odradek.note_numbers') > pg_sequence_last_value('odradek.note_limit') as "isFull"
+    where exists (${audiencesOf(check.parents)})`);
+  const [row] = (results as { rows: { isFull: boolean | null }[] }[]).at(-1)!.rows;
+  if (row?.isFull) throw new Error('the triggers note no changes until a bridge has caught up');
+  return row !== undefined;
+}
+
+function checkKnown(noted: readonly Noted[]): void {
+  const unknown = noted.find(({ ids }) => ids === null);
+  if (unknown !== undefined)
+    throw new CannotCheck(
+      `a childOf needs to know which rows of ${unknown.table} the mutation has changed: tie each table that its syncTable reads to it by an equality of columns`,
+    );
+}
+
+async function allRowsOf(sql: Queryable, noted: readonly Noted[]): Promise<PlacedChange[]> {
+  const rows: PlacedChange[][] = [];
+  for (const it of noted) rows.push(await rowsOf(sql, it));
+  return rows.flat();
+}
+
+/** One question for each room and topic. */
+async function questionsAbout(
+  created: readonly PlacedChange[],
+  { call, sql }: OpenCall,
+  committed: Queryable,
+  { children }: OrphanCheck,
+): Promise<CreatedRows[]> {
+  const noted = await notedIn(sql, OWN_NOTES, children);
+  checkKnown(noted);
+  const direct = noted.filter(({ isDirect }) => isDirect);
+  const written = [
+    ...(await allRowsOf(committed, direct)),
+    ...(await allRowsOf(sql, direct)),
+    ...(await publishedBy(sql, children)),
+  ];
+  const [source] = await select<{ id: string }>(committed, 'select id::text from odradek.source');
+  const rooms = [...new Set(created.map(({ room }) => room))];
+  const changes = [await waitingFor(committed, await call.logId(source!.id), children, rooms)];
+  // A child that gets its room from its parent is in no room while that is missing, and comes back with the key.
+  for (const joined of noted.filter(({ isDirect }) => !isDirect)) {
+    const placed = new Set((await rowsOf(committed, joined)).map(({ id }) => id));
+    changes.push((await rowsOf(sql, joined, true)).filter(({ id }) => !placed.has(id)));
+  }
+
+  const questions = new Map<
+    string,
+    CreatedRows & { keys: string[]; written: string[]; coming: PlacedChange[] }
+  >();
+  const laneOf = ({ room, topic }: PlacedChange): string => `${topic}|${room}`;
+  for (const it of created) {
+    const { room, topic, key } = it;
+    if (!questions.has(laneOf(it)))
+      questions.set(laneOf(it), { room, topic, keys: [], written: [], coming: [] });
+    questions.get(laneOf(it))!.keys.push(key);
+  }
+  for (const it of written) questions.get(laneOf(it))?.written.push(it.key);
+  const passed = new Set(written.map(placeOf));
+  for (const it of changes.flat().toReversed()) {
+    // An event has no key of its own yet, so it replaces no other.
+    if (keyInTable(it.key) !== '' && passed.has(placeOf(it))) continue;
+    passed.add(placeOf(it));
+    questions.get(laneOf(it))?.coming.push(it);
+  }
+  return [...questions.values()];
+}
