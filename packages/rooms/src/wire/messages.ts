@@ -174,7 +174,10 @@ export type FromPage =
       /** As a `withdraw` that arrives together with the write. */
       isCancelled?: boolean;
       removed?: readonly string[];
-      /** The fields of a whole value that only have a default of the page's schema (records/field-paths.ts). */
+      /**
+       * The fields of a whole value that only have a default of the page's schema (records/field-paths.ts). An update names
+       * none. Pages of earlier releases do not send the list.
+       */
       defaults?: readonly string[];
       acceptedMs?: number;
       /** Of a lost write: its `proof`, or else the offset that it had at first. */
@@ -397,8 +400,17 @@ export type FromServer =
       proof?: string;
     }
   | { type: 'refused'; sequence: number; errorName: RefusalName; reason: string }
-  /** A write, or without `sequence` the joining of the room, has to wait. */
-  | { type: 'delayed'; room: string; sequence?: number; errorName: DelayName; reason: string }
+  /**
+   * A write, or without `sequence` the joining of the room, has to wait. With `PageOutdated` nothing waits: `written` follows
+   * at once, and the reason names fields that were left out of a write without `defaults`.
+   */
+  | {
+      type: 'delayed';
+      room: string;
+      sequence?: number;
+      errorName: DelayName | 'PageOutdated';
+      reason: string;
+    }
   /** With `isFirst` the page forgets the members that it knew. */
   | {
       type: 'members';

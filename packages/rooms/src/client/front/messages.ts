@@ -142,7 +142,8 @@ export function encodePatch(topic: AnyTopic, key: string, fields: unknown): Enco
       ? joinFields(Object.entries<string>(fields as never).filter(([, it]) => it !== undefined))
       : serdes.json.serialize(fields);
     const headers = withVersion([], topic.version ?? 1);
-    return { key, body: encodeContent({ key, value, headers }).slice(), removed };
+    // Without `defaults`, the server would leave out an unknown field instead of refusing it.
+    return { key, body: encodeContent({ key, value, headers }).slice(), removed, defaults: [] };
   } catch (cause) {
     throw new SchemaMismatch(`${topic.name}'s value cannot be sent: ${messageOf(cause)}`, {
       cause,

@@ -16,13 +16,18 @@ import {
   tableOfWrite,
   validateWellFormed,
   type Candidate,
+  type Origin,
   type Validated,
 } from './gate.ts';
 import { validateUnderView } from './keep-unknown.ts';
 import { reserveSpace, workOf, type Payer } from './metering.ts';
 import { wouldAdopt } from './orphans.ts';
 import { mayFitWithoutDefaults, validateWithoutDefaults } from './page-defaults.ts';
-import { mayHaveUnnamedDefaults, validateWithoutUnnamedDefaults } from './unnamed-defaults.ts';
+import {
+  mayHaveUnnamedDefaults,
+  unknownRemovals,
+  validateWithoutUnnamedDefaults,
+} from './unnamed-defaults.ts';
 import { MAY_NOT_WRITE, refused } from './validate-form.ts';
 import { sightOf, type Sight } from './views.ts';
 import type { WritePlan } from './write-plan.ts';
@@ -32,7 +37,7 @@ import { WRITERS } from './writers.ts';
 const NO_CHANGE: Accepted = { value: null, headers: [], mark: 'called' };
 
 /** The page or the request from which a user's write comes. */
-export interface Sender extends Asking, Payer, RuleCaller {
+export interface Sender extends Asking, Payer, RuleCaller, Pick<Origin, 'onLeftOut'> {
   readonly services: Services;
 }
 
@@ -104,15 +109,42 @@ async function underView(it: Authorization, row: LogRecord): Promise<Accepted | 
   const user = await sender.user();
   const see = sightOf(sender.services, user, write.room, write.topic, it.plan.tableName)!;
   const sight = see(row);
-  if (sight !== undefined) {
-    let verdict = await validateUnderView(sender, topic, write, sight);
-    if ('reason' in verdict && mayHaveUnnamedDefaults(write, verdict))
-      verdict = await validateWithoutUnnamedDefaults(sender, topic, write, sight, verdict);
-    return withValue(it, verdict, sight);
-  }
+  if (sight !== undefined)
+    return withValue(it, await validateAsSeen(sender, topic, write, sight), sight);
   const asMissing = await authorizeWrite(sender, { ...it.plan, children: [] }, write, undefined);
   if ('reason' in asMissing) return asMissing;
   return write.value === null ? NO_CHANGE : refused('NotAllowed', MAY_NOT_WRITE);
+}
+
+async function validateAsSeen(
+  sender: Sender,
+  topic: AnyTopic,
+  write: Candidate,
+  sight: Sight,
+): Promise<Validated | Refused> {
+  let verdict = await validateUnderView(sender, topic, write, sight);
+  if ('reason' in verdict && mayHaveUnnamedDefaults(write, verdict))
+    verdict = await validateWithoutUnnamedDefaults(sender, topic, write, sight, verdict);
+  const kept = 'content' in verdict ? unknownRemovals(sender, topic, write, sight) : [];
+  if (kept.length > 0) sender.onLeftOut?.(kept);
+  return verdict;
+}
+
+/**
+ * Calls `onLeftOut` for a write that is in the log already, by what its user now sees of the row. For a user who may read
+ * the room. Fails as `authorizeWrite` does.
+ */
+export async function findLeftOut(
+  sender: Sender,
+  plan: WritePlan,
+  write: Candidate,
+  row: LogRecord,
+): Promise<void> {
+  const topic = plan.table ?? tableOfWrite(sender.services.app, write);
+  sender.allowance.take('work', workOf(topic, row.value!));
+  const user = await sender.user();
+  const sight = sightOf(sender.services, user, write.room, write.topic, plan.tableName)!(row);
+  if (sight !== undefined) await validateAsSeen(sender, topic, write, sight);
 }
 
 /** `sight` is what the user sees of the row, if it has a view. */

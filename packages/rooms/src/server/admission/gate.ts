@@ -39,6 +39,8 @@ export interface Origin extends Pick<DecodeOptions, 'isUntimed'> {
   readonly services: Services;
   /** Is charged with the work, if a user has asked for it. */
   readonly allowance?: Allowance | undefined;
+  /** Gets the fields that are left out of a write although the user may have chosen their values. The write may still be refused. */
+  onLeftOut?(fields: readonly string[]): void;
 }
 
 /** The row of a table has the name of its topic, and its stored key. */

@@ -64,7 +64,7 @@ export async function validateKeepingHidden(
 
 /** A page publishes the schema's output, with its defaults. Returns the first of the `hidden` fields whose value the user has chosen. */
 function firstChosen(
-  { services }: Origin,
+  origin: Origin,
   table: AnyTopic,
   write: Candidate,
   own: readonly [string, string][],
@@ -84,8 +84,10 @@ function firstChosen(
     const filled = fieldOf(output, name);
     return filled === undefined || isSameValue(filled, listedFields(table)?.get(name)?.default);
   });
-  if (chosen === undefined && others.length > 0)
-    services.warnings.warn(IGNORED, { topic: table.name, field: others[0] }, table.name);
+  if (chosen === undefined && others.length > 0) {
+    origin.services.warnings.warn(IGNORED, { topic: table.name, field: others[0] }, table.name);
+    origin.onLeftOut?.(others);
+  }
   return chosen;
 }
 

@@ -7,7 +7,7 @@ import type { Content } from '../../records/room-record.ts';
 import type { DelayName, FromPage, MessageOf } from '../../wire/messages.ts';
 import { authorizeCall } from '../admission/authorize-call.ts';
 import { authorizeChange, type ChangeSender } from '../admission/authorize-change.ts';
-import { authorizeWrite } from '../admission/authorize-write.ts';
+import { authorizeWrite, findLeftOut } from '../admission/authorize-write.ts';
 import { claimOfResent, decideResent } from '../admission/lost-writes.ts';
 import { CallRunner, type CallVerdict } from '../admission/mutations/call-runner.ts';
 import { targetIn, type SentWrite, type Target } from '../admission/validate-form.ts';
@@ -34,6 +34,7 @@ import { NAME_BYTES, heldBytesOf, type PageEntry, type PageLedger } from './page
 
 /** A refused repeated write leaves a mark in the log, also from a user who may write nothing. So it costs more. */
 const MARK_COST = 10;
+const FIELD_LENGTH_MAX = 200;
 
 export const CANCELLED: Refused = { errorName: 'Cancelled', reason: 'the write was cancelled' };
 const RULE_BROKEN: Refused = {
@@ -71,6 +72,11 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   isAdmitted = false;
   isCancelled: boolean;
   toldDelay: DelayName | undefined;
+  /**
+   * The fields that its decision has left out. It is 'unknown' for a repeated write that may have lost some, until this
+   * server has examined it. Other writes never get the property.
+   */
+  declare leftOut: readonly string[] | 'unknown' | undefined;
 
   // What its decision needs.
   readonly services: Services;
@@ -137,6 +143,7 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     }
     if (!partition.hasRows && (this.isRepeated || this.acceptedMs !== undefined))
       this.claim = claimOfResent(this, this);
+    if (this.isRepeated && partition.hasRows && this.#mayLoseFields) this.leftOut = 'unknown';
     if (this.isCancelled && !this.#mayBeInDatabase) this.refusal = CANCELLED;
     log.appender.submit(this);
   }
@@ -204,6 +211,16 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     return decideResent({ sender: this, partition: this.#partition, write: this, row, authorize });
   }
 
+  onLeftOut(fields: readonly string[]): void {
+    const earlier = typeof this.leftOut === 'object' ? this.leftOut : [];
+    this.leftOut = [...earlier, ...fields.map((field) => field.slice(0, FIELD_LENGTH_MAX))];
+  }
+
+  /** The page has missed the first answer, and with it the notice of what was left out. */
+  override onFoundInLog(): Promise<void> | undefined {
+    return this.leftOut === 'unknown' ? this.#findLeftOut() : undefined;
+  }
+
   isUnanswered(writer: string, sequence: number): boolean {
     const isEarlier = writer === this.writer.id && sequence < this.sequence;
     return isEarlier && this.#owner.find(sequence) !== undefined;
@@ -236,7 +253,26 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   #authorize(row: LogRecord | undefined): MaybePromise<Accepted | CallVerdict> {
     if (this.call !== undefined) return authorizeCall(this, this, this.#runner);
     if (this.target !== undefined) return authorizeChange(this, this.#plan, this);
-    return authorizeWrite(this, this.#plan, this, row);
+    if (this.leftOut === undefined) return authorizeWrite(this, this.#plan, this, row);
+    this.leftOut = 'unknown';
+    return andThen(authorizeWrite(this, this.#plan, this, row), this, examined);
+  }
+
+  get #mayLoseFields(): boolean {
+    const isRow = this.call === undefined && this.value !== null;
+    return isRow && this.defaults === undefined && this.#plan.hasView;
+  }
+
+  async #findLeftOut(): Promise<void> {
+    this.#checkRate();
+    try {
+      const isForbidden = (await this.whyForbidden()) !== undefined;
+      const row = isForbidden ? undefined : await this.#partition.row(this.room, this.key!);
+      if (row !== undefined) await findLeftOut(this, this.#plan, this, row);
+      examined(this, undefined);
+    } catch {
+      // The write is stored, so its answer must not wait for a rule. The page gets the notice that names no field.
+    }
   }
 
   /** No mark in the log can take back what the app's database has committed. */
@@ -258,6 +294,11 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     const waitMs = this.allowance.waitMs('work');
     if (waitMs > 0) throw new OverRate(waitMs);
   }
+}
+
+function examined<Verdict>(write: PageWrite, verdict: Verdict): Verdict {
+  if (write.leftOut === 'unknown') write.leftOut = [];
+  return verdict;
 }
 
 const unlessUnreadable = (

@@ -1,5 +1,6 @@
 /** Takes the writes of one page through the check of their form, its rate and the order of their room, and answers them. */
 import type { WaitingWrite } from '../../operator/user-report.ts';
+import { joinName, tableOfKey } from '../../queries/tables.ts';
 import { problemOfRoom } from '../../records/keys.ts';
 import { InvalidFrame } from '../../wire/frames.ts';
 import type { FromPage, MessageOf } from '../../wire/messages.ts';
@@ -11,6 +12,7 @@ import type { Outcome, Writer } from '../log/writes/write.ts';
 import type { SmallMap } from '../small-map.ts';
 import { BYTES_PER_RECORD } from '../users/allowance.ts';
 import { forgetCalls } from '../users/rule-calls.ts';
+import { LeftOutNotices } from './left-out-notices.ts';
 import type { Membership } from './membership.ts';
 import { PageLedger, REASONS } from './page-ledger.ts';
 import { CANCELLED, PageWrite, type WriteOwner } from './page-write.ts';
@@ -26,6 +28,7 @@ export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
   #plan: WritePlan | undefined;
   /** False as long as all unanswered writes have had the same topic. */
   #mixesTopics = false;
+  #notices: LeftOutNotices | undefined;
 
   constructor(page: Page, writer: Writer, memberships: SmallMap<string, Membership>) {
     super(page, page);
@@ -114,7 +117,9 @@ export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
       const { offset, value, proof } = outcome;
       // The last record of a lost call may have the time of a later write.
       const acceptedMs = outcome.acceptedMs && (write.acceptedMs ?? outcome.acceptedMs);
+      const hasNotice = write.leftOut !== undefined && this.#tellLeftOut(write, write.leftOut);
       output.send({ type: 'written', sequence, offset, acceptedMs, value, proof });
+      if (hasNotice) this.#repeatDelay(room);
     } else {
       counters.countWrite(topic, outcome.errorName);
       if (outcome !== CANCELLED)
@@ -136,6 +141,30 @@ export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
     write.cancel();
     write.release();
     this.page.services.counters.countWrite(write.topic, 'Abandoned');
+  }
+
+  /** Returns whether it has sent a notice. */
+  #tellLeftOut(write: PageWrite, fields: readonly string[] | 'unknown'): boolean {
+    const { room, sequence } = write;
+    const table = joinName(write.topic, tableOfKey(write.key));
+    this.#notices ??= new LeftOutNotices(this.page.services.clock);
+    const reason =
+      fields === 'unknown'
+        ? this.#notices.reasonForUnknown(table)
+        : this.#notices.reasonFor(table, fields);
+    if (reason === undefined) return false;
+    this.page.output.send({ type: 'delayed', room, sequence, errorName: 'PageOutdated', reason });
+    return true;
+  }
+
+  /** A page keeps one delay for each room, which a notice has replaced. */
+  #repeatDelay(room: string): void {
+    const waiting = this.values().findLast((it) => it.room === room && it.toldDelay);
+    if (waiting === undefined) return;
+    const { sequence } = waiting;
+    const errorName = waiting.toldDelay!;
+    const reason = REASONS[errorName];
+    this.page.output.send({ type: 'delayed', room, sequence, errorName, reason });
   }
 
   /** A lane keeps the order within a topic. So a write goes to its lane when all earlier writes to the room's other topics are answered. */

@@ -294,6 +294,8 @@ export class Lane {
     const { room, writer, sequence } = write;
     const earlier = await partition.ask((store) => store.writes.find(room, writer.key, sequence));
     if (typeof earlier === 'object') {
+      const examining = write.onFoundInLog?.();
+      if (examining !== undefined) await examining;
       const [record] = (await partition.read(room, [earlier.offset])).records;
       return {
         offset: earlier.offset,

@@ -134,6 +134,9 @@ export abstract class Write {
   abstract decide(previous: LogRecord | undefined): MaybePromise<Accepted | Prepared | Outcome>;
   /** Its refusal is going to be appended as a mark, perhaps even if the write is cancelled. */
   onMark?(): void;
+
+  /** An earlier attempt is in the log. The outcome waits for the result, which may fail as `decide` does. */
+  onFoundInLog?(): Promise<void> | undefined;
   onDelay?(errorName: DelayName, error: unknown): void;
   /** Called once, unless the write is cancelled. */
   abstract onOutcome(outcome: Outcome): void;
