@@ -1,6 +1,6 @@
 import { topic } from '@odradek/client';
 import { withVersion } from '@odradek/client/versions';
-import { utf8Encode } from '@odradek/protocol/core';
+import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import { describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
 import { childOf } from '../../app/child-of.ts';
@@ -9,7 +9,7 @@ import { table } from '../../queries/table.ts';
 import { storedKeyOf } from '../../queries/tables.ts';
 import { ACTOR_VERSION_HEADER } from '../../records/actors.ts';
 import { textHeader, type LogRecord } from '../log/log-record.ts';
-import { ServerOutdated } from '../log/writes/write.ts';
+import { ServerOutdated, type Accepted } from '../log/writes/write.ts';
 import { MemoryLogs, textOf } from '../memory-logs.testing.ts';
 import { Rights } from '../streams/rights.ts';
 import { BYTES_PER_RECORD } from '../users/allowance.ts';
@@ -29,6 +29,14 @@ const comments = table(issues, 'comments', { indexes: { byIssue: ['issue'] } });
 const posts = table(issues, 'posts', { events: true });
 const replies = table(issues, 'replies', { indexes: { byPost: ['post'] } });
 
+const DIRECTOR = 'director';
+const staff = topic('staff', {
+  keep: 'latest',
+  value: z.object({ name: z.string(), floor: z.number().default(0), grade: z.string().optional() }),
+  version: 2,
+  migrate: { 2: (row) => (row.grade === DIRECTOR ? { ...row, floor: 9 } : row) },
+});
+
 const NOT_ALLOWED = { errorName: 'NotAllowed' };
 const NEWER = withVersion([], 9);
 const COMMENT = storedKeyOf('comments', 'c');
@@ -44,7 +52,7 @@ async function start(quotas?: object) {
   const children = { comments: childOf(issues, 'issue'), replies: childOf(posts, 'post') };
   const isPublic = (_: unknown, { value }: { value: unknown }): boolean => value !== 'hidden';
   const app = defineApp({
-    topics: { notes, cards, free, issues, comments, posts, replies },
+    topics: { notes, cards, free, issues, comments, posts, replies, staff },
     authenticate: () => undefined,
     rooms: {
       a: {
@@ -52,6 +60,11 @@ async function start(quotas?: object) {
         ...{ edit: { notes: changeRule }, remove: { notes: changeRule } },
       },
       'open/:id': { read: () => true, write, view: children },
+      firm: {
+        read: () => true,
+        write: { staff: rule },
+        view: { staff: () => ({ except: ['grade'] }) },
+      },
       closed: { read: () => true },
     },
   } as never);
@@ -345,4 +358,22 @@ it("holds the space of a request's messages until it ends, and names each kind o
   await expect(send('{"text":"a"}')).rejects.toMatchObject({ problem: 'TooLarge' });
   rule.mockReturnValue(false);
   await expect(send('{"text":"a"}')).rejects.toMatchObject({ problem: 'NotAllowed' });
+});
+
+describe('a write to a row whose migration has used a hidden field', () => {
+  it.each<[string, object, number]>([
+    ['{"name":"b"}', { removed: [] }, 9],
+    ['{"name":"b"}', {}, 9],
+    ['{"name":"b","floor":0}', {}, 9],
+    ['{"name":"b","floor":2}', {}, 2],
+    ['{"name":"b","floor":0}', { removed: [] }, 0],
+  ])('keeps the real value unless it sets the field: %s %j', async (text, fields, floor) => {
+    const { logs, put } = await start();
+    const value = utf8Encode('{"name":"a","grade":"director"}');
+    logs.partition('staff').put({ room: 'firm', key: 'k', value });
+    const headers = withVersion([], 2);
+    const verdict = await put('staff', 'k', text, { room: 'firm', headers, ...fields });
+    const stored = (verdict as Accepted).value!;
+    expect(JSON.parse(utf8Decode(stored))).toEqual({ name: 'b', grade: DIRECTOR, floor });
+  });
 });

@@ -9,6 +9,7 @@ import { withoutComputedValues } from './computed-values.ts';
 import { filledFields, mayCompute, type Choice } from './filled-fields.ts';
 import { choiceOf, hiddenNames, namesComputedField, shownNames } from './hidden-names.ts';
 import { bytesOf, inputOf, isAllKnown, knownPartOf, knownRowOf, outputOf } from './known-row.ts';
+import { migratedFor } from './migrated-rows.ts';
 
 const NO_SCHEMA = 'json' as never;
 const Id = z.object({ id: z.number() });
@@ -243,11 +244,10 @@ describe('the names in a view', () => {
       { rename: { a: 'b', x: 'a' } },
       { rename: { a: 'c', y: 'a' } },
     );
-    const row = rowOf(twice, {}, 3);
-    expect(shownNames(twice, row, ['a', 'b'])).toEqual(['b']);
-    expect(shownNames(twice, row, ['a', 'b', 'c'])).toEqual(['a', 'b', 'c']);
+    expect(shownNames(twice, ['a', 'b'])).toEqual(['b']);
+    expect(shownNames(twice, ['a', 'b', 'c'])).toEqual(['a', 'b', 'c']);
     const removed = topicOf(NO_SCHEMA, { remove: ['a'] }, { rename: { x: 'a' } });
-    expect(shownNames(removed, rowOf(removed, {}, 3), ['a'])).toEqual([]);
+    expect(shownNames(removed, ['a'])).toEqual([]);
   });
 
   it('hide both fields that have had a name in a topic without a schema', () => {
@@ -268,7 +268,10 @@ describe('the names in a view', () => {
     const hidden = (value: object, version: number): string[] =>
       hiddenNames(work, rowOf(work, value, version), ['id', 'cost'], ['price']);
     expect(hidden({ id: 1, cost: 2 }, 2)).toEqual(['price']);
-    expect(() => hidden({ id: 1, price: 2 }, 1)).toThrow('from a hidden field');
+    const choice: Choice = { kind: 'except', names: ['price'] };
+    expect(() => migratedFor(work, rowOf(work, { id: 1, price: 2 }), choice)).toThrow(
+      'from a hidden field',
+    );
   });
 
   it('cover a copy that a later migration has renamed', () => {
@@ -281,7 +284,8 @@ describe('the names in a view', () => {
   it('of `only` are not checked against a migration that the row has not passed', () => {
     const work = topicOf(NO_SCHEMA, ({ title, secret }) => ({ title: secret ?? title }));
     const value = { title: 'a', secret: 'b' };
-    expect(shownNames(work, rowOf(work, value, 2), ['title'])).toEqual(['title']);
-    expect(() => shownNames(work, rowOf(work, value), ['title'])).toThrow('from a hidden field');
+    const choice: Choice = { kind: 'only', names: ['title'] };
+    expect(migratedFor(work, rowOf(work, value, 2), choice).replaced).toEqual([]);
+    expect(() => migratedFor(work, rowOf(work, value), choice)).toThrow('from a hidden field');
   });
 });

@@ -1,12 +1,13 @@
 /** Works out which fields of a row a view's `only` or `except` hides. */
 import { isPlainObject } from '@odradek/client/same-value';
-import { versionOf } from '@odradek/client/versions';
+import { changesTo, versionOf } from '@odradek/client/versions';
 import type { AnyTopic } from '../../app/rules.ts';
 import { mayCompute, type Choice } from './filled-fields.ts';
 import { inputOf, trySchema, type KnownRow } from './known-row.ts';
-import { mayBeMoved, namesAt, trailOf, versionsWithFunctions } from './migrated-names.ts';
+import { WILDCARD } from './made-up-values.ts';
+import { isAmong, namesAt, trailOf, versionsWithFunctions } from './migrated-names.ts';
 import type { Trail } from './migrated-names.ts';
-import { MigrationTrial } from './migration-trials.ts';
+import { MigrationTrial, without } from './migration-trials.ts';
 import { convertsRows, declaresField, lacksField } from './schema-fields.ts';
 
 /** A name in `except` that does not tell which field it means. */
@@ -31,8 +32,7 @@ export function choiceOf(verdict: unknown): Choice {
  * The names of `only` that are shown. If a migration has given a name to another field, the view may still mean the
  * earlier one. It is known to mean the new one if it also lists the earlier field under its present name.
  */
-export function shownNames(topic: AnyTopic, row: KnownRow, names: readonly string[]): string[] {
-  checkShownValues(topic, row, names);
+export function shownNames(topic: AnyTopic, names: readonly string[]): string[] {
   return names.filter((name) => {
     const { isReused, successors } = trailOf(topic, name);
     return !isReused || (successors.length > 0 && successors.every((it) => names.includes(it)));
@@ -46,12 +46,10 @@ export function hiddenNames(
   stored: readonly string[],
   names: readonly string[],
 ): string[] {
-  checkCopies(topic, row, stored, names);
+  checkLaterRow(topic, row, stored, names);
   return names.flatMap((name) => {
     const trail = trailOf(topic, name);
     if (!stored.includes(name)) checkSpelling(topic, row, stored, name, trail);
-    if (trail.hasFunction && isMoved(topic, row, stored, name, trail))
-      throw new MovedField(`a migration of ${topic.name} may have moved ${name}`);
     if (trail.successors.length === 0) return name;
     // If a new field has taken the name, the view may mean either. But no view can mean a field that the schema requires.
     const isTaken = stored.includes(name) || declaresField(topic, name, row.bytes, stored);
@@ -106,69 +104,47 @@ function isCurrent(
   );
 }
 
-/** Whether the row lacks the field `name`, and the function of a migration may have taken it to another place. */
-function isMoved(
-  topic: AnyTopic,
-  row: KnownRow,
-  stored: readonly string[],
-  name: string,
-  trail: Trail,
-): boolean {
-  if (hasField(topic, row.whole, [name, ...trail.successors])) return false;
-  const earlier = [name, ...trail.steps.flatMap((step) => step.names)];
-  const isSuspect =
-    !isCurrent(topic, row, stored, name, trail) || hasField(topic, row.record.value!, earlier);
-  return isSuspect && mayBeMoved(topic, row.record, trail);
-}
-
-/** Throws if the function of a migration computes a field that is shown from one of the `names` of `except`. */
-function checkCopies(
+/**
+ * For a row that was written after a migration with a function. Throws if the view may be older than that migration, and
+ * the function would have computed a shown field from one of the `names` of `except`.
+ */
+function checkLaterRow(
   topic: AnyTopic,
   row: KnownRow,
   stored: readonly string[],
   names: readonly string[],
 ): void {
   for (const version of versionsWithFunctions(topic)) {
-    const isReal = versionOf(row.record) < version;
+    if (version > versionOf(row.record)) return;
     const hidden = names.flatMap((name) => {
       const trail = trailOf(topic, name);
-      return isReal || !isCurrent(topic, row, stored, name, trail) ? namesAt(trail, version) : [];
+      return isCurrent(topic, row, stored, name, trail) ? [] : namesAt(trail, version);
     });
     if (hidden.length === 0) continue;
-    const trial = new MigrationTrial(topic, row.record, version);
-    const moved = isReal ? [] : hidden.flatMap((name) => trial.destinationsOf(name));
-    const copies = [...trial.dependentFields(hidden), ...moved];
-    const shown = copies.find((copy) => !isAmong(topic, copy, names));
+    const { add = {} } = changesTo(topic, version);
+    const isHidden = (name: string): boolean =>
+      hidden.includes(name) || isAmong(topic, name, names);
+    // The row stands in for one that the migration could get.
+    const fields = Object(inputOf(topic, row.record.value!)) as Record<string, unknown>;
+    const absent = [...Object.keys(fields).filter(isHidden), ...Object.keys(add)];
+    const seen = without(fields, absent);
+    let trial = new MigrationTrial(topic, version, seen);
+    let outcome = trial.outcomeWith(hidden);
+    if (outcome === undefined) {
+      // The function may need fields that only earlier rows have.
+      const missing = trial.missingFields().filter((name) => !hidden.includes(name));
+      const earlier = Object.fromEntries(missing.map((name) => [name, WILDCARD]));
+      trial = new MigrationTrial(topic, version, { ...seen, ...earlier });
+      outcome = trial.outcomeWith(hidden);
+    }
+    if (outcome === undefined)
+      throw new MovedField(`a migration of ${topic.name} may have moved ${hidden[0]}`);
+    const moved = hidden.flatMap((name) => trial.destinationsOf(name));
+    const shown = [...outcome.dependent, ...moved].find((name) => !isHidden(name));
     if (shown !== undefined)
       throw new MovedField(`a migration of ${topic.name} computes ${shown} from a hidden field`);
   }
 }
-
-/**
- * Throws if the function of a migration puts a field that `only` does not list into one that it lists. A field that the
- * migration brings is exempt: a view that names it was written for that migration.
- */
-function checkShownValues(topic: AnyTopic, row: KnownRow, names: readonly string[]): void {
-  for (const version of versionsWithFunctions(topic)) {
-    if (versionOf(row.record) >= version) continue;
-    const trial = new MigrationTrial(topic, row.record, version);
-    const isOlder = (name: string): boolean =>
-      Object.hasOwn(trial.row, name) || trial.dependentFields([name]).length > 0;
-    const changed = trial.changedFields().filter((it) => isAmong(topic, it, names) && isOlder(it));
-    if (changed.length === 0) continue;
-    const listed = names.flatMap((name) => namesAt(trailOf(topic, name), version));
-    const hidden = Object.keys(trial.row).filter(
-      (name) => !listed.includes(name) && !isAmong(topic, name, names),
-    );
-    const shown = trial.dependentFields(hidden).find((name) => changed.includes(name));
-    if (shown !== undefined)
-      throw new MovedField(`a migration of ${topic.name} computes ${shown} from a hidden field`);
-  }
-}
-
-/** Whether a view has this field among its `names`, perhaps as a later migration has renamed it. */
-const isAmong = (topic: AnyTopic, field: string, names: readonly string[]): boolean =>
-  [field, ...trailOf(topic, field).successors].some((it) => names.includes(it));
 
 function hasField(topic: AnyTopic, bytes: Uint8Array, names: readonly string[]): boolean {
   const input = inputOf(topic, bytes);

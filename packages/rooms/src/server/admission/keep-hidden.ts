@@ -27,7 +27,7 @@ export async function validateKeepingHidden(
   table: AnyTopic,
   write: Candidate,
   row: Valued,
-  { shown, hides, hidesRenamed }: Sight & Required<Pick<Sight, 'hides'>>,
+  { shown, hides, hidesRenamed, replaced = [] }: Sight & Required<Pick<Sight, 'hides'>>,
 ): Promise<Validated | Refused> {
   if (write.value === null)
     return refused('NotAllowed', 'you may not delete a row of which you see only some fields');
@@ -45,10 +45,11 @@ export async function validateKeepingHidden(
       'NotAllowed',
       `you may not write the field ${JSON.stringify(named.slice(0, 200))}`,
     );
+  const untouched = untouchedOf(table, write, replaced, shown, visible.content);
   const value = joinFields([
     // A migration may have added a hidden field.
-    ...own.filter(([name]) => !isHidden(name)),
-    ...presentFields(table, row)!.filter(([name]) => hides(name)),
+    ...own.filter(([name]) => !isHidden(name) && !untouched.includes(name)),
+    ...presentFields(table, row)!.filter(([name]) => hides(name) || untouched.includes(name)),
   ]);
   const headers = withVersion(write.headers, table.version ?? 1);
   const whole = { topic: write.topic, room: write.room, key: write.key, value, headers };
@@ -60,6 +61,27 @@ export async function validateKeepingHidden(
     reason: verdict.reason,
   });
   return refused(verdict.errorName, 'the write does not fit the rest of the row');
+}
+
+/** The `replaced` fields that a write leaves as its author has seen them. They keep their real values. */
+function untouchedOf(
+  table: AnyTopic,
+  write: Candidate,
+  replaced: readonly string[],
+  shown: Valued,
+  written: Valued,
+): string[] {
+  if (replaced.length === 0) return [];
+  const named = write.removed ? namedFields(table, write) : [];
+  const before = shown.value!;
+  const after = lifted(table, written).value!;
+  const [seen, sent] = [outputOrNothing(table, before), outputOrNothing(table, after)];
+  // The write may have stored a default or a conversion, so the schema's output decides if it has the field.
+  const isSame = (name: string): boolean =>
+    Object.hasOwn(sent, name)
+      ? isSameValue(fieldOf(seen, name), sent[name])
+      : fieldsOf(before).get(name) === fieldsOf(after).get(name);
+  return replaced.filter((name) => !named.includes(name) && isSame(name));
 }
 
 /** A page publishes the schema's output, with its defaults. Returns the first of the `hidden` fields whose value the user has chosen. */

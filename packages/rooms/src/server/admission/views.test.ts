@@ -1,5 +1,6 @@
 import { topic } from '@odradek/client';
 import { withVersion, type Migration } from '@odradek/client/versions';
+import { seededRandom, seeds } from '@odradek/ports/testing';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import { describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
@@ -407,12 +408,23 @@ describe('the names of a view after migrations', () => {
     expect(warn.mock.calls[0]![0]).toContain('may have moved');
   });
 
+  const LENGTHS: Record<string, string> = { 41: 'a' };
+
   it.each<[string, Migration]>([
     ['moves just this value', (row) => (row.price === 41 ? { id: 1, cost: row.price } : row)],
-    ['takes no other value', (row) => ({ ...row, band: { 41: 'a' }[row.price as 41].length })],
+    ['takes no other value', (row) => ({ ...row, band: LENGTHS[row.price]!.length })],
   ])('hide the row if a function %s', (_, migration) => {
     for (const schema of [Wide, NO_SCHEMA])
       expect(start(hidePrice, schema, migration).text('{"id":1,"price":41}')).toBeUndefined();
+  });
+
+  it('check a later row against a function that needs the fields of earlier rows', () => {
+    const textWith = (field: string) =>
+      start(hidePrice, NO_SCHEMA, (row) => ({ first: row.name.trim(), [field]: row.price })).text(
+        '{"first":"a"}',
+        2,
+      );
+    expect([textWith('price'), textWith('cost')]).toEqual(['{"first":"a"}', undefined]);
   });
 
   it('hide a later row with a value that a function would have moved', () => {
@@ -432,7 +444,7 @@ describe('the names of a view after migrations', () => {
     let ids = 0;
     const migration: Migration = (row) => ({ id: ++ids, price: +row.price.toFixed(), band: 'a' });
     const { text } = start(hidePrice, Wide, migration);
-    expect(text('{"id":1,"price":2.5}')).toBe('{"id":1,"band":"a"}');
+    expect(text('{"id":1,"price":2.5}')).toMatch(/^{"id":\d+,"band":"a"}$/);
   });
 
   it('hide the row if a function gives a name in `only` to a field that is not listed', () => {
@@ -470,5 +482,73 @@ describe('the names of a view after migrations', () => {
     expect(stale.warn).toHaveBeenCalledOnce();
     const present = start(() => ({ only: ['name', 'title'] }), NO_SCHEMA, rename);
     expect(present.text(row)).toBe('{"name":"a","title":"b"}');
+  });
+});
+
+describe('an old row whose migration reacts to some hidden values', () => {
+  const Staff = z.object({
+    id: z.number(),
+    floor: z.number().optional(),
+    parking: z.boolean().optional(),
+    grade: z.unknown().optional(),
+  });
+  const GRADES = [undefined, null, 'clerk', 'director', 41, 5000, [], ['director'], { level: 3 }];
+  type Row = Record<string, unknown>;
+
+  it('is shown as without them, with a warning', () => {
+    const migration: Migration = (row) =>
+      row.grade === GRADES[3] ? { ...row, parking: true } : row;
+    const { text, warn } = start(() => ({ except: ['grade'] }), Staff, migration);
+    expect(text('{"id":1,"grade":"clerk"}')).toBe('{"id":1}');
+    expect(warn).not.toHaveBeenCalled();
+    expect(text('{"id":1,"grade":"director"}')).toBe('{"id":1}');
+    expect(warn.mock.calls[0]![0]).toContain('for some values');
+  });
+
+  it('is hidden with each value if the function reacts to a member of an enum', () => {
+    const schema = Staff.extend({ grade: z.enum(['clerk', 'director']).optional() });
+    const migration: Migration = (row) => ({ ...row, parking: row.grade === GRADES[3] });
+    const { text } = start(() => ({ except: ['grade'] }), schema, migration);
+    expect(text('{"id":1,"grade":"clerk"}')).toBeUndefined();
+  });
+
+  it('is shown if the function only checks the types of the hidden fields', () => {
+    const Earlier = Order.extend({ price: z.number(), home: z.object({ zip: z.string() }) });
+    const migration: Migration = (row) => Earlier.parse({ ...row });
+    const { text } = start(() => ({ only: ['id'] }), Earlier.partial(), migration);
+    expect(text('{"id":1,"price":2,"home":{"zip":"a"}}')).toBe('{"id":1}');
+  });
+
+  it.each(seeds(30))('looks the same with each of them, with seed %i', (seed) => {
+    const random = seededRandom(seed);
+    const pick = <T>(items: readonly T[]): T => items[random.uint32() % items.length]!;
+    const migrationOf = (): Migration => {
+      const special = JSON.stringify(pick(GRADES));
+      const reacts = pick<(row: Row) => boolean>([
+        (row) => JSON.stringify(row.grade) === special,
+        (row) => JSON.stringify({ ...row }.grade) === special,
+        (row) => row.grade === 'director',
+        (row) => Array.isArray(row.grade) && row.grade.length > 0,
+        (row) => Object.keys(row).length > 3,
+      ]);
+      const change = pick<(row: Row) => Row>([
+        (row) => ({ ...row, parking: true }),
+        (row) => ({ ...row, floor: Number(row.floor ?? 0) + 1 }),
+        (row) => ({ ...row, floor: undefined }),
+        (row) => ({ ...row, grade: undefined }),
+        (row) => ({ parking: row.parking, ...row }),
+      ]);
+      return (row: Row) => (reacts(row) ? change(row) : row);
+    };
+    const verdict = pick([{ except: ['grade'] }, { only: ['id', 'floor', 'parking'] }]);
+    const schema = pick([Staff, unlisted(Staff), NO_SCHEMA]);
+    const { show } = start(() => verdict, schema, migrationOf(), migrationOf());
+    for (const version of [1, 2, 3]) {
+      const shown = GRADES.map((grade) =>
+        show(rowOf(JSON.stringify({ id: 1, grade, floor: 2, parking: false }), version)),
+      );
+      const forms = shown.map((it) => it && [utf8Decode(it.value!), it.headers]);
+      expect(forms).toEqual(forms.map(() => forms[0]));
+    }
   });
 });

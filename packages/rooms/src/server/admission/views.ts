@@ -23,6 +23,7 @@ import {
   shownNames,
 } from './hidden-names.ts';
 import { atOnce, isAllKnown, knownRowOf, outputOf, type KnownRow } from './known-row.ts';
+import { migratedFor } from './migrated-rows.ts';
 import { parentForRule } from './parent-fields.ts';
 import { parentFinder } from './parent-rows.ts';
 import { isJson } from './validate-form.ts';
@@ -35,6 +36,8 @@ const FAILED = 'a view has failed, so the row is hidden';
 const UNKNOWN = 'a view names a field that rows cannot have, so the whole row is hidden';
 const MOVED =
   'a view hides a field that the function of a migration may have moved, so the whole row is hidden: give `except` the new field too, or `only` the field that it comes from';
+const REPLACED =
+  'the function of a migration computes a shown field from a hidden one for some values, so users get that field as it is without them until the row is written again: hide that field too';
 const REUSED =
   'a view shows a name that a migration has given to another field, so that field is hidden: list the earlier field too, or use `except`';
 const REQUIRED =
@@ -49,6 +52,8 @@ export interface Sight {
   readonly hides?: (field: string) => boolean;
   /** Whether each field is hidden that the schema's output lacks. `hides` knows only those that this row has. */
   readonly hidesRenamed?: boolean;
+  /** The shown fields that have other values than the real row, because a migration computes these from hidden ones. */
+  readonly replaced?: readonly string[];
   readonly row: KnownRow;
 }
 
@@ -119,6 +124,8 @@ export function sightOf(
       if (parts.size < PARTS_MAX) parts.set(id, sight);
       const reused = choice.kind === 'only' ? choice.names.find(sight.hides!) : undefined;
       if (reused !== undefined) warnings.warn(REUSED, { topic: name, field: reused }, name);
+      const field = sight.replaced?.[0];
+      if (field !== undefined) warnings.warn(REPLACED, { topic: name, room, key, field }, name);
       return sight;
     } catch (error) {
       warnings.warn(warningFor(error) ?? problem, { topic: name, room, key, error }, name);
@@ -180,14 +187,13 @@ function wholeSight(topic: AnyTopic, record: LogRecord, row: KnownRow): Sight {
   return { shown: shownAs(topic, record, row.bytes, [], record.headers), row };
 }
 
-function partialSight(topic: AnyTopic, record: LogRecord, row: KnownRow, given: Choice): Sight {
+function partialSight(topic: AnyTopic, record: LogRecord, real: KnownRow, given: Choice): Sight {
+  const { row, replaced } = migratedFor(topic, real, given);
   const fields = [...fieldsOf(row.bytes)];
   const stored = fields.map(([name]) => name);
   const { kind } = given;
   const names =
-    kind === 'only'
-      ? shownNames(topic, row, given.names)
-      : hiddenNames(topic, row, stored, given.names);
+    kind === 'only' ? shownNames(topic, given.names) : hiddenNames(topic, row, stored, given.names);
   const hidesRenamed = kind === 'except' && namesComputedField(topic, row, stored, names);
   const sources = hidesRenamed ? stored.filter((name) => !(name in Object(row.output))) : [];
   const hides = (field: string): boolean =>
@@ -200,8 +206,8 @@ function partialSight(topic: AnyTopic, record: LogRecord, row: KnownRow, given: 
   const filled = filledFields(topic, { bytes, output }, keptNames, { kind, names });
   const shown = shownAs(topic, record, bytes, filled, []);
   return kind === 'except' && names.length === 0
-    ? { shown, row }
-    : { shown, hides, hidesRenamed, row };
+    ? { shown, row: real }
+    : { shown, hides, hidesRenamed, replaced: replaced.filter((it) => !hides(it)), row: real };
 }
 
 class RequiredField extends RangeError {}
