@@ -21,7 +21,7 @@ import { listedFields } from './schema-fields.ts';
 export interface MigratedRow {
   /** It still has the hidden fields. */
   readonly row: KnownRow;
-  /** The fields whose real values differ from those in `row`. */
+  /** The fields whose real values differ from those of the made-up runs. `row` has a real one only if an index needs it. */
   readonly replaced: readonly string[];
 }
 
@@ -52,20 +52,36 @@ export function migratedFor(topic: AnyTopic, row: KnownRow, choice: Choice): Mig
     }
     const { trial, hidden, isGuarded } = divide(topic, version, input, choice);
     const outcome = trial.outcomeWith(hidden);
-    if (outcome === undefined)
-      throw new MovedField(
-        `a migration of ${topic.name} accepts no made-up value for the hidden fields: let it pass a row without them, or change them with \`convert\``,
-      );
+    if (outcome === undefined) {
+      const real = resultOf(changes, input) ?? {};
+      const untouched = resultOf({ remove: changes.remove ?? [] }, input)!;
+      if (differences(untouched, real).some(isGuarded))
+        throw new MovedField(
+          `a migration of ${topic.name} accepts no made-up value for the hidden fields: let it pass a row without them, or change them with \`convert\``,
+        );
+      value = real;
+      continue;
+    }
     const shown = outcome.dependent.find(isGuarded);
     if (shown !== undefined)
       throw new MovedField(`a migration of ${topic.name} computes ${shown} from a hidden field`);
     unstable.push(...outcome.unstable);
     value = merged(outcome.result, resultOf(changes, input) ?? {}, isGuarded);
   }
-  const whole = bytesOf(topic, value);
-  const isSame = whole.length === row.whole.length && whole.every((it, at) => it === row.whole[at]);
+  const tried = bytesOf(topic, value);
+  const isSame = tried.length === row.whole.length && tried.every((it, at) => it === row.whole[at]);
   if (isSame) return { row, replaced: [] };
-  const differing = differences(Object(inputOf(topic, whole)), Object(inputOf(topic, row.whole)));
+  const madeUp: Fields = Object(inputOf(topic, tried));
+  const real: Fields = Object(inputOf(topic, row.whole));
+  const differing = differences(madeUp, real);
+  // An index has the real values, and would not find a row that is shown with others.
+  const indexed = Object.values(topic.indexes ?? {}).flat();
+  const whole = differing.some((name) => indexed.includes(name))
+    ? bytesOf(
+        topic,
+        merged(madeUp, real, (name) => !indexed.includes(name)),
+      )
+    : tried;
   return {
     row: { record: row.record, whole, ...knownPartOf(topic, whole) },
     replaced: differing.filter((name) => !unstable.includes(name)),

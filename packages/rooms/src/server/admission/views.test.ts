@@ -26,11 +26,19 @@ const unlisted = (schema: z.ZodType): z.ZodType =>
 
 const NO_SCHEMA = 'json' as never;
 
-function start(rule: () => unknown, value: z.ZodType = Order, ...migrations: Migration[]) {
+const start = (rule: () => unknown, value: z.ZodType = Order, ...migrations: Migration[]) =>
+  startIndexed(undefined, rule, value, ...migrations);
+
+function startIndexed(
+  indexes: Record<string, [string]> | undefined,
+  rule: () => unknown,
+  value: z.ZodType,
+  ...migrations: Migration[]
+) {
   const migrate = Object.fromEntries(migrations.map((it, at) => [at + 2, it]));
   const versions = migrations.length > 0 && { version: migrations.length + 1, migrate };
   const app = defineApp({
-    topics: [topic('work', { keep: 'latest', value, ...versions })],
+    topics: [topic('work', { keep: 'latest', value, indexes, ...versions } as never)],
     authenticate: () => undefined,
     rooms: { firm: { read: () => true, view: { work: rule as () => true } } },
   });
@@ -503,6 +511,28 @@ describe('an old row whose migration reacts to some hidden values', () => {
     expect(warn).not.toHaveBeenCalled();
     expect(text('{"id":1,"grade":"director"}')).toBe('{"id":1}');
     expect(warn.mock.calls[0]![0]).toContain('for some values');
+  });
+
+  it('has the value by which an index finds it, with a warning', () => {
+    const migration: Migration = (row) => ({
+      ...row,
+      ...(row.grade === GRADES[3] && { parking: true, floor: 9 }),
+    });
+    const rule = () => ({ except: ['grade'] });
+    const { text, warn } = startIndexed({ byParking: ['parking'] }, rule, Staff, migration);
+    expect(text('{"id":1,"grade":"director"}')).toBe('{"id":1,"parking":true}');
+    expect(warn.mock.calls[0]![0]).toContain('for some values');
+  });
+
+  it('is shown if a function that needs the real value changes only hidden fields', () => {
+    const levels = new Map([[GRADES[2], { level: 1 }]]);
+    const textWith = (field: string) => {
+      const migration: Migration = (row) => ({ ...row, [field]: levels.get(row.grade)!.level });
+      return start(() => ({ except: ['grade'] }), Staff, migration).text(
+        '{"id":1,"grade":"clerk"}',
+      );
+    };
+    expect([textWith('grade'), textWith('floor')]).toEqual(['{"id":1}', undefined]);
   });
 
   it('is hidden with each value if the function reacts to a member of an enum', () => {
