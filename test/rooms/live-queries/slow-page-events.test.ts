@@ -141,10 +141,11 @@ it.each<['table' | 'window', Event[], isViewed: boolean]>([
 
   await page.lead();
   for (const [tick, doomed] of DOOMED.entries()) {
+    // A snapshot sends these before the busy rows, so the page has them when they go. The other one comes last.
+    await all(DOOMED.slice(tick, tick + 4).map(setDoomed));
     await world.result(room.mutate(write, tick));
     tickEnds.push((await world.result(room.get(comments, BUSY.at(-1)!)))!.offset);
-    // So a snapshot needs versions of them that the store no longer has.
-    await all(DOOMED.slice(tick, tick + 4).map(setDoomed));
+    await all([setDoomed(DOOMED[tick + 2] ?? doomed)]);
     if (events.includes('parent')) {
       await all([setIssue(doomed, false), setIssue('flipped', tick % 2 === 1)]);
       gone.add(doomed);
