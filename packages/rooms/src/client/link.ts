@@ -10,6 +10,12 @@ import type { ConnectionStatus, Loading, RoomStatus } from './api.ts';
 import type { Failure } from './errors.ts';
 import type { CopiedRecord, StoredWrite } from './storage/format.ts';
 
+/**
+ * A session says this in its status, and one of 0.3.0 or earlier says nothing. It throws at a kind of want that it does not
+ * know, so a front sends later kinds only to a session of their version.
+ */
+export const LINK_VERSION = 2;
+
 /** By kind: what a front asks for, and what the session then tells it. */
 export interface Kinds {
   status: { want: object; update: RoomStatus };
@@ -161,6 +167,7 @@ export type ToFront =
   | {
       readonly type: 'status';
       readonly status: ConnectionStatus;
+      readonly version?: number;
       readonly topics?: readonly string[];
       /** As in `Head`. */
       readonly patterns?: string | undefined;

@@ -18,6 +18,8 @@ export interface Wanted {
 
 /** A front's end of the link: all that it wants, whether or not a session is there. */
 export class Wants {
+  /** The `LINK_VERSION` of the session. It is 0 until a session has told its status. */
+  version = 0;
   readonly #wanters = new Map<number, Wanter>();
   #link: Batcher<ToSession> | undefined;
   #lastId = 0;
@@ -48,6 +50,7 @@ export class Wants {
     if (this.#link === undefined) return;
     this.#link.close();
     this.#link = undefined;
+    this.version = 0;
     for (const wanter of [...this.#wanters.values()]) wanter.onDetach?.();
   }
 

@@ -3,7 +3,7 @@ import type { Clock, Connection, Random } from '@odradek/ports';
 import type { FromServer, PublicUser } from '../../wire/messages.ts';
 import type { ConnectionStatus } from '../api.ts';
 import type { Failure } from '../errors.ts';
-import { Batcher } from '../link.ts';
+import { Batcher, LINK_VERSION } from '../link.ts';
 import type { LinkEnd, ToFront, ToSession } from '../link.ts';
 import { FencedStorage } from '../storage/fenced-storage.ts';
 import type { Opened } from '../storage/fenced-storage.ts';
@@ -268,6 +268,7 @@ export class RoomSession {
     return {
       type: 'status',
       status: { ...status, user, storageProblem },
+      version: LINK_VERSION,
       topics: welcome?.topics,
       patterns: this.#patterns,
       lacksToken,
