@@ -18,13 +18,16 @@ export interface ConnectOptions {
   readonly schemaVersion?: number;
 }
 
+/** @param isAbrupt - whether the running transactions cannot finish any more */
+export type EndListener = (reason: string, isAbrupt: boolean) => void;
+
 /**
  * Opens the database, or rejects with the reason why that is not possible. A connection that opens after the timeout is
  * closed again. `onEnd` is called with a reason when the browser or another page ends the connection.
  */
 export function connect(
   { name, location, openTimeoutMs, schemaVersion = SCHEMA_VERSION }: ConnectOptions,
-  onEnd: (reason: string) => void,
+  onEnd: EndListener,
 ): Promise<IDBPDatabase<Schema>> {
   return new Promise((resolve, reject) => {
     let hasTimedOut = false;
@@ -49,9 +52,10 @@ export function connect(
           if (!db.objectStoreNames.contains(store)) db.createObjectStore(store);
       },
       blocked: () => void (isBlocked = true),
-      blocking: () => onEnd('was closed, because another page deletes or upgrades the database'),
+      blocking: () =>
+        onEnd('was closed, because another page deletes or upgrades the database', false),
       terminated: () =>
-        onEnd('was closed by the browser: the storage was cleared, or its files have failed'),
+        onEnd('was closed by the browser: the storage was cleared, or its files have failed', true),
     });
     opening.then(
       (db) => {

@@ -5,7 +5,7 @@
  */
 import { VolumeError } from '@odradek/ports';
 import type { IDBPDatabase, StoreNames } from 'idb';
-import { connect, type ConnectOptions } from './connect.ts';
+import { connect, type ConnectOptions, type EndListener } from './connect.ts';
 import { recoverJournal, type JournalEntry } from './journal.ts';
 import {
   ignoreRejection,
@@ -31,12 +31,20 @@ const UNSPECIFIC_ERRORS: ReadonlySet<string> = new Set([
   'UnknownError',
 ]);
 const CLOSE_EVENT_WAIT_MS = 200;
+/**
+ * A transaction that has not ended after a minute ends the connection. The minute is counted in steps, so that a
+ * laptop's sleep counts as one step only.
+ */
+const ANSWER_STEP_MS = 5_000;
+const ANSWER_STEPS = 12;
 const journalStores: StoreNames<Schema>[] = ['journal', 'owner'];
 
 export class Database {
   readonly #db: IDBPDatabase<Schema>;
   readonly #options: DatabaseOptions;
   readonly #reads = new Set<Promise<void>>();
+  /** The functions that reject the calls which wait for the browser. */
+  readonly #waiting = new Set<(reason: unknown) => void>();
   #owner = 0;
   #durability: Durability = 'relaxed';
   #end: VolumeError | undefined;
@@ -49,10 +57,10 @@ export class Database {
   }
 
   static async open(options: DatabaseOptions): Promise<Database> {
-    let onEnd = (_reason: string): void => {};
-    const db = await connect(options, (reason) => onEnd(reason));
+    let onEnd: EndListener = () => {};
+    const db = await connect(options, (reason, isAbrupt) => onEnd(reason, isAbrupt));
     const database = new Database(db, options);
-    onEnd = (reason) => database.end(reason);
+    onEnd = (reason, isAbrupt) => (isAbrupt ? database.#abandon(reason) : database.end(reason));
     try {
       await database.#takeOver();
     } catch (error) {
@@ -98,10 +106,11 @@ export class Database {
     try {
       const transaction = this.#db.transaction(stores, 'readonly');
       // The error of `done` is not needed: if the transaction fails, a request that `work` awaits fails, too.
-      const forget = (): void => void this.#reads.delete(transaction.done);
-      this.#reads.add(transaction.done);
-      transaction.done.then(forget, forget);
-      return await work(transaction);
+      const done = this.#answerTo(transaction.done);
+      const forget = (): void => void this.#reads.delete(done);
+      this.#reads.add(done);
+      done.then(forget, forget);
+      return await this.#answerTo(work(transaction));
     } catch (error) {
       throw await this.#explain(error);
     }
@@ -150,10 +159,43 @@ export class Database {
   }
 
   /**
+   * Settles as `request` does, unless the connection is abandoned first. If the site's data is cleared during a
+   * transaction, Chromium may fire none of its events, nor those of its requests.
+   */
+  #answerTo<T>(request: Promise<T>): Promise<T> {
+    let steps = 0;
+    const timer = setInterval(() => {
+      if (++steps === ANSWER_STEPS) this.#abandon('was closed, because IndexedDB does not answer');
+    }, ANSWER_STEP_MS);
+    let giveUp!: (reason: unknown) => void;
+    return new Promise<T>((resolve, reject) => {
+      giveUp = reject;
+      this.#waiting.add(giveUp);
+      request.then(resolve, reject);
+    }).finally(() => {
+      clearInterval(timer);
+      this.#waiting.delete(giveUp);
+    });
+  }
+
+  /** Ends the connection without waiting for its transactions. Only the next owner learns which of them have committed. */
+  #abandon(reason: string): void {
+    this.end(reason);
+    for (const giveUp of this.#waiting) giveUp(this.#end);
+  }
+
+  #commit<T>(
+    scope: StoreNames<Schema>[],
+    work: (transaction: WriteTransaction) => Promise<T> | T,
+  ): Promise<T> {
+    return this.#answerTo(this.#write(scope, work));
+  }
+
+  /**
    * A change has happened only after the `complete` event of its transaction. Before this event the browser may still
    * undo the change, for example when the quota is used up or the disk fails.
    */
-  async #commit<T>(
+  async #write<T>(
     scope: StoreNames<Schema>[],
     work: (transaction: WriteTransaction) => Promise<T> | T,
   ): Promise<T> {

@@ -4,7 +4,7 @@
  */
 import type { Volume } from '@odradek/ports';
 import { deleteDB, openDB } from 'idb';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { cdp, server } from 'vitest/browser';
 import { SCHEMA_VERSION } from './connect.ts';
 import { Database } from './database.ts';
@@ -32,6 +32,26 @@ describe('a volume in IndexedDB', () => {
       await deleteDB(volume.traits.location.slice('indexeddb:'.length));
     }
   });
+
+  it.each(['the browser closes the connection', 'a minute has passed'])(
+    'gives up a transaction without events when %s',
+    async (when) => {
+      const volume = await open(newDatabaseName());
+      vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+      const listen = vi.spyOn(IDBTransaction.prototype, 'addEventListener').mockReturnValue();
+      onTestFinished(() => void (vi.useRealTimers(), listen.mockRestore()));
+      const begun = new Promise<IDBDatabase>((resolve) =>
+        listen.mockImplementation(function (this: IDBTransaction) {
+          resolve(this.db);
+        }),
+      );
+      const outcome = volume.replace('file', filled(1, 1)).catch((error: unknown) => error);
+      const connection = await begun;
+      if (when === 'a minute has passed') vi.advanceTimersByTime(60_000);
+      else connection.dispatchEvent(new Event('close'));
+      expect(await outcome).toMatchObject({ kind: 'closed' });
+    },
+  );
 
   /** Reads the position and length of a file's values directly from the database, without the volume. */
   async function layout(

@@ -50,3 +50,47 @@ it('lets another page delete the database, and reports that', async () => {
   expect(onLost).toHaveBeenCalledOnce();
   database.close();
 });
+
+/** Starts a write of which the browser tells nothing, as Chromium does when the site's data is cleared. */
+async function startSilentWrite(database: RoomDatabase) {
+  await database.tryWrite();
+  const listen = vi.spyOn(IDBTransaction.prototype, 'addEventListener').mockReturnValue();
+  const begin = vi.spyOn(IDBDatabase.prototype, 'transaction');
+  let outcome!: Promise<unknown>;
+  await new Promise((begun) => {
+    outcome = database.transact('strict', () => new Promise(begun)).catch(String);
+  });
+  const connection = begin.mock.contexts[0] as IDBDatabase;
+  for (const spy of [listen, begin]) spy.mockRestore();
+  return { outcome, connection };
+}
+
+it('rejects a transaction without events when the browser closes its connection', async () => {
+  const onLost = vi.fn<() => void>();
+  const database = new RoomDatabase('terminated', onLost);
+  const { outcome, connection } = await startSilentWrite(database);
+  connection.dispatchEvent(new Event('close'));
+  expect(await outcome).toContain('the browser has closed IndexedDB');
+  expect(await database.tryWrite()).toBeUndefined();
+  expect(onLost).toHaveBeenCalledOnce();
+  database.close();
+  await deleteDB('terminated');
+});
+
+it.each([true, false])(
+  'gives up a transaction without events (being committed: %s)',
+  async (isCommitting) => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    const abort = vi.spyOn(IDBTransaction.prototype, 'abort').mockImplementation(() => {
+      if (isCommitting) throw new DOMException('it is being committed', 'InvalidStateError');
+    });
+    onTestFinished(() => void (vi.useRealTimers(), abort.mockRestore()));
+    const database = new RoomDatabase('silent');
+    const { outcome } = await startSilentWrite(database);
+    await vi.advanceTimersByTimeAsync(isCommitting ? 40_000 : 20_000);
+    expect(await outcome).toContain('IndexedDB has not answered');
+    expect(await database.tryWrite()).toBeUndefined();
+    database.close();
+    await deleteDB('silent');
+  },
+);

@@ -11,8 +11,18 @@ const SCRATCH = 'odradek.scratch';
 const MISSES = 1_000;
 const ANSWER_MS = 20_000;
 const NO_ANSWER = `IndexedDB has not answered for ${ANSWER_MS / 1000} s: close the tabs that hang`;
+const TERMINATED = 'the browser has closed IndexedDB, probably to clear the data of the site';
 
 type Transaction = IDBPTransaction<unknown, [typeof STORE], 'readonly' | 'readwrite'>;
+
+/** A transaction that has not ended yet. */
+interface Running {
+  readonly connection: IDBDatabase;
+  /** Does nothing if the transaction is already being committed. */
+  abort(reason: Error): void;
+  /** Makes the transaction's call reject, without waiting for an event of the browser. */
+  giveUp(reason: Error): void;
+}
 
 const upgrade = (database: IDBPDatabase): void => void database.createObjectStore(STORE);
 
@@ -43,7 +53,7 @@ export class RoomDatabase implements RoomStorage {
   admit: (() => Promise<void>) | undefined;
   readonly #name: string;
   readonly #onLost: () => void;
-  readonly #aborts = new Set<(reason: unknown) => void>();
+  readonly #running = new Set<Running>();
   #opening: Promise<IDBPDatabase> | undefined;
   #isClosed = false;
   #wasFull = false;
@@ -77,16 +87,30 @@ export class RoomDatabase implements RoomStorage {
     // Writes need no promise each: one that fails aborts the transaction, which then has the error.
     const plainStore = unwrap(store);
     let failure: unknown;
-    const abort = (reason: unknown): void => {
+    const abort = (reason: unknown): boolean => {
       failure ??= reason;
       try {
         transaction.abort();
+        return true;
       } catch {
         // It has ended, or is being committed.
+        return false;
       }
     };
-    const committed = commitOf(transaction);
-    this.#aborts.add(abort);
+    // If the site's data is cleared during a transaction, Chromium may fire none of its events, nor those of its requests.
+    let giveUp!: Running['giveUp'];
+    const givenUp = new Promise<never>((_, reject) => (giveUp = reject));
+    const committed = Promise.race([commitOf(transaction), givenUp]);
+    const running: Running = { connection: plainStore.transaction.db, abort, giveUp };
+    this.#running.add(running);
+    const timeOut = async (): Promise<void> => {
+      const error = new Error(NO_ANSWER);
+      // A commit cannot be aborted, and may succeed on a slow disk. So it gets more time.
+      if (!abort(error)) await within(ANSWER_MS, committed, () => {});
+      this.disconnect();
+      giveUp(error);
+      return committed;
+    };
     const working = work({
       get: (table, key) => store.get([table, key]),
       list: async (table, count = Infinity, { after, before, isReversed } = {}) => {
@@ -113,10 +137,10 @@ export class RoomDatabase implements RoomStorage {
     const ended =
       mode === 'read' ? Promise.race([committed, working.catch(() => committed)]) : committed;
     const [result, commit] = await Promise.allSettled([
-      working,
-      within(ANSWER_MS, ended, () => (abort(new Error(NO_ANSWER)), committed)),
+      Promise.race([working, committed.then(() => working)]),
+      within(ANSWER_MS, ended, timeOut),
     ]);
-    this.#aborts.delete(abort);
+    this.#running.delete(running);
     if (mode !== 'read') {
       // What follows a full quota is the deletion of copies.
       const isFull = transaction.error?.name === 'QuotaExceededError';
@@ -146,7 +170,7 @@ export class RoomDatabase implements RoomStorage {
   /** Aborts the running transactions. In a page that is then frozen, they would block those of all other tabs. */
   close(): void {
     this.#isClosed = true;
-    for (const abort of this.#aborts) abort(new ClientClosed('the bus is closed'));
+    for (const { abort } of this.#running) abort(new ClientClosed('the bus is closed'));
     this.disconnect();
   }
 
@@ -183,7 +207,13 @@ export class RoomDatabase implements RoomStorage {
       this.disconnect();
       this.#onLost();
     };
-    const opening = openDB(this.#name, 1, { upgrade, blocking: lose, terminated: lose });
+    const terminated = async (): Promise<void> => {
+      const closed = unwrap(await opening);
+      for (const { connection, giveUp } of this.#running)
+        if (connection === closed) giveUp(new Error(TERMINATED));
+      lose();
+    };
+    const opening = openDB(this.#name, 1, { upgrade, blocking: lose, terminated });
     const late = (): Promise<never> => Promise.reject(new Error(NO_ANSWER));
     try {
       return await within(ANSWER_MS, opening, late);

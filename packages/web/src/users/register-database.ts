@@ -71,10 +71,14 @@ export class BusRegister {
   }
 }
 
-/** By default that of the registers. False if the browser does not let this page use IndexedDB. */
+/**
+ * By default that of the registers. False if the browser does not let this page use IndexedDB. True if the browser does
+ * not answer, because the database may exist.
+ */
 export async function hasDatabase(wanted = DATABASE): Promise<boolean> {
   try {
-    return (await indexedDB.databases()).some(({ name }) => name === wanted);
+    const isListed = indexedDB.databases().then((all) => all.some(({ name }) => name === wanted));
+    return await within(ANSWER_MS, isListed, () => true);
   } catch {
     return false;
   }
