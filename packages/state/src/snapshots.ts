@@ -14,6 +14,9 @@ const FORMAT = 2;
 /** Older snapshots are deleted. They usually belong to earlier versions of the application. */
 const MAX_AGE_MS = 30 * 24 * 60 * 60 * 1000;
 
+/** If the site's data is cleared during a transaction, Chromium may never answer. */
+const ANSWER_MS = 20_000;
+
 export interface SnapshotInfo {
   readonly position: TopicPosition;
   /** When the snapshot was stored, in milliseconds since 1970. */
@@ -62,11 +65,13 @@ export class Snapshots {
    */
   async load(id: string): Promise<Snapshot | undefined> {
     try {
-      const transaction = (await this.#db).transaction(['info', 'parts']);
-      const [info, parts] = await Promise.all([
-        transaction.objectStore('info').get(id),
-        transaction.objectStore('parts').getAll(partsOf(id)),
-      ]);
+      const transaction = (await inTime(this.#db)).transaction(['info', 'parts']);
+      const [info, parts] = await inTime(
+        Promise.all([
+          transaction.objectStore('info').get(id),
+          transaction.objectStore('parts').getAll(partsOf(id)),
+        ]),
+      );
       return info?.format === FORMAT ? { ...info, parts } : undefined;
     } catch {
       return undefined;
@@ -85,12 +90,12 @@ export class Snapshots {
     since: TopicPosition | undefined,
     isReplacement = false,
   ): Promise<boolean> {
-    const transaction = (await this.#db).transaction(['info', 'parts'], 'readwrite');
+    const transaction = (await inTime(this.#db)).transaction(['info', 'parts'], 'readwrite');
     const stores = {
       info: transaction.objectStore('info'),
       parts: transaction.objectStore('parts'),
     };
-    const stored = await stores.info.get(id);
+    const stored = await inTime(stores.info.get(id));
     const isOwnKind =
       stored?.format === FORMAT && stored.position.topicId === info.position.topicId;
     // After a truncation of the log, a snapshot with higher offsets is the older one.
@@ -99,18 +104,20 @@ export class Snapshots {
     if (since === undefined) void stores.parts.delete(partsOf(id));
     for (const [part, value] of parts) void stores.parts.put(value, [id, part]);
     void stores.info.put({ ...info, format: FORMAT }, id);
-    const [ids, infos] = await Promise.all([stores.info.getAllKeys(), stores.info.getAll()]);
+    const [ids, infos] = await inTime(
+      Promise.all([stores.info.getAllKeys(), stores.info.getAll()]),
+    );
     for (const [at, { atMs }] of infos.entries())
       if (atMs < info.atMs - MAX_AGE_MS) {
         void stores.info.delete(ids[at]!);
         void stores.parts.delete(partsOf(ids[at]!));
       }
-    await transaction.done;
+    await inTime(transaction.done);
     return true;
   }
 
   async close(): Promise<void> {
-    (await this.#db.catch(() => undefined))?.close();
+    await inTime(this.#db.then((db) => db.close())).catch(() => {});
   }
 }
 
@@ -125,6 +132,13 @@ export function formatsOf(
     format?.hasSchema === false ? format.serde : undefined,
   );
   return names.includes(undefined) ? undefined : names.join();
+}
+
+function inTime<T>(request: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(new Error('IndexedDB does not answer')), ANSWER_MS);
+    request.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
 }
 
 const partsOf = (id: string): IDBKeyRange => IDBKeyRange.bound([id], [id, []]);
