@@ -23,6 +23,11 @@ export class Wants {
   readonly #wanters = new Map<number, Wanter>();
   #link: Batcher<ToSession> | undefined;
   #lastId = 0;
+  /**
+   * The field `removed` of each message `stored` that has found no link. A session reads the outbox when it begins a link,
+   * which is a moment before the front hears of the link. So it may have missed these changes.
+   */
+  readonly #untold = new Set<number | undefined>();
 
   add<K extends Kind>(wanter: Wanter<K>): Wanted {
     const id = ++this.#lastId;
@@ -36,14 +41,18 @@ export class Wants {
     };
   }
 
-  /** Does nothing while there is no session. */
+  /** While there is no session, the message is dropped. Only changes of the outbox are told to the next one. */
   send(message: ToSession): void {
-    this.#link?.add(message);
+    if (this.#link) this.#link.add(message);
+    else if (message.type === 'stored') this.#untold.add(message.removed);
   }
 
   attach(send: (messages: ToSession[]) => void): void {
     this.#link = new Batcher(send);
     for (const id of this.#wanters.keys()) this.#tell(id);
+    for (const removed of this.#untold)
+      this.#link.add({ type: 'stored', ...(removed !== undefined && { removed }) });
+    this.#untold.clear();
   }
 
   detach(): void {
