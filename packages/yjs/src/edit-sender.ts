@@ -1,4 +1,7 @@
-/** Writes a document's own changes. Those that follow each other quickly become one write. */
+/**
+ * Writes a document's own changes. Those that follow each other quickly become one write. Until that write each of them
+ * is kept as a draft, because a busy page can be closed without getting any event.
+ */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import type { RoomWrite } from '@odradek/rooms';
 import * as Y from 'yjs';
@@ -17,7 +20,7 @@ export interface EditListener {
 
 export class EditSender {
   /** The changes that are not written yet. */
-  held: Uint8Array[] = [];
+  readonly held: Uint8Array[] = [];
   /** How many writes the server has not answered. */
   unanswered = 0;
   /** Resolves when the writes so far are in the outbox, or have failed. */
@@ -33,6 +36,13 @@ export class EditSender {
 
   add(update: Uint8Array): void {
     if (this.held.push(update) >= HELD_MAX || this.#pause === undefined) this.write();
+    else this.#writer.draft(update);
+  }
+
+  /** Forgets the changes that are not written yet. */
+  dropHeld(): void {
+    this.held.length = 0;
+    this.#writer.dropDrafts();
   }
 
   /** Writes without waiting for the end of the pause. */
@@ -41,6 +51,7 @@ export class EditSender {
     this.#pause = undefined;
     if (this.held.length === 0) return;
     this.watch(this.#writer.add(Y.mergeUpdates(this.held.splice(0))));
+    this.#writer.dropDrafts();
     const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_MS * this.unanswered);
     this.#pause = this.#clock.setTimeout(() => this.write(), pauseMs);
   }

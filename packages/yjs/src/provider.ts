@@ -136,7 +136,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
    * go on with a new one.
    */
   async discard(): Promise<void> {
-    this.#sender.held = [];
+    this.#sender.dropHeld();
     this.#end(new DocumentError('Destroyed', 'the provider is destroyed'));
     await this.#sender.stored;
     await this.#refused.discard();
@@ -189,7 +189,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     }
     const problem = this.#problemOfHead();
     if (problem !== undefined) {
-      this.#sender.held = [];
+      this.#sender.dropHeld();
       return this.#end(problem);
     }
     const changes: Changes = { added: [], problems: [], hasRemoved: false };

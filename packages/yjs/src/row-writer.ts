@@ -10,6 +10,18 @@ const FIRST_ROWS = 64;
 /** A write may remove fields whose names have 1,024 characters together. */
 const REMOVED_AT_ONCE = 25;
 
+/** The row that takes the next piece if that fits, and what the row has so far. */
+interface Filling {
+  key: string;
+  bytes: number;
+}
+
+/** What the client of rooms offers for drafts: updates of a row that are written only if the page ends first. */
+interface DraftingRoom {
+  /** Returns the function that drops the draft, or undefined if the client keeps no drafts. */
+  draft(topic: YjsTopic, key: string, fields: Fields): (() => void) | undefined;
+}
+
 /** Rejects with `DocumentError` if the server refuses one of the writes. */
 export async function accepted(writes: readonly RoomWrite[]): Promise<void> {
   for (const outcome of await Promise.all(writes.map((write) => write.settled())))
@@ -25,8 +37,11 @@ export class RowWriter {
   readonly #firstRow: number;
   /** Rows with a write that `#rows` does not show yet. */
   readonly #taken = new Set<string>();
-  #current = { key: '', bytes: Infinity };
+  readonly #current: Filling = { key: '', bytes: Infinity };
+  /** Drafts go on from the current row, but reserve no room, because most of them are never written. */
+  #drafts: { filling: Filling; rows: Set<string>; drops: (() => void)[] } | undefined;
   #sequence = 0;
+  #draftSequence = 0;
 
   /** `random` is a positive integer that no other writer of the document has. */
   constructor(room: Room, topic: YjsTopic, random: number) {
@@ -42,16 +57,31 @@ export class RowWriter {
   addPieces(pieces: readonly Piece[]): Promise<RoomWrite[]> {
     const writes = this.#rows.get(HEAD) ? [] : [this.set(HEAD, { [FORMAT + this.id]: '' })];
     for (const piece of pieces) {
-      if (this.#current.bytes + bytesOf(piece) > ROW_BYTES)
-        this.#current = { key: this.#freeRow(), bytes: 0 };
-      const { key } = this.#current;
-      this.#current.bytes += bytesOf(piece);
+      const key = this.#place(piece, this.#current);
       this.#taken.add(key);
       writes.push(
         this.set(key, { [piece.name]: piece.text }).finally(() => this.#taken.delete(key)),
       );
     }
     return Promise.all(writes);
+  }
+
+  /** Has the update written if the page ends before `dropDrafts`, even if no code of the page runs any more. */
+  draft(update: Uint8Array): void {
+    this.#drafts ??= { filling: { ...this.#current }, rows: new Set(), drops: [] };
+    const { filling, rows, drops } = this.#drafts;
+    for (const piece of piecesOf(`${this.id}.-${(this.#draftSequence++).toString(36)}`, update)) {
+      const key = this.#place(piece, filling, rows);
+      rows.add(key);
+      const room = this.#room as Room & DraftingRoom;
+      const drop = room.draft(this.#topic, key, { [piece.name]: piece.text });
+      if (drop !== undefined) drops.push(drop);
+    }
+  }
+
+  dropDrafts(): void {
+    for (const drop of this.#drafts?.drops ?? []) drop();
+    this.#drafts = undefined;
   }
 
   /** The next update begins a free row. */
@@ -77,8 +107,20 @@ export class RowWriter {
     return this.set(key, Object.fromEntries(names.map((name) => [name, undefined])));
   }
 
-  #freeRow(): string {
-    for (let row = this.#firstRow; ; row++)
-      if (!this.#taken.has(String(row)) && !this.#rows.get(String(row))) return String(row);
+  /** Returns the key of the row for the piece, and counts the piece in `filling`. */
+  #place(piece: Piece, filling: Filling, avoided?: ReadonlySet<string>): string {
+    if (filling.bytes + bytesOf(piece) > ROW_BYTES) {
+      filling.key = this.#freeRow(avoided);
+      filling.bytes = 0;
+    }
+    filling.bytes += bytesOf(piece);
+    return filling.key;
+  }
+
+  #freeRow(avoided?: ReadonlySet<string>): string {
+    for (let row = this.#firstRow; ; row++) {
+      const key = String(row);
+      if (!this.#taken.has(key) && !avoided?.has(key) && !this.#rows.get(key)) return key;
+    }
   }
 }

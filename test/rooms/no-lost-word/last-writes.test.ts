@@ -10,7 +10,7 @@ declare const localStorage: Record<string, string>;
 declare const location: { href: string };
 
 describe.each(chromiumOrAll)('the last writes of a page in $name', ({ start }) => {
-  it('reach the server after the page was left offline, and go at a sign-out', async () => {
+  it('reach the server after the page was left offline or ended without an event, and go at a sign-out', async () => {
     await using site = await startWritingSite();
     await using profile = await temporaryFolder();
     await using browser = await start(profile.path);
@@ -39,8 +39,31 @@ describe.each(chromiumOrAll)('the last writes of a page in $name', ({ start }) =
     await expect.poll(site.names).toEqual(['w1', 'w2', 'r3']);
     await expect.poll(left).toEqual([]);
 
+    // A page that is closed while it is busy finishes no transaction, and runs no timer and no listener.
+    await page.evaluate(() => {
+      const { IDBDatabase, Storage } = globalThis as unknown as Record<
+        string,
+        { prototype: object }
+      >;
+      Object.assign(IDBDatabase!.prototype, { transaction: undefined });
+      Object.assign(Storage!.prototype, { removeItem() {} });
+      Object.assign(globalThis, { setTimeout() {} });
+      tab.change([
+        { kind: 'word', name: 'w4' },
+        { kind: 'row', name: 'r5', key: 'b' },
+      ]);
+      Object.assign(Storage!.prototype, { setItem() {} });
+    });
+    await page.goto(`${url}?next`);
+    await loaded();
+    await expect.poll(site.names).toEqual(['w1', 'w2', 'w4', 'r3', 'r5']);
+    await expect.poll(left).toEqual([]);
+
     await page.evaluate(
-      ([name, text]) => ((localStorage[name!] = text!), tab.signOut()),
+      ([name, text]) => {
+        for (const each of [name!, name!.replace('|', '#')]) localStorage[each] = text!;
+        return tab.signOut();
+      },
       [key, entry],
     );
     await expect.poll(left).toEqual([]);

@@ -15,4 +15,5 @@ export { RoomSession } from './session/session.ts';
 export type { SessionOptions } from './session/session.ts';
 export { MemoryStorage } from './storage/memory-storage.ts';
 export type * from './storage/storage.ts';
+export type { Release } from './front/publisher.ts';
 export type { Unstored } from './storage/format.ts';

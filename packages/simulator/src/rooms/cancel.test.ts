@@ -1,5 +1,6 @@
 /** Tests that what `cancel` says about a page's write is true to the log. */
 import type { Mutation, RoomWrite } from '@odradek/rooms';
+import type { Unstored } from '@odradek/rooms/client';
 import { describe, expect, it } from 'vitest';
 import { ClientPage, watched } from '../testing/client-page.ts';
 import { messages, numbers, startTestWorld, tasks } from '../testing/test-app.ts';
@@ -43,8 +44,9 @@ describe('cancel', () => {
     page.setOffline(true);
     await world.until(() => front.getSnapshot().connection === 'offline');
     let hasEnded = false;
+    let left!: Unstored;
     const ending = page.front({
-      onUnstored() {},
+      keepUnstored: (unstored) => void (left = unstored),
       storage: {
         transact: (mode, work) =>
           hasEnded ? new Promise(() => {}) : page.storage.transact(mode, work),
@@ -54,7 +56,7 @@ describe('cancel', () => {
     await publish('b');
     hasEnded = true;
     void write.cancel();
-    await world.result(front.outbox.adopt(ending.outbox.unstored()));
+    await world.result(front.outbox.adopt(left));
     page.setOffline(false);
     expect(await stored()).toEqual(['b']);
   });

@@ -1,6 +1,7 @@
 /** Tests what the rooms client does about writes that a restored server has lost, in virtual time. */
+import { topic } from '@odradek/rooms';
 import { refuse } from '@odradek/rooms/app';
-import type { RefusedWrite, RoomWrite, SessionOptions } from '@odradek/rooms/client';
+import type { RefusedWrite, RoomWrite, SessionOptions, Unstored } from '@odradek/rooms/client';
 import { describe, expect, it } from 'vitest';
 import { backUp, whileStopped } from '../testing/backups.ts';
 import { ClientPage, watched } from '../testing/client-page.ts';
@@ -356,15 +357,16 @@ describe('the last writes of a page', () => {
       const { page, front, room } = await open('ann');
       let release!: () => void;
       const released = new Promise<void>((resolve) => (release = resolve));
+      const kept = new Set<Unstored>();
       const ending = page.front({
-        onUnstored() {},
+        keepUnstored: (unstored) => (kept.add(unstored), () => kept.delete(unstored)),
         storage: {
           transact: (mode, work) => released.then(() => page.storage.transact(mode, work)),
         },
       });
       const writes = ['a', 'b'].map((value) => ending.room(name).publish(messages, { value }));
       await world.wait(1);
-      const left = ending.outbox.unstored();
+      const left = { ...[...kept][0]!, writes: [...kept].flatMap((each) => each.writes) };
       expect(left.writes).toHaveLength(2);
       const finish = (): Promise<unknown> => (release(), world.result(Promise.all(writes)));
       if (when === 'before') await finish();
@@ -373,7 +375,30 @@ describe('the last writes of a page', () => {
       if (when === 'after') await finish();
       await world.result(front.flush());
       expect(await events()).toEqual(['a', 'b', 'c']);
-      expect(ending.outbox.unstored().writes).toHaveLength(when === 'never' ? 2 : 0);
+      expect(kept.size).toBe(when === 'never' ? 2 : 0);
     },
   );
+
+  it('are all stored if a schema answers after another tab has adopted a later write', async () => {
+    const { world, open, events } = await start();
+    const { page, front } = await open('ann');
+    let answer!: () => void;
+    const answered = new Promise<void>((resolve) => (answer = resolve));
+    const validate = (value: unknown) => answered.then(() => ({ value: value as string }));
+    const slow = topic(messages.name, {
+      value: { '~standard': { version: 1, vendor: 'test', validate } },
+    });
+    const kept: Unstored[] = [];
+    const room = page.front({ keepUnstored: (unstored) => void kept.push(unstored) }).room(name);
+    const writes = [
+      room.publish(slow, { value: 'slow' }),
+      room.publish(messages, { value: 'quick' }),
+    ];
+    await world.result(front.outbox.adopt(kept[0]!));
+    answer();
+    await world.result(Promise.all(writes));
+    await world.result(front.outbox.adopt(kept[1]!));
+    await world.result(front.flush());
+    expect(await events()).toEqual(['quick', 'slow']);
+  });
 });

@@ -126,7 +126,7 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
       ...this.#host,
       storage,
       onError: (error) => this.#report(error),
-      onUnstored: () => this.#lastWrites?.changed(),
+      keepUnstored: (unstored) => this.#lastWrites?.keep(unstored),
     });
     this.#observe = observerOf(options.debug, this.front);
     this.front.subscribe(this.#status.changed);
@@ -172,7 +172,16 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     const { network } = this.#options;
     const { storageName } = this.#data.guard;
     const [database, notes] = [roomDatabaseOf(storageName), storageOfPage()];
-    this.#lastWrites = notes && new LastWrites(notes, database, front, (it) => this.#report(it));
+    this.#lastWrites =
+      notes &&
+      new LastWrites({
+        storage: notes,
+        storageName,
+        adopt: (unstored) => front.outbox.adopt(unstored),
+        report: (error) => this.#report(error),
+      });
+    // The writes of this page must come behind those that an earlier page has left.
+    const adopted = this.#lastWrites?.adoptAll();
     return new Promise((started) => {
       let isSuspended = false;
       // A page that is about to be frozen gives up its locks and channels, so that no other tab has to wait for it.
@@ -191,7 +200,7 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
           onSession: (problem) => {
             this.storageProblem = problem;
             this.#status.changed();
-            started();
+            started(adopted);
           },
         });
       };

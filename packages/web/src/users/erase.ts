@@ -7,7 +7,7 @@ import { eraseDatabase, eraseIndexedDbVolume } from '@odradek/storage/erase-inde
 import { eraseOpfsVolume } from '@odradek/storage/erase-opfs';
 import { whenAborted } from '../tabs/tab-channel.ts';
 import { pause, within } from '../timing.ts';
-import { roomDatabaseOf, storageOfPage } from './page-storage.ts';
+import { notePrefixesOf, roomDatabaseOf, storageOfPage } from './page-storage.ts';
 import { allRegisters, decideOn } from './register-database.ts';
 import { markErased } from './register.ts';
 
@@ -54,7 +54,8 @@ export async function finishSignOuts(signal: AbortSignal, report: (hasLeftovers:
 function eraseLastWrites(storageName: string): void {
   const storage = storageOfPage();
   for (const key of Object.keys(storage ?? {}))
-    if (key.startsWith(`${roomDatabaseOf(storageName)}|`)) storage!.removeItem(key);
+    if (notePrefixesOf(storageName).some((prefix) => key.startsWith(prefix)))
+      storage!.removeItem(key);
 }
 
 async function eraseAll(): Promise<boolean> {

@@ -1,6 +1,12 @@
 /** The IndexedDB database with the outbox and the copies of a store's rooms. */
 export const roomDatabaseOf = (storageName: string): string => `odradek.rooms/${storageName}`;
 
+/** How the keys in localStorage begin that have writes on their way to that database (rooms/last-writes.ts). */
+export const notePrefixesOf = (storageName: string): readonly [running: string, ended: string] => [
+  `${roomDatabaseOf(storageName)}#`,
+  `${roomDatabaseOf(storageName)}|`,
+];
+
 /** The part of localStorage that is used. Its own properties are its keys. */
 export interface PageStorage {
   getItem(key: string): string | null;

@@ -30,11 +30,35 @@ export function append(
   return { writer: head.writer, writes };
 }
 
-/** The number of the front's last write that is stored, by the front itself or by another tab. */
-export const storedUpTo = ({ fronts }: Head, front: string): number =>
-  fronts?.find(([each]) => each === front)?.[1] ?? 0;
+function entryOf({ fronts }: Head, front: string): NonNullable<Head['fronts']>[number] {
+  return fronts?.find(([each]) => each === front) ?? [front, 0];
+}
 
-export function withStored(head: Head, front: string, number: number): Head {
+/** Whether the front's write with this number is stored, by the front itself or by another tab. */
+export function isStored(head: Head, front: string, number: number): boolean {
+  const [, last, missing] = entryOf(head, front);
+  return number <= last && !missing?.includes(number);
+}
+
+/**
+ * Records that the front's writes with these ascending numbers are stored.
+ *
+ * @param checking - as in `Unstored`
+ */
+export function withStored(
+  head: Head,
+  front: string,
+  numbers: readonly number[],
+  checking = Infinity,
+): Head {
+  const [, before, missingBefore = []] = entryOf(head, front);
+  const last = Math.max(before, numbers.at(-1) ?? 0);
+  const missing = new Set(missingBefore);
+  for (let number = Math.max(checking, before + 1); number < last; number++) missing.add(number);
+  for (const number of numbers) missing.delete(number);
   const others = (head.fronts ?? []).filter(([each]) => each !== front).slice(1 - FRONTS_MAX);
-  return { ...head, fronts: [...others, [front, Math.max(number, storedUpTo(head, front))]] };
+  return {
+    ...head,
+    fronts: [...others, missing.size > 0 ? [front, last, [...missing]] : [front, last]],
+  };
 }

@@ -131,7 +131,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
     return this.#context.publisher.flush(options);
   }
 
-  get outbox(): Pick<Publisher, 'unsent' | 'unstored' | 'adopt'> {
+  get outbox(): Pick<Publisher, 'unsent' | 'adopt'> {
     return this.#context.publisher;
   }
 

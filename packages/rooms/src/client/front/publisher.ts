@@ -11,7 +11,7 @@ import { RoomError } from '../errors.ts';
 import { WRITES, newHead, newWriter, readHead } from '../storage/format.ts';
 import type { Head, NewWrite, StoredWrite, Unstored, WriteName } from '../storage/format.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
-import { append, storedUpTo, withStored } from './append.ts';
+import { append, isStored, withStored } from './append.ts';
 import { idOf, type Changed } from './messages.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
 import type { UnstoredWrite } from './unstored-writes.ts';
@@ -25,13 +25,20 @@ export interface PublisherOptions {
   readonly maxPending?: number | undefined;
   /** And how many bytes. 64 MiB by default. */
   readonly maxPendingBytes?: number | undefined;
-  /** Called when `unstored` has changed. For a page, which may end before its transaction does. */
-  readonly onUnstored?: (() => void) | undefined;
+  /**
+   * For a page, which may end before its transaction does. It gets each write and each cancellation before that is stored,
+   * and keeps it in a place from where another front can `adopt` it.
+   */
+  readonly keepUnstored?: ((unstored: Unstored) => Release | undefined) | undefined;
 }
+
+/** Tells that something need not be kept any more, because it is stored or because storing it has failed. */
+export type Release = (hasFailed?: boolean) => void;
 
 interface Queued extends UnstoredWrite {
   /** Resolves when its schema has answered. */
   checked?: Promise<void>;
+  release?: Release | undefined;
   readonly resolve: (write: RoomWrite) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -46,11 +53,12 @@ export class Publisher {
   readonly #wants: Wants;
   /** The batch that still takes writes. */
   #batch: Queued[] | undefined;
-  /** Names this front in the storage. Undefined without `onUnstored`. */
+  /** Names this front in the storage. Undefined without `keepUnstored`. */
   readonly #id: string | undefined;
-
-  readonly #cancelling = new Set<WriteName>();
+  /** The numbers of the writes that a schema is checking, in ascending order. */
+  readonly #checking = new Set<number>();
   #count = 0;
+  #draftCount = 0;
   /** Settles when all that was asked for so far is stored. */
   #last: Promise<unknown> = Promise.resolve();
   #isClosed = false;
@@ -59,7 +67,7 @@ export class Publisher {
     this.#options = options;
     this.#mirror = mirror;
     this.#wants = wants;
-    this.#id = options.onUnstored && newWriter(options.random);
+    this.#id = options.keepUnstored && newWriter(options.random);
   }
 
   /** The views show a write as soon as it is encoded. Writes are stored in the order of the calls, however long that takes. */
@@ -69,12 +77,18 @@ export class Publisher {
     const queued = this.#enqueue();
     const show = (encoded: NewWrite): void => {
       queued.write = encoded;
+      this.#checking.delete(queued.number);
+      queued.release = this.#options.keepUnstored?.({
+        front: this.#id!,
+        writes: [[queued.number, encoded]],
+        checking: this.#checking.values().next().value,
+      });
       unstored.show(queued);
-      this.#options.onUnstored?.();
     };
-    if (write instanceof Promise)
+    if (write instanceof Promise) {
+      this.#checking.add(queued.number);
       queued.checked = write.then(show, (error) => this.#fail([queued], error));
-    else {
+    } else {
       show(write);
       for (const view of lanes.watchersOf(write)) view.showNow(queued.shown!);
     }
@@ -90,24 +104,29 @@ export class Publisher {
     return write.stored.then(({ id }) => ({ ...message, id }));
   }
 
-  /** What `publish` and `cancel` have taken, and have not stored yet. It needs the option `onUnstored`. */
-  unstored(): Unstored {
-    return {
-      front: this.#id!,
-      writes: this.#mirror.unstored.all
-        .scan()
-        .flatMap(({ number, write }) => (write ? [[number, write] as const] : [])),
-      cancelled: [...this.#cancelling],
-    };
+  /**
+   * Keeps a draft: a write that is made only if the page ends before the draft is released. A caller that collects
+   * changes for one later write keeps a draft of each. Both may arrive, so to repeat a change must do no harm.
+   *
+   * @param encode - is not called if this front cannot keep drafts
+   */
+  draft(encode: () => NewWrite): Release | undefined {
+    if (this.#isClosed) return undefined;
+    // Drafts have numbers of their own, because most of them are never stored.
+    return this.#options.keepUnstored?.({
+      front: `${this.#id}-drafts`,
+      writes: [[++this.#draftCount, encode()]],
+    });
   }
 
   /** Stores what another front has left, unless that has done so after all. Later writes of this front come behind. */
-  adopt({ front, writes, cancelled = [] }: Unstored): Promise<void> {
+  adopt({ front, writes, cancelled = [], checking }: Unstored): Promise<void> {
     const adopted = this.#last.then(async () => {
       await Promise.all(cancelled.map((name) => this.#markCancelled(name)));
       await this.#transact(async (transaction, head) => {
-        const rest = writes.flatMap(([number, it]) => (number > storedUpTo(head, front) ? it : []));
-        append(transaction, withStored(head, front, writes.at(-1)?.[0] ?? 0), rest);
+        const rest = writes.flatMap(([number, it]) => (isStored(head, front, number) ? [] : it));
+        const numbers = writes.map(([number]) => number);
+        append(transaction, withStored(head, front, numbers, checking), rest);
       });
       this.#wants.send({ type: 'stored' });
     });
@@ -203,7 +222,7 @@ export class Publisher {
           for (const queued of valid) queued.assigned = undefined;
         },
       );
-      const stored = own.filter(({ assigned }) => assigned);
+      const stored = valid.filter(({ assigned }) => assigned);
       this.#wants.send({ type: 'stored' });
       for (const queued of stored) queued.id = idOf(writer, queued.assigned!);
       for (const [at, handle] of this.#announce(
@@ -212,20 +231,19 @@ export class Publisher {
       ).entries())
         void handle.then(stored[at]!.resolve);
       this.#mirror.unstored.remove(valid);
-      for (const { number, resolve } of valid.slice(0, valid.length - own.length))
+      for (const { number, resolve } of valid.filter((queued) => !own.has(queued)))
         resolve({
           id: idOf(this.#id!, number),
           settled: adoptedElsewhere,
           cancel: adoptedElsewhere,
         });
-      if (stored.length < own.length)
+      for (const { release } of valid) release?.();
+      if (stored.length < own.size)
         this.#fail(
-          own.filter(({ assigned }) => !assigned),
+          [...own].filter(({ assigned }) => !assigned),
           this.#full(),
         );
-      this.#options.onUnstored?.();
     } catch (error) {
-      // Without `onUnstored`: the end of a page aborts its transaction, and then the page's last note must stay.
       this.#fail(valid, error);
     }
   }
@@ -235,28 +253,32 @@ export class Publisher {
     transaction: StorageTransaction,
     head: Head,
     batch: readonly Queued[],
-  ): ReturnType<typeof append> & { own: Queued[] } {
+  ): ReturnType<typeof append> & { own: ReadonlySet<Queued> } {
     const { maxPendingBytes = 64 * 2 ** 20 } = this.#options;
     const id = this.#id;
-    const own = batch.filter(({ number }) => !id || number > storedUpTo(head, id));
+    const own = batch.filter(({ number }) => !id || !isStored(head, id, number));
+    const numbers = batch.map(({ number }) => number);
     const appended = append(
       transaction,
-      id ? withStored(head, id, batch.at(-1)!.number) : head,
+      id ? withStored(head, id, numbers) : head,
       own.map(({ write }) => write!),
       (next) => next.pending + next.refused <= this.#maxPending && next.bytes <= maxPendingBytes,
     );
-    for (const [at, queued] of batch.entries())
-      queued.assigned = appended.writes[at + own.length - batch.length]?.sequence ?? 0;
+    for (const queued of batch) queued.assigned = 0;
+    for (const [at, queued] of own.entries()) queued.assigned = appended.writes[at]?.sequence ?? 0;
     this.#mirror.unstored.renumber();
-    return { ...appended, own };
+    return { ...appended, own: new Set(own) };
   }
 
   /** The views have taken the writes back when their calls reject. */
   #fail(writes: readonly Queued[], error: unknown): void {
     const { unstored, lanes } = this.#mirror;
     unstored.remove(writes);
-    for (const { write, reject } of writes)
+    for (const { number, write, release, reject } of writes) {
+      this.#checking.delete(number);
+      release?.(true);
       void Promise.resolve(write && lanes.rendered(write)).then(() => reject(error));
+    }
   }
 
   #announce(writer: string, writes: readonly StoredWrite[]): Promise<RoomWrite>[] {
@@ -271,13 +293,18 @@ export class Publisher {
       checkOptions('write.cancel', options, WAIT_OPTIONS);
       if (this.#isClosed) throw new ClientClosed('the client is closed');
       const name = [writer, sequence] as const;
-      this.#cancelling.add(name);
-      this.#options.onUnstored?.();
+      const release = this.#options.keepUnstored?.({
+        front: this.#id!,
+        writes: [],
+        cancelled: [name],
+      });
       const marking = this.#markCancelled(name);
       this.#last = Promise.allSettled([this.#last, marking]).then(() => {});
-      // After a failure the page's last note must stay, as in `#store`.
-      await marking.finally(() => this.#cancelling.delete(name));
-      this.#options.onUnstored?.();
+      await marking.catch((error: unknown) => {
+        release?.(true);
+        throw error;
+      });
+      release?.();
       const outcome = await settled(options);
       if (outcome.state === 'sent') return false;
       if (outcome.errorName === 'StorageCleared') throw new OutcomeUnknown(outcome.reason);

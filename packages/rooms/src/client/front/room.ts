@@ -120,6 +120,14 @@ export class FrontRoom implements api.Room {
     return this.#write(topic, encodePatch(topic, key, fields));
   }
 
+  /** @internal Keeps an `update` as a draft (`Publisher.draft`). */
+  draft(topic: AnyTopic, key: string, fields: unknown): (() => void) | undefined {
+    return this.front.publisher.draft(() => ({
+      ...this.#placeIn(topic),
+      ...encodePatch(topic, key, fields),
+    }));
+  }
+
   async edit<V>(of: api.Writable<V>, message: Changed, value: V): Promise<api.RoomWrite> {
     const topic = this.#topicWith('events', of);
     return this.#change(topic, message, encodeMessage(topic, { value }));
@@ -229,12 +237,16 @@ export class FrontRoom implements api.Room {
     );
   }
 
-  #write(topic: AnyTopic, encoded: MaybePromise<Encoded>): Promise<api.RoomWrite> {
-    const place = {
+  #placeIn(topic: AnyTopic): { room: string; topic: string; timestampMs: number } {
+    return {
       room: this.name,
       topic: splitName(topic.name)[0],
       timestampMs: this.front.clock.wallTimeMs(),
     };
+  }
+
+  #write(topic: AnyTopic, encoded: MaybePromise<Encoded>): Promise<api.RoomWrite> {
+    const place = this.#placeIn(topic);
     return this.front.publisher.publish(
       whenKnown(encoded, (content) => ({ ...place, ...content })),
     );

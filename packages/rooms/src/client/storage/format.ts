@@ -34,8 +34,15 @@ export interface Head {
   readonly user?: PublicUser;
   /** Those of the last `welcome`, as JSON. */
   readonly patterns?: string | undefined;
-  /** The fronts that have stored writes last, each with the number of its latest one (`Unstored`). */
-  readonly fronts?: readonly (readonly [front: string, number: number])[];
+  /**
+   * The fronts that have stored writes last, each with the number of its latest one (`Unstored`). `missing` has the
+   * earlier numbers that another tab could not store for the front, which may still store them itself.
+   */
+  readonly fronts?: readonly (readonly [
+    front: string,
+    number: number,
+    missing?: readonly number[],
+  ])[];
   /** The latest writes that were cancelled in time and are deleted, for fronts that have missed the outcome. */
   readonly cancelled?: readonly number[] | undefined;
 }
@@ -86,6 +93,8 @@ export interface Unstored {
   readonly writes: readonly (readonly [number: number, write: NewWrite])[];
   /** Stored writes whose `isCancelled` has not reached the storage. */
   readonly cancelled?: readonly WriteName[];
+  /** The number of the first write that a schema was still checking. From there on, `writes` may have gaps. */
+  readonly checking?: number | undefined;
 }
 
 export type WriteName = readonly [writer: string, sequence: number];
