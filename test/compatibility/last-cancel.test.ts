@@ -1,4 +1,4 @@
-/** `make-first-data.mjs last-cancel` says what the data contains. */
+/** `make-first-data.mjs last-cancel` and `running-notes` say what the data contains. */
 import { expect, it } from 'vitest';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { defineApp, topic } from '../../packages/rooms/src/entry.ts';
@@ -25,12 +25,15 @@ const app = defineApp({
   rooms: { chat: { read: () => true, write: { notes: () => true } } },
 });
 
-it('a cancellation that a page has left in localStorage keeps its write out of the room', async () => {
-  const { storage } = await storedData<{ storage: string }>('last-cancel-edfadfc2');
+it.each([
+  ['a cancellation keeps its write out of the room', 'last-cancel-edfadfc2', ['wanted']],
+  ['the notes of a running page are sent in order', 'running-notes-ddfb932c', ['first', 'second']],
+])('of what a page has left in localStorage, %s', async (_, data, values) => {
+  const { storage } = await storedData<{ storage: string }>(data);
   await using broker = await startBroker({ app, port: 0 });
   await using rooms = await siteOf(broker);
   await using site = await startSite({ code });
   const { page } = await site.open('');
   await page.evaluate(`app.visit(...${JSON.stringify([storage, rooms.url])})`);
-  expect(await broker.room('chat').read('notes')).toMatchObject([{ value: 'wanted' }]);
+  expect(await broker.room('chat').read('notes')).toMatchObject(values.map((value) => ({ value })));
 });

@@ -1040,7 +1040,6 @@ const MAKERS = {
       chat.url,
       `
         network.cut('server');
-        await room.publish('notes', { value: 'stored' });
         IDBDatabase.prototype.transaction = () => { throw new Error('the page has ended'); };
         for (const value of ['first', 'second']) room.publish('notes', { value }).catch(() => {});
         const left = JSON.stringify(localStorage);

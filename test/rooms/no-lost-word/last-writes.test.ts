@@ -54,7 +54,8 @@ describe.each(chromiumOrAll)('the last writes of a page in $name', ({ start }) =
       ]);
       Object.assign(Storage!.prototype, { setItem() {} });
     });
-    await page.goto(`${url}?next`);
+    await page.goto(`${url}start.js`);
+    await page.goto(url);
     await loaded();
     await expect.poll(site.names).toEqual(['w1', 'w2', 'w4', 'r3', 'r5']);
     await expect.poll(left).toEqual([]);
