@@ -1,6 +1,7 @@
 /** Tests `RoomProvider` against a room server. */
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { OutcomeUnknown } from '@odradek/client/client-errors';
 import { RoomError, topic } from '@odradek/rooms';
 import { RoomProvider, type YjsTopic } from '@odradek/yjs';
 import { expect, it, onTestFinished, vi } from 'vitest';
@@ -134,6 +135,22 @@ it.each(['the next edit', 'its end'])(
     expect(ada.provider.getSnapshot().error).not.toBe(failure);
   },
 );
+
+it('writes again what the room lacks if the outcome of a write is unknown', async () => {
+  const server = await startNoteServer();
+  const ada = await server.open('ada');
+  ada.text.insert(0, 'one');
+  await ada.provider.flush();
+  const settled = () => Promise.reject(new OutcomeUnknown('another tab has stored the write'));
+  vi.spyOn(ada.client.room('note'), 'update').mockResolvedValueOnce({
+    id: '',
+    settled,
+    cancel: settled,
+  });
+  ada.text.insert(3, ' two');
+  await ada.provider.flush();
+  await reads(await server.open('bob'), 'one two');
+});
 
 it('stores what is typed before it is ready', async () => {
   const server = await startNoteServer();

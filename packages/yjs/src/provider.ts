@@ -294,9 +294,13 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     this.#changed();
   }
 
-  /** What a cleared storage has lost is still in the document. The client reports the clearing itself. */
+  /**
+   * What a cleared storage has lost is still in the document, and the client reports the clearing itself. An outcome is
+   * unknown if another tab has stored the write while this one was suspended. In both cases the rows tell what is missing.
+   */
   #writeFailed(error: unknown): void {
-    if (!(error instanceof DocumentError && error.errorName === 'StorageCleared'))
+    const isCleared = error instanceof DocumentError && error.errorName === 'StorageCleared';
+    if (!isCleared && (error as Error | undefined)?.name !== 'OutcomeUnknown')
       return this.#fail(error);
     this.#merger?.stop();
     [this.#merger, this.#isAhead] = [undefined, true];
