@@ -1,8 +1,8 @@
 /** Tests that a page loses what a view hides by now, also while the new answer takes long. */
 import { count, preloadedRows, query } from '@odradek/rooms/strict';
 import { describe, expect, it } from 'vitest';
-import { COPIES, type CopyHead } from '../../../packages/rooms/src/client/storage/format.ts';
 import { ClientPage, watched } from '../../../packages/simulator/src/testing/client-page.ts';
+import { storedCopies } from '../../../packages/simulator/src/testing/stored-rows.ts';
 import { storedData, type StoredFiles } from '../../compatibility/stored-data.ts';
 import type { EarlierClient } from '../model/firm/device.ts';
 import { Desk, ROOM, notes, tickets } from './desk.ts';
@@ -26,8 +26,8 @@ async function start() {
   const shown = () => [first().rows.length, total().count, all().rows.size];
   expect(shown()).toEqual([3, ROWS, ROWS]);
   const stored = async (): Promise<string[]> => {
-    const heads = await world.result(page.storage.transact('read', (all) => all.list(COPIES, 99)));
-    return (heads as (CopyHead & { bytes: number })[]).flatMap((it) => (it.bytes ? it.topic : []));
+    const heads = await world.result(storedCopies(page.storage));
+    return heads.flatMap((it) => (it.bytes ? it.topic : []));
   };
   const reload = async (): Promise<void> => {
     page.crash();

@@ -2,9 +2,9 @@
 import { count, query } from '@odradek/rooms/strict';
 import { WirePage } from '@odradek/simulator/testing/rooms';
 import { describe, expect, it } from 'vitest';
-import { COPIES, type CopyHead } from '../../../packages/rooms/src/client/storage/format.ts';
 import { LISTED_ROWS_MAX } from '../../../packages/rooms/src/wire/messages.ts';
 import { ClientPage, watched } from '../../../packages/simulator/src/testing/client-page.ts';
+import { storedCopies } from '../../../packages/simulator/src/testing/stored-rows.ts';
 import { Desk, ROOM, nameFor, tickets } from './desk.ts';
 import { StrictPage, digestOf } from './strict-page.ts';
 
@@ -50,8 +50,8 @@ async function start() {
     for (const end of [...ends, first.stop, total.stop, all.stop]) end();
   };
   const stored = async (): Promise<number> => {
-    const heads = await world.result(page.storage.transact('read', (it) => it.list(COPIES, 99)));
-    return (heads as (CopyHead & { bytes: number })[]).filter((it) => it.bytes).length;
+    const heads = await world.result(storedCopies(page.storage));
+    return heads.filter((it) => it.bytes).length;
   };
   return { desk, world, first, total, shown, lowest: () => lowest, causes, stopAll, stored };
 }

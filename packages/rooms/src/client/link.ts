@@ -4,11 +4,13 @@
  * again to each new session.
  */
 import type { PreloadedRecord } from '../preload/format.ts';
+import type { Selection } from '../queries/selection.ts';
 import type { Position } from '../records/room-record.ts';
 import type { MemberState, PublicUser } from '../wire/messages.ts';
 import type { ConnectionStatus, Loading, RoomStatus } from './api.ts';
 import type { Failure } from './errors.ts';
 import type { CopiedRecord, StoredWrite } from './storage/format.ts';
+import type { SharedRow } from './storage/row-set-format.ts';
 
 /**
  * A session says this in its status, and one of 0.3.0 or earlier says nothing. It throws at a kind of want that it does not
@@ -25,6 +27,20 @@ export interface Kinds {
     update: CopyUpdate;
   };
   rows: { want: CopyWant; update: CopyUpdate };
+  /** The stored rows that may answer a query. It needs `LINK_VERSION` 2. */
+  search: {
+    want: {
+      readonly topic: string;
+      readonly selection: Selection;
+      /** The stored keys, if the selection names single rows. */
+      readonly keys?: readonly string[] | undefined;
+      /** The tab has an answer of this offset, so only later ones can add something. */
+      readonly after: number;
+      /** The name of a stored answer that is wanted even if it has no rows. */
+      readonly earlierName?: string | undefined;
+    };
+    update: SearchUpdate;
+  };
   unread: {
     /** `markedOffset` is Infinity for all that the session knows of. */
     want: { readonly topic: string; readonly markedOffset?: number };
@@ -131,7 +147,28 @@ export interface CopyChange {
   readonly ownSequence: number;
   /** As `Rows.deletedAt`. A session of an earlier version does not tell. */
   readonly deletedAt?: number;
+  /** One of the stored rows has changed since, and the device does not know how. */
+  readonly lacksRow?: boolean | undefined;
 }
+
+/** A stored copy of rows in which a search looks. */
+export interface SearchedCopy {
+  /** As in the `holders` of a row. */
+  readonly id: number;
+  readonly name: string;
+  readonly selection: Selection;
+  readonly offset: number;
+  readonly ownSequence: number;
+  readonly completeAtMs: number;
+}
+
+/** A search can begin again at any time. Its result replaces the earlier one at the next 'end'. */
+export type SearchUpdate =
+  | { readonly type: 'begin'; readonly writer: string; readonly copies: readonly SearchedCopy[] }
+  /** A key can come several times. The summary of each window comes as a row, too. */
+  | { readonly type: 'rows'; readonly rows: readonly SharedRow[] }
+  /** `torn` has the ids of the copies of which the search may have missed rows. */
+  | { readonly type: 'end'; readonly torn: readonly number[] };
 
 export type ToSession =
   /** Also replaces the want with this id, by one of the same kind, room and topic. */
@@ -142,6 +179,15 @@ export type ToSession =
    * `isFull` it has met a full quota instead, and the session frees some more space each time.
    */
   | { readonly type: 'stored'; readonly removed?: number; readonly isFull?: boolean }
+  /** A later answer shows that these rows have changed or gone since the versions with these offsets. */
+  | {
+      readonly type: 'outdated';
+      readonly room: string;
+      readonly topic: string;
+      readonly rows: readonly (readonly [key: string, offset: number])[];
+    }
+  /** A larger window has taken the place of this released one, so it need not stay on the device. */
+  | { readonly type: 'superseded'; readonly room: string; readonly topic: string }
   | { readonly type: 'signal'; readonly room: string; readonly name: string; readonly data: string }
   | { readonly type: 'resume' };
 

@@ -5,6 +5,7 @@ import { WAIT_OPTIONS } from '@odradek/client/retry';
 import { checkOptions } from '@odradek/ports/options';
 import type { Prediction, RoomCall } from '../client/api.ts';
 import { HELD, type AnyTopic } from '../client/front/messages.ts';
+import { heldRowsOf } from '../client/front/queries/held-rows.ts';
 import type { FrontRoom } from '../client/front/room.ts';
 import type { RowsStore } from '../client/front/rows.ts';
 import { Waiting } from '../client/front/waiting.ts';
@@ -24,9 +25,8 @@ export async function predicted(
   checkOptions('call.predicted', options, WAIT_OPTIONS);
   const all = room.rows(topic) as RowsStore<unknown>;
   const held = room.storeOf<typeof all | undefined>(topic.key, HELD, () => undefined);
-  // A topic with indexes may be too large to load.
-  const rows = all.wanted ? all : (held ?? (!topic.indexes && all));
-  if (!rows) return unknown(NOT_LOADED);
+  // A topic with indexes may be too large to load, so its predictions search the device.
+  const rows = all.wanted ? all : (held ?? (topic.indexes ? heldRowsOf(room, topic) : all));
   let answer: Prediction<unknown> | undefined;
   const waiting = new Waiting();
   const release = rows.subscribe(() => waiting.check());

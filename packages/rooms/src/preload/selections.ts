@@ -18,13 +18,19 @@ export function withBeginning<Snapshot extends Loading>(
   if (known && (known[0] === preloaded || store.held.readers.has(store)))
     return known[1] as LiveStore<Snapshot>;
   const user = unescaped(preloaded.user);
+  const records = preloaded.records.map(unpacked);
+  const lastOffset = records.at(-1)?.offset ?? -1;
   let beginning = first();
   const getSnapshot = (): Snapshot => {
     const snapshot = store.getSnapshot();
     const isAnswered = snapshot.isReady && snapshot.completeAtMs !== undefined;
+    const isOutdated =
+      beginning !== undefined &&
+      (store.seenOffset > lastOffset || store.held.hasLaterThan(records, lastOffset));
     const { state } = room.getSnapshot();
     if (
       isAnswered ||
+      isOutdated ||
       snapshot.error ||
       state === 'left' ||
       (store.room.user()?.id ?? user) !== user
@@ -33,8 +39,8 @@ export function withBeginning<Snapshot extends Loading>(
     return beginning ?? snapshot;
   };
   const subscribe = subscribeOf(getSnapshot, (listener) => {
-    if (getSnapshot() === beginning && preloaded.records.length > 0)
-      store.seed = { user, records: preloaded.records.map(unpacked), hasOlder: false };
+    if (getSnapshot() === beginning && records.length > 0)
+      store.seed = { user, records, hasOlder: false };
     const end = store.subscribe(listener);
     store.seed = undefined;
     return end;

@@ -46,6 +46,10 @@ export function nameOf(topic: string, selection: Selection): string {
   return headOf(topic) + JSON.stringify(packed);
 }
 
+/** Takes a result of `nameOf` or of `headOf`. A head and a count have no rows. */
+export const hasRows = (name: string): boolean =>
+  !name.endsWith('?') && selectionIn(name).limit > 0;
+
 /** Takes a result of `nameOf`, and checks nothing. */
 export function selectionIn(name: string): Selection {
   const at = name.indexOf('?') + 1;

@@ -17,6 +17,9 @@ export interface Position {
   readonly timestampMs: number;
 }
 
+/** The time in the position of a copy under a view is at least this, which is later than the time of any record. */
+export const STAMPED_MIN = 2 ** 48;
+
 /** A record of a room, as a page gets it. */
 export interface RoomRecord extends Content, Position {
   /** Null if the app's server or a Kafka program has written the record and named nobody. */

@@ -14,6 +14,7 @@ import { FrameReader, frameHead } from '@odradek/rooms/wire';
 import { describe, expect, it } from 'vitest';
 import { backUp } from '../testing/backups.ts';
 import { ClientPage, watched } from '../testing/client-page.ts';
+import { storedCopies } from '../testing/stored-rows.ts';
 import { numbers } from '../testing/test-app.ts';
 import { startBoard } from '../testing/test-board.ts';
 
@@ -344,9 +345,7 @@ describe('a query', () => {
       for (const { stop } of all) stop();
       await world.wait(3000);
     }
-    const heads = (await page.storage.transact('read', (it) => it.list('copies'))) as {
-      topic: string;
-    }[];
+    const heads = await storedCopies(page.storage);
     expect(
       ['a', 'b', 'c'].map((group) => heads.filter((it) => it.topic.includes(`"3${group}`)).length),
     ).toEqual([300, 350, 350]);

@@ -4,6 +4,7 @@ import { count, query } from '@odradek/rooms';
 import type { CountSnapshot, LiveStore, Query, Room } from '@odradek/rooms';
 import type { RoomFront } from '@odradek/rooms/client';
 import { ClientPage, type RoomsWorld } from '@odradek/simulator/testing/rooms';
+import { storedRecords } from '../../../../packages/simulator/src/testing/stored-rows.ts';
 import { ROOM, optionsOf, remarksOf, topicOf, type Staff } from './app.ts';
 import { isKey, secretsIn, type Person, type Question, type Release, type Value } from './model.ts';
 
@@ -91,16 +92,9 @@ export class Device {
   }
 
   /** In its copies, also in those that nothing shows. */
-  storedSecrets(): Promise<string[]> {
-    return this.page.storage.transact('read', async (transaction) => {
-      const secrets: string[] = [];
-      for (const { topic } of (await transaction.list('copies')) as { topic: string }[]) {
-        const rows = await transaction.list(`records|rows|${ROOM}|${topic}`);
-        for (const { key, value } of rows as { key: string; value: Uint8Array }[])
-          secrets.push(...secretsIn(key + Buffer.from(value).toString()));
-      }
-      return secrets;
-    });
+  async storedSecrets(): Promise<string[]> {
+    const records = await storedRecords(this.page.storage);
+    return records.flatMap(({ key, value }) => secretsIn(key + Buffer.from(value).toString()));
   }
 
   #follow(): void {

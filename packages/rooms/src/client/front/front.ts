@@ -168,7 +168,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
   #receive(message: ToFront): void {
     switch (message.type) {
       case 'status':
-        this.#context.wants.version = message.version ?? 1;
+        this.#context.wants.greet(message.version ?? 1);
         this.#patterns = message.patterns ?? this.#patterns;
         this.topics = message.topics ?? this.topics;
         if (this.#closing === undefined) this.#status = message.status;

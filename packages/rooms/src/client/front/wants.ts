@@ -4,6 +4,8 @@ import type { Kind, ToSession, Update, Want } from '../link.ts';
 export interface Wanter<K extends Kind = Kind> {
   /** Asked again for each new session. */
   want(): Want<K>;
+  /** The first `LINK_VERSION` that knows its kind. An earlier session does not get the want. */
+  readonly since?: number;
   onUpdate?(update: Update<K>): void;
   /** The session has gone. */
   onDetach?(): void;
@@ -36,6 +38,13 @@ export class Wants {
     };
   }
 
+  /** The session has told its version. */
+  greet(version: number): void {
+    if (this.version > 0) return;
+    this.version = version;
+    for (const [id, { since }] of this.#wanters) if (since) this.#tell(id);
+  }
+
   /** Does nothing while there is no session. */
   send(message: ToSession): void {
     this.#link?.add(message);
@@ -60,6 +69,7 @@ export class Wants {
 
   #tell(id: number): void {
     const wanter = this.#wanters.get(id);
-    if (wanter !== undefined) this.#link?.add({ type: 'want', id, want: wanter.want() });
+    if (wanter === undefined || this.version < (wanter.since ?? 0)) return;
+    this.#link?.add({ type: 'want', id, want: wanter.want() });
   }
 }

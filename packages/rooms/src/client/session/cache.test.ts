@@ -32,7 +32,11 @@ async function states(count: number, keys: number) {
           transact: (_: unknown, read: (it: unknown) => unknown) =>
             read({ ...it, clear() {}, delete() {} }),
         };
-        const next = new Cache({ storage: frozen, copies } as never, HOST, Infinity);
+        const next = new Cache(
+          { storage: frozen, copies, head: { epoch: 1 } } as never,
+          HOST,
+          Infinity,
+        );
         const [head, copy] = [next.heads.get(KEY), next.use(KEY)];
         await copy.readRows();
         const rows = copy.records.scan();

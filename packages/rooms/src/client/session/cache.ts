@@ -1,10 +1,13 @@
 /** Stores the copies of rooms in the background. Copies that nobody uses stay until their space is needed. */
 import type { FencedStorage, Opened } from '../storage/fenced-storage.ts';
-import { copyKeyOf } from '../storage/format.ts';
-import type { CopyHead } from '../storage/format.ts';
+import { copyKeyOf, erase, recordsTableOf } from '../storage/format.ts';
+import type { CopiedRecord, CopyHead } from '../storage/format.ts';
+import type { Stamp } from '../storage/row-set-format.ts';
 import { Chore } from './chore.ts';
 import type { ChoreHost } from './chore.ts';
-import { DRAFT, FOLDING, StoredCopy, erase } from './stored-copy.ts';
+import type { RowSet } from './row-set.ts';
+import { RowSets } from './row-sets.ts';
+import { DRAFT, FOLDING, StoredCopy } from './stored-copy.ts';
 import type { StoredHead } from './stored-copy.ts';
 
 /** What a copy costs besides its records. It limits the number of copies. */
@@ -12,6 +15,12 @@ const COPY_BYTES = 8 * 1024;
 
 /** Of queries that nobody uses. Each costs a `check` after each connect. */
 const SPARE_ANSWERS_MAX = 1000;
+
+/** A session has fewer connections than this, so each later session has higher numbers for its own. */
+const CONNECTIONS_PER_EPOCH = 2 ** 24;
+
+const isFull = (error: unknown): boolean =>
+  (error as Error | undefined)?.name === 'QuotaExceededError';
 
 const isAnswer = (key: string): boolean => key.includes('?["');
 
@@ -23,6 +32,9 @@ export class Cache {
   readonly heads = new Map<string, StoredHead>();
   /** The copies that are not in use, the least recently used first. */
   readonly spare = new Set<string>();
+  /** The copies for which a server has vouched since the last connect, and since the last change of a view. */
+  readonly verified = new Set<string>();
+  readonly sets: RowSets;
   /** The copies that are in use or unsaved. */
   readonly #open = new Map<string, StoredCopy>();
   /** Each with its latest head, until the steps to that are planned. */
@@ -34,15 +46,23 @@ export class Cache {
   readonly #host: ChoreHost;
   readonly #saving: Chore;
   #budgetBytes: number;
+  /** Without the row sets. */
   #bytes = 0;
+  /** As in `Stamp`. */
+  #connection: number;
 
-  constructor({ storage, copies }: Opened, host: ChoreHost, budgetBytes: number) {
+  constructor({ storage, copies, head: { epoch } }: Opened, host: ChoreHost, budgetBytes: number) {
     this.#storage = storage;
     this.#host = host;
     this.#budgetBytes = budgetBytes;
     this.#saving = new Chore(host, () => this.#save());
+    this.#connection = epoch * CONNECTIONS_PER_EPOCH;
+    this.sets = new RowSets(storage, (key) => {
+      this.#dropped.add(key);
+      this.#saving.request();
+    });
     const drafts = new Map<string, StoredHead>();
-    for (let head of [...copies].sort((one, other) => one.usedAtMs - other.usedAtMs)) {
+    for (let head of this.sets.open(copies).sort((one, other) => one.usedAtMs - other.usedAtMs)) {
       if ((head.kind as string) === FOLDING) head = { ...head, kind: 'rows' };
       const key = copyKeyOf(head);
       if (key.startsWith(DRAFT)) drafts.set(key.slice(DRAFT.length), head);
@@ -61,6 +81,7 @@ export class Cache {
       this.#dropped.add(DRAFT + key);
       this.#saving.request();
     }
+    if (this.sets.all().some((set) => set.hasWork)) this.#saving.request();
   }
 
   get problem(): string | undefined {
@@ -71,20 +92,64 @@ export class Cache {
 
   /** Protects a copy from eviction until `release`. */
   use(key: string): StoredCopy {
-    const copy = this.#open.get(key) ?? new StoredCopy(this.#storage, key, this.heads.get(key));
+    const share = this.sets.shares.get(key);
+    const copy =
+      this.#open.get(key) ?? new StoredCopy(this.#storage, key, this.heads.get(key), share);
     this.#open.set(key, copy);
+    if (share) share.holder.copy = copy;
     this.spare.delete(key);
     return copy;
   }
 
   release(key: string): void {
     if (this.heads.has(key)) this.spare.add(key);
-    if (!this.#unsaved.has(key)) this.#open.delete(key);
+    if (!this.#unsaved.has(key)) this.#unload(key);
     if (this.#inMemory.delete(key)) this.#host.onProblem();
     if (isAnswer(key))
       for (const old of [...this.spare].filter(isAnswer).slice(0, -SPARE_ANSWERS_MAX))
         this.drop(old);
     this.#evict();
+  }
+
+  /** The offsets that servers name from now on may be those of other records than before. */
+  renewStamps(): void {
+    this.#connection++;
+  }
+
+  stampAt(offset: number, ownSequence: number): Stamp {
+    return { connection: this.#connection, offset, ownSequence };
+  }
+
+  /** Undefined if no digest stands for the stored rows of a copy. */
+  digestOf(key: string): number | undefined {
+    const isMixed = this.sets.shares.get(key)?.holder.stored?.isMixed;
+    return isMixed ? undefined : this.heads.get(key)?.digest;
+  }
+
+  /** The copy, if it has more than the storage. */
+  unsavedCopy(key: string): StoredCopy | undefined {
+    return this.#unsaved.has(key) ? this.#open.get(key) : undefined;
+  }
+
+  /** Reads the rows of a copy that is in no row set. With `keys`, the result may lack the others. */
+  async readOwnRows(key: string, keys?: readonly string[]): Promise<CopiedRecord[]> {
+    const head = this.heads.get(key);
+    if (keys && !head?.draft) {
+      const rows = await this.#storage.transact('read', (transaction) =>
+        Promise.all(keys.map((it) => transaction.get(recordsTableOf(key), it))),
+      );
+      return rows.filter((it) => it !== undefined) as CopiedRecord[];
+    }
+    const copy = new StoredCopy(this.#storage, key, head);
+    await copy.readRows();
+    return copy.records.scan();
+  }
+
+  /** As `RowSet.outdate`. `topic` may name a query. */
+  outdate(room: string, topic: string, rows: Parameters<RowSet['outdate']>[0]): void {
+    const set = this.sets.of(room, topic);
+    set?.outdate(rows);
+    if (set?.hasWork) this.#saving.request();
   }
 
   /** Follows each change of a copy that is in use. */
@@ -102,6 +167,8 @@ export class Cache {
     this.#bytes -= spaceOf(this.heads.get(key));
     this.heads.delete(key);
     this.#unsaved.delete(key);
+    this.verified.delete(key);
+    this.sets.leave(key);
     this.#open.get(key)?.dropped();
     if (this.spare.delete(key)) this.#open.delete(key);
     this.#dropped.add(key).add(DRAFT + key);
@@ -117,16 +184,10 @@ export class Cache {
    * that copy. Returns whether anything goes.
    */
   makeSpace(forCopy?: string): boolean {
-    this.#budgetBytes = Math.min(this.#budgetBytes, this.#bytes / 2);
-    this.#evict(forCopy ? this.#budgetBytes : 0);
+    this.#budgetBytes = Math.min(this.#budgetBytes, (this.#bytes + this.sets.bytes) / 2);
+    this.#evict(forCopy ? this.#budgetBytes : -Infinity);
     if (this.#dropped.size === 0)
-      for (const key of forCopy ? [forCopy] : this.heads.keys()) {
-        // A count takes no space, and may have a marker for the server.
-        if (!this.heads.has(key) || this.heads.get(key)!.unread) continue;
-        this.drop(key);
-        this.#inMemory.add(key);
-        this.#host.onProblem();
-      }
+      for (const key of forCopy ? [forCopy] : this.heads.keys()) this.#giveUp(key);
     // The chore may be pausing after a failure.
     this.#erase().catch(() => {});
     return this.#dropped.size > 0;
@@ -136,6 +197,21 @@ export class Cache {
     return this.#saving.close();
   }
 
+  #giveUp(key: string): void {
+    // A count takes no space, and may have a marker for the server.
+    if (!this.heads.has(key) || this.heads.get(key)!.unread) return;
+    const isInUse = !this.spare.has(key);
+    this.drop(key);
+    if (isInUse) this.#inMemory.add(key);
+    this.#host.onProblem();
+  }
+
+  #unload(key: string): void {
+    const holder = this.sets.shares.get(key)?.holder;
+    if (holder) holder.copy = undefined;
+    this.#open.delete(key);
+  }
+
   #list(key: string, head: StoredHead): void {
     this.#bytes += spaceOf(head) - spaceOf(this.heads.get(key));
     this.heads.set(key, head);
@@ -143,37 +219,56 @@ export class Cache {
 
   #evict(bytesMax = this.#budgetBytes): void {
     for (const key of this.spare) {
-      if (this.#bytes <= bytesMax) return;
+      if (this.#bytes + this.sets.bytes <= bytesMax) return;
       this.drop(key);
     }
   }
 
-  /** Takes one step for each copy. */
+  /** Takes one step for each row set and each copy. */
   async #save(): Promise<void> {
     while (this.#dropped.size > 0) await this.#erase();
+    for (const set of this.sets.all()) {
+      if (this.#dropped.size > 0) return;
+      if (set.hasWork) await this.#workOn(set);
+    }
     for (const [key, head] of this.#unsaved) {
       const copy = this.#open.get(key)!;
       const { steps } = copy;
       this.#saving.request();
       if (head && steps.length === 0) {
         this.#unsaved.set(key, undefined);
-        this.#list(key, copy.plan(head));
+        const joined = copy.mayJoinSet ? this.sets.join(head) : undefined;
+        if (joined) joined.holder.copy = copy;
+        this.#list(key, copy.plan(head, joined));
         this.#evict();
       }
       if (this.#dropped.size > 0) return;
       if (steps.length === 0) {
         this.#unsaved.delete(key);
-        if (this.spare.has(key)) this.#open.delete(key);
+        if (this.spare.has(key)) this.#unload(key);
         continue;
       }
       try {
         await steps[0]!();
       } catch (error) {
-        if ((error as Error | undefined)?.name === 'QuotaExceededError') this.makeSpace(key);
+        if (isFull(error)) this.makeSpace(key);
         throw error;
       }
       steps.shift();
+      if (this.sets.shares.has(key)) this.#evict();
     }
+  }
+
+  async #workOn(set: RowSet): Promise<void> {
+    this.#saving.request();
+    try {
+      await set.work();
+    } catch (error) {
+      if (!isFull(error)) throw error;
+      // Letting go of some rows changes others. Only the whole set can be deleted without any space.
+      for (const [key, share] of this.sets.shares) if (share.set === set) this.#giveUp(key);
+    }
+    this.#evict();
   }
 
   /** Deletions go alone, so that they succeed when the storage is full. */

@@ -37,6 +37,7 @@ export class Checker {
   }
 
   start(): void {
+    this.#context.cache.verified.clear();
     for (const key of this.#context.cache.spare) this.#due.add(key);
     if (this.#due.size > 0 && !this.#timer.isSet) this.#after(FIRST_MS);
   }
@@ -89,9 +90,11 @@ export class Checker {
           else cache.drop(key);
           outbox.strip((write) => write.room === room && (isDenied || write.topic === topic));
         } else if (answer.type === 'checked' && isUnchanged) {
-          const { changedAt = -1, digest = head.digest } = answer;
-          if (changedAt > after.offset || digest !== head.digest || head.draft)
+          const stored = cache.digestOf(key);
+          const { changedAt = -1, digest = stored } = answer;
+          if (changedAt > after.offset || digest !== stored || head.draft)
             return this.#catchUp(head);
+          cache.verified.add(key);
         }
         const pauseMs = isLater ? Math.max(FIRST_MS, RETRY_MS / this.#due.size) : PAUSE_MS;
         if (this.#due.size > 0) this.#after(pauseMs);

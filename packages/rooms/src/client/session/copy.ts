@@ -63,6 +63,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.key = copyKeyOf(name);
     this.stored = context.cache.use(this.key);
     this.stored.onSaved = () => this.tell();
+    this.stored.isLive = () => this.phase === 'live';
     void this.#open();
   }
 
@@ -214,6 +215,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     if (!isContinued) this.discard();
     this.stage(records);
     this.#complete({});
+    this.stored.stamp = { ...this.stored.stamp, connection: 0 };
     if (!isContinued) this.stored.hasOlder = seed.hasOlder;
   }
 
@@ -238,6 +240,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     } else if (answer.type === 'live') {
       const records = this.#commit(answer);
       this.phase = 'live';
+      this.context.cache.verified.add(this.key);
       this.#completeAtMs = clock.wallTimeMs();
       this.failure = undefined;
       this.failures = 0;
@@ -263,6 +266,10 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   #commit({ ownSequence = 0 }: { readonly ownSequence?: number }): CopiedRecord[] {
     const records = this.commit();
     this.ownSequence = Math.max(this.ownSequence, ownSequence);
+    if (this.name.kind !== 'rows') return records;
+    this.stored.stamp = this.context.cache.stampAt(this.position?.offset ?? -1, this.ownSequence);
+    this.stored.mixed = undefined;
+    if (this.phase === 'live') this.context.cache.verified.add(this.key);
     return records;
   }
 
@@ -280,6 +287,12 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     if (cause === 'changed') this.#doubted ??= this.stored.records.scan();
     if (cause !== 'behind')
       this.context.outbox.strip((write) => write.room === room && write.topic === topic);
+    if (cause !== 'behind') this.context.cache.renewStamps();
+    // Other stored copies may hold the same rows, and a search must not bring them back.
+    if (this.name.kind === 'rows' && (hides || cause === 'deleted')) {
+      const rows = this.stored.records.scan().map(({ key, offset }) => [key!, offset] as const);
+      this.context.cache.outdate(room, topic, rows);
+    }
     this.deletedAt = cause === 'deleted' ? (this.position?.offset ?? -1) + 1 : -1;
     if (!compares) this.discard();
     if (cause === 'deleted') this.context.onGone(room);
@@ -323,7 +336,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   }
 
   #tellOne(interest: Interest<K>, records: readonly CopiedRecord[]): void {
-    const { phase, stored, ownSequence, deletedAt } = this;
+    const { phase, stored, deletedAt } = this;
     const { want } = interest;
     const { count, isFilled, first } = this.viewOf(interest);
     const isStale = this.stale.has(interest);
@@ -352,7 +365,9 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.stale.delete(interest);
     want.seed = undefined;
     const content = isStale ? first() : { records, hasOlder: false };
-    const marks = { lastOffset, writer: outbox.writer, ownSequence, deletedAt };
+    const ownSequence = Math.max(this.ownSequence, stored.mixed?.ownSequence ?? 0);
+    const lacksRow = stored.mixed?.lacksRow;
+    const marks = { lastOffset, writer: outbox.writer, ownSequence, deletedAt, lacksRow };
     interest.tell({ change: { isFirst: isStale, ...content, ...marks }, ...state });
   }
 }

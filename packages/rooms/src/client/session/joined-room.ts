@@ -11,6 +11,7 @@ import { Part, failureOf } from './part.ts';
 import type { Context, Interest, RoomState } from './part.ts';
 import { OwnPresence, Watch, isSmall } from './presence.ts';
 import { RowCopy } from './row-copy.ts';
+import { RowSearch } from './row-search.ts';
 import { UnreadCount } from './unread-count.ts';
 
 export interface RoomHost extends Context {
@@ -168,6 +169,8 @@ export class JoinedRoom implements RoomState {
         return new EventCopy(host, this, want);
       case 'rows':
         return new RowCopy(host, this, want);
+      case 'search':
+        return new RowSearch(host, this, want.topic);
       case 'feed':
         return new Feed(host, this);
       case 'watch':

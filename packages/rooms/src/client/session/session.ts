@@ -7,7 +7,7 @@ import { Batcher, LINK_VERSION } from '../link.ts';
 import type { LinkEnd, ToFront, ToSession } from '../link.ts';
 import { FencedStorage } from '../storage/fenced-storage.ts';
 import type { Opened } from '../storage/fenced-storage.ts';
-import { writeHead } from '../storage/format.ts';
+import { copyKeyOf, writeHead } from '../storage/format.ts';
 import type { RoomStorage } from '../storage/storage.ts';
 import { Checker } from './checker.ts';
 import { Delays } from './delays.ts';
@@ -204,6 +204,12 @@ export class RoomSession {
       case 'stored':
         if (message.isFull) this.#makeSpace();
         return this.#outbox.refresh(message.removed);
+      case 'outdated':
+        return this.#cache.outdate(message.room, message.topic, message.rows);
+      case 'superseded': {
+        const key = copyKeyOf({ kind: 'rows', room: message.room, topic: message.topic });
+        return this.#cache.spare.has(key) ? this.#cache.drop(key) : undefined;
+      }
       case 'signal':
         return this.#rooms.get(message.room)?.signal(message.name, message.data, messages);
       case 'resume':
@@ -250,6 +256,8 @@ export class RoomSession {
     this.#connection = connection;
     for (const each of this.#whileOnline) each.stop();
     this.#delays.clear();
+    this.#cache.renewStamps();
+    this.#cache.verified.clear();
     this.#rooms.connectionChanged();
     if (connection === 'online') for (const each of this.#whileOnline) each.start();
   }

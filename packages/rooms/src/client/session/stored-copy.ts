@@ -4,16 +4,21 @@
  *
  * Rows that need several steps are first stored as a *draft*: numbered lists of edits to the rows' table. An unfinished
  * load stays there. A finished one is *folded* into the table, which any later session can complete.
+ *
+ * The rows of a topic with queries have no table of their own. Their copy holds them in a row set (row-set.ts).
  */
 import { ALL_OF_AUTHOR, editedBy, targetOf } from '../../records/changes.ts';
 import type { Position } from '../../records/room-record.ts';
+import { SUMMARY_KEY } from '../../queries/virtual-topic.ts';
 import { bytesOf } from '../record-bytes.ts';
 import type { FencedStorage } from '../storage/fenced-storage.ts';
-import { COPIES, recordsTableOf } from '../storage/format.ts';
+import { COPIES, erase, recordsTableOf } from '../storage/format.ts';
 import type { CopiedRecord, CopyHead } from '../storage/format.ts';
+import type { HolderState, Stamp } from '../storage/row-set-format.ts';
 import type { StorageKey, StorageTransaction } from '../storage/storage.ts';
 import { OrderedMap } from '../store/ordered-map.ts';
 import type { KeyRange } from '../store/ordered-map.ts';
+import { READ_RECORDS, STEP_RECORDS, type Holder, type OpenCopy, type RowSet } from './row-set.ts';
 
 /** Rows by key, or events by offset. */
 export type Records = OrderedMap<StorageKey, CopiedRecord>;
@@ -40,11 +45,18 @@ export const DRAFT = 'draft of ';
 /** The kind in the head of rows that are being folded. It hides them from earlier versions. */
 export const FOLDING = 'folding';
 
-const READ_RECORDS = 2_000;
-const STEP_RECORDS = 500;
 const STEP_BYTES = 2 ** 20;
+/** About the space that it takes to hold a row of a set. */
+const HOLD_BYTES = 40;
+const NO_STAMP: Stamp = { connection: 0, offset: -1, ownSequence: 0 };
 
-export class StoredCopy {
+/** The place of a copy in a row set. */
+export interface Share {
+  readonly set: RowSet;
+  readonly holder: Holder;
+}
+
+export class StoredCopy implements OpenCopy {
   records: Records = new OrderedMap();
   draft: { readonly records: Records; readonly load: Load } | undefined;
   /** Whether the server has events in front of the stored ones. */
@@ -59,6 +71,17 @@ export class StoredCopy {
   /** Whether the storage has a state that was complete. */
   isSaved: boolean;
   onSaved: (() => void) | undefined;
+  /** Of the last change of `records`. */
+  stamp = NO_STAMP;
+  isLive: () => boolean = () => false;
+  readonly differing = new Set<string>();
+  /** What reading its rows from a set has found, until the server has brought the copy up to date. */
+  mixed: { readonly lacksRow: boolean; readonly ownSequence: number } | undefined;
+  #share: Share | undefined;
+  /** The stamp with which the differing rows were last offered to the set. */
+  #offered = NO_STAMP;
+  /** What the steps that are being planned store besides the head. */
+  #planned: Omit<HolderState, 'head'> | undefined;
   readonly #storage: FencedStorage;
   readonly #key: string;
   readonly #table: string;
@@ -69,7 +92,7 @@ export class StoredCopy {
   #bytes: number;
   #drafted: { records: Records; parts: number; bytes: number } | undefined;
 
-  constructor(storage: FencedStorage, key: string, head: StoredHead | undefined) {
+  constructor(storage: FencedStorage, key: string, head: StoredHead | undefined, share?: Share) {
     this.#storage = storage;
     this.#key = key;
     this.#table = recordsTableOf(key);
@@ -78,6 +101,13 @@ export class StoredCopy {
     this.#bytes = head?.bytes ?? 0;
     this.hasOlder = head?.hasOlder ?? false;
     this.floor = head ? Number.MAX_SAFE_INTEGER : 0;
+    this.#share = share;
+    this.stamp = this.#offered = share?.holder.stored?.state.stamp ?? NO_STAMP;
+  }
+
+  /** A copy that has a table of its own keeps that while the device is offline, or while it is loading. */
+  get mayJoinSet(): boolean {
+    return !this.#share && (!this.#head || (this.stamp.connection > 0 && !this.draft));
   }
 
   /** Reads up to `count` more events, or none if they change meanwhile. */
@@ -102,14 +132,7 @@ export class StoredCopy {
   async readRows(): Promise<void> {
     if (!this.floor) return;
     const { draft } = this.#head!;
-    const stored: Records = new OrderedMap();
-    for (let after: string | undefined; ;) {
-      const page = await this.#storage.transact('read', (it) =>
-        this.#list(it, READ_RECORDS, { after }),
-      );
-      for (const row of page) stored.set((after = row.key!), row);
-      if (page.length < READ_RECORDS) break;
-    }
+    const stored = await (this.#share ? this.#readShared(this.#share) : this.#readOwn());
     const records = stored.snapshot();
     let parts = 0;
     for (; draft && parts < draft.parts; parts++) {
@@ -127,8 +150,42 @@ export class StoredCopy {
     this.records = (this.draft ? stored : records).snapshot();
   }
 
+  async #readOwn(): Promise<Records> {
+    const stored: Records = new OrderedMap();
+    for (let after: string | undefined; ;) {
+      const page = await this.#storage.transact('read', (it) =>
+        this.#list(it, READ_RECORDS, { after }),
+      );
+      for (const row of page) stored.set((after = row.key!), row);
+      if (page.length < READ_RECORDS) return stored;
+    }
+  }
+
+  /** The set may have later versions than the copy has got. The digest in `live` finds out whether those are right. */
+  async #readShared({ set, holder }: Share): Promise<Records> {
+    const stored: Records = new OrderedMap();
+    let lacksRow = false;
+    let ownSequence = 0;
+    stored.set(SUMMARY_KEY, holder.stored?.state.summary);
+    await set.read(holder, (rows) => {
+      for (const shared of rows) {
+        if (!shared.holders.includes(holder.id)) continue;
+        const { key, row } = shared;
+        stored.set(key, row);
+        if (row === undefined) this.differing.add(key);
+        if (row === undefined) lacksRow = true;
+        else if (row.offset > this.stamp.offset)
+          ownSequence = Math.max(ownSequence, shared.ownSequence);
+      }
+    });
+    if (this.floor) this.mixed = { lacksRow, ownSequence };
+    return stored;
+  }
+
   /** The storage loses the copy. What is in memory stays. */
   dropped(): void {
+    this.#share = this.mixed = undefined;
+    this.differing.clear();
     this.hasOlder ||= this.floor > 0;
     this.floor = this.excess = this.#bytes = 0;
     this.#head = this.#drafted = undefined;
@@ -138,15 +195,26 @@ export class StoredCopy {
     this.steps = [];
   }
 
-  /** Adds the steps to the present state, and returns the head that they end with. */
-  plan(latest: CopyHead): StoredHead {
-    const { draft, hasOlder } = this;
+  /** Adds the steps to the present state, and returns the head that they end with. With `joined`, they move the rows there. */
+  plan(latest: CopyHead, joined?: Share): StoredHead {
+    const { draft, hasOlder, stamp } = this;
     const records = this.records.snapshot();
     const edits = records.diff(this.#stored);
     for (const [, record, earlier] of edits) this.#bytes += sizeOf(record) - sizeOf(earlier);
-    let head: StoredHead = { ...latest, hasOlder, bytes: this.#bytes };
+    const share = (this.#share ??= joined);
+    const bytes = share ? HOLD_BYTES * records.size : this.#bytes;
+    let head: StoredHead = { ...latest, hasOlder, bytes };
+    if (share) {
+      const summary =
+        share.holder.selection.limit < Infinity ? records.get(SUMMARY_KEY) : undefined;
+      this.#planned = { stamp, summary, rowBytes: this.#bytes };
+      if (stamp !== this.#offered)
+        for (const key of this.differing) edits.push([key, records.get(key), undefined]);
+      this.#offered = stamp;
+    }
     for (const change of this.changes) this.#planChange(change);
     if (head.kind === 'events') this.#planEvents(head, edits);
+    else if (joined && this.#head) this.#planMove(head, records);
     else if (edits.length > 0 || !draft) this.#planRows(head, edits, records);
     this.#stored = records;
     if (draft) {
@@ -213,6 +281,18 @@ export class StoredCopy {
     this.#drafted = undefined;
   }
 
+  /** The copy's own table counts until the last step. */
+  #planMove(head: CopyHead, records: Records): void {
+    const parts = split(records.diff(new OrderedMap()));
+    const last = parts.pop()!;
+    for (const part of parts) this.#planShared(part, head, { isVoid: true });
+    this.#planEdits(last, head, (transaction) => {
+      erase(transaction, this.#key);
+      erase(transaction, DRAFT + this.#key);
+    });
+    this.#drafted = undefined;
+  }
+
   #planDraft(head: CopyHead, records: Records): { parts: number; bytes: number } {
     const key = DRAFT + this.#key;
     let { parts = 0, bytes = 0 } = this.#drafted ?? {};
@@ -231,11 +311,19 @@ export class StoredCopy {
   }
 
   #planEdits(edits: Edit[], head: object, also?: (transaction: StorageTransaction) => void): void {
+    if (this.#share) return this.#planShared(edits, head as CopyHead, { also });
     this.#planWrite((transaction) => {
       for (const [key, record] of edits) this.#put(transaction, key, record);
       transaction.put(COPIES, this.#key, head);
       also?.(transaction);
     });
+  }
+
+  #planShared(edits: Edit[], head: CopyHead, options: Parameters<RowSet['write']>[3]): void {
+    const { set, holder } = this.#share!;
+    const state = { ...this.#planned!, head };
+    const rows = new Map(edits.map(([key, row]) => [key as string, row]));
+    this.steps.push(() => set.write(holder, rows, state, options));
   }
 
   #planWrite(work: (transaction: StorageTransaction) => void): void {
@@ -271,11 +359,6 @@ export class StoredCopy {
   #list(transaction: StorageTransaction, count: number, range: KeyRange): Promise<CopiedRecord[]> {
     return transaction.list(this.#table, count, range) as Promise<CopiedRecord[]>;
   }
-}
-
-export function erase(transaction: StorageTransaction, key: string): void {
-  transaction.clear(recordsTableOf(key));
-  transaction.delete(COPIES, key);
 }
 
 export const positionOf = ({ offset, timestampMs }: Position): Position => ({

@@ -160,6 +160,12 @@ export interface CopyHead extends CopyName {
 
 export const copyKeyOf = ({ kind, room, topic }: CopyName): string => `${kind}|${room}|${topic}`;
 
+/** Deletes a head in `COPIES`, and its table. */
+export function erase(transaction: StorageTransaction, key: string): void {
+  transaction.clear(recordsTableOf(key));
+  transaction.delete(COPIES, key);
+}
+
 export const readHead = (transaction: StorageTransaction): Promise<Head | undefined> =>
   transaction.get(HEAD, 0) as Promise<Head | undefined>;
 

@@ -14,6 +14,6 @@ it.each([
   const answer = new Answer(room, 't', { ...wholeTable(''), fields: ['due'], indexing }, () => {});
   const reason = 'this server has a version of the app without this index of t';
   tell({ isReady: true, failure: { errorName: 'Unavailable', reason } });
-  answer.take(new Set(), Infinity);
+  answer.take({ changed: new Set(), replaced: new Set() }, Infinity);
   expect(answer.known.loading.error?.message).toContain(expected);
 });

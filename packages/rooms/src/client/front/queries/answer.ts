@@ -18,6 +18,13 @@ function explained(update: CopyUpdate, { indexing }: Selection): CopyUpdate {
   return { ...update, failure: { ...failure, reason } };
 }
 
+/** The keys of the rows that a render changes. */
+export interface Taken {
+  readonly changed: Set<string>;
+  /** Those of copies that the session has emptied. */
+  readonly replaced: Set<string>;
+}
+
 /** The session's copy of one virtual topic, in a tab. Updates wait until a render takes them. */
 export class Answer {
   readonly rows = new Map<string, CopiedRecord>();
@@ -89,8 +96,8 @@ export class Answer {
     }
   }
 
-  /** Takes the updates up to an offset, and adds the keys of the rows that change. Returns whether those were all. */
-  take(changed: Set<string>, upTo: number): boolean {
+  /** Takes the updates up to an offset, and adds their keys. Returns whether those were all. */
+  take({ changed, replaced }: Taken, upTo: number): boolean {
     const { rows } = this;
     for (let update; (update = this.#arrived[0]); this.#arrived.shift()) {
       const { change } = update;
@@ -105,6 +112,7 @@ export class Answer {
       }
       if (change?.isFirst) {
         for (const key of rows.keys()) changed.add(key);
+        if (change.lastOffset < 0) for (const key of rows.keys()) replaced.add(key);
         rows.clear();
       }
       for (const row of change?.records ?? []) {
@@ -117,7 +125,7 @@ export class Answer {
       const { count = 0, last } = summary ? (serdes.json.deserialize(summary) as Summary) : {};
       const rank = this.#isLive ? Infinity : lastOffset;
       if (rank !== this.rank) for (const key of rows.keys()) changed.add(key);
-      const lacksRow = rank === this.rank && this.known.lacksRow;
+      const lacksRow = change?.lacksRow || (rank === this.rank && this.known.lacksRow);
       this.rank = rank;
       this.marks = { lastOffset, writer, ownSequence };
       this.known = {

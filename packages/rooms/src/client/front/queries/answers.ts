@@ -1,5 +1,5 @@
-/** The answers that a tab follows for one topic in one room, merged into one set of rows. */
-import { placeIn } from '../../../queries/selected-rows.ts';
+/** The answers that a tab follows for one topic in one room, and what it has found on the device, merged into one set of rows. */
+import { mayHaveRowsOf } from '../../../queries/overlap.ts';
 import { isWithin, wholeTable, type Selection } from '../../../queries/selection.ts';
 import { SUMMARY_KEY, headOf, nameOf } from '../../../queries/virtual-topic.ts';
 import type { Seed } from '../../link.ts';
@@ -8,24 +8,34 @@ import type { Records } from '../../store/overlay.ts';
 import type { RecordStore } from '../../store/record-store.ts';
 import { Timer } from '../../timer.ts';
 import type { RoomContext } from '../lazy-store.ts';
-import { isNewer, type AnyTopic } from '../messages.ts';
-import { Answer } from './answer.ts';
-import { coveredBy, isSameIndex, rangesUpTo, type Known } from './coverage.ts';
+import type { AnyTopic } from '../messages.ts';
+import { Answer, type Taken } from './answer.ts';
+import { isSettled, rangesUpTo, type Known } from './coverage.ts';
+import { MergedRows } from './merged-rows.ts';
+import { Proofs, hasPlace, placeOf } from './proofs.ts';
+import { Searches } from './searches.ts';
 
 /** Answers wait so long for each other, so that no mutation shows in part. */
 const TOGETHER_MS = 1000;
+/** So many answers that nobody uses stay open for others that are loading. */
+const PARKED_MAX = 16;
 
 export class Answers {
   /** By the name of their virtual topic. */
   readonly all = new Map<string, Answer>();
-  /** As of the last `merge`. It is the same map until an answer changes. */
+  readonly searches: Searches;
+  /** As of the last `merge`, with what the searches know. It is the same map until something changes. */
   known: ReadonlyMap<string, Known> = new Map();
   /** Those of the latest answer, so that no write is applied twice. */
   marks!: Answer['marks'];
   readonly #room: RoomContext;
   readonly #topic: AnyTopic;
   readonly onChange: () => void;
-  readonly #changed = new Set<string>();
+  /** The keys of the answers and searches that have ended since the last `merge`. */
+  readonly #released = new Set<string>();
+  /** The names of the answers that nobody uses, the oldest first. Their rows may be on the screen for a query that is loading. */
+  readonly #parked = new Set<string>();
+  readonly #merged = new MergedRows();
   readonly #together: Timer;
   #isDirty = true;
   #isImpatient = false;
@@ -38,10 +48,11 @@ export class Answers {
       this.#isDirty = true;
       onChange();
     };
+    this.searches = new Searches(room, topic, this.#released, this.onChange);
   }
 
-  /** Without a selection it follows the head. The result ends that. */
-  use(selection?: Selection, seed?: Seed): () => void {
+  /** Without a selection it follows the head. The result ends that, and with `isSuperseded` removes the answer from the device. */
+  use(selection?: Selection, seed?: Seed): (isSuperseded?: boolean) => void {
     const name = selection ? nameOf(this.#topic.name, selection) : headOf(this.#topic.name);
     const answer =
       this.all.get(name) ??
@@ -53,14 +64,16 @@ export class Answers {
         seed,
       );
     this.all.set(name, answer);
+    this.#parked.delete(name);
     answer.users++;
     this.onChange();
-    return () => {
+    return (isSuperseded) => {
       if (--answer.users > 0) return;
-      answer.wanted.release();
-      this.all.delete(name);
-      for (const key of answer.rows.keys()) this.#changed.add(key);
-      if (this.all.size === 0) this.#together.clear();
+      if (!isSuperseded && this.#isAwaited(answer)) this.#parked.add(name);
+      else this.#close(name);
+      if (isSuperseded)
+        this.#room.wants.send({ type: 'superseded', room: this.#room.name, topic: name });
+      this.#closeParked();
       this.onChange();
     };
   }
@@ -69,11 +82,44 @@ export class Answers {
   merge(store: RecordStore<unknown>): void {
     if (!this.#isDirty) return;
     this.#isDirty = false;
-    const [answers, changed] = [[...this.all.values()], this.#changed];
+    const taken: Taken = { changed: new Set(), replaced: new Set() };
+    const { changed } = taken;
+    const news = this.#take(taken);
+    const outdated = this.searches.take(changed);
+    this.#closeParked();
+    const answers = [...this.all.values()];
+    const found = this.searches.found;
+    const { writer = '' } = this.#room.mirror;
+    const allMarks = [...answers, ...found].map(({ marks }) => marks);
+    this.marks = {
+      writer,
+      lastOffset: Math.max(...allMarks.map((it) => it.lastOffset)),
+      ownSequence: Math.max(...allMarks.map((it) => (it.writer === writer ? it.ownSequence : 0))),
+    };
+    const late = answers.filter((it) => it.rank < Infinity && it.known.loading.completeAtMs);
+    if (this.#head.rank === Infinity)
+      for (const it of late) it.known = { ...it.known, isLate: true };
+    this.#keepAccepted(store, late, changed);
+    for (const key of taken.replaced) this.#merged.forget(key);
+    if (!this.#merged.isEmpty)
+      for (const proofs of [new Proofs(this.#topic, news), ...this.searches.newProofs()])
+        for (const key of this.#merged.keysAgainst(proofs)) changed.add(key);
+    this.#confirm(store, changed, outdated);
+    this.#report(outdated);
+    this.known = new Map([...this.all].map(([name, { known }]) => [name, known]));
+    this.searches.addKnownTo(this.known as Map<string, Known>);
+  }
+
+  get #head(): Answer {
+    return this.all.get(headOf(this.#topic.name))!;
+  }
+
+  /** Returns the answers that have changed. */
+  #take(taken: Taken): Answer[] {
+    const answers = [...this.all.values()];
     const isOneBehind = answers.some((it) => it.isBehind);
     // The head is the last to arrive of each change. An earlier server has none.
-    const head = this.all.get(headOf(this.#topic.name))!;
-    const headOffset = head.latest?.failure ? Infinity : head.arrivedOffset;
+    const headOffset = this.#head.latest?.failure ? Infinity : this.#head.arrivedOffset;
     const news: Answer[] = [];
     let isWaiting = false;
     for (const answer of answers) {
@@ -84,7 +130,7 @@ export class Answers {
             ? -Infinity
             : Infinity;
       const before = answer.known;
-      if (!answer.take(changed, this.#isImpatient ? Infinity : upTo)) isWaiting = true;
+      if (!answer.take(taken, this.#isImpatient ? Infinity : upTo)) isWaiting = true;
       if (answer.known === before) continue;
       if (this.#isForeign(answer)) answer.known = { ...answer.known, isForeign: true };
       news.push(answer);
@@ -96,85 +142,95 @@ export class Answers {
         this.#isImpatient = true;
         this.onChange();
       });
-    const { writer = '' } = this.#room.mirror;
-    this.marks = {
-      writer,
-      lastOffset: Math.max(...answers.map(({ marks }) => marks.lastOffset)),
-      ownSequence: Math.max(
-        ...answers.map(({ marks }) => (marks.writer === writer ? marks.ownSequence : 0)),
-      ),
-    };
-    const late = answers.filter((it) => it.rank < Infinity && it.known.loading.completeAtMs);
-    if (head.rank === Infinity) for (const it of late) it.known = { ...it.known, isLate: true };
-    this.#keepAccepted(store, late);
-    for (const { rank, rows } of answers)
-      for (const [key, row] of rank < Infinity ? rows : [])
-        if (this.#isDisproved(row, rank, news)) changed.add(key);
-    answers.sort((one, other) => other.rank - one.rank);
-    changed.delete(SUMMARY_KEY);
-    for (const key of changed) store.confirm(key, this.#rowOf(answers, key));
-    changed.clear();
-    this.known = new Map([...this.all].map(([name, { known }]) => [name, known]));
+    return news;
   }
 
-  /** The store is about to drop the predictions of these writes, which would undo them in the late answers. */
-  #keepAccepted(store: RecordStore<unknown>, late: readonly Answer[]): void {
+  /** Adds the versions that turn out to be outdated. */
+  #confirm(store: RecordStore<unknown>, changed: Set<string>, outdated: CopiedRecord[]): void {
+    const answers = [...this.all.values()];
+    const { found } = this.searches;
+    let all: Proofs[] | undefined;
+    const proofs = (): Proofs[] =>
+      (all ??= [new Proofs(this.#topic, answers), ...found.map((it) => it.proofs)]);
+    const sources = { answers, found, proofs, liveRank: this.marks.lastOffset };
+    for (const key of new Set([...changed, ...this.#released])) {
+      if (key === SUMMARY_KEY) continue;
+      const version = this.#merged.rowOf(key, sources, (row) => outdated.push(row));
+      const before = version || !changed.has(key) ? undefined : store.confirmed(key);
+      // Answers that are only stored may have it, too.
+      if (before && proofs()[0]!.against(before, Number.MAX_VALUE) !== undefined)
+        outdated.push(before);
+      for (const it of version && !version.row ? answers : [])
+        if (it.rows.has(key)) it.known = { ...it.known, lacksRow: true };
+      if (version && !version.row) this.searches.onLacking(key);
+      store.confirm(key, version?.row);
+    }
+    this.#released.clear();
+  }
+
+  #report(outdated: readonly CopiedRecord[]): void {
+    const rows = outdated.flatMap(({ key, offset }) =>
+      offset < 0 ? [] : [[key!, offset] as const],
+    );
+    const { name: room, wants } = this.#room;
+    if (rows.length > 0) wants.send({ type: 'outdated', room, topic: this.#topic.name, rows });
+  }
+
+  /** Whether a query that is loading may show rows of this answer. */
+  #isAwaited({ known, rows }: Answer): boolean {
+    if (rows.size === 0) return false;
+    return [...this.all].some(([name, { users, known: other }]) => {
+      const isLoading = !isSettled(other) || this.searches.isSearching(name);
+      const isFirstLoad = users > 0 && other.loading.completeAtMs === undefined && isLoading;
+      return (
+        isFirstLoad && other.selection.limit > 0 && mayHaveRowsOf(other.selection, known.selection)
+      );
+    });
+  }
+
+  #closeParked(): void {
+    for (const name of this.#parked)
+      if (this.#parked.size > PARKED_MAX || !this.#isAwaited(this.all.get(name)!))
+        this.#close(name);
+  }
+
+  #close(name: string): void {
+    const answer = this.all.get(name)!;
+    answer.wanted.release();
+    this.all.delete(name);
+    this.#parked.delete(name);
+    for (const key of answer.rows.keys()) this.#released.add(key);
+    if (this.all.size === 0) this.#together.clear();
+  }
+
+  /** The store is about to drop the predictions of these writes, which would undo them in the late answers and the found rows. */
+  #keepAccepted(store: RecordStore<unknown>, late: readonly Answer[], changed: Set<string>): void {
     const rows: Records = new Map();
     for (const { written, write } of store.layers.scan({ before: this.marks.ownSequence + 1 }))
       for (const [key, row] of this.#room.mirror.refused.has(write.sequence) ? [] : written) {
         const before = rows.has(key) ? rows.get(key) : store.confirmed(key);
+        const { sequence, outcome } = write;
         rows.set(key, row);
-        this.#changed.add(key);
+        changed.add(key);
         for (const answer of late) {
           const { selection } = answer.known;
           const isIn = (it: typeof row): boolean =>
-            isWithin(selection.ranges, this.#placeIn(selection, it));
-          if (answer.marks.ownSequence < write.sequence)
-            answer.patch(key, row, isIn(before), isIn(row));
+            isWithin(selection.ranges, placeOf(this.#topic, selection, it));
+          if (answer.marks.ownSequence < sequence) answer.patch(key, row, isIn(before), isIn(row));
         }
+        const rank = outcome?.state === 'sent' ? outcome.offset : this.marks.lastOffset;
+        this.searches.patch(key, { row, rank, ownSequence: sequence });
       }
   }
 
-  #tableOf({ table }: Selection): AnyTopic {
-    return this.#topic.tables?.get(table) ?? this.#topic;
-  }
-
-  #placeIn(selection: Selection, row: CopiedRecord | undefined): string | undefined {
-    return row && placeIn(this.#tableOf(selection), selection, row.key!, row);
-  }
-
-  #isForeign({ known: { selection, last }, rows, places }: Answer): boolean {
-    // A stored answer that is borrowed may be of a table that this page does not describe.
-    const isDescribed = !selection.table || this.#topic.tables?.has(selection.table);
-    if (selection.indexing !== 'output' || !isDescribed) return false;
+  #isForeign({ known: { selection, last }, rows, places, marks }: Answer): boolean {
+    if (selection.indexing !== 'output') return false;
     const ranges = rangesUpTo(selection, last);
     return [...rows.values()].some((row) => {
-      // The summary and pending rows have no offset.
-      if (row.offset < 0 || isNewer(this.#tableOf(selection), row)) return false;
-      if (!places.has(row)) places.set(row, this.#placeIn(selection, row));
+      // A later version from the device may well lie elsewhere.
+      if (row.offset > marks.lastOffset || !hasPlace(this.#topic, selection, row)) return false;
+      if (!places.has(row)) places.set(row, placeOf(this.#topic, selection, row));
       return !isWithin(ranges, places.get(row));
-    });
-  }
-
-  /** From the latest answer that has it, unless a later one would have to have it, too. */
-  #rowOf(answers: readonly Answer[], key: string): CopiedRecord | undefined {
-    const holder = answers.find(({ rows }) => rows.has(key));
-    const row = holder?.rows.get(key);
-    if (!row || !this.#isDisproved(row, holder!.rank, answers)) return row;
-    for (const it of answers) if (it.rows.has(key)) it.known = { ...it.known, lacksRow: true };
-    return undefined;
-  }
-
-  /** Whether an answer of a higher rank knows all that is at the row's place. */
-  #isDisproved(row: CopiedRecord, ownRank: number, answers: readonly Answer[]): boolean {
-    let placedIn: Selection | undefined;
-    let place: string | undefined;
-    return answers.some(({ rank, known }) => {
-      const { selection } = known;
-      if (rank <= ownRank) return false;
-      if (!placedIn || !isSameIndex(placedIn, selection))
-        place = this.#placeIn((placedIn = selection), row);
-      return isWithin(coveredBy(known), place);
     });
   }
 }

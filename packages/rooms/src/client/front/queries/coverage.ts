@@ -1,5 +1,6 @@
 /** What the answers of the server prove: in which ranges of an index a page has every row. */
 import { ABOVE } from '../../../queries/index-key.ts';
+import { isSameIndex } from '../../../queries/overlap.ts';
 import type { IndexRange, Selection } from '../../../queries/selection.ts';
 import type { Summary } from '../../../queries/virtual-topic.ts';
 import type { Loading } from '../../api.ts';
@@ -22,12 +23,6 @@ export const isSettled = (answer: Known | undefined): boolean => {
   return isReady || (!completeAtMs && !!progress);
 };
 
-export const isSameIndex = ({ table, fields, indexing }: Selection, other: Selection): boolean =>
-  table === other.table &&
-  indexing === other.indexing &&
-  fields.length === other.fields.length &&
-  fields.every((field, at) => field === other.fields[at]);
-
 /** The ranges of a selection up to an index key, in its direction. Some may be empty. */
 export const rangesUpTo = (
   { ranges, isDescending }: Selection,
@@ -45,8 +40,8 @@ export const coveredBy = ({ selection, loading, last, isForeign }: Known): reado
     ? rangesUpTo(selection, last)
     : [];
 
-/** Whether the answers together have all rows of a selection, or those up to an index key. */
-export function covers(answers: Iterable<Known>, selection: Selection, last?: string): boolean {
+/** The parts of a selection's ranges in which the answers together have all rows. */
+export function coveredPartOf(answers: Iterable<Known>, selection: Selection): IndexRange[] {
   const held: IndexRange[] = [];
   for (const answer of answers) {
     const { table, fields } = answer.selection;
@@ -54,9 +49,23 @@ export function covers(answers: Iterable<Known>, selection: Selection, last?: st
     const isAll = fields.length === 0 && ranges[0]?.[0] === '' && ranges[0][1] === ABOVE;
     if (isAll || isSameIndex(answer.selection, selection)) held.push(...ranges);
   }
-  held.sort(([one], [other]) => (one < other ? -1 : 1));
+  const joined: [string, string][] = [];
+  for (const [from, to] of held.sort(([one], [other]) => (one < other ? -1 : 1))) {
+    const before = joined.at(-1);
+    if (before === undefined || before[1] < from) joined.push([from, to]);
+    else if (before[1] < to) before[1] = to;
+  }
+  return selection.ranges
+    .flatMap(([start, end]) =>
+      joined.map(([from, to]): IndexRange => [from > start ? from : start, to < end ? to : end]),
+    )
+    .filter(([from, to]) => from < to);
+}
+
+/** Whether the answers together have all rows of a selection, or those up to an index key. */
+export function covers(answers: Iterable<Known>, selection: Selection, last?: string): boolean {
+  const covered = coveredPartOf(answers, selection);
   return rangesUpTo(selection, last).every(
-    ([start, end]) =>
-      held.reduce((at, [from, to]) => (from <= at && at < to ? to : at), start) >= end,
+    ([start, end]) => start >= end || covered.some(([from, to]) => from <= start && end <= to),
   );
 }

@@ -4,8 +4,10 @@
  */
 import type { MaybePromise } from '@odradek/client/maybe-promise';
 import type { Table as Described } from '../../../queries/api.ts';
-import type { Selection } from '../../../queries/selection.ts';
+import { isSameIndex } from '../../../queries/overlap.ts';
+import { wholeTable, type Selection } from '../../../queries/selection.ts';
 import { tableOfKey } from '../../../queries/tables.ts';
+import { nameOf } from '../../../queries/virtual-topic.ts';
 import type { Loading, Room, RoomMessage } from '../../api.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import type { Below, Layer, Records } from '../../store/overlay.ts';
@@ -15,9 +17,12 @@ import type { FrontRoom } from '../room.ts';
 import { RowsStore } from '../rows.ts';
 import type { Wanted } from '../wants.ts';
 import { Answers } from './answers.ts';
-import { covers, isSameIndex, isSettled, type Known } from './coverage.ts';
+import { covers, isSettled, type Known } from './coverage.ts';
 import { LocalIndex } from './local-index.ts';
-import { StoredAnswers } from './stored-answers.ts';
+import { Proofs } from './proofs.ts';
+
+/** If the pending calls need more searches, one for each whole table serves the rest. */
+const SEARCHES_MAX = 64;
 
 export interface Reader {
   /** Takes the present rows. It returns a function that tells its listeners, if its snapshot has changed. */
@@ -26,20 +31,19 @@ export interface Reader {
 
 export class HeldRows extends RowsStore<unknown> implements Holdings {
   readonly answers: Answers;
-  readonly storedAnswers: StoredAnswers;
   readonly readers = new Set<Reader>();
   /** The answers that `table` has come from. */
   known: ReadonlyMap<string, Known> = new Map();
   #indexes: LocalIndex[] = [];
+  /** The searches for the rows that predictions lack, by name, each with its release. */
+  readonly #sought = new Map<string, () => void>();
   #isLacking = false;
-  #wasOnline = false;
   #refreshedFor: unknown;
   readonly #untold = new Map<Reader, () => void>();
 
-  constructor({ presence, front }: FrontRoom, topic: AnyTopic) {
+  constructor({ presence }: FrontRoom, topic: AnyTopic) {
     super(presence.room, topic);
     this.answers = new Answers(this.room, topic, () => this.invalidate());
-    this.storedAnswers = new StoredAnswers(this.room, front.storage, topic.name, this.answers);
   }
 
   get table(): Table {
@@ -49,7 +53,7 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
   /** For `predicted`. A prediction tells by itself what it lacks. */
   override readonly getLoading = (): Loading => ({
     isReady:
-      !this.storedAnswers.isSearching &&
+      ![...this.#sought.keys()].some((name) => this.answers.searches.isSearching(name)) &&
       [...this.answers.all.keys()].every((name) => isSettled(this.known.get(name))),
     error: undefined,
     completeAtMs: 1,
@@ -66,10 +70,25 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
     return !!this.store.confirmed(key);
   }
 
+  /** Whether the tab knows that one of these rows has changed or gone since an offset. */
+  hasLaterThan(rows: readonly CopiedRecord[], offset: number): boolean {
+    const later = [...this.answers.all.values()].filter(({ marks }) => marks.lastOffset > offset);
+    if (later.length === 0) return false;
+    const proofs = new Proofs(this.topic, later);
+    return rows.some((row) => {
+      const known = row.key ? this.store.confirmed(row.key) : undefined;
+      return known
+        ? known.offset > row.offset
+        : !!row.key && proofs.against(row, offset) !== undefined;
+    });
+  }
+
   need(selection: Selection, last?: string): boolean {
     if (covers(this.answers.known.values(), selection, last)) return true;
     this.#isLacking = true;
-    this.storedAnswers.borrowFor(selection);
+    const sought = this.#sought.size < SEARCHES_MAX ? selection : wholeTable(selection.table);
+    const name = nameOf(this.topic.name, sought);
+    if (!this.#sought.has(name)) this.#sought.set(name, this.answers.searches.use(sought));
     return false;
   }
 
@@ -120,15 +139,10 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
     const before = answers.known;
     answers.merge(this.store);
     const { known } = answers;
-    const all = [...answers.all.values()];
     this.marks = answers.marks;
-    const isOnline = this.room.status().connection === 'online';
-    // Only without a connection does a prediction look into the storage.
-    const isCut = this.#wasOnline && !isOnline;
-    this.#wasOnline = isOnline;
     if (
       this.#isLacking &&
-      (isCut || [...known].some(([name, it]) => it.loading !== before.get(name)?.loading))
+      [...known].some(([name, it]) => it.loading !== before.get(name)?.loading)
     ) {
       this.#isLacking = false;
       this.reruns++;
@@ -136,12 +150,7 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
     const report = super.prepare(true);
     return () => {
       report();
-      if (
-        this.room.status().connection === 'online' &&
-        !this.store.layers.size &&
-        all.every(({ rank, latest }) => rank === Infinity || latest?.failure)
-      )
-        this.storedAnswers.returnBorrowed();
+      if (this.store.layers.size === 0) this.#endSearches();
       this.known = known;
       return true;
     };
@@ -149,11 +158,16 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
 
   protected override clear(): void {
     super.clear();
-    this.storedAnswers.returnBorrowed();
+    this.#endSearches();
     this.known = new Map();
     this.#indexes = [];
     this.#refreshedFor = undefined;
     this.#untold.clear();
+  }
+
+  #endSearches(): void {
+    for (const release of this.#sought.values()) release();
+    this.#sought.clear();
   }
 }
 

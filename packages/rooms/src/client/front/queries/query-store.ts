@@ -4,6 +4,9 @@ import type { Query, QuerySnapshot } from './api.ts';
 import { covers, rangesUpTo, type Known } from './coverage.ts';
 import { SelectionStore } from './selection-store.ts';
 
+/** A window grows by at least this factor, so that a long scroll names each row only a few times. */
+const GROWTH = 1.25;
+
 export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implements Query<V> {
   /** The rows that it shows, and those that it follows. */
   #limit = this.selection.limit;
@@ -11,15 +14,19 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
   /** Set while the server's schema gives other values than this page's. */
   #byStoredValues: { readonly limit: number; readonly release: () => void } | undefined;
 
-  /** A larger window is another answer, which the server sends whole. So the windows double. It also takes a click's event. */
+  /** A larger window is another answer, for which the server only names the rows that the page has. It also takes a click's event. */
   readonly loadMore = (count?: number): void => {
     if (!this.held.readers.has(this)) return;
     const more = count! > 0 ? Math.ceil(count!) : this.selection.limit;
     const followed = this.#followed;
     this.#limit = Math.min(this.#limit + more, QUERY_ROWS_MAX);
-    while (this.#followed < this.#limit)
-      this.#followed = Math.min(2 * this.#followed, QUERY_ROWS_MAX);
-    if (this.#followed > followed) this.follow({ ...this.selection, limit: this.#followed });
+    if (this.#limit > followed) {
+      this.#followed = Math.min(
+        Math.max(this.#limit, Math.ceil(GROWTH * followed)),
+        QUERY_ROWS_MAX,
+      );
+      this.follow({ ...this.selection, limit: this.#followed });
+    }
     this.composedFor = null;
     this.held.changed();
   };

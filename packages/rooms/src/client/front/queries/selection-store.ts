@@ -10,7 +10,22 @@ import { NOT_READY } from '../loading.ts';
 import { decodeOrSkip, type AnyTopic } from '../messages.ts';
 import { covers, type Known } from './coverage.ts';
 import { heldRowsOf, type HeldRows, type Reader } from './held-rows.ts';
-import { earlierNameOf } from './stored-answers.ts';
+
+/** An answer that a store follows. */
+interface Followed {
+  readonly name: string;
+  readonly selection: Selection;
+  readonly release: (isSuperseded?: boolean) => void;
+  /** Whether the server has brought it up to date during this use. */
+  wasServed?: boolean;
+  /** Set while the device is searched for it. */
+  endSearch?: (() => void) | undefined;
+}
+
+function endSearch(followed: Followed): void {
+  followed.endSearch?.();
+  followed.endSearch = undefined;
+}
 
 /** Shows a part of the rows that a tab has. */
 export abstract class SelectionStore<V, Snapshot extends Loading>
@@ -20,6 +35,8 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
   /** Preloaded rows, which the session need not fetch. */
   seed: Seed | undefined;
   readonly held: HeldRows;
+  /** The highest offset of an answer that it has shown, also in an earlier use. */
+  seenOffset = -1;
   protected readonly table: AnyTopic;
   protected readonly selection: Selection;
   protected shown: Snapshot;
@@ -27,11 +44,11 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
   protected composedFor: Known | undefined | null = null;
   readonly #empty: Snapshot;
   readonly #messages = new WeakMap<CopiedRecord, unknown>();
-  /** Of the answers that it follows. The smaller windows stay, because a reload begins with them. */
-  readonly #releases: (() => void)[] = [];
+  /** The largest first. The first window stays, because a reload begins with it. */
+  #followed: Followed[] = [];
   #releaseRows: (() => void) | undefined;
-  /** Of the same answers, the largest first. */
-  #names: string[] = [];
+  /** The rows of the tab from which `shown` has come while nobody has subscribed. */
+  #previewed: unknown;
   readonly #status: Room;
   /** Without fields it is the name of the table. */
   readonly #indexName: string;
@@ -59,25 +76,25 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     this.held.isPending(storedKeyOf(this.selection.table, key));
 
   refresh(): (() => void) | undefined {
-    const { known, answers, storedAnswers } = this.held;
+    const { known, answers } = this.held;
     const before = this.shown;
-    const own = known.get(this.#names[0]!);
+    const { name } = this.#followed[0]!;
+    const { latest, rank, marks } = answers.all.get(name)!;
+    const own = known.get(name);
     const { isReady, error, completeAtMs, progress } = own?.loading ?? NOT_READY;
     if (error instanceof RoomError && error.errorName === 'PageOutdated')
       this.room.outdated(error.reason, this.#indexName);
-    else if (answers.all.get(this.#names[0]!)?.rank === Infinity) this.room.served(this.#indexName);
+    else if (rank === Infinity) this.room.served(this.#indexName);
     const isAnswered = completeAtMs !== undefined;
+    this.seenOffset = Math.max(this.seenOffset, marks.lastOffset);
+    if (own && latest) this.#keepSearches(own, marks.lastOffset, rank === Infinity);
     const dependsOnOthers = isReady && !(isAnswered && before.isReady);
     if (!this.isTouched() && !dependsOnOthers && own === this.composedFor) return undefined;
     const content = this.compose(isAnswered ? own : this.#earlierAnswer());
     this.composedFor = content ? own : null;
     if (!content) return undefined;
-    const { latest, wasLive } = answers.all.get(this.#names[0]!)!;
-    // Other stored answers may be later than its own.
-    if (own && (isAnswered ? isReady && !wasLive && own.selection.limit : latest))
-      storedAnswers.borrowFor(own.selection);
     const next = {
-      isReady: before.isReady || (isReady && (wasLive || !storedAnswers.isSearching)),
+      isReady: before.isReady || (isReady && (isAnswered || !answers.searches.isSearching(name))),
       error,
       progress,
       completeAtMs: this.largestAnswer()?.loading.completeAtMs,
@@ -87,33 +104,60 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     return this.shown === before ? undefined : () => this.changed();
   }
 
+  /** Searches the device until the server has answered. A smaller window and its search end when the larger one has something. */
+  #keepSearches({ loading }: Known, lastOffset: number, isLive: boolean): void {
+    const { searches } = this.held.answers;
+    const [largest, ...smaller] = this.#followed as [Followed, ...Followed[]];
+    const { selection } = largest;
+    const isOnline = this.room.status().connection === 'online';
+    const isAnswered = loading.completeAtMs !== undefined;
+    const isServed = (largest.wasServed ||= isLive && isAnswered);
+    const isWindow = selection.limit > 0 && selection.limit < Infinity;
+    // Other stored answers may be later than its own.
+    const mayFind = isAnswered ? loading.isReady && selection.limit > 0 : isWindow || !isOnline;
+    if (isServed || (isOnline && loading.error)) endSearch(largest);
+    else if (mayFind)
+      largest.endSearch ??= searches.use(selection, isAnswered ? lastOffset : -Infinity);
+    const hasEnded = largest.endSearch === undefined || !searches.isSearching(largest.name);
+    if (hasEnded && loading.isReady) for (const it of smaller) endSearch(it);
+    for (const it of isServed ? this.#followed.splice(1, smaller.length - 1) : []) it.release(true);
+  }
+
   /** Whether its rows may have changed since the last `refresh`. */
   protected isTouched(): boolean {
     return true;
   }
 
   protected snapshot(): Snapshot {
-    this.held.refreshReaders();
+    const { held } = this;
+    held.refreshReaders();
+    if (this.#followed.length > 0 || this.#previewed === held.table) return this.shown;
+    // React renders before it subscribes, and a list must not be empty in between.
+    this.#previewed = held.table;
+    const hasRows = held.wanted !== undefined && this.#status.getSnapshot().state !== 'left';
+    const next = { ...this.#empty, ...(hasRows && this.compose(undefined)) };
+    for (const field in next)
+      if (next[field as keyof Snapshot] !== this.shown[field as keyof Snapshot]) this.shown = next;
     return this.shown;
   }
 
   /** Of those that the device has. */
   protected largestAnswer(): Known | undefined {
-    const known = this.#names.map((name) => this.held.known.get(name));
+    const known = this.#followed.map(({ name }) => this.held.known.get(name));
     return known.find((it) => it?.loading.completeAtMs !== undefined) ?? this.#earlierAnswer();
   }
 
   /** Offline, what an earlier release has stored for this query. If that may have other rows, it counts as late. */
   #earlierAnswer(): Known | undefined {
-    const { selection, table } = this;
-    if (selection.indexing === undefined) return undefined;
-    const earlier = this.held.known.get(earlierNameOf(splitName(table.name)[0], selection));
-    if (earlier?.loading.completeAtMs === undefined) return undefined;
+    const { selection, held } = this;
+    const first = this.#followed.at(-1);
+    const earlier = first && held.answers.searches.foundFor(first.name)?.earlier;
+    if (earlier === undefined) return undefined;
     const needsAllFields = comparisonsIn(selection).some(
       (it) => it.field === selection.fields.at(-1),
     );
     const isSame = selection.indexing === 'stored' && needsAllFields;
-    return { ...earlier, selection, isLate: !isSame || !!earlier.isLate };
+    return { ...earlier, selection, isLate: !isSame };
   }
 
   protected activate(): void {
@@ -124,9 +168,14 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
 
   protected deactivate(): void {
     this.held.readers.delete(this);
-    for (const release of this.#releases.splice(0)) release();
+    for (const it of this.#followed.splice(0)) {
+      endSearch(it);
+      it.release();
+    }
     this.#releaseRows!();
-    [this.shown, this.composedFor, this.#names] = [this.#empty, null, []];
+    this.shown = this.#empty;
+    this.composedFor = null;
+    this.#previewed = undefined;
     if (this.#status.getSnapshot().state === 'left') this.held.end();
   }
 
@@ -139,8 +188,12 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
   }
 
   protected follow(selection: Selection): void {
-    this.#names.unshift(nameOf(splitName(this.table.name)[0], selection));
-    this.#releases.unshift(this.held.answers.use(selection, this.seed));
+    const name = nameOf(splitName(this.table.name)[0], selection);
+    this.#followed.unshift({
+      name,
+      selection,
+      release: this.held.answers.use(selection, this.seed),
+    });
     this.seed = undefined;
   }
 

@@ -1,0 +1,101 @@
+/** The searches of the device that the queries and the predictions of one topic in one room need. */
+import { isWithin, type Selection } from '../../../queries/selection.ts';
+import { nameOf } from '../../../queries/virtual-topic.ts';
+import type { CopiedRecord } from '../../storage/format.ts';
+import type { RoomContext } from '../lazy-store.ts';
+import type { AnyTopic } from '../messages.ts';
+import type { Known } from './coverage.ts';
+import { placeOf, type Proofs } from './proofs.ts';
+import { Search, type Found, type FoundRow } from './search.ts';
+
+export class Searches {
+  readonly #room: RoomContext;
+  readonly #topic: AnyTopic;
+  readonly #released: Set<string>;
+  readonly #onChange: () => void;
+  /** By the name of their selection. */
+  readonly #all = new Map<string, Search>();
+  #newProofs: Proofs[] = [];
+
+  /** `released` gets the keys of each search that ends. */
+  constructor(room: RoomContext, topic: AnyTopic, released: Set<string>, onChange: () => void) {
+    this.#room = room;
+    this.#topic = topic;
+    this.#released = released;
+    this.#onChange = onChange;
+  }
+
+  get found(): Found[] {
+    return [...this.#all.values()].flatMap(({ found }) => found ?? []);
+  }
+
+  foundFor(name: string): Found | undefined {
+    return this.#all.get(name)?.found;
+  }
+
+  /** Without a name, it tells of any search. A session of an earlier release cannot search. */
+  isSearching(name?: string): boolean {
+    const searches = name === undefined ? [...this.#all.values()] : [this.#all.get(name)];
+    return this.#room.wants.version !== 1 && searches.some((it) => it && !it.found);
+  }
+
+  /** `after` is as in `Search`. The result ends this use. */
+  use(selection: Selection, after = -Infinity): () => void {
+    const name = nameOf(this.#topic.name, selection);
+    const search =
+      this.#all.get(name) ?? new Search(this.#room, this.#topic, selection, after, this.#onChange);
+    this.#all.set(name, search);
+    search.users++;
+    return () => {
+      if (--search.users > 0) return;
+      search.wanted.release();
+      this.#all.delete(name);
+      for (const key of search.found?.rows.keys() ?? []) this.#released.add(key);
+      if (search.found) this.#onChange();
+    };
+  }
+
+  /** Takes the results that have arrived, and adds their keys. Returns the stored rows that have turned out to be outdated. */
+  take(changed: Set<string>): CopiedRecord[] {
+    let outdated: CopiedRecord[] = [];
+    this.#newProofs = [];
+    for (const search of this.#all.values()) {
+      const { found, arrived } = search;
+      if (arrived === undefined) continue;
+      for (const key of found?.rows.keys() ?? []) this.#released.add(key);
+      for (const key of arrived.rows.keys()) changed.add(key);
+      outdated = outdated.concat(arrived.outdated);
+      this.#newProofs.push(arrived.proofs);
+      search.found = arrived;
+      search.arrived = undefined;
+    }
+    return outdated;
+  }
+
+  /** Of the results of the last `take`. */
+  newProofs(): readonly Proofs[] {
+    return this.#newProofs;
+  }
+
+  addKnownTo(known: Map<string, Known>): void {
+    for (const [name, { found }] of this.#all)
+      for (const [at, each] of (found?.known ?? []).entries()) known.set(`${at} ${name}`, each);
+  }
+
+  /** A later answer says that this row has changed, but not how. */
+  onLacking(key: string): void {
+    for (const search of this.#all.values())
+      if (search.found?.rows.get(key)?.row) search.found = { ...search.found, known: [] };
+  }
+
+  /** Keeps the prediction of an accepted write in the results that are older. */
+  patch(key: string, version: FoundRow): void {
+    for (const { selection, found } of this.#all.values()) {
+      const before = found?.rows.get(key);
+      const isConcerned = before
+        ? before.ownSequence < version.ownSequence
+        : isWithin(selection.ranges, placeOf(this.#topic, selection, version.row));
+      if (isConcerned) found?.rows.set(key, version);
+    }
+  }
+}

@@ -1,0 +1,226 @@
+/**
+ * Passes the stored rows of a table to the fronts whose queries the server has not answered. Only a front has the schema, so it
+ * picks the rows that it needs (front/queries/search.ts).
+ */
+import { messageOf } from '@odradek/client/client-errors';
+import { mayHaveRowsOf } from '../../queries/overlap.ts';
+import { SUMMARY_KEY, selectionIn } from '../../queries/virtual-topic.ts';
+import { STAMPED_MIN } from '../../records/room-record.ts';
+import type { SearchedCopy } from '../link.ts';
+import type { CopiedRecord } from '../storage/format.ts';
+import type { SharedRow } from '../storage/row-set-format.ts';
+import { Part, type Context, type Interest, type RoomState } from './part.ts';
+import type { Holder } from './row-set.ts';
+import type { StoredHead } from './stored-copy.ts';
+
+/** A server answers sooner than a device reads more than this. */
+const ONLINE_BYTES_MAX = 2 ** 20;
+/** While the page is online, a search is repeated within this time if a view may hide what it has found. */
+const REVIEW_MS = 1000;
+
+type Searcher = Interest<'search'>;
+
+interface Source {
+  readonly key: string;
+  readonly head: StoredHead;
+  readonly copy: SearchedCopy;
+  /** Set if its rows are to be read from the row set. */
+  readonly holder: Holder | undefined;
+  /** Set if the storage does not have them yet. */
+  readonly unsaved: readonly CopiedRecord[] | undefined;
+}
+
+/** What a searcher was last given. */
+interface Result {
+  readonly sources: readonly Source[];
+  /** Whether something was left out because the page was online. */
+  readonly isPartial: boolean;
+}
+
+export class RowSearch extends Part<'search'> {
+  readonly #topic: string;
+  readonly #due = new Set<Searcher>();
+  readonly #results = new WeakMap<Searcher, Result>();
+  #isRunning = false;
+
+  constructor(context: Context, room: RoomState, topic: string) {
+    super(context, room);
+    this.#topic = topic;
+  }
+
+  wanted(searcher: Searcher): void {
+    this.#due.add(searcher);
+    if (!this.#isRunning) void this.#run();
+  }
+
+  restart(): void {
+    for (const searcher of this.interests) {
+      const mayFindMore = this.#results.get(searcher)?.isPartial && !this.#isOnline;
+      if (mayFindMore || this.room.denial) this.wanted(searcher);
+    }
+    this.#reviewLater();
+  }
+
+  close(): void {
+    this.retry.clear();
+  }
+
+  get #isOnline(): boolean {
+    return this.context.server.status.connection === 'online';
+  }
+
+  /** Most queries have their own answers before the first review, and end their searches. */
+  #reviewLater(): void {
+    if (!this.#isOnline || this.interests.size === 0 || this.retry.isSet) return;
+    this.retry.set(REVIEW_MS, () => {
+      for (const searcher of this.#isOnline ? this.interests : [])
+        if (this.#results.get(searcher)?.sources.some((it) => this.#isWithdrawn(it)))
+          this.wanted(searcher);
+      this.#reviewLater();
+    });
+  }
+
+  /** Whether the rows that were found in a copy may no longer be shown. */
+  #isWithdrawn({ key, head }: Source): boolean {
+    const { heads, spare } = this.context.cache;
+    const hasChanged =
+      !heads.has(key) || (spare.has(key) && heads.get(key)!.digest !== head.digest);
+    return hasChanged || this.#mayBeHidden(key, head);
+  }
+
+  #mayBeHidden(key: string, { position }: StoredHead): boolean {
+    const hasView = (position?.timestampMs ?? 0) >= STAMPED_MIN;
+    return hasView && this.#isOnline && !this.context.cache.verified.has(key);
+  }
+
+  /** All who wait for the same table share one pass over it. */
+  async #run(): Promise<void> {
+    this.#isRunning = true;
+    await undefined;
+    for (const { want } of this.#due) {
+      const { table } = want.selection;
+      const searchers = [...this.#due].filter(
+        (it) => it.want.selection.table === table && !it.want.keys === !want.keys,
+      );
+      for (const searcher of searchers) this.#due.delete(searcher);
+      await this.#search(
+        table,
+        searchers.filter((it) => this.interests.has(it)),
+      );
+    }
+    this.#isRunning = false;
+    this.#reviewLater();
+  }
+
+  async #search(table: string, all: readonly Searcher[]): Promise<void> {
+    const { cache, outbox, report } = this.context;
+    const stored = this.room.denial ? [] : this.#sourcesOf(table, all);
+    const sources = stored.filter(({ key, head }) => !this.#mayBeHidden(key, head));
+    const copies = sources.map(({ copy }) => copy);
+    const setBytes = cache.sets.of(this.room.name, this.#topic)?.bytes ?? 0;
+    const isLarge = sources.reduce((sum, it) => sum + it.head.bytes, setBytes) > ONLINE_BYTES_MAX;
+    const searchers = all.filter((searcher) => {
+      const isShown = !!this.#results.get(searcher)?.sources.length;
+      const isTooSlow = this.#isOnline && isLarge && !searcher.want.keys && !isShown;
+      const isUseful = !isTooSlow && sources.some((it) => mayAddTo(searcher, it));
+      const isPartial = isTooSlow || sources.length < stored.length;
+      this.#results.set(searcher, { sources: isUseful ? sources : [], isPartial });
+      searcher.tell({ type: 'begin', writer: outbox.writer, copies: isUseful ? copies : [] });
+      if (!isUseful) searcher.tell({ type: 'end', torn: [] });
+      return isUseful;
+    });
+    if (searchers.length === 0) return;
+    let torn = sources;
+    try {
+      await this.#read(table, sources, searchers);
+      torn = sources.filter((it) => this.#isTorn(it));
+    } catch (error) {
+      const reason = `the stored rows of ${this.#topic} cannot be read: ${messageOf(error)}`;
+      if (this.interests.size > 0) report({ errorName: 'StorageFailed', reason }, this.room.name);
+    }
+    for (const searcher of searchers) {
+      // The room may have been denied meanwhile.
+      if (this.room.denial) this.#due.add(searcher);
+      else searcher.tell({ type: 'end', torn: torn.map(({ copy }) => copy.id) });
+    }
+  }
+
+  #sourcesOf(table: string, searchers: readonly Searcher[]): Source[] {
+    const { cache } = this.context;
+    const sources: Source[] = [];
+    for (const [key, listed] of cache.heads) {
+      const { kind, room, topic: name } = listed;
+      const isOfTopic = name === this.#topic || name.startsWith(`${this.#topic}?[`);
+      if (kind !== 'rows' || room !== this.room.name || !isOfTopic) continue;
+      const holder = cache.sets.shares.get(key)?.holder;
+      const selection = holder?.selection ?? selectionIn(name);
+      const isAskedFor =
+        selection.limit > 0 || searchers.some((it) => it.want.earlierName === name);
+      const { position, ownSequence = 0, completeAtMs } = listed;
+      if (selection.table !== table || !isAskedFor || completeAtMs === undefined) continue;
+      const unsaved = cache.unsavedCopy(key)?.records.scan();
+      const id = holder && !unsaved ? holder.id : -1 - sources.length;
+      const copy = {
+        id,
+        name,
+        selection,
+        offset: position?.offset ?? -1,
+        ownSequence,
+        completeAtMs,
+      };
+      sources.push({ key, head: listed, copy, unsaved, holder: unsaved ? undefined : holder });
+    }
+    return sources;
+  }
+
+  async #read(
+    table: string,
+    sources: readonly Source[],
+    searchers: readonly Searcher[],
+  ): Promise<void> {
+    const { cache } = this.context;
+    const keys = searchers[0]!.want.keys && [...new Set(searchers.flatMap((it) => it.want.keys!))];
+    const pass = (rows: readonly SharedRow[]): boolean => {
+      for (const searcher of searchers) {
+        const wanted = searcher.want.keys && new Set([SUMMARY_KEY, ...searcher.want.keys]);
+        const own = wanted ? rows.filter(({ key }) => wanted.has(key)) : rows;
+        if (own.length > 0 && this.interests.has(searcher))
+          searcher.tell({ type: 'rows', rows: own });
+      }
+      return searchers.some((it) => this.interests.has(it));
+    };
+    const shared = sources.filter(({ holder }) => holder);
+    pass(shared.flatMap(({ holder, copy }) => asShared([holder!.stored?.state.summary], copy)));
+    for (const { key, copy, holder, unsaved } of sources) {
+      if (holder) continue;
+      const rows = unsaved ?? (await cache.readOwnRows(key, keys && [SUMMARY_KEY, ...keys]));
+      if (!pass(asShared(rows, copy))) return;
+    }
+    const set = shared.length > 0 ? cache.sets.of(this.room.name, this.#topic) : undefined;
+    if (set && keys) pass(await set.get(keys));
+    else await set?.scan(table, pass);
+  }
+
+  #isTorn({ key, head, holder, unsaved }: Source): boolean {
+    const { heads, sets } = this.context.cache;
+    if (unsaved) return false;
+    const isFolding = holder !== undefined && head.draft !== undefined && !head.draft.load;
+    const now = heads.get(key);
+    const isSame = now && now.digest === head.digest && sets.shares.get(key)?.holder === holder;
+    return isFolding || !isSame;
+  }
+}
+
+/** The rows of a mixed copy may lie anywhere by now. */
+const mayAddTo = ({ want }: Searcher, { copy, holder }: Source): boolean =>
+  copy.name === want.earlierName ||
+  !!holder?.stored?.isMixed ||
+  (copy.offset > want.after && mayHaveRowsOf(want.selection, copy.selection));
+
+const asShared = (
+  rows: readonly (CopiedRecord | undefined)[],
+  { id, offset, ownSequence }: SearchedCopy,
+): SharedRow[] =>
+  rows.flatMap((row) =>
+    row ? { key: row.key!, row, holders: [id], connection: 0, offset, ownSequence } : [],
+  );

@@ -1,0 +1,262 @@
+/** Tests that a device keeps each row once, finds all of them, and never brings back an older version. */
+import { count, defineApp, keepOffline, mutation } from '@odradek/rooms/strict';
+import { preloadedQuery, query, topic } from '@odradek/rooms/strict';
+import type { Connection } from '@odradek/ports';
+import type { SessionOptions } from '@odradek/rooms/client';
+import { describe, expect, it } from 'vitest';
+import { ClientPage, watched } from '../testing/client-page.ts';
+import { problemsOfRowSets, storedCopies, storedRecords } from '../testing/stored-rows.ts';
+import { numbers } from '../testing/test-app.ts';
+import { startBoard } from '../testing/test-board.ts';
+
+const name = 'team/1';
+const jobs = topic<{ n: number; text?: string }>('jobs', { keep: 'latest', indexes: { n: ['n'] } });
+const numberOf = mutation('numberOf', {
+  topic: jobs,
+  args: 'json',
+  run: async (tx, key) => (await tx.get(key as string))?.n,
+});
+const between = (gte: number, lt: number, limit = 1000) => ({
+  index: 'n',
+  where: { n: { gte, lt } },
+  limit,
+});
+const keysOf = ({ rows }: { rows: readonly { id: string }[] }) => rows.map(({ id }) => id).join();
+
+async function start(rows = 40, options: Partial<SessionOptions> = {}, text = '') {
+  const hidden = new Set<string>();
+  const world = await startBoard(
+    defineApp({
+      topics: { jobs },
+      authenticate: () => ({ id: 'ann' }),
+      rooms: {
+        'team/:id': { read: () => true, write: { jobs: () => true }, mutations: [numberOf] },
+        secret: {
+          read: () => true,
+          view: { jobs: (_, { key }) => !hidden.has(key) },
+        },
+      },
+    }),
+  );
+  const server = world.servers[0]!.server!;
+  const set = (key: string, n: number | null, room = name) =>
+    server.room(room).publish(jobs, { key, value: n === null ? null : { n, text } });
+  await world.result(Promise.all(numbers(rows).map((_, n) => set(`k${n}`, n))));
+  const page = new ClientPage(world, 'ann');
+  const connections: Connection[] = [];
+  page.onConnection = (connection) => void connections.push(connection);
+  await page.lead(options);
+  const device = {
+    connections,
+    world,
+    page,
+    hidden,
+    server,
+    room: page.front().room(name),
+    set: (...args: Parameters<typeof set>) => world.result(set(...args)),
+    async open(options: object) {
+      const shown = watched(query(device.room, jobs, options));
+      await world.until(() => shown().isReady);
+      return shown;
+    },
+    /** Leaves the answers on the device, and not in the tab. */
+    async store(...all: object[]) {
+      for (const it of all) (await device.open(it)).stop();
+      await world.wait(3000);
+    },
+    async reload(isOffline = true, room = name) {
+      device.room.leave();
+      page.crash();
+      page.setOffline(isOffline);
+      await page.lead(options);
+      device.room = page.front().room(room);
+    },
+    async storedKeys() {
+      expect(await problemsOfRowSets(page.storage)).toEqual([]);
+      return (await storedRecords(page.storage)).flatMap(({ key }) => key || []);
+    },
+  };
+  return device;
+}
+
+describe('a device', () => {
+  it('stores a row once for all queries and for all rows of the topic', async () => {
+    const device = await start(10);
+    const all = watched(keepOffline(device.room, jobs));
+    await device.world.until(() => all().completeAtMs !== undefined);
+    await device.store(between(0, 6), between(3, 9), { key: 'k4' });
+    await device.set('k4', 5);
+    await device.world.wait(100);
+    expect((await device.storedKeys()).sort()).toEqual(numbers(10).map((_, n) => `k${n}`));
+    await device.reload();
+    const rows = watched(device.room.rows(jobs));
+    await device.world.until(() => rows().isReady);
+    expect([rows().rows.size, rows().rows.get('k4')!.value.n]).toEqual([10, 5]);
+  });
+
+  it('finds the rows of any number of stored answers offline', async () => {
+    const device = await start();
+    await device.store(...numbers(20).map((_, n) => between(2 * n, 2 * n + 2)));
+    await device.reload();
+    expect(keysOf((await device.open({ key: 'k1' }))())).toBe('k1');
+    expect((await device.open(between(0, 40)))()).toMatchObject({
+      rows: { length: 40 },
+      isComplete: true,
+    });
+    expect((await device.open(between(0, 41)))().isComplete).toBe(false);
+    const total = watched(count(device.room, jobs, between(5, 35)));
+    await device.world.until(() => total().isReady);
+    expect(total()).toMatchObject({ count: 30, isComplete: true });
+  });
+
+  it('predicts a call from a stored row, without any store', async () => {
+    const device = await start();
+    await device.store({ key: 'k7' });
+    await device.reload();
+    const call = await device.world.result(device.room.mutate(numberOf, 'k7'));
+    expect(await device.world.result(call.predicted())).toEqual({ state: 'accepted', value: 7 });
+  });
+
+  it('evicts the rows that only the least recently used answers hold', async () => {
+    const device = await start(40, { copyBytes: 75_000 }, 'x'.repeat(2000));
+    for (const it of [between(0, 15), between(10, 20), between(20, 30)]) await device.store(it);
+    expect((await device.storedKeys()).sort()).toEqual(numbers(20).map((_, n) => `k${10 + n}`));
+  });
+
+  it('keeps a row that a window pushes out, and not one that is deleted', async () => {
+    const device = await start();
+    await device.store(between(0, 5));
+    const first = await device.open(between(-9, 9, 3));
+    await device.set('k0', null);
+    for (const n of [-1, -2, -3]) await device.set(`new${n}`, n);
+    await device.world.until(() => keysOf(first()) === 'new-3,new-2,new-1');
+    await device.world.wait(100);
+    await device.reload();
+    const stored = await device.open(between(0, 5));
+    expect([...new Set(stored.all.map(keysOf))].filter(Boolean)).toEqual(['k1,k2,k3,k4']);
+    expect(stored().isComplete).toBe(false);
+  });
+
+  it('drops the whole set if an earlier version has evicted a part of it', async () => {
+    const device = await start();
+    await device.store(between(0, 5), between(3, 9));
+    await device.page.storage.transact('strict', async (transaction) => {
+      transaction.delete('copies', `holder 1|${name}|jobs`);
+      transaction.clear(`records|holder 1|${name}|jobs`);
+    });
+    await device.reload();
+    expect((await device.open(between(3, 9)))()).toMatchObject({ rows: [], isComplete: false });
+    expect(await device.storedKeys()).toEqual([]);
+  });
+
+  it('has whole answers and a sound set after a crash behind any transaction', async () => {
+    const device = await start(700);
+    const { world, page } = device;
+    const { transact } = page.storage;
+    let left = 0;
+    page.storage.transact = (mode, work) =>
+      mode !== 'read' && left-- <= 0 ? new Promise(() => {}) : transact(mode, work);
+    const lengths = new Set<number>();
+    for (let allowed = 3; !lengths.has(700); allowed += 2) {
+      left = Infinity;
+      await device.reload(false);
+      left = allowed;
+      const list = query(device.room, jobs, between(0, 700, 600));
+      const shown = watched(list);
+      await world.until(() => shown().isComplete);
+      list.loadMore(10);
+      await world.until(() => shown().rows.length === 610);
+      await world.wait(100);
+      left = Infinity;
+      await device.reload();
+      const { rows, isComplete } = (await device.open(between(0, 700)))();
+      expect(await problemsOfRowSets(page.storage)).toEqual([]);
+      expect(isComplete).toBe(rows.length === 700);
+      lengths.add(rows.length);
+    }
+    expect([...lengths]).toEqual([0, 600, 700]);
+  });
+
+  it('shows no stored row online that a view may hide by now', async () => {
+    const device = await start(0);
+    for (const n of [0, 1]) await device.set(`k${n}`, n, 'secret');
+    await device.reload(false, 'secret');
+    await device.store(between(0, 2));
+    device.hidden.add('k0');
+    await device.world.result(device.server.recheck());
+    await device.world.wait(100);
+    const other = await device.open(between(0, 3));
+    expect([...new Set(other.all.map(keysOf))].filter(Boolean)).toEqual(['k1']);
+  });
+});
+
+describe('a new query', () => {
+  it('has the rows of the tab in its first render, and keeps them while the server is slow', async () => {
+    const device = await start();
+    const { world, page, room } = device;
+    const before = await device.open({ key: { in: ['k1', 'k2'] } });
+    const store = query(room, jobs, { key: { in: ['k1', 'k2', 'k3'] } });
+    expect(store.getSnapshot()).toMatchObject({ isReady: false, isComplete: false });
+    expect(store.getSnapshot()).toBe(store.getSnapshot());
+    expect(keysOf(store.getSnapshot())).toBe('k1,k2');
+    const connection = device.connections.at(-1)!;
+    const send = connection.send.bind(connection);
+    const held: Parameters<typeof send>[0][] = [];
+    connection.send = (chunks) => held.push(chunks) > 0;
+    const after = watched(store);
+    before.stop();
+    await world.wait(3000);
+    connection.send = send;
+    for (const chunks of held) send(chunks);
+    expect([keysOf(after()), page.sent.some(({ type }) => type === 'cancel')]).toEqual([
+      'k1,k2',
+      false,
+    ]);
+    await world.until(() => after().isComplete && page.sent.at(-1)!.type === 'cancel');
+    expect(after.all.map(keysOf).filter((it) => it !== 'k1,k2')).toEqual(['k1,k2,k3']);
+  });
+
+  it('shows stored rows before the server answers', async () => {
+    const device = await start();
+    await device.store(between(0, 3));
+    const shown = await device.open(between(1, 5));
+    expect([...new Set(shown.all.map(keysOf))].filter(Boolean)).toEqual(['k1,k2', 'k1,k2,k3,k4']);
+  });
+
+  it('does not begin with preloaded rows that are older than those of the tab', async () => {
+    const device = await start();
+    const options = between(0, 3);
+    const preload = () =>
+      device.world.result(
+        device.server.room(name).preload(jobs, { user: { id: 'ann' }, query: options }),
+      );
+    const old = await preload();
+    const other = await device.open(between(0, 9));
+    await device.set('k1', null);
+    await device.world.until(() => !keysOf(other()).includes('k1'));
+    const shown = preloadedQuery(device.room, jobs, old, options);
+    expect(keysOf(shown.getSnapshot())).toBe('k0,k2');
+  });
+});
+
+it('follows and stores only the first and the largest window of a long scroll', async () => {
+  const device = await start();
+  const { world, page } = device;
+  const list = query(device.room, jobs, between(0, 99, 5));
+  const shown = await device.open(between(0, 99, 5));
+  for (let length = 10; length <= 35; length += 5) {
+    list.loadMore();
+    await world.until(() => shown().rows.length === length && shown().isComplete);
+  }
+  await world.wait(100);
+  const names = (await storedCopies(page.storage)).map((it) => it.topic);
+  expect(names.filter((it) => it.includes('?['))).toHaveLength(2);
+  const lengths = shown.all.map(({ rows }) => rows.length);
+  expect(lengths).toEqual(lengths.toSorted((one, other) => one - other));
+  await device.reload();
+  await device.open(between(0, 99, 5));
+  const again = query(device.room, jobs, between(0, 99, 5));
+  again.loadMore(30);
+  await world.until(() => again.getSnapshot().rows.length === 35);
+  expect(again.getSnapshot().isComplete).toBe(true);
+});
