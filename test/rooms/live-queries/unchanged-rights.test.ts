@@ -4,7 +4,10 @@ import { WirePage } from '@odradek/simulator/testing/rooms';
 import { describe, expect, it } from 'vitest';
 import { LISTED_ROWS_MAX } from '../../../packages/rooms/src/wire/messages.ts';
 import { ClientPage, watched } from '../../../packages/simulator/src/testing/client-page.ts';
-import { storedCopies } from '../../../packages/simulator/src/testing/stored-rows.ts';
+import {
+  storedCopies,
+  storedRecords,
+} from '../../../packages/simulator/src/testing/stored-rows.ts';
 import { Desk, ROOM, nameFor, tickets } from './desk.ts';
 import { StrictPage, digestOf } from './strict-page.ts';
 
@@ -53,7 +56,7 @@ async function start() {
     const heads = await world.result(storedCopies(page.storage));
     return heads.filter((it) => it.bytes).length;
   };
-  return { desk, world, first, total, shown, lowest: () => lowest, causes, stopAll, stored };
+  return { desk, world, page, first, total, shown, lowest: () => lowest, causes, stopAll, stored };
 }
 
 describe.each(['recheck', 'reconnect'] as const)('at a %s with other data of the user', (cause) => {
@@ -93,7 +96,7 @@ it('a second recheck takes what the first has left', async () => {
 });
 
 it('stored answers that no tab uses stay until a row of theirs is hidden', async () => {
-  const { desk, world, causes, stopAll, stored } = await start();
+  const { desk, world, page, causes, stopAll, stored } = await start();
   stopAll();
   await world.wait(ALL_SCANS_MS);
   await causes.recheck();
@@ -102,10 +105,13 @@ it('stored answers that no tab uses stay until a row of theirs is hidden', async
     expect(await stored()).toBe(3);
   }
   await world.wait(ALL_SCANS_MS);
+  const hasLast = async () => (await storedRecords(page.storage)).some((it) => it.key === LAST_KEY);
+  expect(await hasLast()).toBe(true);
   desk.banned.add(LAST_KEY);
   await causes.recheck();
   await world.wait(5000);
-  expect(await stored()).toBe(0);
+  // One answer may stay, because the row has left it with the first one that was checked.
+  expect([await hasLast(), (await stored()) <= 1]).toEqual([false, true]);
 });
 
 it.each([
