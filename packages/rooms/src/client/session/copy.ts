@@ -12,7 +12,7 @@ import type { Follow } from './early-requests.ts';
 import { Part, failureOf, recordsOf } from './part.ts';
 import type { Context, Interest, RoomState } from './part.ts';
 import type { Answer, OpenRequest } from './server-link.ts';
-import type { StoredCopy } from './stored-copy.ts';
+import type { Records, StoredCopy } from './stored-copy.ts';
 
 export type CopyKind = 'events' | 'rows';
 
@@ -78,6 +78,8 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   protected abstract last(): number | undefined;
   protected abstract caughtUp(live: MessageOf<FromServer, 'live'>): void;
   protected abstract viewOf(interest: Interest<K>): ViewState;
+  /** The rows to which the server may refer in the records of other copies. */
+  protected rowsToLend?(): Records;
 
   /** Whether an empty copy means an empty room. */
   protected get isKnown(): boolean {
@@ -192,8 +194,10 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       this.phase = 'replacing';
       for (const interest of this.interests) this.stale.add(interest);
     }
-    this.#following = server.request(this.nextFollow(differs)!, (answer, body) =>
-      this.receive(answer, body),
+    this.#following = server.request(
+      this.nextFollow(differs)!,
+      (answer, body) => this.receive(answer, body),
+      this.rowsToLend?.bind(this),
     );
   }
 
@@ -217,10 +221,11 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     if (!isContinued) this.stored.hasOlder = seed.hasOlder;
   }
 
-  protected receive(answer: Answer, body: Uint8Array): void {
+  /** `resolved` has the records of the body, with rows in place of references. */
+  protected receive(answer: Answer, body: Uint8Array, resolved?: CopiedRecord[]): void {
     const { clock, outbox } = this.context;
     if (answer.type === 'records') {
-      const records = recordsOf(answer, body);
+      const records = resolved ?? recordsOf(answer, body);
       if (records.some((it) => (it.key && it.value === null) || targetOf(it)))
         outbox.onTakenBack(this.#lane);
       this.stage(records, answer.total);
