@@ -1,6 +1,6 @@
 /** Follows queries by the protocol. Unlike a session it repairs only what it may have to, and notes all else as a fault. */
 import { digestTimeOf, toggleRow, type Position, type RoomRecord } from '@odradek/rooms/records';
-import { decodeRecords, type FromServer } from '@odradek/rooms/wire';
+import { decodeRecords, lenderIdOf, refersTo, type FromServer } from '@odradek/rooms/wire';
 import { WirePage } from '@odradek/simulator/testing/rooms';
 import { expect } from 'vitest';
 import { keyInTable } from '../../../packages/rooms/src/queries/tables.ts';
@@ -44,6 +44,12 @@ export class StrictPage {
   /** Called when the head has moved. */
   onMoment: () => void = () => {};
   readonly #desk: Desk;
+  /** The rows of each request of this connection, also after its `cancel`. */
+  readonly #lent = new Map<number, Map<string, RoomRecord>>();
+  /** The requests that lacked a row to which the server has referred. */
+  readonly #lacking = new Set<number>();
+  /** The requests that may lack one: the server took a wrong copy to be right, or they had such a miss themselves. */
+  readonly #excused = new Set<number>();
 
   static async open(desk: Desk, user: string, ...questions: Question[]): Promise<StrictPage> {
     const page = new StrictPage(desk, user);
@@ -65,6 +71,7 @@ export class StrictPage {
 
   async connect(): Promise<void> {
     this.wire = await WirePage.open(this.#desk.world, this.user);
+    for (const each of [this.#lent, this.#lacking, this.#excused]) each.clear();
     this.wire.onFrame = (message, body) => this.#receive(message, body);
     this.wire.send({ type: 'join', room: ROOM });
     for (const copy of this.copies) this.#follow(copy, false);
@@ -89,6 +96,8 @@ export class StrictPage {
       frames = this.frames.length;
       await world.until(() => this.faults.length > 0 || this.copies.every(({ isLive }) => isLive));
     }
+    for (const id of this.#lacking)
+      if (!this.#excused.has(id)) this.faults.push(`a reference to a row that ${id} lacks`);
     expect([this.faults, world.violation]).toEqual([[], undefined]);
     for (const { question, shown } of this.copies.slice(1))
       expect([question, shown]).toEqual([question, this.#desk.answer(question!, this.user)]);
@@ -105,16 +114,40 @@ export class StrictPage {
       after: copy.position,
       changes: true,
       views: true,
+      references: true,
       differs,
     });
+    copy.draft = new Map(copy.draft);
+    this.#lent.set(copy.id, copy.draft);
+  }
+
+  #followAgain(copy: Copy, differs: boolean): void {
+    this.#excused.add(copy.id);
+    this.wire.send({ type: 'cancel', id: copy.id });
+    this.#follow(copy, differs);
+  }
+
+  #resolve(record: RoomRecord): RoomRecord | undefined {
+    const id = lenderIdOf(record);
+    if (id === undefined) return record;
+    const row = this.#lent.get(id)?.get(record.key!);
+    if (row && refersTo(record, row)) return row;
+    this.#lacking.add(id);
+    return undefined;
   }
 
   #receive(message: FromServer, body: Uint8Array): void {
     if (message.type !== 'ping') this.frames.push(message);
     const copy = this.copies.find(({ id }) => 'id' in message && message.id === id);
-    if (copy === undefined) return;
+    const records = decodeRecords(body).map((record) => this.#resolve(record));
+    if (copy === undefined || !records.every((it) => it !== undefined)) {
+      const lent = 'id' in message ? this.#lent.get(message.id) : undefined;
+      if (copy) this.#followAgain(copy, false);
+      for (const row of records) if (row?.value) lent?.set(row.key!, row);
+      return;
+    }
     const { id, draft } = copy;
-    for (const record of decodeRecords(body)) {
+    for (const record of records) {
       const { key, value, offset, timestampMs } = record;
       if (key === null || offset > (copy.position?.offset ?? -1))
         copy.position = { offset, timestampMs };
@@ -134,7 +167,10 @@ export class StrictPage {
           if (message.bounds.findIndex((bound) => offset < bound) % 2 === 1) draft.delete(key);
         return;
       case 'reset':
-        if (!message.compares) [copy.draft, copy.position] = [new Map(), undefined];
+        if (!message.compares) {
+          draft.clear();
+          copy.position = undefined;
+        }
         return void (copy.isLive = false);
       case 'behind':
         return void (copy.isLive = false);
@@ -142,8 +178,7 @@ export class StrictPage {
         if (message.digest === digestOf(draft.values())) return this.#commit(copy);
         if (!message.compares)
           this.faults.push(`a wrong digest of ${JSON.stringify(copy.question)}`);
-        this.wire.send({ type: 'cancel', id });
-        return this.#follow(copy, true);
+        return this.#followAgain(copy, true);
       case 'records':
         if (message.isPartial) return;
         if (!copy.isLive) this.faults.push('a change before `live`');

@@ -6,9 +6,11 @@ import type { SessionOptions } from '../client/session/session.ts';
 import { DRAFT } from '../client/session/stored-copy.ts';
 import { COPIES } from '../client/storage/format.ts';
 import type { RoomStorage } from '../client/storage/storage.ts';
+import type { RoomRecord } from '../records/room-record.ts';
 import { FrameReader } from '../wire/frames.ts';
 import type { FromPage, FromServer } from '../wire/messages.ts';
 import { decodeRecords } from '../wire/records.ts';
+import { lenderIdOf } from '../wire/references.ts';
 
 export interface Log {
   decision(words: string, fields?: object): void;
@@ -119,5 +121,11 @@ function contentOf(type: string, body: Uint8Array): object {
   if (type !== 'write' && type !== 'records') return { bytes: body.length || undefined };
   const records = decodeRecords(body);
   if (type === 'write') return { key: records[0]?.key, value: records[0]?.value };
-  return { records: records.map(({ offset, key, value }) => ({ offset, key, value })) };
+  return { records: records.map(describeRecord) };
+}
+
+function describeRecord(record: RoomRecord): object {
+  const { offset, key, value } = record;
+  const sameAsInRequest = lenderIdOf(record);
+  return sameAsInRequest === undefined ? { offset, key, value } : { key, sameAsInRequest };
 }

@@ -79,6 +79,9 @@ export type EarlyMessage =
    *
    * `topic` may name a query (queries/virtual-topic.ts). With `views`, the page's digests use `digestTimeOf`. With `lists`, it
    * answers `list`.
+   *
+   * If a request for rows names `references`, the server may refer to the rows of its copy in the `records` of the page's
+   * other requests for that topic and room (references.ts). If it is true, the request may also get such references.
    */
   | {
       type: 'follow';
@@ -91,6 +94,7 @@ export type EarlyMessage =
       differs?: boolean;
       views?: boolean;
       lists?: boolean;
+      references?: boolean;
       awayMs?: number;
     };
 
@@ -274,7 +278,8 @@ export type FromServer =
   /**
    * The body has the records. `own` has [offset, sequence] of those that this connection's writer has written. With
    * `isPartial`, they take effect together with the next `records` that lacks it, or with `live`. The rows then contain
-   * the effects of the writer's writes up to `ownSequence`, also if others have replaced those records.
+   * the effects of the writer's writes up to `ownSequence`, also if others have replaced those records. For a
+   * reference, `own` has the offset of the row that it stands for.
    */
   | {
       type: 'records';

@@ -3,12 +3,18 @@ import { LISTED_ROWS_MAX, type FromServer, type MessageOf } from '../../wire/mes
 import type { CopiedRecord } from '../storage/format.ts';
 import { Copy } from './copy.ts';
 import type { ViewState } from './copy.ts';
-import type { Answer } from './server-link.ts';
+import type { Follow } from './early-requests.ts';
+import type { Answer, Welcome } from './server-link.ts';
 import { positionOf } from './stored-copy.ts';
 import type { Load, Records, StoredCopy } from './stored-copy.ts';
 
 /** So often in a row the rows are fetched anew because their digest differs from the server's. */
 const REFETCHES_MAX = 2;
+/**
+ * After so many references that it could not resolve, a copy asks for whole rows until its connection ends. One such miss is
+ * normal: the server takes a resumed copy to be right until the page has compared its digest.
+ */
+const MISSES_MAX = 2;
 
 const toggled = (digest: number, row: CopiedRecord | undefined): number =>
   row ? toggleRow(digest, row.offset, digestTimeOf(row)) : digest;
@@ -18,6 +24,17 @@ const byOffset = (one: CopiedRecord, other: CopiedRecord): number => one.offset 
 /** All rows of a room. Records go into a draft, which outlives its connection, and then takes the rows' place. */
 export class RowCopy extends Copy<'rows'> {
   #refetches = 0;
+  /** The misses on the connection that has begun with `welcome`. */
+  #misses: { readonly welcome: Welcome | undefined; readonly count: number } | undefined;
+
+  override nextFollow(differs?: boolean): Follow | undefined {
+    const follow = super.nextFollow(differs);
+    return follow && { ...follow, references: this.#missCount < MISSES_MAX };
+  }
+
+  protected override rowsToLend(): Records {
+    return (this.stored.draft ?? this.stored).records;
+  }
 
   protected async read(): Promise<void> {
     await this.stored.readRows();
@@ -67,6 +84,7 @@ export class RowCopy extends Copy<'rows'> {
   }
 
   protected override receive(answer: Answer, body: Uint8Array): void {
+    if (answer.type === 'records') return this.#resolve(answer, body);
     if ('bounds' in answer) return this.#compare(answer);
     if (answer.type === 'list') return this.#list(answer);
     if (answer.type !== 'live') return super.receive(answer, body);
@@ -94,6 +112,25 @@ export class RowCopy extends Copy<'rows'> {
   protected viewOf(): ViewState {
     const first = () => ({ records: this.stored.records.scan().sort(byOffset), hasOlder: false });
     return { count: Infinity, isFilled: true, first };
+  }
+
+  get #missCount(): number {
+    const misses = this.#misses;
+    return misses && misses.welcome === this.context.server.welcome ? misses.count : 0;
+  }
+
+  /** The copy takes nothing of a frame with a miss, and so goes on as if its connection had been cut in front of it. */
+  #resolve(answer: MessageOf<FromServer, 'records'>, body: Uint8Array): void {
+    const { lentRows, welcome } = this.context.server;
+    const records = lentRows.resolve(answer, body);
+    if (records.every((it) => it !== undefined)) return super.receive(answer, body, records);
+    this.#misses = { welcome, count: this.#missCount + 1 };
+    if (this.#misses.count <= MISSES_MAX) this.restart();
+    else {
+      const reason = `the server refers to rows of ${this.name.topic} that the page lacks`;
+      this.fail({ errorName: 'Unavailable', reason });
+    }
+    lentRows.takeLate(answer, body);
   }
 
   #draft(): NonNullable<StoredCopy['draft']> {

@@ -8,12 +8,15 @@ import { HELLO_BYTES_MAX, PROTOCOL_VERSION } from '../../wire/messages.ts';
 import type { FromPage, FromServer, MessageOf, PublicUser } from '../../wire/messages.ts';
 import type { ConnectionStatus } from '../api.ts';
 import { newWriter } from '../storage/format.ts';
+import { OrderedMap } from '../store/ordered-map.ts';
 import { Timer, retryMs } from '../timer.ts';
 import { connectionMachine } from './connection.machine.ts';
 import type { ConnectionState } from './connection.machine.ts';
 import { claimEarly, retractionOf } from './early-requests.ts';
 import type { EarlyRequests, Guess } from './early-requests.ts';
+import { LentRows } from './lent-rows.ts';
 import { Liveness } from './liveness.ts';
+import type { Records } from './stored-copy.ts';
 
 export type Welcome = MessageOf<FromServer, 'welcome'>;
 export type Answer = Extract<FromServer, { id: number }>;
@@ -91,6 +94,7 @@ export class ServerLink {
   welcome: Welcome | undefined;
   /** Whether `credentials` has failed or hangs. */
   lacksToken = false;
+  readonly lentRows: LentRows;
   readonly #options: ServerLinkOptions;
   readonly #tokenTimer: Timer;
   readonly #timer: Timer;
@@ -114,6 +118,7 @@ export class ServerLink {
 
   constructor(options: ServerLinkOptions) {
     this.#options = options;
+    this.lentRows = new LentRows(options.clock);
     this.#tokenTimer = new Timer(options.clock);
     this.#timer = new Timer(options.clock);
   }
@@ -141,18 +146,24 @@ export class ServerLink {
     if (this.welcome && !claimEarly(this.#early, message)) this.#send(message, body);
   }
 
-  /** Only while the link is online. The request ends with the connection, without an answer. */
+  /**
+   * Only while the link is online. The request ends with the connection, without an answer. A `follow` that names `references`
+   * needs `rows`, which is as in `LentRows.open`.
+   */
   request(
     request: WithoutId<Request>,
     onAnswer: (answer: Answer, body: Uint8Array) => void,
+    rows?: () => Records,
   ): OpenRequest {
     const early = claimEarly(this.#early, request);
     const id = early?.id ?? ++this.#lastId;
     this.#requests.set(id, onAnswer);
+    if (rows && request.type === 'follow') this.lentRows.open(id, request, rows);
     if (!early) this.send({ ...request, id });
     return {
       id,
       cancel: () => {
+        this.lentRows.cancel(id);
         if (this.#requests.delete(id) && request.type !== 'check')
           this.send({ type: 'cancel', id });
       },
@@ -274,7 +285,8 @@ export class ServerLink {
     if (!('id' in message)) return this.#options.onMessage(message);
     const onAnswer = this.#requests.get(message.id);
     if (LAST_ANSWERS.has(message.type)) this.#requests.delete(message.id);
-    onAnswer?.(message, body);
+    if (onAnswer) onAnswer(message, body);
+    else if (message.type === 'records') this.lentRows.takeLate(message, body);
   }
 
   async #welcomed(attempt: Attempt, welcome: Welcome): Promise<void> {
@@ -300,6 +312,12 @@ export class ServerLink {
     this.#state.send('user.welcomed', { ...FIRST_STATUS, connection: 'online', transport });
     // These go first, because the others may need their places in the server's limits.
     attempt.unsent.unshift(...[...this.#early!.values()].map(retractionOf));
+    for (const guess of this.#early!.values()) {
+      // The server may have referred to the rows that it has sent for a wrong guess.
+      if (guess.type !== 'follow' || !guess.references) continue;
+      this.lentRows.open(guess.id, guess, () => new OrderedMap());
+      this.lentRows.cancel(guess.id);
+    }
     this.#early = undefined;
     flush(attempt);
     attempt.connection!.resume();
@@ -410,6 +428,7 @@ export class ServerLink {
     this.#timer.clear();
     this.#tokenTimer.clear();
     this.#requests.clear();
+    this.lentRows.clear();
     attempt?.liveness?.stop();
     if (attempt === undefined) return;
     if (how === 'close') flush(attempt);

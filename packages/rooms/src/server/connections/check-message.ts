@@ -68,6 +68,7 @@ const FIELDS: {
     differs: optional(boolean),
     views: optional(boolean),
     lists: optional(boolean),
+    references: optional(boolean),
     awayMs: optional(number),
   },
   digests: {

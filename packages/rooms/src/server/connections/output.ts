@@ -3,6 +3,7 @@ import { HEADROOM_BYTES, type Clock, type Connection } from '@odradek/ports';
 import { frameHead, headBytes, writeHead } from '../../wire/frames.ts';
 import type { FromServer } from '../../wire/messages.ts';
 import type { LogRecord } from '../log/log-record.ts';
+import type { SentRecord } from '../readers/recipient.ts';
 import { Later } from '../waiting.ts';
 
 const MESSAGE_BYTES_MAX = 64 * 1024;
@@ -85,14 +86,14 @@ export class Output {
     this.#add(undefined, 0, frames);
   }
 
-  sendRecord(id: number, record: LogRecord, isPartial?: true): void {
+  sendRecord(id: number, record: SentRecord, isPartial?: true): void {
     const { encoded } = record;
     const own =
       record.writer === this.writer ? [[record.offset, record.sequence] as const] : undefined;
     this.#add(this.#recordsHead(id, own, isPartial), encoded.length, encoded);
   }
 
-  sendRecords(id: number, records: readonly LogRecord[], isPartial?: true): void {
+  sendRecords(id: number, records: readonly SentRecord[], isPartial?: true): void {
     if (records.length === 0) return;
     let bodyBytes = 0;
     let own: (readonly [number, number])[] | undefined;

@@ -16,6 +16,7 @@ import { HiddenNotice } from '../readers/queries/hidden-notice.ts';
 import { LiveQuery } from '../readers/queries/live-query.ts';
 import { hasViews, queryIn, topicIn } from '../readers/queries/query-names.ts';
 import { RowForwarder } from '../readers/queries/row-forwarder.ts';
+import { SharedRows } from '../readers/queries/shared-rows.ts';
 import { NO_STAMP, isStamped, isSuspect, stampOf } from '../readers/queries/user-stamp.ts';
 
 const REQUESTS_PER_ROOM_MAX = 128;
@@ -122,8 +123,10 @@ export class PageReads implements ReadOwner {
     else if (request instanceof LiveQuery) request.takeList(isListed ? digests : undefined);
   }
 
-  onEnd(request: Request, { id, membership }: ReadParts): void {
+  onEnd(request: Request, parts: ReadParts): void {
+    const { id, membership } = parts;
     if (this.#requests.get(id) !== request) return;
+    SharedRows.find(parts)?.removeTable(request.asTableLender?.());
     this.#page.account.heldBytes -= costOf(request instanceof UnreadCount);
     this.#requests.delete(id);
     membership.requests.delete(id);
@@ -148,6 +151,7 @@ export class PageReads implements ReadOwner {
     this.#page.account.heldBytes += costOf(request instanceof UnreadCount);
     this.#requests.set(parts.id, request);
     parts.membership.requests.set(parts.id, request);
+    SharedRows.find(parts)?.addTable(request.asTableLender?.());
   }
 }
 

@@ -1,6 +1,7 @@
 /** What readers need of the page to which they send. */
 import type { JoinedRoom } from '../../operator/user-report.ts';
 import type { FromServer, PublicUser } from '../../wire/messages.ts';
+import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
 import type { Account } from '../users/accounts.ts';
@@ -20,7 +21,21 @@ export interface Request {
   takeDigests?(digests: readonly number[]): void;
   /** The user or the rules may have changed. */
   doubtView?(): void;
+  /** Undefined unless it is for a whole table, and its `follow` names `references`. */
+  asTableLender?(): TableLender | undefined;
 }
+
+/** A request for a whole table, to whose rows the page's other requests can refer (queries/shared-rows.ts). */
+export interface TableLender {
+  readonly id: number;
+  readonly partition: FollowedPartition;
+  readonly table: string;
+  /** Takes the present version of a row, as the user sees it now. Returns whether the page's copy has it. */
+  hasPresentRow(row: LogRecord): boolean;
+}
+
+/** A record, or a reference to one. */
+export type SentRecord = Pick<LogRecord, 'encoded' | 'offset' | 'writer' | 'sequence'>;
 
 export interface RecordOutput {
   /** The key of the page's writer. */
@@ -29,8 +44,8 @@ export interface RecordOutput {
   send(message: FromServer): void;
   /** Says that more will be sent in this turn, but only in a later promise. */
   expectMore(): void;
-  sendRecord(id: number, record: LogRecord, isPartial?: true): void;
-  sendRecords(id: number, records: readonly LogRecord[], isPartial?: true): void;
+  sendRecord(id: number, record: SentRecord, isPartial?: true): void;
+  sendRecords(id: number, records: readonly SentRecord[], isPartial?: true): void;
   /** Lets the partial records take effect. */
   complete(id: number, last: LogRecord | undefined, ownSequence: number | undefined): void;
   /** What `send` sends is in one message. */

@@ -10,6 +10,7 @@ export type SavedRequest = {
       readonly type: 'follow';
       readonly last: number | undefined;
       readonly changes?: boolean | undefined;
+      readonly references?: boolean | undefined;
     }
   | {
       readonly type: 'query';
@@ -27,6 +28,7 @@ export interface QueryWishes {
   readonly differs?: boolean | undefined;
   readonly views?: boolean | undefined;
   readonly lists?: boolean | undefined;
+  readonly references?: boolean | undefined;
 }
 
 /** It is small for an answer of any size. Each kind of answer has some of the fields. */

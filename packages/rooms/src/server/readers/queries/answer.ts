@@ -18,6 +18,7 @@ import type { QueryWishes, SavedAnswer } from '../saved-request.ts';
 import type { Lineage } from './lineage.ts';
 import type { LoopHistory } from './loop-history.ts';
 import type { PastRows, ReadLog } from './past-rows.ts';
+import type { Lending } from './shared-rows.ts';
 import type { ShownKeys } from './shown-keys.ts';
 
 /** A change of a row, for one index. */
@@ -46,8 +47,10 @@ export interface Outlet {
   readonly history?: LoopHistory | undefined;
   /** Only a loop of an earlier release under a view has them. */
   readonly shownKeys?: ShownKeys | undefined;
-  /** As partial records, unless no rows of the topic belong together. */
-  send(records: readonly LogRecord[]): void;
+  /** As partial records, unless no rows of the topic belong together. `mayBeReplaced` is for a snapshot of a window. */
+  send(records: readonly LogRecord[], mayBeReplaced?: boolean): void;
+  /** Takes the versions that the page has of a window, by key. Undefined if no other answer may refer to them. */
+  lend?(rows: ReadonlyMap<string, Position>): Lending | undefined;
   /** The number of the rows in a long first load. */
   announce?(total: number): void;
 }
@@ -118,6 +121,8 @@ export interface Answer {
   apply(change: RowChange): void;
   /** Whether only a hidden value puts this row into its ranges. The user must not learn that it has changed. */
   hasOnlyHiddenPartOf?(row: LogRecord): boolean;
+  /** As in `TableLender`. Only a whole table has it. */
+  hasPresentRow?(row: LogRecord): boolean;
   /** Follows soon after changes. Sends the rows that it has at hand, or lets go of them. */
   flush?(): void;
   /** Called when the answer is not needed any more. */

@@ -13,6 +13,7 @@ import { isIndexed } from '../../log/select-rows.ts';
 import { COSTS } from '../../users/accounts.ts';
 import { isShownAlike } from '../ancestor-effect.ts';
 import { CopyComparison, type ComparedRows } from '../copy-comparison.ts';
+import type { TableLender } from '../recipient.ts';
 import { RoomRead, type Attempt, type ReadParts } from '../room-read.ts';
 import type { QueryWishes, SavedAnswer, SavedRequest } from '../saved-request.ts';
 import {
@@ -91,14 +92,15 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
 
   constructor(parts: ReadParts, query: Query, start: Start, hiddenNotice: HiddenNotice) {
     super(parts);
-    const { after, saved, changes, differs, views, lists } = start;
+    const { after, saved, changes, differs, views, lists, references } = start;
     const { selection, isViewed } = query;
     this.kind = selection === undefined ? 'head' : selection.limit === Infinity ? 'table' : 'range';
     this.isPlain = query.isPlain;
     this.#onCaughtUp = start.onCaughtUp;
     this.isResumed = saved !== undefined;
     this.#query = query;
-    this.#sender = new QuerySender(parts, { changes, differs, views, lists }, query, saved);
+    const wishes = { changes, differs, views, lists, references };
+    this.#sender = new QuerySender(parts, wishes, query, saved);
     this.#sender.awayMs = start.awayMs;
     this.#hiddenNotice = hiddenNotice;
     this.#copy = new PageCopy({ parts, query, sender: this.#sender, hiddenNotice }, start, this);
@@ -152,6 +154,19 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
     this.#page?.remove(this);
     this.#page = undefined;
     super.end();
+  }
+
+  asTableLender(): TableLender | undefined {
+    if (this.kind !== 'table' || this.#sender.wishes.references === undefined) return undefined;
+    const { id, partition } = this.parts;
+    const { table } = this.#query.selection!;
+    return { id, partition, table, hasPresentRow: (row) => this.hasPresentRow(row) };
+  }
+
+  /** As in `TableLender`. Without a view the answer does not get its changes, or the page may have other forms of the rows. */
+  hasPresentRow(row: LogRecord): boolean {
+    if (!('view' in this.#state) || this.#sender.isSuspect) return false;
+    return this.#answer.hasPresentRow?.(row) ?? false;
   }
 
   takeDigests(digests: readonly number[]): void {

@@ -1,5 +1,6 @@
 /** Says to a page what concerns one of its queries, and knows what the page has been told. */
 import { hashOfText } from '../../../records/digest.ts';
+import type { Position } from '../../../records/room-record.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { FromServer, MessageOf } from '../../../wire/messages.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
@@ -14,6 +15,7 @@ import { LoopHistory } from './loop-history.ts';
 import { blankRecord, positionOf, summaryRecord } from './made-records.ts';
 import type { Moment } from './page-queries.ts';
 import type { Query } from './query-names.ts';
+import { SharedRows, type Lending } from './shared-rows.ts';
 import { ShownKeys } from './shown-keys.ts';
 import { NO_STAMP, stamped } from './user-stamp.ts';
 
@@ -58,6 +60,7 @@ export class QuerySender implements Outlet {
   #toldStamp: number;
   /** The offset of the page's position. */
   #reached = -1;
+  readonly #parts: ReadParts;
   readonly #id: number;
   readonly #membership: RoomAccess;
   #phase: Phase;
@@ -68,11 +71,12 @@ export class QuerySender implements Outlet {
   #workingSinceMs: number | undefined;
 
   constructor(
-    { id, membership, partition }: ReadParts,
+    parts: ReadParts,
     wishes: QueryWishes,
     { name, isViewed, isPlain }: Query,
     saved: SavedAnswer | undefined,
   ) {
+    const { id, membership, partition } = parts;
     this.partition = partition;
     this.room = membership.room;
     this.wishes = wishes;
@@ -85,6 +89,7 @@ export class QuerySender implements Outlet {
     this.told = saved?.told;
     this.stamp = this.#toldStamp = saved?.stamp ?? NO_STAMP;
     if (saved) this.#reached = partition.nextOffset - 1;
+    this.#parts = parts;
     this.#id = id;
     this.#membership = membership;
     this.#phase = saved ? 'live' : 'loading';
@@ -189,16 +194,23 @@ export class QuerySender implements Outlet {
     this.#tell({ type: 'records', id: this.#id, isPartial: true, total });
   }
 
-  send(records: readonly LogRecord[]): void {
+  lend(rows: ReadonlyMap<string, Position>): Lending | undefined {
+    if (this.wishes.references === undefined) return undefined;
+    return SharedRows.lendWindow(this.#parts, rows);
+  }
+
+  send(records: readonly LogRecord[], mayBeReplaced = false): void {
     if (records.length === 0) return;
     const { output } = this.#membership.page;
     this.news = 'rows';
     if (this.isViewed && this.wishes.views && this.wishes.changes)
       records = this.#withStamp(records);
     const isPartial = !this.#hasLooseRows || records.at(-1)!.group?.hasMore || undefined;
-    if (records.length === 1) return output.sendRecord(this.#id, records[0]!, isPartial);
+    const shared = this.wishes.references ? SharedRows.find(this.#parts) : undefined;
+    const sent = shared?.withReferences(this.#id, records, mayBeReplaced) ?? records;
+    if (sent.length === 1) return output.sendRecord(this.#id, sent[0]!, isPartial);
     output.expectMore();
-    output.sendRecords(this.#id, records, isPartial);
+    output.sendRecords(this.#id, sent, isPartial);
   }
 
   ownSequenceIn({ writes }: RoomStore): number | undefined {

@@ -15,7 +15,7 @@ import { asSent, changeIn } from '../../log/change-marks.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import type { RoomListener } from '../../log/record-router.ts';
 import { shownToPage } from '../actor-records.ts';
-import type { Request } from '../recipient.ts';
+import type { Request, TableLender } from '../recipient.ts';
 import type { ReadOwner, ReadParts } from '../room-read.ts';
 import type { SavedRequest } from '../saved-request.ts';
 import { mayLackTombstones } from './expired-tombstones.ts';
@@ -24,12 +24,14 @@ import { LiveQuery } from './live-query.ts';
 import { positionOf } from './made-records.ts';
 import { plainQueryOf } from './query-names.ts';
 
-type Wishes = Pick<MessageOf<FromPage, 'follow'>, 'changes' | 'differs' | 'awayMs'>;
+type Wishes = Pick<MessageOf<FromPage, 'follow'>, 'changes' | 'differs' | 'references' | 'awayMs'>;
 
 export class RowForwarder implements Request, RoomListener, ReadOwner {
   readonly #parts: ReadParts;
   readonly #actorKind: ActorKind | undefined;
   readonly #wantsChanges: boolean | undefined;
+  /** As in the page's `follow`. */
+  readonly #references: boolean | undefined;
   /** As in the page's `follow`, until the page has caught up for the first time. */
   #differs: boolean | undefined;
   #awayMs: number | undefined;
@@ -46,11 +48,12 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
 
   /** With 'live', the page has everything so far. */
   constructor(parts: ReadParts, after: number | 'live' | undefined, wishes: Wishes) {
-    const { changes, differs, awayMs } = wishes;
+    const { changes, differs, references, awayMs } = wishes;
     const { membership, partition } = parts;
     this.#parts = parts;
     this.#actorKind = kindOfTopic(membership.page.services.app, partition.client.topic);
     this.#wantsChanges = changes;
+    this.#references = references;
     this.#differs = differs;
     this.#awayMs = awayMs;
     this.#after = after === 'live' ? partition.nextOffset - 1 : after;
@@ -64,7 +67,8 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
     if (this.#query || this.#isPartial) return undefined;
     const { id, partition } = this.#parts;
     const place = { id, topic: partition.client.topic, nextOffset: partition.nextOffset };
-    return { ...place, type: 'follow', last: undefined, changes: this.#wantsChanges };
+    const wishes = { changes: this.#wantsChanges, references: this.#references };
+    return { ...place, type: 'follow', last: undefined, ...wishes };
   }
 
   describe(): JoinedRoom['subscriptions'][number] {
@@ -84,6 +88,17 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
     if (query !== this.#query) return;
     this.#query = undefined;
     this.end();
+  }
+
+  /** A forwarded record needs no reference, because windows send their changes only after the batch. */
+  asTableLender(): TableLender | undefined {
+    if (this.#references === undefined) return undefined;
+    const { id, partition } = this.#parts;
+    const hasPresentRow = (row: LogRecord): boolean =>
+      this.#query instanceof LiveQuery
+        ? this.#query.hasPresentRow(row)
+        : this.#query === undefined && row.offset <= this.#after!;
+    return { id, partition, table: '', hasPresentRow };
   }
 
   takeDigests(digests: readonly number[]): void {
@@ -224,6 +239,7 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
         after: offset === undefined ? undefined : { offset, timestampMs: 0 },
         changes: this.#wantsChanges,
         differs: this.#differs,
+        references: this.#references,
         awayMs: this.#awayMs,
         onCaughtUp: () => this.#forwardFromNow(),
       },

@@ -163,6 +163,11 @@ export class TableAnswer implements Answer {
     this.#owedBytes += bytesOfKey(key);
   }
 
+  hasPresentRow({ key, offset }: LogRecord): boolean {
+    if (this.#copy === 'doubted' || this.#copy === 'differs' || this.#snapshot) return false;
+    return offset <= this.#sent.upTo && !this.#dueChildren?.has(key!);
+  }
+
   close(): void {
     this.#dropSnapshot();
   }

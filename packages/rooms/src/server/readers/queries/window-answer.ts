@@ -22,6 +22,7 @@ import {
 } from './answer.ts';
 import { positionOf, tombstoneOf } from './made-records.ts';
 import type { PastRows } from './past-rows.ts';
+import type { Lending } from './shared-rows.ts';
 import { WindowSnapshot, type Place } from './window-snapshot.ts';
 
 /** A copy of at most so many rows is compared in one round trip. */
@@ -49,6 +50,8 @@ export class WindowAnswer implements Answer {
   readonly #places: Place[] = [];
   readonly #byKey = new Map<string, Place>();
   readonly #sent = new Map<string, Place>();
+  /** Set while the page's other answers may refer to the rows in `#sent`. */
+  #lending: Lending | undefined;
   /** The keys in which the page differs. */
   readonly #due = new Set<string>();
   /** Their rows, as far as they have come since the last `flush`. */
@@ -70,6 +73,7 @@ export class WindowAnswer implements Answer {
     this.#outlet = outlet;
     this.#selection = selection;
     this.#cursor = new IndexCursor(outlet.room, selection);
+    this.#lending = outlet.lend?.(this.#sent);
     this.#asleep = saved;
     if (saved || after !== undefined) this.#unsettled = beginning;
     if (saved) this.#cursor.moveTo(saved.edge);
@@ -147,6 +151,11 @@ export class WindowAnswer implements Answer {
     }
     if (this.#sentCount !== undefined) this.#sentCount += records.length;
     outlet.send(records);
+  }
+
+  close(): void {
+    this.#lending?.end();
+    this.#lending = undefined;
   }
 
   async work(tools: Tools): Promise<void> {
@@ -248,7 +257,7 @@ export class WindowAnswer implements Answer {
         this.#set(this.#sent, key!, snapshot.placeOf(key!));
         this.#note(key!);
       }
-      this.#outlet.send(part);
+      this.#outlet.send(part, true);
       if (snapshot.isSent) {
         this.#snapshot = undefined;
         if (this.hasWork) snapshots!.show(snapshot);
@@ -328,7 +337,9 @@ export class WindowAnswer implements Answer {
   }
 
   #set(map: Map<string, Place>, key: string, place: Place | undefined): void {
-    this.#placeBytes += bytesOf(place) - bytesOf(map.get(key));
+    const before = map.get(key);
+    this.#placeBytes += bytesOf(place) - bytesOf(before);
+    if (map === this.#sent) this.#lending?.onChange(before, place);
     if (place) map.set(key, place);
     else map.delete(key);
   }

@@ -1,0 +1,222 @@
+/** Tests that a row travels once, however many queries of a page have it. */
+import { utf8Decode } from '@odradek/protocol';
+import type { Connection } from '@odradek/ports';
+import { defineApp, query, table, topic } from '@odradek/rooms/strict';
+import { FrameReader, decodeRecords, encodeRecord, frameHead } from '@odradek/rooms/wire';
+import { lenderIdOf, type FromServer } from '@odradek/rooms/wire';
+import { describe, expect, it } from 'vitest';
+import { ClientPage, watched } from '../testing/client-page.ts';
+import { numbers } from '../testing/test-app.ts';
+import { startBoard } from '../testing/test-board.ts';
+
+interface Row {
+  readonly n: number;
+  readonly text: string;
+  readonly price?: number;
+}
+
+const name = 'team/1';
+const ROWS = 60;
+const options = { keep: 'latest', indexes: { byNumber: ['n'] } } as const;
+/** It has neither a table nor a view, so its rows are forwarded. */
+const plain = topic<Row>('plain', options);
+const cards = topic<Row>('cards', options);
+const offers = table<Row>(cards, 'offers', { indexes: options.indexes });
+type Source = typeof plain;
+
+const first = (limit: number) => ({ index: 'byNumber', limit });
+const keys = (count: number): string[] => numbers(count).map((_, n) => `k${n}`);
+const keysOf = ({ rows }: { rows: readonly { id: string }[] }): string[] =>
+  rows.map(({ id }) => id);
+
+/** Notes the rows that come whole on a page's connections. */
+class Tap {
+  /** Makes the digest of each reference wrong. */
+  spoilsReferences = false;
+  #texts: string[] = [];
+
+  /** The texts of the rows that have come since the last call, sorted. */
+  take(): string[] {
+    return this.#texts.splice(0).sort();
+  }
+
+  attach(connection: Connection): void {
+    const frames = new FrameReader({ messageBytes: Infinity, bodyBytes: Infinity });
+    const start = connection.start.bind(connection);
+    connection.start = (handler) =>
+      start({
+        onDrain: () => handler.onDrain(),
+        onClose: (...reason) => handler.onClose(...reason),
+        onBytes: (bytes) => {
+          frames.add(bytes, false);
+          for (let frame; (frame = frames.next());) {
+            const body = this.#pass(frame.body);
+            const head = frameHead(frame.message as FromServer, body.length);
+            handler.onBytes(Uint8Array.of(...head, ...body), true);
+          }
+        },
+      });
+  }
+
+  #pass(body: Uint8Array): number[] {
+    return decodeRecords(body).flatMap((record) => {
+      if (record.key && record.value)
+        this.#texts.push((JSON.parse(utf8Decode(record.value)) as Row).text);
+      const isSpoilt = this.spoilsReferences && lenderIdOf(record) !== undefined;
+      return [...encodeRecord(isSpoilt ? { ...record, timestampMs: 1 } : record)];
+    });
+  }
+}
+
+async function start(source: Source) {
+  const rights = { seesPrices: true };
+  const app = defineApp({
+    topics: { plain, cards, offers },
+    authenticate: (_, { token }) => ({ id: token! }),
+    rooms: {
+      'team/:id': {
+        read: () => true,
+        write: { plain: () => true, cards: () => true, offers: () => true },
+        view: { offers: () => rights.seesPrices || { except: ['price'] } },
+      },
+    },
+  });
+  const world = await startBoard(app);
+  const { server } = world.servers[0]!;
+  const write = (key: string, value: Row | null) =>
+    world.result(server!.room(name).publish(source, { key, value }));
+  const rows = keys(ROWS).map((key, n) => ({ key, value: { n, text: key, price: 7 } }));
+  await world.result(Promise.all(rows.map((row) => server!.room(name).publish(source, row))));
+  const tap = new Tap();
+  const page = new ClientPage(world, 'ann');
+  page.onConnection = (connection) => tap.attach(connection);
+  const room = page.front().room(name);
+  await page.lead();
+  const open = async (wanted: Parameters<typeof query<Source>>[2]) => {
+    const snapshot = watched(query(room, source, wanted));
+    await world.wait(300);
+    expect(snapshot().isComplete).toBe(true);
+    return snapshot;
+  };
+  const follows = () => page.sent.filter((it) => it.type === 'follow');
+  return { world, server: server!, rights, write, tap, page, room, open, follows };
+}
+
+describe.each([
+  ['a plain topic', plain],
+  ['a topic with a table', cards],
+  ['a table with a view', offers as unknown as Source],
+])('a row of %s', (_, source) => {
+  it('travels once for windows that overlap, when they load and when it changes', async () => {
+    const { world, write, tap, open, follows } = await start(source);
+    await open({ key: { in: keys(50) } });
+    expect(tap.take()).toEqual(keys(50).sort());
+    const listed = await open({ key: { in: keys(51) } });
+    expect([tap.take(), keysOf(listed())]).toEqual([['k50'], keys(51).sort()]);
+    const window = await open(first(53));
+    expect([tap.take(), keysOf(window())]).toEqual([['k51', 'k52'], keys(53)]);
+    const followCount = follows().length;
+    await write('k0', { n: 0, text: 'changed' });
+    await world.wait(300);
+    expect(tap.take()).toEqual(['changed']);
+    expect([listed, window].map((it) => it().rows[0]!.value.text)).toEqual(['changed', 'changed']);
+    expect(follows()).toHaveLength(followCount);
+  });
+
+  it('travels once for a whole table and the windows beside it', async () => {
+    const { world, write, tap, room, open, follows } = await start(source);
+    const early = await open(first(10));
+    const all = watched(room.rows(source));
+    await world.wait(300);
+    const late = await open({ ...first(10), order: 'desc' });
+    expect([tap.take(), all().rows.size]).toEqual([keys(ROWS).sort(), ROWS]);
+    const followCount = follows().length;
+    await write('k0', { n: 100, text: 'moved' });
+    await world.wait(300);
+    expect([tap.take(), all().rows.get('k0')!.value.text]).toEqual([['moved'], 'moved']);
+    expect([keysOf(early()), keysOf(late())[0]]).toEqual([keys(11).slice(1), 'k0']);
+    expect(follows()).toHaveLength(followCount);
+  });
+
+  it('does not travel again if a resumed window has it', async () => {
+    const { world, tap, page, open } = await start(source);
+    await open(first(20));
+    page.crash();
+    tap.take();
+    await page.lead();
+    await world.wait(1000);
+    const larger = await open(first(22));
+    expect([tap.take(), keysOf(larger())]).toEqual([['k20', 'k21'], keys(22)]);
+  });
+});
+
+describe('a reference', () => {
+  it('finds a row that came for a query which the page has just closed', async () => {
+    const { world, write, tap, page, open, follows } = await start(plain);
+    let sendHeld = (): void => {};
+    let held: Uint8Array[] | undefined;
+    page.crash();
+    page.onConnection = (connection) => {
+      const send = connection.send.bind(connection);
+      tap.attach(connection);
+      connection.send = (chunks) => (held ? held.push(...chunks) > 0 : send(chunks));
+      sendHeld = () => void send(held!.splice(0));
+    };
+    await page.lead();
+    const small = await open(first(5));
+    const large = await open(first(10));
+    const followCount = follows().length;
+    tap.take();
+    held = [];
+    small.stop();
+    await world.until(() => held.length > 0);
+    await write('k0', { n: 0, text: 'changed' });
+    await world.wait(300);
+    expect([tap.take(), large().rows[0]!.value.text]).toEqual([['changed'], 'changed']);
+    sendHeld();
+    expect(follows()).toHaveLength(followCount);
+  });
+
+  it('does not bring back a field that a recheck has hidden', async () => {
+    const source = offers as unknown as Source;
+    const { world, server, rights, tap, room, open, follows } = await start(source);
+    const all = watched(room.rows(source));
+    const windows = [await open(first(5)), await open(first(10))];
+    const followCount = follows().length;
+    tap.take();
+    rights.seesPrices = false;
+    await world.result(server.recheck({}));
+    await world.wait(1000);
+    const shown = [...all().rows.values(), ...windows.flatMap((it) => it().rows)];
+    expect(shown.map(({ value }) => value.price)).toEqual(Array(ROWS + 15).fill(undefined));
+    expect(tap.take()).toEqual(keys(ROWS).sort());
+    expect(follows()).toHaveLength(followCount);
+  });
+
+  it("ends the prediction of the page's own write", async () => {
+    const { world, tap, room, open } = await start(plain);
+    const windows = [await open(first(5)), await open(first(10))];
+    tap.take();
+    await world.result(room.publish(plain, { key: 'k0', value: { n: 0, text: 'own' } }));
+    await world.wait(300);
+    expect(tap.take()).toEqual(['own']);
+    for (const window of windows)
+      expect(window().rows[0]).toMatchObject({ value: { text: 'own' }, isPending: false });
+  });
+
+  it('that the page cannot resolve makes it ask for whole rows until it connects again', async () => {
+    const { world, tap, page, open, follows } = await start(plain);
+    await open(first(5));
+    const followCount = follows().length;
+    tap.spoilsReferences = true;
+    expect(keysOf((await open(first(10)))())).toEqual(keys(10));
+    const asked = follows().slice(followCount);
+    expect(asked.map(({ references }) => references)).toEqual([true, true, false]);
+    page.setOffline(true);
+    await world.wait(2000);
+    page.setOffline(false);
+    await world.wait(2000);
+    const again = follows().slice(followCount + asked.length);
+    expect(new Set(again.map(({ references }) => references))).toEqual(new Set([true]));
+  });
+});
