@@ -11,7 +11,7 @@ import { lenderIdOf, refersTo } from '../../wire/references.ts';
 import type { CopiedRecord } from '../storage/format.ts';
 import { Timer } from '../timer.ts';
 import type { Follow } from './early-requests.ts';
-import { recordsOf } from './part.ts';
+import { recordsOf } from './records-of.ts';
 import type { Records } from './stored-copy.ts';
 
 type RecordsMessage = MessageOf<FromServer, 'records'>;

@@ -1,9 +1,6 @@
 import type { Clock, Random } from '@odradek/ports';
-import { decodeRecords } from '../../wire/records.ts';
-import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import type { Failure } from '../errors.ts';
 import type { Kind, ToFront, Update, Want } from '../link.ts';
-import type { CopiedRecord } from '../storage/format.ts';
 import { Timer, retryMs } from '../timer.ts';
 import type { Follow } from './early-requests.ts';
 import type { Outbox } from './outbox.ts';
@@ -81,26 +78,6 @@ export abstract class Part<K extends Kind = Kind> {
   }
 }
 
-type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
-
-/** Of several records each gets bytes of its own, because a clone of a view has the whole body. */
-export function recordsOf(
-  { own }: MessageOf<FromServer, 'records'>,
-  body: Uint8Array,
-): CopiedRecord[] {
-  const records: Mutable<CopiedRecord>[] = decodeRecords(body);
-  const sequences = own && new Map(own);
-  for (const record of records) {
-    const sequence = sequences?.get(record.offset);
-    if (sequence !== undefined) record.sequence = sequence;
-    if (records.length === 1) break;
-    record.value &&= record.value.slice();
-    record.headers = record.headers.map(({ key, value }) => ({
-      key,
-      value: value && value.slice(),
-    }));
-  }
-  return records;
-}
+export { recordsOf } from './records-of.ts';
 
 export const failureOf = ({ errorName, reason }: Failure): Failure => ({ errorName, reason });
