@@ -46,9 +46,7 @@ export class StrictPage {
   readonly #desk: Desk;
   /** The rows of each request of this connection, also after its `cancel`. */
   readonly #lent = new Map<number, Map<string, RoomRecord>>();
-  /** The requests that lacked a row to which the server has referred. */
-  readonly #lacking = new Set<number>();
-  /** The requests that may lack one: the server took a wrong copy to be right, or they had such a miss themselves. */
+  /** The requests that may lack a row to which the server refers: resumed ones until their digest fits, and those with such a miss. */
   readonly #excused = new Set<number>();
 
   static async open(desk: Desk, user: string, ...questions: Question[]): Promise<StrictPage> {
@@ -71,7 +69,8 @@ export class StrictPage {
 
   async connect(): Promise<void> {
     this.wire = await WirePage.open(this.#desk.world, this.user);
-    for (const each of [this.#lent, this.#lacking, this.#excused]) each.clear();
+    this.#lent.clear();
+    this.#excused.clear();
     this.wire.onFrame = (message, body) => this.#receive(message, body);
     this.wire.send({ type: 'join', room: ROOM });
     for (const copy of this.copies) this.#follow(copy, false);
@@ -96,8 +95,6 @@ export class StrictPage {
       frames = this.frames.length;
       await world.until(() => this.faults.length > 0 || this.copies.every(({ isLive }) => isLive));
     }
-    for (const id of this.#lacking)
-      if (!this.#excused.has(id)) this.faults.push(`a reference to a row that ${id} lacks`);
     expect([this.faults, world.violation]).toEqual([[], undefined]);
     for (const { question, shown } of this.copies.slice(1))
       expect([question, shown]).toEqual([question, this.#desk.answer(question!, this.user)]);
@@ -119,10 +116,10 @@ export class StrictPage {
     });
     copy.draft = new Map(copy.draft);
     this.#lent.set(copy.id, copy.draft);
+    if (copy.position) this.#excused.add(copy.id);
   }
 
   #followAgain(copy: Copy, differs: boolean): void {
-    this.#excused.add(copy.id);
     this.wire.send({ type: 'cancel', id: copy.id });
     this.#follow(copy, differs);
   }
@@ -132,7 +129,7 @@ export class StrictPage {
     if (id === undefined) return record;
     const row = this.#lent.get(id)?.get(record.key!);
     if (row && refersTo(record, row)) return row;
-    this.#lacking.add(id);
+    if (!this.#excused.has(id)) this.faults.push(`a reference to a row that ${id} lacks`);
     return undefined;
   }
 
@@ -141,7 +138,9 @@ export class StrictPage {
     const copy = this.copies.find(({ id }) => 'id' in message && message.id === id);
     const records = decodeRecords(body).map((record) => this.#resolve(record));
     if (copy === undefined || !records.every((it) => it !== undefined)) {
-      const lent = 'id' in message ? this.#lent.get(message.id) : undefined;
+      if (!('id' in message)) return;
+      const lent = this.#lent.get(message.id);
+      if (records.includes(undefined)) this.#excused.add(message.id);
       if (copy) this.#followAgain(copy, false);
       for (const row of records) if (row?.value) lent?.set(row.key!, row);
       return;
@@ -175,7 +174,10 @@ export class StrictPage {
       case 'behind':
         return void (copy.isLive = false);
       case 'live':
-        if (message.digest === digestOf(draft.values())) return this.#commit(copy);
+        if (message.digest === digestOf(draft.values())) {
+          this.#excused.delete(id);
+          return this.#commit(copy);
+        }
         if (!message.compares)
           this.faults.push(`a wrong digest of ${JSON.stringify(copy.question)}`);
         return this.#followAgain(copy, true);

@@ -154,20 +154,21 @@ describe('a reference', () => {
   it('finds a row that came for a query which the page has just closed', async () => {
     const { world, write, tap, page, open, follows } = await start(plain);
     let sendHeld = (): void => {};
-    let held: Uint8Array[] | undefined;
+    let isHolding = false;
+    const held: Uint8Array[] = [];
     page.crash();
     page.onConnection = (connection) => {
       const send = connection.send.bind(connection);
       tap.attach(connection);
-      connection.send = (chunks) => (held ? held.push(...chunks) > 0 : send(chunks));
-      sendHeld = () => void send(held!.splice(0));
+      connection.send = (chunks) => (isHolding ? held.push(...chunks) > 0 : send(chunks));
+      sendHeld = () => void send(held.splice(0));
     };
     await page.lead();
     const small = await open(first(5));
     const large = await open(first(10));
     const followCount = follows().length;
     tap.take();
-    held = [];
+    isHolding = true;
     small.stop();
     await world.until(() => held.length > 0);
     await write('k0', { n: 0, text: 'changed' });

@@ -61,6 +61,7 @@ export class QuerySender implements Outlet {
   /** The offset of the page's position. */
   #reached = -1;
   readonly #parts: ReadParts;
+  readonly #isWholeTable: boolean;
   readonly #id: number;
   readonly #membership: RoomAccess;
   #phase: Phase;
@@ -73,7 +74,7 @@ export class QuerySender implements Outlet {
   constructor(
     parts: ReadParts,
     wishes: QueryWishes,
-    { name, isViewed, isPlain }: Query,
+    { name, selection, isViewed, isPlain }: Query,
     saved: SavedAnswer | undefined,
   ) {
     const { id, membership, partition } = parts;
@@ -90,6 +91,7 @@ export class QuerySender implements Outlet {
     this.stamp = this.#toldStamp = saved?.stamp ?? NO_STAMP;
     if (saved) this.#reached = partition.nextOffset - 1;
     this.#parts = parts;
+    this.#isWholeTable = selection?.limit === Infinity;
     this.#id = id;
     this.#membership = membership;
     this.#phase = saved ? 'live' : 'loading';
@@ -207,7 +209,8 @@ export class QuerySender implements Outlet {
       records = this.#withStamp(records);
     const isPartial = !this.#hasLooseRows || records.at(-1)!.group?.hasMore || undefined;
     const shared = this.wishes.references ? SharedRows.find(this.#parts) : undefined;
-    const sent = shared?.withReferences(this.#id, records, mayBeReplaced) ?? records;
+    const mayAskTable = !this.#isWholeTable && !mayBeReplaced;
+    const sent = shared?.withReferences(this.#id, records, mayAskTable) ?? records;
     if (sent.length === 1) return output.sendRecord(this.#id, sent[0]!, isPartial);
     output.expectMore();
     output.sendRecords(this.#id, sent, isPartial);

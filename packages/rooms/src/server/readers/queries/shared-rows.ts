@@ -101,31 +101,31 @@ export class SharedRows {
   }
 
   /**
-   * Takes the records that the request `id` is about to send, and replaces the rows that the page has. With `mayBeReplaced`,
-   * the room may have later versions of them, so a whole table does not tell whether the page has these.
+   * Takes the records that the request `id` is about to send, and replaces the rows that the page has. `mayAskTable` is only for
+   * a window that sends present versions, because a whole table knows only how far it has sent those.
    */
   withReferences(
     id: number,
     records: readonly LogRecord[],
-    mayBeReplaced: boolean,
+    mayAskTable: boolean,
   ): readonly SentRecord[] {
     const hasOtherWindow = this.#windows.size > 1 || this.#windows.values()[0]!.id !== id;
-    if (!hasOtherWindow && this.#tables.size === 0) return records;
+    if (!hasOtherWindow && !(mayAskTable && this.#tables.size > 0)) return records;
     return records.map((record) => {
       // Tombstones, blank records and summaries are short, and belong to one answer.
       if (record.value === null || record.offset < 0) return record;
       const lender =
         (hasOtherWindow ? this.#windowWith(record, id) : undefined) ??
-        (mayBeReplaced ? undefined : this.#tableWith(record, id));
+        (mayAskTable ? this.#tableWith(record) : undefined);
       if (lender === undefined) return record;
       const { offset, writer, sequence } = record;
       return { offset, writer, sequence, encoded: encodeRecord(referenceTo(record, lender.id)) };
     });
   }
 
-  #tableWith(row: LogRecord, borrowerId: number): TableLender | undefined {
+  #tableWith(row: LogRecord): TableLender | undefined {
     const lender = this.#tables.get(tableOfKey(row.key));
-    return lender && lender.id !== borrowerId && lender.hasPresentRow(row) ? lender : undefined;
+    return lender?.hasPresentRow(row) ? lender : undefined;
   }
 
   #windowWith(row: LogRecord, borrowerId: number): WindowLender | undefined {
