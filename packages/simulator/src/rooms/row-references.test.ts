@@ -23,8 +23,9 @@ const plain = topic<Row>('plain', options);
 const cards = topic<Row>('cards', options);
 const offers = table<Row>(cards, 'offers', { indexes: options.indexes });
 type Source = typeof plain;
+type Wanted = { index: 'byNumber'; limit: number; order?: 'desc' } | { key: { in: string[] } };
 
-const first = (limit: number) => ({ index: 'byNumber', limit });
+const first = (limit: number) => ({ index: 'byNumber', limit }) as const;
 const keys = (count: number): string[] => numbers(count).map((_, n) => `k${n}`);
 const keysOf = ({ rows }: { rows: readonly { id: string }[] }): string[] =>
   rows.map(({ id }) => id);
@@ -92,7 +93,7 @@ async function start(source: Source) {
   page.onConnection = (connection) => tap.attach(connection);
   const room = page.front().room(name);
   await page.lead();
-  const open = async (wanted: Parameters<typeof query<Source>>[2]) => {
+  const open = async (wanted: Wanted) => {
     const snapshot = watched(query(room, source, wanted));
     await world.wait(300);
     expect(snapshot().isComplete).toBe(true);
