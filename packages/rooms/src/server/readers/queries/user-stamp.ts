@@ -3,14 +3,12 @@
  * compares the times of its copy and of a preloaded answer.
  */
 import type { User } from '../../../app/rules.ts';
-import type { Position } from '../../../records/room-record.ts';
+import { STAMPED_MIN, type Position } from '../../../records/room-record.ts';
 import { hashOfUser } from '../../users/user-hash.ts';
 import type { Services } from '../../services.ts';
 
 const DIGITS = 5;
 const STAMPS = 16 ** DIGITS;
-/** Later than the time of any record. */
-const STAMPED_MIN = 2 ** 48;
 
 /** Equals no user's. */
 export const NO_STAMP = 0;
