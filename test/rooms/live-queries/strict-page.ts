@@ -1,6 +1,6 @@
 /** Follows queries by the protocol. Unlike a session it repairs only what it may have to, and notes all else as a fault. */
 import { digestTimeOf, toggleRow, type Position, type RoomRecord } from '@odradek/rooms/records';
-import { decodeRecords, type FromServer } from '@odradek/rooms/wire';
+import { decodeRecords, lenderIdOf, refersTo, type FromServer } from '@odradek/rooms/wire';
 import { WirePage } from '@odradek/simulator/testing/rooms';
 import { expect } from 'vitest';
 import { keyInTable } from '../../../packages/rooms/src/queries/tables.ts';
@@ -44,6 +44,10 @@ export class StrictPage {
   /** Called when the head has moved. */
   onMoment: () => void = () => {};
   readonly #desk: Desk;
+  /** The rows of each request of this connection, also after its `cancel`. */
+  readonly #lent = new Map<number, Map<string, RoomRecord>>();
+  /** The requests that may lack a row to which the server refers: resumed ones until their digest fits, and those with such a miss. */
+  readonly #excused = new Set<number>();
 
   static async open(desk: Desk, user: string, ...questions: Question[]): Promise<StrictPage> {
     const page = new StrictPage(desk, user);
@@ -65,6 +69,8 @@ export class StrictPage {
 
   async connect(): Promise<void> {
     this.wire = await WirePage.open(this.#desk.world, this.user);
+    this.#lent.clear();
+    this.#excused.clear();
     this.wire.onFrame = (message, body) => this.#receive(message, body);
     this.wire.send({ type: 'join', room: ROOM });
     for (const copy of this.copies) this.#follow(copy, false);
@@ -105,16 +111,42 @@ export class StrictPage {
       after: copy.position,
       changes: true,
       views: true,
+      references: true,
       differs,
     });
+    copy.draft = new Map(copy.draft);
+    this.#lent.set(copy.id, copy.draft);
+    if (copy.position) this.#excused.add(copy.id);
+  }
+
+  #followAgain(copy: Copy, differs: boolean): void {
+    this.wire.send({ type: 'cancel', id: copy.id });
+    this.#follow(copy, differs);
+  }
+
+  #resolve(record: RoomRecord): RoomRecord | undefined {
+    const id = lenderIdOf(record);
+    if (id === undefined) return record;
+    const row = this.#lent.get(id)?.get(record.key!);
+    if (row && refersTo(record, row)) return row;
+    if (!this.#excused.has(id)) this.faults.push(`a reference to a row that ${id} lacks`);
+    return undefined;
   }
 
   #receive(message: FromServer, body: Uint8Array): void {
     if (message.type !== 'ping') this.frames.push(message);
     const copy = this.copies.find(({ id }) => 'id' in message && message.id === id);
-    if (copy === undefined) return;
+    const records = decodeRecords(body).map((record) => this.#resolve(record));
+    if (copy === undefined || !records.every((it) => it !== undefined)) {
+      if (!('id' in message)) return;
+      const lent = this.#lent.get(message.id);
+      if (records.includes(undefined)) this.#excused.add(message.id);
+      if (copy) this.#followAgain(copy, false);
+      for (const row of records) if (row?.value) lent?.set(row.key!, row);
+      return;
+    }
     const { id, draft } = copy;
-    for (const record of decodeRecords(body)) {
+    for (const record of records) {
       const { key, value, offset, timestampMs } = record;
       if (key === null || offset > (copy.position?.offset ?? -1))
         copy.position = { offset, timestampMs };
@@ -134,16 +166,21 @@ export class StrictPage {
           if (message.bounds.findIndex((bound) => offset < bound) % 2 === 1) draft.delete(key);
         return;
       case 'reset':
-        if (!message.compares) [copy.draft, copy.position] = [new Map(), undefined];
+        if (!message.compares) {
+          draft.clear();
+          copy.position = undefined;
+        }
         return void (copy.isLive = false);
       case 'behind':
         return void (copy.isLive = false);
       case 'live':
-        if (message.digest === digestOf(draft.values())) return this.#commit(copy);
+        if (message.digest === digestOf(draft.values())) {
+          this.#excused.delete(id);
+          return this.#commit(copy);
+        }
         if (!message.compares)
           this.faults.push(`a wrong digest of ${JSON.stringify(copy.question)}`);
-        this.wire.send({ type: 'cancel', id });
-        return this.#follow(copy, true);
+        return this.#followAgain(copy, true);
       case 'records':
         if (message.isPartial) return;
         if (!copy.isLive) this.faults.push('a change before `live`');
