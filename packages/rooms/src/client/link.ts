@@ -178,7 +178,7 @@ export type ToFront =
   /** All present ones, at most one for each room. A session of an earlier version does not tell. */
   | { readonly type: 'delays'; readonly delays: readonly Delay[] }
   | { readonly type: 'update'; readonly id: number; readonly update: Update }
-  | { readonly type: 'error'; readonly failure: Failure; readonly room: string };
+  | { readonly type: 'error'; readonly failure: Failure; readonly room?: string };
 
 /** One end of a link. */
 export interface LinkEnd<Incoming> {
