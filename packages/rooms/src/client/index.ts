@@ -7,6 +7,7 @@ export { RoomFront } from './front/front.ts';
 export type { FrontOptions } from './front/front.ts';
 export type { FrontRoom } from './front/room.ts';
 export { countUnsent } from './front/publisher.ts';
+export { LINK_VERSION } from './link.ts';
 export type { LinkEnd, ToFront, ToSession } from './link.ts';
 export { observerOf } from './observer.ts';
 export { claimStorage } from './session/own-app.ts';

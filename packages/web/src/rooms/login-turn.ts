@@ -2,7 +2,10 @@ import { backoffMs } from '@odradek/ports';
 import type { Clock } from '@odradek/ports';
 import type { SessionOptions, ToFront } from '@odradek/rooms/client';
 
-const PAUSES = { firstMs: 15_000, maxMs: 300_000 };
+export const PAUSES = { firstMs: 15_000, maxMs: 300_000 };
+
+export const lacksLogin = (message: Extract<ToFront, { type: 'status' }>): boolean =>
+  Boolean(message.status.unauthenticated ?? message.lacksToken);
 
 /**
  * Decides when a tab takes the lead from a session that cannot log in. No token leaves its tab, so each passes the guard
@@ -23,7 +26,7 @@ export class LoginTurn {
   /** Takes what the session of another tab says. */
   hear(message: ToFront): void {
     if (message.type !== 'status') return;
-    this.isNeeded = Boolean(message.status.unauthenticated ?? message.lacksToken);
+    this.isNeeded = lacksLogin(message);
     if (message.status.connection !== 'online') return;
     this.#hasToken = false;
     this.renew();

@@ -6,12 +6,13 @@
  * so the other end notices when their tab has gone.
  */
 import type { Clock } from '@odradek/ports';
-import { RoomSession, linkDirectly } from '@odradek/rooms/client';
+import { RoomSession } from '@odradek/rooms/client';
 import type { LinkEnd, RoomFront, SessionOptions, ToFront, ToSession } from '@odradek/rooms/client';
 import { Election } from '../tabs/election.ts';
 import { TabChannel, holdLock, onRelease, whenAborted } from '../tabs/tab-channel.ts';
 import { LoginTurn } from './login-turn.ts';
 import { RoomDatabase } from './room-database.ts';
+import { VersionTurn } from './version-turn.ts';
 
 export interface SharedSessionOptions {
   readonly clock: Clock;
@@ -41,17 +42,31 @@ interface Lead {
   session?: RoomSession;
 }
 
+const QUERIES_WAIT: ToFront = {
+  type: 'error',
+  failure: {
+    errorName: 'Unauthenticated',
+    reason: 'queries and tables wait until this tab can log in: an older tab has the connection',
+  },
+};
+
+/** A session of an earlier release may take the answer to a query for the rows of a topic, and would get it wrong. */
+const asksQuery = (message: ToSession): boolean =>
+  message.type === 'want' && message.want.kind === 'rows' && message.want.topic.includes('?');
+
 export class SharedSession {
   readonly #options: SharedSessionOptions;
   readonly #lobby: TabChannel<LobbyMessage, LobbyMessage>;
   readonly #election: Election;
   readonly #login: LoginTurn;
+  readonly #version: VersionTurn;
   #lead: Lead | undefined;
   #link: { readonly session: string; readonly ending: AbortController } | undefined;
 
   constructor(options: SharedSessionOptions) {
     this.#options = options;
     this.#login = new LoginTurn(options.clock);
+    this.#version = new VersionTurn(options.clock);
     this.#lobby = new TabChannel(options.lobby, (message) => this.#receive(message));
     this.#election = new Election({
       clock: options.clock,
@@ -70,7 +85,7 @@ export class SharedSession {
   }
 
   async #run(signal: AbortSignal, ready: () => void): Promise<void> {
-    const { database, front, session, onSession } = this.#options;
+    const { database, session, onSession } = this.#options;
     const name = this.#uniqueName();
     const storage = new RoomDatabase(database, () => lead.session?.wake());
     const lead: Lead = (this.#lead = { signal, storage });
@@ -87,10 +102,12 @@ export class SharedSession {
       if (!signal.aborted) await this.#options.prepare();
       if (signal.aborted) return;
       const onFenced = (): void => this.#election.resign();
-      lead.session = await RoomSession.open({ ...session(), storage, onFenced });
+      const options = session();
+      const credentials = this.#version.noting(options.credentials);
+      lead.session = await RoomSession.open({ ...options, credentials, storage, onFenced });
       if (signal.aborted) return;
       lead.name = name;
-      signal.addEventListener('abort', linkDirectly(front, lead.session));
+      signal.addEventListener('abort', this.#linkToOwn(lead.session));
       ready();
       this.#lobby.post({ type: 'leads', session: name });
       onSession();
@@ -107,17 +124,32 @@ export class SharedSession {
   #receive(message: LobbyMessage): void {
     const lead = this.#lead;
     if (message.type === 'leads') {
-      this.#heard();
       const { session } = message;
       if (!lead && session !== undefined && session !== this.#link?.session) this.#linkTo(session);
+      this.#heard();
     } else if (lead === undefined) return;
     else if (message.type === 'whoLeads') this.#lobby.post({ type: 'leads', session: lead.name });
     else if (message.session === lead.name) this.#serve(lead, message.link);
   }
 
   #heard(): void {
-    const isOwnTurn = this.#login.check(this.#options.session().credentials);
-    this.#election.status.send(isOwnTurn ? 'leader.outranked' : 'leader.heard');
+    const { credentials } = this.#options.session();
+    const { status } = this.#election;
+    if (this.#version.check(credentials)) status.send('leader.outdated');
+    else status.send(this.#login.check(credentials) ? 'leader.outranked' : 'leader.heard');
+  }
+
+  /** Returns a function that ends the link. */
+  #linkToOwn(session: RoomSession): () => void {
+    const sessionEnd = session.attach((messages) => {
+      for (const message of messages) this.#version.hear(message);
+      frontEnd.receive(messages);
+    });
+    const frontEnd: LinkEnd<ToFront> = this.#options.front.attach(sessionEnd.receive);
+    return () => {
+      frontEnd.detach();
+      sessionEnd.detach();
+    };
   }
 
   /** Serves the front of another tab. */
@@ -142,19 +174,26 @@ export class SharedSession {
     this.#unlink();
     const { signal } = (this.#link = { session, ending: new AbortController() }).ending;
     const link = this.#uniqueName();
+    const turns = [this.#login, this.#version];
     let end: LinkEnd<ToFront> | undefined;
     const send = (messages: ToSession[]): void => {
-      if (messages.some(({ type }) => type === 'resume')) this.#login.renew();
-      channel.post(messages);
+      if (messages.some(({ type }) => type === 'resume')) for (const turn of turns) turn.renew();
+      channel.post(
+        this.#version.isLinkedToOlder ? messages.filter((it) => !asksQuery(it)) : messages,
+      );
     };
     const channel = new TabChannel<ToFront[], ToSession[]>(
       link,
       (messages) => {
         const isFirst = end === undefined;
-        for (const message of messages) this.#login.hear(message);
+        for (const message of messages) for (const turn of turns) turn.hear(message);
         this.#heard();
+        const { isLinkedToOlder, defers } = this.#version;
+        // This tab is about to lead, and shows nothing of the older session.
+        if (isLinkedToOlder && !defers) return;
         // The session's first message shows that it listens on this channel.
         (end ??= front.attach(send)).receive(messages);
+        if (isFirst && isLinkedToOlder) end.receive([QUERIES_WAIT]);
         if (isFirst) onSession();
       },
       () => this.#relink(),
@@ -179,6 +218,7 @@ export class SharedSession {
     this.#link?.ending.abort();
     this.#link = undefined;
     this.#login.isNeeded = false;
+    this.#version.unlinked();
   }
 
   #uniqueName(): string {

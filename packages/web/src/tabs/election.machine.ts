@@ -14,6 +14,7 @@ const never = {
   'lock.lost': 'ignored',
   'leader.heard': 'ignored',
   'leader.outranked': 'ignored',
+  'leader.outdated': 'ignored',
   'time.elapsed': 'ignored',
   'work.ready': 'ignored',
   'work.ended': 'ignored',
@@ -26,7 +27,7 @@ const queued = {
   'lock.lost': 'resting',
   'close.requested': 'closed',
 } as const;
-const listening = { ...queued, 'leader.heard': 'waiting' } as const;
+const listening = { ...queued, 'leader.heard': 'waiting', 'leader.outdated': 'stealing' } as const;
 const working = {
   ...never,
   'lock.lost': 'standingDown',
@@ -78,7 +79,7 @@ export const electionMachine: Machine<Role, ElectionEvent, ElectionEffect> = {
       exit: 'endTurn',
       on: { ...listening, 'time.elapsed': 'stealing' },
     },
-    /** The tab leaves the queue, and takes the lock by force. */
+    /** The tab leaves the queue, and takes the lock by force. It does so at once if the leader runs an earlier release. */
     stealing: { entry: 'steal', on: queued },
     /** The tab has the lock, and prepares its work: it opens the storage, or starts the broker. */
     starting: { entry: 'work', on: { ...working, 'work.ready': 'leading' } },

@@ -74,6 +74,12 @@ it('lets one of two tabs steal from a silent leader, which stops its work and qu
   expect(other.terms).toEqual([]);
 });
 
+it('takes the lock at once from a leader of an earlier release', async () => {
+  const tab = join(await lockOfHangingTab());
+  tab.election.status.send('leader.outdated');
+  await eventually(tab.role).toBe('leading');
+});
+
 it('neither works nor keeps the lock if it is closed while it steals', async () => {
   const lock = await lockOfHangingTab();
   const tab = join(lock);
