@@ -16,7 +16,7 @@ import {
   type Holdings,
   type Predictor,
 } from './messages.ts';
-import { rowMapOf } from './row-map.ts';
+import { lazyRowsOf, rowsSnapshotOf } from './row-map.ts';
 import { View } from './view.ts';
 
 export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
@@ -120,7 +120,7 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
   }
 
   protected compose(): RowsSnapshot<V> {
-    return { rows: this.content(rowMapOf), ...this.shown.loading };
+    return rowsSnapshotOf(this.content(lazyRowsOf), this.shown.loading);
   }
 
   protected clear(): void {

@@ -5,7 +5,7 @@ import type { Loading, Room, RoomMessage, Rows, RowsSnapshot } from '../../api.t
 import { Table } from '../../store/table.ts';
 import { NOT_READY } from '../loading.ts';
 import type { AnyTopic } from '../messages.ts';
-import { rowMapOf } from '../row-map.ts';
+import { lazyRowsOf, rowsSnapshotOf } from '../row-map.ts';
 import { SelectionStore } from './selection-store.ts';
 
 /** `room.rows` for a table, and for a topic that has tables. */
@@ -14,8 +14,13 @@ class TableRows<V> extends SelectionStore<V, RowsSnapshot<V>> implements Rows<V>
   #source = new Table();
   #rows = new Table<V>();
   #loading = NOT_READY;
+  /** `shown` has `LazyRows`, and the app gets the second. */
+  #snapshots: readonly [shown: object, forApp: RowsSnapshot<V>] | undefined;
 
-  readonly get = (key: string): RoomMessage<V> | undefined => this.snapshot().rows.get(key);
+  readonly get = (key: string): RoomMessage<V> | undefined => {
+    this.held.refreshReaders();
+    return this.#rows.entries.get(key)?.message;
+  };
 
   readonly deletedAt = (): number => -1;
 
@@ -50,11 +55,22 @@ class TableRows<V> extends SelectionStore<V, RowsSnapshot<V>> implements Rows<V>
     for (const [at, [key, entry]] of changes.entries())
       rows.set(keyInTable(key), { ...entry!, message: messages[at] });
     this.#source = table;
-    return { rows: rows.changedSince(before).length > 0 ? rowMapOf(rows) : this.shown.rows };
+    const hasChanged = rows.changedSince(before).length > 0;
+    return { rows: hasChanged ? (lazyRowsOf(rows) as RowsSnapshot<V>['rows']) : this.shown.rows };
+  }
+
+  protected override snapshot(): RowsSnapshot<V> {
+    const shown = super.snapshot();
+    if (this.#snapshots?.[0] !== shown) {
+      const { rows, ...loading } = shown;
+      this.#snapshots = [shown, rowsSnapshotOf(rows, loading)];
+    }
+    return this.#snapshots[1];
   }
 
   protected override deactivate(): void {
     super.deactivate();
+    this.#snapshots = undefined;
     this.#source = this.#rows = new Table();
   }
 }
