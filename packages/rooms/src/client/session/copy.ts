@@ -27,6 +27,8 @@ type Phase = 'reading' | 'behind' | 'replacing' | 'live' | 'closed';
 export interface ViewState {
   readonly count: number;
   readonly isFilled: boolean;
+  /** The view shows more than the copy has so far, and keeps that. */
+  readonly isRefilling?: boolean;
   readonly first: () => { records: CopiedRecord[]; hasOlder: boolean };
 }
 
@@ -325,7 +327,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   #tellOne(interest: Interest<K>, records: readonly CopiedRecord[]): void {
     const { phase, stored, ownSequence, deletedAt } = this;
     const { want } = interest;
-    const { count, isFilled, first } = this.viewOf(interest);
+    const { count, isFilled, isRefilling, first } = this.viewOf(interest);
     const isStale = this.stale.has(interest);
     if (phase === 'reading' || (isStale && !isFilled && stored.floor > 0)) return;
     const { server, outbox } = this.context;
@@ -338,7 +340,10 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const isGivenUp = want.seed ? this.room.denial !== undefined : isUnreachable;
     const mayBeDeleted = lastOffset < 0 && (isGivenUp || this.#following !== undefined);
     const isWithheld =
-      phase === 'replacing' || isFirstLoad || (isStale && isBehindView && !mayBeDeleted);
+      phase === 'replacing' ||
+      isFirstLoad ||
+      isRefilling ||
+      (isStale && isBehindView && !mayBeDeleted);
     const isReady = isFirstLoad ? !!failure : isUnreachable || (isLive && isFilled);
     const fill = isFilled && !isWithheld ? 'filled' : isUnreachable ? 'unreachable' : 'loading';
     let completeAtMs = this.#shownAtMs.get(interest);
