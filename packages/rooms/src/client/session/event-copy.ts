@@ -6,7 +6,7 @@ import { Copy } from './copy.ts';
 import type { ViewState } from './copy.ts';
 import { failureOf, recordsOf } from './part.ts';
 import type { Interest } from './part.ts';
-import type { OpenRequest } from './server-link.ts';
+import type { Answer, OpenRequest } from './server-link.ts';
 import { changedBy, positionOf, rangeOf } from './stored-copy.ts';
 
 /** If more changes wait for events that are only in the storage, those events are deleted. */
@@ -21,8 +21,20 @@ export class EventCopy extends Copy<'events'> {
   #isTrimmed = false;
   /** After a change, views get all that they may have shown again, which can be more than they have asked for. */
   #resent: 'count' | 'keep' = 'count';
+  /**
+   * How many events each view showed when the copy was sent anew, or when it came from another session. It keeps them
+   * until the copy has as many again, because a list that shrinks for a moment loses its scroll position.
+   */
+  readonly #refills = new Map<Interest<'events'>, number>();
+  readonly #served = new WeakSet<Interest<'events'>>();
+  /** The copy was discarded, and has not been live since. */
+  #isAwaited = false;
 
   override wanted(interest: Interest<'events'>): void {
+    const { seenOffset, seed, count } = interest.want;
+    if (!this.#served.has(interest) && seenOffset >= 0 && !seed && count < Infinity)
+      this.#refills.set(interest, count);
+    this.#served.add(interest);
     if (this.phase === 'live') this.failure = undefined;
     this.#resent = 'count';
     super.wanted(interest);
@@ -32,6 +44,24 @@ export class EventCopy extends Copy<'events'> {
   override restart(): void {
     super.restart();
     this.#fill();
+  }
+
+  override released(): void {
+    for (const interest of this.#refills.keys())
+      if (!this.interests.has(interest)) this.#refills.delete(interest);
+  }
+
+  override forget(): void {
+    super.forget();
+    this.#refills.clear();
+  }
+
+  protected override receive(answer: Answer, body: Uint8Array): void {
+    super.receive(answer, body);
+    if (answer.type !== 'reset' || !(answer.cause === 'deleted' || answer.hides)) return;
+    // No view may keep what is deleted or hidden.
+    this.#refills.clear();
+    this.tell();
   }
 
   protected read(): Promise<void> {
@@ -75,6 +105,13 @@ export class EventCopy extends Copy<'events'> {
   }
 
   protected override discard(): void {
+    const { size } = this.stored.records;
+    this.#isAwaited ||= size > 0;
+    for (const interest of this.interests) {
+      const { keep, isHidden, seed } = interest.want;
+      if (size > 0 && !isHidden && !seed && !this.#refills.has(interest))
+        this.#refills.set(interest, Math.min(size, keep));
+    }
     super.discard();
     this.#stopPaging();
     [this.#staged, this.#loaded, this.#isTrimmed] = [[], 0, false];
@@ -95,16 +132,24 @@ export class EventCopy extends Copy<'events'> {
   protected caughtUp({ hasOlder = this.stored.hasOlder }: MessageOf<FromServer, 'live'>): void {
     if (this.position !== undefined) this.stored.hasOlder = hasOlder || this.#isTrimmed;
     this.#loaded = 0;
+    this.#isAwaited = false;
     this.#fill();
   }
 
-  protected viewOf({ want }: Interest<'events'>): ViewState {
+  protected viewOf(interest: Interest<'events'>): ViewState {
+    const { want } = interest;
     const { count } = want;
-    const sent = Math.max(count, want[this.#resent]);
+    const shown = this.#refills.get(interest) ?? 0;
+    const sent = Math.max(count, want[this.#resent], shown);
     const { records, floor } = this.stored;
     const hasOlder = this.stored.hasOlder || floor > 0;
+    const mayGrow =
+      (hasOlder || this.#isAwaited) && (this.failure?.errorName ?? 'Unavailable') === 'Unavailable';
+    const isRefilling = records.size < shown && mayGrow && this.stale.has(interest);
+    if (!isRefilling && this.phase === 'live') this.#refills.delete(interest);
     return {
       count,
+      isRefilling,
       isFilled: records.size >= count || (this.isKnown && !hasOlder),
       first: () => ({
         records: records.scan({ isReversed: true }, sent).reverse(),
@@ -119,7 +164,7 @@ export class EventCopy extends Copy<'events'> {
   }
 
   get #missing(): number {
-    return this.#most('count') - this.stored.records.size;
+    return Math.max(this.#most('count'), ...this.#refills.values()) - this.stored.records.size;
   }
 
   #most(field: 'count' | 'keep'): number {
@@ -137,7 +182,11 @@ export class EventCopy extends Copy<'events'> {
     if (events.length === 0) return;
     for (const event of events) records.set(event.offset, changedBy(event, change));
     this.#resent = 'keep';
-    for (const interest of this.interests) this.stale.add(interest);
+    for (const interest of this.interests) {
+      // A view that is up to date must not wait for older events before it shows a removal.
+      if (!this.stale.has(interest)) this.#refills.delete(interest);
+      this.stale.add(interest);
+    }
   }
 
   #stopPaging(): void {
