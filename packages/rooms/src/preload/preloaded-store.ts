@@ -22,10 +22,19 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
   readonly #room: Room;
   /** The view's snapshot before its first render. */
   #blank: Snapshot | undefined;
+  readonly #ordinary: Store<Snapshot>;
+  /** Whether the view has begun without the preloaded records, because they were superseded. */
+  #hasSkipped = false;
   #begun: Preloaded | undefined;
   #shown: readonly [ofView: Snapshot, ready: Snapshot] | undefined;
 
-  constructor(room: Room, view: View<unknown, Snapshot>, start: Start<Snapshot>) {
+  constructor(
+    room: Room,
+    view: View<unknown, Snapshot>,
+    ordinary: Store<Snapshot>,
+    start: Start<Snapshot>,
+  ) {
+    this.#ordinary = ordinary;
     this.#room = room;
     this.view = view;
     this.start = start;
@@ -38,7 +47,12 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
   readonly getSnapshot = (): Snapshot => {
     const snapshot = this.view.getSnapshot();
     if (this.#isOfOtherUser() || this.#room.getSnapshot().state === 'left') return snapshot;
+    if (this.isActive ? this.#hasSkipped : isSuperseded(this.start.preloaded, this.view)) {
+      const ordinary = this.#ordinary.getSnapshot();
+      return ordinary.isReady && !snapshot.isReady ? ordinary : snapshot;
+    }
     if (!this.isActive || snapshot === this.#blank) return this.start.snapshot ?? snapshot;
+    if (snapshot.isReady) return snapshot;
     if (this.#shown?.[0] !== snapshot) this.#shown = [snapshot, { ...snapshot, isReady: true }];
     return this.#shown[1];
   };
@@ -55,6 +69,8 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
 
   #begin(): void {
     const { view, start } = this;
+    this.#hasSkipped = isSuperseded(start.preloaded, view);
+    if (this.#hasSkipped) return void (view.seed = undefined);
     const wasReplaced = this.#begun === start.preloaded && view.seed === undefined;
     [this.#begun, this.#blank] = [start.preloaded, view.getSnapshot()];
     this.#show(this.#isOfOtherUser() ? NOTHING : start);
@@ -89,6 +105,19 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
     const { user, hasChanges } = this.start.preloaded;
     if (records.length > 0) view.seed = { user: unescaped(user), records, hasOlder, hasChanges };
   }
+}
+
+/** Whether this tab shows or has shown a later state of the view's topic and room than the preloaded one. */
+export function isSuperseded(
+  { records }: Preloaded,
+  { room, lane }: View<unknown, unknown>,
+): boolean {
+  const lastOffset = records.at(-1)?.[0] ?? -1;
+  const views = [...room.mirror.lanes.watchersOf(lane)] as Partial<View<unknown, unknown>>[];
+  return (
+    room.shownOffsets.get(lane) > lastOffset ||
+    views.some(({ marks }) => marks !== undefined && marks.lastOffset > lastOffset)
+  );
 }
 
 export function isOfOtherUser({ user }: Preloaded, view: View<unknown, unknown>): boolean {

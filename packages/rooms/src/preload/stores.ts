@@ -17,7 +17,7 @@ import { beginningOf, firstRows, firstTimeline, isOf, topicOf } from './first-sn
 import type { Beginning } from './first-snapshot.ts';
 import { unescaped } from './format.ts';
 import type { Preloaded } from './format.ts';
-import { PreloadedStore, isOfOtherUser } from './preloaded-store.ts';
+import { PreloadedStore, isOfOtherUser, isSuperseded } from './preloaded-store.ts';
 import { withBeginning } from './selections.ts';
 
 interface Kind<Snapshot> {
@@ -111,13 +111,14 @@ function storeFor<Snapshot extends Loading>(
     );
   const known = stores.get(ordinary) as PreloadedStore<Snapshot> | undefined;
   if (known !== undefined && (known.isActive || known.start.preloaded === preloaded)) return known;
+  if (isSuperseded(preloaded, ordinary)) return ordinary;
   const beginning = beginningOf(preloaded, kind.last);
   const start = { ...beginning, preloaded, snapshot: kind.first(topic, beginning) };
   if (known !== undefined) return Object.assign(known, { start });
   // Another description of the topic is another store. A raw one is not used to decode refused writes.
   const description: AnyTopic = { ...topic, isRaw: true };
   const view = kind.storeOf(room, description) as View<unknown, Snapshot>;
-  const store = new PreloadedStore(room, view, start);
+  const store = new PreloadedStore(room, view, ordinary, start);
   stores.set(ordinary, store);
   return store;
 }

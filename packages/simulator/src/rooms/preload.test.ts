@@ -164,6 +164,37 @@ describe('a preloaded store', () => {
     expect(next.all.filter((it) => valuesOf(it).at(-1) !== 7)).toEqual([]);
   });
 
+  it.each(['shows', 'has shown'])('never goes back behind what the tab %s', async (when) => {
+    const { world, page, room, post, put, preload } = await start();
+    await post([0]);
+    await put('a');
+    const [events, rows] = [await preload('messages'), await preload('tasks')];
+    const open = (of = { events, rows }) =>
+      [preloadedTimeline(room, messages, of.events), preloadedRows(room, tasks, of.rows)] as const;
+    const kept = open();
+    await page.lead();
+    const first = when === 'shows' ? ([room.timeline(messages), room.rows(tasks)] as const) : kept;
+    const stops = [watched(first[0]).stop, watched(first[1]).stop];
+    await post([1]);
+    await put('a', null);
+    await put('b');
+    await world.wait(1000);
+    page.setOffline(true);
+    // A router may keep the stores, the records, or only their text.
+    for (const stores of [() => kept, open, () => open(structuredClone({ events, rows }))]) {
+      if (when === 'has shown') for (const stop of stops.splice(0)) stop();
+      await world.wait(5000);
+      const [timeline, table] = stores();
+      const before = [timeline.getSnapshot(), table.getSnapshot()] as const;
+      const [chat, list] = [watched(timeline), watched(table)];
+      stops.push(chat.stop, list.stop);
+      await world.wait(1000);
+      expect([valuesOf(chat()), keysOf(list())]).toEqual([[0, 1], 'b']);
+      expect([before[0], ...chat.all].map((it) => valuesOf(it).join())).not.toContain('0');
+      expect([before[1], ...list.all].map(keysOf)).not.toContain('a');
+    }
+  });
+
   it.each(['deletion', 'restore', 'ban'])('drops what a %s has made stale', async (cause) => {
     const { world, rules, onServer, page, room, post, put, preload } = await start();
     const restore = cause === 'restore' ? await backUp(world) : undefined;

@@ -13,7 +13,9 @@ import type { PublisherOptions } from './publisher.ts';
 import { Refusals } from './refusals.ts';
 import { FrontRoom } from './room.ts';
 import type { FrontContext } from './room.ts';
+import { ShownOffsets } from './shown-offsets.ts';
 import { Wants } from './wants.ts';
+import { WeakValues } from './weak-values.ts';
 import type { Table } from '../../queries/api.ts';
 
 export interface FrontOptions extends PublisherOptions {
@@ -25,7 +27,8 @@ export class RoomFront implements Store<RoomsSnapshot> {
   /** The topics of the app, if a server has named them. */
   topics: readonly string[] | undefined;
   readonly #context: FrontContext;
-  readonly #rooms = new Map<string, FrontRoom>();
+  /** A room lives while the program has it or any of its stores, and while it wants something of the session. */
+  readonly #rooms = new WeakValues<FrontRoom>();
   readonly #listeners = new Set<() => void>();
   /** The descriptions of topics that were given by name, and the latest that was given for each name. */
   readonly #plainTopics = new Map<string, AnyTopic>();
@@ -73,6 +76,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
     });
     this.#context = {
       ...{ clock, storage, wants, mirror, publisher, refusals, report },
+      shownOffsets: new ShownOffsets(),
       status: () => this.#status,
       user: () => this.#status.user,
       patterns: () => this.#patterns,

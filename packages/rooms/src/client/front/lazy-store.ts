@@ -4,6 +4,7 @@ import type { PublicUser } from '../../wire/messages.ts';
 import type { ConnectionStatus, Store } from '../api.ts';
 import { Timer } from '../timer.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
+import type { ShownOffsets } from './shown-offsets.ts';
 import type { Wants } from './wants.ts';
 
 /** What `leave` ends. */
@@ -17,6 +18,7 @@ export interface RoomContext {
   readonly clock: Clock;
   readonly wants: Wants;
   readonly mirror: OutboxMirror;
+  readonly shownOffsets: ShownOffsets;
   user(): PublicUser | undefined;
   /** As in `Head`. */
   patterns(): string | undefined;

@@ -22,23 +22,24 @@ export function pendingWrites(
     const { front } = ('room' in of ? of.room('any') : of) as FrontRoom;
     if (!front)
       throw new RangeError('`pendingWrites` needs a room or a client: is an `await` missing?');
-    stores.set(of, new PendingStore(front, 'room' in of ? undefined : of.name));
+    stores.set(of, new PendingStore(front, 'room' in of ? undefined : of));
   }
   return stores.get(of)!;
 }
 
 class PendingStore extends LazyStore<readonly WaitingWrite[]> {
   readonly #front: FrontContext;
-  readonly #name: string | undefined;
+  /** Keeps the room alive, so that its name goes on leading to this store. */
+  readonly #of: Room | undefined;
   readonly #described = new WeakMap<StoredWrite, PendingWrite & Partial<Wait>>();
   #writes = NONE;
   #state: 'off' | 'current' | 'due' = 'off';
   #last: Promise<void> = Promise.resolve();
 
-  constructor(front: FrontContext, name: string | undefined) {
+  constructor(front: FrontContext, of: Room | undefined) {
     super({ ...front, name: '', begin: () => !front.isClosed(), ended() {} });
     this.#front = front;
-    this.#name = name;
+    this.#of = of;
   }
 
   protected snapshot(): readonly WaitingWrite[] {
@@ -67,7 +68,7 @@ class PendingStore extends LazyStore<readonly WaitingWrite[]> {
     if (this.#state === 'due') this.#state = 'current';
     const { mirror, refusals } = this.#front;
     const writes = [...mirror.lanes.all.values()]
-      .filter((lane) => !this.#name || lane.scan({}, 1)[0]!.room === this.#name)
+      .filter((lane) => !this.#of || lane.scan({}, 1)[0]!.room === this.#of.name)
       .flatMap((lane) => lane.scan().filter(({ outcome }) => !outcome))
       .sort((one, other) => one.sequence - other.sequence);
     const waits = writes.map((write) => this.#waitOf(write));

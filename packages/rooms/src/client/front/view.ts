@@ -27,7 +27,7 @@ export abstract class View<V, Snapshot>
   seed: Seed | undefined;
   store = new RecordStore<V>(this);
   protected readonly topic: AnyTopic;
-  protected marks: Pick<CopyChange, keyof typeof NO_MARKS> = NO_MARKS;
+  marks: Pick<CopyChange, keyof typeof NO_MARKS> = NO_MARKS;
   protected loading = NOT_READY;
   /** What the app sees. */
   protected shown = { table: new Table<V>(), loading: NOT_READY };
@@ -35,7 +35,7 @@ export abstract class View<V, Snapshot>
   writesInRow = 0;
   /** Raise it to run all pending writes again. */
   protected reruns = 0;
-  readonly #lane: Lane;
+  readonly lane: Lane;
   #snapshot: Snapshot | undefined;
   #content: unknown;
   #unwatch: (() => void) | undefined;
@@ -49,7 +49,7 @@ export abstract class View<V, Snapshot>
   constructor(room: RoomContext, topic: AnyTopic) {
     super(room);
     this.topic = topic;
-    this.#lane = { room: room.name, topic: topic.name };
+    this.lane = { room: room.name, topic: topic.name };
   }
 
   abstract run(layer: Layer, below: Below): MaybePromise<Records>;
@@ -99,6 +99,9 @@ export abstract class View<V, Snapshot>
     this.apply(update);
     if (change !== undefined) {
       const { lastOffset, writer, ownSequence } = change;
+      // The records have gone with their room, which is later than all of them.
+      if (lastOffset < this.marks.lastOffset)
+        this.room.shownOffsets.raise(this.lane, this.marks.lastOffset + 1);
       this.marks = { lastOffset, writer, ownSequence };
       this.seed = undefined;
     }
@@ -123,13 +126,14 @@ export abstract class View<V, Snapshot>
 
   protected activate(): void {
     this.wanted = this.follow();
-    this.#unwatch = this.room.mirror.lanes.watch(this.#lane, this);
+    this.#unwatch = this.room.mirror.lanes.watch(this.lane, this);
     this.invalidate();
   }
 
   protected deactivate(): void {
     this.wanted?.release();
     this.#unwatch?.();
+    this.room.shownOffsets.raise(this.lane, this.marks.lastOffset);
     [this.wanted, this.marks, this.loading] = [undefined, NO_MARKS, NOT_READY];
     this.store = new RecordStore(this);
     this.shown = { table: new Table(), loading: NOT_READY };
@@ -147,7 +151,7 @@ export abstract class View<V, Snapshot>
     const { mirror, user, patterns } = this.room;
     const { lastOffset, writer, ownSequence } = this.marks;
     return {
-      lane: mirror.lanes.snapshot(this.#lane),
+      lane: mirror.lanes.snapshot(this.lane),
       // A part of the app that is loaded later may bring more mutations.
       basis: `${mirror.writer} ${this.topic.mutations?.size} ${user()?.id} ${patterns()} ${this.reruns}`,
       isConfirmed: ({ sequence, outcome }) =>
