@@ -43,7 +43,7 @@ async function startClient({ product, url }) {
   const front = new product.RoomFront({ ...options, onError: assert.fail });
   const session = await product.RoomSession.open(options);
   product.linkDirectly(front, session);
-  return { front, session, dumps, room: front.room('shop') };
+  return { front, session, dumps, options, room: front.room('shop') };
 }
 
 const FILLERS = {
@@ -52,6 +52,19 @@ const FILLERS = {
     const { front, session, dumps, room } = await startClient(stage);
     await until(() => dumps.at(-1).includes('seenAtMs'));
     await session.close();
+    await room.publish('notes', { value: 'unsent' });
+    await front.close();
+    return { tables: dumps.at(-1) };
+  },
+
+  /** A storage that `?x=2` has borrowed offline, with a write from then. */
+  async borrowed(stage) {
+    const { claimStorage, ADDRESS } = stage.product;
+    const { front, session, dumps, room, options } = await startClient(stage);
+    await until(() => dumps.at(-1).includes('seenAtMs'));
+    await session.close();
+    const dial = () => Promise.reject(new Error('offline'));
+    await claimStorage(options.storage, { ...options, dial, address: `${ADDRESS}?x=2` });
     await room.publish('notes', { value: 'unsent' });
     await front.close();
     return { tables: dumps.at(-1) };

@@ -91,7 +91,9 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     let lack = globalThis.navigator?.locks
       ? (register.failure ?? (await within(START_MS, database.tryWrite(), () => LATE)))
       : 'tabs can share a storage only over https or on localhost';
-    database.admitAfter((storage) => assertOwnApp(storage, { ...host, isShared }));
+    let isBorrowed = false;
+    const claim = { ...host, isShared, onBorrowed: () => void (isBorrowed = true) };
+    database.admitAfter((storage) => assertOwnApp(storage, claim));
     // The page does not wait for a storage that hangs, but its writes do.
     if (lack === LATE) lack = undefined;
     else lack ??= await database.admit!().catch((error: unknown) => error);
@@ -102,6 +104,13 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
       lack === undefined ? database : new MemoryStorage(),
       host,
     );
+    // The session may be that of another tab, with another address. So this tab asks its own server when it can.
+    rooms.front.subscribe(() => {
+      const { connection, lastError } = rooms.front.getSnapshot();
+      if (!isBorrowed || !(connection === 'online' || lastError?.endsWith('(OtherApp)'))) return;
+      isBorrowed = false;
+      assertOwnApp(database, claim).catch((error: unknown) => rooms.#giveBack(error));
+    });
     if (lack === undefined) await soon(rooms.#share(database));
     else await rooms.#goAlone(lack);
     const unsent = async (): Promise<Unsent[]> => [
@@ -206,6 +215,15 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
       );
       takePart();
     });
+  }
+
+  /** Closes the rooms if the storage that they have borrowed is that of another app. */
+  async #giveBack(error: unknown): Promise<void> {
+    if (this.#closing !== undefined) return;
+    this.#report(error);
+    if (!(error instanceof RoomError && error.errorName === 'OtherApp')) return;
+    this.storageProblem = `the rooms are closed: ${String(error)}`;
+    await this.stop().catch((failure: unknown) => this.#report(failure));
   }
 
   async #goAlone(lack: unknown): Promise<void> {

@@ -157,10 +157,14 @@ export class Outbox {
 
   /** Refuses the pending writes, and forgets the accepted ones. Resolves when that is stored. */
   async abandon(refusal: WriteOutcome): Promise<void> {
+    await this.refusePending(refusal);
+    this.expire(Infinity);
+    await this.#saving.finish();
+  }
+
+  async refusePending(refusal: WriteOutcome): Promise<void> {
     await this.#reading.finish();
     for (const sequence of this.pending.keys()) this.settle(sequence, refusal);
-    await this.#saving.finish();
-    this.expire(Infinity);
     await this.#saving.finish();
   }
 

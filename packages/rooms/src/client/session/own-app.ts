@@ -1,8 +1,11 @@
 /**
  * A storage belongs to one app. A write is made before any server has answered, so it is made for an address. Clients
  * share a storage only if their addresses are known to lead to the same app.
+ *
+ * There is one exception. While its server does not answer, an address may *borrow* the storage if only its query is new,
+ * as with `?build=42`. The changed parameters are then *doubted*, and the pending writes are sent only if the next welcome
+ * shows that those parameters do not choose the app.
  */
-import { toggleRow } from '../../records/digest.ts';
 import { FrameReader, frameHead } from '../../wire/frames.ts';
 import { PROTOCOL_VERSION } from '../../wire/messages.ts';
 import type { AppIdentity } from '../../wire/messages.ts';
@@ -17,12 +20,14 @@ import {
   readHead,
   writeHead,
 } from '../storage/format.ts';
-import type { StoredWrite } from '../storage/format.ts';
+import type { StoredApp, StoredWrite } from '../storage/format.ts';
 import type { RoomStorage } from '../storage/storage.ts';
 import { Timer } from '../timer.ts';
 import type { Context } from './part.ts';
 import { FRAME_LIMITS } from './server-link.ts';
 import type { ServerLinkOptions } from './server-link.ts';
+import { changedNames, digestOf, mayBorrow, parametersOf } from './url-parameters.ts';
+import { pathOf, union, unproven } from './url-parameters.ts';
 
 const ADDRESSES_MAX = 8;
 const ANSWER_MS = 10_000;
@@ -39,16 +44,22 @@ export interface Claim extends Asking {
   readonly address: string;
   /** Whether another client has the storage open. */
   readonly isShared?: () => Promise<boolean>;
+  /** Called if the address only borrows the storage. */
+  readonly onBorrowed?: () => void;
 }
+
+const hasPathOf = ({ addresses }: StoredApp, address: string): boolean =>
+  addresses.some((known) => pathOf(known) === pathOf(address));
+
+const reasonOf = ({ addresses }: StoredApp, address: string): string =>
+  `the data belongs to the app at ${addresses[0]}, and ${address} is not known to be the same: use a \`name\` for each app, or delete the data`;
 
 /** A query can choose the app, but can have secrets. So it is kept as a digest, without the tokens that a login changes. */
 const storedFormOf = (address: string): string =>
-  address.replace(/\?.*/, (query) => {
-    let digest = 0;
-    for (const unit of query.replace(/(token|auth|jwt|ticket)=[^&]*/gi, ''))
-      digest = toggleRow(0, digest, unit.charCodeAt(0));
-    return `?${digest}`;
-  });
+  address.replace(
+    /\?.*/,
+    (query) => `?${digestOf(query.replace(/(token|auth|jwt|ticket)=[^&]*/gi, ''))}`,
+  );
 
 /** Before a client reads or writes. Resolves with the reason if it must not. Only a new address needs its server. */
 export async function claimStorage(
@@ -56,11 +67,26 @@ export async function claimStorage(
   claim: Claim,
 ): Promise<string | undefined> {
   const address = storedFormOf(claim.address);
+  const parameters = parametersOf(claim.address);
+  // `isAlone` is undefined until the server has been asked.
   const add = (id?: string, isAlone?: boolean): Promise<string | undefined> =>
     storage.transact('relaxed', async (transaction) => {
       const app = await readApp(transaction);
       let { addresses } = app;
-      if (addresses.includes(address)) return undefined;
+      if (addresses.includes(address)) {
+        if (!app.parameters) transaction.put(APP, 0, { ...app, parameters });
+        return undefined;
+      }
+      if (isAlone !== undefined && hasPathOf(app, address) && !(id && id === app.id)) {
+        if (id && app.id) transaction.put(APP, 0, { ...app, isQueryStrict: true });
+        // Without the id of the storage's app, no welcome can end a doubt.
+        else if (mayBorrow(app, claim.address, isAlone && !!app.id)) {
+          const doubted = union(app.doubted, changedNames(app, claim.address));
+          transaction.put(APP, 0, { ...app, doubted });
+          claim.onBorrowed?.();
+          return undefined;
+        }
+      }
       const head = await readHead(transaction);
       // Without a user no server has ever answered, as at a mistyped address. Then no write was sent, and the app decides.
       if (isAlone && !app.id && (!head?.pending || (id && !head.user))) {
@@ -76,10 +102,10 @@ export async function claimStorage(
         addresses = [];
         for (const table of [KEPT, KEPT_HEAD, KEPT_LANES]) transaction.clear(table);
       }
-      if (addresses.length > 0 && !(id && id === app.id))
-        return `the data belongs to the app at ${addresses[0]}, and ${address} is not known to be the same: use a \`name\` for each app, or delete the data`;
+      if (addresses.length > 0 && !(id && id === app.id)) return reasonOf(app, address);
       transaction.put(APP, 0, {
         ...app,
+        parameters: addresses.length > 0 ? app.parameters : parameters,
         addresses: [address, ...addresses].slice(0, ADDRESSES_MAX),
       });
       return undefined;
@@ -131,20 +157,35 @@ export async function admitApp(
   const seenAtMs = clock.wallTimeMs();
   const known = await storage.transact('read', readApp);
   const isOther = (known.id ?? id) !== id;
+  const own = address && storedFormOf(address);
+  if (isOther && own && known.doubted && !known.addresses.includes(own)) {
+    // The session's address has only borrowed the storage, which stays that of its app.
+    await storage.transact('strict', async (transaction) =>
+      transaction.put(APP, 0, { ...(await readApp(transaction)), isQueryStrict: true }),
+    );
+    throw new Error(`${reasonOf(known, own)} (OtherApp)`);
+  }
+  const isProof = address && known.id === id && known.parameters && hasPathOf(known, address);
+  const varying = union(known.varying, isProof ? changedNames(known, address) : []);
+  // A page of another app may have borrowed the storage, and nothing tells its writes from the others.
+  const isMixed = unproven({ ...known, varying }, known.doubted ?? []).length > 0;
   if (isOther && seenAtMs - ageMs < known.seenAtMs!) {
     for (const { room } of outbox.lanes.values()) report(OTHER_APP, room);
     for (const key of cache.spare) cache.drop(key);
     await outbox.abandon(OTHER_APP);
-  }
+  } else if (isMixed) await outbox.refusePending(OTHER_APP);
   const noting = storage.transact('relaxed', async (transaction) => {
-    const { addresses } = await readApp(transaction);
-    const isReplaced = address && (isOther || addresses.length === 0);
+    const { addresses, parameters, isQueryStrict } = await readApp(transaction);
+    const others = isOther ? [] : addresses.filter((it) => it !== own);
     transaction.put(APP, 0, {
       id,
       seenAtMs,
-      addresses: isReplaced ? [storedFormOf(address)] : addresses,
+      addresses: own ? [own, ...others].slice(0, ADDRESSES_MAX) : addresses,
+      parameters: address ? parametersOf(address) : parameters,
+      varying,
+      isQueryStrict: isQueryStrict && !isOther,
     });
   });
   // A full storage must still send. The outbox reports it, and the next welcome is noted again.
-  await (isOther ? noting : void noting.catch(() => {}));
+  await (isOther || isMixed ? noting : void noting.catch(() => {}));
 }

@@ -47,6 +47,14 @@ export interface StoredApp {
   /** Of the last welcome that has named an app. The time is by this device's clock. */
   readonly id?: string;
   readonly seenAtMs?: number;
+  /** Of the last address that was confirmed, as from `parametersOf`. Earlier versions drop this field and the next ones. */
+  readonly parameters?: readonly string[] | undefined;
+  /** The names of the parameters that have changed without a change of the app. */
+  readonly varying?: readonly string[];
+  /** The names of the parameters that have changed since the last welcome, while no server has answered. */
+  readonly doubted?: readonly string[];
+  /** Another query at the same path has led to another app, so no address may borrow the storage any more. */
+  readonly isQueryStrict?: boolean | undefined;
 }
 
 export interface NewWrite {
