@@ -76,6 +76,19 @@ it('a storage knows its address and its app, and the app its age', async () => {
   expect(frames()).toMatch(/ageMs=-?\d/);
 });
 
+it('a storage knows the URL parameters that are in doubt', async () => {
+  const { data, clock, connect, shop } = await start('borrowed-d48427d1');
+  const storage = await storageWith(data.tables);
+  const claim = { clock, dial: noNetwork, isShared: async () => true };
+  expect(await claimStorage(storage, { ...claim, address: `${ADDRESS}?x=3` })).toBeUndefined();
+  expect(await claimStorage(storage, { ...claim, address: `${ADDRESS}?y=3` })).toContain('belongs');
+  const { front } = await connect(storage);
+  const refused: unknown[] = [];
+  front.onRefused((write) => refused.push(write));
+  await expect.poll(() => refused).toMatchObject([{ errorName: 'OtherApp', value: 'unsent' }]);
+  expect(await shop.read('notes')).toEqual([]);
+});
+
 it('a review goes on from its stored position', async () => {
   const { data, clock, connect, shop } = await start('reviewed-7c210dbc');
   const storage = await storageWith(data.tables);

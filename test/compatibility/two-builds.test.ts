@@ -1,4 +1,4 @@
-/** Pages of c8019ccf and of this checkout use one profile, in turn and side by side. The oldest tab has the session. */
+/** Pages of c8019ccf and of this checkout use one profile, in turn and side by side. The oldest tab of the latest build has the session. */
 import type { BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import {
@@ -117,7 +117,7 @@ describe.each([
     await call(front, 'write', 'f');
     await site.broker.room(room).publish(cards, { key: 'k2', value: null });
     await expectShown([front, last], 2, [...'abcdef']);
-    expect(await call(last, 'received')).toBe(0);
+    if (one === 'present') expect(await call(last, 'received')).toBe(0);
 
     await call(front, 'write', 'g');
     await front.close();
@@ -135,13 +135,14 @@ describe.each([
     // The earlier build stores only a whole load.
     if (one === 'present')
       await expect.poll(() => call(session, 'stored')).toBeGreaterThan(MANY / 10);
-    const heir = await open(context, other, room);
-    const front = await open(context, one, room);
     // These rows are in the half that has arrived.
     await site.broker.room(room).publish(cards, { key: 'k2', value: null });
+    const heir = await open(context, other, room);
+    const front = await open(context, one, room);
     await call(heir, 'write', 'a');
     await call(front, 'write', 'b');
-    expect(await call(session, 'counts')).toEqual([]);
+    // An heir of the present build has taken over already.
+    await expect.poll(() => call(session, 'counts')).toEqual(one === 'present' ? [] : [MANY - 1]);
 
     await session.close();
     await expectShown([heir, front], MANY - 1, [...'ab']);

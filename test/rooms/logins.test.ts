@@ -33,6 +33,37 @@ it('a tab with a token sends the writes of a leader without one, and another ser
   });
 });
 
+it('a tab leaves the lead to one of an earlier release only while it has no token', async () => {
+  await using context = await patientContext(browser);
+  const [old, fresh] = [await site.visit(context, 'app'), await site.visit(context, 'app')];
+  // The session of an earlier release tells no version.
+  await old.evaluate(`{
+    const post = BroadcastChannel.prototype.postMessage;
+    BroadcastChannel.prototype.postMessage = function (data) {
+      post.call(this, Array.isArray(data) ? data.map(({ version, ...rest }) => rest) : data);
+    };
+  }`);
+  await old.evaluate(`app.open('ann', 'b', { credentials: async () => 'token' })`);
+  await fresh.evaluate(`app.open('ann', 'b', {
+    credentials: async () => globalThis.token ?? Promise.reject(new Error('no')),
+    onError: (error) => (globalThis.reported = error.message),
+  })`);
+  const leader = (): Promise<string> =>
+    old.evaluate(`navigator.locks.query().then(({ held }) =>
+      held.find(({ name }) => name.endsWith('/rooms'))?.clientId)`);
+  const newer = await leader();
+  await call(fresh, 'publish', 'first');
+  // This ends the pause of a tab that has just led.
+  await until(async () => {
+    await old.evaluate('app.opened.resume()');
+    return (await site.stored('b')) === 'first';
+  });
+  await expect.poll(() => fresh.evaluate('globalThis.reported')).toContain('queries and tables');
+  expect(await leader()).not.toBe(newer);
+  await fresh.evaluate(`globalThis.token = 'new'; app.opened.resume()`);
+  await expect.poll(leader).toBe(newer);
+});
+
 it('the user who is named last keeps the rooms', async () => {
   await using context = await patientContext(browser);
   const page = await site.visit(context, 'app');
