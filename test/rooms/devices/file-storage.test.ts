@@ -2,12 +2,16 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, rmSync } from 'node:fs';
+import type { Dial } from '@odradek/ports';
 import { expect, it, onTestFinished } from 'vitest';
 import { UnsentRecords } from '../../../packages/node/src/entries/app.ts';
+import { startBroker } from '../../../packages/node/src/entries/broker.ts';
 import { defineStorage, fileStorage } from '../../../packages/node/src/entries/storage.ts';
 import { storageContract } from '../../../packages/node/src/entries/testing.ts';
+import { dialerInNode } from '../../../packages/node/src/room-client.ts';
+import type { RoomsOpener } from '../../../packages/web/src/rooms/device-rooms.ts';
 import { READER } from '../../readme/run-block.ts';
-import { messages, tasks } from '../hosting/team-site.ts';
+import { messages, siteOf, tasks, teamApp } from '../hosting/team-site.ts';
 import { offline, open, textIn, tokenOf, useStage } from './stage.ts';
 
 const stage = useStage();
@@ -145,4 +149,31 @@ it.each([
   [{ rooms: '' }, 'is unknown'],
 ])('refuses %j', async (wrong, message) => {
   await expect(open({ ...optionsIn(), ...wrong } as never)).rejects.toThrow(message);
+});
+
+it('closes the rooms if a URL parameter that has changed offline leads to another app', async () => {
+  const storage = fileStorage(stage.folder()) as unknown as RoomsOpener;
+  await using broker = await startBroker({
+    app: teamApp({ authenticate: () => ({ id: 'ann' }) }),
+  });
+  await using staging = await siteOf(broker);
+  const errors: unknown[] = [];
+  let dial: Dial = await dialerInNode(stage.site.url, {});
+  const visit = (query: string) =>
+    storage.openRooms(
+      { name: 'app', url: stage.site.url + query, ...as('ann'), onError: (it) => errors.push(it) },
+      (...address) => dial(...address),
+    );
+  const first = await visit('?x=1');
+  await expect.poll(() => first.getSnapshot().connection).toBe('online');
+  await first.close();
+  dial = () => Promise.reject(new Error('no network'));
+  const second = await visit('?x=2');
+  await second.room('team/ann').publish(messages, { value: 'borrowed' });
+  dial = await dialerInNode(staging.url, {});
+  second.resume();
+  await expect.poll(() => second.getSnapshot().connection).toBe('closed');
+  await second.close();
+  expect(errors).toMatchObject([{ errorName: 'OtherApp' }]);
+  expect(await broker.room('team/ann').read(messages)).toEqual([]);
 });

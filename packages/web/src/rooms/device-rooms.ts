@@ -92,6 +92,7 @@ class DeviceRooms extends PageRooms {
       const data = new UserData((guard = new UserGuard(who, chosen)));
       const opened = (rooms = new DeviceRooms(options, data, storage, host));
       opened.#release = release;
+      opened.confirmOnceOnline(host);
       await opened.runAlone(() => void opened.giveWay());
       // Its first snapshot then counts the stored writes.
       await opened.front.outbox.unsent();

@@ -44,9 +44,13 @@ export function hostOf({ url = '/bus', transport, network }: Options, direct?: D
   return { ...host, dial: () => dial({ host: 'rooms', port: 0 }) };
 }
 
+/** `isBorrowed` is set while no server has confirmed that the address leads to the storage's app. */
+export type PageClaim = Claim & { isBorrowed?: boolean };
+
 /** Rejects if the storage has the data of another app. */
-export async function assertOwnApp(storage: RoomStorage, claim: Claim): Promise<void> {
-  const reason = await claimStorage(storage, claim);
+export async function assertOwnApp(storage: RoomStorage, claim: PageClaim): Promise<void> {
+  const onBorrowed = (): void => void (claim.isBorrowed = true);
+  const reason = await claimStorage(storage, { ...claim, onBorrowed });
   if (reason) throw new RoomError({ errorName: 'OtherApp', reason });
 }
 
@@ -91,8 +95,7 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     let lack = globalThis.navigator?.locks
       ? (register.failure ?? (await within(START_MS, database.tryWrite(), () => LATE)))
       : 'tabs can share a storage only over https or on localhost';
-    let isBorrowed = false;
-    const claim = { ...host, isShared, onBorrowed: () => void (isBorrowed = true) };
+    const claim: PageClaim = { ...host, isShared };
     database.admitAfter((storage) => assertOwnApp(storage, claim));
     // The page does not wait for a storage that hangs, but its writes do.
     if (lack === LATE) lack = undefined;
@@ -104,13 +107,7 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
       lack === undefined ? database : new MemoryStorage(),
       host,
     );
-    // The session may be that of another tab, with another address. So this tab asks its own server when it can.
-    rooms.front.subscribe(() => {
-      const { connection, lastError } = rooms.front.getSnapshot();
-      if (!isBorrowed || !(connection === 'online' || lastError?.endsWith('(OtherApp)'))) return;
-      isBorrowed = false;
-      assertOwnApp(database, claim).catch((error: unknown) => rooms.#giveBack(error));
-    });
+    rooms.confirmOnceOnline(claim);
     if (lack === undefined) await soon(rooms.#share(database));
     else await rooms.#goAlone(lack);
     const unsent = async (): Promise<Unsent[]> => [
@@ -214,6 +211,17 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
         network?.subscribe(takePart),
       );
       takePart();
+    });
+  }
+
+  /** The session may be that of another tab, with another address. So a borrower asks its own server when it can. */
+  protected confirmOnceOnline(claim: PageClaim): void {
+    this.front.subscribe(() => {
+      if (!claim.isBorrowed) return;
+      const { connection, lastError } = this.front.getSnapshot();
+      if (connection !== 'online' && !lastError?.endsWith('(OtherApp)')) return;
+      claim.isBorrowed = false;
+      assertOwnApp(this.#storage, claim).catch((error: unknown) => this.#giveBack(error));
     });
   }
 
