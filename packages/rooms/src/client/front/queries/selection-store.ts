@@ -5,6 +5,7 @@ import type { Loading, Room, RoomMessage } from '../../api.ts';
 import { RoomError } from '../../errors.ts';
 import type { Seed } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
+import type { Lane } from '../lanes.ts';
 import { LazyStore } from '../lazy-store.ts';
 import { NOT_READY } from '../loading.ts';
 import { decodeOrSkip, type AnyTopic } from '../messages.ts';
@@ -36,7 +37,9 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
   seed: Seed | undefined;
   readonly held: HeldRows;
   /** The highest offset of an answer that it has shown, also in an earlier use. */
-  seenOffset = -1;
+  seenOffset: number;
+  /** Under this name the front remembers `seenOffset`, because the store is freed with its room. */
+  readonly #lane: Lane;
   protected readonly table: AnyTopic;
   protected readonly selection: Selection;
   protected shown: Snapshot;
@@ -66,6 +69,8 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     this.held = held;
     this.table = table;
     this.selection = selection;
+    this.#lane = { room: room.name, topic: nameOf(table.name, selection) };
+    this.seenOffset = this.room.shownOffsets.get(this.#lane);
     this.shown = this.#empty = { ...NOT_READY, ...empty } as Snapshot;
   }
 
@@ -168,6 +173,7 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
 
   protected deactivate(): void {
     this.held.readers.delete(this);
+    this.room.shownOffsets.raise(this.#lane, this.seenOffset);
     for (const it of this.#followed.splice(0)) {
       endSearch(it);
       it.release();
