@@ -1,0 +1,49 @@
+/** Runs the generated operations of one seed. */
+import { deepStrictEqual } from 'node:assert';
+import { SeededRandom } from '@odradek/simulator/testing/rooms';
+import { KEYS } from './history.ts';
+import { OPERATIONS, writeOnServer } from './operations.ts';
+import { rest } from './rest.ts';
+import { Site } from './site.ts';
+
+const STEPS = 80;
+/** Most steps begin before the device has finished with the last one. */
+const PAUSES_MS = [0, 0, 3, 30, 300, 1200];
+const NAMES = Object.entries(OPERATIONS).flatMap(([name, [weight]]) =>
+  Array.from({ length: weight }, () => name),
+);
+
+/** Returns how often each operation and each check has run. Rejects with the operations and renders up to a failure. */
+export async function runSeed(seed: number): Promise<Record<string, number>> {
+  const random = new SeededRandom(seed, 'device');
+  const site = new Site(seed, random);
+  const { world, device, lines } = site;
+  try {
+    await world.start();
+    await writeOnServer({ site, random, tab: site.addTab() }, KEYS.length);
+    await site.lead();
+    for (let id = 1; id <= STEPS; id++) {
+      const name = random.pick(NAMES);
+      const tab = random.pick(site.tabs);
+      const at = lines.push(`#${id} ${name}`) - 1;
+      const done = await OPERATIONS[name]![1]({ site, tab, random });
+      if (done === undefined) lines.splice(at, 1);
+      if (done === undefined) continue;
+      lines[at] += `: ${JSON.stringify(done)}`;
+      site.add(name);
+      await world.wait(random.pick(PAUSES_MS));
+    }
+    lines.push('online and rest');
+    device.setOffline(false);
+    await rest(site);
+    deepStrictEqual([world.violation, ...device.errors.map(String)], [undefined]);
+    return site.counts;
+  } catch (error) {
+    const replay = `TEST_SEED=${seed} TEST_ROUNDS=1 npx vitest run --project system model/device/device`;
+    throw new Error([...lines, (error as Error).message, `Replay: ${replay}`].join('\n'), {
+      cause: error,
+    });
+  } finally {
+    for (const { store } of world.servers) await store.close();
+  }
+}

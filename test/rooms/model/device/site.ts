@@ -1,0 +1,144 @@
+/** A server, one device with its tabs, and the history by which their renders are judged. */
+import { readTopic } from '@odradek/client';
+import type { ServerRoom } from '@odradek/rooms';
+import type { RoomServer } from '@odradek/rooms/server';
+import { hostJobs } from '@odradek/simulator/testing';
+import { RoomsWorld, startClient, type SeededRandom } from '@odradek/simulator/testing/rooms';
+import { LAYOUTS, ROOM, appOf, type Layout } from './app.ts';
+import { Device } from './device.ts';
+import { History, type Change, type Job, type Question } from './history.ts';
+import { Knowledge } from './judge.ts';
+import { Tab, type Beginning } from './tab.ts';
+
+/** A copy costs 8 KiB besides its rows. */
+export const SMALL_BUDGET_BYTES = 50_000;
+
+type Described = ReturnType<typeof appOf>;
+
+export class Site {
+  readonly history = new History();
+  readonly layout: Layout;
+  readonly hasView: boolean;
+  readonly copyBytes: number | undefined;
+  /** Whether the storage has a small budget, or gets full. */
+  readonly mayEvict: boolean;
+  readonly jobs: Described['jobs'];
+  readonly move: Described['move'];
+  readonly world: RoomsWorld;
+  readonly device: Device;
+  readonly tabs: Tab[] = [];
+  /** What the tabs had shown when the storage last had the time to save it. */
+  saved = new Knowledge();
+  /** The device's writes since it was last online and at rest. */
+  changes: Change[] = [];
+  readonly asked: Question[] = [];
+  readonly beginnings: Beginning[] = [];
+  restore: (() => Promise<void>) | undefined;
+  /** Set while the stores are compared with the present state. */
+  isAtRest = false;
+  /** The operations and the renders, for the report of a failure. */
+  readonly lines: string[] = [];
+  readonly counts: Record<string, number> = {};
+  /** Renders wait here until the history has all that they may show. */
+  readonly #verdicts: (() => void)[] = [];
+  #log: { readonly cluster: ReturnType<typeof startClient>['cluster']; offset: number } | undefined;
+  #lastVersion = 0;
+  #tabCount = 0;
+
+  constructor(seed: number, random: SeededRandom) {
+    this.layout = random.pick(LAYOUTS);
+    this.hasView = random.happens(0.4);
+    this.mayEvict = random.happens(0.3);
+    this.copyBytes = this.mayEvict && random.happens(0.6) ? SMALL_BUDGET_BYTES : undefined;
+    const { app, jobs, move } = appOf(this.layout, this.hasView, this.history);
+    this.jobs = jobs;
+    this.move = move;
+    this.world = new RoomsWorld({ seed, app, jobs: hostJobs(), brokers: 1, servers: 1 });
+    this.device = new Device(this.world);
+    const { layout, hasView, mayEvict, copyBytes } = this;
+    this.lines.push(JSON.stringify({ layout, hasView, mayEvict, copyBytes }));
+  }
+
+  get server(): RoomServer {
+    return this.world.servers[0]!.server!;
+  }
+
+  get room(): ServerRoom {
+    return this.server.room(ROOM);
+  }
+
+  nextVersion(): number {
+    return ++this.#lastVersion;
+  }
+
+  add(name: string): void {
+    this.counts[name] = (this.counts[name] ?? 0) + 1;
+  }
+
+  addTab(): Tab {
+    const tab = new Tab(this, `tab ${++this.#tabCount}`);
+    this.tabs.push(tab);
+    return tab;
+  }
+
+  lead(): Promise<unknown> {
+    return this.device.lead({ copyBytes: this.copyBytes });
+  }
+
+  /** `judge` returns what is wrong with the render. */
+  rendered(store: string, shown: object, judge: () => string | undefined): void {
+    const line = `  ${Math.round(this.world.scheduler.nowMs)} ms, ${store}: ${JSON.stringify(shown)}`;
+    this.lines.push(line);
+    this.add('renders');
+    this.#verdicts.push(() => {
+      const problem = judge();
+      if (problem) throw new Error(`${problem}\nin the render${line}`);
+    });
+  }
+
+  /** Reads the further records of the log into the history, and judges the renders so far. */
+  async judge(): Promise<void> {
+    const verdicts = this.#verdicts.splice(0);
+    await this.world.result(this.#readLog(true));
+    for (const verdict of verdicts) verdict();
+  }
+
+  /** For an event that changes rows without a record for each, such as a restore. The device must not write meanwhile. */
+  async jump(event: () => Promise<unknown>, isRestore = false): Promise<void> {
+    await this.judge();
+    await event();
+    if (isRestore) {
+      this.#log!.cluster.close();
+      this.#log = undefined;
+    }
+    await this.world.result(this.#readLog(!isRestore));
+    const rows = await this.world.result(this.room.read(this.jobs));
+    this.history.rows = new Map(rows.map(({ key, value }) => [key!, value]));
+    this.history.addMoment();
+  }
+
+  /** Waits until the device has sent its writes, if it is online. */
+  async flush(): Promise<void> {
+    const isSent = ({ front }: Tab): boolean =>
+      front.getSnapshot().connection === 'online' && !front.getSnapshot().pending;
+    if (this.device.isOnline) await this.world.until(() => this.tabs.every(isSent));
+  }
+
+  async #readLog(isNew: boolean): Promise<void> {
+    const { history, world } = this;
+    const log = (this.#log ??= {
+      cluster: startClient(world.environment, 'program', world.newName('program')).cluster,
+      offset: 0,
+    });
+    const range = { topic: 'jobs', from: { offset: log.offset }, until: { at: 'latest' } } as const;
+    for await (const records of readTopic(log.cluster, range))
+      for (const { offset, key, value } of records) {
+        const name = /k[\da-f]$/.exec(Buffer.from(key ?? []).toString())?.[0];
+        log.offset = offset + 1;
+        if (name === undefined || !isNew) continue;
+        if (value) history.rows.set(name, JSON.parse(Buffer.from(value).toString()) as Job);
+        else history.rows.delete(name);
+        history.addMoment();
+      }
+  }
+}

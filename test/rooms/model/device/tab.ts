@@ -1,0 +1,175 @@
+/** A tab with its open stores. It hands each of their renders to the judge. */
+import { count, keepOffline, preloadedQuery, query } from '@odradek/rooms';
+import type { Preloaded, Query, Room, RoomMessage } from '@odradek/rooms';
+import type { RoomFront } from '@odradek/rooms/client';
+import { ROOM } from './app.ts';
+import { KEYS, type Filter, type Job, type Question, type Row } from './history.ts';
+import { Floors, Knowledge, judgeCount, judgeList, type ListRender } from './judge.ts';
+import type { Site } from './site.ts';
+
+const LINGER_MS = 1000;
+
+/** What a store shows at one time. */
+export interface Shown {
+  readonly isReady: boolean;
+  readonly isComplete: boolean;
+  readonly rows?: readonly Row[];
+  readonly hasMore?: boolean;
+  readonly count?: number;
+}
+
+export interface Open {
+  readonly kind: 'query' | 'rows' | 'count' | 'kept';
+  readonly question: Question;
+  limit: number;
+  readonly loadMore?: (count: number) => void;
+  shown(): Shown;
+  close(): void;
+}
+
+/** An answer that the server has preloaded at some time. */
+export interface Beginning {
+  readonly question: Question;
+  readonly preloaded: Preloaded;
+}
+
+const rowsOf = (messages: Iterable<RoomMessage<Job>>): Row[] =>
+  Array.from(messages, ({ key, value }) => [key!, value]);
+
+export class Tab {
+  readonly front: RoomFront;
+  readonly room: Room;
+  readonly stores: Open[] = [];
+  /** Plain `rows` have a copy of their own in the tab, which can be a moment ahead of the queries, or behind. */
+  known: Record<'queries' | 'rows', Knowledge>;
+  readonly #site: Site;
+  readonly #name: string;
+  /** A store that is opened again within a second goes on with its larger window. */
+  readonly #closed = new Map<Query<Job>, { readonly limit: number; readonly atMs: number }>();
+
+  constructor(site: Site, name: string) {
+    this.#site = site;
+    this.#name = name;
+    this.front = site.device.front();
+    this.front.onRefused(() => {});
+    this.room = this.front.room(ROOM);
+    this.known = this.savedKnowledge();
+  }
+
+  savedKnowledge(): Tab['known'] {
+    const { saved, layout } = this.#site;
+    const queries = new Knowledge().learn(saved);
+    return { queries, rows: layout === 'topic' ? new Knowledge().learn(saved) : queries };
+  }
+
+  /** As React does, it renders before it subscribes. */
+  openQuery(question: Question, preloaded?: Preloaded): Open | undefined {
+    const { jobs, world } = this.#site;
+    const ordinary = query(this.room, jobs, question as never);
+    const store = preloaded
+      ? preloadedQuery(this.room, jobs, preloaded, question as never)
+      : ordinary;
+    if (this.stores.some((it) => it.loadMore === ordinary.loadMore)) return undefined;
+    const closed = this.#closed.get(ordinary);
+    const isLingering = closed && world.scheduler.nowMs < closed.atMs + LINGER_MS;
+    const limit = isLingering ? closed.limit : question.limit!;
+    const first = store.getSnapshot();
+    // It is judged as a page of its own, because it is there before the device is read.
+    const isPreloaded = (): boolean =>
+      store.getSnapshot() !== ordinary.getSnapshot() && store.getSnapshot() === first;
+    const shown = (): Shown => {
+      const snapshot = store.getSnapshot();
+      return { ...snapshot, rows: rowsOf(snapshot.rows) };
+    };
+    const open = { kind: 'query', question, limit, loadMore: store.loadMore, shown } as const;
+    const opened = this.#watchList(open, store, 'queries', isPreloaded);
+    const { close } = opened;
+    return Object.assign(opened, {
+      close: () => {
+        this.#closed.set(ordinary, { limit: opened.limit, atMs: world.scheduler.nowMs });
+        close();
+      },
+    });
+  }
+
+  openRows(): Open | undefined {
+    if (this.stores.some(({ kind }) => kind === 'rows')) return undefined;
+    const store = this.room.rows(this.#site.jobs);
+    const shown = (): Shown => {
+      const { rows, isReady, completeAtMs } = store.getSnapshot();
+      const sorted = rowsOf(rows.values()).sort(([one], [other]) => (one < other ? -1 : 1));
+      // It has no `isComplete`. Once it is loaded, it can only lack a row that has changed since.
+      const isComplete = isReady && completeAtMs !== undefined && this.#site.isAtRest;
+      return { isReady, isComplete, rows: sorted };
+    };
+    return this.#watchList({ kind: 'rows', question: {}, limit: Infinity, shown }, store, 'rows');
+  }
+
+  openCount(question: Filter): Open {
+    const site = this.#site;
+    const store = count(this.room, site.jobs, question as never);
+    let floor = 0;
+    const render = (): void => {
+      const { count: number, isComplete, completeAtMs } = store.getSnapshot();
+      const { known } = this;
+      const isAnswered = completeAtMs !== undefined;
+      const seen = { count: number, isAnswered, changes: [...site.changes] };
+      site.rendered(`${this.#name} count ${JSON.stringify(question)}`, store.getSnapshot(), () => {
+        if (!isComplete) return undefined;
+        const floors = site.mayEvict ? new Floors() : known.queries.proven;
+        const moment = judgeCount(site.history, floors, question, floor, seen);
+        floor = moment ?? floor;
+        return moment === undefined ? `no moment from ${floor} on has this count` : undefined;
+      });
+    };
+    render();
+    const open = { kind: 'count', question, limit: 0, shown: store.getSnapshot } as const;
+    return this.#add(open, store.subscribe(render));
+  }
+
+  keepOffline(): Open {
+    const store = keepOffline(this.room, this.#site.jobs);
+    const shown = (): Shown => ({ isReady: store.getSnapshot().isReady, isComplete: true });
+    const end = store.subscribe(() => {});
+    return this.#add({ kind: 'kept', question: {}, limit: 0, shown }, end);
+  }
+
+  #watchList(
+    partial: Omit<Open, 'close'>,
+    store: Pick<Query<Job>, 'isPending'> & { subscribe(listener: () => void): () => void },
+    group: keyof Tab['known'],
+    isPreloaded = (): boolean => false,
+  ): Open {
+    const site = this.#site;
+    const { question, kind } = partial;
+    const floors = new Floors();
+    const isPlain = kind === 'rows' && site.layout === 'topic';
+    const viewer = { question, floors, shown: [], needsProofs: !site.mayEvict && !isPlain };
+    const render = (): void => {
+      const { rows, isComplete } = partial.shown();
+      const isFirst = isPreloaded();
+      const pending = new Set(isFirst ? [] : KEYS.filter((key) => store.isPending(key)));
+      const limit = isFirst ? question.limit! : partial.limit;
+      const seen: ListRender = { rows: rows!, pending, isComplete, limit };
+      const known = isFirst ? new Knowledge() : this.known[group];
+      const name = `${this.#name} ${isFirst ? 'preloaded ' : ''}${kind} ${JSON.stringify(question)}`;
+      const versions = rows!.map(([key, { version }]) => `${key}:${version}`).join();
+      site.rendered(name, { versions, isComplete, limit, pending: [...pending].join() }, () =>
+        judgeList(site.history, known, viewer, seen),
+      );
+    };
+    render();
+    return this.#add(partial, store.subscribe(render));
+  }
+
+  #add(partial: Omit<Open, 'close'>, end: () => void): Open {
+    const open: Open = Object.assign(partial, {
+      close: () => {
+        this.stores.splice(this.stores.indexOf(open), 1);
+        end();
+      },
+    });
+    this.stores.push(open);
+    return open;
+  }
+}
