@@ -11,6 +11,8 @@ import { VirtualObject, type Options } from './virtual-object.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
+const SESSION = 'session=a-secret';
+const cookieOf = (bytes: number): string => `other=${'x'.repeat(bytes)}; ${SESSION}`;
 const messages = topic<string, string>('messages', { keep: 'forever' });
 const tasks = topic<string, string>('tasks', { keep: 'latest' });
 
@@ -35,6 +37,7 @@ async function startWorld({
     authenticate(request) {
       const id = request.headers.get('x-user')!;
       asked.push(id);
+      if (request.headers.get('cookie')?.endsWith(SESSION) === false) return undefined;
       return { id };
     },
     rooms: {
@@ -160,6 +163,53 @@ describe('an object with idle pages', () => {
     await say(object, '99', 'last');
     await object.until(() => views[99]!.texts().length === 1);
     expect([object.links.length, object.values.size]).toEqual([1, 0]);
+  });
+
+  it.each([
+    ['cookies', 17_000, 10],
+    ['cookies, which need several values of the storage,', 2_100_000, 10],
+    ['cookies and token together', 9_000, 9_000],
+  ])('keeps a page whose %s would not fit, and stores no secret', async (_, cookie, token) => {
+    const { object, asked } = await startWorld();
+    const credentials = async (): Promise<string> => SESSION.padEnd(token, 'y');
+    const ann = viewOf(await object.connect('ann', credentials, { cookie: cookieOf(cookie) }), 'a');
+    await expectSleep(object, HOUR_MS);
+    const stored = Buffer.concat([...object.values.values()] as Uint8Array[]);
+    expect([stored.length > 17_000, stored.includes(SESSION)]).toEqual([true, false]);
+
+    asked.length = 0;
+    await say(object, 'a', 'late');
+    await object.until(() => ann.texts().length === 1);
+    expect([asked, object.links.length, object.logged]).toEqual([['ann', 'ann a'], 1, []]);
+  });
+
+  it('deletes a stored page when it leaves, and wakes only if others see it', async () => {
+    const { object } = await startWorld();
+    const connect = (user: string) => object.connect(user, undefined, { cookie: cookieOf(17_000) });
+    const [ann, bob] = [await connect('ann'), await connect('bob')];
+    const eve = viewOf(await object.connect('eve'), 'a');
+    viewOf(ann, 'a');
+    viewOf(bob, 'a').room.presence.set('here');
+    await expectSleep(object, MINUTE_MS);
+    expect([object.values.size, eve.members()]).toEqual([2, ['bob here']]);
+    await object.result(ann.close());
+    await object.wait(100);
+    expect([object.values.size, object.timers.size]).toEqual([1, 0]);
+    await object.result(bob.close());
+    await object.until(() => eve.members().length === 0, 1000);
+    expect(object.values.size).toBe(0);
+  });
+
+  it('makes only that page connect again whose stored state is gone', async () => {
+    const { object } = await startWorld();
+    const ann = viewOf(await object.connect('ann', undefined, { cookie: cookieOf(17_000) }), 'a');
+    const bob = viewOf(await object.connect('bob'), 'a');
+    await expectSleep(object, MINUTE_MS);
+    object.values.clear();
+    await say(object, 'a', 'hello');
+    await object.until(() => ann.texts().length === 1 && bob.texts().length === 1);
+    expect(object.links).toHaveLength(3);
+    expect(object.logged).toEqual([expect.stringContaining('cannot be read from the storage')]);
   });
 
   it('makes them connect again after a crash, and loses nothing', async () => {

@@ -2,6 +2,7 @@
  * Stands in for Cloudflare's runtime, in virtual time: one Durable Object with its storage, alarm and WebSockets. Like
  * the real one, it loses its instance after ten seconds without a timer or an event.
  */
+import { createCipheriv, createDecipheriv } from 'node:crypto';
 import { EdgeServer } from '@odradek/edge/server';
 import { longTimers, type Clock } from '@odradek/ports';
 import { SUBPROTOCOL, connectToRooms, type RoomClient } from '@odradek/rooms/client';
@@ -26,6 +27,8 @@ type Message = ArrayBuffer | string;
 
 const EVICTION_MS = 10_000;
 const ATTACHMENT_BYTES_MAX = 16 * 1024;
+const VALUE_BYTES_MAX = 2_000_000;
+const TAG_BYTES = 16;
 const STEP_MS = 10;
 const LATENCY_MS = 20;
 
@@ -131,6 +134,7 @@ export class VirtualObject {
       return { request, response };
     });
     vi.stubGlobal('Response', UpgradeResponse);
+    encryptWithoutThreads();
     onTestFinished(() => {
       vi.unstubAllGlobals();
       vi.useRealTimers();
@@ -194,9 +198,13 @@ export class VirtualObject {
   }
 
   /** The real client. The app finds `user` in the header `x-user`. */
-  connect(user: string, credentials?: () => Promise<string>): Promise<RoomClient> {
+  connect(
+    user: string,
+    credentials?: () => Promise<string>,
+    headers: Readonly<Record<string, string>> = {},
+  ): Promise<RoomClient> {
     const clock = this.#clock;
-    const WebSocket = this.#socketClass({ 'x-user': user });
+    const WebSocket = this.#socketClass({ ...headers, 'x-user': user });
     return this.result(
       connectToRooms({
         address: 'the object',
@@ -252,7 +260,11 @@ export class VirtualObject {
       storage: {
         ...this.storage,
         get: async (key) => structuredClone(values.get(key)),
-        put: (key, value) => billed(void values.set(key, structuredClone(value))),
+        async put(key, value) {
+          if (value instanceof Uint8Array && value.length > VALUE_BYTES_MAX)
+            throw new Error('the value is too large');
+          await billed(values.set(key, structuredClone(value)));
+        },
         delete: (key) => billed(values.delete(key)),
         list: async ({ prefix }) => new Map([...values].filter(([key]) => key.startsWith(prefix))),
         getAlarm: async () => this.alarmAtMs ?? null,
@@ -266,6 +278,29 @@ export class VirtualObject {
       abort: () => this.crash(),
     };
   }
+}
+
+/** Node's `crypto.subtle` works in other threads, which virtual time would not wait for. */
+function encryptWithoutThreads(): void {
+  const { subtle } = crypto;
+  const importKey = subtle.importKey.bind(subtle);
+  type Cipher = (how: { iv: Uint8Array }, key: Uint8Array, bytes: Uint8Array) => Promise<Buffer>;
+  const encrypt: Cipher = async ({ iv }, key, bytes) => {
+    const cipher = createCipheriv('aes-256-gcm', key, iv);
+    return Buffer.concat([cipher.update(bytes), cipher.final(), cipher.getAuthTag()]);
+  };
+  const decrypt: Cipher = async ({ iv }, key, bytes) => {
+    const cipher = createDecipheriv('aes-256-gcm', key, iv).setAuthTag(bytes.subarray(-TAG_BYTES));
+    return Buffer.concat([cipher.update(bytes.subarray(0, -TAG_BYTES)), cipher.final()]);
+  };
+  const keyOf = async (...given: unknown[]): Promise<unknown> =>
+    given[2] === 'AES-GCM' ? given[1] : Reflect.apply(importKey, subtle, given);
+  const spies = [
+    vi.spyOn(subtle, 'importKey').mockImplementation(keyOf as never),
+    vi.spyOn(subtle, 'encrypt').mockImplementation(encrypt as never),
+    vi.spyOn(subtle, 'decrypt').mockImplementation(decrypt as never),
+  ];
+  onTestFinished(() => spies.forEach((spy) => spy.mockRestore()));
 }
 
 /** Node's own class refuses the status 101. */

@@ -19,7 +19,7 @@ import { consoleLogger } from './console-logger.ts';
 import { kafkaEntranceOf } from './kafka-entrance.ts';
 import { Notes } from './notes.ts';
 import { OBJECT_OPTIONS } from './object-options.ts';
-import { attachmentOf } from './pages/attachments.ts';
+import { discard, summaryOf } from './pages/attachments.ts';
 import { closeSocket } from './pages/page-socket.ts';
 import { DEFAULT_PATH } from './route.ts';
 import { RunningApp } from './running-app.ts';
@@ -135,13 +135,14 @@ export class EdgeServer {
     if (running !== undefined) return receive(running);
     // Receipts and pongs that were on their way when the object fell asleep. A hidden page's pong shows it again.
     if (typeof message === 'string') return;
-    if (isPong(message) && attachmentOf(socket)?.saved.isHidden === false) return;
+    if (isPong(message) && summaryOf(socket)?.isHidden === false) return;
     await this.#wakeFor(socket, receive);
   }
 
   async onClose(socket: HibernatingSocket): Promise<void> {
     closeSocket(socket, 1000);
-    if (this.#sleeper.isAsleep && !showsPresence(socket)) return;
+    if (this.#sleeper.isAsleep && summaryOf(socket)?.showsPresence !== true)
+      return discard(socket, this.#state.storage);
     this.#closedSockets.add(socket);
     await this.#wakeFor(socket, ({ sockets }) => sockets.get(socket)?.close());
     this.#closedSockets.delete(socket);
@@ -221,12 +222,4 @@ export function abandonSocket(socket: HibernatingSocket): void {
 function isPong(message: ArrayBuffer): boolean {
   const [bytes, pong] = [new Uint8Array(message), frameHead({ type: 'pong' })];
   return bytes.length === pong.length && pong.every((byte, at) => bytes[at] === byte);
-}
-
-function showsPresence(socket: HibernatingSocket): boolean {
-  const { saved, hasRoomsInStorage = false } = attachmentOf(socket) ?? {};
-  return (
-    saved?.isHidden === false &&
-    (hasRoomsInStorage || saved.rooms.some(({ state }) => state !== undefined))
-  );
 }

@@ -68,10 +68,12 @@ export class PageSockets {
 
   /** `closed` has the sockets that the runtime no longer lists, and of whose leaving the others have yet to hear. */
   async resume(closed: Iterable<HibernatingSocket>): Promise<void> {
-    const { state, server, identification } = this.#options;
+    const { state, server, identification, logger } = this.#options;
     const sockets = new Set([...state.getWebSockets(), ...closed]);
     const pages: SuspendedPage[] = [];
-    for (const [socket, attachment] of await detachAll(sockets, state.storage)) {
+    const onUnreadable = (error: unknown): void =>
+      logger.warn('a page cannot be read from the storage, and has to connect again', { error });
+    for (const [socket, attachment] of await detachAll(sockets, state.storage, onUnreadable)) {
       if (attachment === undefined) closeSocket(socket, SERVICE_RESTART);
       else
         pages.push({
