@@ -106,9 +106,10 @@ export function mutationOf({ tasks }: Topics, version: Version): Mutation<Call> 
     else if (change.type === 'delete') await tx.delete(key);
     else {
       const other = (await tx.list()).get(change.to);
-      if (!row || !other) return refuse('a row is missing');
+      if (!row) return refuse('a row is missing');
       await tx.set(key, { ...row, write: id, price: row.price! - unitOf(version) });
-      await tx.update(change.to, { write: id, price: other.price! + unitOf(version) });
+      if (other) await tx.update(change.to, { write: id, price: other.price! + unitOf(version) });
+      else await tx.set(change.to, { write: id, text: `(${id}:${id})`, price: unitOf(version) });
     }
     if (slip !== undefined) await SLIPS[slip](tx, id);
     return row;

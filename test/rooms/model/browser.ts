@@ -21,6 +21,8 @@ export class Browser {
   showsPresence = false;
   /** Of its rows, after comparisons with a server's. Loading all rows would hide a wrong repair. */
   readonly repairs: { readonly room: string; isRight: boolean }[] = [];
+  /** The ids of the calls that `onRefused` has got as `Superseded`. */
+  readonly supersededCalls = new Set<number>();
 
   constructor(world: RoomsWorld, user: string, machine = user) {
     this.page = new ClientPage(world, user, machine);
@@ -34,6 +36,10 @@ export class Browser {
     this.topics = readerTopics(version);
     this.mutation = mutationOf(this.topics, version);
     this.front = this.page.front();
+    this.front.onRefused(({ mutation, errorName, value }) => {
+      if (mutation !== undefined && errorName === 'Superseded')
+        this.supersededCalls.add((value as Call).id);
+    });
     await this.page.lead();
     for (const name of ROOMS) {
       const { messages, tasks } = this.topics;

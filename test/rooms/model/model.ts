@@ -12,6 +12,7 @@ import {
   isSuperseded,
   markRead,
   textsOf,
+  undoesLaterWrite,
   versionNeeded,
 } from './room.ts';
 import type { Room, Version, Write } from './room.ts';
@@ -64,6 +65,8 @@ export class Model {
   readonly erasedTexts: string[] = [];
   /** The writes that were accepted again after a restore. */
   readonly resent = new Set<number>();
+  /** The lost calls that would have undone a later write. Their pages must be told. */
+  readonly supersededCalls = new Set<number>();
   backup: Data | undefined;
   #data: Data = { rooms: new Map(ROOMS.map((name) => [name, emptyRoom()])), writes: new Set() };
   readonly #acceptedAt = new Map<number, number>();
@@ -127,6 +130,7 @@ export class Model {
     const at = first ?? ++this.#now;
     const version = write.isCall ? this.version : write.version;
     const room = this.room(write.room);
+    if (hasRight && undoesLaterWrite(room, write, at)) this.supersededCalls.add(write.id);
 
     const isAccepted = hasRight && apply(room, { ...write, version }, at, this.#isEarly(write));
     if (first === undefined) this.outcomes.set(write.id, isAccepted ? 'accepted' : 'refused');

@@ -231,6 +231,14 @@ export const READERS: Readonly<Record<string, Reader>> = {
       if (outcome === 'pending' && model.seats.some((it) => it.doomed.includes(id))) continue;
       yield { of: `#${id} ${detail}`, product: [outcome], model: [expected] };
     }
+    for (const id of model.supersededCalls) {
+      const isTold = USERS.some((user) => site.browser(user).supersededCalls.has(id));
+      yield {
+        of: `the lost call #${id}`,
+        product: isTold ? ['superseded'] : [],
+        model: ['superseded'],
+      };
+    }
     for (const user of USERS) {
       if (model.seats.some((seat) => seat.user === user && seat.doomed.length > 0)) continue;
       const { pending } = site.browser(user).front.getSnapshot();

@@ -18,7 +18,7 @@ export type Change =
   | { readonly type: 'set'; readonly key: string; readonly value: Value }
   | { readonly type: 'update'; readonly key: string; readonly fields: Partial<Value> }
   | { readonly type: 'delete'; readonly key: string }
-  /** Moves a euro from one row to another. It lists all rows, so all must fit the schema. */
+  /** Moves a euro from one row to another, which it creates if need be. It lists all rows, so all must fit the schema. */
   | { readonly type: 'transfer'; readonly key: string; readonly to: string };
 
 export interface Write {
@@ -100,12 +100,12 @@ export function apply(room: Room, write: Write, at: number, isEarly: boolean): b
     return true;
   }
   const rows = changedRows(room, id, change);
-  if (rows === undefined) return false;
+  if (rows === undefined || undoesLaterWrite(room, write, at)) return false;
 
   for (const [key, value] of rows) {
     const before = room.rows.get(key);
-    // A lost call runs again, so it may change a later row that it has read.
-    if (before && at < before.at && (change.type === 'set' || !before.value)) continue;
+    // A lost call need not delete a row that a later write has deleted.
+    if (before && at < before.at && !before.value) continue;
     const existing = before?.value ? before : undefined;
     const isNewer = change.type === 'update' && before!.version > version;
     room.rows.set(key, {
@@ -128,6 +128,19 @@ export function isSuperseded(room: Room, { author, change, isCall }: Write, at: 
   return 'key' in change && !isCall && at < (room.rows.get(change.key)?.at ?? 0);
 }
 
+/**
+ * A lost call runs again, so it may change a later row that it has read. But if it would replace one that it has not
+ * read, or bring back a deleted one, none of its rows return.
+ */
+export function undoesLaterWrite(room: Room, { id, change, isCall }: Write, at: number): boolean {
+  if (!isCall || !('key' in change)) return false;
+  return (changedRows(room, id, change) ?? []).some(([key, value]) => {
+    const before = room.rows.get(key);
+    if (before === undefined || at >= before.at) return false;
+    return before.value ? change.type === 'set' : value !== null;
+  });
+}
+
 /** Undefined if the change needs a row that is missing or unfit. */
 function changedRows(
   { rows }: Room,
@@ -140,8 +153,8 @@ function changedRows(
   const row = rows.get(key)?.value;
   if (!row) return undefined;
   if (change.type === 'update') return [[key, { ...row, ...change.fields }]];
-  const other = rows.get(change.to)?.value;
-  if (!other || [...rows.values()].some(({ value }) => value?.price === null)) return undefined;
+  const other = rows.get(change.to)?.value ?? { text: `(${write}:${write})`, price: 0 };
+  if ([...rows.values()].some(({ value }) => value?.price === null)) return undefined;
   return [
     [key, { ...row, write, price: row.price! - 1 }],
     [change.to, { ...other, write, price: other.price! + 1 }],

@@ -76,8 +76,17 @@ const BUGS: readonly RoomEdit[] = [
     what: 'the rows of a resent call count as new, so they undo the changes that have followed it',
     seed: 1648,
     file: `${ROOMS}/server/admission/lost-writes.ts`,
-    find: 'const kept: GroupMember[] = [];',
-    replace: 'if (PLANTED) return [...rows]; const kept: GroupMember[] = [];',
+    find: 'const dated: GroupMember[] = [];',
+    replace: 'if (PLANTED) return [...rows]; const dated: GroupMember[] = [];',
+  },
+  {
+    name: 'rooms.halfOfLostCall',
+    what: 'a resent call returns without the rows that have changed since, and its page is not told',
+    seed: 1648,
+    file: `${ROOMS}/server/admission/lost-writes.ts`,
+    find: 'if (isDeletedAlready) continue;',
+    replace:
+      'if (isDeletedAlready || (PLANTED && (last.value === null || !wasRead(row.key!)))) continue;',
   },
   {
     name: 'rooms.moveIsNewTopic',

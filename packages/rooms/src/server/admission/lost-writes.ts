@@ -65,23 +65,30 @@ export async function decideResent(it: Resent): Promise<Verdict> {
 }
 
 /**
- * Leaves out the rows that a later write has deleted, or has set while the call has not read them. That write had
- * replaced them before the restore, too.
+ * The rows of a lost call that has run again, each with the time of its acceptance. A call returns with all its rows or
+ * none. So it is refused if one of them would undo a later write: if it would bring back a row that was deleted since,
+ * or replace a row that was set since and that the call has not read.
  */
 export async function rowsOfLostCall(
   partition: FollowedPartition,
   { room, acceptedMs }: { readonly room: string; readonly acceptedMs: number },
   rows: readonly GroupMember[],
   wasRead: (key: string) => boolean,
-): Promise<GroupMember[]> {
-  const kept: GroupMember[] = [];
+): Promise<GroupMember[] | Refused> {
+  const dated: GroupMember[] = [];
   for (const row of rows) {
     const last = await partition.row(room, row.key!, true);
-    if (last === undefined || last.acceptedMs <= acceptedMs) kept.push({ ...row, acceptedMs });
-    else if (last.value !== null && wasRead(row.key!))
-      kept.push({ ...row, acceptedMs: last.acceptedMs });
+    if (last === undefined || last.acceptedMs <= acceptedMs) {
+      dated.push({ ...row, acceptedMs });
+      continue;
+    }
+    const isDeletedAlready = last.value === null && row.value === null;
+    if (isDeletedAlready) continue;
+    // The reason names no row, because a view may hide it from the caller.
+    if (last.value === null || !wasRead(row.key!)) return superseded('one of its rows has changed');
+    dated.push({ ...row, acceptedMs: last.acceptedMs });
   }
-  return kept;
+  return dated;
 }
 
 const noted = (verdict: Verdict, notes: readonly HeaderInput[]): Verdict =>

@@ -150,12 +150,13 @@ export class CallRunner {
     const place = { services: this.#services, room, topic: mutation.topic.name };
     if (author !== null && (await wouldAdoptAny(place, read, changed)))
       return calling.allowance === undefined ? HAS_ORPHANS : refused('NotAllowed', MAY_NOT_WRITE);
-    const refusal = await calling.admit?.(changed, stored.result, read);
-    if (refusal !== undefined) return refusal;
     const all = changed.map((row) => ({ ...row, author }));
     const rows = acceptedMs
       ? await rowsOfLostCall(this.#partition, { room, acceptedMs }, all, (key) => !unread.has(key))
       : all;
+    if ('reason' in rows) return rows;
+    const refusal = await calling.admit?.(changed, stored.result, read);
+    if (refusal !== undefined) return refusal;
     return { records: recordsOfGroup(room, rows, groupCallOf(calling, stored.result)) };
   }
 
