@@ -10,7 +10,7 @@ const PORTS = join(root, 'packages/ports/src/index.ts');
 const GROUPS = [
   {
     ports:
-      'async-dispose backoff compression errors joined listeners long-timers pooled-numbers transport volume',
+      'async-dispose async-iterator backoff compression errors joined listeners long-timers pooled-numbers transport volume',
     protocol: 'bytes/malformed-frame bytes/utf8',
     client: `errors/client-errors errors/retry machines/lifecycle bus/outgoing bus/same-value bus/schema bus/serde
       bus/maybe-promise bus/stored-form bus/topic bus/topic-settings bus/version-header outbox/outbox-full`,

@@ -1,5 +1,5 @@
 /** Runs the manual's adapter and the package's code for pages with only the globals of React Native. */
-import { readFileSync, rmSync } from 'node:fs';
+import { readFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { createContext, runInContext } from 'node:vm';
 import { build } from 'esbuild';
@@ -19,6 +19,16 @@ let app: {
   openRooms: typeof open;
   storageContract: typeof storageContract;
 };
+
+/** The property cannot be deleted, so this replaces `Symbol`. */
+const WITHOUT_ASYNC_ITERATOR = `{
+  const { asyncIterator, ...kept } = Object.getOwnPropertyDescriptors(Symbol);
+  Symbol = Object.defineProperties(Symbol.bind(), kept);
+}`;
+
+/** Where the `for await` that Babel has translated finds the iterator, if there is no symbol for it. */
+const iteratorOf = <T>(iterable: AsyncIterable<T>): AsyncIterator<T> =>
+  Reflect.get(iterable, '@@asyncIterator').call(iterable);
 
 const expoSqliteIn = (folder: string): object => ({
   async openDatabaseAsync(name: string) {
@@ -73,12 +83,24 @@ beforeAll(async () => {
   const lacking =
     'Array.prototype.toSorted Promise.withResolvers Object.groupBy Map.groupBy WebAssembly FinalizationRegistry';
   for (const name of lacking.split(' ')) runInContext(`delete ${name}`, context);
+  runInContext(WITHOUT_ASYNC_ITERATOR, context);
   app = runInContext(`${outputFiles![0]!.text}; app`, context);
 });
 
 it('the adapter passes the contract', async () => {
   for (const { run } of app.storageContract(app.storage))
     await expect(run()).resolves.toBeUndefined();
+});
+
+it('no code for pages names Symbol.asyncIterator in place of the constant of the ports', () => {
+  const folders = 'actors client protocol react rooms state transport web yjs'.split(' ');
+  const naming = folders.flatMap((name) => {
+    const folder = join(ROOT, 'packages', name, 'src');
+    return readdirSync(folder, { recursive: true, encoding: 'utf8' })
+      .filter((file) => /(?<!\.test)\.tsx?$/.test(file))
+      .filter((file) => readFileSync(join(folder, file), 'utf8').includes('Symbol.asyncIterator'));
+  });
+  expect(naming).toEqual([]);
 });
 
 it('writes offline, sends after a restart, shows its copies offline, and signs out', async () => {
@@ -110,6 +132,8 @@ it('writes offline, sends after a restart, shows its copies offline, and signs o
   const second = await start(async () => tokenOf('ann'));
   await second.rooms.flush();
   await expect.poll(second.shown).toEqual(expected);
+  const loop = iteratorOf(second.room.follow('messages', { from: 'earliest' }));
+  expect(await loop.next()).toMatchObject({ value: { value: 'hello' } });
   await second.rooms.close();
   const third = await start(offline);
   await expect.poll(third.shown).toEqual(expected);

@@ -2,7 +2,7 @@
  * Implements `Bus.consume`, with which an application reads the messages of a topic. The application can process them
  * one at a time, in parallel, or in batches.
  */
-import type { AbortSignalLike } from '@odradek/ports';
+import { asyncIterator, type AbortSignalLike } from '@odradek/ports';
 import type { Consumer } from '../consumer/consumer.ts';
 import type { ConsumerRecord } from '../consumer/fetched.ts';
 import { ClientClosed, SchemaMismatch } from '../errors/errors.ts';
@@ -90,7 +90,7 @@ export class Consumption<K, V> implements AsyncIterable<Message<K, V>> {
   }
 
   /** For `for await`: one message after the other. */
-  async *[Symbol.asyncIterator](): AsyncGenerator<Message<K, V>, void, undefined> {
+  async *[asyncIterator](): AsyncGenerator<Message<K, V>, void, undefined> {
     const reading = await this.#start(callers()?.[1]);
     if (reading === undefined) return;
     const { consumer, activity } = reading;

@@ -2,7 +2,7 @@
  * Defines `Queue`, which an application gets from `Bus.queue` and uses to read messages. In Odradek, a queue is a topic
  * that is read through a share group (KIP-932).
  */
-import type { AbortSignalLike } from '@odradek/ports';
+import { asyncIterator, type AbortSignalLike } from '@odradek/ports';
 import type { OptionTable } from '@odradek/ports/options';
 import type { ConsumerRecord } from '../consumer/fetched.ts';
 import type { QueueMessage } from './queue-message.ts';
@@ -81,7 +81,7 @@ export class Queue<K, V> implements AsyncIterable<QueueMessage<K, V>> {
   }
 
   /** For `for await`: one message after the other. */
-  async *[Symbol.asyncIterator](): AsyncGenerator<QueueMessage<K, V>, void, undefined> {
+  async *[asyncIterator](): AsyncGenerator<QueueMessage<K, V>, void, undefined> {
     const reader = await this.#open(callers()?.[1]);
     if (reader === undefined) return;
     try {

@@ -1,6 +1,7 @@
 /** Takes the calls on a bus whose client is still being loaded. Only a bus with rooms can be in that state. */
 import type { Bus, Consumer, Producer } from '@odradek/client';
 import { asTopic, toRecord } from '@odradek/client/outgoing';
+import { asyncIterator } from '@odradek/ports';
 
 export type EarlyCalls = Pick<
   Bus,
@@ -56,16 +57,17 @@ function standIn<Whole, T extends object>(
   const real = (whole: Whole): Members => (part ??= partOf(whole) as Members);
   // Each call rejects with the error.
   loading.then(real).catch(() => {});
-  const iterator = (of: unknown): object => (of as Members)[Symbol.asyncIterator]!() as object;
+  const iterator = (of: unknown): object => (of as Members)[asyncIterator]!() as object;
   return new Proxy(known as Members, {
     get(_, name) {
       const member = (part ?? (known as Members))[name];
       if (part) return typeof member === 'function' ? member.bind(part) : member;
-      if (name in known || name === 'then') return member;
-      if (name === Symbol.asyncIterator) return () => standIn(loading, (it) => iterator(real(it)));
+      // On Hermes, `for await` asks for `Symbol.iterator` first.
+      if (name in known || name === 'then' || name === Symbol.iterator) return member;
+      if (name === asyncIterator) return () => standIn(loading, (it) => iterator(real(it)));
       return (...values: unknown[]) => {
         const result = loading.then((whole) => real(whole)[name]!(...values));
-        return Object.assign(result, { [Symbol.asyncIterator]: () => standIn(result, iterator) });
+        return Object.assign(result, { [asyncIterator]: () => standIn(result, iterator) });
       };
     },
   }) as T;

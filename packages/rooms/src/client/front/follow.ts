@@ -1,4 +1,5 @@
 import { ClientClosed } from '@odradek/client/client-errors';
+import { asyncIterator } from '@odradek/ports';
 import type { Position } from '../../records/room-record.ts';
 import { PAGE_RECORDS_MAX } from '../../wire/messages.ts';
 import type { FollowOptions, RoomMessage } from '../api.ts';
@@ -71,6 +72,15 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
   #feed: Wanted | undefined;
   #error: Error | undefined;
   #isEnded = false;
+
+  /** Each `for await` over the result is a loop of its own. */
+  static iterable<V>(
+    room: RoomContext,
+    topic: AnyTopic,
+    options: FollowOptions,
+  ): AsyncIterable<RoomMessage<V>> {
+    return { [asyncIterator]: () => new FollowLoop<V>(room, topic, options) };
+  }
 
   constructor(room: RoomContext, topic: AnyTopic, options: FollowOptions) {
     const { from, signal } = options;

@@ -146,7 +146,7 @@ export class FrontRoom implements api.Room {
     checkOptions('room.follow', options, FOLLOW_OPTIONS);
     const topic = this.front.topicOf(from);
     lastOf(options);
-    return { [Symbol.asyncIterator]: () => new FollowLoop<V>(this.#context, topic, options) };
+    return FollowLoop.iterable<V>(this.#context, topic, options);
   }
 
   /** With `keep`, the timeline grows to so many events before it pushes out the oldest. */
