@@ -39,7 +39,7 @@ export function createPortableCompression(
   const loadZstd = async (): Promise<void> => {
     let source = options.zstdWasm;
     try {
-      source ??= await zstdWasm();
+      source = source ?? (await zstdWasm());
       zstd = new ZstdWasm(await compileZstd(await loadBytes(source)));
     } catch (cause) {
       // The next call of `prepare` tries again, because the page may have been offline.

@@ -92,6 +92,24 @@ it('the adapter passes the contract', async () => {
     await expect(run()).resolves.toBeUndefined();
 });
 
+// In a development build, React Native's Babel preset turns async functions into state machines, and stops at such code.
+it('no code for an app awaits in a logical assignment, as in `a ??= await b`', async () => {
+  const contents = 'app react state storage tanstack-db transactions yjs'
+    .split(' ')
+    .map((name, at) => `export * as entry${at} from 'odradek/${name}';`)
+    .concat(`export * from 'odradek';`)
+    .join('\n');
+  const { outputFiles } = await build({
+    stdin: { contents, resolveDir: READER },
+    ...{ bundle: true, write: false, treeShaking: false, ignoreAnnotations: true },
+    ...{ platform: 'neutral', conditions: ['react-native'], mainFields: ['module', 'main'] },
+    external: ['react', 'yjs', 'xstate', '@tanstack/*'],
+  });
+  expect(
+    outputFiles[0]!.text.match(/(\?\?|\|\||&&)= ((?!async|=>).)*\b(await|yield)\b.*/g),
+  ).toBeNull();
+});
+
 it('no code for pages names Symbol.asyncIterator in place of the constant of the ports', () => {
   const folders = 'actors client protocol react rooms state transport web yjs'.split(' ');
   const naming = folders.flatMap((name) => {

@@ -72,7 +72,8 @@ export function consumerWithBeginning(
       return isCounted(beginning) ? [{ ...each, from: beginning }] : [];
     });
     if (counted.length === 0) return;
-    const count = (partitionCount ??= (await cluster.topic(counted[0]!.topic)).partitions.length);
+    const count = (partitionCount =
+      partitionCount ?? (await cluster.topic(counted[0]!.topic)).partitions.length);
     const committed = options.group === undefined ? undefined : await consumer.committed(counted);
     const wanted = counted.filter((each) => each.partition < count && !committed?.has(keyOf(each)));
     const offsets = await withRetries(cluster.host, cluster.retry, () =>

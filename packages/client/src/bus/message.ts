@@ -37,7 +37,9 @@ export async function decodeMessage<K, V>(
 ): Promise<Message<K, V>> {
   const { partition, offset } = stored;
   // A topic that names no version takes the bytes as they are, as any Kafka program does, and needs no code for it.
-  const loaded = topic.version ? (versions ??= await import('./versions.ts')) : undefined;
+  const loaded = topic.version
+    ? (versions = versions ?? (await import('./versions.ts')))
+    : undefined;
   try {
     const record = loaded?.lifted(topic, stored) ?? stored;
     const key = record.key === null ? null : await topic.key.decode(record.key);

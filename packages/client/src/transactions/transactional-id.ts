@@ -62,7 +62,7 @@ export class TransactionalId {
    * epoch (KIP-360). This is necessary after a transaction whose records may be missing in the logs.
    */
   async begin(before?: Identity): Promise<Identity> {
-    this.#apis ??= await this.#negotiate();
+    if (this.#apis === undefined) this.#apis = await this.#negotiate();
     const { producerId, producerEpoch } = await this.#ask(initProducerIdApi, {
       transactionalId: this.id,
       transactionTimeoutMs: this.#timeoutMs,
@@ -131,7 +131,7 @@ export class TransactionalId {
   ): Promise<Out> {
     const { host, retry } = this.#cluster;
     return withRetries(host, retry, async () => {
-      this.#nodeId ??= await this.#find();
+      if (this.#nodeId === undefined) this.#nodeId = await this.#find();
       try {
         const answer = await this.#cluster.ask(this.#nodeId, api, body);
         this.check(codeOf(answer), api.request.info.name.replace('Request', ''));

@@ -129,7 +129,8 @@ export class TableSnapshots<Row> {
   async #store(): Promise<void> {
     const { bus, topic, snapshots, table, applyText, position } = this.#options;
     // Later the topic may have forgotten a deletion that is newer than the snapshot.
-    const validMs = (this.#tombstonesMs ??= (await tombstonesMsOf(bus, topic)) ?? 0);
+    const validMs = (this.#tombstonesMs =
+      this.#tombstonesMs ?? (await tombstonesMsOf(bus, topic)) ?? 0);
     if (validMs === 0) return;
     for (;;) {
       const at = position();

@@ -94,7 +94,7 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     database.admitAfter((storage) => assertOwnApp(storage, { ...host, isShared }));
     // The page does not wait for a storage that hangs, but its writes do.
     if (lack === LATE) lack = undefined;
-    else lack ??= await database.admit!().catch((error: unknown) => error);
+    else lack = lack ?? (await database.admit!().catch((error: unknown) => error));
     if (lack !== undefined) database.close();
     const rooms = new PageRooms(
       options,
