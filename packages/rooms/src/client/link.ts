@@ -38,6 +38,8 @@ export interface Kinds {
       readonly after: number;
       /** The name of a stored answer that is wanted even if it has no rows. */
       readonly earlierName?: string | undefined;
+      /** The tab does not show what this finds, so it may include the rows that a view hides by now. */
+      readonly isCheck?: boolean;
     };
     update: SearchUpdate;
   };
@@ -149,6 +151,8 @@ export interface CopyChange {
   readonly deletedAt?: number;
   /** One of the stored rows has changed since, and the device does not know how. */
   readonly lacksRow?: boolean | undefined;
+  /** The rows of a copy that is not live are known to have stayed the same up to this offset. */
+  readonly heardOffset?: number | undefined;
 }
 
 /** A stored copy of rows in which a search looks. */
@@ -158,6 +162,8 @@ export interface SearchedCopy {
   readonly name: string;
   readonly selection: Selection;
   readonly offset: number;
+  /** As in `CopyChange`. */
+  readonly heardOffset: number;
   readonly ownSequence: number;
   readonly completeAtMs: number;
 }
@@ -167,8 +173,8 @@ export type SearchUpdate =
   | { readonly type: 'begin'; readonly writer: string; readonly copies: readonly SearchedCopy[] }
   /** A key can come several times. The summary of each window comes as a row, too. */
   | { readonly type: 'rows'; readonly rows: readonly SharedRow[] }
-  /** `torn` has the ids of the copies of which the search may have missed rows. */
-  | { readonly type: 'end'; readonly torn: readonly number[] };
+  /** `torn` has the ids of the copies of which the search may have missed rows. If it `isPartial`, it has left out whole copies. */
+  | { readonly type: 'end'; readonly torn: readonly number[]; readonly isPartial: boolean };
 
 export type ToSession =
   /** Also replaces the want with this id, by one of the same kind, room and topic. */
@@ -185,6 +191,8 @@ export type ToSession =
       readonly room: string;
       readonly topic: string;
       readonly rows: readonly (readonly [key: string, offset: number])[];
+      /** This device has written them, so their stored copies catch up at once. */
+      readonly areOwn?: boolean;
     }
   /** A larger window has taken the place of this released one, so it need not stay on the device. */
   | { readonly type: 'superseded'; readonly room: string; readonly topic: string }

@@ -4,7 +4,8 @@ import { messageOf } from '@odradek/ports/errors';
 import { FRAME_LIMITS } from '../client/session/server-link.ts';
 import type { SessionOptions } from '../client/session/session.ts';
 import { DRAFT } from '../client/session/stored-copy.ts';
-import { COPIES } from '../client/storage/format.ts';
+import { COPIES, copyKeyOf } from '../client/storage/format.ts';
+import { HOLDER, ROW_SET, type HolderHead } from '../client/storage/row-set-format.ts';
 import type { RoomStorage } from '../client/storage/storage.ts';
 import type { RoomRecord } from '../records/room-record.ts';
 import { FrameReader } from '../wire/frames.ts';
@@ -41,21 +42,30 @@ export function loggedSession(options: SessionOptions, log: Log): SessionOptions
 
 const loggedStorage = (storage: RoomStorage, log: Log): RoomStorage => ({
   async transact(mode, work) {
-    const dropped: unknown[] = [];
+    const dropped = new Set<string>();
+    /** A copy that moves into a row set only loses its own table. */
+    const held = new Set<string>();
     try {
       const result = await storage.transact(mode, (it) =>
         work({
           get: (...given) => it.get(...given),
           list: (...given) => it.list(...given),
-          put: (...given) => it.put(...given),
+          put(table, key, value) {
+            if (table === COPIES && String(key).startsWith(HOLDER))
+              held.add(copyKeyOf((value as HolderHead).state.head));
+            it.put(table, key, value);
+          },
           clear: (table) => it.clear(table),
           delete(table, key) {
-            if (table === COPIES && !String(key).startsWith(DRAFT)) dropped.push(key);
+            // The eviction of a holder also deletes the key of its copy.
+            const isPart = [DRAFT, HOLDER, ROW_SET].some((kind) => String(key).startsWith(kind));
+            if (table === COPIES && !isPart) dropped.add(String(key));
             it.delete(table, key);
           },
         }),
       );
-      for (const copy of dropped) log.decision('a copy is evicted from the storage', { copy });
+      for (const copy of dropped)
+        if (!held.has(copy)) log.decision('a copy is evicted from the storage', { copy });
       return result;
     } catch (error) {
       log.decision('a transaction has failed', { mode, error: String(error) });

@@ -23,10 +23,15 @@ export function withBeginning<Snapshot extends Loading>(
   let beginning = first();
   const getSnapshot = (): Snapshot => {
     const snapshot = store.getSnapshot();
-    const isAnswered = snapshot.isReady && snapshot.completeAtMs !== undefined;
+    // An older stored answer takes over only to show pending writes.
+    const isBetter =
+      store.isLive || store.seenOffset >= lastOffset || store.held.store.layers.size > 0;
+    const isAnswered = snapshot.isReady && snapshot.completeAtMs !== undefined && isBetter;
     const isOutdated =
       beginning !== undefined &&
-      (store.seenOffset > lastOffset || store.held.hasLaterThan(records, lastOffset));
+      (store.seenOffset > lastOffset ||
+        store.hasRowsAfter(lastOffset) ||
+        store.held.hasLaterThan(records, lastOffset));
     const { state } = room.getSnapshot();
     if (
       isAnswered ||

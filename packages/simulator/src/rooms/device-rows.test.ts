@@ -190,6 +190,100 @@ describe('a device', () => {
   });
 });
 
+describe('offline, a device whose stored answers differ in age', () => {
+  /** With more than 1 MiB of rows, it does not search them while it is online. */
+  const startLarge = () => start(40, {}, 'x'.repeat(30_000));
+  const renders = (shown: { all: { rows: readonly { id: string }[] }[] }) =>
+    [...new Set(shown.all.map(keysOf))].filter(Boolean);
+
+  it('never shows a row that a later answer lacks', async () => {
+    const device = await startLarge();
+    await device.store(between(0, 40), between(0, 3));
+    await device.set('k1', null);
+    await device.store(between(1, 4));
+    await device.reload();
+    const shown = await device.open(between(0, 3));
+    await device.world.wait(100);
+    expect(renders(shown)).toEqual(['k0,k2']);
+  });
+
+  it('is not complete before it has found the rows that a later answer adds', async () => {
+    const device = await start();
+    await device.store(between(0, 2));
+    await device.set('new', 1);
+    await device.store(between(1, 3));
+    await device.reload();
+    const shown = await device.open(between(0, 2));
+    await device.world.until(() => shown().isComplete);
+    expect(renders({ all: shown.all.filter((it) => it.isComplete) })).toEqual(['k0,k1,new']);
+  });
+
+  it('keeps the rows of one list while it searches for another', async () => {
+    const device = await start();
+    await device.store(between(0, 3));
+    await device.set('k30', 31);
+    await device.store(between(0, 9));
+    await device.reload();
+    const other = device.open(between(5, 7));
+    const shown = await device.open(between(0, 3));
+    await other;
+    await device.world.wait(100);
+    expect([renders(shown), shown().isComplete]).toEqual([['k0,k1,k2'], true]);
+  });
+
+  it('does not call a count complete that it has corrected by a row of another time', async () => {
+    const device = await start();
+    await device.store({ key: 'k1' });
+    await device.set('k1', 20);
+    const open = async () => {
+      const total = watched(count(device.room, jobs, between(0, 5)));
+      await device.world.until(() => total().isReady);
+      return total;
+    };
+    await open();
+    await device.open({ key: 'k2' });
+    await device.set('k3', 30);
+    await device.world.wait(100);
+    await device.reload();
+    const total = await open();
+    const remove = async (key: string) => {
+      await device.open({ key });
+      await device.world.result(device.room.publish(jobs, { key, value: null }));
+    };
+    await remove('k2');
+    expect(total()).toMatchObject({ count: 2, isComplete: true });
+    await remove('k1');
+    expect(total().isComplete).toBe(false);
+  });
+
+  it('has its accepted write of a row that only a stored answer holds', async () => {
+    const device = await start();
+    await device.store(between(0, 3));
+    await device.open({ key: 'k9' });
+    await device.world.result(device.room.update(jobs, 'k1', { n: 2 }));
+    await device.world.wait(15_000);
+    await device.reload();
+    const { rows, isComplete } = (await device.open(between(0, 3)))();
+    expect([rows.map(({ value }) => value.n), isComplete]).toEqual([[0, 2, 2], true]);
+  });
+
+  it('gives all rows of a topic what a later query has got', async () => {
+    const device = await start(2);
+    const first = watched(device.room.rows(jobs));
+    await device.world.until(() => first().isReady);
+    first.stop();
+    await device.world.wait(3000);
+    await device.set('k0', 7);
+    await device.set('new', 8);
+    await device.store(between(5, 9));
+    await device.reload();
+    const all = watched(device.room.rows(jobs));
+    await device.world.until(() => all().isReady);
+    expect([...all().rows.values()].map(({ value }) => value.n)).toEqual([1, 7, 8]);
+    expect((await device.storedKeys()).sort()).toEqual(['k0', 'k1', 'new']);
+  });
+});
+
 describe('a new query', () => {
   it('has the rows of the tab in its first render, and keeps them while the server is slow', async () => {
     const device = await start();

@@ -1,12 +1,13 @@
 /** Stores the copies of rooms in the background. Copies that nobody uses stay until their space is needed. */
+import { headOf } from '../../queries/virtual-topic.ts';
 import type { FencedStorage, Opened } from '../storage/fenced-storage.ts';
 import { copyKeyOf, erase, recordsTableOf } from '../storage/format.ts';
-import type { CopiedRecord, CopyHead } from '../storage/format.ts';
+import type { CopiedRecord, CopyHead, CopyName } from '../storage/format.ts';
 import type { Stamp } from '../storage/row-set-format.ts';
 import { Chore } from './chore.ts';
 import type { ChoreHost } from './chore.ts';
 import type { RowSet } from './row-set.ts';
-import { RowSets } from './row-sets.ts';
+import { RowSets, baseOf } from './row-sets.ts';
 import { DRAFT, FOLDING, StoredCopy } from './stored-copy.ts';
 import type { StoredHead } from './stored-copy.ts';
 
@@ -34,7 +35,11 @@ export class Cache {
   readonly spare = new Set<string>();
   /** The copies for which a server has vouched since the last connect, and since the last change of a view. */
   readonly verified = new Set<string>();
+  /** The open copies that may be from before a restore, which another copy of their row set has noticed. */
+  readonly doubted = new Set<string>();
   readonly sets: RowSets;
+  /** Gets each copy that has lost a row to a write of this device. */
+  onLacking: (key: string) => void = () => {};
   /** The copies that are in use or unsaved. */
   readonly #open = new Map<string, StoredCopy>();
   /** Each with its latest head, until the steps to that are planned. */
@@ -81,7 +86,7 @@ export class Cache {
       this.#dropped.add(DRAFT + key);
       this.#saving.request();
     }
-    if (this.sets.all().some((set) => set.hasWork)) this.#saving.request();
+    if (this.sets.all().some((set) => set.hasWork || this.#apartFrom(set))) this.#saving.request();
   }
 
   get problem(): string | undefined {
@@ -102,6 +107,7 @@ export class Cache {
   }
 
   release(key: string): void {
+    if (this.doubted.has(key)) this.drop(key);
     if (this.heads.has(key)) this.spare.add(key);
     if (!this.#unsaved.has(key)) this.#unload(key);
     if (this.#inMemory.delete(key)) this.#host.onProblem();
@@ -120,6 +126,20 @@ export class Cache {
     return { connection: this.#connection, offset, ownSequence };
   }
 
+  /** As in `CopyChange`. */
+  heardOffsetOf({
+    room,
+    topic,
+    position,
+    live,
+  }: CopyName & Pick<CopyHead, 'position' | 'live'>): number {
+    const head =
+      live && this.heads.get(copyKeyOf({ kind: 'rows', room, topic: headOf(baseOf(topic)) }));
+    const headOffset =
+      head?.live?.connection === live?.connection ? head?.position?.offset : undefined;
+    return Math.max(position?.offset ?? -1, live?.until ?? headOffset ?? -1);
+  }
+
   /** Undefined if no digest stands for the stored rows of a copy. */
   digestOf(key: string): number | undefined {
     const isMixed = this.sets.shares.get(key)?.holder.stored?.isMixed;
@@ -128,7 +148,12 @@ export class Cache {
 
   /** The copy, if it has more than the storage. */
   unsavedCopy(key: string): StoredCopy | undefined {
-    return this.#unsaved.has(key) ? this.#open.get(key) : undefined;
+    const copy = this.#unsaved.has(key) ? this.#open.get(key) : undefined;
+    // A copy that was only opened has a new head, but the row set knows more about its rows.
+    const isStored =
+      copy?.steps.length === 0 &&
+      copy.stamp === this.sets.shares.get(key)?.holder.stored?.state.stamp;
+    return isStored ? undefined : copy;
   }
 
   /** Reads the rows of a copy that is in no row set. With `keys`, the result may lack the others. */
@@ -146,10 +171,15 @@ export class Cache {
   }
 
   /** As `RowSet.outdate`. `topic` may name a query. */
-  outdate(room: string, topic: string, rows: Parameters<RowSet['outdate']>[0]): void {
+  outdate(room: string, topic: string, ...rows: Parameters<RowSet['outdate']>): void {
     const set = this.sets.of(room, topic);
-    set?.outdate(rows);
+    set?.outdate(...rows);
     if (set?.hasWork) this.#saving.request();
+  }
+
+  /** Takes the changes of a copy of rows. If it is not stored, other copies must not keep the earlier versions. */
+  committed(key: string, name: CopyName, records: readonly CopiedRecord[]): void {
+    if (this.#inMemory.has(key)) this.#outdateBy(name, records);
   }
 
   /** Follows each change of a copy that is in use. */
@@ -168,6 +198,7 @@ export class Cache {
     this.heads.delete(key);
     this.#unsaved.delete(key);
     this.verified.delete(key);
+    this.doubted.delete(key);
     this.sets.leave(key);
     this.#open.get(key)?.dropped();
     if (this.spare.delete(key)) this.#open.delete(key);
@@ -177,6 +208,19 @@ export class Cache {
 
   dropSpareOf(room: string): void {
     for (const key of this.spare) if (this.heads.get(key)!.room === room) this.drop(key);
+  }
+
+  /**
+   * The log of a topic has changed. The offsets of its earlier copies would outrank the present rows, so the spare ones
+   * are dropped. An open one is doubted until it is live, and a live one hears of the change itself.
+   */
+  doubt(room: string, topic: string): void {
+    const set = this.sets.of(room, topic);
+    for (const [key, share] of this.sets.shares) {
+      if (share.set !== set || share.holder.copy?.isLive()) continue;
+      if (this.spare.has(key)) this.drop(key);
+      else this.doubted.add(key);
+    }
   }
 
   /**
@@ -201,9 +245,45 @@ export class Cache {
     // A count takes no space, and may have a marker for the server.
     if (!this.heads.has(key) || this.heads.get(key)!.unread) return;
     const isInUse = !this.spare.has(key);
-    this.drop(key);
+    this.#dropForSpace(key);
     if (isInUse) this.#inMemory.add(key);
     this.#host.onProblem();
+  }
+
+  #dropForSpace(key: string): void {
+    const head = this.heads.get(key)!;
+    const unsaved = head.kind === 'rows' ? this.unsavedCopy(key) : undefined;
+    if (unsaved) this.#outdateBy(head, unsaved.records.scan());
+    this.drop(key);
+  }
+
+  /** A deletion has the offset of the row that it removes. A row that leaves a query need not have changed. */
+  #outdateBy({ room, topic }: CopyName, records: readonly CopiedRecord[]): void {
+    const known = topic.includes('?') ? records.filter(({ value }) => value) : records;
+    this.outdate(
+      room,
+      topic,
+      known.map(({ key, value, offset }) => [key!, value ? offset - 1 : offset]),
+    );
+  }
+
+  /** The key of the copy of all rows of a set's topic, if that still has a table of its own and can move. */
+  #apartFrom({ place }: RowSet): string | undefined {
+    const key = copyKeyOf({ kind: 'rows', ...place });
+    const head = this.heads.get(key);
+    const isApart = head && !head.draft && !this.sets.shares.has(key) && !this.#unsaved.has(key);
+    return isApart ? key : undefined;
+  }
+
+  /** Outside of the set, the copy would keep the versions that queries replace. */
+  async #moveIntoSet(key: string): Promise<void> {
+    const copy = this.#open.get(key) ?? new StoredCopy(this.#storage, key, this.heads.get(key));
+    this.#open.set(key, copy);
+    await copy.readRows().catch(() => this.drop(key));
+    const head = this.heads.get(key);
+    if (head === undefined || head.draft || this.#open.get(key) !== copy) return;
+    copy.prepareMove(head);
+    if (copy.mayJoinSet) this.#unsaved.set(key, head);
   }
 
   #unload(key: string): void {
@@ -220,7 +300,7 @@ export class Cache {
   #evict(bytesMax = this.#budgetBytes): void {
     for (const key of this.spare) {
       if (this.#bytes + this.sets.bytes <= bytesMax) return;
-      this.drop(key);
+      this.#dropForSpace(key);
     }
   }
 
@@ -229,7 +309,9 @@ export class Cache {
     while (this.#dropped.size > 0) await this.#erase();
     for (const set of this.sets.all()) {
       if (this.#dropped.size > 0) return;
-      if (set.hasWork) await this.#workOn(set);
+      const apart = this.#apartFrom(set);
+      if (apart) await this.#moveIntoSet(apart);
+      else if (set.hasWork) await this.#workOn(set);
     }
     for (const [key, head] of this.#unsaved) {
       const copy = this.#open.get(key)!;
@@ -262,7 +344,8 @@ export class Cache {
   async #workOn(set: RowSet): Promise<void> {
     this.#saving.request();
     try {
-      await set.work();
+      for (const { stored } of await set.work())
+        if (stored) this.onLacking(copyKeyOf(stored.state.head));
     } catch (error) {
       if (!isFull(error)) throw error;
       // Letting go of some rows changes others. Only the whole set can be deleted without any space.

@@ -42,6 +42,13 @@ export class Checker {
     if (this.#due.size > 0 && !this.#timer.isSet) this.#after(FIRST_MS);
   }
 
+  /** Asks about one more copy. Call it only while online. */
+  add(key: string): void {
+    if (!this.#context.cache.spare.has(key)) return;
+    this.#due.add(key);
+    if (!this.#timer.isSet) this.#after(PAUSE_MS);
+  }
+
   stop(onlyDone?: boolean): void {
     this.#timer.clear();
     for (const [interest, isDone] of this.#catchingUp)

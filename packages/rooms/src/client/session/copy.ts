@@ -6,7 +6,7 @@ import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import type { Failure } from '../errors.ts';
 import type { CopyUpdate, Want } from '../link.ts';
 import { copyKeyOf } from '../storage/format.ts';
-import type { CopiedRecord, CopyName } from '../storage/format.ts';
+import type { CopiedRecord, CopyHead, CopyName } from '../storage/format.ts';
 import { OrderedMap } from '../store/ordered-map.ts';
 import type { Follow } from './early-requests.ts';
 import { Part, failureOf, recordsOf } from './part.ts';
@@ -55,6 +55,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   /** The `completeAtMs` of what each view shows. */
   readonly #shownAtMs = new WeakMap<Interest<K>, number | undefined>();
   #following: OpenRequest | undefined;
+  #live: CopyHead['live'];
   /** What the copy had before the server reported a change of its log. */
   #doubted: readonly CopiedRecord[] | undefined;
 
@@ -98,6 +99,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     if (this.phase === 'reading') return;
     this.stop();
     this.failure = undefined;
+    if (!this.room.isOpen && this.context.cache.doubted.has(this.key)) this.discard();
     if (this.room.isOpen) this.follow();
     else this.phase = 'behind';
     this.tell();
@@ -118,7 +120,22 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.retry.clear();
     this.#following?.cancel();
     this.#following = undefined;
-    if (this.phase === 'live') this.phase = 'behind';
+    if (this.phase === 'live') this.#fallBehind();
+  }
+
+  /** While the connection lasts, the other copies go on without this one. */
+  #fallBehind(): void {
+    const { server } = this.context;
+    const isLeft = this.phase === 'live' && server.status.connection === 'online';
+    this.phase = 'behind';
+    if (!isLeft || !this.#live) return;
+    this.#live = { connection: this.#live.connection, until: this.#heardOffset() };
+    this.save();
+  }
+
+  #heardOffset(): number {
+    const { position } = this;
+    return this.context.cache.heardOffsetOf({ position, live: this.#live, ...this.name });
   }
 
   protected discard(): void {
@@ -126,7 +143,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.context.cache.drop(this.key);
     stored.records = new OrderedMap();
     stored.hasOlder = false;
-    stored.draft = this.position = this.digest = this.#completeAtMs = undefined;
+    stored.draft = this.position = this.digest = this.#completeAtMs = this.#live = undefined;
     this.phase = 'replacing';
     for (const interest of this.interests) this.stale.add(interest);
   }
@@ -136,7 +153,15 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const [completeAtMs, usedAtMs] = [this.#completeAtMs, context.clock.wallTimeMs()];
     // V8 is slow to add fields behind a spread, and this runs for each record.
     if (this.phase !== 'reading' && (this.isKnown || this.stored.draft))
-      context.cache.save({ position, ownSequence, digest, completeAtMs, usedAtMs, ...this.name });
+      context.cache.save({
+        position,
+        ownSequence,
+        digest,
+        completeAtMs,
+        usedAtMs,
+        live: this.#live,
+        ...this.name,
+      });
   }
 
   protected tell(records: readonly CopiedRecord[] = []): void {
@@ -163,6 +188,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.position = head?.position;
     this.ownSequence = head?.ownSequence ?? 0;
     this.#completeAtMs = head?.completeAtMs;
+    this.#live = head?.live;
     this.save();
     this.restart();
   }
@@ -242,11 +268,13 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     else if (answer.type === 'failed' && answer.isMoved) this.restart();
     else if (answer.type === 'failed') this.fail(answer);
     else if (answer.type === 'behind') {
-      this.phase = 'behind';
+      this.#fallBehind();
       this.tell();
     } else if (answer.type === 'live') {
       const records = this.#commit(answer);
       this.phase = 'live';
+      this.context.cache.doubted.delete(this.key);
+      if (this.name.kind === 'rows') this.#live = { connection: this.stored.stamp.connection };
       this.context.cache.verified.add(this.key);
       this.#completeAtMs = clock.wallTimeMs();
       this.failure = undefined;
@@ -276,6 +304,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     if (this.name.kind !== 'rows') return records;
     this.stored.stamp = this.context.cache.stampAt(this.position?.offset ?? -1, this.ownSequence);
     this.stored.mixed = undefined;
+    this.context.cache.committed(this.key, this.name, records);
     if (this.phase === 'live') this.context.cache.verified.add(this.key);
     return records;
   }
@@ -295,6 +324,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     if (cause !== 'behind')
       this.context.outbox.strip((write) => write.room === room && write.topic === topic);
     if (cause !== 'behind') this.context.cache.renewStamps();
+    if (this.name.kind === 'rows' && cause !== 'behind') this.context.cache.doubt(room, topic);
     // Other stored copies may hold the same rows, and a search must not bring them back.
     if (this.name.kind === 'rows' && (hides || cause === 'deleted')) {
       const rows = this.stored.records.scan().map(({ key, offset }) => [key!, offset] as const);
@@ -377,7 +407,15 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const content = isStale ? first() : { records, hasOlder: false };
     const ownSequence = Math.max(this.ownSequence, stored.mixed?.ownSequence ?? 0);
     const lacksRow = stored.mixed?.lacksRow;
-    const marks = { lastOffset, writer: outbox.writer, ownSequence, deletedAt, lacksRow };
+    const heardOffset = isLive || !this.#live ? undefined : this.#heardOffset();
+    const marks = {
+      lastOffset,
+      writer: outbox.writer,
+      ownSequence,
+      deletedAt,
+      lacksRow,
+      heardOffset,
+    };
     interest.tell({ change: { isFirst: isStale, ...content, ...marks }, ...state });
   }
 }

@@ -30,18 +30,15 @@ interface Source {
   readonly unsaved: readonly CopiedRecord[] | undefined;
 }
 
-/** What a searcher was last given. */
-interface Result {
-  readonly sources: readonly Source[];
-  /** Whether something was left out because the page was online. */
-  readonly isPartial: boolean;
-}
-
 export class RowSearch extends Part<'search'> {
   readonly #topic: string;
   readonly #due = new Set<Searcher>();
-  readonly #results = new WeakMap<Searcher, Result>();
-  #isRunning = false;
+  /** Where each searcher's last result has come from. */
+  readonly #results = new WeakMap<Searcher, readonly Source[]>();
+  /** Searches by key have a lane of their own, so that they never wait for a pass over a table. */
+  readonly #running = new Set<'keys' | 'table'>();
+
+  #wasOnline = this.#isOnline;
 
   constructor(context: Context, room: RoomState, topic: string) {
     super(context, room);
@@ -50,14 +47,14 @@ export class RowSearch extends Part<'search'> {
 
   wanted(searcher: Searcher): void {
     this.#due.add(searcher);
-    if (!this.#isRunning) void this.#run();
+    if (!this.#running.has(laneOf(searcher))) void this.#run(laneOf(searcher));
   }
 
   restart(): void {
-    for (const searcher of this.interests) {
-      const mayFindMore = this.#results.get(searcher)?.isPartial && !this.#isOnline;
-      if (mayFindMore || this.room.denial) this.wanted(searcher);
-    }
+    // A search while online may have left out copies, and others may have changed since.
+    const hasGoneOffline = this.#wasOnline && !this.#isOnline;
+    this.#wasOnline = this.#isOnline;
+    if (hasGoneOffline || this.room.denial) for (const it of this.interests) this.wanted(it);
     this.#reviewLater();
   }
 
@@ -74,18 +71,17 @@ export class RowSearch extends Part<'search'> {
     if (!this.#isOnline || this.interests.size === 0 || this.retry.isSet) return;
     this.retry.set(REVIEW_MS, () => {
       for (const searcher of this.#isOnline ? this.interests : [])
-        if (this.#results.get(searcher)?.sources.some((it) => this.#isWithdrawn(it)))
-          this.wanted(searcher);
+        if (this.#results.get(searcher)?.some((it) => this.#isWithdrawn(it))) this.wanted(searcher);
       this.#reviewLater();
     });
   }
 
   /** Whether the rows that were found in a copy may no longer be shown. */
   #isWithdrawn({ key, head }: Source): boolean {
-    const { heads, spare } = this.context.cache;
+    const { heads, spare, doubted } = this.context.cache;
     const hasChanged =
       !heads.has(key) || (spare.has(key) && heads.get(key)!.digest !== head.digest);
-    return hasChanged || this.#mayBeHidden(key, head);
+    return hasChanged || doubted.has(key) || this.#mayBeHidden(key, head);
   }
 
   #mayBeHidden(key: string, { position }: StoredHead): boolean {
@@ -94,39 +90,48 @@ export class RowSearch extends Part<'search'> {
   }
 
   /** All who wait for the same table share one pass over it. */
-  async #run(): Promise<void> {
-    this.#isRunning = true;
+  async #run(lane: 'keys' | 'table'): Promise<void> {
+    this.#running.add(lane);
     await undefined;
-    for (const { want } of this.#due) {
-      const { table } = want.selection;
+    for (const first of this.#due) {
+      if (laneOf(first) !== lane) continue;
+      const { selection, isCheck = false } = first.want;
+      const { table } = selection;
       const searchers = [...this.#due].filter(
-        (it) => it.want.selection.table === table && !it.want.keys === !want.keys,
+        (it) =>
+          it.want.selection.table === table && laneOf(it) === lane && !!it.want.isCheck === isCheck,
       );
       for (const searcher of searchers) this.#due.delete(searcher);
       await this.#search(
         table,
         searchers.filter((it) => this.interests.has(it)),
+        isCheck,
       );
     }
-    this.#isRunning = false;
+    this.#running.delete(lane);
     this.#reviewLater();
   }
 
-  async #search(table: string, all: readonly Searcher[]): Promise<void> {
+  async #search(table: string, all: readonly Searcher[], isCheck: boolean): Promise<void> {
     const { cache, outbox, report } = this.context;
     const stored = this.room.denial ? [] : this.#sourcesOf(table, all);
-    const sources = stored.filter(({ key, head }) => !this.#mayBeHidden(key, head));
+    const sources = stored.filter(({ key, head }) => isCheck || !this.#mayBeHidden(key, head));
     const copies = sources.map(({ copy }) => copy);
-    const setBytes = cache.sets.of(this.room.name, this.#topic)?.bytes ?? 0;
+    const set = cache.sets.of(this.room.name, this.#topic);
+    const setBytes = set?.bytes ?? 0;
     const isLarge = sources.reduce((sum, it) => sum + it.head.bytes, setBytes) > ONLINE_BYTES_MAX;
     const searchers = all.filter((searcher) => {
-      const isShown = !!this.#results.get(searcher)?.sources.length;
-      const isTooSlow = this.#isOnline && isLarge && !searcher.want.keys && !isShown;
-      const isUseful = !isTooSlow && sources.some((it) => mayAddTo(searcher, it));
+      const isShown = !!this.#results.get(searcher)?.length;
+      const isTooSlow = this.#isOnline && isLarge && !searcher.want.keys && !isShown && !isCheck;
+      const isUseful =
+        !isTooSlow &&
+        (sources.some((it) => mayAddTo(searcher, it)) ||
+          haveOtherViews(sources, searcher.want.after) ||
+          (isCheck && !!set?.hasOutdated));
       const isPartial = isTooSlow || sources.length < stored.length;
-      this.#results.set(searcher, { sources: isUseful ? sources : [], isPartial });
+      this.#results.set(searcher, isUseful ? sources : []);
       searcher.tell({ type: 'begin', writer: outbox.writer, copies: isUseful ? copies : [] });
-      if (!isUseful) searcher.tell({ type: 'end', torn: [] });
+      if (!isUseful) searcher.tell({ type: 'end', torn: [], isPartial });
       return isUseful;
     });
     if (searchers.length === 0) return;
@@ -138,10 +143,14 @@ export class RowSearch extends Part<'search'> {
       const reason = `the stored rows of ${this.#topic} cannot be read: ${messageOf(error)}`;
       if (this.interests.size > 0) report({ errorName: 'StorageFailed', reason }, this.room.name);
     }
+    const isPartial = torn.length > 0 || sources.length < stored.length;
+    // The rows may have been taken back meanwhile.
+    const isVoid =
+      this.room.denial ||
+      sources.some(({ key }) => !cache.heads.has(key) || cache.doubted.has(key));
     for (const searcher of searchers) {
-      // The room may have been denied meanwhile.
-      if (this.room.denial) this.#due.add(searcher);
-      else searcher.tell({ type: 'end', torn: torn.map(({ copy }) => copy.id) });
+      if (isVoid) this.#due.add(searcher);
+      else searcher.tell({ type: 'end', torn: torn.map(({ copy }) => copy.id), isPartial });
     }
   }
 
@@ -151,7 +160,8 @@ export class RowSearch extends Part<'search'> {
     for (const [key, listed] of cache.heads) {
       const { kind, room, topic: name } = listed;
       const isOfTopic = name === this.#topic || name.startsWith(`${this.#topic}?[`);
-      if (kind !== 'rows' || room !== this.room.name || !isOfTopic) continue;
+      if (kind !== 'rows' || room !== this.room.name || !isOfTopic || cache.doubted.has(key))
+        continue;
       const holder = cache.sets.shares.get(key)?.holder;
       const selection = holder?.selection ?? selectionIn(name);
       const isAskedFor =
@@ -165,6 +175,7 @@ export class RowSearch extends Part<'search'> {
         name,
         selection,
         offset: position?.offset ?? -1,
+        heardOffset: cache.heardOffsetOf(listed),
         ownSequence,
         completeAtMs,
       };
@@ -211,11 +222,23 @@ export class RowSearch extends Part<'search'> {
   }
 }
 
+const laneOf = ({ want }: Searcher): 'keys' | 'table' => (want.keys ? 'keys' : 'table');
+
 /** The rows of a mixed copy may lie anywhere by now. */
 const mayAddTo = ({ want }: Searcher, { copy, holder }: Source): boolean =>
   copy.name === want.earlierName ||
   !!holder?.stored?.isMixed ||
   (copy.offset > want.after && mayHaveRowsOf(want.selection, copy.selection));
+
+/** Under a view, the time of a position has a stamp of the user's data. Copies of one offset can then differ. */
+const haveOtherViews = (sources: readonly Source[], offset: number): boolean =>
+  new Set(
+    sources.flatMap(({ head: { position } }) =>
+      position?.offset === offset && position.timestampMs >= STAMPED_MIN
+        ? position.timestampMs
+        : [],
+    ),
+  ).size > 1;
 
 const asShared = (
   rows: readonly (CopiedRecord | undefined)[],

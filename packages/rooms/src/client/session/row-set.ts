@@ -36,6 +36,8 @@ export interface OpenCopy {
   isLive(): boolean;
   /** The keys for which the set has something else than the copy. */
   readonly differing: Set<string>;
+  /** The transactions that it has planned. */
+  readonly steps: readonly unknown[];
 }
 
 /** What one transaction makes of a row. Undefined leaves it alone. */
@@ -57,6 +59,7 @@ const isWindow = ({ selection }: Holder): boolean => selection.limit < Infinity;
 export class RowSet {
   /** Of its head and its table. */
   readonly key: string;
+  readonly place: Pick<RowSetHead, 'room' | 'topic'>;
   /** Of the stored rows. */
   bytes: number;
   /** By id, including those that are being released. */
@@ -65,8 +68,9 @@ export class RowSet {
   readonly releasing = new Map<Holder, string | undefined>();
   /** The rows that are known to have changed or gone, until the storage says so. Each has the offset of its last version. */
   readonly #outdated = new Map<string, number>();
+  /** The keys of those that this device has written. */
+  readonly #written = new Set<string>();
   readonly #storage: FencedStorage;
-  readonly #place: Pick<RowSetHead, 'room' | 'topic'>;
   readonly #table: string;
   #storedHolders = 0;
   #lastId = 0;
@@ -75,8 +79,13 @@ export class RowSet {
     this.key = keyOfRowSet(room, topic);
     this.bytes = bytes;
     this.#storage = storage;
-    this.#place = { room, topic };
+    this.place = { room, topic };
     this.#table = recordsTableOf(this.key);
+  }
+
+  /** Whether some holders are mixed, and their heads do not say so yet. */
+  get hasOutdated(): boolean {
+    return this.#outdated.size > 0;
   }
 
   get hasWork(): boolean {
@@ -85,7 +94,7 @@ export class RowSet {
 
   /** `name` is that of the copy's virtual topic. */
   add(name: string, stored?: HolderHead): Holder {
-    const { room, topic } = this.#place;
+    const { room, topic } = this.place;
     const id = stored?.id ?? this.#lastId + 1;
     const key = `${HOLDER}${id}|${room}|${topic}`;
     let selection: Selection | undefined;
@@ -106,9 +115,12 @@ export class RowSet {
   }
 
   /** Takes keys, each with the offset of a version that is no longer the row's present one. */
-  outdate(rows: Iterable<readonly [key: string, offset: number]>): void {
-    for (const [key, offset] of rows)
-      if (this.#outdated.size < OUTDATED_MAX) this.#outdated.set(key, offset);
+  outdate(rows: Iterable<readonly [key: string, offset: number]>, areOwn = false): void {
+    for (const [key, offset] of rows) {
+      if (this.#outdated.size >= OUTDATED_MAX) return;
+      this.#outdated.set(key, Math.max(offset, this.#outdated.get(key) ?? -1));
+      if (areOwn) this.#written.add(key);
+    }
   }
 
   /** Visits the rows of a holder, and may visit others. */
@@ -194,22 +206,34 @@ export class RowSet {
     for (const key of lost) differing.add(key);
   }
 
-  /** Takes one step of each kind of its own work. */
-  async work(): Promise<void> {
-    if (this.#outdated.size > 0) await this.#storeOutdated();
+  /** Takes one step of each kind of its own work. Returns the holders that have lost a row to a write of this device. */
+  async work(): Promise<Holder[]> {
+    // A step that is already planned could bring an outdated row back.
+    const mayStore =
+      this.#outdated.size > 0 && ![...this.holders.values()].some(({ copy }) => copy?.steps.length);
+    const lacking = mayStore ? await this.#storeOutdated() : [];
     const [first] = this.releasing;
     if (first) await this.#release(...first);
+    return lacking;
   }
 
-  async #storeOutdated(): Promise<void> {
+  async #storeOutdated(): Promise<Holder[]> {
+    const lacking = new Set<Holder>();
     const taken = new Map<string, number>();
     for (const [key, offset] of this.#outdated)
       if (taken.set(key, offset).size >= STEP_RECORDS) break;
-    const change: Change = (stored) =>
-      stored && this.#isOutdated(stored) ? { ...stored, row: undefined } : undefined;
+    const change: Change = (stored, key) => {
+      if (!stored || (stored.row && !this.#isOutdated(stored))) return undefined;
+      if (this.#written.has(key)) for (const it of this.#holdersOf(stored)) lacking.add(it);
+      return stored.row && { ...stored, row: undefined };
+    };
     await this.#run('relaxed', async () => ({ keys: [...taken.keys()], change }));
-    for (const [key, offset] of taken)
-      if (this.#outdated.get(key) === offset) this.#outdated.delete(key);
+    for (const [key, offset] of taken) {
+      if (this.#outdated.get(key) !== offset) continue;
+      this.#outdated.delete(key);
+      this.#written.delete(key);
+    }
+    return [...lacking];
   }
 
   async #release(holder: Holder, after: string | undefined): Promise<void> {
@@ -267,7 +291,7 @@ export class RowSet {
       }
       also?.(transaction);
       const usedAtMs = own?.holder.stored?.usedAtMs ?? 0;
-      const ofSet: RowSetHead = { kind: ROW_SET, ...this.#place, bytes, usedAtMs, holders };
+      const ofSet: RowSetHead = { kind: ROW_SET, ...this.place, bytes, usedAtMs, holders };
       transaction.put(COPIES, this.key, ofSet);
       return ofSet;
     });
@@ -279,7 +303,7 @@ export class RowSet {
 
   #headOf({ id }: Holder, state: HolderState, isMixed: boolean, isVoid: boolean): HolderHead {
     const { bytes, usedAtMs } = state.head;
-    return { kind: HOLDER + id, ...this.#place, bytes, usedAtMs, id, state, isMixed, isVoid };
+    return { kind: HOLDER + id, ...this.place, bytes, usedAtMs, id, state, isMixed, isVoid };
   }
 
   #holdersOf({ holders }: SharedRow): Holder[] {

@@ -6,7 +6,7 @@ import { HOLDER, ROW_SET, type HolderHead, type RowSetHead } from '../storage/ro
 import { RowSet, keyOfRowSet } from './row-set.ts';
 import { FOLDING, type Share } from './stored-copy.ts';
 
-const baseOf = (topic: string): string => topic.split('?', 1)[0]!;
+export const baseOf = (topic: string): string => topic.split('?', 1)[0]!;
 
 export class RowSets {
   /** By the key of the copy. */

@@ -132,6 +132,7 @@ export class RoomSession {
     const onGone = (room: string): void => this.#recovery.doubt(room);
     this.#rooms = new RoomTable({ ...context, onGone }, () => this.#user, this.#delays);
     const checker: Checker = new Checker(context, this.#rooms);
+    cache.onLacking = (key) => (this.#connection === 'online' ? checker.add(key) : undefined);
     this.#whileOnline = [this.#recovery, sender, reviewer, checker];
     server.wake();
   }
@@ -205,7 +206,7 @@ export class RoomSession {
         if (message.isFull) this.#makeSpace();
         return this.#outbox.refresh(message.removed);
       case 'outdated':
-        return this.#cache.outdate(message.room, message.topic, message.rows);
+        return this.#cache.outdate(message.room, message.topic, message.rows, message.areOwn);
       case 'superseded': {
         const key = copyKeyOf({ kind: 'rows', room: message.room, topic: message.topic });
         return this.#cache.spare.has(key) ? this.#cache.drop(key) : undefined;

@@ -9,12 +9,13 @@
  */
 import { ALL_OF_AUTHOR, editedBy, targetOf } from '../../records/changes.ts';
 import type { Position } from '../../records/room-record.ts';
+import { tableOfKey } from '../../queries/tables.ts';
 import { SUMMARY_KEY } from '../../queries/virtual-topic.ts';
 import { bytesOf } from '../record-bytes.ts';
 import type { FencedStorage } from '../storage/fenced-storage.ts';
 import { COPIES, erase, recordsTableOf } from '../storage/format.ts';
 import type { CopiedRecord, CopyHead } from '../storage/format.ts';
-import type { HolderState, Stamp } from '../storage/row-set-format.ts';
+import type { HolderState, SharedRow, Stamp } from '../storage/row-set-format.ts';
 import type { StorageKey, StorageTransaction } from '../storage/storage.ts';
 import { OrderedMap } from '../store/ordered-map.ts';
 import type { KeyRange } from '../store/ordered-map.ts';
@@ -105,9 +106,15 @@ export class StoredCopy implements OpenCopy {
     this.stamp = this.#offered = share?.holder.stored?.state.stamp ?? NO_STAMP;
   }
 
-  /** A copy that has a table of its own keeps that while the device is offline, or while it is loading. */
+  /** A copy that has a table of its own keeps that until its rows have a stamp, and while it is loading. */
   get mayJoinSet(): boolean {
-    return !this.#share && (!this.#head || (this.stamp.connection > 0 && !this.draft));
+    return !this.#share && (!this.#head || (this.stamp !== NO_STAMP && !this.draft));
+  }
+
+  /** If no server has vouched for its rows in this session, they count like preloaded ones. */
+  prepareMove({ position, ownSequence = 0 }: CopyHead): void {
+    if (this.stamp === NO_STAMP)
+      this.stamp = { connection: 0, offset: position?.offset ?? -1, ownSequence };
   }
 
   /** Reads up to `count` more events, or none if they change meanwhile. */
@@ -169,10 +176,11 @@ export class StoredCopy implements OpenCopy {
     stored.set(SUMMARY_KEY, holder.stored?.state.summary);
     await set.read(holder, (rows) => {
       for (const shared of rows) {
-        if (!shared.holders.includes(holder.id)) continue;
         const { key, row } = shared;
+        const isHeld = shared.holders.includes(holder.id);
+        if (!isHeld && !this.#isAddedLater(shared, holder)) continue;
         stored.set(key, row);
-        if (row === undefined) this.differing.add(key);
+        if (row === undefined || !isHeld) this.differing.add(key);
         if (row === undefined) lacksRow = true;
         else if (row.offset > this.stamp.offset)
           ownSequence = Math.max(ownSequence, shared.ownSequence);
@@ -180,6 +188,13 @@ export class StoredCopy implements OpenCopy {
     });
     if (this.floor) this.mixed = { lacksRow, ownSequence };
     return stored;
+  }
+
+  /** Whether a query has got a row that is newer than this copy of its whole table. */
+  #isAddedLater({ key, row, connection }: SharedRow, { selection }: Holder): boolean {
+    const isLater =
+      row !== undefined && row.offset > this.stamp.offset && connection >= this.stamp.connection;
+    return isLater && selection.limit === Infinity && tableOfKey(key) === selection.table;
   }
 
   /** The storage loses the copy. What is in memory stays. */

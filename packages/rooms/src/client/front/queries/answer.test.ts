@@ -11,9 +11,15 @@ it.each([
   let tell!: (update: Partial<CopyUpdate>) => void;
   const wants = { add: ({ onUpdate }: { onUpdate: typeof tell }) => (tell = onUpdate) };
   const room = { name: 'r', wants } as unknown as RoomContext;
-  const answer = new Answer(room, 't', { ...wholeTable(''), fields: ['due'], indexing }, () => {});
+  const answer = new Answer(
+    room,
+    {} as never,
+    't',
+    { ...wholeTable(''), fields: ['due'], indexing },
+    () => {},
+  );
   const reason = 'this server has a version of the app without this index of t';
   tell({ isReady: true, failure: { errorName: 'Unavailable', reason } });
-  answer.take({ changed: new Set(), replaced: new Set() }, Infinity);
+  answer.take({ changed: new Set(), replaced: new Set(), outdated: [] }, Infinity);
   expect(answer.known.loading.error?.message).toContain(expected);
 });

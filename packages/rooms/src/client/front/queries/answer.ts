@@ -1,13 +1,15 @@
 import { serdes } from '@odradek/client/serdes';
 import type { Selection } from '../../../queries/selection.ts';
 import { SUMMARY_KEY, type Summary } from '../../../queries/virtual-topic.ts';
-import type { CopyUpdate, Seed } from '../../link.ts';
+import type { CopyChange, CopyUpdate, Seed } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import type { Records } from '../../store/overlay.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import { NOT_READY, loadingAfter } from '../loading.ts';
+import type { AnyTopic } from '../messages.ts';
 import type { Wanted } from '../wants.ts';
 import type { Known } from './coverage.ts';
+import { checkStored, type Verdict } from './stored-check.ts';
 
 /** A server of 0.3.0 takes a selection with an `indexing` for an index that its app lacks. Later servers name the fields. */
 function explained(update: CopyUpdate, { indexing }: Selection): CopyUpdate {
@@ -23,6 +25,8 @@ export interface Taken {
   readonly changed: Set<string>;
   /** Those of copies that the session has emptied. */
   readonly replaced: Set<string>;
+  /** The stored versions that have turned out to be outdated. */
+  readonly outdated: CopiedRecord[];
 }
 
 /** The session's copy of one virtual topic, in a tab. Updates wait until a render takes them. */
@@ -30,7 +34,6 @@ export class Answer {
   readonly rows = new Map<string, CopiedRecord>();
   /** The index keys of its rows, as far as they were needed. */
   readonly places = new WeakMap<CopiedRecord, string | undefined>();
-  readonly wanted: Wanted;
   known: Known;
   marks = { lastOffset: -1, writer: '', ownSequence: 0 };
   /** Of two answers the one with the higher rank is right. It is Infinity while the answer is live. */
@@ -41,26 +44,31 @@ export class Answer {
   latest: CopyUpdate | undefined;
   arrivedOffset = -1;
   readonly #room: RoomContext;
+  readonly #wanted: Wanted;
+  /** Set while stored rows that have arrived are being checked. The verdict waits for the render that takes them. */
+  #check: Wanted | undefined;
+  #verdict: Verdict | undefined;
   readonly #arrived: CopyUpdate[] = [];
   /** What the session has in place of the rows that `patch` has changed, and what that has added to a count. */
   readonly #patched: Records = new Map();
-  #added = 0;
+  #added: number | undefined;
   #isLive = false;
 
   constructor(
     room: RoomContext,
-    topic: string,
+    topic: AnyTopic,
+    name: string,
     selection: Selection,
     onUpdate: () => void,
     seed?: Seed,
   ) {
     this.#room = room;
-    this.known = { selection, loading: NOT_READY };
-    this.wanted = room.wants.add<'rows'>({
+    this.known = { selection, loading: NOT_READY, span: [-1, -1] };
+    this.#wanted = room.wants.add<'rows'>({
       want: () => ({
         kind: 'rows',
         room: room.name,
-        topic,
+        topic: name,
         seenOffset: this.marks.lastOffset,
         seed,
       }),
@@ -68,10 +76,18 @@ export class Answer {
         if (update.change) [seed, this.arrivedOffset] = [undefined, update.change.lastOffset];
         this.#isLive = update.isReady && !update.failure && room.status().connection === 'online';
         this.wasLive ||= this.#isLive;
+        if (this.#isLive || update.change?.isFirst) this.#endCheck();
+        if (!this.#isLive && update.change?.isFirst)
+          this.#beginCheck(topic, update.change, onUpdate);
         this.#arrived.push((this.latest = explained(update, selection)));
         onUpdate();
       },
     });
+  }
+
+  /** A session of an earlier release cannot check. */
+  get isChecking(): boolean {
+    return this.#check !== undefined && this.#room.wants.version !== 1;
   }
 
   /** Whether it shows stored rows, which the server has yet to bring up to date. */
@@ -88,8 +104,8 @@ export class Answer {
   patch(key: string, row: CopiedRecord | undefined, wasIn: boolean, isIn: boolean): void {
     const { rows, known } = this;
     if (known.selection.limit === 0) {
-      this.#added += +isIn - +wasIn;
-      this.known = { ...known, count: known.count! + +isIn - +wasIn };
+      this.#added = (this.#added ?? 0) + +isIn - +wasIn;
+      this.known = { ...known, count: known.count! + +isIn - +wasIn, isLate: true };
     } else if (isIn || rows.has(key)) {
       if (!this.#patched.has(key)) this.#patched.set(key, rows.get(key));
       this.#set(key, row);
@@ -97,7 +113,7 @@ export class Answer {
   }
 
   /** Takes the updates up to an offset, and adds their keys. Returns whether those were all. */
-  take({ changed, replaced }: Taken, upTo: number): boolean {
+  take({ changed, replaced, outdated }: Taken, upTo: number): boolean {
     const { rows } = this;
     for (let update; (update = this.#arrived[0]); this.#arrived.shift()) {
       const { change } = update;
@@ -108,7 +124,7 @@ export class Answer {
           this.#set(key, row);
         }
         this.#patched.clear();
-        this.#added = 0;
+        this.#added = undefined;
       }
       if (change?.isFirst) {
         for (const key of rows.keys()) changed.add(key);
@@ -125,18 +141,53 @@ export class Answer {
       const { count = 0, last } = summary ? (serdes.json.deserialize(summary) as Summary) : {};
       const rank = this.#isLive ? Infinity : lastOffset;
       if (rank !== this.rank) for (const key of rows.keys()) changed.add(key);
-      const lacksRow = change?.lacksRow || (rank === this.rank && this.known.lacksRow);
+      const lacksRow =
+        !this.#isLive && (change?.lacksRow || (rank === this.rank && this.known.lacksRow));
+      const until = this.#isLive ? Infinity : (change?.heardOffset ?? lastOffset);
       this.rank = rank;
       this.marks = { lastOffset, writer, ownSequence };
       this.known = {
-        count: count + this.#added,
+        count: count + (this.#added ?? 0),
+        isLate: this.#added !== undefined,
+        hasLater: !this.#isLive && this.known.hasLater,
+        span: [lastOffset, until],
         last,
         lacksRow,
         selection: this.known.selection,
         loading: loadingAfter(this.known.loading, update, this.#room, !change),
       };
     }
+    const verdict = this.#verdict;
+    this.#verdict = undefined;
+    if (verdict === undefined) return true;
+    for (const row of verdict.outdated) {
+      if (rows.get(row.key!) !== row) continue;
+      this.patch(row.key!, undefined, true, false);
+      outdated.push(row);
+    }
+    const lacksRow = this.known.lacksRow || verdict.lacksRow;
+    this.known = { ...this.known, lacksRow, hasLater: verdict.hasLater };
     return true;
+  }
+
+  close(): void {
+    this.#endCheck();
+    this.#wanted.release();
+  }
+
+  #beginCheck(topic: AnyTopic, change: CopyChange, onEnd: () => void): void {
+    const { selection } = this.known;
+    if (selection.limit === 0 || change.lastOffset < 0) return;
+    this.#check = checkStored(this.#room, topic, selection, change, (verdict) => {
+      this.#check = undefined;
+      this.#verdict = verdict;
+      onEnd();
+    });
+  }
+
+  #endCheck(): void {
+    this.#check?.release();
+    this.#check = this.#verdict = undefined;
   }
 
   #set(key: string, row: CopiedRecord | undefined): void {

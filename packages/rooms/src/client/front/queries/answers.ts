@@ -6,19 +6,24 @@ import type { Seed } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import type { Records } from '../../store/overlay.ts';
 import type { RecordStore } from '../../store/record-store.ts';
+import { isSameRecord } from '../../store/same-record.ts';
 import { Timer } from '../../timer.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
 import { Answer, type Taken } from './answer.ts';
-import { isSettled, rangesUpTo, type Known } from './coverage.ts';
+import { isSettled, rangesUpTo, type Known, type Span } from './coverage.ts';
 import { MergedRows } from './merged-rows.ts';
-import { Proofs, hasPlace, placeOf } from './proofs.ts';
+import { Proofs, hasPlace, placeOf, type Disprover } from './proofs.ts';
 import { Searches } from './searches.ts';
 
 /** Answers wait so long for each other, so that no mutation shows in part. */
 const TOGETHER_MS = 1000;
 /** So many answers that nobody uses stay open for others that are loading. */
 const PARKED_MAX = 16;
+/** Of so many rows the tab remembers the last change, also when no answer has them any more. */
+const CHANGES_MAX = 10_000;
+
+type RowVersion = Pick<CopiedRecord, 'key' | 'offset'>;
 
 export class Answers {
   /** By the name of their virtual topic. */
@@ -36,6 +41,10 @@ export class Answers {
   /** The names of the answers that nobody uses, the oldest first. Their rows may be on the screen for a query that is loading. */
   readonly #parked = new Set<string>();
   readonly #merged = new MergedRows();
+  /** By key, the least recent first: the versions in front of this offset are older than what the tab has shown. */
+  readonly #changedAt = new Map<string, number>();
+  /** The highest offset that `#changedAt` has forgotten. */
+  #forgottenAt = -1;
   readonly #together: Timer;
   #isDirty = true;
   #isImpatient = false;
@@ -58,6 +67,7 @@ export class Answers {
       this.all.get(name) ??
       new Answer(
         this.#room,
+        this.#topic,
         name,
         selection ?? { ...wholeTable(''), limit: 0 },
         this.onChange,
@@ -69,7 +79,7 @@ export class Answers {
     this.onChange();
     return (isSuperseded) => {
       if (--answer.users > 0) return;
-      if (!isSuperseded && this.#isAwaited(answer)) this.#parked.add(name);
+      if (!isSuperseded && this.#hasAwaitedRows(answer)) this.#parked.add(name);
       else this.#close(name);
       if (isSuperseded)
         this.#room.wants.send({ type: 'superseded', room: this.#room.name, topic: name });
@@ -82,24 +92,40 @@ export class Answers {
   merge(store: RecordStore<unknown>): void {
     if (!this.#isDirty) return;
     this.#isDirty = false;
-    const taken: Taken = { changed: new Set(), replaced: new Set() };
+    const taken: Taken = { changed: new Set(), replaced: new Set(), outdated: [] };
     const { changed } = taken;
+    const lastOffset = this.marks?.lastOffset ?? -1;
     const news = this.#take(taken);
-    const outdated = this.searches.take(changed);
-    this.#closeParked();
+    const outdated = taken.outdated.concat(this.searches.take(changed));
+    // A query begins its search when it has seen the news, and awaits rows from then on.
+    if (news.length === 0) this.#closeParked();
+    else if (this.#parked.size > 0 || this.searches.hasUnused) this.onChange();
     const answers = [...this.all.values()];
     const found = this.searches.found;
     const { writer = '' } = this.#room.mirror;
     const allMarks = [...answers, ...found].map(({ marks }) => marks);
+    // After a restore, stored rows can have higher offsets than the writes that are still to come back.
+    const present =
+      this.#head.rank === Infinity
+        ? answers.filter((it) => it.rank === Infinity)
+        : [...answers, ...found];
     this.marks = {
       writer,
-      lastOffset: Math.max(...allMarks.map((it) => it.lastOffset)),
+      lastOffset: Math.max(...present.map((it) => it.marks.lastOffset)),
       ownSequence: Math.max(...allMarks.map((it) => (it.writer === writer ? it.ownSequence : 0))),
     };
     const late = answers.filter((it) => it.rank < Infinity && it.known.loading.completeAtMs);
     if (this.#head.rank === Infinity)
       for (const it of late) it.known = { ...it.known, isLate: true };
-    this.#keepAccepted(store, late, changed);
+    const replaced = this.#keepAccepted(store, late, changed, lastOffset);
+    const isServed = ({ key }: RowVersion): boolean =>
+      answers.some(({ rank, rows }) => rank === Infinity && rows.has(key!));
+    // Stored answers may have these rows as they were before.
+    this.#report(
+      replaced.filter((it) => !isServed(it)),
+      true,
+    );
+    if (this.#isOnline) for (const key of this.#merged.unchecked) this.#released.add(key);
     for (const key of taken.replaced) this.#merged.forget(key);
     if (!this.#merged.isEmpty)
       for (const proofs of [new Proofs(this.#topic, news), ...this.searches.newProofs()])
@@ -108,6 +134,28 @@ export class Answers {
     this.#report(outdated);
     this.known = new Map([...this.all].map(([name, { known }]) => [name, known]));
     this.searches.addKnownTo(this.known as Map<string, Known>);
+  }
+
+  /** Whether the tab has shown that a row of an answer with this offset has changed since, or may have. */
+  hasSeenLater({ key, offset }: CopiedRecord, lastOffset: number): boolean {
+    const changedAt = this.#changedAt.get(key!);
+    return changedAt === undefined ? this.#forgottenAt > lastOffset : changedAt > offset;
+  }
+
+  /** When the server is known to have had this version of a row. */
+  spanOf(row: CopiedRecord): Span {
+    let until = row.offset;
+    for (const { rows, known } of this.all.values())
+      if (isSameRecord(rows.get(row.key!), row)) until = Math.max(until, known.span[1]);
+    for (const { rows } of this.searches.found) {
+      const found = rows.get(row.key!);
+      if (isSameRecord(found?.row, row)) until = Math.max(until, found!.until);
+    }
+    return [row.offset, until];
+  }
+
+  get #isOnline(): boolean {
+    return this.#room.status().connection === 'online';
   }
 
   get #head(): Answer {
@@ -123,6 +171,7 @@ export class Answers {
     const news: Answer[] = [];
     let isWaiting = false;
     for (const answer of answers) {
+      if (answer.isChecking) continue;
       const upTo =
         answer.rank === Infinity
           ? headOffset
@@ -149,17 +198,28 @@ export class Answers {
   #confirm(store: RecordStore<unknown>, changed: Set<string>, outdated: CopiedRecord[]): void {
     const answers = [...this.all.values()];
     const { found } = this.searches;
-    let all: Proofs[] | undefined;
-    const proofs = (): Proofs[] =>
+    let all: Disprover[] | undefined;
+    const proofs = (): Disprover[] =>
       (all ??= [new Proofs(this.#topic, answers), ...found.map((it) => it.proofs)]);
-    const sources = { answers, found, proofs, liveRank: this.marks.lastOffset };
+    const sources = {
+      answers,
+      found,
+      proofs,
+      liveRank: Math.max(...[...answers, ...found].map((it) => it.marks.lastOffset)) + 0.5,
+      isOnline: this.#isOnline,
+    };
+    const onOutdated = (row: CopiedRecord): void => {
+      outdated.push(row);
+      this.#noteChange(row.key!, row.offset + 1);
+    };
     for (const key of new Set([...changed, ...this.#released])) {
       if (key === SUMMARY_KEY) continue;
-      const version = this.#merged.rowOf(key, sources, (row) => outdated.push(row));
+      const version = this.#merged.rowOf(key, sources, onOutdated);
       const before = version || !changed.has(key) ? undefined : store.confirmed(key);
       // Answers that are only stored may have it, too.
       if (before && proofs()[0]!.against(before, Number.MAX_VALUE) !== undefined)
-        outdated.push(before);
+        onOutdated(before);
+      if (version?.row) this.#noteChange(key, version.row.offset);
       for (const it of version && !version.row ? answers : [])
         if (it.rows.has(key)) it.known = { ...it.known, lacksRow: true };
       if (version && !version.row) this.searches.onLacking(key);
@@ -168,43 +228,75 @@ export class Answers {
     this.#released.clear();
   }
 
-  #report(outdated: readonly CopiedRecord[]): void {
+  #noteChange(key: string, offset: number): void {
+    const changes = this.#changedAt;
+    if (offset <= (changes.get(key) ?? -1)) return;
+    changes.delete(key);
+    changes.set(key, offset);
+    if (changes.size <= CHANGES_MAX) return;
+    for (const [oldest, at] of changes) {
+      if (changes.size <= CHANGES_MAX / 2) break;
+      changes.delete(oldest);
+      this.#forgottenAt = Math.max(this.#forgottenAt, at);
+    }
+  }
+
+  #report(outdated: readonly RowVersion[], areOwn = false): void {
     const rows = outdated.flatMap(({ key, offset }) =>
       offset < 0 ? [] : [[key!, offset] as const],
     );
     const { name: room, wants } = this.#room;
-    if (rows.length > 0) wants.send({ type: 'outdated', room, topic: this.#topic.name, rows });
+    if (rows.length > 0)
+      wants.send({ type: 'outdated', room, topic: this.#topic.name, rows, areOwn });
   }
 
-  /** Whether a query that is loading may show rows of this answer. */
-  #isAwaited({ known, rows }: Answer): boolean {
-    if (rows.size === 0) return false;
-    return [...this.all].some(([name, { users, known: other }]) => {
+  #hasAwaitedRows({ known, rows }: Answer): boolean {
+    return rows.size > 0 && this.#isAwaited(known.selection);
+  }
+
+  /** Whether a query that is loading may show rows of this selection. */
+  #isAwaited(selection: Selection): boolean {
+    return [...this.all].some(([name, { users, rank, known: other }]) => {
       const isLoading = !isSettled(other) || this.searches.isSearching(name);
-      const isFirstLoad = users > 0 && other.loading.completeAtMs === undefined && isLoading;
+      const isBehind = rank < Infinity && this.#isOnline && !other.loading.error;
+      const isWaiting = isLoading || (isBehind && other.loading.completeAtMs !== undefined);
       return (
-        isFirstLoad && other.selection.limit > 0 && mayHaveRowsOf(other.selection, known.selection)
+        users > 0 &&
+        isWaiting &&
+        other.selection.limit > 0 &&
+        mayHaveRowsOf(other.selection, selection)
       );
     });
   }
 
   #closeParked(): void {
     for (const name of this.#parked)
-      if (this.#parked.size > PARKED_MAX || !this.#isAwaited(this.all.get(name)!))
+      if (this.#parked.size > PARKED_MAX || !this.#hasAwaitedRows(this.all.get(name)!))
         this.#close(name);
+    // The search of a count has rows, too.
+    this.searches.closeUnused(PARKED_MAX, (it) => this.#isAwaited({ ...it, limit: Infinity }));
   }
 
   #close(name: string): void {
     const answer = this.all.get(name)!;
-    answer.wanted.release();
+    answer.close();
     this.all.delete(name);
     this.#parked.delete(name);
     for (const key of answer.rows.keys()) this.#released.add(key);
     if (this.all.size === 0) this.#together.clear();
   }
 
-  /** The store is about to drop the predictions of these writes, which would undo them in the late answers and the found rows. */
-  #keepAccepted(store: RecordStore<unknown>, late: readonly Answer[], changed: Set<string>): void {
+  /**
+   * The store is about to drop the predictions of these writes, which would undo them in the late answers and the found rows.
+   * Returns their keys, each with an offset in front of its write. `lastOffset` is that of the last render.
+   */
+  #keepAccepted(
+    store: RecordStore<unknown>,
+    late: readonly Answer[],
+    changed: Set<string>,
+    lastOffset: number,
+  ): RowVersion[] {
+    const replaced: RowVersion[] = [];
     const rows: Records = new Map();
     for (const { written, write } of store.layers.scan({ before: this.marks.ownSequence + 1 }))
       for (const [key, row] of this.#room.mirror.refused.has(write.sequence) ? [] : written) {
@@ -219,8 +311,12 @@ export class Answers {
           if (answer.marks.ownSequence < sequence) answer.patch(key, row, isIn(before), isIn(row));
         }
         const rank = outcome?.state === 'sent' ? outcome.offset : this.marks.lastOffset;
-        this.searches.patch(key, { row, rank, ownSequence: sequence });
+        // A mutation has the offset of its last record.
+        const inFront = outcome?.state === 'sent' ? outcome.offset - written.size : -1;
+        replaced.push({ key, offset: Math.max(lastOffset, inFront) });
+        this.searches.patch(key, { row, rank, until: rank, ownSequence: sequence });
       }
+    return replaced;
   }
 
   #isForeign({ known: { selection, last }, rows, places, marks }: Answer): boolean {

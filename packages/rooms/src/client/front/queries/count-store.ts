@@ -2,7 +2,7 @@ import { isWithin, selectionOf } from '../../../queries/selection.ts';
 import { keyInTable, tableOfKey } from '../../../queries/tables.ts';
 import type { Loading } from '../../api.ts';
 import type { CountSnapshot } from './api.ts';
-import { covers, type Known } from './coverage.ts';
+import { commonSpan, covers, isEmptySpan, type Known } from './coverage.ts';
 import { SelectionStore } from './selection-store.ts';
 
 export class CountStore extends SelectionStore<never, CountSnapshot> {
@@ -12,14 +12,21 @@ export class CountStore extends SelectionStore<never, CountSnapshot> {
     const index = held.indexOf(table, selection);
     if (!own) return { count: index.scan(ranges).length, isComplete: this.isCovered() };
     let [count, isCertain] = [own.count ?? 0, !own.isLate];
+    // A pending write corrects the number only if the tab has its row as the server has counted it.
+    let { span } = own;
+    const isOfThatTime = (it: Known): boolean => !isEmptySpan(commonSpan(span, it.span));
     for (const [key, [now, confirmed]] of index.pending) {
       count += +isWithin(ranges, now) - +isWithin(ranges, confirmed);
-      // The server may have counted a row that this page takes for new.
-      isCertain &&=
-        tableOfKey(key) !== selection.table ||
-        held.has(key) ||
-        covers(held.known.values(), selectionOf(table, { key: keyInTable(key) }));
+      if (!isCertain || tableOfKey(key) !== selection.table) continue;
+      const row = held.store.confirmed(key);
+      if (row) span = commonSpan(span, held.answers.spanOf(row));
+      isCertain = row
+        ? !isEmptySpan(span)
+        : covers(
+            [...held.known.values()].filter(isOfThatTime),
+            selectionOf(table, { key: keyInTable(key) }),
+          );
     }
-    return { count: Math.max(count, 0), isComplete: isCertain || this.isCovered() };
+    return { count: Math.max(count, 0), isComplete: isCertain };
   }
 }

@@ -5,10 +5,23 @@ import type { IndexRange, Selection } from '../../../queries/selection.ts';
 import type { Summary } from '../../../queries/virtual-topic.ts';
 import type { Loading } from '../../api.ts';
 
+/** The first and the last offset at which something is known to have been as the device has it. */
+export type Span = readonly [from: number, until: number];
+
+export const commonSpan = (one: Span, other: Span): Span => [
+  Math.max(one[0], other[0]),
+  Math.min(one[1], other[1]),
+];
+
+export const isEmptySpan = ([from, until]: Span): boolean => from > until;
+
 /** An answer at one moment, without its rows. */
 export interface Known extends Summary {
   readonly selection: Selection;
   readonly loading: Loading;
+  readonly span: Span;
+  /** Later stored answers may have further rows for it, which only a search finds. */
+  readonly hasLater?: boolean | undefined;
   /** The other answers have gone on without it, because the server needs long for this one. */
   readonly isLate?: boolean;
   /** A later answer says that one of its rows has changed, but not how. */
@@ -45,7 +58,8 @@ export function coveredPartOf(answers: Iterable<Known>, selection: Selection): I
   const held: IndexRange[] = [];
   for (const answer of answers) {
     const { table, fields } = answer.selection;
-    const ranges = table === selection.table && !answer.lacksRow ? coveredBy(answer) : [];
+    const isWhole = !answer.lacksRow && !answer.hasLater;
+    const ranges = table === selection.table && isWhole ? coveredBy(answer) : [];
     const isAll = fields.length === 0 && ranges[0]?.[0] === '' && ranges[0][1] === ABOVE;
     if (isAll || isSameIndex(answer.selection, selection)) held.push(...ranges);
   }

@@ -72,6 +72,7 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
 
   /** Whether the tab knows that one of these rows has changed or gone since an offset. */
   hasLaterThan(rows: readonly CopiedRecord[], offset: number): boolean {
+    if (rows.some((row) => row.key && this.answers.hasSeenLater(row, offset))) return true;
     const later = [...this.answers.all.values()].filter(({ marks }) => marks.lastOffset > offset);
     if (later.length === 0) return false;
     const proofs = new Proofs(this.topic, later);
@@ -159,6 +160,7 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
   protected override clear(): void {
     super.clear();
     this.#endSearches();
+    this.answers.searches.closeUnused(0, () => false);
     this.known = new Map();
     this.#indexes = [];
     this.#refreshedFor = undefined;

@@ -1,7 +1,8 @@
 /** Decides which version of a row a tab shows, when its answers and its searches differ in age. */
 import type { CopiedRecord } from '../../storage/format.ts';
+import { isSameRecord } from '../../store/same-record.ts';
 import type { Answer } from './answer.ts';
-import type { Proofs } from './proofs.ts';
+import type { Disprover } from './proofs.ts';
 import type { Found, Version } from './search.ts';
 
 /** The state of one render. */
@@ -9,9 +10,10 @@ export interface Sources {
   readonly answers: readonly Answer[];
   readonly found: readonly Found[];
   /** Made when they are first needed. */
-  proofs(): readonly Proofs[];
-  /** The rank that the live answers have now, for the time when they are gone. */
+  proofs(): readonly Disprover[];
+  /** The rank that the live answers have now, for the time when they are gone. It is above that of all other sources. */
   readonly liveRank: number;
+  readonly isOnline: boolean;
 }
 
 export class MergedRows {
@@ -20,6 +22,8 @@ export class MergedRows {
    * later one is closed, or when the row leaves it.
    */
   readonly #shown = new Map<string, Version>();
+  /** The keys of the rows that only `#shown` has in that version. No view can take those back, so they are shown only offline. */
+  readonly unchecked = new Set<string>();
 
   /** The server has taken back a copy with this row, perhaps because a view hides it. */
   forget(key: string): void {
@@ -29,7 +33,7 @@ export class MergedRows {
   /** Returns the row to show. `onDisproved` gets a version that is known to be outdated from now on. */
   rowOf(
     key: string,
-    { answers, found, proofs, liveRank }: Sources,
+    { answers, found, proofs, liveRank, isOnline }: Sources,
     onDisproved: (row: CopiedRecord) => void,
   ): Version | undefined {
     let best: Version | undefined;
@@ -45,12 +49,17 @@ export class MergedRows {
       if (row) offer({ row, rank: Math.max(rank, row.offset) });
     }
     for (const { rows } of found) offer(rows.get(key));
+    this.unchecked.delete(key);
     if (!hasOlderSource) {
       this.#shown.delete(key);
       return best;
     }
     const shown = this.#shown.get(key);
-    if (shown && shown.rank > best!.rank) best = shown;
+    if (shown && shown.rank > best!.rank) {
+      const isUnchecked = shown.row !== undefined && !isSameRecord(shown.row, best!.row);
+      best = isUnchecked && isOnline ? { row: undefined, rank: shown.rank } : shown;
+      if (isUnchecked && !isOnline) this.unchecked.add(key);
+    }
     let { row, rank } = best!;
     for (const each of row && rank < Infinity ? proofs() : []) {
       const against = each.against(row!, rank);
@@ -65,7 +74,7 @@ export class MergedRows {
   }
 
   /** The rows that only an older source vouches for, which a new answer may disprove. */
-  keysAgainst(proofs: Proofs): string[] {
+  keysAgainst(proofs: Disprover): string[] {
     return [...this.#shown].flatMap(([key, { row, rank }]) =>
       row && proofs.against(row, rank) !== undefined ? key : [],
     );

@@ -30,6 +30,8 @@ export const placeOf = (
 ): string | undefined =>
   row && placeIn(topic.tables?.get(selection.table) ?? topic, selection, row.key!, row);
 
+export type Disprover = Pick<Proofs, 'against'>;
+
 export class Proofs {
   readonly #topic: AnyTopic;
   /** The proofs of each index are in the order of `from`. */

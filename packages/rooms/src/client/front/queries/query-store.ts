@@ -11,6 +11,8 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
   /** The rows that it shows, and those that it follows. */
   #limit = this.selection.limit;
   #followed = this.#limit;
+  /** The index key of the last row that it shows. */
+  #shownUpTo: string | undefined;
   /** Set while the server's schema gives other values than this page's. */
   #byStoredValues: { readonly limit: number; readonly release: () => void } | undefined;
 
@@ -36,20 +38,30 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
     const limit = this.#limit;
     const { last, isForeign = false } = this.largestAnswer() ?? {};
     this.#followStoredValues(isForeign);
-    // The server is about to fill the window, and a row from behind a gap would only flash up.
-    const end = this.room.status().connection === 'online' && !isForeign ? last : undefined;
+    const end = isForeign ? undefined : this.#endOf(last);
     const found = held
       .indexOf(this.table, selection)
       .scan(rangesUpTo(selection, end), selection.isDescending, limit + 1);
     const hasMore = found.splice(limit).length > 0 || last !== undefined;
     const rows = this.messagesOf(found.map(([, row]) => row))?.filter((it) => it !== undefined);
+    this.#shownUpTo = found.at(-1)?.[0];
     const reached = found[limit - 1]?.[0];
     const isSame =
       rows?.length === shown.rows.length && rows.every((it, at) => it === shown.rows[at]);
     const isComplete = own
-      ? !own.isLate && covers([own], selection, reached)
+      ? !own.isLate &&
+        (!own.hasLater || this.isSearched) &&
+        covers([{ ...own, hasLater: false }], selection, reached)
       : this.isCovered(reached);
     return rows && { rows: isSame ? shown.rows : rows, hasMore, isComplete };
+  }
+
+  /** Online the server is about to fill the window, and a row from behind a gap would only flash up. Those that are shown stay until then. */
+  #endOf(last: string | undefined): string | undefined {
+    const shown = this.#shownUpTo;
+    if (last === undefined || this.room.status().connection !== 'online') return undefined;
+    if (shown === undefined || this.isLive) return last;
+    return shown > last === this.selection.isDescending ? last : shown;
   }
 
   protected override isTouched(): boolean {
@@ -62,6 +74,7 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
   protected override deactivate(): void {
     this.#followStoredValues(false);
     super.deactivate();
+    this.#shownUpTo = undefined;
     this.#limit = this.#followed = this.selection.limit;
   }
 

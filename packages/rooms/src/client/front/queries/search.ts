@@ -1,17 +1,19 @@
 /** What the device has for a selection that the server has not answered. The session reads the rows (session/row-search.ts). */
 import { serdes } from '@odradek/client/serdes';
 import { ABOVE, valueOfPart } from '../../../queries/index-key.ts';
+import { mayHaveRowsOf } from '../../../queries/overlap.ts';
 import { isWithin, type Selection } from '../../../queries/selection.ts';
 import { storedKeyOf } from '../../../queries/tables.ts';
 import { SUMMARY_KEY, nameOf, type Summary } from '../../../queries/virtual-topic.ts';
 import type { SearchUpdate, SearchedCopy } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import type { SharedRow } from '../../storage/row-set-format.ts';
+import { isSameRecord } from '../../store/same-record.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Wanted } from '../wants.ts';
-import { coveredPartOf, rangesUpTo, type Known } from './coverage.ts';
-import { Proofs, hasPlace, placeOf } from './proofs.ts';
+import { commonSpan, coveredPartOf, rangesUpTo, type Known, type Span } from './coverage.ts';
+import { Proofs, hasPlace, placeOf, type Disprover } from './proofs.ts';
 
 /** So many rows behind a window are kept, which fill it when pending writes delete others. */
 const SPARE_ROWS = 1000;
@@ -25,14 +27,17 @@ export interface Version {
 export interface FoundRow extends Version {
   /** It contains the effects of this browser's writes up to this one. */
   readonly ownSequence: number;
+  /** As in `Span`. */
+  readonly until: number;
 }
 
 export interface Found {
   readonly rows: Map<string, FoundRow>;
   /** In which ranges these are all rows. */
   readonly known: readonly Known[];
-  /** Of all stored answers of the table. */
-  readonly proofs: Proofs;
+  /** Of all stored answers of the table. They apply only within the search's ranges, because only there it tells who holds a row. */
+  readonly proofs: Disprover;
+  readonly isPartial: boolean;
   readonly marks: {
     readonly lastOffset: number;
     readonly writer: string;
@@ -60,14 +65,18 @@ function keysOf({ table, fields, ranges }: Selection): string[] | undefined {
 }
 
 /** One pass over the stored rows. */
-class Pass {
+export class Pass {
   readonly #topic: AnyTopic;
   readonly #selection: Selection;
   readonly #writer: string;
-  readonly #copies = new Map<number, { readonly copy: SearchedCopy; readonly known: Findings }>();
+  readonly #copies = new Map<
+    number,
+    { readonly copy: SearchedCopy; readonly known: Findings; readonly rank: number }
+  >();
   /** Of all keys so far, because a copy with a table of its own may have another version. */
   readonly #ranks = new Map<string, number>();
   readonly #matches = new Map<string, Match>();
+  readonly #disproved = new Set<string>();
 
   constructor(
     topic: AnyTopic,
@@ -78,19 +87,30 @@ class Pass {
     this.#topic = topic;
     this.#selection = selection;
     this.#writer = writer;
-    for (const copy of copies) {
+    const byTime = [...copies].sort((one, other) => one.completeAtMs - other.completeAtMs);
+    for (const [at, copy] of byTime.entries()) {
+      // A view can hide a row without a new offset. The fraction orders such copies, and counts only within this pass.
+      const rank = copy.offset + at / (2 * copies.length);
       const loading = { isReady: true, error: undefined, completeAtMs: copy.completeAtMs };
-      this.#copies.set(copy.id, { copy, known: { selection: copy.selection, loading } });
+      const span: Span = [copy.offset, copy.heardOffset];
+      this.#copies.set(copy.id, {
+        copy,
+        rank,
+        known: { selection: copy.selection, loading, span },
+      });
     }
   }
 
   add({ key, row, holders, offset, ownSequence }: SharedRow): void {
     const copies = holders.flatMap((id) => this.#copies.get(id) ?? []);
     if (copies.length === 0) return;
+    if (row === undefined) this.#disproved.add(key);
     let rank = Math.max(offset, row?.offset ?? -1);
-    for (const { copy, known } of copies) {
+    let until = rank;
+    for (const { copy, known, rank: copyRank } of copies) {
       const { selection } = copy;
-      rank = Math.max(rank, copy.offset);
+      rank = Math.max(rank, copyRank);
+      until = Math.max(until, copy.heardOffset);
       ownSequence = Math.max(ownSequence, copy.ownSequence);
       if (row === undefined) known.lacksRow = true;
       else if (key === SUMMARY_KEY && selection.limit < Infinity)
@@ -105,19 +125,27 @@ class Pass {
     const place = placeOf(this.#topic, this.#selection, row);
     if (!isWithin(this.#selection.ranges, place)) return void this.#matches.delete(key);
     holders = [...holders, ...(this.#matches.get(key)?.holders ?? [])];
-    this.#matches.set(key, { row: row!, rank, ownSequence, place: place!, holders });
+    this.#matches.set(key, { row: row!, rank, until, ownSequence, place: place!, holders });
   }
 
-  end(torn: readonly number[], earlierName: string | undefined): Found {
+  /** After a pass over a whole table: whether the device knows better than a row of an answer with this offset. */
+  outdates({ rows, proofs }: Found, row: CopiedRecord, offset: number): boolean {
+    if (isSameRecord(rows.get(row.key!)?.row, row)) return false;
+    const rank = Math.max(offset, row.offset);
+    const hasLater = Math.floor(this.#ranks.get(row.key!) ?? -1) > rank;
+    return hasLater || this.#disproved.has(row.key!) || proofs.against(row, rank) !== undefined;
+  }
+
+  end({ torn, isPartial }: SearchUpdate & { type: 'end' }, earlierName?: string): Found {
     const selection = this.#selection;
     for (const id of torn) this.#copies.delete(id);
     const copies = [...this.#copies.values()];
-    const ranked = copies.map(({ copy, known }) => ({ known, rank: copy.offset }));
-    const proofs = new Proofs(this.#topic, ranked);
+    const proofs = new Proofs(this.#topic, copies);
     const outdated: CopiedRecord[] = [];
     const matches = [...this.#matches.values()].filter(({ row, rank, holders }) => {
       if (proofs.against(row, rank) === undefined) return true;
       outdated.push(row);
+      this.#disproved.add(row.key!);
       for (const id of holders)
         Object.assign(this.#copies.get(id)?.known ?? {}, { lacksRow: true });
       return false;
@@ -126,15 +154,33 @@ class Pass {
     if (matches.length > count)
       matches.sort((one, other) => (one.place < other.place === selection.isDescending ? 1 : -1));
     const last = matches.splice(count).length > 0 ? matches.at(-1)!.place : undefined;
+    // An answer from before a lacking row has entered its range cannot stand in for the one that has held it.
+    const lackedAt = copies
+      .filter(({ known }) => known.lacksRow && mayHaveRowsOf(selection, known.selection))
+      .reduce((highest, { copy }) => Math.max(highest, copy.offset), -1);
+    for (const { copy, known } of copies) known.lacksRow ||= copy.heardOffset < lackedAt;
     const all = copies.map(({ known }) => known);
-    const ranges = coveredPartOf(all, { ...selection, ranges: rangesUpTo(selection, last) });
+    const searched = rangesUpTo(selection, last);
+    const ranges = coveredPartOf(all, { ...selection, ranges: searched });
     const loading = { isReady: true, error: undefined, completeAtMs: 0 };
-    const own = { selection: { ...selection, ranges, limit: Infinity }, loading };
+    const span = all
+      .filter((it) => coveredPartOf([it], selection).length > 0)
+      .reduce<Span>((common, it) => commonSpan(common, it.span), [-1, Infinity]);
+    const own = { selection: { ...selection, ranges, limit: Infinity }, loading, span };
+    const topic = this.#topic;
     return {
-      rows: new Map(matches.map((match) => [match.row.key!, match])),
+      rows: new Map(
+        matches.map((match) => [match.row.key!, { ...match, rank: Math.floor(match.rank) }]),
+      ),
       // With all rows of the table, each stored answer holds as it is.
       known: selection.limit === Infinity ? all : [own],
-      proofs,
+      proofs: {
+        against: (row, rank) =>
+          isWithin(searched, placeOf(topic, selection, row))
+            ? proofs.against(row, Math.floor(rank) + 0.5)
+            : undefined,
+      },
+      isPartial,
       outdated,
       earlier: copies.find(({ copy }) => copy.name === earlierName)?.known,
       marks: {
@@ -154,6 +200,9 @@ export class Search {
   found: Found | undefined;
   /** It waits for the next render. */
   arrived: Found | undefined;
+  /** Whether `found` is from before `restart`. */
+  isRestarted = false;
+  #after: number;
 
   /** `after` is the offset of the tab's own answer, or -Infinity. */
   constructor(
@@ -171,17 +220,24 @@ export class Search {
       if (update.type === 'begin') pass = new Pass(topic, selection, update.writer, update.copies);
       else if (update.type === 'rows') for (const row of update.rows) pass!.add(row);
       else {
-        this.arrived = pass!.end(update.torn, earlierName);
+        this.arrived = pass!.end(update, earlierName);
         pass = undefined;
         onFound();
       }
     };
-    const want = { room: room.name, topic: topic.name, selection, keys, after, earlierName };
+    const want = { room: room.name, topic: topic.name, selection, keys, earlierName };
+    this.#after = after;
     this.selection = selection;
     this.wanted = room.wants.add<'search'>({
       since: 2,
-      want: () => ({ kind: 'search', ...want }),
+      want: () => ({ kind: 'search', ...want, after: this.#after }),
       onUpdate,
     });
+  }
+
+  restart(after: number): void {
+    this.#after = after;
+    this.isRestarted = true;
+    this.wanted.refresh();
   }
 }

@@ -5,7 +5,7 @@ import type { CopiedRecord } from '../../storage/format.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Known } from './coverage.ts';
-import { placeOf, type Proofs } from './proofs.ts';
+import { placeOf, type Disprover } from './proofs.ts';
 import { Search, type Found, type FoundRow } from './search.ts';
 
 export class Searches {
@@ -15,7 +15,7 @@ export class Searches {
   readonly #onChange: () => void;
   /** By the name of their selection. */
   readonly #all = new Map<string, Search>();
-  #newProofs: Proofs[] = [];
+  #newProofs: Disprover[] = [];
 
   /** `released` gets the keys of each search that ends. */
   constructor(room: RoomContext, topic: AnyTopic, released: Set<string>, onChange: () => void) {
@@ -36,23 +36,45 @@ export class Searches {
   /** Without a name, it tells of any search. A session of an earlier release cannot search. */
   isSearching(name?: string): boolean {
     const searches = name === undefined ? [...this.#all.values()] : [this.#all.get(name)];
-    return this.#room.wants.version !== 1 && searches.some((it) => it && !it.found);
+    return (
+      this.#room.wants.version !== 1 && searches.some((it) => it && (!it.found || it.isRestarted))
+    );
   }
 
-  /** `after` is as in `Search`. The result ends this use. */
+  /** `after` is as in `Search`. The result ends this use, and the rows that it has found stay until `closeUnused`. */
   use(selection: Selection, after = -Infinity): () => void {
     const name = nameOf(this.#topic.name, selection);
+    const unused = this.#all.get(name);
+    // Its result may be out of date.
+    if (unused?.users === 0) unused.restart(after);
     const search =
       this.#all.get(name) ?? new Search(this.#room, this.#topic, selection, after, this.#onChange);
     this.#all.set(name, search);
     search.users++;
     return () => {
       if (--search.users > 0) return;
-      search.wanted.release();
-      this.#all.delete(name);
-      for (const key of search.found?.rows.keys() ?? []) this.#released.add(key);
       if (search.found) this.#onChange();
+      else this.#close(name, search);
     };
+  }
+
+  get hasUnused(): boolean {
+    return [...this.#all.values()].some(({ users }) => users === 0);
+  }
+
+  /** Ends the searches that nobody uses, except for up to `count` that `keeps` chooses. */
+  closeUnused(count: number, keeps: (selection: Selection) => boolean): void {
+    for (const [name, search] of this.#all) {
+      if (search.users > 0) continue;
+      if (count > 0 && search.found?.rows.size && keeps(search.selection)) count--;
+      else this.#close(name, search);
+    }
+  }
+
+  #close(name: string, search: Search): void {
+    search.wanted.release();
+    this.#all.delete(name);
+    for (const key of search.found?.rows.keys() ?? []) this.#released.add(key);
   }
 
   /** Takes the results that have arrived, and adds their keys. Returns the stored rows that have turned out to be outdated. */
@@ -68,12 +90,13 @@ export class Searches {
       this.#newProofs.push(arrived.proofs);
       search.found = arrived;
       search.arrived = undefined;
+      search.isRestarted = false;
     }
     return outdated;
   }
 
   /** Of the results of the last `take`. */
-  newProofs(): readonly Proofs[] {
+  newProofs(): readonly Disprover[] {
     return this.#newProofs;
   }
 

@@ -17,7 +17,7 @@ interface Followed {
   readonly name: string;
   readonly selection: Selection;
   readonly release: (isSuperseded?: boolean) => void;
-  /** Whether the server has brought it up to date during this use. */
+  /** Whether the server has brought it up to date during this use, and the session has not lost it since. */
   wasServed?: boolean;
   /** Set while the device is searched for it. */
   endSearch?: (() => void) | undefined;
@@ -93,7 +93,7 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     const isAnswered = completeAtMs !== undefined;
     this.seenOffset = Math.max(this.seenOffset, marks.lastOffset);
     if (own && latest) this.#keepSearches(own, marks.lastOffset, rank === Infinity);
-    const dependsOnOthers = isReady && !(isAnswered && before.isReady);
+    const dependsOnOthers = (isReady && !(isAnswered && before.isReady)) || own?.hasLater;
     if (!this.isTouched() && !dependsOnOthers && own === this.composedFor) return undefined;
     const content = this.compose(isAnswered ? own : this.#earlierAnswer());
     this.composedFor = content ? own : null;
@@ -116,7 +116,8 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     const { selection } = largest;
     const isOnline = this.room.status().connection === 'online';
     const isAnswered = loading.completeAtMs !== undefined;
-    const isServed = (largest.wasServed ||= isLive && isAnswered);
+    const isServed = isAnswered && (isLive || !!largest.wasServed);
+    largest.wasServed = isServed;
     const isWindow = selection.limit > 0 && selection.limit < Infinity;
     // Other stored answers may be later than its own.
     const mayFind = isAnswered ? loading.isReady && selection.limit > 0 : isWindow || !isOnline;
@@ -126,6 +127,25 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     const hasEnded = largest.endSearch === undefined || !searches.isSearching(largest.name);
     if (hasEnded && loading.isReady) for (const it of smaller) endSearch(it);
     for (const it of isServed ? this.#followed.splice(1, smaller.length - 1) : []) it.release(true);
+  }
+
+  /** Whether the tab has a row for it that is later than an answer with this offset. */
+  hasRowsAfter(offset: number): boolean {
+    const { ranges, isDescending, limit } = this.selection;
+    const { held } = this;
+    if (held.wanted === undefined || held.answers.marks?.lastOffset <= offset) return false;
+    const rows = held.indexOf(this.table, this.selection).scan(ranges, isDescending, limit);
+    return rows.some(([, row]) => row.offset > offset);
+  }
+
+  /** Of its largest window. */
+  get isLive(): boolean {
+    return this.held.known.get(this.#followed[0]?.name ?? '')?.span[1] === Infinity;
+  }
+
+  /** Whether the tab has all stored rows of its largest window. */
+  protected get isSearched(): boolean {
+    return this.held.answers.searches.foundFor(this.#followed[0]!.name)?.isPartial === false;
   }
 
   /** Whether its rows may have changed since the last `refresh`. */
