@@ -3,6 +3,7 @@
  * bugs.
  */
 
+export const DEVICE_BUGS: readonly { readonly name: string; readonly seed: number }[];
 export const KNOWN_BUGS: readonly { readonly name: string }[];
 export const RELEASE_BUGS: readonly { readonly name: string; readonly seed: number }[];
 export const ROOM_BUGS: readonly {

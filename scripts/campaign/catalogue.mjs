@@ -269,6 +269,12 @@ export const CAMPAIGNS = [
     rounds: 40,
   },
   {
+    name: 'device-model',
+    what: 'generated queries of one device, online and offline and across crashes, whose every render must fit the history of the rows',
+    test: 'test/rooms/model/device/device.test.ts',
+    rounds: 100,
+  },
+  {
     name: 'release-model',
     what: 'generated releases of an app that add, retire, rename and hide fields, with rollbacks, old pages and bursts of rechecks',
     test: 'test/rooms/model/releases/releases.test.ts',

@@ -13,6 +13,7 @@ import { REPLICATION_BUGS } from './replication.ts';
 import { SHARE_GROUP_BUGS } from './share-groups.ts';
 
 export { ACTOR_BUGS } from './actors.ts';
+export { DEVICE_BUGS } from './devices.ts';
 export { RELEASE_BUGS } from './releases.ts';
 export { ROOM_BUGS } from './rooms.ts';
 export { applyEdits, occurrencesOf } from './source-edits.ts';

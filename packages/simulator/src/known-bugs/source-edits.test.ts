@@ -5,6 +5,7 @@ import {
   applyEdits,
   KNOWN_BUGS,
   occurrencesOf,
+  DEVICE_BUGS,
   RELEASE_BUGS,
   ROOM_BUGS,
 } from './index.ts';
@@ -35,7 +36,7 @@ Then check that the simulator still finds the bug: ${searchFor(bug)}
 `;
 
 describe('the source edits of the known bug', () => {
-  it.each([...KNOWN_BUGS, ...ACTOR_BUGS, ...ROOM_BUGS, ...RELEASE_BUGS])(
+  it.each([...KNOWN_BUGS, ...ACTOR_BUGS, ...ROOM_BUGS, ...RELEASE_BUGS, ...DEVICE_BUGS])(
     '$name fit the production code',
     ({ name, edits }) => {
       expect(edits.length).toBeGreaterThan(0);

@@ -4,7 +4,7 @@ import { campaign } from '../../../support/campaign.ts';
 import { OPERATIONS } from './operations.ts';
 import { runSeed } from './run.ts';
 
-const { seeds, rounds, report } = campaign('device-model', 8);
+const { seeds, rounds, report } = campaign('device-model', 3);
 const [first, ...failed] = seeds;
 const STRIDE = 100_003;
 

@@ -54,7 +54,9 @@ export class Device extends ClientPage {
     let last: Promise<unknown> = Promise.resolve();
     return (delayMs, work) => {
       this.delayed++;
-      const result = last.then(() => delayMs && this.world.scheduler.sleep(delayMs)).then(work);
+      const result = last
+        .then(() => (delayMs > 0 ? this.world.scheduler.sleep(delayMs) : undefined))
+        .then(work);
       last = result.catch(() => {}).then(() => this.delayed--);
       return result;
     };

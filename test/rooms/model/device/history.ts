@@ -42,7 +42,9 @@ export function changed(job: Job | undefined, change: Change): Job | undefined {
 function meets(value: Value, condition: Condition = {}): boolean {
   if (typeof condition !== 'object') return value === condition;
   const { gte = value, lt } = condition;
-  return (condition.in?.includes(value) ?? true) && value >= gte && (lt === undefined || value < lt);
+  return (
+    (condition.in?.includes(value) ?? true) && value >= gte && (lt === undefined || value < lt)
+  );
 }
 
 export const matches = ({ key: keys, where }: Filter, key: string, job: Job | undefined): boolean =>
@@ -71,9 +73,14 @@ export class History {
   /** The server's rows, including those that the view hides. */
   rows = new Map<string, Job>();
   hiddenGroup: string | undefined;
+  /** The versions of the device's own writes that the view hides. The device may go on showing them for a while. */
+  readonly ownHidden = new Set<number>();
+  /** A render is judged later, but only by the moments up to its own time. */
+  untilMs = Infinity;
+  readonly #timesMs = [0];
 
   get now(): number {
-    return this.states.length - 1;
+    return this.#timesMs.findLastIndex((timeMs) => timeMs <= this.untilMs);
   }
 
   get present(): State {
@@ -81,7 +88,8 @@ export class History {
   }
 
   /** Follows each change of `rows` or `hiddenGroup`. */
-  addMoment(): void {
+  addMoment(timeMs: number): void {
+    this.#timesMs.push(timeMs);
     this.states.push(new Map([...this.rows].filter(([, job]) => job.group !== this.hiddenGroup)));
   }
 
@@ -91,9 +99,17 @@ export class History {
     floor: number,
     isWanted: (job: Job | undefined, moment: number) => boolean,
   ): number | undefined {
-    for (let moment = floor; moment <= this.now; moment++)
+    for (let moment = floor, { now } = this; moment <= now; moment++)
       if (isWanted(this.states[moment]!.get(key), moment)) return moment;
     return undefined;
+  }
+
+  /** Whether a row has had several versions from a moment on. */
+  hasChanged(key: string, since: number): boolean {
+    const versions = this.states
+      .slice(since, this.now + 1)
+      .flatMap((it) => it.get(key)?.version ?? []);
+    return new Set(versions).size > 1;
   }
 
   /** For a report. */

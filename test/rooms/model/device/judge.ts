@@ -42,11 +42,14 @@ export class Knowledge {
 export interface Viewer {
   readonly question: Question;
   /** Of its own renders. */
-  readonly floors: Floors;
+  floors: Floors;
+  wasPreloaded?: boolean;
   /** The rows of its last render. */
   shown: readonly Row[];
   /** Whether the device owes it what other answers have proven. An evicted answer takes its proofs along. */
   readonly needsProofs: boolean;
+  /** The tab's own part of `Knowledge.seen`. Preloaded rows are shown before the storage is read, so only this binds them. */
+  readonly inTab: Floors;
 }
 
 export interface ListRender {
@@ -54,6 +57,11 @@ export interface ListRender {
   readonly pending: ReadonlySet<string>;
   readonly isComplete: boolean;
   readonly limit: number;
+  readonly isPreloaded: boolean;
+  /** Whether the server has answered this query. Otherwise the device has put it together from other answers. */
+  readonly isAnswered: boolean;
+  /** Whether an incomplete list may lose a row that has not changed. */
+  readonly mayShrink: boolean;
 }
 
 /** Returns what is wrong, and raises the floors. */
@@ -61,13 +69,24 @@ export function judgeList(
   history: History,
   known: Knowledge,
   viewer: Viewer,
-  { rows, pending, isComplete, limit }: ListRender,
+  { rows, pending, isComplete, limit, isPreloaded, isAnswered, mayShrink }: ListRender,
 ): string | undefined {
-  const { question, floors, needsProofs } = viewer;
+  const { question, needsProofs, inTab } = viewer;
   const before = new Map(viewer.shown);
   const shown = new Map(rows);
-  viewer.shown = rows.filter(([key]) => !pending.has(key));
-  if (rows.length > limit || `${answerTo(question, shown).map(([key]) => key)}` !== `${[...shown.keys()]}`)
+  // Preloaded rows give way to an older stored answer that has pending writes to show.
+  if (viewer.wasPreloaded && !isPreloaded && pending.size > 0) viewer.floors = new Floors();
+  viewer.wasPreloaded = isPreloaded;
+  const { floors } = viewer;
+  // Pending writes can leave room for rows from behind the window, which the list does not hold.
+  viewer.shown =
+    isPreloaded || (pending.size > 0 && !isComplete)
+      ? []
+      : rows.filter(([key]) => !pending.has(key));
+  if (
+    rows.length > limit ||
+    `${answerTo(question, shown).map(([key]) => key)}` !== `${[...shown.keys()]}`
+  )
     return 'the rows do not fit the query';
   const edge = rows[limit - 1];
   const isInWindow = (key: string, job: Job | undefined): boolean =>
@@ -82,20 +101,35 @@ export function judgeList(
     const predicted = known.predicted.get(key);
     const accepted = predicted && history.find(key, 0, (it) => it?.version === predicted);
     known.predicted.delete(key);
-    for (const it of accepted ? [known.seen, known.proven] : []) it.raise(key, accepted!);
-    if (!job && !isComplete) continue;
-    const shared = needsProofs ? known.proven.of(key) : job ? known.seen.of(key) : 0;
-    const floor = Math.max(floors.of(key), shared);
+    if (accepted) known.seen.raise(key, accepted);
+    if (job && history.ownHidden.has(job.version)) continue;
+    const left = !job && isInWindow(key, before.get(key)) ? before.get(key) : undefined;
+    if (!job && !isComplete && (!left || mayShrink || pending.size > 0)) continue;
+    const shared = Math.max(needsProofs ? known.proven.of(key) : 0, job ? known.seen.of(key) : 0);
+    const floor = Math.max(floors.of(key), shared, job && isPreloaded ? inTab.of(key) : 0);
     const moment = history.find(key, floor, (it) =>
-      job ? it?.version === job.version : !isInWindow(key, it),
+      job
+        ? it?.version === job.version
+        : isComplete
+          ? !isInWindow(key, it)
+          : it?.version !== left!.version,
     );
+    // A row can move from a part of the range that the device has heard of later into one that it has heard of earlier.
+    const mayHaveMoved =
+      !job && isComplete && !isAnswered && history.hasChanged(key, known.seen.of(key));
+    if (moment === undefined && mayHaveMoved) continue;
     if (moment === undefined) {
-      const what = job ? `goes back to version ${job.version}` : 'is missing in a complete answer';
+      const what = job
+        ? `goes back to version ${job.version}`
+        : isComplete
+          ? 'is missing in a complete answer'
+          : 'has left for no reason';
       return `${key} ${what}. Its floor is ${floor}, and its history ${history.describe(key)}`;
     }
     floors.raise(key, moment);
     known.proven.raise(key, moment);
-    if (job || (before.has(key) && isInWindow(key, before.get(key)))) known.seen.raise(key, moment);
+    for (const it of (job ?? left) && !isPreloaded ? [known.seen, inTab] : [])
+      it.raise(key, moment);
   }
   return undefined;
 }
@@ -120,7 +154,8 @@ export function judgeCount(
     const own = changes.slice(accepted).filter((it) => it.key === key);
     return Number(matches(question, key, own.reduce(changed, history.states[moment]!.get(key))));
   };
-  const from = (first: number): number[] => [...history.states.keys()].slice(first);
+  const from = (first: number): number[] =>
+    [...history.states.keys()].slice(first, history.now + 1);
   const sum = (of: (key: string) => number): number => KEYS.reduce((all, key) => all + of(key), 0);
   const cuts = [...changes.keys(), changes.length];
   if (isAnswered)

@@ -51,6 +51,7 @@ export async function writeOnServer(step: Step, count = 1 + step.random.below(4)
     const value = random.happens(0.25) ? null : jobOf(step);
     const author = random.pick(['bob', 'eve']);
     written.push([key, value]);
+    site.writtenAtMs = site.world.scheduler.nowMs;
     await site.world.result(site.room.publish(site.jobs, { key, value, author }));
   }
   return JSON.stringify(written).replaceAll('"', '');
@@ -70,6 +71,8 @@ async function writeOnDevice(step: Step): Promise<Change> {
     { type: 'delete', key },
   ]);
   site.changes.push(change);
+  site.ownVersions.add(job.version);
+  site.writtenAtMs = world.scheduler.nowMs;
   site.lines.push(`  ${JSON.stringify(change)}`);
   await world.result<unknown>(
     change.type === 'move'
@@ -101,6 +104,7 @@ async function crash({ site, random }: Step, isReload: boolean): Promise<true> {
     for (const it of [...tab.stores]) it.close();
     tab.room.leave();
   }
+  site.mayBeAhead = !isReload;
   for (const tab of tabs) tab.known = tab.savedKnowledge();
   for (const { kind, question } of isReload && site.addTab() ? stores : []) {
     if (random.happens(0.3)) continue;
@@ -131,6 +135,28 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
   'writes of the server': [14, (step) => writeOnServer(step)],
   'write of the device': [8, writeOnDevice],
   query: [18, openQuery],
+  'short visit': [
+    10,
+    async (step) => {
+      const { site, tab, random } = step;
+      const list = random.happens(0.2) ? tab.openRows() : tab.openQuery(questionOf(step));
+      if (list === undefined) return undefined;
+      await site.world.wait(200);
+      const written = random.happens(0.5) && (await writeOnServer(step));
+      await site.world.wait(20);
+      list.close();
+      await site.world.wait(1001);
+      return [list.question, written, await writeOnServer(step)];
+    },
+  ],
+  'all closed': [
+    5,
+    async (step) => {
+      for (const it of step.site.tabs.flatMap((tab) => tab.stores)) it.close();
+      await step.site.world.wait(1001);
+      return { isOffline: step.random.happens(0.5) && setOnline(step, false) };
+    },
+  ],
   count: [
     5,
     (step) => {
@@ -152,7 +178,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     },
   ],
   close: [
-    12,
+    8,
     ({ tab, random }) => {
       const closed = random.shuffled(tab.stores).slice(0, 1 + random.below(3));
       for (const it of closed) it.close();
@@ -188,9 +214,9 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       return question && open(step, () => step.tab.openQuery(question, preloaded));
     },
   ],
-  offline: [6, (step) => setOnline(step, false)],
-  online: [7, (step) => setOnline(step, true)],
-  rest: [10, ({ site }) => rest(site).then(() => true)],
+  offline: [4, (step) => setOnline(step, false)],
+  online: [8, (step) => setOnline(step, true)],
+  rest: [7, ({ site }) => rest(site).then(() => true)],
   reload: [4, (step) => crash(step, true)],
   'other leading tab': [2, (step) => crash(step, false)],
   'second tab': [2, ({ site }) => (site.tabs.length < 2 ? !!site.addTab() : undefined)],
@@ -236,7 +262,9 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     1,
     (step) => {
       const { world, server, jobs } = step.site;
-      const rows = { [jobs.name]: ({ author }: { author: unknown }) => (author === 'eve' ? 'erase' : 'keep') };
+      const rows = {
+        [jobs.name]: ({ author }: { author: unknown }) => (author === 'eve' ? 'erase' : 'keep'),
+      };
       return betweenWrites(step, () => world.result(server.eraseAuthor('eve', { rows } as never)));
     },
   ],

@@ -10,6 +10,8 @@ import type { Site } from './site.ts';
 import type { Open } from './tab.ts';
 
 const QUIET_MS = 1500;
+/** By then a device has tried a storage again that was full. */
+const RETRY_MS = 40_000;
 /** A copy costs so much of the budget besides its rows. */
 const COPY_BYTES = 8192;
 
@@ -21,7 +23,7 @@ async function waitForQuiet(site: Site): Promise<void> {
   const { device, world } = site;
   device.bytesUntilCut = Infinity;
   const requests = (): number => device.sent.filter(({ type }) => type !== 'ping').length;
-  for (let before = -1; before !== requests() || device.delayed > 0; ) {
+  for (let before = -1; before !== requests() || device.delayed > 0;) {
     await site.flush();
     before = requests();
     await world.wait(QUIET_MS);
@@ -66,7 +68,8 @@ function expectStoredRows(site: Site, open: Open, stored: readonly Row[]): void 
     const since = history.find(key, 0, (it) => it?.version === job.version) ?? 0;
     const hasChanged = history.find(key, since, (it) => it?.version !== job.version) !== undefined;
     const edge = rows[limit - 1];
-    if (hasChanged || changes.some((it) => it.key === key) || !matches(question, key, job)) continue;
+    if (hasChanged || changes.some((it) => it.key === key) || !matches(question, key, job))
+      continue;
     if (edge && compare(question, [key, job], edge) > 0) continue;
     ok(new Map(rows).has(key), `${describe(open)} lacks the stored row ${key}`);
     site.add('stored rows found');
@@ -76,12 +79,16 @@ function expectStoredRows(site: Site, open: Open, stored: readonly Row[]): void 
 export async function rest(site: Site): Promise<void> {
   const { device, history, tabs, saved, copyBytes } = site;
   await waitForQuiet(site);
+  const isHidden = ([, { group }]: Row): boolean => group === history.hiddenGroup;
+  if (site.mayEvict && device.isOnline && (await storedRows(site)).some(isHidden))
+    await site.world.wait(RETRY_MS);
   await site.judge();
   const stores = tabs.flatMap((tab) => tab.stores);
   const stored = await storedRows(site);
   const copies = await storedCopies(device.disk);
   deepStrictEqual(await problemsOfRowSets(device.disk), []);
-  if (!device.isFull)
+  if (device.isOnline) site.mayBeAhead = false;
+  if (!device.isFull && !site.mayBeAhead)
     for (const { known } of tabs) saved.learn(known.queries).learn(known.rows);
   const keys = stored.map(([key]) => key);
   const hasDraft = copies.some(({ kind }) => kind.startsWith('draft'));
@@ -90,7 +97,8 @@ export async function rest(site: Site): Promise<void> {
   const allowed = Math.max((copyBytes ?? Infinity) / COPY_BYTES, 2 * stores.length + 1);
   if (device.isOnline) ok(copies.length <= allowed, `${copies.length} copies exceed the budget`);
   if (!device.isOnline) {
-    for (const open of hasDraft || site.mayEvict ? [] : stores) expectStoredRows(site, open, stored);
+    for (const open of hasDraft || site.mayEvict ? [] : stores)
+      expectStoredRows(site, open, stored);
     return;
   }
   site.changes = [];

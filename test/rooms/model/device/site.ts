@@ -1,5 +1,6 @@
 /** A server, one device with its tabs, and the history by which their renders are judged. */
 import { readTopic } from '@odradek/client';
+import type { Clock } from '@odradek/ports';
 import type { ServerRoom } from '@odradek/rooms';
 import type { RoomServer } from '@odradek/rooms/server';
 import { hostJobs } from '@odradek/simulator/testing';
@@ -34,6 +35,12 @@ export class Site {
   readonly asked: Question[] = [];
   readonly beginnings: Beginning[] = [];
   restore: (() => Promise<void>) | undefined;
+  /** Set from a change of the leading tab until the next rest online. Open stores may then show more than the storage has. */
+  mayBeAhead = false;
+  wasRestored = false;
+  readonly ownVersions = new Set<number>();
+  /** When the server or the device last began a write. */
+  writtenAtMs = 0;
   /** Set while the stores are compared with the present state. */
   isAtRest = false;
   /** The operations and the renders, for the report of a failure. */
@@ -42,6 +49,7 @@ export class Site {
   /** Renders wait here until the history has all that they may show. */
   readonly #verdicts: (() => void)[] = [];
   #log: { readonly cluster: ReturnType<typeof startClient>['cluster']; offset: number } | undefined;
+  readonly #clock: Clock;
   #lastVersion = 0;
   #tabCount = 0;
 
@@ -54,7 +62,10 @@ export class Site {
     this.jobs = jobs;
     this.move = move;
     this.world = new RoomsWorld({ seed, app, jobs: hostJobs(), brokers: 1, servers: 1 });
+    this.#clock = startClient(this.world.environment, 'judge', 'judge').cluster.host.clock;
     this.device = new Device(this.world);
+    // The server then answers before the device has searched its rows, as with a large storage.
+    if (seed % 5 === 0) this.device.transactionMs = 20;
     const { layout, hasView, mayEvict, copyBytes } = this;
     this.lines.push(JSON.stringify({ layout, hasView, mayEvict, copyBytes }));
   }
@@ -65,6 +76,10 @@ export class Site {
 
   get room(): ServerRoom {
     return this.server.room(ROOM);
+  }
+
+  get hasJustChanged(): boolean {
+    return this.device.isOnline && this.world.scheduler.nowMs - this.writtenAtMs < 1500;
   }
 
   nextVersion(): number {
@@ -90,8 +105,11 @@ export class Site {
     const line = `  ${Math.round(this.world.scheduler.nowMs)} ms, ${store}: ${JSON.stringify(shown)}`;
     this.lines.push(line);
     this.add('renders');
+    const timeMs = this.#clock.wallTimeMs();
     this.#verdicts.push(() => {
+      this.history.untilMs = timeMs;
       const problem = judge();
+      this.history.untilMs = Infinity;
       if (problem) throw new Error(`${problem}\nin the render${line}`);
     });
   }
@@ -106,15 +124,19 @@ export class Site {
   /** For an event that changes rows without a record for each, such as a restore. The device must not write meanwhile. */
   async jump(event: () => Promise<unknown>, isRestore = false): Promise<void> {
     await this.judge();
+    const timeMs = this.#clock.wallTimeMs();
     await event();
     if (isRestore) {
+      this.wasRestored = true;
+      // Nothing tells a page that preloaded rows are from before a restore.
+      this.beginnings.length = 0;
       this.#log!.cluster.close();
       this.#log = undefined;
     }
     await this.world.result(this.#readLog(!isRestore));
     const rows = await this.world.result(this.room.read(this.jobs));
-    this.history.rows = new Map(rows.map(({ key, value }) => [key!, value]));
-    this.history.addMoment();
+    this.history.rows = new Map(rows.map(({ key, value }) => [key!, value!]));
+    this.history.addMoment(timeMs);
   }
 
   /** Waits until the device has sent its writes, if it is online. */
@@ -132,13 +154,16 @@ export class Site {
     });
     const range = { topic: 'jobs', from: { offset: log.offset }, until: { at: 'latest' } } as const;
     for await (const records of readTopic(log.cluster, range))
-      for (const { offset, key, value } of records) {
+      for (const { offset, timestampMs, key, value } of records) {
         const name = /k[\da-f]$/.exec(Buffer.from(key ?? []).toString())?.[0];
         log.offset = offset + 1;
         if (name === undefined || !isNew) continue;
         if (value) history.rows.set(name, JSON.parse(Buffer.from(value).toString()) as Job);
         else history.rows.delete(name);
-        history.addMoment();
+        history.addMoment(timestampMs);
+        const job = history.rows.get(name);
+        if (job && job.group === history.hiddenGroup && this.ownVersions.has(job.version))
+          history.ownHidden.add(job.version);
       }
   }
 }

@@ -2,10 +2,19 @@
 import { count, keepOffline, preloadedQuery, query } from '@odradek/rooms';
 import type { Preloaded, Query, Room, RoomMessage } from '@odradek/rooms';
 import type { RoomFront } from '@odradek/rooms/client';
-import { ROOM } from './app.ts';
-import { KEYS, type Filter, type Job, type Question, type Row } from './history.ts';
+import type { RoomsWorld } from '@odradek/simulator/testing/rooms';
+import { ROOM, type Jobs, type Layout } from './app.ts';
+import {
+  KEYS,
+  type Change,
+  type Filter,
+  type History,
+  type Job,
+  type Question,
+  type Row,
+} from './history.ts';
 import { Floors, Knowledge, judgeCount, judgeList, type ListRender } from './judge.ts';
-import type { Site } from './site.ts';
+import type { Device } from './device.ts';
 
 const LINGER_MS = 1000;
 
@@ -15,6 +24,7 @@ export interface Shown {
   readonly isComplete: boolean;
   readonly rows?: readonly Row[];
   readonly hasMore?: boolean;
+  readonly completeAtMs?: number | undefined;
   readonly count?: number;
 }
 
@@ -33,6 +43,24 @@ export interface Beginning {
   readonly preloaded: Preloaded;
 }
 
+/** What a tab needs of site.ts, which describes these fields. */
+interface Site {
+  readonly world: RoomsWorld;
+  readonly device: Device;
+  readonly jobs: Jobs;
+  readonly layout: Layout;
+  readonly history: History;
+  readonly saved: Knowledge;
+  readonly changes: readonly Change[];
+  readonly hasView: boolean;
+  readonly mayEvict: boolean;
+  readonly mayBeAhead: boolean;
+  readonly wasRestored: boolean;
+  readonly hasJustChanged: boolean;
+  readonly isAtRest: boolean;
+  rendered(store: string, shown: object, judge: () => string | undefined): void;
+}
+
 const rowsOf = (messages: Iterable<RoomMessage<Job>>): Row[] =>
   Array.from(messages, ({ key, value }) => [key!, value]);
 
@@ -44,6 +72,7 @@ export class Tab {
   known: Record<'queries' | 'rows', Knowledge>;
   readonly #site: Site;
   readonly #name: string;
+  readonly #seen = new Floors();
   /** A store that is opened again within a second goes on with its larger window. */
   readonly #closed = new Map<Query<Job>, { readonly limit: number; readonly atMs: number }>();
 
@@ -74,7 +103,6 @@ export class Tab {
     const isLingering = closed && world.scheduler.nowMs < closed.atMs + LINGER_MS;
     const limit = isLingering ? closed.limit : question.limit!;
     const first = store.getSnapshot();
-    // It is judged as a page of its own, because it is there before the device is read.
     const isPreloaded = (): boolean =>
       store.getSnapshot() !== ordinary.getSnapshot() && store.getSnapshot() === first;
     const shown = (): Shown => {
@@ -100,7 +128,7 @@ export class Tab {
       const sorted = rowsOf(rows.values()).sort(([one], [other]) => (one < other ? -1 : 1));
       // It has no `isComplete`. Once it is loaded, it can only lack a row that has changed since.
       const isComplete = isReady && completeAtMs !== undefined && this.#site.isAtRest;
-      return { isReady, isComplete, rows: sorted };
+      return { isReady, isComplete, completeAtMs, rows: sorted };
     };
     return this.#watchList({ kind: 'rows', question: {}, limit: Infinity, shown }, store, 'rows');
   }
@@ -142,21 +170,53 @@ export class Tab {
   ): Open {
     const site = this.#site;
     const { question, kind } = partial;
-    const floors = new Floors();
+    let { session } = site.device;
+    let wasAnswered = false;
+    const isOpenedAhead = site.mayBeAhead;
     const isPlain = kind === 'rows' && site.layout === 'topic';
-    const viewer = { question, floors, shown: [], needsProofs: !site.mayEvict && !isPlain };
+    const viewer = {
+      question,
+      floors: new Floors(),
+      shown: [],
+      needsProofs: !site.mayEvict && !isPlain,
+      inTab: isPlain ? new Floors() : this.#seen,
+    };
     const render = (): void => {
-      const { rows, isComplete } = partial.shown();
+      const { rows, isComplete, completeAtMs } = partial.shown();
       const isFirst = isPreloaded();
       const pending = new Set(isFirst ? [] : KEYS.filter((key) => store.isPending(key)));
       const limit = isFirst ? question.limit! : partial.limit;
-      const seen: ListRender = { rows: rows!, pending, isComplete, limit };
-      const known = isFirst ? new Knowledge() : this.known[group];
+      // Until a list has its own answer, it may show a row of another window, which a write can push out of that.
+      const isBorrowing = completeAtMs === undefined && site.hasJustChanged;
+      // The server takes back whole lists under a view, and after a restore.
+      const mayShrink = isBorrowing || site.hasView || site.wasRestored || site.mayEvict;
+      const seen: ListRender = {
+        rows: rows!,
+        pending,
+        isComplete,
+        limit,
+        isPreloaded: isFirst,
+        isAnswered: wasAnswered,
+        mayShrink,
+      };
+      // A new leading tab that finds no stored copy cannot tell a lost one from one that was taken back, and empties the list.
+      const isLost =
+        !isFirst && completeAtMs === undefined && wasAnswered && session !== site.device.session;
+      if (!wasAnswered || isLost) session = site.device.session;
+      wasAnswered = completeAtMs !== undefined;
+      // The rows of other stores go with those if the storage lacks them.
+      const isAhead = site.mayBeAhead && (isOpenedAhead || !wasAnswered);
+      const known = isFirst
+        ? new Knowledge()
+        : site.mayBeAhead
+          ? this.savedKnowledge()[group]
+          : this.known[group];
       const name = `${this.#name} ${isFirst ? 'preloaded ' : ''}${kind} ${JSON.stringify(question)}`;
       const versions = rows!.map(([key, { version }]) => `${key}:${version}`).join();
-      site.rendered(name, { versions, isComplete, limit, pending: [...pending].join() }, () =>
-        judgeList(site.history, known, viewer, seen),
-      );
+      site.rendered(name, { versions, isComplete, limit, pending: [...pending].join() }, () => {
+        if (isLost || isAhead) Object.assign(viewer, { floors: new Floors(), shown: [] });
+        return judgeList(site.history, known, viewer, seen);
+      });
     };
     render();
     return this.#add(partial, store.subscribe(render));

@@ -1,0 +1,33 @@
+/** The model of a device (test/rooms/model/device) must find each of these bugs in its rows. They are planted as those of rooms.ts are. */
+import { roomBugOf, type RoomBug, type RoomEdit } from './rooms.ts';
+
+const CLIENT = 'packages/rooms/src/client';
+
+const BUGS: readonly RoomEdit[] = [
+  {
+    name: 'devices.neverComplete',
+    what: 'a live answer stays incomplete if its stored copy has lacked a row',
+    seed: 236,
+    file: `${CLIENT}/front/queries/answer.ts`,
+    find: '!this.#isLive && (change?.lacksRow',
+    replace: '(PLANTED || !this.#isLive) && (change?.lacksRow',
+  },
+  {
+    name: 'devices.deletedRoom',
+    what: 'stored answers bring back the rows of a deleted room',
+    seed: 217,
+    file: `${CLIENT}/session/cache.ts`,
+    find: 'if (share.set !== set ||',
+    replace: 'if (PLANTED || share.set !== set ||',
+  },
+  {
+    name: 'devices.listShrinks',
+    what: 'a list that has grown offline shrinks during the reconnect',
+    seed: 107,
+    file: `${CLIENT}/front/queries/query-store.ts`,
+    find: 'if (shown === undefined ||',
+    replace: 'if (PLANTED || shown === undefined ||',
+  },
+];
+
+export const DEVICE_BUGS: readonly RoomBug[] = BUGS.map(roomBugOf);
