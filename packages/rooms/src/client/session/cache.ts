@@ -150,10 +150,7 @@ export class Cache {
   unsavedCopy(key: string): StoredCopy | undefined {
     const copy = this.#unsaved.has(key) ? this.#open.get(key) : undefined;
     // A copy that was only opened has a new head, but the row set knows more about its rows.
-    const isStored =
-      copy?.steps.length === 0 &&
-      copy.stamp === this.sets.shares.get(key)?.holder.stored?.state.stamp;
-    return isStored ? undefined : copy;
+    return copy?.mixed ? undefined : copy;
   }
 
   /** Reads the rows of a copy that is in no row set. With `keys`, the result may lack the others. */
