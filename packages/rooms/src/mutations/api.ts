@@ -1,5 +1,6 @@
 /** The types of mutations: functions of the app that read and write rows, in the page and on the server. */
 import type { Topic, Versions } from '@odradek/client';
+import type { MaybePromise } from '@odradek/client/maybe-promise';
 import type { Clock } from '@odradek/ports';
 import type { RefusalName } from '../wire/messages.ts';
 import type { Filter, Indexes, Queryable, QueryOptions, Table } from '../queries/api.ts';
@@ -153,6 +154,8 @@ export interface Mutation<
   readonly accepts?: (user: U) => void;
   /** A call, as the outbox stores it. */
   encode(args: Sent): Promise<{ key: null; body: Uint8Array; removed: undefined }>;
+  /** @internal As `encode`, but it needs a promise only for an asynchronous schema. A busy page may end before a promise resolves. */
+  encodeNow?(args: Sent): MaybePromise<{ key: null; body: Uint8Array; removed: undefined }>;
   /** The same mutation with another function for the server. List the result in the app's rules. */
   onServer<ServerUser extends Caller = unknown extends U ? Caller : U & Caller>(
     run: MutationFunction<In, Out, Args, Result, ServerUser>,

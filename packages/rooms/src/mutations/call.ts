@@ -1,5 +1,6 @@
 /** A call of a mutation is a write without a key. Its value has the arguments, and its version is that of the topic. */
 import { SchemaMismatch } from '@odradek/client/client-errors';
+import { whenKnown, type MaybePromise } from '@odradek/client/maybe-promise';
 import { lifted, withVersion, type Valued } from '@odradek/client/versions';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
 import { MUTATION_HEADER } from '../records/keys.ts';
@@ -16,16 +17,14 @@ export interface Call {
   readonly value: Uint8Array | null;
 }
 
-export async function contentOfCall(
+export function contentOfCall(
   { name, topic, args: format }: Pick<Mutation, 'name' | 'topic' | 'args'>,
   args: unknown,
-): Promise<Content> {
+): MaybePromise<Content> {
   const header = { key: MUTATION_HEADER, value: utf8Encode(`${name}:${format.version ?? 1}`) };
-  return {
-    key: null,
-    value: args === undefined ? null : await format.value.encode(args),
-    headers: withVersion([header], topic.version ?? 1),
-  };
+  const headers = withVersion([header], topic.version ?? 1);
+  const encoded = args === undefined ? null : format.value.encode(args);
+  return whenKnown(encoded, (value) => ({ key: null, value, headers }));
 }
 
 /** Undefined for any other write. */

@@ -1,5 +1,6 @@
 import type { Format, ReceivedAs, SentAs } from '@odradek/client';
 import { SchemaMismatch } from '@odradek/client/client-errors';
+import { whenKnown } from '@odradek/client/maybe-promise';
 import { topic as describe } from '@odradek/client/topic';
 import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import type { RoomContext } from '../client/front/lazy-store.ts';
@@ -62,11 +63,15 @@ export function mutation(
   const described: Mutation = {
     ...{ name, topic, table, args: args as Mutation['args'] },
     run: options.args === undefined ? (tx) => run(tx, undefined as never) : (run as never),
-    async encode(sent) {
+    encode: async (sent) => described.encodeNow!(sent),
+    encodeNow(sent) {
       if (options.args === undefined && sent !== undefined)
         throw new SchemaMismatch(`${name} has no arguments: give it a schema in \`args\``);
-      const body = encodeContent(await contentOfCall(described, sent));
-      return { key: null, body, removed: undefined };
+      return whenKnown(contentOfCall(described, sent), (content) => ({
+        key: null,
+        body: encodeContent(content),
+        removed: undefined,
+      }));
     },
     onServer: (other) => ({ ...described, run: other }),
   };

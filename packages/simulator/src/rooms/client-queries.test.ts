@@ -10,6 +10,7 @@ import {
   table,
   topic,
 } from '@odradek/rooms/strict';
+import type { Unstored } from '@odradek/rooms/client';
 import { FrameReader, frameHead } from '@odradek/rooms/wire';
 import { describe, expect, it } from 'vitest';
 import { backUp } from '../testing/backups.ts';
@@ -424,6 +425,20 @@ describe('a prediction', () => {
 });
 
 describe('a mutation', () => {
+  it('arrives if its page ends within the task that has called it', async () => {
+    const { world, page, room, ready } = await start();
+    const kept: Unstored[] = [];
+    const ending = page.front({
+      keepUnstored: (unstored) => void kept.push(unstored),
+      storage: { transact: () => new Promise(() => {}) },
+    });
+    void ending.room(name).mutate(raise, 'k1');
+    expect(kept).toHaveLength(1);
+    await world.result(page.front().outbox.adopt(kept[0]!));
+    const row = await ready(query(room, cards, { key: 'k1' }));
+    await world.until(() => row().rows[0]?.value.n === 101 && !row().rows[0]!.isPending);
+  });
+
   it('queries and counts with its own changes', async () => {
     const { world, server } = await start();
     expect(

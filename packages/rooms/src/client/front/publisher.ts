@@ -70,8 +70,11 @@ export class Publisher {
     this.#id = options.keepUnstored && newWriter(options.random);
   }
 
-  /** The views show a write as soon as it is encoded. Writes are stored in the order of the calls, however long that takes. */
-  publish(write: MaybePromise<NewWrite>): Promise<RoomWrite> {
+  /**
+   * The views show a write as soon as it is encoded, and the call of a mutation when its prediction has run. Writes are stored
+   * in the order of the calls, however long that takes.
+   */
+  publish(write: MaybePromise<NewWrite>, isCall = false): Promise<RoomWrite> {
     const { unstored, lanes } = this.#mirror;
     if (write instanceof Promise) write.catch(() => {});
     const queued = this.#enqueue();
@@ -90,7 +93,7 @@ export class Publisher {
       queued.checked = write.then(show, (error) => this.#fail([queued], error));
     } else {
       show(write);
-      for (const view of lanes.watchersOf(write)) view.showNow(queued.shown!);
+      for (const view of isCall ? [] : lanes.watchersOf(write)) view.showNow(queued.shown!);
     }
     return queued.stored;
   }

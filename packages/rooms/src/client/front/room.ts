@@ -142,7 +142,8 @@ export class FrontRoom implements api.Room {
     args?: Sent,
   ): Promise<api.RoomCall<Result>> {
     const topic = this.front.topicOf(mutation.topic);
-    const call = await this.#write(topic, mutation.encode(args!));
+    const encoded = (mutation.encodeNow ?? mutation.encode)(args!);
+    const call = await this.#write(topic, encoded, true);
     const predicted = (options?: WaitOptions) => topic.predicted!(this, topic, call, options);
     return { ...call, predicted } as api.RoomCall<Result>;
   }
@@ -245,10 +246,11 @@ export class FrontRoom implements api.Room {
     };
   }
 
-  #write(topic: AnyTopic, encoded: MaybePromise<Encoded>): Promise<api.RoomWrite> {
+  #write(topic: AnyTopic, encoded: MaybePromise<Encoded>, isCall = false): Promise<api.RoomWrite> {
     const place = this.#placeIn(topic);
     return this.front.publisher.publish(
       whenKnown(encoded, (content) => ({ ...place, ...content })),
+      isCall,
     );
   }
 
