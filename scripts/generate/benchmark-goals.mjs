@@ -112,6 +112,12 @@ const GOALS = [
     { name: 'first copy, highest memory', atMost: 300 },
     { name: 'commit to page, median', peer: 'other package', atMost: 1.2 },
   ].map((goal) => ({ ...goal, name: `50 of ${ROWS}: ${goal.name}` })),
+  {
+    name: 'stored queries: an offline reload shows 50 rows',
+    side: '1,000 queries and 100,000 rows',
+    peer: 'one query',
+    atMost: 1.5,
+  },
   { name: EDGE_ROWS.loneMessage, atMost: 15 },
   { name: EDGE_ROWS.refusedStranger, atMost: 0 },
   {

@@ -45,6 +45,7 @@ import {
 import { rowCost, rowReads } from './row-cost-scenario.ts';
 import { coldStart, idleMemory } from './start-scenario.ts';
 import { round } from './statistics.ts';
+import { storedQueries } from './stored-queries-scenario.ts';
 import { streams, streamsReads } from './streams-scenario.ts';
 import { tools } from './tools-scenario.ts';
 import { tracker } from './tracker-scenario.ts';
@@ -119,6 +120,7 @@ const SCENARIOS: Readonly<Record<string, (context: Context) => Promise<Measureme
   'postgres-writes': postgresWrites,
   'postgres-bulk': postgresBulk,
   'beside-zero': besideZero,
+  'stored-queries': storedQueries,
   tracker,
   restarts,
   replication,
