@@ -17,6 +17,8 @@ import type { StoredHead } from './stored-copy.ts';
 const ONLINE_BYTES_MAX = 2 ** 20;
 /** While the page is online, a search is repeated within this time if a view may hide what it has found. */
 const REVIEW_MS = 1000;
+/** A tab decodes each page in one task, often while its user is at work in a list that is already shown. */
+const PAGE_ROWS = 500;
 
 type Searcher = Interest<'search'>;
 
@@ -198,7 +200,7 @@ export class RowSearch extends Part<'search'> {
     }
     const set = shared.length > 0 ? cache.sets.of(this.room.name, this.#topic) : undefined;
     if (set && keys) pass(await set.get(keys));
-    else await set?.scan(table, pass);
+    else await set?.scan(table, pass, PAGE_ROWS);
   }
 
   #isTorn({ key, head, holder, unsaved }: Source): boolean {

@@ -19,15 +19,29 @@ export const STEP_RECORDS = 500;
 const OUTDATED_MAX = 250_000;
 
 /** A copy of rows, as its set knows it. */
-export interface Holder {
+export class Holder {
   readonly id: number;
   /** Of its head and its table. */
   readonly key: string;
-  readonly selection: Selection;
   /** Undefined until a step has stored it. */
   stored: HolderHead | undefined;
   /** Set while the copy is in memory. */
   copy: OpenCopy | undefined;
+  readonly #name: string;
+  #selection: Selection | undefined;
+
+  /** `name` is that of the copy's virtual topic. */
+  constructor(id: number, key: string, name: string, stored: HolderHead | undefined) {
+    this.id = id;
+    this.key = key;
+    this.#name = name;
+    this.stored = stored;
+  }
+
+  /** A page may have a thousand holders at its start, and needs the selections of few. */
+  get selection(): Selection {
+    return (this.#selection ??= selectionIn(this.#name));
+  }
 }
 
 export interface OpenCopy {
@@ -87,18 +101,7 @@ export class RowSet {
   add(name: string, stored?: HolderHead): Holder {
     const { room, topic } = this.#place;
     const id = stored?.id ?? this.#lastId + 1;
-    const key = `${HOLDER}${id}|${room}|${topic}`;
-    let selection: Selection | undefined;
-    const holder: Holder = {
-      id,
-      key,
-      stored,
-      copy: undefined,
-      // A page may have a thousand of them at its start, and needs few.
-      get selection(): Selection {
-        return (selection ??= selectionIn(name));
-      },
-    };
+    const holder = new Holder(id, `${HOLDER}${id}|${room}|${topic}`, name, stored);
     this.#lastId = Math.max(this.#lastId, id);
     if (stored) this.#storedHolders++;
     this.holders.set(id, holder);
@@ -126,12 +129,16 @@ export class RowSet {
   }
 
   /** Visits the rows of a table in pages, until `visit` returns false. For the topic's own rows it visits all. */
-  async scan(table: string, visit: (rows: SharedRow[]) => boolean | void): Promise<void> {
+  async scan(
+    table: string,
+    visit: (rows: SharedRow[]) => boolean | void,
+    pageRows = READ_RECORDS,
+  ): Promise<void> {
     for (let after: string | undefined; ;) {
       const rows = await this.#storage.transact('read', (transaction) =>
-        this.#list(transaction, table, READ_RECORDS, after),
+        this.#list(transaction, table, pageRows, after),
       );
-      if (visit(this.#present(rows)) === false || rows.length < READ_RECORDS) return;
+      if (visit(this.#present(rows)) === false || rows.length < pageRows) return;
       after = rows.at(-1)!.key;
     }
   }
