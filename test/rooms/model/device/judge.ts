@@ -1,0 +1,169 @@
+/**
+ * Judges renders by the history. The rows on a device differ in age, so each row is judged by itself: it has a *floor*, the
+ * earliest moment that fits all that was shown of it so far. A render must show each row as it was at its floor or later.
+ */
+import { KEYS, answerTo, changed, compare, matches } from './history.ts';
+import type { Change, History, Job, Question, Row } from './history.ts';
+
+export class Floors {
+  readonly #moments = new Map<string, number>();
+
+  of(key: string): number {
+    return this.#moments.get(key) ?? 0;
+  }
+
+  raise(key: string, moment: number): void {
+    this.#moments.set(key, Math.max(moment, this.of(key)));
+  }
+
+  raiseTo(other: Floors): this {
+    for (const [key, moment] of other.#moments) this.raise(key, moment);
+    return this;
+  }
+}
+
+/** What a tab has shown, or what the storage has had the time to save of that. */
+export class Knowledge {
+  /** From the rows that were shown, and from those that were seen to go. */
+  readonly seen = new Floors();
+  /** Also from the rows that complete answers lack. */
+  readonly proven = new Floors();
+  /** The version of each row that was last shown as pending. */
+  readonly predicted = new Map<string, number>();
+
+  learn(other: Knowledge): this {
+    this.seen.raiseTo(other.seen);
+    this.proven.raiseTo(other.proven);
+    return this;
+  }
+}
+
+/** One subscription to a list. */
+export interface Viewer {
+  readonly question: Question;
+  /** Of its own renders. */
+  floors: Floors;
+  wasPreloaded?: boolean;
+  /** The rows of its last render. */
+  shown: readonly Row[];
+  /** Whether the device owes it what other answers have proven. An evicted answer takes its proofs along. */
+  readonly needsProofs: boolean;
+  /** The tab's own part of `Knowledge.seen`. Preloaded rows are shown before the storage is read, so only this binds them. */
+  readonly inTab: Floors;
+}
+
+export interface ListRender {
+  readonly rows: readonly Row[];
+  readonly pending: ReadonlySet<string>;
+  readonly isComplete: boolean;
+  readonly limit: number;
+  readonly isPreloaded: boolean;
+  /** Whether the server has answered this query. Otherwise the device has put it together from other answers. */
+  readonly isAnswered: boolean;
+  /** Whether an incomplete list may lose a row that has not changed. */
+  readonly mayShrink: boolean;
+}
+
+/** Returns what is wrong, and raises the floors. */
+export function judgeList(
+  history: History,
+  known: Knowledge,
+  viewer: Viewer,
+  { rows, pending, isComplete, limit, isPreloaded, isAnswered, mayShrink }: ListRender,
+): string | undefined {
+  const { question, needsProofs, inTab } = viewer;
+  const before = new Map(viewer.shown);
+  const shown = new Map(rows);
+  // Preloaded rows give way to an older stored answer that has pending writes to show.
+  if (viewer.wasPreloaded && !isPreloaded && pending.size > 0) viewer.floors = new Floors();
+  viewer.wasPreloaded = isPreloaded;
+  const { floors } = viewer;
+  // Pending writes can leave room for rows from behind the window, which the list does not hold.
+  viewer.shown =
+    isPreloaded || (pending.size > 0 && !isComplete)
+      ? []
+      : rows.filter(([key]) => !pending.has(key));
+  if (
+    rows.length > limit ||
+    `${answerTo(question, shown).map(([key]) => key)}` !== `${[...shown.keys()]}`
+  )
+    return 'the rows do not fit the query';
+  const edge = rows[limit - 1];
+  const isInWindow = (key: string, job: Job | undefined): boolean =>
+    matches(question, key, job) && (!edge || compare(question, [key, job!], edge) <= 0);
+  for (const key of KEYS) {
+    const job = shown.get(key);
+    if (pending.has(key)) {
+      if (job) known.predicted.set(key, job.version);
+      else known.predicted.delete(key);
+      continue;
+    }
+    const predicted = known.predicted.get(key);
+    const accepted = predicted && history.find(key, 0, (it) => it?.version === predicted);
+    known.predicted.delete(key);
+    if (accepted) known.seen.raise(key, accepted);
+    if (job && history.ownHidden.has(job.version)) continue;
+    const left = !job && isInWindow(key, before.get(key)) ? before.get(key) : undefined;
+    if (!job && !isComplete && (!left || mayShrink || pending.size > 0)) continue;
+    const shared = Math.max(needsProofs ? known.proven.of(key) : 0, job ? known.seen.of(key) : 0);
+    const floor = Math.max(floors.of(key), shared, job && isPreloaded ? inTab.of(key) : 0);
+    const moment = history.find(key, floor, (it) =>
+      job
+        ? it?.version === job.version
+        : isComplete
+          ? !isInWindow(key, it)
+          : it?.version !== left!.version,
+    );
+    // A row can move from a part of the range that the device has heard of later into one that it has heard of earlier.
+    const mayHaveMoved =
+      !job && isComplete && !isAnswered && history.hasChanged(key, known.seen.of(key));
+    if (moment === undefined && mayHaveMoved) continue;
+    if (moment === undefined) {
+      const what = job
+        ? `goes back to version ${job.version}`
+        : isComplete
+          ? 'is missing in a complete answer'
+          : 'has left for no reason';
+      return `${key} ${what}. Its floor is ${floor}, and its history ${history.describe(key)}`;
+    }
+    floors.raise(key, moment);
+    known.proven.raise(key, moment);
+    for (const it of (job ?? left) && !isPreloaded ? [known.seen, inTab] : [])
+      it.raise(key, moment);
+  }
+  return undefined;
+}
+
+export interface CountRender {
+  readonly count: number;
+  /** Whether the number is the server's. Otherwise the device has counted its rows. */
+  readonly isAnswered: boolean;
+  /** The device's writes since it was last at rest. Any number of the first ones may have been accepted. */
+  readonly changes: readonly Change[];
+}
+
+/** For a complete count. Returns the earliest moment from `floor` on that fits it, or undefined. */
+export function judgeCount(
+  history: History,
+  known: Floors,
+  question: Question,
+  floor: number,
+  { count, isAnswered, changes }: CountRender,
+): number | undefined {
+  const isIn = (key: string, moment: number, accepted: number): number => {
+    const own = changes.slice(accepted).filter((it) => it.key === key);
+    return Number(matches(question, key, own.reduce(changed, history.states[moment]!.get(key))));
+  };
+  const from = (first: number): number[] =>
+    [...history.states.keys()].slice(first, history.now + 1);
+  const sum = (of: (key: string) => number): number => KEYS.reduce((all, key) => all + of(key), 0);
+  const cuts = [...changes.keys(), changes.length];
+  if (isAnswered)
+    return from(floor).find((at) => cuts.some((cut) => sum((key) => isIn(key, at, cut)) === count));
+  const choices = (key: string): number[] =>
+    from(known.of(key)).flatMap((at) => cuts.map((cut) => isIn(key, at, cut)));
+  const isPossible =
+    sum((key) => Math.min(...choices(key))) <= count &&
+    count <= sum((key) => Math.max(...choices(key)));
+  return isPossible ? floor : undefined;
+}
