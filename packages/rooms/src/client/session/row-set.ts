@@ -128,7 +128,9 @@ export class RowSet {
 
   /** Visits the rows of a holder, and may visit others. */
   async read(holder: Holder, visit: (rows: SharedRow[]) => void): Promise<void> {
-    if (!isWindow(holder)) return this.scan(holder.selection.table, visit);
+    // One read of a range costs about half as much for each row as a read by key, and saves a round trip.
+    const hasMostRows = this.bytes <= 2 * (holder.stored?.state.rowBytes ?? 0);
+    if (hasMostRows || !isWindow(holder)) return this.scan(holder.selection.table, visit);
     for (let after: string | undefined; ;) {
       const [keys, rows] = await this.#storage.transact('read', async (transaction) => {
         const listed = await this.#keysOf(transaction, holder, READ_RECORDS, after);
