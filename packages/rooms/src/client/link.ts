@@ -153,6 +153,8 @@ export interface CopyChange {
   readonly lacksRow?: boolean | undefined;
   /** The rows of a copy that is not live are known to have stayed the same up to this offset. */
   readonly heardOffset?: number | undefined;
+  /** Whether a view decides which of these rows the user sees. A session of an earlier version does not tell. */
+  readonly hasView?: boolean;
 }
 
 /** A stored copy of rows in which a search looks. */

@@ -68,7 +68,7 @@ export class CallPredictor implements Predictor {
       const [, viewed] = patternOf(this.#room);
       for (const [key, value] of verdict.changes) {
         const table = tableOfKey(key);
-        if (table && !held) continue;
+        if (table && (!held || held.lacksTables)) continue;
         const described = verdict.tables.get(table)!;
         const headers = withVersion([], described.version ?? 1);
         const row = value ? { ...call, key, value, headers } : undefined;

@@ -1,8 +1,15 @@
 /** Shows the preloaded answer to a query, or the rows of a table, until the page's own store has something better. */
+import { serdes } from '@odradek/client/serdes';
 import { subscribeOf } from '@odradek/ports';
 import type { LiveStore, Loading, Room } from '../client/api.ts';
 import type { SelectionStore } from '../client/front/queries/selection-store.ts';
-import { unescaped, unpacked, type Preloaded } from './format.ts';
+import type { HeldRows } from '../client/front/queries/held-rows.ts';
+import { Proofs } from '../client/front/queries/proofs.ts';
+import type { Found } from '../client/front/queries/search.ts';
+import type { Selection } from '../queries/selection.ts';
+import { SUMMARY_KEY, type Summary } from '../queries/virtual-topic.ts';
+import { STAMPED_MIN } from '../records/room-record.ts';
+import { unescaped, unpacked, type Preloaded, type PreloadedRecord } from './format.ts';
 
 /** By the room's ordinary store. */
 const stores = /*@__PURE__*/ new WeakMap<object, readonly [Preloaded, LiveStore<unknown>]>();
@@ -21,21 +28,26 @@ export function withBeginning<Snapshot extends Loading>(
   const records = preloaded.records.map(unpacked);
   const lastOffset = records.at(-1)?.offset ?? -1;
   let beginning = first();
+  const isOutdated = (): boolean =>
+    store.seenOffset > lastOffset ||
+    store.hasRowsAfter(lastOffset) ||
+    store.held.hasLaterThan(records, lastOffset);
+  const give = (): (() => void) =>
+    store.held.answers.give(
+      store.selection,
+      foundIn(store.held, store.selection, records),
+      hasView(records),
+    );
   const getSnapshot = (): Snapshot => {
     const snapshot = store.getSnapshot();
-    // An older stored answer takes over only to show pending writes.
-    const isBetter =
-      store.isLive || store.seenOffset >= lastOffset || store.held.store.layers.size > 0;
+    const showsMore = snapshot.isReady && store.isBeyondPreload && store.hasBeginning;
+    const isBetter = store.isLive || store.seenOffset >= lastOffset;
     const isAnswered = snapshot.isReady && snapshot.completeAtMs !== undefined && isBetter;
-    const isOutdated =
-      beginning !== undefined &&
-      (store.seenOffset > lastOffset ||
-        store.hasRowsAfter(lastOffset) ||
-        store.held.hasLaterThan(records, lastOffset));
     const { state } = room.getSnapshot();
     if (
       isAnswered ||
-      isOutdated ||
+      showsMore ||
+      (beginning !== undefined && store.hasBeginning && isOutdated()) ||
       snapshot.error ||
       state === 'left' ||
       (store.room.user()?.id ?? user) !== user
@@ -44,8 +56,10 @@ export function withBeginning<Snapshot extends Loading>(
     return beginning ?? snapshot;
   };
   const subscribe = subscribeOf(getSnapshot, (listener) => {
-    if (getSnapshot() === beginning && records.length > 0)
+    if (getSnapshot() === beginning && records.length > 0) {
       store.seed = { user, records, hasOlder: false };
+      store.beginning ??= { user, lastOffset, isOutdated, give };
+    }
     const end = store.subscribe(listener);
     store.seed = undefined;
     return end;
@@ -53,4 +67,28 @@ export function withBeginning<Snapshot extends Loading>(
   const result = { getSnapshot, subscribe };
   stores.set(store, [preloaded, result]);
   return result;
+}
+
+const hasView = (records: readonly PreloadedRecord[]): boolean =>
+  records.at(-1)!.timestampMs >= STAMPED_MIN;
+
+/** A preloaded answer in the form of a search's result, without the rows that the tab has seen change since. */
+function foundIn(held: HeldRows, selection: Selection, records: readonly PreloadedRecord[]): Found {
+  const rank = records.at(-1)!.offset;
+  const { writer = '' } = held.room.mirror;
+  const ownSequence = records.findLast(({ origin }) => origin?.[0] === writer)?.origin![1] ?? 0;
+  const summary = records.find(({ key }) => key === SUMMARY_KEY)?.value;
+  const { last } = summary ? (serdes.json.deserialize(summary) as Summary) : {};
+  const loading = { isReady: true, error: undefined, completeAtMs: 0 };
+  const known = { selection, loading, last, span: [rank, rank] } as const;
+  const rows = records.filter((it) => it.key && it.value && !held.answers.hasSeenLater(it, rank));
+  return {
+    rows: new Map(rows.map((row) => [row.key!, { row, rank, until: rank, ownSequence }])),
+    known: [],
+    proofs: new Proofs(held.described, [{ known, rank }]),
+    isPartial: true,
+    marks: { lastOffset: rank, writer, ownSequence },
+    outdated: [],
+    earlier: undefined,
+  };
 }

@@ -15,7 +15,7 @@ const BUGS: readonly RoomEdit[] = [
   {
     name: 'devices.deletedRoom',
     what: 'stored answers bring back the rows of a deleted room',
-    seed: 217,
+    seed: 465,
     file: `${CLIENT}/session/cache.ts`,
     find: 'if (share.set !== set ||',
     replace: 'if (PLANTED || share.set !== set ||',

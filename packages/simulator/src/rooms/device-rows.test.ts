@@ -16,6 +16,15 @@ const numberOf = mutation('numberOf', {
   args: 'json',
   run: async (tx, key) => (await tx.get(key as string))?.n,
 });
+const copyNumber = mutation('copyNumber', {
+  topic: jobs,
+  args: 'json',
+  async run(tx, keys) {
+    const [from, to] = keys as [string, string];
+    const target = await tx.get(to);
+    await tx.set(to, { ...target, n: (await tx.get(from))!.n });
+  },
+});
 const between = (gte: number, lt: number, limit = 1000) => ({
   index: 'n',
   where: { n: { gte, lt } },
@@ -30,7 +39,11 @@ async function start(rows = 40, options: Partial<SessionOptions> = {}, text = ''
       topics: { jobs },
       authenticate: () => ({ id: 'ann' }),
       rooms: {
-        'team/:id': { read: () => true, write: { jobs: () => true }, mutations: [numberOf] },
+        'team/:id': {
+          read: () => true,
+          write: { jobs: () => true },
+          mutations: [numberOf, copyNumber],
+        },
         secret: {
           read: () => true,
           view: { jobs: (_, { key }) => !hidden.has(key) },
@@ -58,6 +71,18 @@ async function start(rows = 40, options: Partial<SessionOptions> = {}, text = ''
       const shown = watched(query(device.room, jobs, options));
       await world.until(() => shown().isReady);
       return shown;
+    },
+    /** Holds back what the page sends, until the result is called. */
+    holdRequests(isHeld = (_: string) => true) {
+      const connection = connections.at(-1)!;
+      const send = connection.send.bind(connection);
+      const held: Parameters<typeof send>[0][] = [];
+      connection.send = (chunks) =>
+        isHeld(Buffer.concat(chunks).toString()) ? held.push(chunks) > 0 : send(chunks);
+      return () => {
+        connection.send = send;
+        for (const chunks of held) send(chunks);
+      };
     },
     /** Leaves the answers on the device, and not in the tab. */
     async store(...all: object[]) {
@@ -211,7 +236,7 @@ describe('offline, a device whose stored answers differ in age', () => {
     const device = await start();
     await device.store(between(0, 2));
     await device.set('new', 1);
-    await device.store(between(1, 3));
+    await device.store(between(0, 3));
     await device.reload();
     const shown = await device.open(between(0, 2));
     await device.world.until(() => shown().isComplete);
@@ -267,6 +292,94 @@ describe('offline, a device whose stored answers differ in age', () => {
     expect([rows.map(({ value }) => value.n), isComplete]).toEqual([[0, 2, 2], true]);
   });
 
+  it('is not complete from parts between which a row may have moved', async () => {
+    const device = await start();
+    await device.store(between(0, 2));
+    await device.set('k3', 1);
+    await device.store(between(2, 4));
+    await device.reload();
+    const shown = await device.open(between(0, 4));
+    expect([keysOf(shown()), shown().isComplete]).toEqual(['k0,k1,k2', false]);
+    expect((await device.open(between(2, 3)))().isComplete).toBe(true);
+  });
+
+  it('is not complete with a row that is later than its own answer', async () => {
+    const device = await start();
+    await device.store(between(0, 2));
+    await device.set('new', 1);
+    await device.store(between(1, 3));
+    await device.reload();
+    const shown = await device.open(between(0, 2));
+    await device.world.until(() => keysOf(shown()) === 'k0,k1,new');
+    expect(shown.all.some((it) => it.isComplete)).toBe(false);
+  });
+
+  it('leaves a row that a later answer lacks out of all rows, and out of predictions', async () => {
+    const device = await startLarge();
+    const first = watched(device.room.rows(jobs));
+    await device.world.until(() => first().isReady);
+    first.stop();
+    await device.world.wait(3000);
+    await device.set('k1', 99);
+    await device.store(between(0, 3));
+    await device.reload();
+    const all = watched(device.room.rows(jobs));
+    await device.world.until(() => all().isReady);
+    expect([all().rows.size, all.all.some(({ rows }) => rows.has('k1'))]).toEqual([39, false]);
+    const call = await device.world.result(device.room.mutate(numberOf, 'k1'));
+    expect((await device.world.result(call.predicted())).state).toBe('unknown');
+    device.page.setOffline(false);
+    await device.world.until(() => all().rows.get('k1')?.value.n === 99);
+  });
+
+  it('shows its pending writes on top of preloaded rows that are later than the stored ones', async () => {
+    const device = await start();
+    const { world, server } = device;
+    const options = between(0, 4);
+    await device.store(options);
+    await device.set('k1', null);
+    await device.set('k9', 2);
+    const user = { id: 'ann' };
+    const preloaded = await world.result(server.room(name).preload(jobs, { user, query: options }));
+    await device.reload();
+    const shown = watched(preloadedQuery(device.room, jobs, preloaded, options));
+    await world.wait(100);
+    await world.result(device.room.publish(jobs, { key: 'k0', value: null }));
+    await world.wait(100);
+    expect(renders(shown).filter((it) => it !== 'k0,k2,k9,k3')).toEqual(['k2,k9,k3']);
+  });
+
+  it('begins a list with the prediction of a call that reads other stored rows', async () => {
+    const device = await start();
+    await device.store(between(0, 3), { key: 'k30' });
+    await device.reload();
+    await device.world.result(device.room.mutate(copyNumber, ['k30', 'k1']));
+    await device.reload();
+    const { storage } = device.page;
+    const { transact } = storage;
+    storage.transact = async (...args) => {
+      await device.world.scheduler.sleep(5);
+      return transact(...args);
+    };
+    const shown = await device.open(between(0, 3));
+    await device.world.wait(100);
+    expect(renders(shown)).toEqual(['k0,k2']);
+  });
+
+  it('keeps a list on the screen that a new leading tab does not find in the storage', async () => {
+    const device = await start();
+    const { page, world } = device;
+    await device.open({ key: 'k9' });
+    page.storageError = new Error('the disk is busy');
+    const shown = await device.open(between(0, 3));
+    page.crash();
+    page.storageError = undefined;
+    page.setOffline(true);
+    await page.lead();
+    await world.wait(1000);
+    expect(keysOf(shown())).toBe('k0,k1,k2');
+  });
+
   it('gives all rows of a topic what a later query has got', async () => {
     const device = await start(2);
     const first = watched(device.room.rows(jobs));
@@ -293,21 +406,64 @@ describe('a new query', () => {
     expect(store.getSnapshot()).toMatchObject({ isReady: false, isComplete: false });
     expect(store.getSnapshot()).toBe(store.getSnapshot());
     expect(keysOf(store.getSnapshot())).toBe('k1,k2');
-    const connection = device.connections.at(-1)!;
-    const send = connection.send.bind(connection);
-    const held: Parameters<typeof send>[0][] = [];
-    connection.send = (chunks) => held.push(chunks) > 0;
+    const release = device.holdRequests();
     const after = watched(store);
     before.stop();
     await world.wait(3000);
-    connection.send = send;
-    for (const chunks of held) send(chunks);
+    release();
     expect([keysOf(after()), page.sent.some(({ type }) => type === 'cancel')]).toEqual([
       'k1,k2',
       false,
     ]);
     await world.until(() => after().isComplete && page.sent.at(-1)!.type === 'cancel');
     expect(after.all.map(keysOf).filter((it) => it !== 'k1,k2')).toEqual(['k1,k2,k3']);
+  });
+
+  it('keeps a row that another window pushes out, and not one that is deleted', async () => {
+    // The device is too large to be searched, so the list has only the rows of the window.
+    const device = await start(40, {}, 'x'.repeat(30_000));
+    await device.store(between(0, 40));
+    const window = await device.open(between(-9, 9, 3));
+    device.holdRequests();
+    const shown = watched(query(device.room, jobs, between(0, 5)));
+    await device.world.wait(100);
+    await device.set('new', -1);
+    await device.set('k0', null);
+    await device.set('next', -2);
+    await device.world.until(() => keysOf(window()) === 'next,new,k1');
+    expect(keysOf(shown())).toBe('k1,k2');
+    expect(shown.all.every((it) => keysOf(it).includes('k2'))).toBe(true);
+  });
+
+  it.each(['update', 'call'])('keeps its accepted %s of a stored row', async (kind) => {
+    const device = await start();
+    const { world, room } = device;
+    await device.store(between(0, 3));
+    await device.open({ key: 'k2' });
+    device.holdRequests((text) => text.includes('"follow"'));
+    const shown = watched(query(room, jobs, between(1, 4)));
+    await world.until(() => keysOf(shown()) === 'k1,k2');
+    await world.result<unknown>(
+      kind === 'call' ? room.mutate(copyNumber, ['k2', 'k1']) : room.update(jobs, 'k1', { n: 2 }),
+    );
+    await world.wait(3000);
+    expect(shown().isReady).toBe(false);
+    // The device is searched again.
+    device.page.setOffline(true);
+    await world.wait(1000);
+    const values = shown.all.flatMap(
+      ({ rows }) => rows.find(({ id }) => id === 'k1')?.value.n ?? [],
+    );
+    expect([values.at(-1), values]).toEqual([2, values.toSorted()]);
+    expect(keysOf(shown())).toBe('k1,k2');
+  });
+
+  it('takes a `loadMore` from before its first subscriber', async () => {
+    const device = await start();
+    query(device.room, jobs, between(0, 9, 2)).loadMore();
+    const shown = await device.open(between(0, 9, 2));
+    await device.world.until(() => shown().isComplete);
+    expect(keysOf(shown())).toBe('k0,k1,k2,k3');
   });
 
   it('shows stored rows before the server answers', async () => {

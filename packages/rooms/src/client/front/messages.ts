@@ -52,6 +52,8 @@ export const HELD = 'held';
 
 /** What a store with only some of the rows can tell a prediction. */
 export interface Holdings {
+  /** Set if the store shows only the topic's own rows. */
+  readonly lacksTables?: boolean;
   /** Whether the server has sent this row. */
   has(storedKey: string): boolean;
   /** Whether it has all rows of a selection, or those up to an index key. If not, it looks for them, and runs the call again. */

@@ -8,6 +8,7 @@ import type { CopiedRecord } from '../storage/format.ts';
 import type { Below, Layer, Records } from '../store/overlay.ts';
 import { isSameRow } from '../store/same-record.ts';
 import type { Entry } from '../store/table.ts';
+import type { RoomContext } from './lazy-store.ts';
 import {
   decodeOrSkip,
   isNewer,
@@ -18,12 +19,30 @@ import {
 } from './messages.ts';
 import { lazyRowsOf, rowsSnapshotOf } from './row-map.ts';
 import { View } from './view.ts';
+import type { Wanted } from './wants.ts';
+
+/** Takes the updates of a copy, and passes them on without the stored rows that the device knows to be outdated. */
+export type RowsCheck = (
+  room: RoomContext,
+  topic: AnyTopic,
+  deliver: (update: CopyUpdate) => void,
+) => { onUpdate(update: CopyUpdate): void; release(): void };
+
+let checkRows: RowsCheck | undefined;
+
+/** Only the answers to queries can disprove stored rows. So the check comes with the queries, and other pages do not download it. */
+export function withRowsCheck<T>(check: RowsCheck, user: T): T {
+  checkRows = check;
+  return user;
+}
 
 export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
   readonly isSameInput = isSameRow;
   #predictor: Predictor | undefined;
   #deletedAt = -1;
   #lastPlace = 0;
+  /** As in `CopyChange`. A prediction then cannot take a missing row for one that does not exist. */
+  #lacksRow = false;
 
   readonly get = (key: string): RoomMessage<V> | undefined =>
     this.shown.table.entries.get(key)?.message;
@@ -57,6 +76,8 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     let row = this.pendingRecord(layer.write);
     if (key === null) {
       this.#predictor ??= this.topic.predictorFor?.(this.room);
+      if (this.#lacksRow)
+        held ??= { lacksTables: true, need: () => false, has: (id) => !!this.store.confirmed(id) };
       return this.#predictor?.run(layer, row, below, held) ?? new Map();
     }
     const topic = this.tableOf(key);
@@ -104,8 +125,22 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     return { kind: 'rows', room: this.room.name, topic: this.topic.name, seenOffset };
   }
 
+  protected override follow(): Wanted {
+    const check = checkRows?.(this.room, this.topic, (update) => this.update(update));
+    const { refresh, release } = super.follow(check?.onUpdate);
+    return {
+      refresh,
+      release() {
+        check?.release();
+        release();
+      },
+    };
+  }
+
   protected apply({ change }: CopyUpdate): void {
     if (change === undefined) return;
+    if (this.#lacksRow !== !!change.lacksRow) this.reruns++;
+    this.#lacksRow = !!change.lacksRow;
     this.#deletedAt = change.deletedAt ?? Infinity;
     for (const record of change.records)
       if (record.key !== null) this.store.confirm(record.key, record.value ? record : undefined);
@@ -125,5 +160,6 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
 
   protected clear(): void {
     this.#predictor = undefined;
+    this.#lacksRow = false;
   }
 }

@@ -117,10 +117,10 @@ export abstract class View<V, Snapshot>
     return (this.#content ??= of(this.shown.table)) as Content;
   }
 
-  protected follow(): Wanted {
+  protected follow(onUpdate = (update: CopyUpdate): void => this.update(update)): Wanted {
     return this.room.wants.add<'events' | 'rows'>({
       want: () => ({ ...this.want(), seed: this.seed }),
-      onUpdate: (update) => this.update(update),
+      onUpdate,
     });
   }
 

@@ -40,6 +40,8 @@ export class Cache {
   readonly sets: RowSets;
   /** Gets each copy that has lost a row to a write of this device. */
   onLacking: (key: string) => void = () => {};
+  /** Gets each copy whose use has ended. */
+  onReleased: (key: string) => void = () => {};
   /** The copies that are in use or unsaved. */
   readonly #open = new Map<string, StoredCopy>();
   /** Each with its latest head, until the steps to that are planned. */
@@ -115,6 +117,7 @@ export class Cache {
       for (const old of [...this.spare].filter(isAnswer).slice(0, -SPARE_ANSWERS_MAX))
         this.drop(old);
     this.#evict();
+    this.onReleased(key);
   }
 
   /** The offsets that servers name from now on may be those of other records than before. */
@@ -174,9 +177,18 @@ export class Cache {
     if (set?.hasWork) this.#saving.request();
   }
 
-  /** Takes the changes of a copy of rows. If it is not stored, other copies must not keep the earlier versions. */
+  /** Takes the changes of a copy of rows. Other copies must not keep earlier versions of the rows that it will not store. */
   committed(key: string, name: CopyName, records: readonly CopiedRecord[]): void {
-    if (this.#inMemory.has(key)) this.#outdateBy(name, records);
+    if (this.#inMemory.has(key)) return this.#outdateBy(name, records);
+    // A row can enter a window and leave it again before the next step. A removal has the offset of its row.
+    const copy = this.#open.get(key);
+    const missed = records.filter((it) => !it.value && !copy?.hasPlanned(it));
+    if (missed.length > 0)
+      this.outdate(
+        name.room,
+        name.topic,
+        missed.map((it) => [it.key!, it.offset - 1]),
+      );
   }
 
   /** Follows each change of a copy that is in use. */
@@ -339,9 +351,14 @@ export class Cache {
   }
 
   async #workOn(set: RowSet): Promise<void> {
+    const isWaiting = [...this.#unsaved.keys()].some(
+      (key) =>
+        this.spare.has(key) &&
+        this.sets.of(this.heads.get(key)!.room, this.heads.get(key)!.topic) === set,
+    );
     this.#saving.request();
     try {
-      for (const { stored } of await set.work())
+      for (const { stored } of await set.work(isWaiting))
         if (stored) this.onLacking(copyKeyOf(stored.state.head));
     } catch (error) {
       if (!isFull(error)) throw error;

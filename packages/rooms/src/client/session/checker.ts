@@ -26,6 +26,8 @@ export class Checker {
   readonly #timer: Timer;
   /** What an interrupted round has left comes first in the next one. */
   readonly #due = new Set<string>();
+  /** The copies of rows that were in use when the round began. Such a use can end before the server has vouched for the copy. */
+  readonly #inUse = new Set<string>();
   readonly #rooms: Rooms;
   /** With whether each is done. */
   readonly #catchingUp = new Map<Interest, boolean>();
@@ -34,11 +36,17 @@ export class Checker {
     this.#rooms = rooms;
     this.#context = context;
     this.#timer = new Timer(context.clock);
+    context.cache.onReleased = (key) => {
+      if (this.#inUse.delete(key) && !context.cache.verified.has(key)) this.add(key);
+    };
   }
 
   start(): void {
-    this.#context.cache.verified.clear();
-    for (const key of this.#context.cache.spare) this.#due.add(key);
+    const { verified, spare, heads } = this.#context.cache;
+    verified.clear();
+    for (const key of spare) this.#due.add(key);
+    for (const [key, { kind }] of heads)
+      if (kind === 'rows' && !spare.has(key)) this.#inUse.add(key);
     if (this.#due.size > 0 && !this.#timer.isSet) this.#after(FIRST_MS);
   }
 
@@ -51,6 +59,7 @@ export class Checker {
 
   stop(onlyDone?: boolean): void {
     this.#timer.clear();
+    if (!onlyDone) this.#inUse.clear();
     for (const [interest, isDone] of this.#catchingUp)
       if (isDone || !onlyDone) {
         this.#rooms.remove(interest);

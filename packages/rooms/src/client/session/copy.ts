@@ -1,7 +1,7 @@
 /** Keeps the local copy of one topic in one room up to date, and tells the views of all fronts about it. */
 import { messageOf } from '@odradek/client/client-errors';
 import { targetOf } from '../../records/changes.ts';
-import type { Position } from '../../records/room-record.ts';
+import { STAMPED_MIN, type Position } from '../../records/room-record.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import type { Failure } from '../errors.ts';
 import type { CopyUpdate, Want } from '../link.ts';
@@ -56,6 +56,8 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   readonly #shownAtMs = new WeakMap<Interest<K>, number | undefined>();
   #following: OpenRequest | undefined;
   #live: CopyHead['live'];
+  /** Whether this session has discarded records. A copy that it has never had is no reason to empty a view. */
+  #wasDiscarded = false;
   /** What the copy had before the server reported a change of its log. */
   #doubted: readonly CopiedRecord[] | undefined;
 
@@ -88,6 +90,10 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   /** Whether an empty copy means an empty room. */
   protected get isKnown(): boolean {
     return (this.position ?? this.#completeAtMs) !== undefined;
+  }
+
+  get #hasView(): boolean {
+    return (this.position?.timestampMs ?? 0) >= STAMPED_MIN;
   }
 
   wanted(interest: Interest<K>): void {
@@ -145,6 +151,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     stored.hasOlder = false;
     stored.draft = this.position = this.digest = this.#completeAtMs = this.#live = undefined;
     this.phase = 'replacing';
+    this.#wasDiscarded = true;
     for (const interest of this.interests) this.stale.add(interest);
   }
 
@@ -183,7 +190,9 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     await this.readOrDrop();
     if (this.phase !== 'reading') return;
     const head = this.context.cache.heads.get(this.key);
+    const wasDiscarded = this.#wasDiscarded;
     if (head === undefined) this.discard();
+    this.#wasDiscarded = wasDiscarded;
     this.phase = 'behind';
     this.position = head?.position;
     this.ownSequence = head?.ownSequence ?? 0;
@@ -299,13 +308,19 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   }
 
   #commit({ ownSequence = 0 }: { readonly ownSequence?: number }): CopiedRecord[] {
+    const before = this.position;
     const records = this.commit();
     this.ownSequence = Math.max(this.ownSequence, ownSequence);
     if (this.name.kind !== 'rows') return records;
     this.stored.stamp = this.context.cache.stampAt(this.position?.offset ?? -1, this.ownSequence);
     this.stored.mixed = undefined;
     this.context.cache.committed(this.key, this.name, records);
-    if (this.phase === 'live') this.context.cache.verified.add(this.key);
+    if (this.phase !== 'live') return records;
+    const { verified, spare } = this.context.cache;
+    // A change without a write comes from a recheck. The server's notice of that can be some seconds late.
+    if (this.#hasView && before?.offset === this.position?.offset)
+      for (const key of spare) verified.delete(key);
+    verified.add(this.key);
     return records;
   }
 
@@ -385,7 +400,8 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const lastOffset = this.position?.offset ?? -1;
     const isFirstLoad = !!stored.draft && !this.isKnown;
     const isBehindView = !isLive && lastOffset < want.seenOffset;
-    const isGivenUp = want.seed ? this.room.denial !== undefined : isUnreachable;
+    const isTakenBack = failure !== undefined || (isUnreachable && this.#wasDiscarded);
+    const isGivenUp = want.seed ? this.room.denial !== undefined : isTakenBack;
     const mayBeDeleted = lastOffset < 0 && (isGivenUp || this.#following !== undefined);
     const isWithheld =
       phase === 'replacing' ||
@@ -415,6 +431,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       deletedAt,
       lacksRow,
       heardOffset,
+      hasView: this.#hasView,
     };
     interest.tell({ change: { isFirst: isStale, ...content, ...marks }, ...state });
   }

@@ -202,12 +202,15 @@ export class RowSearch extends Part<'search'> {
       }
       return searchers.some((it) => this.interests.has(it));
     };
+    const rowSet = cache.sets.of(this.room.name, this.#topic);
     const shared = sources.filter(({ holder }) => holder);
     pass(shared.flatMap(({ holder, copy }) => asShared([holder!.stored?.state.summary], copy)));
     for (const { key, copy, holder, unsaved } of sources) {
       if (holder) continue;
       const rows = unsaved ?? (await cache.readOwnRows(key, keys && [SUMMARY_KEY, ...keys]));
-      if (!pass(asShared(rows, copy))) return;
+      const found = asShared(rows, copy);
+      // The set may know that the rows of a closed copy are outdated.
+      if (!pass(rowSet && cache.spare.has(key) ? rowSet.present(found) : found)) return;
     }
     const set = shared.length > 0 ? cache.sets.of(this.room.name, this.#topic) : undefined;
     if (set && keys) pass(await set.get(keys));

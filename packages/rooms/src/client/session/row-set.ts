@@ -136,7 +136,7 @@ export class RowSet {
         const listed = await this.#keysOf(transaction, holder, READ_RECORDS, after);
         return [listed, await this.#get(transaction, listed)] as const;
       });
-      visit(this.#present(rows));
+      visit(this.present(rows));
       if (keys.length < READ_RECORDS) return;
       after = keys.at(-1);
     }
@@ -152,13 +152,13 @@ export class RowSet {
       const rows = await this.#storage.transact('read', (transaction) =>
         this.#list(transaction, table, pageRows, after),
       );
-      if (visit(this.#present(rows)) === false || rows.length < pageRows) return;
+      if (visit(this.present(rows)) === false || rows.length < pageRows) return;
       after = rows.at(-1)!.key;
     }
   }
 
   async get(keys: readonly string[]): Promise<SharedRow[]> {
-    return this.#present(await this.#storage.transact('read', (it) => this.#get(it, keys)));
+    return this.present(await this.#storage.transact('read', (it) => this.#get(it, keys)));
   }
 
   /** Stores one step of a copy. An edit without a record lets go of its row. */
@@ -215,11 +215,16 @@ export class RowSet {
     for (const key of lost) differing.add(key);
   }
 
-  /** Takes one step of each kind of its own work. Returns the holders that have lost a row to a write of this device. */
-  async work(): Promise<Holder[]> {
+  /**
+   * Takes one step of each kind of its own work. Returns the holders that have lost a row to a write of this device.
+   * `isWaiting` says that a closed copy has yet to be stored.
+   */
+  async work(isWaiting: boolean): Promise<Holder[]> {
     // A step that is already planned could bring an outdated row back.
     const mayStore =
-      this.#outdated.size > 0 && ![...this.holders.values()].some(({ copy }) => copy?.steps.length);
+      this.#outdated.size > 0 &&
+      !isWaiting &&
+      ![...this.holders.values()].some(({ copy }) => copy?.steps.length);
     const lacking = mayStore ? await this.#storeOutdated() : [];
     const [first] = this.releasing;
     if (first) await this.#release(...first);
@@ -331,12 +336,12 @@ export class RowSet {
   }
 
   #isOutdated(shared: SharedRow): boolean {
-    const offset = this.#outdated.get(shared.key) ?? -1;
+    const offset = this.#outdated.get(shared.key) ?? -Infinity;
     return shared.row !== undefined && shared.row.offset <= offset && !this.#isVouchedFor(shared);
   }
 
   /** The rows as they are going to be when all outdated ones are stored. */
-  #present(rows: readonly (SharedRow | undefined)[]): SharedRow[] {
+  present(rows: readonly (SharedRow | undefined)[]): SharedRow[] {
     return rows
       .filter((it) => it !== undefined)
       .map((it) => (this.#isOutdated(it) ? { ...it, row: undefined } : it));

@@ -111,6 +111,11 @@ export class StoredCopy implements OpenCopy {
     return !this.#share && (!this.#head || (this.stamp !== NO_STAMP && !this.draft));
   }
 
+  /** Whether the storage has this version of a row, or will have it after the steps. */
+  hasPlanned({ key, offset }: CopiedRecord): boolean {
+    return this.#stored.get(key!)?.offset === offset;
+  }
+
   /** If no server has vouched for its rows in this session, they count like preloaded ones. */
   prepareMove({ position, ownSequence = 0 }: CopyHead): void {
     if (this.stamp === NO_STAMP)

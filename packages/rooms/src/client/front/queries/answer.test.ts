@@ -20,6 +20,6 @@ it.each([
   );
   const reason = 'this server has a version of the app without this index of t';
   tell({ isReady: true, failure: { errorName: 'Unavailable', reason } });
-  answer.take({ changed: new Set(), replaced: new Set(), outdated: [] }, Infinity);
+  answer.take({ changed: new Set(), replaced: new Set(), outdated: [], left: new Map() }, Infinity);
   expect(answer.known.loading.error?.message).toContain(expected);
 });

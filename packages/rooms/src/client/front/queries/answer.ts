@@ -8,6 +8,7 @@ import type { RoomContext } from '../lazy-store.ts';
 import { NOT_READY, loadingAfter } from '../loading.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Wanted } from '../wants.ts';
+import type { Borrowed } from './borrowed-rows.ts';
 import type { Known } from './coverage.ts';
 import { checkStored, type Verdict } from './stored-check.ts';
 
@@ -27,6 +28,8 @@ export interface Taken {
   readonly replaced: Set<string>;
   /** The stored versions that have turned out to be outdated. */
   readonly outdated: CopiedRecord[];
+  /** By key, the rows that have left an answer, each with the rank that it had there. */
+  readonly left: Map<string, Borrowed>;
 }
 
 /** The session's copy of one virtual topic, in a tab. Updates wait until a render takes them. */
@@ -113,7 +116,7 @@ export class Answer {
   }
 
   /** Takes the updates up to an offset, and adds their keys. Returns whether those were all. */
-  take({ changed, replaced, outdated }: Taken, upTo: number): boolean {
+  take({ changed, replaced, outdated, left }: Taken, upTo: number): boolean {
     const { rows } = this;
     for (let update; (update = this.#arrived[0]); this.#arrived.shift()) {
       const { change } = update;
@@ -133,6 +136,10 @@ export class Answer {
       }
       for (const row of change?.records ?? []) {
         changed.add(row.key!);
+        const before = row.value || row.key === SUMMARY_KEY ? undefined : rows.get(row.key!);
+        const hasView = change!.hasView ?? true;
+        if (before)
+          left.set(row.key!, { row: before, rank: Math.max(this.rank, before.offset), hasView });
         this.#patched.delete(row.key!);
         this.#set(row.key!, row);
       }
@@ -151,6 +158,7 @@ export class Answer {
         isLate: this.#added !== undefined,
         hasLater: !this.#isLive && this.known.hasLater,
         span: [lastOffset, until],
+        isRead: true,
         last,
         lacksRow,
         selection: this.known.selection,

@@ -3,17 +3,19 @@ import { mayHaveRowsOf } from '../../../queries/overlap.ts';
 import { isWithin, wholeTable, type Selection } from '../../../queries/selection.ts';
 import { SUMMARY_KEY, headOf, nameOf } from '../../../queries/virtual-topic.ts';
 import type { Seed } from '../../link.ts';
-import type { CopiedRecord } from '../../storage/format.ts';
-import type { Records } from '../../store/overlay.ts';
+import { laneKeyOf, type CopiedRecord, type StoredWrite } from '../../storage/format.ts';
+import type { Layer, Records } from '../../store/overlay.ts';
 import type { RecordStore } from '../../store/record-store.ts';
 import { isSameRecord } from '../../store/same-record.ts';
 import { Timer } from '../../timer.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
 import { Answer, type Taken } from './answer.ts';
+import { BorrowedRows } from './borrowed-rows.ts';
 import { isSettled, rangesUpTo, type Known, type Span } from './coverage.ts';
 import { MergedRows } from './merged-rows.ts';
 import { Proofs, hasPlace, placeOf, type Disprover } from './proofs.ts';
+import type { Found } from './search.ts';
 import { Searches } from './searches.ts';
 
 /** Answers wait so long for each other, so that no mutation shows in part. */
@@ -41,6 +43,7 @@ export class Answers {
   /** The names of the answers that nobody uses, the oldest first. Their rows may be on the screen for a query that is loading. */
   readonly #parked = new Set<string>();
   readonly #merged = new MergedRows();
+  readonly #borrowed = new BorrowedRows();
   /** By key, the least recent first: the versions in front of this offset are older than what the tab has shown. */
   readonly #changedAt = new Map<string, number>();
   /** The highest offset that `#changedAt` has forgotten. */
@@ -88,14 +91,31 @@ export class Answers {
     };
   }
 
+  /** Adds the rows of a preloaded answer, until the result is called. */
+  give(selection: Selection, found: Found, hasView: boolean): () => void {
+    const end = this.searches.give(selection, found);
+    return () => {
+      for (const [key, version] of found.rows) this.#borrowed.add(key, { ...version, hasView });
+      end();
+    };
+  }
+
   /** Takes what has arrived, and gives the store each row that may have changed. */
   merge(store: RecordStore<unknown>): void {
-    if (!this.#isDirty) return;
+    if (!this.#isDirty && this.#leaving(store).length === 0) return;
     this.#isDirty = false;
-    const taken: Taken = { changed: new Set(), replaced: new Set(), outdated: [] };
+    const taken: Taken = { changed: new Set(), replaced: new Set(), outdated: [], left: new Map() };
     const { changed } = taken;
     const lastOffset = this.marks?.lastOffset ?? -1;
+    const headOffset = this.#head.marks.lastOffset;
     const news = this.#take(taken);
+    const isTakenBack = taken.replaced.size > 0 || this.#head.marks.lastOffset < headOffset;
+    if (isTakenBack) this.searches.forgetAccepted();
+    for (const [key, version] of taken.left)
+      this.#borrowed.add(key, {
+        ...version,
+        rank: version.rank < Infinity ? version.rank : lastOffset + 0.5,
+      });
     const outdated = taken.outdated.concat(this.searches.take(changed));
     // A query begins its search when it has seen the news, and awaits rows from then on.
     if (news.length === 0) this.#closeParked();
@@ -125,6 +145,9 @@ export class Answers {
       replaced.filter((it) => !isServed(it)),
       true,
     );
+    if (isTakenBack) this.#merged.forgetOffsets();
+    const isAwaited = (row: CopiedRecord): boolean => !isTakenBack && this.#isRowAwaited(row);
+    this.#borrowed.prune(this.#isOnline, isAwaited, this.#released);
     if (this.#isOnline) for (const key of this.#merged.unchecked) this.#released.add(key);
     for (const key of taken.replaced) this.#merged.forget(key);
     if (!this.#merged.isEmpty)
@@ -204,6 +227,7 @@ export class Answers {
     const sources = {
       answers,
       found,
+      borrowed: this.#borrowed.all,
       proofs,
       liveRank: Math.max(...[...answers, ...found].map((it) => it.marks.lastOffset)) + 0.5,
       isOnline: this.#isOnline,
@@ -211,6 +235,7 @@ export class Answers {
     const onOutdated = (row: CopiedRecord): void => {
       outdated.push(row);
       this.#noteChange(row.key!, row.offset + 1);
+      if (row.offset >= 0) this.#merged.raiseFloor(row.key!, row.offset + 1, this.marks.lastOffset);
     };
     for (const key of new Set([...changed, ...this.#released])) {
       if (key === SUMMARY_KEY) continue;
@@ -269,6 +294,18 @@ export class Answers {
     });
   }
 
+  /** Whether a query that is not live may show this row. */
+  #isRowAwaited(row: CopiedRecord): boolean {
+    return [...this.all.values()].some(
+      ({ users, rank, known: { selection, loading } }) =>
+        users > 0 &&
+        rank < Infinity &&
+        selection.limit > 0 &&
+        !loading.error &&
+        isWithin(selection.ranges, placeOf(this.#topic, selection, row)),
+    );
+  }
+
   #closeParked(): void {
     for (const name of this.#parked)
       if (this.#parked.size > PARKED_MAX || !this.#hasAwaitedRows(this.all.get(name)!))
@@ -298,8 +335,8 @@ export class Answers {
   ): RowVersion[] {
     const replaced: RowVersion[] = [];
     const rows: Records = new Map();
-    for (const { written, write } of store.layers.scan({ before: this.marks.ownSequence + 1 }))
-      for (const [key, row] of this.#room.mirror.refused.has(write.sequence) ? [] : written) {
+    for (const { written, write } of this.#leaving(store))
+      for (const [key, row] of written) {
         const before = rows.has(key) ? rows.get(key) : store.confirmed(key);
         const { sequence, outcome } = write;
         rows.set(key, row);
@@ -315,8 +352,38 @@ export class Answers {
         const inFront = outcome?.state === 'sent' ? outcome.offset - written.size : -1;
         replaced.push({ key, offset: Math.max(lastOffset, inFront) });
         this.searches.patch(key, { row, rank, until: rank, ownSequence: sequence });
+        this.#borrowed.patch(key, { row, rank });
       }
     return replaced;
+  }
+
+  /** The accepted writes whose predictions this render drops. The server takes writes in their order, so these are the first. */
+  #leaving({ layers }: RecordStore<unknown>): Pick<Layer, 'written' | 'write'>[] {
+    const leaving: Pick<Layer, 'written' | 'write'>[] = [];
+    for (let layer, after = -Infinity; (layer = layers.scan({ after }, 1)[0]);) {
+      after = layer.write.sequence;
+      if (this.#room.mirror.refused.has(after)) continue;
+      const write = this.#ifConfirmed(layer.write);
+      if (write) leaving.push({ written: layer.written, write });
+      // A cancelled write has left the outbox, and later ones can pass it.
+      else if (this.#inOutbox(layer.write)) break;
+    }
+    return leaving;
+  }
+
+  #inOutbox(write: StoredWrite): StoredWrite | undefined {
+    return this.#room.mirror.lanes.all.get(laneKeyOf(write))?.get(write.sequence);
+  }
+
+  /** Returns the write as the outbox has it now, if the tab takes it for confirmed. */
+  #ifConfirmed(known: StoredWrite): StoredWrite | undefined {
+    const present = this.#inOutbox(known);
+    const { sequence, outcome } = present ?? known;
+    // The outbox lets go of a write when the head has it, although the head may still wait here for other answers.
+    const offset = Math.max(this.marks.lastOffset, present ? -1 : this.#head.arrivedOffset);
+    const isConfirmed =
+      sequence <= this.marks.ownSequence || (outcome?.state === 'sent' && outcome.offset <= offset);
+    return isConfirmed ? (present ?? known) : undefined;
   }
 
   #isForeign({ known: { selection, last }, rows, places, marks }: Answer): boolean {

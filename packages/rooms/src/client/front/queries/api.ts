@@ -16,7 +16,7 @@ export interface QuerySnapshot<V> extends Completeness {
 
 /** A result of `query()`. */
 export interface Query<V> extends LiveStore<QuerySnapshot<V>> {
-  /** Raises the limit while the store is in use, by default by the first limit, and up to 10,000. */
+  /** Raises the limit, by default by the first limit, and up to 10,000. That lasts until the store's present or next use ends. */
   readonly loadMore: (count?: number) => void;
   /** Whether a row has writes that have not come back from the server, also if they delete it. */
   readonly isPending: (key: string) => boolean;

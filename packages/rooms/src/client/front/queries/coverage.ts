@@ -20,6 +20,8 @@ export interface Known extends Summary {
   readonly selection: Selection;
   readonly loading: Loading;
   readonly span: Span;
+  /** Set once the session has told what the device has of it. */
+  readonly isRead?: boolean;
   /** Later stored answers may have further rows for it, which only a search finds. */
   readonly hasLater?: boolean | undefined;
   /** The other answers have gone on without it, because the server needs long for this one. */
@@ -83,3 +85,26 @@ export function covers(answers: Iterable<Known>, selection: Selection, last?: st
     ([start, end]) => start >= end || covered.some(([from, to]) => from <= start && end <= to),
   );
 }
+
+/**
+ * As `covers`, but by answers that have all been right at one moment, from the offset `since` on. Answers of different times can
+ * miss a row that has moved from the range of the later one into that of the earlier one.
+ */
+export function coversAtOnce(
+  answers: Iterable<Known>,
+  selection: Selection,
+  since: number,
+  last?: string,
+): boolean {
+  const all = [...answers].filter(({ span: [, until] }) => until >= since);
+  if (!covers(all, selection, last)) return false;
+  const rightAt = (moment: number): Known[] =>
+    all.filter(({ span: [from, until] }) => from <= moment && moment <= until);
+  const moments = new Set(all.map(({ span: [from] }) => from));
+  return [...moments].some((moment) => covers(rightAt(moment), selection, last));
+}
+
+/** The earliest offset at which the server can have had all of these rows. */
+export const sinceOf = (
+  rows: readonly (readonly [unknown, { readonly offset: number }])[],
+): number => rows.reduce((highest, [, { offset }]) => Math.max(highest, offset), -1);

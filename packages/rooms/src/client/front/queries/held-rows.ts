@@ -14,9 +14,10 @@ import type { Below, Layer, Records } from '../../store/overlay.ts';
 import type { Table } from '../../store/table.ts';
 import { HELD, type AnyTopic, type Holdings } from '../messages.ts';
 import type { FrontRoom } from '../room.ts';
-import { RowsStore } from '../rows.ts';
+import { RowsStore, withRowsCheck } from '../rows.ts';
 import type { Wanted } from '../wants.ts';
 import { Answers } from './answers.ts';
+import { checkRows } from './checked-rows.ts';
 import { covers, isSettled, type Known } from './coverage.ts';
 import { LocalIndex } from './local-index.ts';
 import { Proofs } from './proofs.ts';
@@ -50,14 +51,29 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
     return this.shown.table;
   }
 
+  /** Whether a pending call has needed rows that the tab lacked. */
+  get hasSought(): boolean {
+    return this.#sought.size > 0;
+  }
+
+  /** Whether the device is still searched for such rows. */
+  get isSeeking(): boolean {
+    return [...this.#sought.keys()].some((name) => this.answers.searches.isSearching(name));
+  }
+
   /** For `predicted`. A prediction tells by itself what it lacks. */
   override readonly getLoading = (): Loading => ({
     isReady:
-      ![...this.#sought.keys()].some((name) => this.answers.searches.isSearching(name)) &&
+      !this.isSeeking &&
       [...this.answers.all.keys()].every((name) => isSettled(this.known.get(name))),
     error: undefined,
     completeAtMs: 1,
   });
+
+  /** The root topic, whose tables share these rows. */
+  get described(): AnyTopic {
+    return this.topic;
+  }
 
   indexOf(described: AnyTopic, selection: Selection): LocalIndex {
     let index = this.#indexes.find((it) => isSameIndex(it.selection, selection));
@@ -174,7 +190,9 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
 }
 
 /** Copies of a description share its codec for keys, and so they share the rows. */
-export function heldRowsOf(room: Room, of: AnyTopic): HeldRows {
+function rowsOf(room: Room, of: AnyTopic): HeldRows {
   const { topic = of } = of as Described;
   return (room as FrontRoom).storeOf(topic.key, HELD, () => new HeldRows(room as FrontRoom, topic));
 }
+
+export const heldRowsOf: typeof rowsOf = /*@__PURE__*/ withRowsCheck(checkRows, rowsOf);

@@ -1,7 +1,7 @@
 import { QUERY_ROWS_MAX, isWithin } from '../../../queries/selection.ts';
 import type { Loading } from '../../api.ts';
 import type { Query, QuerySnapshot } from './api.ts';
-import { covers, rangesUpTo, type Known } from './coverage.ts';
+import { covers, rangesUpTo, sinceOf, type Known } from './coverage.ts';
 import { SelectionStore } from './selection-store.ts';
 
 /** A window grows by at least this factor, so that a long scroll names each row only a few times. */
@@ -13,22 +13,18 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
   #followed = this.#limit;
   /** The index key of the last row that it shows. */
   #shownUpTo: string | undefined;
+  /** The offset of the latest row that it has shown. */
+  #since = -1;
   /** Set while the server's schema gives other values than this page's. */
   #byStoredValues: { readonly limit: number; readonly release: () => void } | undefined;
 
   /** A larger window is another answer, for which the server only names the rows that the page has. It also takes a click's event. */
   readonly loadMore = (count?: number): void => {
-    if (!this.held.readers.has(this)) return;
     const more = count! > 0 ? Math.ceil(count!) : this.selection.limit;
-    const followed = this.#followed;
     this.#limit = Math.min(this.#limit + more, QUERY_ROWS_MAX);
-    if (this.#limit > followed) {
-      this.#followed = Math.min(
-        Math.max(this.#limit, Math.ceil(GROWTH * followed)),
-        QUERY_ROWS_MAX,
-      );
-      this.follow({ ...this.selection, limit: this.#followed });
-    }
+    // React subscribes a moment after it has shown a list. The window grows then.
+    if (!this.held.readers.has(this)) return;
+    this.#followLimit();
     this.composedFor = null;
     this.held.changed();
   };
@@ -48,11 +44,15 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
     const reached = found[limit - 1]?.[0];
     const isSame =
       rows?.length === shown.rows.length && rows.every((it, at) => it === shown.rows[at]);
-    const isComplete = own
-      ? !own.isLate &&
-        (!own.hasLater || this.isSearched) &&
-        covers([{ ...own, hasLater: false }], selection, reached)
-      : this.isCovered(reached);
+    // With a later row, the list is no longer the one that its own answer vouches for.
+    const since = Math.max(sinceOf(found), this.isLive ? -1 : this.#since);
+    this.#since = since;
+    const isComplete =
+      own && own.span[1] >= since
+        ? !own.isLate &&
+          (!own.hasLater || this.isSearched) &&
+          covers([{ ...own, hasLater: false }], selection, reached)
+        : this.isCovered(since, reached);
     return rows && { rows: isSame ? shown.rows : rows, hasMore, isComplete };
   }
 
@@ -71,10 +71,23 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
       .touched.some((place) => isWithin(selection.ranges, place));
   }
 
+  protected override activate(): void {
+    super.activate();
+    this.#followLimit();
+  }
+
+  #followLimit(): void {
+    if (this.#limit <= this.#followed) return;
+    const grown = Math.max(this.#limit, Math.ceil(GROWTH * this.#followed));
+    this.#followed = Math.min(grown, QUERY_ROWS_MAX);
+    this.follow({ ...this.selection, limit: this.#followed });
+  }
+
   protected override deactivate(): void {
     this.#followStoredValues(false);
     super.deactivate();
     this.#shownUpTo = undefined;
+    this.#since = -1;
     this.#limit = this.#followed = this.selection.limit;
   }
 

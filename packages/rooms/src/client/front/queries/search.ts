@@ -12,7 +12,7 @@ import { isSameRecord } from '../../store/same-record.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Wanted } from '../wants.ts';
-import { commonSpan, coveredPartOf, rangesUpTo, type Known, type Span } from './coverage.ts';
+import { coveredPartOf, rangesUpTo, type Known, type Span } from './coverage.ts';
 import { Proofs, hasPlace, placeOf, type Disprover } from './proofs.ts';
 
 /** So many rows behind a window are kept, which fill it when pending writes delete others. */
@@ -161,19 +161,19 @@ export class Pass {
     for (const { copy, known } of copies) known.lacksRow ||= copy.heardOffset < lackedAt;
     const all = copies.map(({ known }) => known);
     const searched = rangesUpTo(selection, last);
-    const ranges = coveredPartOf(all, { ...selection, ranges: searched });
     const loading = { isReady: true, error: undefined, completeAtMs: 0 };
-    const span = all
-      .filter((it) => coveredPartOf([it], selection).length > 0)
-      .reduce<Span>((common, it) => commonSpan(common, it.span), [-1, Infinity]);
-    const own = { selection: { ...selection, ranges, limit: Infinity }, loading, span };
+    const parts = all.flatMap((it): Known[] => {
+      const ranges = coveredPartOf([it], { ...selection, ranges: searched });
+      const part = { ...selection, ranges, limit: Infinity };
+      return ranges.length > 0 ? [{ selection: part, loading, span: it.span }] : [];
+    });
     const topic = this.#topic;
     return {
       rows: new Map(
         matches.map((match) => [match.row.key!, { ...match, rank: Math.floor(match.rank) }]),
       ),
       // With all rows of the table, each stored answer holds as it is.
-      known: selection.limit === Infinity ? all : [own],
+      known: selection.limit === Infinity ? all : parts,
       proofs: {
         against: (row, rank) =>
           isWithin(searched, placeOf(topic, selection, row))
@@ -200,6 +200,8 @@ export class Search {
   found: Found | undefined;
   /** It waits for the next render. */
   arrived: Found | undefined;
+  /** By key, the accepted writes that `found` has got from the tab. The device may lack them when it is searched again. */
+  readonly accepted = new Map<string, FoundRow>();
   /** Whether `found` is from before `restart`. */
   isRestarted = false;
   #after: number;

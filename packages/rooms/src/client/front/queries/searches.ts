@@ -15,6 +15,8 @@ export class Searches {
   readonly #onChange: () => void;
   /** By the name of their selection. */
   readonly #all = new Map<string, Search>();
+  /** Preloaded answers, which count like results. Each has whether a render has taken it. */
+  readonly #given = new Map<Found, { readonly selection: Selection; isTaken: boolean }>();
   #newProofs: Disprover[] = [];
 
   /** `released` gets the keys of each search that ends. */
@@ -26,7 +28,20 @@ export class Searches {
   }
 
   get found(): Found[] {
-    return [...this.#all.values()].flatMap(({ found }) => found ?? []);
+    return [...this.#all.values()]
+      .flatMap(({ found }) => found ?? [])
+      .concat(...this.#given.keys());
+  }
+
+  /** Adds a preloaded answer, until the result is called. */
+  give(selection: Selection, found: Found): () => void {
+    this.#given.set(found, { selection, isTaken: false });
+    this.#onChange();
+    return () => {
+      this.#given.delete(found);
+      for (const key of found.rows.keys()) this.#released.add(key);
+      this.#onChange();
+    };
   }
 
   foundFor(name: string): Found | undefined {
@@ -85,12 +100,20 @@ export class Searches {
       const { found, arrived } = search;
       if (arrived === undefined) continue;
       for (const key of found?.rows.keys() ?? []) this.#released.add(key);
+      for (const [key, version] of search.accepted)
+        if ((arrived.rows.get(key)?.rank ?? -1) < version.rank) arrived.rows.set(key, version);
       for (const key of arrived.rows.keys()) changed.add(key);
       outdated = outdated.concat(arrived.outdated);
       this.#newProofs.push(arrived.proofs);
       search.found = arrived;
       search.arrived = undefined;
       search.isRestarted = false;
+    }
+    for (const [found, given] of this.#given) {
+      if (given.isTaken) continue;
+      given.isTaken = true;
+      for (const key of found.rows.keys()) changed.add(key);
+      this.#newProofs.push(found.proofs);
     }
     return outdated;
   }
@@ -113,12 +136,24 @@ export class Searches {
 
   /** Keeps the prediction of an accepted write in the results that are older. */
   patch(key: string, version: FoundRow): void {
-    for (const { selection, found } of this.#all.values()) {
+    const given = [...this.#given].map(([found, { selection }]) => ({
+      selection,
+      found,
+      accepted: undefined,
+    }));
+    for (const { selection, found, accepted } of [...this.#all.values(), ...given]) {
       const before = found?.rows.get(key);
       const isConcerned = before
         ? before.ownSequence < version.ownSequence
         : isWithin(selection.ranges, placeOf(this.#topic, selection, version.row));
-      if (isConcerned) found?.rows.set(key, version);
+      if (!isConcerned) continue;
+      found?.rows.set(key, version);
+      accepted?.set(key, version);
     }
+  }
+
+  /** The server has taken back rows, perhaps also those that this device has written. */
+  forgetAccepted(): void {
+    for (const { accepted } of this.#all.values()) accepted.clear();
   }
 }

@@ -9,7 +9,7 @@ import type { Lane } from '../lanes.ts';
 import { LazyStore } from '../lazy-store.ts';
 import { NOT_READY } from '../loading.ts';
 import { decodeOrSkip, type AnyTopic } from '../messages.ts';
-import { covers, type Known } from './coverage.ts';
+import { coversAtOnce, type Known } from './coverage.ts';
 import { heldRowsOf, type HeldRows, type Reader } from './held-rows.ts';
 
 /** An answer that a store follows. */
@@ -21,6 +21,16 @@ interface Followed {
   wasServed?: boolean;
   /** Set while the device is searched for it. */
   endSearch?: (() => void) | undefined;
+}
+
+/** A preloaded answer. */
+export interface Beginning {
+  readonly user: string;
+  readonly lastOffset: number;
+  /** Whether the tab has later rows for the query. */
+  isOutdated(): boolean;
+  /** Adds its rows to those of the tab, until the result is called. */
+  give(): () => void;
 }
 
 function endSearch(followed: Followed): void {
@@ -35,13 +45,17 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
 {
   /** Preloaded rows, which the session need not fetch. */
   seed: Seed | undefined;
+  /** Set while preloaded rows that have been shown may be later than its own. */
+  beginning: Beginning | undefined;
+  /** Set once those are among the rows of the tab. `known` is the state of the answers just before. */
+  #given: { readonly end: () => void; readonly known: unknown } | undefined;
   readonly held: HeldRows;
   /** The highest offset of an answer that it has shown, also in an earlier use. */
   seenOffset: number;
   /** Under this name the front remembers `seenOffset`, because the store is freed with its room. */
   readonly #lane: Lane;
   protected readonly table: AnyTopic;
-  protected readonly selection: Selection;
+  readonly selection: Selection;
   protected shown: Snapshot;
   /** The answer from which `shown` has come. Null if that is out of date. */
   protected composedFor: Known | undefined | null = null;
@@ -93,6 +107,11 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     const isAnswered = completeAtMs !== undefined;
     this.seenOffset = Math.max(this.seenOffset, marks.lastOffset);
     if (own && latest) this.#keepSearches(own, marks.lastOffset, rank === Infinity);
+    const isRead = !!own?.isRead && !answers.searches.isSearching(name);
+    if (this.#awaitsPredictions(isRead) || this.#givesBeginning(isRead)) {
+      this.composedFor = null;
+      return undefined;
+    }
     const dependsOnOthers = (isReady && !(isAnswered && before.isReady)) || own?.hasLater;
     if (!this.isTouched() && !dependsOnOthers && own === this.composedFor) return undefined;
     const content = this.compose(isAnswered ? own : this.#earlierAnswer());
@@ -107,6 +126,47 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     } as Snapshot;
     for (const field in next) if (next[field] !== before[field]) this.shown = next;
     return this.shown === before ? undefined : () => this.changed();
+  }
+
+  /** The first rows that it shows have the pending calls on top, although those may have to search the device for other rows. */
+  #awaitsPredictions(isRead: boolean): boolean {
+    const { held } = this;
+    return this.shown === this.#empty && held.hasSought && (!isRead || held.isSeeking);
+  }
+
+  /**
+   * Preloaded rows are shown by another store (preload/selections.ts). Before that gives way to this one, which may have older
+   * rows, they join the rows of the tab. Returns true until they have.
+   */
+  #givesBeginning(isRead: boolean): boolean {
+    const { beginning, held } = this;
+    if (beginning === undefined) return false;
+    const { name } = this.#followed.at(-1)!;
+    const { rank, known } = held.answers.all.get(name)!;
+    const wasEmptied = !!this.shown.completeAtMs && !known.loading.completeAtMs;
+    const isOver = rank >= beginning.lastOffset || wasEmptied || !!known.loading.error;
+    if (isOver || (this.room.user()?.id ?? beginning.user) !== beginning.user) {
+      this.#endBeginning();
+      return false;
+    }
+    if (!this.#given && ((isRead && this.isBeyondPreload) || beginning.isOutdated()))
+      this.#given = { end: beginning.give(), known: held.answers.known };
+    return this.#given?.known === held.known;
+  }
+
+  /** Whether it has to show pending writes or a larger window, which a preloaded answer lacks. */
+  get isBeyondPreload(): boolean {
+    return this.held.store.layers.size > 0 || this.#followed.length > 1;
+  }
+
+  /** Whether it has the preloaded rows or later ones. */
+  get hasBeginning(): boolean {
+    return !this.beginning || (!!this.#given && this.#given.known !== this.held.known);
+  }
+
+  #endBeginning(): void {
+    this.#given?.end();
+    this.beginning = this.#given = undefined;
   }
 
   /** Searches the device until the server has answered. A smaller window and its search end when the larger one has something. */
@@ -193,6 +253,7 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
 
   protected deactivate(): void {
     this.held.readers.delete(this);
+    this.#endBeginning();
     this.room.shownOffsets.raise(this.#lane, this.seenOffset);
     for (const it of this.#followed.splice(0)) {
       endSearch(it);
@@ -205,11 +266,11 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     if (this.#status.getSnapshot().state === 'left') this.held.end();
   }
 
-  /** Whether other answers have all rows up to an index key. While the server can answer, that is not worth finding out. */
-  protected isCovered(last?: string): boolean {
+  /** Whether other answers have all rows up to an index key (`coversAtOnce`). While the server can answer, that is not worth finding out. */
+  protected isCovered(since: number, last?: string): boolean {
     return (
       this.room.status().connection === 'offline' &&
-      covers(this.held.known.values(), this.selection, last)
+      coversAtOnce(this.held.known.values(), this.selection, since, last)
     );
   }
 

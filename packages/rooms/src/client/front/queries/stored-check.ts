@@ -9,7 +9,7 @@ import type { CopiedRecord } from '../../storage/format.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Wanted } from '../wants.ts';
-import { Pass } from './search.ts';
+import { Pass, type Version } from './search.ts';
 
 /** For more rows, a pass over their table is faster. */
 const KEYS_MAX = 10_000;
@@ -17,6 +17,8 @@ const KEYS_MAX = 10_000;
 export interface Verdict {
   /** The answer's rows that have changed or gone since. */
   readonly outdated: readonly CopiedRecord[];
+  /** By key, the latest versions that the device has. */
+  readonly later: ReadonlyMap<string, Version>;
   /** Whether the device lacks the later version of one of them. */
   readonly lacksRow: boolean;
   /** Whether other stored answers may have further rows for it. */
@@ -48,7 +50,7 @@ export function checkStored(
         wanted.release();
         const outdated = rows.filter((row) => pass.outdates(found, row, after));
         const lacksRow = outdated.some(({ key }) => !found.rows.has(key!));
-        onVerdict({ outdated, lacksRow, hasLater });
+        onVerdict({ outdated, later: found.rows, lacksRow, hasLater });
       }
     },
   });
