@@ -104,14 +104,6 @@ export class History {
     return undefined;
   }
 
-  /** Whether a row has had several versions from a moment on. */
-  hasChanged(key: string, since: number): boolean {
-    const versions = this.states
-      .slice(since, this.now + 1)
-      .flatMap((it) => it.get(key)?.version ?? []);
-    return new Set(versions).size > 1;
-  }
-
   /** For a report. */
   describe(key: string): string {
     const texts = this.states.map((state) => JSON.stringify(state.get(key)) ?? 'none');

@@ -43,7 +43,8 @@ export interface Viewer {
   readonly question: Question;
   /** Of its own renders. */
   floors: Floors;
-  wasPreloaded?: boolean;
+  /** The rows with which it has begun. They stay when the device's own list takes over. */
+  preloaded?: ReadonlyMap<string, Job>;
   /** The rows of its last render. */
   shown: readonly Row[];
   /** Whether the device owes it what other answers have proven. An evicted answer takes its proofs along. */
@@ -58,8 +59,6 @@ export interface ListRender {
   readonly isComplete: boolean;
   readonly limit: number;
   readonly isPreloaded: boolean;
-  /** Whether the server has answered this query. Otherwise the device has put it together from other answers. */
-  readonly isAnswered: boolean;
   /** Whether an incomplete list may lose a row that has not changed. */
   readonly mayShrink: boolean;
 }
@@ -69,15 +68,13 @@ export function judgeList(
   history: History,
   known: Knowledge,
   viewer: Viewer,
-  { rows, pending, isComplete, limit, isPreloaded, isAnswered, mayShrink }: ListRender,
+  { rows, pending, isComplete, limit, isPreloaded, mayShrink }: ListRender,
 ): string | undefined {
   const { question, needsProofs, inTab } = viewer;
   const before = new Map(viewer.shown);
   const shown = new Map(rows);
-  // Preloaded rows give way to an older stored answer that has pending writes to show.
-  if (viewer.wasPreloaded && !isPreloaded && pending.size > 0) viewer.floors = new Floors();
-  viewer.wasPreloaded = isPreloaded;
   const { floors } = viewer;
+  if (isPreloaded) viewer.preloaded = shown;
   // Pending writes can leave room for rows from behind the window, which the list does not hold.
   viewer.shown =
     isPreloaded || (pending.size > 0 && !isComplete)
@@ -91,6 +88,12 @@ export function judgeList(
   const edge = rows[limit - 1];
   const isInWindow = (key: string, job: Job | undefined): boolean =>
     matches(question, key, job) && (!edge || compare(question, [key, job!], edge) <= 0);
+  const since = Math.max(
+    0,
+    ...rows.flatMap(([key, { version }]) =>
+      pending.has(key) ? [] : (history.find(key, 0, (it) => it?.version === version) ?? []),
+    ),
+  );
   for (const key of KEYS) {
     const job = shown.get(key);
     if (pending.has(key)) {
@@ -106,7 +109,12 @@ export function judgeList(
     const left = !job && isInWindow(key, before.get(key)) ? before.get(key) : undefined;
     if (!job && !isComplete && (!left || mayShrink || pending.size > 0)) continue;
     const shared = Math.max(needsProofs ? known.proven.of(key) : 0, job ? known.seen.of(key) : 0);
-    const floor = Math.max(floors.of(key), shared, job && isPreloaded ? inTab.of(key) : 0);
+    const isKept = !isPreloaded && !!job && viewer.preloaded?.get(key)?.version === job.version;
+    const floor = Math.max(
+      floors.of(key),
+      isKept ? 0 : shared,
+      job && isPreloaded ? inTab.of(key) : 0,
+    );
     const moment = history.find(key, floor, (it) =>
       job
         ? it?.version === job.version
@@ -114,10 +122,14 @@ export function judgeList(
           ? !isInWindow(key, it)
           : it?.version !== left!.version,
     );
-    // A row can move from a part of the range that the device has heard of later into one that it has heard of earlier.
-    const mayHaveMoved =
-      !job && isComplete && !isAnswered && history.hasChanged(key, known.seen.of(key));
-    if (moment === undefined && mayHaveMoved) continue;
+    // A stored answer can be complete as of a time before a row has entered it, although another list has seen that row change since.
+    const isOfEarlierTime =
+      moment === undefined &&
+      !job &&
+      isComplete &&
+      history.find(key, Math.max(since, floors.of(key)), (it) => !isInWindow(key, it)) !==
+        undefined;
+    if (isOfEarlierTime) continue;
     if (moment === undefined) {
       const what = job
         ? `goes back to version ${job.version}`
@@ -127,7 +139,9 @@ export function judgeList(
       return `${key} ${what}. Its floor is ${floor}, and its history ${history.describe(key)}`;
     }
     floors.raise(key, moment);
-    known.proven.raise(key, moment);
+    // A window that can fill moves on, and takes its proofs along.
+    if (job || left || question.limit! >= KEYS.length || limit === Infinity)
+      known.proven.raise(key, moment);
     for (const it of (job ?? left) && !isPreloaded ? [known.seen, inTab] : [])
       it.raise(key, moment);
   }

@@ -51,7 +51,6 @@ export async function writeOnServer(step: Step, count = 1 + step.random.below(4)
     const value = random.happens(0.25) ? null : jobOf(step);
     const author = random.pick(['bob', 'eve']);
     written.push([key, value]);
-    site.writtenAtMs = site.world.scheduler.nowMs;
     await site.world.result(site.room.publish(site.jobs, { key, value, author }));
   }
   return JSON.stringify(written).replaceAll('"', '');
@@ -72,7 +71,6 @@ async function writeOnDevice(step: Step): Promise<Change> {
   ]);
   site.changes.push(change);
   site.ownVersions.add(job.version);
-  site.writtenAtMs = world.scheduler.nowMs;
   site.lines.push(`  ${JSON.stringify(change)}`);
   await world.result<unknown>(
     change.type === 'move'

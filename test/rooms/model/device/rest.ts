@@ -12,6 +12,8 @@ import type { Open } from './tab.ts';
 const QUIET_MS = 1500;
 /** By then a device has tried a storage again that was full. */
 const RETRY_MS = 40_000;
+/** A server tells a page at most this often that it should check its stored answers. */
+const NOTICE_MS = 5000;
 /** A copy costs so much of the budget besides its rows. */
 const COPY_BYTES = 8192;
 
@@ -80,8 +82,10 @@ export async function rest(site: Site): Promise<void> {
   const { device, history, tabs, saved, copyBytes } = site;
   await waitForQuiet(site);
   const isHidden = ([, { group }]: Row): boolean => group === history.hiddenGroup;
-  if (site.mayEvict && device.isOnline && (await storedRows(site)).some(isHidden))
-    await site.world.wait(RETRY_MS);
+  if (device.isOnline && (await storedRows(site)).some(isHidden)) {
+    await site.world.wait(site.mayEvict ? RETRY_MS : NOTICE_MS);
+    await waitForQuiet(site);
+  }
   await site.judge();
   const stores = tabs.flatMap((tab) => tab.stores);
   const stored = await storedRows(site);

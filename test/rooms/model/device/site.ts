@@ -39,8 +39,6 @@ export class Site {
   mayBeAhead = false;
   wasRestored = false;
   readonly ownVersions = new Set<number>();
-  /** When the server or the device last began a write. */
-  writtenAtMs = 0;
   /** Set while the stores are compared with the present state. */
   isAtRest = false;
   /** The operations and the renders, for the report of a failure. */
@@ -76,10 +74,6 @@ export class Site {
 
   get room(): ServerRoom {
     return this.server.room(ROOM);
-  }
-
-  get hasJustChanged(): boolean {
-    return this.device.isOnline && this.world.scheduler.nowMs - this.writtenAtMs < 1500;
   }
 
   nextVersion(): number {

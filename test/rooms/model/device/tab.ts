@@ -56,7 +56,6 @@ interface Site {
   readonly mayEvict: boolean;
   readonly mayBeAhead: boolean;
   readonly wasRestored: boolean;
-  readonly hasJustChanged: boolean;
   readonly isAtRest: boolean;
   rendered(store: string, shown: object, judge: () => string | undefined): void;
 }
@@ -170,15 +169,13 @@ export class Tab {
   ): Open {
     const site = this.#site;
     const { question, kind } = partial;
-    let { session } = site.device;
-    let wasAnswered = false;
     const isOpenedAhead = site.mayBeAhead;
     const isPlain = kind === 'rows' && site.layout === 'topic';
     const viewer = {
       question,
       floors: new Floors(),
       shown: [],
-      needsProofs: !site.mayEvict && !isPlain,
+      needsProofs: !site.mayEvict,
       inTab: isPlain ? new Floors() : this.#seen,
     };
     const render = (): void => {
@@ -186,26 +183,18 @@ export class Tab {
       const isFirst = isPreloaded();
       const pending = new Set(isFirst ? [] : KEYS.filter((key) => store.isPending(key)));
       const limit = isFirst ? question.limit! : partial.limit;
-      // Until a list has its own answer, it may show a row of another window, which a write can push out of that.
-      const isBorrowing = completeAtMs === undefined && site.hasJustChanged;
       // The server takes back whole lists under a view, and after a restore.
-      const mayShrink = isBorrowing || site.hasView || site.wasRestored || site.mayEvict;
+      const mayShrink = site.hasView || site.wasRestored || site.mayEvict;
       const seen: ListRender = {
         rows: rows!,
         pending,
         isComplete,
         limit,
         isPreloaded: isFirst,
-        isAnswered: wasAnswered,
         mayShrink,
       };
-      // A new leading tab that finds no stored copy cannot tell a lost one from one that was taken back, and empties the list.
-      const isLost =
-        !isFirst && completeAtMs === undefined && wasAnswered && session !== site.device.session;
-      if (!wasAnswered || isLost) session = site.device.session;
-      wasAnswered = completeAtMs !== undefined;
       // The rows of other stores go with those if the storage lacks them.
-      const isAhead = site.mayBeAhead && (isOpenedAhead || !wasAnswered);
+      const isAhead = site.mayBeAhead && (isOpenedAhead || completeAtMs === undefined);
       const known = isFirst
         ? new Knowledge()
         : site.mayBeAhead
@@ -214,7 +203,9 @@ export class Tab {
       const name = `${this.#name} ${isFirst ? 'preloaded ' : ''}${kind} ${JSON.stringify(question)}`;
       const versions = rows!.map(([key, { version }]) => `${key}:${version}`).join();
       site.rendered(name, { versions, isComplete, limit, pending: [...pending].join() }, () => {
-        if (isLost || isAhead) Object.assign(viewer, { floors: new Floors(), shown: [] });
+        if (isAhead) Object.assign(viewer, { floors: new Floors(), shown: [] });
+        // Nothing tells a page that preloaded rows are from before a restore.
+        viewer.inTab = isPlain || (isFirst && site.wasRestored) ? new Floors() : this.#seen;
         return judgeList(site.history, known, viewer, seen);
       });
     };
