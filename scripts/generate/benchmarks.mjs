@@ -222,7 +222,6 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
     in the background. It lasts from when the page knows that it is offline until its last transaction has ended.
   - The *query that is not stored* finds its 50 rows among all stored ones. A round gives the median of three, each after a reload.
   - A *stall* is the time between two calls of a timer that is due every 4 ms. So it is the page's longest task, and up to 4 ms more.
-    Other programs also ran on the machine, which lengthens all these times.
 - **Cursors** (\`--only rooms-cursors\`). Each of 1,000 members of one room changes its presence once a second, and a
   message is stored there every 310 ms. All members receive everything, but only 20 decode it and measure the latencies.
   These must get every message, and the last position of every cursor. The CPU time and the bytes include what the server
