@@ -45,7 +45,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
   #closing: Promise<void> | undefined;
 
   constructor(options: FrontOptions) {
-    const { clock, storage } = options;
+    const { clock } = options;
     const report = (error: unknown): void => notify([options.onError], () => {}, error);
     const wants = new Wants();
     const mirror = new OutboxMirror({
@@ -75,7 +75,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
       outdated,
     });
     this.#context = {
-      ...{ clock, storage, wants, mirror, publisher, refusals, report },
+      ...{ clock, wants, mirror, publisher, refusals, report },
       shownOffsets: new ShownOffsets(),
       status: () => this.#status,
       user: () => this.#status.user,

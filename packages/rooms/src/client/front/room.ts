@@ -20,13 +20,11 @@ import { TimelineStore, checkCount } from './timeline.ts';
 import { UnreadStore } from './unread.ts';
 import type { Wanted } from './wants.ts';
 import { splitName } from '../../queries/tables.ts';
-import type { RoomStorage } from '../storage/storage.ts';
 
 /** What the rooms of a front share. */
 export interface FrontContext extends Omit<RoomContext, 'name' | 'begin' | 'ended'> {
   readonly publisher: Publisher;
   readonly refusals: Refusals;
-  readonly storage: RoomStorage;
   isClosed(): boolean;
   /** Returns the same description for the same name. */
   topicOf(topic: api.Readable<unknown> | api.Writable<never>): AnyTopic;
