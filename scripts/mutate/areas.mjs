@@ -39,6 +39,7 @@ export const AREAS = {
     'server/connections/page-login.ts',
     'server/log/control-channel.ts',
     'server/readers/queries/hidden-notice.ts',
+    'server/readers/queries/persistence.ts',
     'server/rechecks/',
   ],
   rights: [

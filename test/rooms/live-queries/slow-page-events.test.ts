@@ -1,18 +1,20 @@
-/** Tests a page that is slower than the writes, while rechecks, erasures and changes of parents keep coming. */
+/**
+ * Tests the exact snapshots for a page that is slower than the writes, while rechecks, erasures and changes of parents keep
+ * coming. The answers here never persist, as for a page of an earlier release. starved-answers.test.ts has those that do.
+ */
 import { childOf, defineApp, mutation, query, table, topic } from '@odradek/rooms/strict';
 import { ClientPage, startBoard } from '@odradek/simulator/testing/rooms';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { RecordReader } from '../../../packages/rooms/src/server/log/record-reader.ts';
 import { CopyAudit } from '../../../packages/rooms/src/server/readers/queries/copy-audit.ts';
+import { Persistence } from '../../../packages/rooms/src/server/readers/queries/persistence.ts';
 import { QuerySender } from '../../../packages/rooms/src/server/readers/queries/query-sender.ts';
-import type { StreamEnd } from '../../../packages/simulator/src/network/connection.ts';
+import { numbered, throttle } from './slow-link.ts';
 
 const ROOM = 'project/1';
 const TICKS = 22;
 /** With this rate, one step of an answer has 10 rows. */
 const SCANNED_ROWS_PER_SECOND = 40;
-const numbered = (prefix: string, length: number): string[] =>
-  Array.from({ length }, (_, n) => `${prefix}${n}`);
 /** Each tick writes these comments again, in one mutation. No event concerns them. */
 const BUSY = numbered('busy', 36);
 /** Each tick hides or erases one of these. Each has an author and an issue of the same name. */
@@ -37,23 +39,6 @@ const write = mutation('write', {
       await tx.table(comments).set(key, { issue: 'busy', tick: tick as number });
   },
 });
-
-/** The server's end of the connection is full after each message with several rows, until the result is called. */
-function throttle(page: ClientPage): () => void {
-  const fullBytes = 2 ** 20;
-  let drain = (): void => {};
-  page.onConnection = (connection) => {
-    const { peer } = connection as StreamEnd;
-    const send = peer.send.bind(peer);
-    peer.send = (chunks) => {
-      if (chunks[0]!.length > 300 && peer.bufferedBytes < fullBytes)
-        peer.bufferedBytes += fullBytes;
-      return send(chunks);
-    };
-    drain = () => peer.credit(peer.bufferedBytes < fullBytes ? 0 : fullBytes);
-  };
-  return () => drain();
-}
 
 async function start(isViewed: boolean) {
   /** The keys that the view hides. A recheck has to follow. */
@@ -133,7 +118,8 @@ it.each<['table' | 'window', Event[], isViewed: boolean]>([
   ) {
     return read.call(this, offsets.slice(0, 10));
   });
-  onTestFinished(() => [spy, audit, reader].forEach((it) => it.mockRestore()));
+  const persistence = vi.spyOn(Persistence.prototype, 'survives').mockReturnValue(false);
+  onTestFinished(() => [spy, audit, reader, persistence].forEach((it) => it.mockRestore()));
   const pause = async (): Promise<void> => {
     goOn();
     await world.wait(6000);

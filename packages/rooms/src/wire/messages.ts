@@ -302,13 +302,16 @@ export type FromServer =
    * row, in ascending order, `digests` has its offset and then the digest of that row alone.
    */
   | { type: 'list'; id: number; from: number }
+  /** Follows a `list`. The page removes its rows at these offsets at once, with and without its partial records. */
+  | { type: 'hide'; id: number; offsets: readonly number[] }
   /**
    * The page has caught up. Comes again after each `reset`, and may come again when a page with rows was behind.
    * Events: `hasOlder` is set if the server has begun with the
    * `last` records, and tells whether there are more. Rows: `digest` is that of all rows (`toggleRow`). If the page's
    * differs, it follows again: with `differs` and its partial records if the server `compares`, and otherwise without its
    * copy. With `isCompared`, records in front of its position count, too, and the last record is its new position.
-   * `deletedAt` is the offset of the room's last deletion, if there was one.
+   * `deletedAt` is the offset of the room's last deletion, if there was one. With `hasGaps`, rows may be missing, and `behind`
+   * follows. With `isUnchecked`, the server does not know exactly which rows the page has, so `digest` does not count.
    */
   | {
       type: 'live';
@@ -317,6 +320,8 @@ export type FromServer =
       digest?: number;
       compares?: boolean;
       isCompared?: boolean;
+      hasGaps?: boolean;
+      isUnchecked?: boolean;
       deletedAt?: number;
       ownSequence?: number;
     }

@@ -52,6 +52,8 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   /** Of the writes that reach it. The copy of a query has the name of a virtual topic. */
   readonly #lane: Omit<CopyName, 'kind'>;
   #completeAtMs: number | undefined;
+  /** Whether the server has left out rows. The copy is then stored as one that has never been complete. */
+  #hasGaps = false;
   /** The `completeAtMs` of what each view shows. */
   readonly #shownAtMs = new WeakMap<Interest<K>, number | undefined>();
   #following: OpenRequest | undefined;
@@ -157,7 +159,8 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
 
   protected save(): void {
     const { position, ownSequence, digest, context } = this;
-    const [completeAtMs, usedAtMs] = [this.#completeAtMs, context.clock.wallTimeMs()];
+    const completeAtMs = this.#hasGaps ? undefined : this.#completeAtMs;
+    const usedAtMs = context.clock.wallTimeMs();
     // V8 is slow to add fields behind a spread, and this runs for each record.
     if (this.phase !== 'reading' && (this.isKnown || this.stored.draft))
       context.cache.save({
@@ -169,6 +172,19 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
         live: this.#live,
         ...this.name,
       });
+  }
+
+  /** It lasts until the next commit. */
+  protected noteGaps(): void {
+    this.#hasGaps = true;
+    this.stored.mixed = { ownSequence: 0, ...this.stored.mixed, lacksRow: true };
+  }
+
+  /** Other stored copies may hold the same rows, and a search must not bring them back. */
+  protected takeBack(rows: readonly CopiedRecord[]): void {
+    const versions = rows.map(({ key, offset }) => [key!, offset] as const);
+    this.context.outbox.onTakenBack(this.#lane);
+    this.context.cache.outdate(this.#lane.room, this.#lane.topic, versions);
   }
 
   protected tell(records: readonly CopiedRecord[] = []): void {
@@ -284,7 +300,9 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       this.phase = 'live';
       this.context.cache.doubted.delete(this.key);
       if (this.name.kind === 'rows') this.#live = { connection: this.stored.stamp.connection };
-      this.context.cache.verified.add(this.key);
+      if (answer.hasGaps) this.noteGaps();
+      if (answer.isUnchecked) this.context.cache.verified.delete(this.key);
+      else this.context.cache.verified.add(this.key);
       this.#completeAtMs = clock.wallTimeMs();
       this.failure = undefined;
       this.failures = 0;
@@ -314,6 +332,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     if (this.name.kind !== 'rows') return records;
     this.stored.stamp = this.context.cache.stampAt(this.position?.offset ?? -1, this.ownSequence);
     this.stored.mixed = undefined;
+    this.#hasGaps = false;
     this.context.cache.committed(this.key, this.name, records);
     if (this.phase !== 'live') return records;
     const { verified, spare } = this.context.cache;
@@ -340,11 +359,8 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       this.context.outbox.strip((write) => write.room === room && write.topic === topic);
     if (cause !== 'behind') this.context.cache.renewStamps();
     if (this.name.kind === 'rows' && cause !== 'behind') this.context.cache.doubt(room, topic);
-    // Other stored copies may hold the same rows, and a search must not bring them back.
-    if (this.name.kind === 'rows' && (hides || cause === 'deleted')) {
-      const rows = this.stored.records.scan().map(({ key, offset }) => [key!, offset] as const);
-      this.context.cache.outdate(room, topic, rows);
-    }
+    if (this.name.kind === 'rows' && (hides || cause === 'deleted'))
+      this.takeBack(this.stored.records.scan());
     this.deletedAt = cause === 'deleted' ? (this.position?.offset ?? -1) + 1 : -1;
     if (!compares) this.discard();
     if (cause === 'deleted') this.context.onGone(room);

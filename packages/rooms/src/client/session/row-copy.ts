@@ -21,6 +21,14 @@ const toggled = (digest: number, row: CopiedRecord | undefined): number =>
 
 const byOffset = (one: CopiedRecord, other: CopiedRecord): number => one.offset - other.offset;
 
+/** With the row's own time, a view would take the removal for the row. */
+const removalOf = (row: CopiedRecord): CopiedRecord => ({
+  ...row,
+  value: null,
+  headers: [],
+  timestampMs: Infinity,
+});
+
 /** All rows of a room. Records go into a draft, which outlives its connection, and then takes the rows' place. */
 export class RowCopy extends Copy<'rows'> {
   #refetches = 0;
@@ -66,13 +74,7 @@ export class RowCopy extends Copy<'rows'> {
     this.ownSequence = Math.max(this.ownSequence, load.ownSequence);
     this.deletedAt = Math.max(this.deletedAt, load.deletedAt);
     [stored.records, stored.draft] = [records, undefined];
-    // With the row's own time, a view would take a deletion for the row.
-    return changes
-      .map(
-        ([, row, earlier]) =>
-          row ?? { ...earlier!, value: null, headers: [], timestampMs: Infinity },
-      )
-      .sort(byOffset);
+    return changes.map(([, row, earlier]) => row ?? removalOf(earlier!)).sort(byOffset);
   }
 
   protected load(): Load | undefined {
@@ -87,7 +89,8 @@ export class RowCopy extends Copy<'rows'> {
     if (answer.type === 'records') return this.#resolve(answer, body);
     if ('bounds' in answer) return this.#compare(answer);
     if (answer.type === 'list') return this.#list(answer);
-    if (answer.type !== 'live') return super.receive(answer, body);
+    if (answer.type === 'hide') return this.#hide(answer);
+    if (answer.type !== 'live' || answer.isUnchecked) return super.receive(answer, body);
     if (answer.digest === undefined) {
       this.discard();
       const reason = `${this.name.topic} has events, not rows: use \`timeline\``;
@@ -103,8 +106,8 @@ export class RowCopy extends Copy<'rows'> {
     super.receive(answer, body);
   }
 
-  protected caughtUp({ digest }: MessageOf<FromServer, 'live'>): void {
-    if (digest === this.digest) return;
+  protected caughtUp({ digest, isUnchecked }: MessageOf<FromServer, 'live'>): void {
+    if (digest === this.digest || isUnchecked) return;
     const reason = `the rows of ${this.name.topic} differ from the server's, also after fetching them again`;
     this.failure = { errorName: 'CopyDiffers', reason };
   }
@@ -158,6 +161,21 @@ export class RowCopy extends Copy<'rows'> {
     // While a copy is replaced, views still show the rows that it has dropped.
     const isListed = this.phase !== 'replacing';
     this.context.server.send({ type: 'digests', id, digests, isListed });
+  }
+
+  #hide({ offsets }: MessageOf<FromServer, 'hide'>): void {
+    const hidden = new Set(offsets);
+    const removeFrom = (records: Records | undefined): CopiedRecord[] => {
+      const rows = records?.scan().filter(({ offset }) => hidden.has(offset)) ?? [];
+      for (const { key } of rows) records!.set(key!, undefined);
+      return rows;
+    };
+    const shown = removeFrom(this.stored.records);
+    this.digest = shown.reduce(toggled, this.digest ?? EMPTY_DIGEST);
+    this.takeBack([...shown, ...removeFrom(this.stored.draft?.records)]);
+    this.noteGaps();
+    this.save();
+    this.tell(shown.map(removalOf).sort(byOffset));
   }
 
   #compare({ type, id, bounds }: MessageOf<FromServer, 'compare' | 'drop'>): void {

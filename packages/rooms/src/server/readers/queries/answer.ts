@@ -15,9 +15,8 @@ import type { Viewer } from '../../log/index-cursor.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import type { ComparedRows } from '../copy-comparison.ts';
 import type { QueryWishes, SavedAnswer } from '../saved-request.ts';
-import type { Lineage } from './lineage.ts';
 import type { LoopHistory } from './loop-history.ts';
-import type { PastRows, ReadLog } from './past-rows.ts';
+import type { PastRows, PastRowsTools, ReadLog } from './past-rows.ts';
 import type { Lending } from './shared-rows.ts';
 import type { ShownKeys } from './shown-keys.ts';
 
@@ -63,6 +62,8 @@ export interface PastState {
   readonly summary?: Summary | undefined;
   readonly ownSequence: number | undefined;
   readonly deletedAt: number;
+  /** Whether it leaves out rows that the user may see. */
+  readonly hasGaps: boolean;
 }
 
 /** What the page has when an answer begins. Without any of these it has nothing. */
@@ -79,9 +80,7 @@ export interface Beginning {
 /** Reads about `count` rows at most, and returns how many it has. */
 export type Scan = (store: RoomStore, count: number) => number;
 
-export interface SnapshotTools {
-  /** Undefined unless the rows have parents. */
-  readonly lineage: Lineage | undefined;
+export interface SnapshotTools extends PastRowsTools {
   readonly read: ReadLog;
   /** The sequence number of the page's last write that the store has, if the page needs it. */
   ownSequenceIn(store: RoomStore): number | undefined;
@@ -100,6 +99,8 @@ export interface Tools {
   compare(rows: ComparedRows): Promise<void>;
   /** Set if the page holds back its records until they are a state that the room has had. A loop does not. */
   readonly snapshots?: SnapshotTools | undefined;
+  /** Takes the place of a snapshot for a loop that does not gain on the writes. */
+  onLap?(): void;
 }
 
 export interface Answer {
@@ -117,6 +118,10 @@ export interface Answer {
   open(view: View): void;
   /** Nothing more is sent by the present view. */
   doubt(): void;
+  /** The view may say other things from now on, but the work goes on. `doubt` follows later (persistence.ts). */
+  onViewChange?(): void;
+  /** The page has been told to remove its rows at these offsets. `open` follows before the answer is complete. */
+  forget?(offsets: readonly number[]): void;
   /** Gets at least the changes in its ranges, also after `doubt`. */
   apply(change: RowChange): void;
   /** Whether only a hidden value puts this row into its ranges. The user must not learn that it has changed. */

@@ -5,6 +5,9 @@
  * has, and not on what is hidden from it. The page pays for it by the size of its messages, and the audit does not wait
  * for the rate of scans, which the slow answer uses up.
  *
+ * The first hidden row normally ends the audit, and the page drops its copy. If the answer persists (persistence.ts), the page
+ * is told to remove just the hidden rows, because it might never get a whole copy again.
+ *
  * A page can list anything. So a record that does not exist has the same effect as a hidden one.
  */
 import type { Selection } from '../../../queries/selection.ts';
@@ -28,6 +31,10 @@ export type AuditResult = 'intact' | 'lost' | 'unknown';
 export interface Audited {
   /** Waits while `authenticate` is asked. */
   presentView(): Promise<View>;
+  /** Whether the page keeps its copy without the hidden rows. */
+  readonly keepsRest?: boolean;
+  /** The page has been told to remove the rows at these offsets. */
+  onHidden?(offsets: readonly number[]): void;
   onAudited(result: AuditResult): void;
 }
 
@@ -37,6 +44,8 @@ interface HeldRow {
   /** Of this row alone. */
   readonly digest: number;
 }
+
+type OnHidden = (row: HeldRow) => boolean;
 
 interface Run {
   /** Set by a recheck, after which the rows that have passed must be checked again. */
@@ -137,7 +146,13 @@ export class CopyAudit {
     for (let from = 0; ;) {
       const rows = await this.#list(run, from);
       if (rows === undefined) return 'unknown';
-      if (!(await this.#areShown(run, rows))) return 'lost';
+      const hidden: number[] = [];
+      const goesOn = ({ offset }: HeldRow): boolean => {
+        hidden.push(offset);
+        return this.#audited.keepsRest ?? false;
+      };
+      if (!(await this.#judge(run, rows, goesOn))) return 'lost';
+      if (hidden.length > 0) await this.#hide(run, hidden);
       if (rows.length < LISTED_ROWS_MAX) return 'intact';
       from = rows.at(-1)!.offset + 1;
     }
@@ -172,7 +187,19 @@ export class CopyAudit {
     return isAscending ? rows : undefined;
   }
 
-  async #areShown(run: Run, rows: readonly HeldRow[]): Promise<boolean> {
+  async #hide(run: Run, offsets: readonly number[]): Promise<void> {
+    const { id, membership } = this.#parts;
+    const { output } = membership.page;
+    this.#check(run);
+    output.send({ type: 'hide', id, offsets });
+    this.#audited.onHidden?.(offsets);
+    this.#hiddenNotice.onLoss(this.#tableId);
+    // Otherwise a page that lists rows and reads nothing could fill the server's memory.
+    await this.#until(run, () => !output.isBlocked);
+  }
+
+  /** Calls `goesOn` for each hidden row, and resolves with false as soon as that returns false. */
+  async #judge(run: Run, rows: readonly HeldRow[], goesOn: OnHidden): Promise<boolean> {
     const replaced: HeldRow[] = [];
     let at = 0;
     const step = (store: RoomStore, view: View): boolean => {
@@ -181,32 +208,34 @@ export class CopyAudit {
         const held = rows[at]!;
         const row = this.#currentRow(store, held.offset);
         if (row === undefined) replaced.push(held);
-        else if (!this.#isShown(held, row, view)) return false;
+        else if (!this.#isShown(held, row, view) && !goesOn(held)) return false;
         bytes += row?.sizeBytes ?? 0;
       }
       return true;
     };
     while (at < rows.length) if (!(await this.#inStep(run, step))) return false;
-    return this.#wereShown(run, replaced);
+    return this.#judgeReplaced(run, replaced, goesOn);
   }
 
   /** A row that has changed or was deleted is judged by the version that the page has, as long as the log keeps that. */
-  async #wereShown(run: Run, replaced: readonly HeldRow[]): Promise<boolean> {
+  async #judgeReplaced(run: Run, replaced: readonly HeldRow[], goesOn: OnHidden): Promise<boolean> {
     const { membership, partition } = this.#parts;
     const { page, room } = membership;
     // The page may come from a server that was ahead of this one.
     if ((replaced.at(-1)?.offset ?? -1) >= partition.nextOffset) await partition.sync();
     const isInLog = ({ offset }: HeldRow): boolean =>
       offset >= partition.logStart && offset < partition.nextOffset;
-    if (!replaced.every(isInLog)) return false;
-    for (let rest = replaced; rest.length > 0;) {
+    if (!replaced.every((held) => isInLog(held) || goesOn(held))) return false;
+    for (let rest = replaced.filter(isInLog); rest.length > 0;) {
       const offsets = [...new Set(rest.slice(0, ROWS_PER_STEP).map(({ offset }) => offset))];
       const read = await page.account.readsOf(false).run(page, () => partition.read(room, offsets));
       const last = offsets[Math.max(read.count, 1) - 1]!;
       const versions = new Map(read.records.map((record) => [record.offset, record]));
       const judged = rest.filter(({ offset }) => offset <= last);
       const areShown = await this.#inStep(run, (_, view) =>
-        judged.every((held) => this.#isShown(held, versions.get(held.offset), view)),
+        judged.every(
+          (held) => this.#isShown(held, versions.get(held.offset), view) || goesOn(held),
+        ),
       );
       if (!areShown) return false;
       rest = rest.slice(judged.length);

@@ -42,7 +42,8 @@ export class CountAnswer implements Answer {
   }
 
   get summary(): Summary {
-    return { count: this.#count };
+    // A view that changes during a pass can take away a row that it has not counted.
+    return { count: Math.max(0, this.#count) };
   }
 
   open(view: View): void {

@@ -1,7 +1,5 @@
 /** One `follow` of a query. It gives the answer its turns, its view, its changes and its memory. */
-import { ancestryOf, type Ancestry } from '../../../app/ancestry.ts';
 import type { User } from '../../../app/rules.ts';
-import { tableOf } from '../../../app/tables.ts';
 import type { JoinedRoom } from '../../../operator/user-report.ts';
 import type { Selection } from '../../../queries/selection.ts';
 import { joinName } from '../../../queries/tables.ts';
@@ -28,13 +26,15 @@ import {
 import type { AncestorNews, ChildQuery } from './child-queries.ts';
 import { NO_ANSWER, actorViewOf, createAnswer, viewFor } from './create-answer.ts';
 import type { HiddenNotice } from './hidden-notice.ts';
-import type { Interval, IntervalTree } from './interval-tree.ts';
 import { Lineage } from './lineage.ts';
+import { positionOf } from './made-records.ts';
 import { PageCopy, type CopyOwner } from './page-copy.ts';
 import type { Member, Moment, PageQueries } from './page-queries.ts';
+import { Persistence } from './persistence.ts';
+import { QueryHoldings } from './query-holdings.ts';
 import type { Query } from './query-names.ts';
 import { QuerySender, type ResetCause } from './query-sender.ts';
-import { RoomQueries, type RangeListener } from './room-queries.ts';
+import type { RangeListener, RoomQueries } from './room-queries.ts';
 import { ScanPace, UNPACED, type Pace } from './scan-pace.ts';
 import { stampOf } from './user-stamp.ts';
 
@@ -50,6 +50,8 @@ const BUILD_POLL_MS = 100;
  * - doubting: it waits for the view that follows a recheck. Then 'scanning'.
  * - scanning: the answer works. Then 'idle'.
  * - idle: changes are passed on. One that leaves work leads to 'scanning'.
+ *
+ * A recheck leads from the last two to 'doubting'. If the answer persists (persistence.ts), that waits for the end of its pass.
  */
 type State =
   | { readonly phase: 'starting'; readonly after?: number | undefined; readonly cause?: ResetCause }
@@ -77,18 +79,13 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
   #state: State = { phase: 'asleep' };
   #answer: Answer = NO_ANSWER;
   readonly #copy: PageCopy;
+  readonly #persistence: Persistence;
   /** As in `Member`. */
   missedMoments = 0;
-  /** These two are set with the first answer. A copy of children sets the first one earlier. */
-  #page: PageQueries | undefined;
-  #tree: IntervalTree<RangeListener> | undefined;
-  #intervals: readonly Interval<RangeListener>[] = [];
-  /** Set together with `#page` if its rows have parents. */
-  #leaveChildQueries: (() => void) | undefined;
+  readonly #holdings: QueryHoldings;
   /** The user of the view in `#state`, or of the copy that waits for its answer. */
   #user: User | undefined;
   #comparison: CopyComparison | undefined;
-  #chargedBytes = 0;
 
   constructor(parts: ReadParts, query: Query, start: Start, hiddenNotice: HiddenNotice) {
     super(parts);
@@ -103,8 +100,13 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
     this.#sender = new QuerySender(parts, wishes, query, saved);
     this.#sender.awayMs = start.awayMs;
     this.#hiddenNotice = hiddenNotice;
-    this.#copy = new PageCopy({ parts, query, sender: this.#sender, hiddenNotice }, start, this);
-    this.#charge(query.bytes);
+    const sender = this.#sender;
+    const mayPersist = changes === false ? sender.isComparable : !!lists;
+    const persistence = new Persistence(parts.membership.page.services.clock, mayPersist);
+    this.#persistence = persistence;
+    this.#copy = new PageCopy({ parts, query, sender, hiddenNotice, persistence }, start, this);
+    this.#holdings = new QueryHoldings(parts, query, this);
+    this.#holdings.charge(query.bytes);
     const resume = (store: RoomStore): void => {
       this.#join(store, { saved });
       if (isViewed) return;
@@ -139,7 +141,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
   }
 
   override save(): SavedRequest | undefined {
-    if (!this.isAtRest || !this.#page?.isIdle) return undefined;
+    if (!this.isAtRest || !this.#page?.isIdle || this.#persistence.isOn) return undefined;
     const { told, wishes, stamp } = this.#sender;
     const answer = { ...this.#answer.save(), told, ...(this.#query.isViewed && { stamp }) };
     return { ...this.place, type: 'query', name: this.#query.name, wishes, answer };
@@ -149,10 +151,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
     this.#state = { phase: 'ended' };
     this.#copy.end();
     this.#setAnswer(NO_ANSWER);
-    this.#charge(0);
-    this.#leaveChildQueries?.();
-    this.#page?.remove(this);
-    this.#page = undefined;
+    this.#holdings.release();
     super.end();
   }
 
@@ -165,7 +164,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
 
   /** As in `TableLender`. Without a view the answer does not get its changes, or the page may have other forms of the rows. */
   hasPresentRow(row: LogRecord): boolean {
-    if (!('view' in this.#state) || this.#sender.isSuspect) return false;
+    if (!('view' in this.#state) || this.#sender.isSuspect || this.#persistence.isOn) return false;
     return this.#answer.hasPresentRow?.(row) ?? false;
   }
 
@@ -196,10 +195,20 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
     this.#page?.settle();
     const state = this.#state;
     if (!this.#query.isViewed || state.phase === 'ended') return;
-    this.#answer.doubt();
     this.#copy.doubt();
+    if (this.#persistence.survives() && 'view' in state) {
+      this.#sender.unheededRechecks++;
+      this.#answer.onViewChange?.();
+      return this.#askForAnotherPass(state.view);
+    }
+    this.#answer.doubt();
     if (state.phase === 'asleep') this.#wake();
     else this.#work('view' in state ? { phase: 'doubting' } : state);
+  }
+
+  onHidden(offsets: readonly number[]): void {
+    this.#answer.forget?.(offsets);
+    if ('view' in this.#state) this.#askForAnotherPass(this.#state.view);
   }
 
   onChange(change: RowChange): void {
@@ -227,10 +236,13 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
   onAncestorsChange(news: AncestorNews, mayHideRows: boolean): void {
     this.#answer.pastRows?.onAncestorsChange(news);
     // No single change has told of it, and the page may have these rows in other copies, too.
-    if (mayHideRows && (this.#state.phase === 'doubting' || this.#hasWaitingCopy))
-      this.#hiddenNotice.request();
+    const isInDoubt = this.#state.phase === 'doubting' || this.#persistence.needsAnotherPass;
+    if (mayHideRows && (isInDoubt || this.#hasWaitingCopy)) this.#hiddenNotice.request();
     const isUntouched = this.isAtRest && !this.#answer.hasWork && !this.hasSentRows;
-    if (isUntouched || !this.#copy.exists) return;
+    if (isUntouched) return;
+    // It counts also without a copy, because the next one would be taken back at once.
+    if (mayHideRows) this.#persistence.survives();
+    if (!this.#copy.exists) return;
     if (mayHideRows) this.#copy.expose();
     else this.#copy.doubtEarlierVersions();
     this.#page?.touch(this);
@@ -272,8 +284,10 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
   }
 
   complete(moment: Moment): boolean {
-    this.#copy.onComplete();
     this.missedMoments = 0;
+    if (this.#persistence.needsAnotherPass) return this.#endPassAt(moment);
+    this.#persistence.onComplete();
+    this.#copy.onComplete();
     const hasTold = this.#sender.complete(this.#answer, moment);
     this.#onCaughtUp?.();
     return hasTold;
@@ -293,6 +307,48 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
     return this.#sender.isComparable && this.#sender.wishes.changes !== false;
   }
 
+  #askForAnotherPass(view: View): void {
+    this.#persistence.askForAnotherPass();
+    this.#sender.stop();
+    if (this.#state.phase === 'idle') this.#work({ phase: 'scanning', view });
+  }
+
+  /** The answer has sent all that it has. The page shows that, although it is not exact. */
+  #endPassAt({ ownSequence, deletedAt }: Moment): true {
+    const { digest, summary } = this.#answer;
+    const position = positionOf(this.parts.partition);
+    const state = { position, digest, summary, deletedAt, hasGaps: true };
+    this.#copy.onSnapshot();
+    this.#sender.show({ ...state, ownSequence: ownSequence() }, false);
+    this.#beginNextPass();
+    return true;
+  }
+
+  #beginNextPass(): void {
+    if (!this.#persistence.needsAnotherPass || !('view' in this.#state)) return;
+    this.#answer.doubt();
+    this.#work({ phase: 'doubting' });
+  }
+
+  /** Lets the pass go on with the view that follows the last recheck. */
+  async #heedRechecks(attempt: Attempt): Promise<void> {
+    const { page } = this.parts.membership;
+    const sender = this.#sender;
+    for (let rechecks; (rechecks = sender.unheededRechecks) > 0;) {
+      await this.#judgeCopy(attempt);
+      const user = await page.user();
+      attempt.check();
+      if (rechecks !== sender.unheededRechecks) continue;
+      // The former view has judged the rows that are at hand, so the answer has to let go of them.
+      this.#page!.settle();
+      this.#answer.flush?.();
+      attempt.check();
+      this.#persistence.replaceView(viewFor(page.services, user, sender, this.#query.selection!));
+      this.#user = user;
+      sender.unheededRechecks -= rechecks;
+    }
+  }
+
   /** The time that `authenticate` and the `read` rule take does not count. */
   async #judgeCopy(attempt: Attempt): Promise<void> {
     const { membership } = this.parts;
@@ -300,18 +356,14 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
     const stamp = stampOf(membership.page.services, user);
     await attempt.until(() => membership.state === 'granted');
     attempt.check();
-    this.#copy.judge(stamp, this.#ancestry !== undefined);
+    this.#copy.judge(stamp, this.#holdings.ancestry !== undefined);
     this.#watchParents(attempt, user);
     if (this.#sender.isSuspect) this.#copy.setDeadline();
   }
 
-  /** Undefined unless its rows have parents. */
-  get #ancestry(): Ancestry | undefined {
-    if (!this.#query.isViewed) return undefined;
-    const { membership, partition } = this.parts;
-    const { app } = membership.page.services;
-    const name = joinName(partition.client.topic, this.#query.selection!.table);
-    return ancestryOf(app, app.rulesOf(membership.room)!.view, name);
+  /** Set with the first answer, or earlier for a copy of children. */
+  get #page(): PageQueries | undefined {
+    return this.#holdings.page;
   }
 
   /** Whether the page shows a copy for which there is no answer yet. */
@@ -322,7 +374,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
   /** Lets a copy of children hear of its parents before it has an answer. Returns whether this is such a copy. */
   #watchParents(attempt: Attempt, user: User): boolean {
     attempt.check();
-    if (!this.#hasWaitingCopy || this.#ancestry === undefined) return false;
+    if (!this.#hasWaitingCopy || this.#holdings.ancestry === undefined) return false;
     this.#user = user;
     this.parts.partition.peek((store) => this.#enlist(store));
     attempt.check();
@@ -368,7 +420,9 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
         step: (scan, isFree) => this.#step(attempt, isFree ? UNPACED : pace, scan),
         compare: (rows) => this.#compare(attempt, rows),
         snapshots: this.#snapshotTools(attempt),
+        onLap: () => this.#beginNextPass(),
       });
+      while (this.#sender.unheededRechecks > 0) await this.#heedRechecks(attempt);
       attempt.check();
       this.#state = { phase: 'idle', view };
       if (this.parts.membership.page.output.isBlocked) this.missedMoments++;
@@ -390,10 +444,11 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
     const user = isViewed ? await page.user() : undefined;
     const unviewed = this.actorKind ? actorViewOf(await this.showing!) : SHOW_ALL;
     const plain = user ? viewFor(page.services, user, this.#sender, selection!) : unviewed;
-    const view = this.#copy.sampling(plain);
-    const open = (store: RoomStore): void => {
+    const open = (store: RoomStore): View => {
       this.#page?.settle();
       attempt.check();
+      const view = user ? this.#copy.sampling(this.#persistence.beginPass(plain)) : plain;
+      this.#sender.unheededRechecks = 0;
       if (state.phase === 'starting') {
         const isDeleted = store.rooms.get(room).deletedAt > (after ?? Infinity);
         const beginning = this.#sender.begin(
@@ -408,39 +463,26 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
       this.#user = user;
       if (state.phase === 'waking')
         for (const change of state.changes.splice(0)) this.onChange(change);
+      return view;
     };
-    await attempt.step(() => partition.ask(open));
-    return view;
+    return attempt.step(() => partition.ask(open));
   }
 
-  /** Makes it one of the room's queries. It can be called again. */
   #enlist(store: RoomStore): RoomQueries {
-    const { membership, partition } = this.parts;
-    const all = RoomQueries.of(partition, store, membership.room);
-    this.#page = all.join(membership, this);
-    // The changes that wait are already in the store, which the new answer is going to read.
-    all.settle();
-    const ancestry = this.#ancestry;
-    if (ancestry === undefined) return all;
-    this.#leaveChildQueries ??= all.addChildQuery(membership.page.services, this, ancestry);
-    this.#sender.hasParents = true;
+    const all = this.#holdings.enlist(store);
+    this.#sender.hasParents = this.#holdings.hearsOfParents;
     return all;
   }
 
   #join(store: RoomStore, beginning: Beginning): void {
-    const { membership, partition } = this.parts;
-    const { app } = membership.page.services;
-    const { selection } = this.#query;
-    const all = this.#enlist(store);
-    const table = selection && tableOf(app, partition.client.topic, selection.table)!;
-    this.#tree = table && all.treeOf(table, selection);
-    this.#setAnswer(createAnswer(this.#sender, selection, beginning));
+    this.#holdings.joinIndex(this.#enlist(store));
+    this.#setAnswer(createAnswer(this.#sender, this.#query.selection, beginning));
   }
 
   #setAnswer(answer: Answer): void {
     this.#answer.close?.();
     this.#answer = answer;
-    this.#listen();
+    this.#holdings.listenTo(answer.ranges);
   }
 
   async #step(attempt: Attempt, pace: Pace, scan: Scan): Promise<void> {
@@ -456,6 +498,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
       this.parts.partition.ask((store) => store.step(() => run(store)));
     do {
       attempt.check();
+      if (this.#sender.unheededRechecks > 0) await this.#heedRechecks(attempt);
       const { waitMs } = pace;
       if (this.#sender.fallsBehind(waitMs)) this.#page?.touch(this);
       if (waitMs > 0) await attempt.until(() => false, waitMs);
@@ -468,10 +511,11 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
   #snapshotTools(attempt: Attempt): SnapshotTools | undefined {
     if (this.#sender.wishes.changes === false) return undefined;
     const { membership, partition } = this.parts;
-    const ancestry = this.#ancestry;
+    const { ancestry } = this.#holdings;
     return {
       lineage: ancestry && new Lineage(partition, membership.room, ancestry),
       read: (offsets) => attempt.step(() => partition.read(membership.room, offsets)),
+      survives: () => this.#persistence.survives(),
       ownSequenceIn: (store) => this.#sender.ownSequenceIn(store),
       show: (past) => this.#show(past),
     };
@@ -480,8 +524,9 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
   #show(past: PastState): void {
     this.#copy.onSnapshot();
     this.#page!.beforeLoneMoment();
-    this.#sender.show(past);
+    this.#sender.show(past, !this.#persistence.isOn);
     this.#page!.touch(this);
+    this.#beginNextPass();
   }
 
   async #compare(attempt: Attempt, rows: ComparedRows): Promise<void> {
@@ -500,23 +545,12 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
     const state = this.#state;
     if (state.phase === 'ended') return;
     // The range of a whole table never changes.
-    if (this.kind !== 'table') this.#listen();
+    if (this.kind !== 'table') this.#holdings.listenTo(this.#answer.ranges);
     const bytes = this.#query.bytes + this.#answer.bytes + ('bytes' in state ? state.bytes : 0);
-    const more = bytes - this.#chargedBytes;
-    const problem = more > 0 ? this.parts.membership.page.account.whyFull(more) : undefined;
-    if (problem === undefined) return this.#charge(bytes);
+    const problem = this.#holdings.whyFull(bytes);
+    if (problem === undefined) return this.#holdings.charge(bytes);
     // These may need the memory only because their page is behind.
     const mayPass = this.#sender.isLive || this.kind === 'table';
     this.fail(mayPass ? 'Unavailable' : 'TooManyRequests', problem);
-  }
-
-  #listen(): void {
-    if (this.#tree)
-      this.#intervals = this.#tree.replace(this.#intervals, this.#answer.ranges, this);
-  }
-
-  #charge(bytes: number): void {
-    this.parts.membership.page.account.heldBytes += bytes - this.#chargedBytes;
-    this.#chargedBytes = bytes;
   }
 }

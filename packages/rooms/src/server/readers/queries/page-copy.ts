@@ -9,6 +9,7 @@ import type { ReadParts } from '../room-read.ts';
 import type { SavedAnswer } from '../saved-request.ts';
 import { CopyAudit, type AuditResult, type Audited } from './copy-audit.ts';
 import type { HiddenNotice } from './hidden-notice.ts';
+import type { Persistence } from './persistence.ts';
 import type { Query } from './query-names.ts';
 import { HOLD_MS_MAX, type QuerySender } from './query-sender.ts';
 import { isSuspect } from './user-stamp.ts';
@@ -21,7 +22,7 @@ import { isSuspect } from './user-stamp.ts';
  */
 type Shown = 'nothing' | 'copy' | 'exposed';
 
-export interface CopyOwner extends Pick<Audited, 'presentView'> {
+export interface CopyOwner extends Required<Pick<Audited, 'presentView' | 'onHidden'>> {
   /** Whether the answer has nothing to read. */
   readonly isAtRest: boolean;
   /** The answer has to begin again. A page that does not know views still has its copy, which only a failure takes back. */
@@ -33,6 +34,7 @@ interface CopyParts {
   readonly query: Query;
   readonly sender: QuerySender;
   readonly hiddenNotice: HiddenNotice;
+  readonly persistence: Persistence;
 }
 
 /** How the page has come by its copy. Without both it has none. */
@@ -45,6 +47,7 @@ export class PageCopy implements Audited {
   readonly #parts: ReadParts;
   readonly #sender: QuerySender;
   readonly #hiddenNotice: HiddenNotice;
+  readonly #persistence: Persistence;
   readonly #owner: CopyOwner;
   readonly #isCount: boolean;
   #shown: Shown;
@@ -56,13 +59,14 @@ export class PageCopy implements Audited {
   readonly #audit: CopyAudit | undefined;
 
   constructor(
-    { parts, query, sender, hiddenNotice }: CopyParts,
+    { parts, query, sender, hiddenNotice, persistence }: CopyParts,
     { after, saved }: CopySource,
     owner: CopyOwner,
   ) {
     this.#parts = parts;
     this.#sender = sender;
     this.#hiddenNotice = hiddenNotice;
+    this.#persistence = persistence;
     this.#owner = owner;
     this.#isCount = query.selection?.limit === 0;
     this.#shown = after || saved ? 'copy' : 'nothing';
@@ -74,6 +78,10 @@ export class PageCopy implements Audited {
   /** A loop has no copy. */
   get exists(): boolean {
     return this.#shown !== 'nothing' && this.#sender.wishes.changes !== false;
+  }
+
+  get keepsRest(): boolean {
+    return this.#persistence.isOn;
   }
 
   /** Returns the view that the answer is to use. */
@@ -136,7 +144,13 @@ export class PageCopy implements Audited {
     this.setDeadline();
   }
 
+  onHidden(offsets: readonly number[]): void {
+    this.#owner.onHidden(offsets);
+  }
+
   onAudited(result: AuditResult): void {
+    // A count has no rows to remove. The end of the present pass corrects it.
+    if (this.#isCount && this.#persistence.isOn) return;
     if (result !== 'intact') return this.#takeBack();
     this.#sender.isSuspect = false;
     this.#clearDeadline();
@@ -144,11 +158,15 @@ export class PageCopy implements Audited {
 
   /** The page is about to show a later state of another answer. */
   onOvertaken(): void {
-    if (this.#shown === 'exposed') this.#takeBack();
+    if (this.#shown !== 'exposed') return;
+    if (!this.#persistence.isOn) return this.#takeBack();
+    this.#shown = 'copy';
+    this.doubtEarlierVersions();
   }
 
-  /** A snapshot leaves out the rows that a parent has hidden. */
+  /** A snapshot leaves out the rows that a parent has hidden, unless the answer persists. */
   onSnapshot(): void {
+    if (this.#persistence.isOn) this.onOvertaken();
     this.#shown = 'copy';
   }
 
@@ -174,6 +192,7 @@ export class PageCopy implements Audited {
 
   #takeBack(): void {
     this.#clearDeadline();
+    this.#persistence.survives();
     if (this.#sender.wishes.views) {
       this.#sender.takeBack();
       this.#shown = 'nothing';

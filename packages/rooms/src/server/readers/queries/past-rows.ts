@@ -6,6 +6,7 @@
  * snapshot then goes on without it. A lost row does not come back in the same snapshot, so the work only ever shrinks.
  *
  * A row that the page has is *doubted* if an event may have hidden it. It is then read again, and the present view decides.
+ * An answer that persists (persistence.ts) leaves that to the audit.
  */
 import { digestTimeOf } from '../../../records/digest.ts';
 import type { Position } from '../../../records/room-record.ts';
@@ -22,6 +23,13 @@ const OFFSETS_PER_READ = 500;
 export type ReadLog = (
   offsets: readonly number[],
 ) => Promise<{ readonly records: readonly LogRecord[]; readonly count: number }>;
+
+export interface PastRowsTools {
+  /** Undefined unless the rows have parents. */
+  readonly lineage: Lineage | undefined;
+  /** As in `Persistence`. */
+  readonly survives: () => boolean;
+}
 
 export interface PastRow extends Position {
   readonly key: string;
@@ -46,7 +54,9 @@ export const bytesOfKey = (key: string): number => COSTS.windowRow + 2 * key.len
 export class PastRows {
   /** Set if the snapshot can no longer be completed, as when compaction has removed one of its records. */
   isBroken = false;
+  hasLostRows = false;
   readonly #lineage: Lineage | undefined;
+  readonly #survives: PastRowsTools['survives'];
   readonly #onLost: (row: PastRow) => void;
   /** By offset. */
   readonly #entries = new Map<number, Entry>();
@@ -57,13 +67,16 @@ export class PastRows {
   #fetched = new Map<number, LogRecord>();
   /** For each author who has been erased since the snapshot's moment, the offset in front of which the records are gone. */
   readonly #erasedAuthors = new Map<string, number>();
+  /** The same for each purged key, if there are unlisted rows. */
+  readonly #purgedKeys = new Map<string, number>();
   /** The keys of the ancestors that have been hidden since that moment. */
   readonly #hiddenAncestors = new Set<string>();
   #keyBytes = 0;
   #hasUnlistedRows = false;
 
-  constructor(lineage: Lineage | undefined, onLost: (row: PastRow) => void) {
+  constructor({ lineage, survives }: PastRowsTools, onLost: (row: PastRow) => void) {
     this.#lineage = lineage;
+    this.#survives = survives;
     this.#onLost = onLost;
   }
 
@@ -93,7 +106,7 @@ export class PastRows {
     this.#keyBytes += bytesOfKey(row.key);
   }
 
-  /** The snapshot has a row that is not listed. So each event that could hide or erase a row breaks it. */
+  /** The snapshot has a row that is not listed. So each event that could hide or erase a row is a setback. */
   addUnlisted(): void {
     this.#hasUnlistedRows = true;
   }
@@ -105,7 +118,7 @@ export class PastRows {
 
   /** The view may have changed. */
   doubt(): void {
-    this.#review(() => 'doubted');
+    if (!this.#survives()) this.#review(() => 'doubted');
   }
 
   onErasure(mark: LogRecord): void {
@@ -116,6 +129,7 @@ export class PastRows {
       this.#erasedAuthors.set(author, Math.max(earlier ?? 0, erasedBefore(mark)));
     }
     const purged = new Map(erasedRows(mark));
+    if (this.#hasUnlistedRows) this.#notePurged(purged);
     this.#review(({ row, origin }) => {
       if (row.offset < (purged.get(row.key) ?? 0)) return 'lost';
       if (origin === undefined) return 'doubted';
@@ -129,12 +143,13 @@ export class PastRows {
       this.#hiddenAncestors.add(key);
     }
     const byParent = new Map<string | undefined, string[]>();
+    const doubtsRows = changed.size > 0 && !this.#survives();
     this.#review(({ origin }) => {
       if (origin === undefined) return 'doubted';
       const ancestors = byParent.get(origin.parentKey) ?? this.#ancestorsOf(origin);
       byParent.set(origin.parentKey, ancestors);
       if (ancestors.some((key) => hidden.has(key))) return 'lost';
-      return ancestors.some((key) => changed.has(key)) ? 'doubted' : undefined;
+      return doubtsRows && ancestors.some((key) => changed.has(key)) ? 'doubted' : undefined;
     });
   }
 
@@ -152,7 +167,7 @@ export class PastRows {
     this.#fetched = new Map(records.map((record) => [record.offset, record]));
     const missing = offsets.slice(0, count).filter((offset) => !this.#fetched.has(offset));
     const mayBeErased = (offset: number): boolean =>
-      listed.has(offset) && this.#erasedAuthors.size > 0;
+      this.#erasedAuthors.size > 0 && (listed.has(offset) || this.#survives());
     if (missing.every(mayBeErased)) this.#lose(missing);
     else this.isBroken = true;
   }
@@ -186,8 +201,10 @@ export class PastRows {
     const shown = view(record);
     if (entry === undefined) {
       if (record.value === null) return record;
-      if (shown === undefined) this.isBroken = true;
-      return shown;
+      const isPurged = record.offset < (this.#purgedKeys.get(record.key!) ?? 0);
+      if (shown && !isPurged && !this.#isErased(record, record)) return shown;
+      if (!this.#survives()) this.isBroken = true;
+      return undefined;
     }
     if (shown === undefined || digestTimeOf(shown) !== entry.row.digestTime) return undefined;
     if (entry.origin !== undefined) return shown;
@@ -200,7 +217,7 @@ export class PastRows {
   }
 
   #review(verdictOf: (entry: Entry) => 'lost' | 'doubted' | undefined): void {
-    if (this.#hasUnlistedRows) this.isBroken = true;
+    if (this.#hasUnlistedRows && !this.#survives()) this.isBroken = true;
     const lost: number[] = [];
     for (const [offset, entry] of this.#entries) {
       const verdict = verdictOf(entry);
@@ -212,6 +229,7 @@ export class PastRows {
 
   #lose(offsets: readonly number[]): void {
     if (offsets.length === 0) return;
+    this.hasLostRows = true;
     const lost = new Set(offsets);
     this.#due = this.#due.filter((offset) => !lost.has(offset));
     for (const offset of offsets) {
@@ -225,6 +243,13 @@ export class PastRows {
     }
   }
 
+  #notePurged(purged: ReadonlyMap<string, number>): void {
+    for (const [key, before] of purged) {
+      if (!this.#purgedKeys.has(key)) this.#keyBytes += bytesOfKey(key);
+      this.#purgedKeys.set(key, before);
+    }
+  }
+
   #originOf(record: LogRecord): Origin {
     return { author: record.author, parentKey: this.#lineage?.parentKeyOf(record) };
   }
@@ -233,7 +258,7 @@ export class PastRows {
     return parentKey === undefined ? [] : this.#lineage!.keysFrom(parentKey);
   }
 
-  #isErased({ offset }: PastRow, { author }: Origin): boolean {
+  #isErased({ offset }: Position, { author }: Pick<Origin, 'author'>): boolean {
     return author !== null && offset < (this.#erasedAuthors.get(author) ?? 0);
   }
 

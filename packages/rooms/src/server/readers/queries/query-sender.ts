@@ -53,6 +53,8 @@ export class QuerySender implements Outlet {
   told: number | undefined;
   /** Whether the page's copy may have what the view hides by now. */
   isSuspect = false;
+  /** How many rechecks have come since the view of a pass was last replaced (persistence.ts). */
+  unheededRechecks = 0;
   /** Whether its rows have parents. */
   hasParents = false;
   /** Of the user whose view is applied. */
@@ -98,7 +100,7 @@ export class QuerySender implements Outlet {
   }
 
   get maySend(): boolean {
-    return this.#membership.maySend && !this.waitsForRound;
+    return this.#membership.maySend && !this.waitsForRound && this.unheededRechecks === 0;
   }
 
   /** A bridge's round can span batches, and a later one may hide the parent of a row that an earlier one has written. */
@@ -221,16 +223,23 @@ export class QuerySender implements Outlet {
     return writes.last(this.room, this.#membership.page.output.writer!);
   }
 
-  /** The page shows this state, and its other queries go on without this one. */
-  show(past: PastState): void {
+  /** The page shows this state, and its other queries go on without this one. Unless it `isExact`, its digest may be wrong. */
+  show(past: PastState, isExact = true): void {
     const { position, summary, ownSequence, deletedAt } = past;
+    // Only the digest tells whether a resumed copy has rows that were deleted meanwhile. A page that differs asks for a repair.
+    const isUnchecked = !isExact && this.#phase !== 'resuming';
+    const doubts = {
+      ...((past.hasGaps || !isExact) && { hasGaps: true }),
+      ...(isUnchecked && { isUnchecked }),
+    };
     const { output } = this.#membership.page;
-    const hasStamp = this.isViewed && !this.isSuspect;
-    const last = blankRecord(hasStamp ? stamped(position, this.stamp) : position);
+    // Any stamp tells the page that there is a view, so that it does not keep rows which leave the answer.
+    const stamp = this.isSuspect ? NO_STAMP : this.stamp;
+    const last = blankRecord(this.isViewed ? stamped(position, stamp) : position);
     output.together(() => {
       if (summary) this.send([summaryRecord(summary)]);
       if (this.wishes.changes) output.sendRecord(this.#id, last, true);
-      this.#tellLive(digestOfAnswer(past), ownSequence, deletedAt);
+      this.#tellLive(digestOfAnswer(past), ownSequence, deletedAt, doubts);
       this.#phase = 'live';
       this.stop();
     });
@@ -274,9 +283,15 @@ export class QuerySender implements Outlet {
     return hasNews;
   }
 
-  #tellLive(digest: number, ownSequence: number | undefined, deletedAt: number): void {
+  #tellLive(
+    digest: number,
+    ownSequence: number | undefined,
+    deletedAt: number,
+    doubts?: Pick<MessageOf<FromServer, 'live'>, 'hasGaps' | 'isUnchecked'>,
+  ): void {
     this.#tell({
       ...{ type: 'live', id: this.#id, digest, ownSequence },
+      ...doubts,
       ...(this.#phase === 'resuming' && { compares: true }),
       ...(this.#wasCompared && { isCompared: true }),
       ...(deletedAt >= 0 && { deletedAt }),

@@ -53,6 +53,8 @@ class RoomTally extends Tally {
   }
 }
 
+const NOTHING_YET = { hasViewChanged: false, hasRepaired: false, hasForgotten: false };
+
 export class TableAnswer implements Answer {
   readonly ranges: readonly IndexRange[];
   readonly summary = undefined;
@@ -88,6 +90,8 @@ export class TableAnswer implements Answer {
   #laps: Laps | undefined;
   /** Set from `doubt` to `open`. What the view reveals meanwhile may be hidden from the user. */
   #isViewOutdated = false;
+  /** What has happened since `open`, as far as it can have made the page's rows differ from `#sent`. */
+  #inPass = NOTHING_YET;
 
   constructor(outlet: Outlet, { table, ranges }: Selection, beginning: Beginning) {
     const { after, differs, saved, digest } = beginning;
@@ -129,6 +133,10 @@ export class TableAnswer implements Answer {
   open(view: View): void {
     this.#isViewOutdated = false;
     this.#sent.view ??= view;
+    // A repair asks the view about each row a second time, and may get another answer than `#sent` has got.
+    const { hasViewChanged, hasRepaired, hasForgotten } = this.#inPass;
+    if (hasForgotten || (hasViewChanged && hasRepaired)) this.#copy = 'differs';
+    this.#inPass = NOTHING_YET;
     if (this.#copy !== 'known' && !this.#isWholeRoom) this.#recount = new Tally(view, -1);
   }
 
@@ -136,6 +144,15 @@ export class TableAnswer implements Answer {
     this.#isViewOutdated = true;
     this.#stopAt(this.#outlet.partition.nextOffset);
     if (this.#copy === 'known') this.#copy = 'doubted';
+  }
+
+  onViewChange(): void {
+    this.#outlet.history?.clear();
+    this.#inPass = { ...this.#inPass, hasViewChanged: true };
+  }
+
+  forget(): void {
+    this.#inPass = { ...this.#inPass, hasForgotten: true };
   }
 
   apply(change: RowChange): void {
@@ -173,17 +190,21 @@ export class TableAnswer implements Answer {
   }
 
   async work(tools: Tools): Promise<void> {
-    const { isViewed, wishes } = this.#outlet;
+    const { isViewed, wishes, partition } = this.#outlet;
     const wantsTotal = !isViewed && !!wishes.changes && this.#sent.upTo < 0;
     const total = await this.#rows.prepare((this.#recount ?? this.#sent).upTo, wantsTotal, tools);
     if (total !== undefined)
       await tools.step(() => (this.#outlet.announce?.(total), 0), this.#isWholeRoom);
     while (this.#recount) await tools.step((store, count) => this.#sumUp(store, count));
     if (this.#copy === 'differs') await this.#repair(tools);
-    const laps = (this.#laps ??= new Laps(this.#sent.upTo, this.#outlet.partition.nextOffset));
+    const laps = (this.#laps ??= new Laps(this.#sent.upTo, partition.nextOffset));
     const step = (store: RoomStore, count: number): number => {
       const cost = this.#catchUp(store, count);
       if (tools.snapshots) this.#useSnapshots(store, laps, tools.snapshots);
+      else if (this.hasWork && laps.isLosing(this.#sent.upTo, partition.nextOffset)) {
+        laps.begin(this.#sent.upTo, partition.nextOffset);
+        tools.onLap?.();
+      }
       return cost;
     };
     while (this.hasWork) {
@@ -210,7 +231,8 @@ export class TableAnswer implements Answer {
     const { history, shownKeys } = this.#outlet;
     this.#outlet.send(records);
     if (shownKeys) for (const record of records) shownKeys.note(record);
-    if (history && records.length > 0 && this.#isVouchedFor && this.#owed.size === 0)
+    if (!history || records.length === 0 || this.#inPass.hasViewChanged) return;
+    if (this.#isVouchedFor && this.#owed.size === 0)
       history.add(records.at(-1)!.offset, this.#sent.digest);
   }
 
@@ -340,6 +362,7 @@ export class TableAnswer implements Answer {
     // The room's count includes the rows behind `upTo`, which only makes the ranges a little wider.
     const rows = this.#isWholeRoom ? (this.#entryOfRoom?.rows ?? 0) : this.#sent.count;
     this.#isVouchedFor = false;
+    this.#inPass = { ...this.#inPass, hasRepaired: true };
     const read = async ({ from, to }: Range, take: (rows: LogRecord[]) => void): Promise<void> => {
       for (let after = from - 1; after + 1 < to;)
         await step((store, count) => {

@@ -57,7 +57,7 @@ export class TableSnapshot implements PastState {
     this.deletedAt = store.rooms.get(outlet.room).deletedAt;
     this.digest = digest;
     this.#knowsViews = !!outlet.wishes.views;
-    this.rows = new PastRows(tools.lineage, (row) => {
+    this.rows = new PastRows(tools, (row) => {
       this.#toggle(row);
       this.keepTombstone(tombstoneOf(row.key, row));
     });
@@ -68,6 +68,10 @@ export class TableSnapshot implements PastState {
 
   get bytes(): number {
     return this.rows.bytes + this.#keyBytes;
+  }
+
+  get hasGaps(): boolean {
+    return this.rows.hasLostRows || this.#withheld.size > 0;
   }
 
   /** All its records in front of this offset are in the store or at hand. */

@@ -123,6 +123,15 @@ export class WindowAnswer implements Answer {
     while (this.#places.length > 0) this.#remove(this.#places.at(-1)!.key);
   }
 
+  forget(offsets: readonly number[]): void {
+    const forgotten = new Set(offsets);
+    for (const { key, offset } of this.#sent.values()) {
+      if (!forgotten.has(offset)) continue;
+      this.#set(this.#sent, key, undefined);
+      this.#note(key);
+    }
+  }
+
   apply({ key, after, to }: RowChange): void {
     if (this.#asleep) return this.doubt();
     const placed = this.#cursor.find(after, to, this.#viewer);
@@ -224,7 +233,7 @@ export class WindowAnswer implements Answer {
       // A view that looks at more than its arguments may answer otherwise by now.
       const whole = row && new LogRecord({ room, row });
       const shown = whole && this.#viewer ? this.#viewer.view(whole) : whole;
-      if (shown) this.#put(place.indexKey, shown);
+      if (shown && digestTimeOf(shown) === place.timestampMs) this.#put(place.indexKey, shown);
       else this.#remove(key);
       read++;
       bytes += row?.encoded.length ?? 0;

@@ -51,7 +51,7 @@ export class WindowSnapshot implements PastState {
     this.digest = digest;
     this.ownSequence = tools.ownSequenceIn(store);
     this.deletedAt = store.rooms.get(outlet.room).deletedAt;
-    this.rows = new PastRows(tools.lineage, (row) => this.#onLost(row));
+    this.rows = new PastRows(tools, (row) => this.#onLost(row));
     this.#hasMore = summary?.last !== undefined;
     this.#places = new Map(places.map((place) => [place.key, place]));
     this.#absentKeys = [...due].filter((key) => !this.#places.has(key));
@@ -68,6 +68,10 @@ export class WindowSnapshot implements PastState {
 
   get bytes(): number {
     return this.rows.bytes + COSTS.windowRow * this.#absentKeys.length;
+  }
+
+  get hasGaps(): boolean {
+    return this.rows.hasLostRows;
   }
 
   /** Without any row, a summary could not say that there are more. */

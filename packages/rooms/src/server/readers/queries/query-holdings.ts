@@ -1,0 +1,94 @@
+/** What a live query holds on its server: a place among the queries of its room, ranges in an index, and some of its user's memory. */
+import { ancestryOf, type Ancestry } from '../../../app/ancestry.ts';
+import { tableOf } from '../../../app/tables.ts';
+import type { IndexRange } from '../../../queries/selection.ts';
+import { joinName } from '../../../queries/tables.ts';
+import type { RoomStore } from '../../../store/state/room-store.ts';
+import type { ReadParts } from '../room-read.ts';
+import type { ChildQuery } from './child-queries.ts';
+import type { Interval, IntervalTree } from './interval-tree.ts';
+import type { Member, PageQueries } from './page-queries.ts';
+import type { Query } from './query-names.ts';
+import { RoomQueries, type RangeListener } from './room-queries.ts';
+
+type Holder = Member & RangeListener & ChildQuery;
+
+export class QueryHoldings {
+  /** The page's queries of the same topic and room. Set by `enlist`. */
+  page: PageQueries | undefined;
+  readonly #parts: ReadParts;
+  readonly #query: Query;
+  readonly #holder: Holder;
+  #tree: IntervalTree<RangeListener> | undefined;
+  #intervals: readonly Interval<RangeListener>[] = [];
+  #leaveChildQueries: (() => void) | undefined;
+  #chargedBytes = 0;
+
+  constructor(parts: ReadParts, query: Query, holder: Holder) {
+    this.#parts = parts;
+    this.#query = query;
+    this.#holder = holder;
+  }
+
+  /** Undefined unless the query's rows have parents. */
+  get ancestry(): Ancestry | undefined {
+    if (!this.#query.isViewed) return undefined;
+    const { membership, partition } = this.#parts;
+    const { app } = membership.page.services;
+    const name = joinName(partition.client.topic, this.#query.selection!.table);
+    return ancestryOf(app, app.rulesOf(membership.room)!.view, name);
+  }
+
+  /** Whether it has been enlisted, and its rows have parents. */
+  get hearsOfParents(): boolean {
+    return this.#leaveChildQueries !== undefined;
+  }
+
+  /** Makes it one of the room's queries. It can be called again. */
+  enlist(store: RoomStore): RoomQueries {
+    const { membership, partition } = this.#parts;
+    const all = RoomQueries.of(partition, store, membership.room);
+    this.page = all.join(membership, this.#holder);
+    // The changes that wait are already in the store, which the new answer is going to read.
+    all.settle();
+    const { ancestry } = this;
+    if (ancestry !== undefined)
+      this.#leaveChildQueries ??= all.addChildQuery(
+        membership.page.services,
+        this.#holder,
+        ancestry,
+      );
+    return all;
+  }
+
+  /** Takes the result of `enlist`. From now on `listenTo` has an effect. */
+  joinIndex(all: RoomQueries): void {
+    const { membership, partition } = this.#parts;
+    const { selection } = this.#query;
+    if (selection === undefined) return;
+    const table = tableOf(membership.page.services.app, partition.client.topic, selection.table)!;
+    this.#tree = all.treeOf(table, selection);
+  }
+
+  listenTo(ranges: readonly IndexRange[]): void {
+    if (this.#tree) this.#intervals = this.#tree.replace(this.#intervals, ranges, this.#holder);
+  }
+
+  /** Returns why the user has no room for so many bytes in all, if that is so. */
+  whyFull(bytes: number): string | undefined {
+    const more = bytes - this.#chargedBytes;
+    return more > 0 ? this.#parts.membership.page.account.whyFull(more) : undefined;
+  }
+
+  charge(bytes: number): void {
+    this.#parts.membership.page.account.heldBytes += bytes - this.#chargedBytes;
+    this.#chargedBytes = bytes;
+  }
+
+  release(): void {
+    this.charge(0);
+    this.#leaveChildQueries?.();
+    this.page?.remove(this.#holder);
+    this.page = undefined;
+  }
+}
