@@ -16,8 +16,18 @@ const indexes = { byIssue: ['issue'] } as const;
 const notes = table<{ issue: string }>(issues, 'notes', { indexes });
 const comments = table<{ issue: string }>(issues, 'comments', { indexes });
 const likes = table<{ issue: string }>(issues, 'likes', { indexes });
+/** A task gets its room from its project, a subtask from the subtask above it, and a label from no other row. */
+const tasks = table(issues, 'tasks');
+const subtasks = table(issues, 'subtasks');
+const labels = table(issues, 'labels');
+const uses = table<{ issue: string }>(issues, 'uses', { indexes });
+const steps = table<{ issue: string }>(issues, 'steps', { indexes });
+const substeps = table<{ issue: string }>(issues, 'substeps', { indexes });
 const run = mutation('run', { topic: issues, args: z.string(), run() {} });
 const runInSmallPool = mutation('runInSmallPool', { topic: issues, args: z.string(), run() {} });
+const runHeld = mutation('runHeld', { topic: issues, args: z.string(), run() {} });
+/** What `runHeld` waits for after its statements. */
+let hold: () => Promise<unknown>;
 
 let server: PostgresServer;
 let pool: pg.Pool;
@@ -36,6 +46,12 @@ beforeAll(async () => {
     create table likes (id text primary key, issue text);
     create index on likes (issue);
     create table settings (suffix text);
+    create table projects (id text primary key, team int);
+    create table tasks (id text primary key, project text);
+    create table subtasks (id text primary key, above text, team int);
+    create table labels (id text primary key);
+    create index on tasks (project);
+    create index on subtasks (above);
     create role member; grant all on issues to member`);
   db = postgres(pool);
   await db.syncTable('issues', {
@@ -48,14 +64,32 @@ beforeAll(async () => {
     topic: likes,
     room: "(select 'team/' || team from issues where issues.id = likes.issue)",
   });
+  await db.syncTable('tasks', {
+    topic: tasks,
+    room: "'team/' || coalesce((select team from projects where projects.id = tasks.project), 0)",
+  });
+  await db.syncTable('subtasks', {
+    topic: subtasks,
+    room: "(select 'team/' || it.team from subtasks as it where it.id = subtasks.above)",
+  });
+  await db.syncTable('labels', { topic: labels, room: "'team/1'" });
+  // A call stores its verdict after its check. There it stops while a test holds the advisory lock.
+  await pool.query(`
+    create function pass_gate() returns trigger language plpgsql as
+      'begin perform pg_advisory_xact_lock_shared(1); return new; end';
+    create trigger gate before update of verdict on odradek.calls for each row execute function pass_gate()`);
   const app = defineApp({
-    topics: { issues, notes, comments, likes },
+    topics: { issues, notes, comments, likes, tasks, subtasks, labels, steps, substeps, uses },
     authenticate: () => undefined,
     rooms: {
       'team/:id': {
         read: () => true,
         mutations: [
           db.mutation(run, async (tx, text) => void (await tx.query(text))),
+          db.mutation(runHeld, async (tx, text) => {
+            await tx.query(text);
+            await hold();
+          }),
           postgres(smallPool).mutation(
             runInSmallPool,
             async (tx, text) => void (await tx.query(text)),
@@ -65,6 +99,9 @@ beforeAll(async () => {
           notes: childOf(issues, 'issue'),
           comments: childOf(issues, 'issue'),
           likes: childOf(issues, 'issue'),
+          uses: childOf(labels, 'issue'),
+          steps: childOf(tasks, 'issue'),
+          substeps: childOf(subtasks, 'issue'),
         },
       },
     },
@@ -116,6 +153,116 @@ it('counts synced children, unless the mutation writes them or moves them with t
   await asBob(`${insert('e')}; insert into comments values ('e', 'e'); insert into likes values ('e', 'e');
     select odradek.publish('team/1', 'issues/notes', 'e', '{"issue": "e"}')`);
   await asBob("update issues set team = 3 where id = 'e'");
+});
+
+const addStep = (issue: string, to = steps): Promise<unknown> =>
+  broker.room('team/1').publish(to, { key: issue, value: { issue } });
+
+/** Resolves with the number of connections that wait for a lock. */
+const waiting = async (): Promise<number | null> =>
+  (await pool.query('select from pg_locks where not granted')).rowCount;
+
+/** Until the returned function is called, each call stops between its check and its commit. */
+async function closeGate(): Promise<() => Promise<unknown>> {
+  const client = await pool.connect();
+  onTestFinished(() => client.release(true));
+  await client.query('select pg_advisory_lock(1)');
+  return () => client.query('select pg_advisory_unlock(1)');
+}
+
+/** The first call has passed its check, and has not committed when the second has run its statements. */
+async function expectSecondRefused(first: string, second: string): Promise<void> {
+  const openGate = await closeGate();
+  const accepted = asBob(first);
+  await expect.poll(waiting, { interval: 5 }).toBe(1);
+  const other = broker.room('team/2').mutate(run, second, { user: { id: 'eve' } });
+  const outcomes = Promise.allSettled([accepted, other]);
+  await expect.poll(waiting, { interval: 5 }).toBe(2);
+  await openGate();
+  expect(await outcomes).toMatchObject([
+    { status: 'fulfilled' },
+    { status: 'rejected', reason: { message: expect.stringContaining('still has children') } },
+  ]);
+}
+
+it.each(['read committed', 'repeatable read', 'serializable'])(
+  'refuses the later of two mutations that each write half of a parent, under %s',
+  async (level) => {
+    await addStep(level);
+    await expectSecondRefused(
+      `insert into tasks values ('${level}', '${level}')`,
+      `set transaction isolation level ${level}; insert into projects values ('${level}', 1)`,
+    );
+  },
+);
+
+it('does so for updates of rows that a foreign key ties', async () => {
+  await pool.query(`insert into projects values ('tied', 2); insert into tasks values ('old', 'tied');
+    alter table tasks add constraint tie foreign key (project) references projects not valid`);
+  onTestFinished(async () => void (await pool.query('alter table tasks drop constraint tie')));
+  await addStep('new');
+  await expectSecondRefused(
+    "update projects set team = 1 where id = 'tied'",
+    "update tasks set id = 'new' where id = 'old'",
+  );
+});
+
+it('does so for two rows of one table', async () => {
+  await addStep('lower', substeps);
+  await expectSecondRefused(
+    "insert into subtasks values ('lower', 'upper', null)",
+    "insert into subtasks values ('upper', null, 1)",
+  );
+});
+
+it('lets mutations of a parent that is made of one row commit side by side', async () => {
+  const openGate = await closeGate();
+  const calls = [1, 2].map((team) =>
+    broker
+      .room(`team/${team}`)
+      .mutate(run, `insert into labels values ('${team}')`, { user: { id: `user ${team}` } }),
+  );
+  const atGate = "select from pg_locks where not granted and locktype = 'advisory'";
+  await expect.poll(async () => (await pool.query(atGate)).rowCount, { interval: 5 }).toBe(2);
+  await openGate();
+  await Promise.all(calls);
+});
+
+it('does not let other mutations overtake one with a snapshot for ever', async () => {
+  const others: Promise<unknown>[] = [];
+  hold = async () => {
+    const text = `insert into projects values ('rival ${others.length}', 5)`;
+    let hasEnded = false;
+    const other = broker.room('team/2').mutate(run, text, { user: { id: 'eve' } });
+    others.push(other.finally(() => (hasEnded = true)));
+    await expect.poll(async () => hasEnded || (await waiting()) === 1, { interval: 5 }).toBe(true);
+  };
+  const text =
+    "set transaction isolation level repeatable read; insert into projects values ('slow', 5)";
+  await broker.room('team/1').mutate(runHeld, text, { user: BOB });
+  await Promise.all(others);
+  expect(others.length).toBeLessThanOrEqual(3);
+});
+
+it('counts the half of an ordinary transaction only if that commits before the check', async () => {
+  await Promise.all([addStep('before'), addStep('after')]);
+  hold = () => pool.query("insert into projects values ('before', 1)");
+  await expect(
+    broker
+      .room('team/1')
+      .mutate(runHeld, "insert into tasks values ('before', 'before')", { user: BOB }),
+  ).rejects.toThrow('still has children');
+
+  const openGate = await closeGate();
+  const call = asBob("insert into tasks values ('after', 'after')");
+  await expect.poll(waiting, { interval: 5 }).toBe(1);
+  await pool.query("insert into projects values ('after', 1)");
+  await openGate();
+  await call;
+});
+
+it('fails a mutation that truncates a table from which parents get their room', async () => {
+  await expect(asBob('truncate projects')).rejects.toThrow('has failed');
 });
 
 it('goes by what is committed while the room is behind', async () => {

@@ -40,15 +40,17 @@ export const notedIn = (
 ): Promise<Noted[]> =>
   select<Noted>(
     sql,
-    `select audience.id as audience, audience.table_name as table,
-       exists (select from ${SOURCES} where source.tag = noted.tag and source.name = audience.options ->> 'table') as "isDirect",
-       case when audience.finders ->> noted.tag::text is not null and is_readable then array(
+    `select audience.id as audience, audience.table_name as table, is_direct as "isDirect",
+       case when audience.finders ->> noted.tag::text is not null and is_readable and (is_direct or not is_truncated) then array(
          select distinct id from odradek.find(audience, audience.finders ->> noted.tag::text, texts)
        ) end as ids
      from odradek.audiences as audience, lateral (
-       select tag, array_agg(distinct columns collate "default") as texts, every(columns is not null) as is_readable
+       select tag, array_agg(distinct columns collate "default") as texts, every(columns is not null) as is_readable,
+         bool_or(columns = '') as is_truncated
        from (${notes}) as it where audience.finders ? tag::text group by tag
-     ) as noted
+     ) as noted, lateral (
+       select exists (select from ${SOURCES} where source.tag = noted.tag and source.name = audience.options ->> 'table')
+     ) as origin (is_direct)
      where ${isIn('audience.topic', 'audience.name', tables)}`,
   );
 

@@ -16,6 +16,7 @@ import {
   waitingFor,
 } from './changed-rows.ts';
 import type { Noted, PlacedChange } from './changed-rows.ts';
+import { locksNeededFor, type ParentLocks } from './parent-locks.ts';
 import { isSqlError, refusalOf } from './sql-errors.ts';
 
 /** One for the bridge, one for the call, and one that sees what is committed. */
@@ -29,6 +30,7 @@ export interface OpenCall {
   readonly sql: Queryable;
   readonly opened: Opened;
   readonly lockTimeoutMs: number;
+  readonly locks: ParentLocks;
 }
 
 /** It would not help to run the call again. */
@@ -51,8 +53,10 @@ export async function refusalOfAdoption(
 }
 
 async function decide(open: OpenCall, check: OrphanCheck): Promise<Refused | undefined> {
-  const { call, pool, sql, opened, lockTimeoutMs } = open;
-  if (!(await hasSyncedParents(sql, opened, check))) return undefined;
+  const { call, pool, sql, opened, lockTimeoutMs, locks } = open;
+  const synced = await syncedParentsOf(sql, opened, check);
+  if (synced === undefined) return undefined;
+  await locks.take(synced.locks);
   const noted = await notedIn(sql, OWN_NOTES, check.parents);
   checkKnown(noted);
   const parents = (await allRowsOf(sql, noted)).filter((it) => check.canHaveChildren(it));
@@ -77,25 +81,34 @@ async function decide(open: OpenCall, check: OrphanCheck): Promise<Refused | und
   return undefined;
 }
 
-/** It also ends a role that the function has set, which may not read the schema. Rejects if notes may be missing. */
-async function hasSyncedParents(
+interface SyncedParents {
+  readonly isFull: boolean | null;
+  readonly locks: readonly string[];
+}
+
+/**
+ * Resolves with undefined if no parent is synced, and rejects if notes may be missing. It also ends a role that the
+ * function has set, which may not read the schema.
+ */
+async function syncedParentsOf(
   sql: Queryable,
   opened: Opened,
   check: OrphanCheck,
-): Promise<boolean> {
+): Promise<SyncedParents | undefined> {
   const results: unknown = await sql.query(`${restoringRole(opened)};
-    select pg_sequence_last_value('odradek.note_numbers') > pg_sequence_last_value('odradek.note_limit') as "isFull"
+    select pg_sequence_last_value('odradek.note_numbers') > pg_sequence_last_value('odradek.note_limit') as "isFull",
+      ${locksNeededFor(check.parents)} as locks
     where exists (${audiencesOf(check.parents)})`);
-  const [row] = (results as { rows: { isFull: boolean | null }[] }[]).at(-1)!.rows;
+  const [row] = (results as { rows: SyncedParents[] }[]).at(-1)!.rows;
   if (row?.isFull) throw new Error('the triggers note no changes until a bridge has caught up');
-  return row !== undefined;
+  return row;
 }
 
 function checkKnown(noted: readonly Noted[]): void {
   const unknown = noted.find(({ ids }) => ids === null);
   if (unknown !== undefined)
     throw new CannotCheck(
-      `a childOf needs to know which rows of ${unknown.table} the mutation has changed: tie each table that its syncTable reads to it by an equality of columns`,
+      `a childOf needs to know which rows of ${unknown.table} the mutation has changed: tie each table that its syncTable reads to it by an equality of columns, and use delete instead of truncate`,
     );
 }
 

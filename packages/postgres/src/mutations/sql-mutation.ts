@@ -9,6 +9,7 @@ import { UNDO_FUNCTION, commitCall, earlierAnswer, openCall } from './call-recor
 import type { Answer, Opened, Verdict } from './call-record.ts';
 import { refusalOfAdoption } from './created-parents.ts';
 import { checkIsolation, type SqlMutationOptions } from './options.ts';
+import { ParentLocks } from './parent-locks.ts';
 import { poolViewOf } from './pool-view.ts';
 import { NeedsIsolation, Session } from './session.ts';
 import { failureBehind, isConflict, refusalOf } from './sql-errors.ts';
@@ -32,6 +33,11 @@ export type SqlFunction<Args, Result, U = Caller> = (
 
 /** After so many conflicts in a row the call waits, as in an outage. */
 const RUNS_MAX = 10;
+/**
+ * Later runs take the locks of parents before the function, so that faster calls cannot overtake a slow one for ever.
+ * The first runs do not, because that holds up the others for longer, and can cause a deadlock.
+ */
+const OPTIMISTIC_RUNS = 2;
 
 export function outsideFunctionOf<Args>(
   pool: Pool,
@@ -73,13 +79,15 @@ export function outsideFunctionOf<Args>(
   ): Promise<Answer> {
     const { givenUpFor, orphans } = call;
     let { isolation } = options;
+    const locks = new ParentLocks(sql);
     for (let runs = 1; ; runs++) {
       try {
         const opened = await openCall(sql, call, isolation, lockTimeoutMs);
         if (opened === undefined) return await earlierAnswer(sql, call);
+        if (runs > OPTIMISTIC_RUNS) await locks.takeAgain();
         let verdict = givenUpFor ? failureOf(name, givenUpFor) : await decide(call, sql, opened);
         if (orphans !== undefined && !('reason' in verdict)) {
-          const open = { name, call, pool, sql, opened, lockTimeoutMs };
+          const open = { name, call, pool, sql, opened, lockTimeoutMs, locks };
           verdict = (await refusalOfAdoption(open, orphans)) ?? verdict;
         }
         await commitCall(sql, call, opened, verdict);
