@@ -293,3 +293,15 @@ it('fails a call that it cannot check', async () => {
     broker.room('team/1').mutate(runInSmallPool, insert('k'), { user: BOB }),
   ).rejects.toThrow('has failed');
 });
+
+it('fails each call of a user while a parent can appear without a note', async () => {
+  await pool.query(`create materialized view teams as select 1 as team;
+    create function team_of(text) returns int stable return (select team from projects where id = $1)`);
+  for (const team of ['team_of(id)', '(select team from teams)', 'extract(year from now())']) {
+    await db.syncTable('labels', { topic: labels, room: `'team/' || ${team}` });
+    await expect(asBob('select')).rejects.toThrow('has failed');
+  }
+  await broker.room('team/1').mutate(run, 'select');
+  await db.syncTable('labels', { topic: labels, room: "'team/1'" });
+  await asBob('select');
+});

@@ -4,8 +4,9 @@
  */
 import { failureOf, keyInTable } from '@odradek/rooms/bridges';
 import type { CreatedRows, OrphanCheck, OutsideCall } from '@odradek/rooms/bridges';
-import { inTransaction, type Pool, type Queryable } from '../pool.ts';
+import { inTransaction, literal, type Pool, type Queryable } from '../pool.ts';
 import { select } from '../tables/catalog.ts';
+import { UNFOLLOWED_RESULT, UNFOLLOWED_TABLE } from '../tables/planner.ts';
 import { restoringRole, type Opened, type Refused } from './call-record.ts';
 import {
   OWN_NOTES,
@@ -84,7 +85,14 @@ async function decide(open: OpenCall, check: OrphanCheck): Promise<Refused | und
 interface SyncedParents {
   readonly isFull: boolean | null;
   readonly locks: readonly string[];
+  readonly blindSpot: string | null;
 }
+
+/** A warning that a parent can appear without a note, and so without any check. */
+const blindSpotOf = (parents: readonly string[]): string => `(
+  select min(table_name || ': ' || warning)
+  from (${audiencesOf(parents)}) as audience, jsonb_array_elements_text(options -> 'warnings') as warning
+  where starts_with(warning, ${literal(UNFOLLOWED_RESULT)}) or starts_with(warning, ${literal(UNFOLLOWED_TABLE)}))`;
 
 /**
  * Resolves with undefined if no parent is synced, and rejects if notes may be missing. It also ends a role that the
@@ -97,9 +105,14 @@ async function syncedParentsOf(
 ): Promise<SyncedParents | undefined> {
   const results: unknown = await sql.query(`${restoringRole(opened)};
     select pg_sequence_last_value('odradek.note_numbers') > pg_sequence_last_value('odradek.note_limit') as "isFull",
-      ${locksNeededFor(check.parents)} as locks
+      ${locksNeededFor(check.parents)} as locks, ${blindSpotOf(check.parents)} as "blindSpot"
     where exists (${audiencesOf(check.parents)})`);
   const [row] = (results as { rows: SyncedParents[] }[]).at(-1)!.rows;
+  if (row?.blindSpot) {
+    throw new CannotCheck(
+      `a childOf needs to see each change of its parents, but syncTable warns of ${row.blindSpot}. Use only subqueries, views and immutable functions there, on tables that can have triggers`,
+    );
+  }
   if (row?.isFull) throw new Error('the triggers note no changes until a bridge has caught up');
   return row;
 }

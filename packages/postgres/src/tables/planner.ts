@@ -52,6 +52,9 @@ export interface Planned extends Plan {
 
 /** How the warning begins that the expressions are slow. */
 export const SCANS_FOR_EACH_ROW = 'reading each row';
+/** How the warnings begin that a row can change without a note. Audiences store them, so the words have to stay. */
+export const UNFOLLOWED_RESULT = 'rooms do not follow when the result of';
+export const UNFOLLOWED_TABLE = 'rooms miss changes of';
 
 const FUNCTIONS = `
 select distinct ${qualified('pronamespace', 'proname')} as name, provolatile = 'i' as "isImmutable"
@@ -191,9 +194,7 @@ async function analyse(sql: Queryable, subject: Subject, query: Node): Promise<P
   const identity = identityOf(main, ofKey!.size > 0 ? ofKey! : ofRoom!);
   const allRoutes = await routesOf(sql, reading, relations);
   const { functions, unsteady } = await callsIn(sql, [query, ...views.values()]);
-  const warnings = new Set(
-    unsteady.map((it) => `rooms do not follow when the result of ${it} changes`),
-  );
+  const warnings = new Set(unsteady.map((it) => `${UNFOLLOWED_RESULT} ${it} changes`));
   if (!identity.isIndexed) warnings.add(`each change scans ${main.name}: give it a primary key`);
   const finders: Record<number, string | null> = {};
 
@@ -203,9 +204,7 @@ async function analyse(sql: Queryable, subject: Subject, query: Node): Promise<P
     if (routes.length === 0) return { name };
     const obstacle = whyUnseen(relation, main);
     if (obstacle || relation.hasForeignPart)
-      warnings.add(
-        `rooms miss changes of ${name}: ${obstacle ?? 'a part of it is a foreign table'}`,
-      );
+      warnings.add(`${UNFOLLOWED_TABLE} ${name}: ${obstacle ?? 'a part of it is a foreign table'}`);
     if (obstacle) return { name };
     if (!routes.every((it) => it !== undefined)) {
       warnings.add(
