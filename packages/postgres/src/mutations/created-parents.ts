@@ -4,8 +4,9 @@
  */
 import { failureOf, keyInTable } from '@odradek/rooms/bridges';
 import type { CreatedRows, OrphanCheck, OutsideCall } from '@odradek/rooms/bridges';
-import { inTransaction, type Pool, type Queryable } from '../pool.ts';
+import { inTransaction, literal, type Pool, type Queryable } from '../pool.ts';
 import { select } from '../tables/catalog.ts';
+import { UNFOLLOWED_RESULT, UNFOLLOWED_TABLE } from '../tables/planner.ts';
 import { restoringRole, type Opened, type Refused } from './call-record.ts';
 import {
   OWN_NOTES,
@@ -16,6 +17,7 @@ import {
   waitingFor,
 } from './changed-rows.ts';
 import type { Noted, PlacedChange } from './changed-rows.ts';
+import { locksNeededFor, type ParentLocks } from './parent-locks.ts';
 import { isSqlError, refusalOf } from './sql-errors.ts';
 
 /** One for the bridge, one for the call, and one that sees what is committed. */
@@ -29,6 +31,7 @@ export interface OpenCall {
   readonly sql: Queryable;
   readonly opened: Opened;
   readonly lockTimeoutMs: number;
+  readonly locks: ParentLocks;
 }
 
 /** It would not help to run the call again. */
@@ -51,8 +54,10 @@ export async function refusalOfAdoption(
 }
 
 async function decide(open: OpenCall, check: OrphanCheck): Promise<Refused | undefined> {
-  const { call, pool, sql, opened, lockTimeoutMs } = open;
-  if (!(await hasSyncedParents(sql, opened, check))) return undefined;
+  const { call, pool, sql, opened, lockTimeoutMs, locks } = open;
+  const synced = await syncedParentsOf(sql, opened, check);
+  if (synced === undefined) return undefined;
+  await locks.take(synced.locks);
   const noted = await notedIn(sql, OWN_NOTES, check.parents);
   checkKnown(noted);
   const parents = (await allRowsOf(sql, noted)).filter((it) => check.canHaveChildren(it));
@@ -77,25 +82,46 @@ async function decide(open: OpenCall, check: OrphanCheck): Promise<Refused | und
   return undefined;
 }
 
-/** It also ends a role that the function has set, which may not read the schema. Rejects if notes may be missing. */
-async function hasSyncedParents(
+interface SyncedParents {
+  readonly isFull: boolean | null;
+  readonly locks: readonly string[];
+  readonly blindSpot: string | null;
+}
+
+/** A warning that a parent can appear without a note, and so without any check. */
+const blindSpotOf = (parents: readonly string[]): string => `(
+  select min(table_name || ': ' || warning)
+  from (${audiencesOf(parents)}) as audience, jsonb_array_elements_text(options -> 'warnings') as warning
+  where starts_with(warning, ${literal(UNFOLLOWED_RESULT)}) or starts_with(warning, ${literal(UNFOLLOWED_TABLE)}))`;
+
+/**
+ * Resolves with undefined if no parent is synced, and rejects if notes may be missing. It also ends a role that the
+ * function has set, which may not read the schema.
+ */
+async function syncedParentsOf(
   sql: Queryable,
   opened: Opened,
   check: OrphanCheck,
-): Promise<boolean> {
+): Promise<SyncedParents | undefined> {
   const results: unknown = await sql.query(`${restoringRole(opened)};
-    select pg_sequence_last_value('odradek.note_numbers') > pg_sequence_last_value('odradek.note_limit') as "isFull"
+    select pg_sequence_last_value('odradek.note_numbers') > pg_sequence_last_value('odradek.note_limit') as "isFull",
+      ${locksNeededFor(check.parents)} as locks, ${blindSpotOf(check.parents)} as "blindSpot"
     where exists (${audiencesOf(check.parents)})`);
-  const [row] = (results as { rows: { isFull: boolean | null }[] }[]).at(-1)!.rows;
+  const [row] = (results as { rows: SyncedParents[] }[]).at(-1)!.rows;
+  if (row?.blindSpot) {
+    throw new CannotCheck(
+      `a childOf needs to see each change of its parents, but syncTable warns of ${row.blindSpot}. Use only subqueries, views and immutable functions there, on tables that can have triggers`,
+    );
+  }
   if (row?.isFull) throw new Error('the triggers note no changes until a bridge has caught up');
-  return row !== undefined;
+  return row;
 }
 
 function checkKnown(noted: readonly Noted[]): void {
   const unknown = noted.find(({ ids }) => ids === null);
   if (unknown !== undefined)
     throw new CannotCheck(
-      `a childOf needs to know which rows of ${unknown.table} the mutation has changed: tie each table that its syncTable reads to it by an equality of columns`,
+      `a childOf needs to know which rows of ${unknown.table} the mutation has changed: tie each table that its syncTable reads to it by an equality of columns, and use delete instead of truncate`,
     );
 }
 
