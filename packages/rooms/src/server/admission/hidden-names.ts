@@ -14,6 +14,10 @@ import { convertsRows, declaresField, lacksField } from './schema-fields.ts';
 export class UnknownField extends RangeError {}
 export class MovedField extends RangeError {}
 
+/** The message for a function that accepts no made-up value in a hidden field that the schema does not declare. */
+export const untestedMove = (topic: AnyTopic, name: string): string =>
+  `a migration of ${topic.name} may have moved ${name}, and accepts no made-up value for it: let the function pass a row without it, declare it in the schema if rows still have it, or name its successor in the view instead`;
+
 export function choiceOf(verdict: unknown): Choice {
   const { only, except, ...unknown } = Object(verdict) as Record<string, unknown>;
   const names = only === undefined ? except : except === undefined && only;
@@ -89,8 +93,8 @@ function checkSpelling(
   throw new UnknownField(`${name} is no top-level field of ${topic.name}`);
 }
 
-/** Whether the schema still has a field of `except`. The view is then taken to be up to date for rows of later versions. */
-function isCurrent(
+/** Whether the schema still has a field of `except`. The view is then taken to be up to date where no trial can tell. */
+export function isCurrent(
   topic: AnyTopic,
   row: KnownRow,
   stored: readonly string[],
@@ -137,8 +141,7 @@ function checkLaterRow(
       trial = new MigrationTrial(topic, version, { ...seen, ...earlier });
       outcome = trial.outcomeWith(hidden);
     }
-    if (outcome === undefined)
-      throw new MovedField(`a migration of ${topic.name} may have moved ${hidden[0]}`);
+    if (outcome === undefined) throw new MovedField(untestedMove(topic, hidden[0]!));
     const moved = hidden.flatMap((name) => trial.destinationsOf(name));
     const shown = [...outcome.dependent, ...moved].find((name) => !isHidden(name));
     if (shown !== undefined)

@@ -9,6 +9,8 @@ import { listedFields } from './schema-fields.ts';
 const NUMBER_MAX = 1_000_000;
 const CHOICES_MAX = 32;
 const DEPTH_MAX = 4;
+const LENGTH_MAX = 256;
+const ITEMS_MAX = 4;
 const LITERAL = /(["'`])([^"'`\\\n]{1,64})\1|\b\d+(?:\.\d+)?(?:e\d+)?\b/g;
 
 /**
@@ -32,6 +34,45 @@ export const WILDCARD: unknown = /*@__PURE__*/ wildcardFor(7);
 const COMMON: readonly unknown[] = [7, 0, NUMBER_MAX, '7', '', 'z', true, false, {}, []];
 const WILDCARDS = [WILDCARD, /*@__PURE__*/ wildcardFor(0), /*@__PURE__*/ wildcardFor(NUMBER_MAX)];
 
+type Pair = readonly [string, string];
+
+/**
+ * Texts of the kinds that functions check, each with a pattern for the formats and field names that suggest the kind. It
+ * takes two accepted values to find a dependence, so the two of a pair differ in each of their parts.
+ */
+const WELL_FORMED: readonly (readonly [hint: RegExp, texts: Pair])[] = [
+  [/mail/i, ['a@example.com', 'zoe@example.org']],
+  [/ur[il]$|link|website/i, ['https://example.com/a', 'http://example.org/z?q=7']],
+  [/[ug]uid/i, ['00000000-0000-4000-8000-000000000000', 'f7f7f7f7-f7f7-4f7f-bf7f-f7f7f7f7f7f7']],
+  [/date-time|At$|_at$/, ['1971-02-03T04:05:06.000Z', '2097-11-12T13:14:15.000Z']],
+  [/date$|birth|born/i, ['1971-02-03', '2097-11-12']],
+  [/phone|mobile|e164/i, ['+12025550100', '+447700900777']],
+  [/iban/i, ['DE89370400440532013000', 'GB82WEST12345698765432']],
+  [/card/i, ['4111111111111111', '5555555555554444']],
+  [/ipv4|^ip$/i, ['192.0.2.1', '203.0.113.77']],
+  [/zip|postal/i, ['10000', '97777']],
+  [/hex|hash|base64/i, ['00'.repeat(32), 'f7'.repeat(32)]],
+  [/json/i, ['{}', '{"z":7}']],
+];
+
+/** What a schema says about the values of a field, besides their type. */
+interface Constraints extends JsonSchema {
+  readonly examples?: readonly unknown[];
+  readonly format?: string;
+  readonly minLength?: number;
+  readonly minItems?: number;
+  readonly minimum?: number;
+  readonly maximum?: number;
+}
+
+/** Picks one of the values that a field can have. */
+interface Variant {
+  /** The position among the values that suit the field. It wraps around. */
+  readonly at: number;
+  /** The texts for a field of which neither the schema nor the name suggests a kind. */
+  readonly texts?: Pair;
+}
+
 /** Each item has values for the `hidden` fields. In the first one, they are all missing. */
 export function madeUpFields(
   topic: AnyTopic,
@@ -39,28 +80,62 @@ export function madeUpFields(
   hidden: readonly string[],
 ): Fields[] {
   if (hidden.length === 0) return [{}];
-  const each = (valueOf: (name: string) => unknown): Fields =>
-    Object.fromEntries(hidden.map((name) => [name, valueOf(name)]));
-  const schemaOf = (name: string): JsonSchema | undefined => listedFields(topic)?.get(name);
-  const choices = Math.max(1, ...hidden.map((name) => schemaOf(name)?.enum?.length ?? 0));
-  const declared = Array.from({ length: Math.min(choices, CHOICES_MAX) }, (_, at) =>
-    each((name) => valueFor(schemaOf(name), at, 0)),
+  const choices = Math.max(2, ...hidden.map((name) => namedValuesOf(schemaOf(topic, name)).length));
+  const suitable = Array.from({ length: Math.min(choices, CHOICES_MAX) }, (_, at) =>
+    suitableFields(topic, hidden, { at }),
   );
-  const alike = [...new Set([...COMMON, ...literalsOf(changes), ...WILDCARDS])];
-  return [{}, ...declared, ...alike.map((value) => each(() => value))];
+  const alike = [...new Set([...COMMON, ...literalsOf(changes), ...WILDCARDS])].map((value) =>
+    Object.fromEntries(hidden.map((name) => [name, value])),
+  );
+  return [{}, ...suitable, ...alike];
 }
 
-/** A value of the declared type, for a function that checks its input. `at` picks the member of an enum. */
-function valueFor(schema: JsonSchema | undefined, at: number, depth: number): unknown {
-  if (schema === undefined || depth > DEPTH_MAX) return 7;
-  if (schema.enum) return schema.enum[at % schema.enum.length];
-  if (schema.anyOf) return valueFor(schema.anyOf[0], at, depth + 1);
-  if (schema.type === 'string') return '7';
-  if (schema.type === 'boolean') return true;
-  if (schema.type === 'array') return [];
-  if (schema.type !== 'object') return 7;
-  const fields = Object.entries(schema.properties ?? {});
-  return Object.fromEntries(fields.map(([name, it]) => [name, valueFor(it, at, depth + 1)]));
+/** Further items for a function that refuses those of `madeUpFields`. They try each kind of well-formed text. */
+export const wellFormedFields = (topic: AnyTopic, hidden: readonly string[]): Fields[] =>
+  WELL_FORMED.flatMap(([, texts]) =>
+    [0, 1].map((at) => suitableFields(topic, hidden, { at, texts })),
+  );
+
+const schemaOf = (topic: AnyTopic, name: string): Constraints =>
+  listedFields(topic)?.get(name) ?? {};
+
+const namedValuesOf = (schema: Constraints): readonly unknown[] =>
+  schema.enum ?? schema.examples ?? (schema.const === undefined ? [] : [schema.const]);
+
+const suitableFields = (topic: AnyTopic, hidden: readonly string[], variant: Variant): Fields =>
+  Object.fromEntries(hidden.map((name) => [name, valueFor(name, schemaOf(topic, name), variant)]));
+
+/** A value that suits the schema and the name of a field, for a function that checks its input. */
+function valueFor(name: string, schema: Constraints, variant: Variant, depth = 0): unknown {
+  if (depth > DEPTH_MAX) return 7;
+  const pick = (values: readonly unknown[]): unknown => values[variant.at % values.length];
+  const inner = (field: string, part: Constraints = {}): unknown =>
+    valueFor(field, part, variant, depth + 1);
+  const named = namedValuesOf(schema);
+  if (named.length > 0) return pick(named);
+  const members = schema.anyOf ?? schema.oneOf;
+  if (members) return inner(name, members[0]);
+  const kindOf = (word = ''): Pair | undefined =>
+    WELL_FORMED.find(([hint]) => hint.test(word))?.[1];
+  const texts = kindOf(schema.format) ?? kindOf(name) ?? variant.texts;
+  const { minLength = 0, minItems = 1, minimum = 7, maximum = NUMBER_MAX } = schema;
+  switch (schema.type) {
+    case 'string':
+      return pick(texts ?? ['7', 'z'].map((it) => it.padEnd(Math.min(minLength, LENGTH_MAX), it)));
+    case 'number':
+    case 'integer':
+      return pick([Math.min(Math.max(minimum, 7), maximum), Math.min(maximum, NUMBER_MAX)]);
+    case 'boolean':
+      return pick([true, false]);
+    case 'array':
+      return Array.from({ length: Math.min(minItems, ITEMS_MAX) }, () => inner(name, schema.items));
+    case 'object': {
+      const fields = Object.entries(schema.properties ?? {});
+      return Object.fromEntries(fields.map(([field, part]) => [field, inner(field, part)]));
+    }
+    default:
+      return pick(texts ?? [7, 0]);
+  }
 }
 
 /** The texts and numbers in the source of the functions, which are the values that they most likely react to. */

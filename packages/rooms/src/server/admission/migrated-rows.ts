@@ -1,12 +1,15 @@
 /**
- * Migrates an old row for a user who sees only some of its fields. The user gets what the functions of the migrations
- * make of these fields, so neither the values nor the absence of the row can tell of the hidden ones.
+ * Migrates an old row for a user who sees only some of its fields. Runs with made-up values in the hidden fields decide
+ * whether the user gets the row, and give its shown fields. A shown field has its real value instead in two cases: an
+ * index needs that value, or the function accepts no made-up one.
  */
-import { fieldOf, isPlainObject, type Fields } from '@odradek/client/same-value';
+import { fieldOf, isPlainObject, isSameValue, type Fields } from '@odradek/client/same-value';
 import { changesTo, versionOf, withChanges } from '@odradek/client/versions';
 import type { AnyTopic } from '../../app/rules.ts';
+import { IndexedField } from '../../queries/indexed-field.ts';
+import { fieldsOf } from '../../records/patch.ts';
 import type { Choice } from './filled-fields.ts';
-import { MovedField } from './hidden-names.ts';
+import { MovedField, isCurrent, untestedMove } from './hidden-names.ts';
 import { bytesOf, inputOf, knownPartOf, type KnownRow } from './known-row.ts';
 import { isAmong, namesAt, trailOf, versionsWithFunctions } from './migrated-names.ts';
 import {
@@ -19,10 +22,12 @@ import {
 import { listedFields } from './schema-fields.ts';
 
 export interface MigratedRow {
-  /** It still has the hidden fields. */
+  /** It may still have the hidden fields. */
   readonly row: KnownRow;
   /** The fields whose real values differ from those of the made-up runs. `row` has a real one only if an index needs it. */
   readonly replaced: readonly string[];
+  /** Whether a function has accepted no made-up value, so that its real result was taken. */
+  readonly isUntested?: boolean;
 }
 
 /** How a view divides the fields of a row at one migration. */
@@ -41,6 +46,7 @@ export function migratedFor(topic: AnyTopic, row: KnownRow, choice: Choice): Mig
   const hidesNothing = choice.kind === 'except' && choice.names.length === 0;
   if (versions.length === 0 || hidesNothing) return { row, replaced: [] };
   const unstable: string[] = [];
+  let isUntested = false;
   let value = inputOf(topic, row.record.value!);
   for (let version = from + 1; version <= topic.version!; version++) {
     const changes = changesTo(topic, version);
@@ -53,13 +59,10 @@ export function migratedFor(topic: AnyTopic, row: KnownRow, choice: Choice): Mig
     const { trial, hidden, isGuarded } = divide(topic, version, input, choice);
     const outcome = trial.outcomeWith(hidden);
     if (outcome === undefined) {
-      const real = resultOf(changes, input) ?? {};
-      const untouched = resultOf({ remove: changes.remove ?? [] }, input)!;
-      if (differences(untouched, real).some(isGuarded))
-        throw new MovedField(
-          `a migration of ${topic.name} accepts no made-up value for the hidden fields: let it pass a row without them, or change them with \`convert\``,
-        );
-      value = real;
+      // The real result must not decide whether the row is shown, because the absence of a row would tell of it.
+      checkNames(topic, row, choice);
+      isUntested = true;
+      value = afterFunctions(changes, input);
       continue;
     }
     const shown = outcome.dependent.find(isGuarded);
@@ -70,23 +73,71 @@ export function migratedFor(topic: AnyTopic, row: KnownRow, choice: Choice): Mig
   }
   const tried = bytesOf(topic, value);
   const isSame = tried.length === row.whole.length && tried.every((it, at) => it === row.whole[at]);
-  if (isSame) return { row, replaced: [] };
+  if (isSame) return { row, replaced: [], isUntested };
   const madeUp: Fields = Object(inputOf(topic, tried));
   const real: Fields = Object(inputOf(topic, row.whole));
-  const differing = differences(madeUp, real);
-  // An index has the real values, and would not find a row that is shown with others.
-  const indexed = Object.values(topic.indexes ?? {}).flat();
-  const whole = differing.some((name) => indexed.includes(name))
-    ? bytesOf(
-        topic,
-        merged(madeUp, real, (name) => !indexed.includes(name)),
-      )
-    : tried;
+  const indexed = neededByIndexes(topic, choice, madeUp, real);
+  const fields = merged(madeUp, real, (name) => !indexed.includes(name));
   return {
-    row: { record: row.record, whole, ...knownPartOf(topic, whole) },
-    replaced: differing.filter((name) => !unstable.includes(name)),
+    row: { record: row.record, ...knownFormOf(topic, fields, choice) },
+    replaced: differences(madeUp, real).filter((name) => !unstable.includes(name)),
+    isUntested,
   };
 }
+
+/** Throws if `except` has a name that the schema does not declare, because a function may have moved that field. */
+function checkNames(topic: AnyTopic, row: KnownRow, { kind, names }: Choice): void {
+  if (kind === 'only') return;
+  const stored = [...fieldsOf(row.bytes).keys()];
+  for (const name of names) {
+    const trail = trailOf(topic, name);
+    if (!isCurrent(topic, row, stored, name, trail))
+      throw new MovedField(untestedMove(topic, name));
+  }
+}
+
+/**
+ * An index has entries only for the real values, and would not find a row that is shown with others. Returns the fields
+ * that must keep their real values for the indexes in which the user can find rows.
+ */
+function neededByIndexes(topic: AnyTopic, choice: Choice, madeUp: Fields, real: Fields): string[] {
+  const indexed = Object.values(topic.indexes ?? {})
+    .map((names) => names.map((name) => IndexedField.of(topic.value, name)))
+    .filter(
+      ([first]) =>
+        first && (first.effect === 'computed' || !isHiddenNow(topic, choice, first.name)),
+    )
+    .flat();
+  const valuesIn = (row: Fields): unknown[] => indexed.map((field) => field.valueIn(row));
+  // The schema may compute an indexed field from other fields, so each field is tried.
+  const harmless: string[] = [];
+  return differences(madeUp, real).filter((name) => {
+    const row = merged(madeUp, real, (it) => it === name || harmless.includes(it));
+    const isNeeded = !isSameValue(valuesIn(row), valuesIn(real));
+    if (!isNeeded) harmless.push(name);
+    return isNeeded;
+  });
+}
+
+/** A schema may compare a shown field with a hidden one. The row is not hidden just because these two do not fit now. */
+function knownFormOf(topic: AnyTopic, fields: Fields, choice: Choice): Omit<KnownRow, 'record'> {
+  const formOf = (value: Fields): Omit<KnownRow, 'record'> => {
+    const whole = bytesOf(topic, value);
+    return { whole, ...knownPartOf(topic, whole) };
+  };
+  try {
+    return formOf(fields);
+  } catch {
+    const hidden = Object.keys(fields).filter((name) => isHiddenNow(topic, choice, name));
+    return formOf(without(fields, hidden));
+  }
+}
+
+/** Takes the name of a field in the server's version. */
+const isHiddenNow = (topic: AnyTopic, { kind, names }: Choice, field: string): boolean =>
+  kind === 'only'
+    ? !names.includes(field)
+    : names.some((name) => name === field || trailOf(topic, name).successors.includes(field));
 
 function divide(topic: AnyTopic, version: number, row: Fields, { kind, names }: Choice): Division {
   const named = names.flatMap((name) => namesAt(trailOf(topic, name), version));

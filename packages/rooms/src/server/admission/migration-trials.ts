@@ -5,7 +5,7 @@
 import { fieldOf, isPlainObject, isSameValue, type Fields } from '@odradek/client/same-value';
 import { changesTo, withChanges, type FieldChanges } from '@odradek/client/versions';
 import type { AnyTopic } from '../../app/rules.ts';
-import { WILDCARD, madeUpFields } from './made-up-values.ts';
+import { WILDCARD, madeUpFields, wellFormedFields } from './made-up-values.ts';
 
 const FIELDS_TRIED_MAX = 64;
 
@@ -33,12 +33,10 @@ export class MigrationTrial {
 
   /** Undefined if the function accepts no made-up value. */
   outcomeWith(hidden: readonly string[]): Outcome | undefined {
-    const variants = madeUpFields(this.#topic, this.#changes, hidden);
-    const [first, ...others] = variants.flatMap((fields) => {
-      const row = { ...this.#row, ...fields };
-      const result = resultOf(this.#changes, row);
-      return result === undefined ? [] : [{ row, result }];
-    });
+    const runs = this.#acceptedRuns(madeUpFields(this.#topic, this.#changes, hidden));
+    if (runs.length < 2 && hidden.length > 0)
+      runs.push(...this.#acceptedRuns(wellFormedFields(this.#topic, hidden)));
+    const [first, ...others] = runs;
     if (first === undefined) return undefined;
     const { row, result } = first;
     const unstable = differences(result, resultOf(this.#changes, row) ?? result);
@@ -78,6 +76,14 @@ export class MigrationTrial {
       const gives = (row: Fields): boolean =>
         isSameValue(fieldOf(resultOf(this.#changes, row) ?? {}, name), value);
       return value !== WILDCARD && gives({ ...rest, [hidden]: value }) && !gives(rest);
+    });
+  }
+
+  #acceptedRuns(variants: readonly Fields[]): { row: Fields; result: Fields }[] {
+    return variants.flatMap((fields) => {
+      const row = { ...this.#row, ...fields };
+      const result = resultOf(this.#changes, row);
+      return result === undefined ? [] : [{ row, result }];
     });
   }
 }

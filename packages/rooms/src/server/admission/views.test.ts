@@ -30,7 +30,7 @@ const start = (rule: () => unknown, value: z.ZodType = Order, ...migrations: Mig
   startIndexed(undefined, rule, value, ...migrations);
 
 function startIndexed(
-  indexes: Record<string, [string]> | undefined,
+  indexes: Record<string, string[]> | undefined,
   rule: () => unknown,
   value: z.ZodType,
   ...migrations: Migration[]
@@ -416,12 +416,8 @@ describe('the names of a view after migrations', () => {
     expect(warn.mock.calls[0]![0]).toContain('may have moved');
   });
 
-  const LENGTHS: Record<string, string> = { 41: 'a' };
-
-  it.each<[string, Migration]>([
-    ['moves just this value', (row) => (row.price === 41 ? { id: 1, cost: row.price } : row)],
-    ['takes no other value', (row) => ({ ...row, band: LENGTHS[row.price]!.length })],
-  ])('hide the row if a function %s', (_, migration) => {
+  it('hide the row if a function moves just this value', () => {
+    const migration: Migration = (row) => (row.price === 41 ? { id: 1, cost: row.price } : row);
     for (const schema of [Wide, NO_SCHEMA])
       expect(start(hidePrice, schema, migration).text('{"id":1,"price":41}')).toBeUndefined();
   });
@@ -524,15 +520,31 @@ describe('an old row whose migration reacts to some hidden values', () => {
     expect(warn.mock.calls[0]![0]).toContain('for some values');
   });
 
-  it('is shown if a function that needs the real value changes only hidden fields', () => {
-    const levels = new Map([[GRADES[2], { level: 1 }]]);
-    const textWith = (field: string) => {
-      const migration: Migration = (row) => ({ ...row, [field]: levels.get(row.grade)!.level });
-      return start(() => ({ except: ['grade'] }), Staff, migration).text(
-        '{"id":1,"grade":"clerk"}',
-      );
-    };
-    expect([textWith('grade'), textWith('floor')]).toEqual(['{"id":1}', undefined]);
+  const promote: Migration = (row) =>
+    row.grade === GRADES[3] ? { ...row, parking: true, floor: 9 } : row;
+  const hideGrade = () => ({ except: ['grade'] });
+  const DIRECTOR = '{"id":1,"grade":"director"}';
+
+  it('has no real value for an index that begins with a hidden field', () => {
+    const { text } = startIndexed({ byGrade: ['grade', 'parking'] }, hideGrade, Staff, promote);
+    expect(text(DIRECTOR)).toBe('{"id":1}');
+  });
+
+  it('has the value from which the schema computes an indexed field, and no other', () => {
+    const schema = Staff.transform((it) => ({ ...it, drives: it.parking === true }));
+    const { text } = startIndexed({ byDriving: ['drives'] }, hideGrade, schema, promote);
+    expect(text(DIRECTOR)).toBe('{"id":1,"parking":true}');
+  });
+
+  it('is shown although the schema compares the replaced field with the hidden one', () => {
+    const schema = Staff.refine((it) => it.grade !== GRADES[3] || it.parking === true);
+    for (const verdict of [hideGrade(), { only: ['id', 'floor', 'parking'] }]) {
+      const { text } = start(() => verdict, schema, promote);
+      for (const grade of ['clerk', 'director'])
+        expect(text(JSON.stringify({ id: 1, floor: 2, parking: false, grade }))).toBe(
+          '{"id":1,"floor":2,"parking":false}',
+        );
+    }
   });
 
   it('is hidden with each value if the function reacts to a member of an enum', () => {
@@ -580,5 +592,119 @@ describe('an old row whose migration reacts to some hidden values', () => {
       const forms = shown.map((it) => it && [utf8Decode(it.value!), it.headers]);
       expect(forms).toEqual(forms.map(() => forms[0]));
     }
+  });
+});
+
+describe('an old row whose migration checks a hidden value', () => {
+  type Check = (value: unknown) => unknown;
+  const isIban = (text: string): boolean => {
+    const digits = (text.slice(4) + text.slice(0, 4)).replace(/[A-Z]/g, (it) =>
+      String(parseInt(it, 36)),
+    );
+    return text.length > 14 && BigInt(digits) % 97n === 1n;
+  };
+  /** The schemas of hidden fields, each with two values that rows have. */
+  const KINDS: [string, z.ZodType, unknown, unknown][] = [
+    ['an e-mail address', z.email(), 'ann@firm.test', 'bob@shop.test'],
+    ['a URL', z.url(), 'https://firm.test/', 'https://shop.test/b'],
+    ['a date', z.iso.date(), '1990-01-02', '2001-12-31'],
+    ['a time', z.iso.datetime(), '1990-01-02T00:00:00Z', '2001-12-31T10:00:00Z'],
+    ['a phone number', z.e164(), '+4930123456', '+33123456789'],
+    ['a hash', z.hash('sha256'), 'ab'.repeat(32), '12'.repeat(32)],
+    ['an IBAN', z.string().refine(isIban), 'NL91ABNA0417164300', 'BE68539007547034'],
+  ];
+  /** Only a JSON Schema tells what these accept. */
+  const DECLARED: typeof KINDS = [
+    ['a long text', z.string().min(80), 'a'.repeat(80), 'b'.repeat(90)],
+    ['a year', z.int().min(1900).max(2100), 1990, 2001],
+    ['a list', z.array(z.email()).min(2), ['a@b.test', 'c@d.test'], ['e@f.test', 'g@h.test']],
+    ['an object', z.object({ id: z.uuid() }), { id: uuidOf('1') }, { id: uuidOf('2') }],
+    [
+      'a code',
+      z
+        .string()
+        .regex(/^K\d$/)
+        .meta({ examples: ['K0', 'K9'] }),
+      'K1',
+      'K2',
+    ],
+  ];
+  function uuidOf(digit: string): string {
+    return 'xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx'.replaceAll('x', digit);
+  }
+  const Person = z.object({ name: z.string(), note: z.string().optional() });
+  const VERDICTS = [{ except: ['secret'] }, { only: ['name', 'note'] }];
+
+  /** What a user gets in each of several worlds that differ only in the hidden value. */
+  function worldsOf(verdict: object, schema: z.ZodType, migration: Migration, secrets: unknown[]) {
+    const { show, warn } = start(() => verdict, schema, migration);
+    const shown = secrets.map((secret) =>
+      show(rowOf(JSON.stringify({ name: 'a', note: 'n', secret }))),
+    );
+    const texts = shown.map((it) => it && utf8Decode(it.value!));
+    return { shown, texts, warnings: warn.mock.calls.map(([message]) => message) };
+  }
+
+  const converting =
+    (check: Check): Migration =>
+    (row) => ({ ...row, secret: check(row.secret), name: row.name.toUpperCase() });
+  const leaking =
+    (check: Check): Migration =>
+    (row) => ({ ...row, note: JSON.stringify(check(row.secret)) });
+  const CONVERTED = '{"name":"A","note":"n"}';
+
+  it.each([...KINDS, ...DECLARED])(
+    'looks the same in two worlds if that is %s',
+    (kind, type, ...secrets) => {
+      const check: Check = (value) => type.parse(value);
+      const schemas: z.ZodType[] = [Person.extend({ secret: type.optional() })];
+      if (KINDS.some(([name]) => name === kind))
+        schemas.push(Person.extend({ secret: z.string().optional() }), NO_SCHEMA);
+      for (const schema of schemas)
+        for (const verdict of VERDICTS) {
+          const correct = worldsOf(verdict, schema, converting(check), secrets);
+          expect(correct.texts).toEqual([CONVERTED, CONVERTED]);
+          expect(correct.shown[0]!.encoded).toEqual(correct.shown[1]!.encoded);
+          expect(correct.warnings).toEqual([]);
+          const faulty = worldsOf(verdict, schema, leaking(check), secrets);
+          expect(faulty.texts).toEqual([undefined, undefined]);
+          expect(faulty.warnings[0]).toContain('may have moved');
+        }
+    },
+  );
+
+  it('is tried with another kind of text in each field whose name suggests one', () => {
+    const { text } = start(
+      () => ({ except: ['email', 'iban', 'secret'] }),
+      NO_SCHEMA,
+      (row) => {
+        z.object({ email: z.email(), iban: z.string().refine(isIban), secret: z.url() }).parse(row);
+        return { ...row, name: row.name.toUpperCase() };
+      },
+    );
+    const hidden = { email: 'a@b.test', iban: 'BE68539007547034', secret: 'https://b.test' };
+    expect(text(JSON.stringify({ name: 'a', ...hidden }))).toBe('{"name":"A"}');
+  });
+
+  describe('and accepts no made-up one', () => {
+    const CODES = ['K1', 'K2'];
+    const check: Check = (value) => z.enum(CODES).parse(value);
+
+    it.each(VERDICTS)('is migrated with the real one under %j, with a warning', (verdict) => {
+      const schema = Person.extend({ secret: z.string().optional() });
+      const { texts, warnings } = worldsOf(verdict, schema, converting(check), CODES);
+      expect(texts).toEqual([CONVERTED, CONVERTED]);
+      expect(warnings[0]).toContain('two `examples`');
+    });
+
+    it('is hidden in each world if the schema does not declare the field', () => {
+      const moving: Migration = ({ secret, ...rest }) =>
+        check(secret) === CODES[0] ? { ...rest, note: secret } : rest;
+      for (const schema of [Person, unlisted(Person), NO_SCHEMA]) {
+        const { texts, warnings } = worldsOf(VERDICTS[0]!, schema, moving, CODES);
+        expect(texts).toEqual([undefined, undefined]);
+        expect(warnings[0]).toContain('may have moved');
+      }
+    });
   });
 });

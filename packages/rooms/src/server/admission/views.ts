@@ -37,7 +37,9 @@ const UNKNOWN = 'a view names a field that rows cannot have, so the whole row is
 const MOVED =
   'a view hides a field that the function of a migration may have moved, so the whole row is hidden: give `except` the new field too, or `only` the field that it comes from';
 const REPLACED =
-  'the function of a migration computes a shown field from a hidden one for some values, so users get that field as it is without them until the row is written again: hide that field too';
+  'the function of a migration computes a shown field from a hidden one for some values, and users get the result if an index needs it or the row is written again: hide that field too';
+const UNTESTED =
+  'the function of a migration accepts no made-up value for the hidden fields, so users get whatever it computes from the real ones: give these fields two `examples` in the schema, or change them with `convert`';
 const REUSED =
   'a view shows a name that a migration has given to another field, so that field is hidden: list the earlier field too, or use `except`';
 const REQUIRED =
@@ -54,6 +56,8 @@ export interface Sight {
   readonly hidesRenamed?: boolean;
   /** The shown fields that have other values than the real row, because a migration computes these from hidden ones. */
   readonly replaced?: readonly string[];
+  /** As in `MigratedRow`. */
+  readonly isUntested?: boolean | undefined;
   readonly row: KnownRow;
 }
 
@@ -126,6 +130,7 @@ export function sightOf(
       if (reused !== undefined) warnings.warn(REUSED, { topic: name, field: reused }, name);
       const field = sight.replaced?.[0];
       if (field !== undefined) warnings.warn(REPLACED, { topic: name, room, key, field }, name);
+      if (sight.isUntested) warnings.warn(UNTESTED, { topic: name, room, key }, name);
       return sight;
     } catch (error) {
       warnings.warn(warningFor(error) ?? problem, { topic: name, room, key, error }, name);
@@ -188,7 +193,7 @@ function wholeSight(topic: AnyTopic, record: LogRecord, row: KnownRow): Sight {
 }
 
 function partialSight(topic: AnyTopic, record: LogRecord, real: KnownRow, given: Choice): Sight {
-  const { row, replaced } = migratedFor(topic, real, given);
+  const { row, replaced, isUntested } = migratedFor(topic, real, given);
   const fields = [...fieldsOf(row.bytes)];
   const stored = fields.map(([name]) => name);
   const { kind } = given;
@@ -200,14 +205,24 @@ function partialSight(topic: AnyTopic, record: LogRecord, real: KnownRow, given:
     kind === 'only' ? !names.includes(field) : names.includes(field) || sources.includes(field);
   const kept = fields.filter(([name]) => !hides(name));
   const cut = joinFields(kept);
-  const output = kept.length < fields.length ? outputWithout(topic, cut) : row.output;
-  const bytes = withoutComputedValues(topic, { bytes: cut, output }, row.output);
+  const isCut = kept.length < fields.length;
+  const output = isCut ? outputWithout(topic, cut) : row.output;
+  // `migratedFor` may have taken the hidden fields out already.
+  const wholeOutput = isCut ? row.output : real.output;
+  const bytes = withoutComputedValues(topic, { bytes: cut, output }, wholeOutput);
   const keptNames = bytes === cut ? kept.map(([name]) => name) : [...fieldsOf(bytes).keys()];
   const filled = filledFields(topic, { bytes, output }, keptNames, { kind, names });
   const shown = shownAs(topic, record, bytes, filled, []);
   return kind === 'except' && names.length === 0
     ? { shown, row: real }
-    : { shown, hides, hidesRenamed, replaced: replaced.filter((it) => !hides(it)), row: real };
+    : {
+        shown,
+        hides,
+        hidesRenamed,
+        isUntested,
+        replaced: replaced.filter((it) => !hides(it)),
+        row: real,
+      };
 }
 
 class RequiredField extends RangeError {}
