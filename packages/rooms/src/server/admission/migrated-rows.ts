@@ -21,6 +21,9 @@ import {
 } from './migration-trials.ts';
 import { listedFields } from './schema-fields.ts';
 
+/** A shorter text can turn up in another field by chance. */
+const TELLING_LENGTH_MIN = 6;
+
 export interface MigratedRow {
   /** It may still have the hidden fields. */
   readonly row: KnownRow;
@@ -59,10 +62,13 @@ export function migratedFor(topic: AnyTopic, row: KnownRow, choice: Choice): Mig
     const { trial, hidden, isGuarded } = divide(topic, version, input, choice);
     const outcome = trial.outcomeWith(hidden);
     if (outcome === undefined) {
-      // The real result must not decide whether the row is shown, because the absence of a row would tell of it.
       checkNames(topic, row, choice);
       isUntested = true;
       value = afterFunctions(changes, input);
+      // Nothing else of the real result decides whether the row is shown, because the absence of a row would tell of it.
+      const copy = fieldWithHiddenText(input, Object(value), hidden, isGuarded);
+      if (copy !== undefined)
+        throw new MovedField(`a migration of ${topic.name} copies a hidden field into ${copy}`);
       continue;
     }
     const shown = outcome.dependent.find(isGuarded);
@@ -94,6 +100,24 @@ function checkNames(topic: AnyTopic, row: KnownRow, { kind, names }: Choice): vo
     if (!isCurrent(topic, row, stored, name, trail))
       throw new MovedField(untestedMove(topic, name));
   }
+}
+
+/** The first guarded field of a result that contains the text of a hidden field, unless the user sees that text anyway. */
+function fieldWithHiddenText(
+  input: Fields,
+  result: Fields,
+  hidden: readonly string[],
+  isGuarded: Division['isGuarded'],
+): string | undefined {
+  const textOf = (value: unknown): string =>
+    (JSON.stringify(value) ?? '').replace(/^"|"$/g, '').toLowerCase();
+  const seen = textOf(without(input, hidden));
+  const secrets = hidden
+    .map((name) => textOf(fieldOf(input, name)))
+    .filter((text) => text.length >= TELLING_LENGTH_MIN && !seen.includes(text));
+  return differences(input, result).find(
+    (name) => isGuarded(name) && secrets.some((it) => textOf(fieldOf(result, name)).includes(it)),
+  );
 }
 
 /**

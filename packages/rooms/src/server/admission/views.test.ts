@@ -697,6 +697,15 @@ describe('an old row whose migration checks a hidden value', () => {
       expect(warnings[0]).toContain('two `examples`');
     });
 
+    it.each(VERDICTS)('is hidden under %j if the function copies the real one', (verdict) => {
+      const codes = ['code-1', 'code-2'];
+      const copying = leaking((value) => z.enum(codes).parse(value));
+      const schema = Person.extend({ secret: z.string().optional() });
+      const { texts, warnings } = worldsOf(verdict, schema, copying, codes);
+      expect(texts).toEqual([undefined, undefined]);
+      expect(warnings[0]).toContain('may have moved');
+    });
+
     it('is hidden in each world if the schema does not declare the field', () => {
       const moving: Migration = ({ secret, ...rest }) =>
         check(secret) === CODES[0] ? { ...rest, note: secret } : rest;
