@@ -39,6 +39,8 @@ export interface SavedAnswer {
   /** The summary that the page has: its count, or a hash. */
   readonly told?: number | undefined;
   readonly stamp?: number;
+  /** As in `Outlet`. */
+  readonly shift?: number | undefined;
   readonly edge?: string | undefined;
 }
 

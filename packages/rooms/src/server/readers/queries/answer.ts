@@ -46,6 +46,8 @@ export interface Outlet {
   readonly history?: LoopHistory | undefined;
   /** Only a loop of an earlier release under a view has them. */
   readonly shownKeys?: ShownKeys | undefined;
+  /** Only a whole table under a view has it, for a page that does not know views (shifted-times.ts). */
+  readonly shift?: number | undefined;
   /** As partial records, unless no rows of the topic belong together. `mayBeReplaced` is for a snapshot of a window. */
   send(records: readonly LogRecord[], mayBeReplaced?: boolean): void;
   /** Takes the versions that the page has of a window, by key. Undefined if no other answer may refer to them. */

@@ -1,7 +1,7 @@
 import type { User } from '../../../app/rules.ts';
 import { tableOf } from '../../../app/tables.ts';
 import type { Selection } from '../../../queries/selection.ts';
-import { EMPTY_DIGEST, digestTimeOf, toggleRow } from '../../../records/digest.ts';
+import { EMPTY_DIGEST, toggleRow } from '../../../records/digest.ts';
 import { viewOf, type View } from '../../admission/views.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import type { Services } from '../../services.ts';
@@ -15,10 +15,9 @@ import {
 } from './answer.ts';
 import { CountAnswer } from './count-answer.ts';
 import { summaryRecord } from './made-records.ts';
+import { withShiftedTime } from './shifted-times.ts';
 import { TableAnswer } from './table-answer.ts';
 import { WindowAnswer } from './window-answer.ts';
-
-const SHIFT_MS_MAX = 997;
 
 /** Of a head, and of a query that has not begun. */
 export const NO_ANSWER: Answer = {
@@ -49,13 +48,15 @@ export function createAnswer(
 export function viewFor(
   services: Services,
   user: User,
-  { partition, room, wishes }: Outlet,
+  outlet: Outlet,
   selection: Selection,
 ): View {
+  const { partition, room, wishes } = outlet;
   const { topic } = partition.client;
   const view = viewOf(services, user, room, topic, selection.table) ?? SHOW_ALL;
   const inIndex = viewInIndex(view, tableOf(services.app, topic, selection.table)!, selection);
-  return wishes.views || wishes.changes === false ? inIndex : (row) => withOwnTime(inIndex(row));
+  if (wishes.views || wishes.changes === false) return inIndex;
+  return (row) => withShiftedTime(inIndex(row), outlet.shift);
 }
 
 /** The argument of `open` in the topic of an actor. `show` changes values, and hides no row. */
@@ -63,14 +64,6 @@ export const actorViewOf =
   (show: (row: LogRecord) => LogRecord): View =>
   (row) =>
     row.value === null ? undefined : show(row);
-
-/** An open tab that does not know views keeps a row through a reset, unless its offset or its time differs. */
-function withOwnTime(row: LogRecord | undefined): LogRecord | undefined {
-  if (row === undefined || digestTimeOf(row) === row.timestampMs) return row;
-  return row.with({
-    timestampMs: row.timestampMs - 1 - ((digestTimeOf(row) >>> 0) % SHIFT_MS_MAX),
-  });
-}
 
 /** As a page computes it. */
 export function digestOfAnswer({ digest, summary }: Pick<PastState, 'digest' | 'summary'>): number {

@@ -97,7 +97,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
     this.isResumed = saved !== undefined;
     this.#query = query;
     const wishes = { changes, differs, views, lists, references };
-    this.#sender = new QuerySender(parts, wishes, query, saved);
+    this.#sender = new QuerySender(parts, wishes, query, start);
     this.#sender.awayMs = start.awayMs;
     this.#hiddenNotice = hiddenNotice;
     const sender = this.#sender;
@@ -142,8 +142,8 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
 
   override save(): SavedRequest | undefined {
     if (!this.isAtRest || !this.#page?.isIdle || this.#persistence.isOn) return undefined;
-    const { told, wishes, stamp } = this.#sender;
-    const answer = { ...this.#answer.save(), told, ...(this.#query.isViewed && { stamp }) };
+    const { told, wishes, stamp, shift } = this.#sender;
+    const answer = { ...this.#answer.save(), told, ...(this.#query.isViewed && { stamp, shift }) };
     return { ...this.place, type: 'query', name: this.#query.name, wishes, answer };
   }
 

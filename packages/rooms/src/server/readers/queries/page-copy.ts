@@ -6,12 +6,11 @@ import type { TimerHandle } from '@odradek/ports';
 import type { Position } from '../../../records/room-record.ts';
 import type { View } from '../../admission/views.ts';
 import type { ReadParts } from '../room-read.ts';
-import type { SavedAnswer } from '../saved-request.ts';
 import { CopyAudit, type AuditResult, type Audited } from './copy-audit.ts';
 import type { HiddenNotice } from './hidden-notice.ts';
 import type { Persistence } from './persistence.ts';
 import type { Query } from './query-names.ts';
-import { HOLD_MS_MAX, type QuerySender } from './query-sender.ts';
+import { HOLD_MS_MAX, type CopySource, type QuerySender } from './query-sender.ts';
 import { isSuspect } from './user-stamp.ts';
 
 /**
@@ -35,12 +34,6 @@ interface CopyParts {
   readonly sender: QuerySender;
   readonly hiddenNotice: HiddenNotice;
   readonly persistence: Persistence;
-}
-
-/** How the page has come by its copy. Without both it has none. */
-interface CopySource {
-  readonly after?: Position | undefined;
-  readonly saved?: SavedAnswer | undefined;
 }
 
 export class PageCopy implements Audited {

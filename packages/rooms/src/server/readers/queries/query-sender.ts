@@ -16,6 +16,7 @@ import { blankRecord, positionOf, summaryRecord } from './made-records.ts';
 import type { Moment } from './page-queries.ts';
 import type { Query } from './query-names.ts';
 import { SharedRows, type Lending } from './shared-rows.ts';
+import { nextShift, shiftAt } from './shifted-times.ts';
 import { ShownKeys } from './shown-keys.ts';
 import { NO_STAMP, stamped } from './user-stamp.ts';
 
@@ -24,6 +25,12 @@ export const HOLD_MS_MAX = 250;
 
 /** For so long an answer counts as live while a slow connection keeps it from reaching a state that the page can show. */
 const SLOW_MS_MAX = 5000;
+
+/** How the page has come by its copy. Without both it has none. */
+export interface CopySource {
+  readonly after?: Position | undefined;
+  readonly saved?: SavedAnswer | undefined;
+}
 
 export type ResetCause = MessageOf<FromServer, 'reset'>['cause'];
 
@@ -45,6 +52,7 @@ export class QuerySender implements Outlet {
   readonly isPlain: boolean;
   readonly history: LoopHistory | undefined;
   readonly shownKeys: ShownKeys | undefined;
+  shift: number | undefined;
   /** As in the page's `follow`. */
   awayMs: number | undefined;
   /** What the next moment has to end. */
@@ -77,7 +85,7 @@ export class QuerySender implements Outlet {
     parts: ReadParts,
     wishes: QueryWishes,
     { name, selection, isViewed, isPlain }: Query,
-    saved: SavedAnswer | undefined,
+    { after, saved }: CopySource,
   ) {
     const { id, membership, partition } = parts;
     this.partition = partition;
@@ -89,6 +97,8 @@ export class QuerySender implements Outlet {
       this.history = LoopHistory.of(membership.page, membership.room, name);
     else if (isViewed && wishes.changes === false)
       this.shownKeys = ShownKeys.of(membership.page, membership.room, name);
+    else if (isViewed && !wishes.views && selection!.limit === Infinity)
+      this.shift = saved?.shift ?? shiftAt(after, membership.page.services.clock.wallTimeMs());
     this.told = saved?.told;
     this.stamp = this.#toldStamp = saved?.stamp ?? NO_STAMP;
     if (saved) this.#reached = partition.nextOffset - 1;
@@ -132,6 +142,7 @@ export class QuerySender implements Outlet {
     const needsTombstones = after !== undefined && !this.isViewed;
     if (needsTombstones && mayLackTombstones(this.partition, this.room, after, this.awayMs))
       cause ??= 'behind';
+    if (this.shift !== undefined) this.shift = nextShift(this.shift);
     this.#wasCompared = false;
     this.#reached = cause === undefined ? (after ?? -1) : -1;
     if (cause !== undefined) {
@@ -234,7 +245,7 @@ export class QuerySender implements Outlet {
     };
     const { output } = this.#membership.page;
     // Any stamp tells the page that there is a view, so that it does not keep rows which leave the answer.
-    const stamp = this.isSuspect ? NO_STAMP : this.stamp;
+    const stamp = this.shift ?? (this.isSuspect ? NO_STAMP : this.stamp);
     const last = blankRecord(this.isViewed ? stamped(position, stamp) : position);
     output.together(() => {
       if (summary) this.send([summaryRecord(summary)]);
@@ -261,7 +272,8 @@ export class QuerySender implements Outlet {
     // The last record of a plain copy is its position, unless that lies in front of a repair or an erasure.
     const needsBlank = !this.isPlain || this.#wasCompared || erasedAt > this.#reached;
     const plain = this.wishes.changes && needsBlank ? moment.blank() : undefined;
-    const last = plain && this.isViewed ? blankRecord(stamped(plain, this.stamp)) : plain;
+    const last =
+      plain && this.isViewed ? blankRecord(stamped(plain, this.shift ?? this.stamp)) : plain;
     const hasNews = this.news !== 'none' || phase !== 'live' || this.stamp !== this.#toldStamp;
     const { output } = this.#membership.page;
     if (phase !== 'live') {

@@ -28,9 +28,11 @@ export const stamped = ({ offset, timestampMs }: Position, stamp: number): Posit
 
 export const isStamped = ({ timestampMs }: Position): boolean => timestampMs >= STAMPED_MIN;
 
+export const stampIn = (position: Position): number | undefined =>
+  isStamped(position) ? position.timestampMs % STAMPS : undefined;
+
 /** Whether a copy may have what its view hides by now. */
 export const isSuspect = (after: Position, stamp: number, doubtedMs: number): boolean =>
-  !isStamped(after) ||
   stamp === NO_STAMP ||
-  after.timestampMs % STAMPS !== stamp ||
+  stampIn(after) !== stamp ||
   after.timestampMs - stamp <= secondOf(doubtedMs);
