@@ -98,19 +98,25 @@ function start(current: readonly LogRecord[], replaced: readonly LogRecord[] = [
   const user = { view: ((row) => row) as View };
 
   /** Makes the audit of one query of the page. A count has the limit 0. */
-  function auditOf(limit = Infinity, table = '') {
+  function auditOf(limit = Infinity, table = '', keepsRest = false) {
+    const hidden: number[] = [];
     const results: AuditResult[] = [];
     const audit = new CopyAudit(
       { id: 1, membership: { page, room: 'firm' }, partition } as never,
       { ...wholeTable(table), limit },
       notice,
-      { presentView: async () => user.view, onAudited: (result) => results.push(result) },
+      {
+        keepsRest,
+        presentView: async () => user.view,
+        onHidden: (offsets) => hidden.push(...offsets),
+        onAudited: (result) => results.push(result),
+      },
     );
     async function answer(listed: readonly number[] | undefined): Promise<void> {
       audit.takeList(listed);
       await settle();
     }
-    return { audit, results, answer };
+    return { audit, results, hidden, answer };
   }
 
   async function resultFor(listed: readonly number[] | undefined): Promise<string> {
@@ -180,6 +186,23 @@ describe('the audit of rows', () => {
     expect(asked).toEqual([0, LISTED_ROWS_MAX]);
     await answer(listOf(rows.slice(-1)));
     expect(results).toEqual(['lost']);
+  });
+
+  it('names each hidden row if the page keeps the rest, and lists no more while the page is blocked', async () => {
+    const rows = rowsUpTo(LISTED_ROWS_MAX + 1);
+    const { auditOf, user, page, asked, partition } = start(rows.slice(3), rows.slice(1, 3));
+    const { audit, results, hidden, answer } = auditOf(Infinity, '', true);
+    partition.logStart = 1;
+    user.view = (row) => ([2, 7, LISTED_ROWS_MAX].includes(row.offset) ? undefined : row);
+    audit.start();
+    Object.assign(page.output, { isBlocked: true });
+    await answer(listOf(rows.slice(0, -1)));
+    expect([hidden, asked]).toEqual([[7, 0, 2], [0]]);
+    Object.assign(page.output, { isBlocked: false });
+    page.changes.notify();
+    await settle();
+    await answer(listOf(rows.slice(-1)));
+    expect([hidden, results]).toEqual([[7, 0, 2, LISTED_ROWS_MAX], ['intact']]);
   });
 
   it.each<[number[] | undefined, AuditResult]>([

@@ -32,9 +32,9 @@ export interface Audited {
   /** Waits while `authenticate` is asked. */
   presentView(): Promise<View>;
   /** Whether the page keeps its copy without the hidden rows. */
-  readonly keepsRest?: boolean;
+  readonly keepsRest: boolean;
   /** The page has been told to remove the rows at these offsets. */
-  onHidden?(offsets: readonly number[]): void;
+  onHidden(offsets: readonly number[]): void;
   onAudited(result: AuditResult): void;
 }
 
@@ -149,7 +149,7 @@ export class CopyAudit {
       const hidden: number[] = [];
       const goesOn = ({ offset }: HeldRow): boolean => {
         hidden.push(offset);
-        return this.#audited.keepsRest ?? false;
+        return this.#audited.keepsRest;
       };
       if (!(await this.#judge(run, rows, goesOn))) return 'lost';
       if (hidden.length > 0) await this.#hide(run, hidden);
@@ -192,7 +192,7 @@ export class CopyAudit {
     const { output } = membership.page;
     this.#check(run);
     output.send({ type: 'hide', id, offsets });
-    this.#audited.onHidden?.(offsets);
+    this.#audited.onHidden(offsets);
     this.#hiddenNotice.onLoss(this.#tableId);
     // Otherwise a page that lists rows and reads nothing could fill the server's memory.
     await this.#until(run, () => !output.isBlocked);

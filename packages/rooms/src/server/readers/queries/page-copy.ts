@@ -21,7 +21,7 @@ import { isSuspect } from './user-stamp.ts';
  */
 type Shown = 'nothing' | 'copy' | 'exposed';
 
-export interface CopyOwner extends Required<Pick<Audited, 'presentView' | 'onHidden'>> {
+export interface CopyOwner extends Pick<Audited, 'presentView' | 'onHidden'> {
   /** Whether the answer has nothing to read. */
   readonly isAtRest: boolean;
   /** The answer has to begin again. A page that does not know views still has its copy, which only a failure takes back. */

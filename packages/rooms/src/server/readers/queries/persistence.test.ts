@@ -1,0 +1,49 @@
+import type { Clock } from '@odradek/ports';
+import { expect, it } from 'vitest';
+import { SHOW_ALL } from './answer.ts';
+import { Persistence } from './persistence.ts';
+
+function start(isPossible = true) {
+  let nowMs = 0;
+  const persistence = new Persistence({ monotonicMs: () => nowMs } as Clock, isPossible);
+  /** Has a setback at each of these times, and returns which of them the answer has survived. */
+  const setBackAt = (...times: number[]): boolean[] =>
+    times.map((timeMs) => {
+      nowMs = timeMs;
+      return persistence.survives();
+    });
+  return { persistence, setBackAt };
+}
+
+it('begins with the third setback, but not within a short burst', () => {
+  expect(start().setBackAt(0, 5000, 9000)).toEqual([false, false, true]);
+  expect(start().setBackAt(500, 501, 502, 1499, 1500)).toEqual([false, false, false, false, true]);
+});
+
+it('never begins for a page of an earlier release', () => {
+  expect(start(false).setBackAt(0, 1000, 2000, 3000)).not.toContain(true);
+});
+
+it('counts anew when the answer has been complete', () => {
+  const { persistence, setBackAt } = start();
+  setBackAt(0, 1000, 2000);
+  persistence.onComplete();
+  expect(setBackAt(3000, 4000, 5000)).toEqual([false, false, true]);
+});
+
+it('needs another pass until that begins, whatever setbacks come first', () => {
+  const { persistence, setBackAt } = start();
+  setBackAt(0, 1000, 2000);
+  persistence.askForAnotherPass();
+  expect([...setBackAt(3000), persistence.needsAnotherPass]).toEqual([true, true]);
+  persistence.beginPass(SHOW_ALL);
+  expect([persistence.isOn, persistence.needsAnotherPass]).toEqual([true, false]);
+});
+
+it('replaces only the view of the present pass', () => {
+  const { persistence } = start();
+  const row = { value: new Uint8Array(1) } as never;
+  const views = [persistence.beginPass(SHOW_ALL), persistence.beginPass(SHOW_ALL)];
+  persistence.replaceView(() => undefined);
+  expect(views.map((view) => view(row))).toEqual([row, undefined]);
+});
