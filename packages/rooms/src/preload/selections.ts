@@ -59,6 +59,8 @@ export function withBeginning<Snapshot extends Loading>(
     if (getSnapshot() === beginning && records.length > 0) {
       store.seed = { user, records, hasOlder: false };
       store.beginning ??= { user, lastOffset, isOutdated, give };
+      const rows = records.filter(({ key, value }) => key && value);
+      store.held.answers.notePreloaded(rows, lastOffset);
     }
     const end = store.subscribe(listener);
     store.seed = undefined;
@@ -81,7 +83,7 @@ function foundIn(held: HeldRows, selection: Selection, records: readonly Preload
   const { last } = summary ? (serdes.json.deserialize(summary) as Summary) : {};
   const loading = { isReady: true, error: undefined, completeAtMs: 0 };
   const known = { selection, loading, last, span: [rank, rank] } as const;
-  const rows = records.filter((it) => it.key && it.value && !held.answers.hasSeenLater(it, rank));
+  const rows = records.filter((it) => it.key && it.value && !held.answers.floors.doubts(it, rank));
   return {
     rows: new Map(rows.map((row) => [row.key!, { row, rank, until: rank, ownSequence }])),
     known: [],

@@ -26,14 +26,22 @@ export class Floors {
 export class Knowledge {
   /** From the rows that were shown, and from those that were seen to go. */
   readonly seen = new Floors();
+  /** The part of `seen` that the tab has shown itself. */
+  readonly inTab = new Floors();
   /** Also from the rows that complete answers lack. */
   readonly proven = new Floors();
+  /**
+   * The part of `proven` that the storage has. It keeps only the present range of a window, and would have to pass over all stored
+   * rows whenever one moves on. So another tab may still find a row that such a window has once lacked, and no list has lost.
+   */
+  readonly storable = new Floors();
   /** The version of each row that was last shown as pending. */
   readonly predicted = new Map<string, number>();
 
   learn(other: Knowledge): this {
     this.seen.raiseTo(other.seen);
-    this.proven.raiseTo(other.proven);
+    this.proven.raiseTo(other.storable);
+    this.storable.raiseTo(other.storable);
     return this;
   }
 }
@@ -43,12 +51,15 @@ export interface Viewer {
   readonly question: Question;
   /** Of its own renders. */
   floors: Floors;
-  /** The rows with which it has begun. They stay when the device's own list takes over. */
-  preloaded?: ReadonlyMap<string, Job>;
+  /**
+   * The versions that preloaded lists of its tab have shown. That happens before the storage is read, and they stay until the
+   * device has found later ones. So only the tab's own renders bind them.
+   */
+  readonly preloaded: Set<number>;
   /** The rows of its last render. */
   shown: readonly Row[];
-  /** Whether the device owes it what other answers have proven. An evicted answer takes its proofs along. */
-  readonly needsProofs: boolean;
+  /** Whether the storage keeps what it proves. An evicted answer takes its proofs along. */
+  readonly isStored: boolean;
   /** The tab's own part of `Knowledge.seen`. Preloaded rows are shown before the storage is read, so only this binds them. */
   readonly inTab: Floors;
 }
@@ -61,6 +72,8 @@ export interface ListRender {
   readonly isPreloaded: boolean;
   /** Whether an incomplete list may lose a row that has not changed. */
   readonly mayShrink: boolean;
+  /** Whether an accepted write may be pending again, because a restore has lost it. */
+  readonly mayBeResent: boolean;
 }
 
 /** Returns what is wrong, and raises the floors. */
@@ -68,13 +81,13 @@ export function judgeList(
   history: History,
   known: Knowledge,
   viewer: Viewer,
-  { rows, pending, isComplete, limit, isPreloaded, mayShrink }: ListRender,
+  { rows, pending, isComplete, limit, isPreloaded, mayShrink, mayBeResent }: ListRender,
 ): string | undefined {
-  const { question, needsProofs, inTab } = viewer;
+  const { question, isStored, inTab } = viewer;
   const before = new Map(viewer.shown);
   const shown = new Map(rows);
   const { floors } = viewer;
-  if (isPreloaded) viewer.preloaded = shown;
+  for (const [, { version }] of isPreloaded ? rows : []) viewer.preloaded.add(version);
   // Pending writes can leave room for rows from behind the window, which the list does not hold.
   viewer.shown =
     isPreloaded || (pending.size > 0 && !isComplete)
@@ -97,6 +110,12 @@ export function judgeList(
   for (const key of KEYS) {
     const job = shown.get(key);
     if (pending.has(key)) {
+      const isPast =
+        job &&
+        history.find(key, 0, (it) => it?.version === job.version) !== undefined &&
+        history.find(key, known.seen.of(key), (it) => it?.version === job.version) === undefined;
+      if (isPast && !mayBeResent)
+        return `${key} goes back to the pending version ${job.version}. Its history is ${history.describe(key)}`;
       if (job) known.predicted.set(key, job.version);
       else known.predicted.delete(key);
       continue;
@@ -104,15 +123,17 @@ export function judgeList(
     const predicted = known.predicted.get(key);
     const accepted = predicted && history.find(key, 0, (it) => it?.version === predicted);
     known.predicted.delete(key);
-    if (accepted) known.seen.raise(key, accepted);
+    if (accepted && !mayBeResent) known.seen.raise(key, accepted);
     if (job && history.ownHidden.has(job.version)) continue;
     const left = !job && isInWindow(key, before.get(key)) ? before.get(key) : undefined;
-    if (!job && !isComplete && (!left || mayShrink || pending.size > 0)) continue;
-    const shared = Math.max(needsProofs ? known.proven.of(key) : 0, job ? known.seen.of(key) : 0);
-    const isKept = !isPreloaded && !!job && viewer.preloaded?.get(key)?.version === job.version;
+    // The server may have pushed a row out of the window, for which a pending write then makes room again.
+    if (!job && !isComplete && (!left || mayShrink || (pending.size > 0 && limit < KEYS.length)))
+      continue;
+    const shared = Math.max(known.proven.of(key), job ? known.seen.of(key) : 0);
+    const isKept = !isPreloaded && !!job && viewer.preloaded.has(job.version);
     const floor = Math.max(
       floors.of(key),
-      isKept ? 0 : shared,
+      isKept ? known.inTab.of(key) : shared,
       job && isPreloaded ? inTab.of(key) : 0,
     );
     const moment = history.find(key, floor, (it) =>
@@ -139,11 +160,10 @@ export function judgeList(
       return `${key} ${what}. Its floor is ${floor}, and its history ${history.describe(key)}`;
     }
     floors.raise(key, moment);
-    // A window that can fill moves on, and takes its proofs along.
-    if (job || left || question.limit! >= KEYS.length || limit === Infinity)
-      known.proven.raise(key, moment);
-    for (const it of (job ?? left) && !isPreloaded ? [known.seen, inTab] : [])
-      it.raise(key, moment);
+    known.proven.raise(key, moment);
+    const mayMoveOn = !job && !left && question.limit! < KEYS.length;
+    if (isStored && !mayMoveOn) known.storable.raise(key, moment);
+    if (job ?? left) for (const it of [known.seen, known.inTab, inTab]) it.raise(key, moment);
   }
   return undefined;
 }

@@ -103,7 +103,6 @@ async function crash({ site, random }: Step, isReload: boolean): Promise<true> {
     tab.room.leave();
   }
   site.mayBeAhead = !isReload;
-  for (const tab of tabs) tab.known = tab.savedKnowledge();
   for (const { kind, question } of isReload && site.addTab() ? stores : []) {
     if (random.happens(0.3)) continue;
     if (kind === 'query') tabs[0]!.openQuery(question);

@@ -112,5 +112,5 @@ export async function rest(site: Site): Promise<void> {
   for (const [key, { group }] of stored)
     ok(group !== history.hiddenGroup, `the hidden row ${key} is still stored`);
   if (!device.isFull && stores.some(({ kind }) => kind === 'kept' || kind === 'rows'))
-    for (const key of site.mayEvict ? [] : KEYS) saved.proven.raise(key, history.now);
+    for (const key of site.mayEvict ? [] : KEYS) saved.storable.raise(key, history.now);
 }

@@ -54,7 +54,6 @@ interface Site {
   readonly changes: readonly Change[];
   readonly hasView: boolean;
   readonly mayEvict: boolean;
-  readonly mayBeAhead: boolean;
   readonly wasRestored: boolean;
   readonly isAtRest: boolean;
   rendered(store: string, shown: object, judge: () => string | undefined): void;
@@ -72,6 +71,9 @@ export class Tab {
   readonly #site: Site;
   readonly #name: string;
   readonly #seen = new Floors();
+  readonly #preloaded = new Set<number>();
+  /** A list that is opened again must not go back behind its earlier renders. */
+  readonly #floorsByList = new Map<string, Floors>();
   /** A store that is opened again within a second goes on with its larger window. */
   readonly #closed = new Map<Query<Job>, { readonly limit: number; readonly atMs: number }>();
 
@@ -169,22 +171,21 @@ export class Tab {
   ): Open {
     const site = this.#site;
     const { question, kind } = partial;
-    const isOpenedAhead = site.mayBeAhead;
-    const isPlain = kind === 'rows' && site.layout === 'topic';
     const viewer = {
       question,
-      floors: new Floors(),
+      floors: this.#floorsOf(kind + JSON.stringify(question)),
       shown: [],
-      needsProofs: !site.mayEvict,
-      inTab: isPlain ? new Floors() : this.#seen,
+      preloaded: this.#preloaded,
+      isStored: !site.mayEvict,
+      inTab: this.#seen,
     };
     const render = (): void => {
-      const { rows, isComplete, completeAtMs } = partial.shown();
+      const { rows, isComplete } = partial.shown();
       const isFirst = isPreloaded();
       const pending = new Set(isFirst ? [] : KEYS.filter((key) => store.isPending(key)));
       const limit = isFirst ? question.limit! : partial.limit;
       // The server takes back whole lists under a view, and after a restore.
-      const mayShrink = site.hasView || site.wasRestored || site.mayEvict;
+      const mayShrink = site.hasView || site.wasRestored;
       const seen: ListRender = {
         rows: rows!,
         pending,
@@ -192,25 +193,24 @@ export class Tab {
         limit,
         isPreloaded: isFirst,
         mayShrink,
+        mayBeResent: site.wasRestored,
       };
-      // The rows of other stores go with those if the storage lacks them.
-      const isAhead = site.mayBeAhead && (isOpenedAhead || completeAtMs === undefined);
-      const known = isFirst
-        ? new Knowledge()
-        : site.mayBeAhead
-          ? this.savedKnowledge()[group]
-          : this.known[group];
+      const known = isFirst ? new Knowledge() : this.known[group];
       const name = `${this.#name} ${isFirst ? 'preloaded ' : ''}${kind} ${JSON.stringify(question)}`;
       const versions = rows!.map(([key, { version }]) => `${key}:${version}`).join();
       site.rendered(name, { versions, isComplete, limit, pending: [...pending].join() }, () => {
-        if (isAhead) Object.assign(viewer, { floors: new Floors(), shown: [] });
         // Nothing tells a page that preloaded rows are from before a restore.
-        viewer.inTab = isPlain || (isFirst && site.wasRestored) ? new Floors() : this.#seen;
+        viewer.inTab = isFirst && site.wasRestored ? new Floors() : this.#seen;
         return judgeList(site.history, known, viewer, seen);
       });
     };
     render();
     return this.#add(partial, store.subscribe(render));
+  }
+
+  #floorsOf(list: string): Floors {
+    if (!this.#floorsByList.has(list)) this.#floorsByList.set(list, new Floors());
+    return this.#floorsByList.get(list)!;
   }
 
   #add(partial: Omit<Open, 'close'>, end: () => void): Open {

@@ -43,6 +43,11 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
   #lastPlace = 0;
   /** As in `CopyChange`. A prediction then cannot take a missing row for one that does not exist. */
   #lacksRow = false;
+  /** The first write that it has seen before its acceptance, and whether it has left out an earlier one. */
+  #firstPending = Infinity;
+  #hasLeftOut = false;
+  /** As in `CopyChange`. */
+  #restoredAt: number | undefined;
 
   readonly get = (key: string): RoomMessage<V> | undefined =>
     this.shown.table.entries.get(key)?.message;
@@ -72,7 +77,13 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
   };
 
   run(layer: Layer, below: Below, held?: Holdings): MaybePromise<Records> {
-    const { key, removed } = layer.write;
+    const { key, removed, outcome, sequence } = layer.write;
+    if (!outcome) this.#firstPending = Math.min(this.#firstPending, sequence);
+    // The outbox keeps accepted writes for long. Without any state, the store cannot tell whether later writes have replaced them.
+    if (sequence < this.#firstPending && this.marks.lastOffset < 0) {
+      this.#hasLeftOut = true;
+      return new Map();
+    }
     let row = this.pendingRecord(layer.write);
     if (key === null) {
       this.#predictor ??= this.topic.predictorFor?.(this.room);
@@ -122,7 +133,8 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
 
   protected want(): Want<'rows'> {
     const seenOffset = this.marks.lastOffset;
-    return { kind: 'rows', room: this.room.name, topic: this.topic.name, seenOffset };
+    const restoredAt = this.#restoredAt;
+    return { kind: 'rows', room: this.room.name, topic: this.topic.name, seenOffset, restoredAt };
   }
 
   protected override follow(): Wanted {
@@ -141,12 +153,17 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     if (change === undefined) return;
     if (this.#lacksRow !== !!change.lacksRow) this.reruns++;
     this.#lacksRow = !!change.lacksRow;
+    this.#restoredAt = change.restoredAt ?? this.#restoredAt;
     this.#deletedAt = change.deletedAt ?? Infinity;
     for (const record of change.records)
       if (record.key !== null) this.store.confirm(record.key, record.value ? record : undefined);
   }
 
   protected prepare(isReady = this.loading.isReady): () => boolean {
+    if (this.#hasLeftOut && this.marks.lastOffset >= 0) {
+      this.#hasLeftOut = false;
+      this.reruns++;
+    }
     return () => {
       // Before the rows are there, a function may well miss one.
       if (isReady) this.#predictor?.reportFailures(this.store.layers);
@@ -161,5 +178,6 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
   protected clear(): void {
     this.#predictor = undefined;
     this.#lacksRow = false;
+    this.#firstPending = Infinity;
   }
 }

@@ -62,6 +62,10 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   #wasDiscarded = false;
   /** What the copy had before the server reported a change of its log. */
   #doubted: readonly CopiedRecord[] | undefined;
+  /** The number of the connection (`Stamp`) when it has last asked the server. */
+  #askedAt = 0;
+  /** As in `CopyChange`. */
+  #restoredAt: number | undefined;
 
   constructor(context: Context, room: RoomState, name: CopyName) {
     super(context, room);
@@ -99,8 +103,31 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   }
 
   wanted(interest: Interest<K>): void {
+    const { restoredAt } = interest.want;
+    if (restoredAt) this.#dropCopiesBefore(restoredAt);
     this.stale.add(interest);
     this.#tellOne(interest, []);
+  }
+
+  get #connection(): number {
+    return this.context.cache.stampAt(-1, 0).connection;
+  }
+
+  /** A tab has seen a restore, but its session may have crashed before the storage has lost the copies from before it. */
+  #dropCopiesBefore(restoredAt: number): void {
+    const { cache } = this.context;
+    // The numbers begin anew when the storage is cleared.
+    if (restoredAt > this.#connection) return;
+    for (const [key, { room, topic, live }] of cache.heads) {
+      const isOfLane = room === this.#lane.room && topic.split('?')[0] === this.#lane.topic;
+      if (!isOfLane || !live || live.connection >= restoredAt || cache.verified.has(key)) continue;
+      if (cache.spare.has(key) || (key === this.key && this.phase === 'reading')) cache.drop(key);
+      else if (key !== this.key) cache.doubted.add(key);
+      else {
+        this.discard();
+        this.restart();
+      }
+    }
   }
 
   restart(): void {
@@ -248,6 +275,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       this.phase = 'replacing';
       for (const interest of this.interests) this.stale.add(interest);
     }
+    this.#askedAt = this.#connection;
     this.#following = server.request(
       this.nextFollow(differs)!,
       (answer, body) => this.receive(answer, body),
@@ -354,6 +382,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const { room, topic } = this.#lane;
     this.stored.draft = undefined;
     this.context.outbox.onTakenBack(this.#lane);
+    if (cause === 'changed') this.#restoredAt = this.#askedAt;
     if (cause === 'changed') this.#doubted ??= this.stored.records.scan();
     if (cause !== 'behind')
       this.context.outbox.strip((write) => write.room === room && write.topic === topic);
@@ -448,6 +477,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       lacksRow,
       heardOffset,
       hasView: this.#hasView,
+      restoredAt: this.#restoredAt,
     };
     interest.tell({ change: { isFirst: isStale, ...content, ...marks }, ...state });
   }

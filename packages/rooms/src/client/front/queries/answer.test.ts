@@ -3,6 +3,7 @@ import { wholeTable } from '../../../queries/selection.ts';
 import type { CopyUpdate } from '../../link.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import { Answer } from './answer.ts';
+import { Floors } from './floors.ts';
 
 it.each([
   ['output', 'upgrade the servers'],
@@ -16,10 +17,11 @@ it.each([
     {} as never,
     't',
     { ...wholeTable(''), fields: ['due'], indexing },
+    new Floors({} as never),
     () => {},
   );
   const reason = 'this server has a version of the app without this index of t';
   tell({ isReady: true, failure: { errorName: 'Unavailable', reason } });
-  answer.take({ changed: new Set(), replaced: new Set(), outdated: [], left: new Map() }, Infinity);
+  answer.take({ changed: new Set(), takenBack: [], outdated: [], isRestored: false }, Infinity);
   expect(answer.known.loading.error?.message).toContain(expected);
 });

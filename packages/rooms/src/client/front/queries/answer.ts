@@ -3,13 +3,12 @@ import type { Selection } from '../../../queries/selection.ts';
 import { SUMMARY_KEY, type Summary } from '../../../queries/virtual-topic.ts';
 import type { CopyChange, CopyUpdate, Seed } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
-import type { Records } from '../../store/overlay.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import { NOT_READY, loadingAfter } from '../loading.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Wanted } from '../wants.ts';
-import type { Borrowed } from './borrowed-rows.ts';
 import type { Known } from './coverage.ts';
+import type { Floors } from './floors.ts';
 import { checkStored, type Verdict } from './stored-check.ts';
 
 /** A server of 0.3.0 takes a selection with an `indexing` for an index that its app lacks. Later servers name the fields. */
@@ -24,12 +23,12 @@ function explained(update: CopyUpdate, { indexing }: Selection): CopyUpdate {
 /** The keys of the rows that a render changes. */
 export interface Taken {
   readonly changed: Set<string>;
-  /** Those of copies that the session has emptied. */
-  readonly replaced: Set<string>;
+  /** The rows that the server has taken back, such as those of a copy that the session has emptied. */
+  readonly takenBack: CopiedRecord[];
   /** The stored versions that have turned out to be outdated. */
   readonly outdated: CopiedRecord[];
-  /** By key, the rows that have left an answer, each with the rank that it had there. */
-  readonly left: Map<string, Borrowed>;
+  /** Whether the server has turned out to be restored. */
+  isRestored: boolean;
 }
 
 /** The session's copy of one virtual topic, in a tab. Updates wait until a render takes them. */
@@ -42,18 +41,22 @@ export class Answer {
   /** Of two answers the one with the higher rank is right. It is Infinity while the answer is live. */
   rank = -1;
   wasLive = false;
+  /** As in `CopyChange`. Undefined until the answer has had a state. */
+  hasView: boolean | undefined;
   users = 0;
   /** The last one that has arrived. */
   latest: CopyUpdate | undefined;
   arrivedOffset = -1;
   readonly #room: RoomContext;
   readonly #wanted: Wanted;
+  readonly #floors: Floors;
   /** Set while stored rows that have arrived are being checked. The verdict waits for the render that takes them. */
   #check: Wanted | undefined;
   #verdict: Verdict | undefined;
   readonly #arrived: CopyUpdate[] = [];
-  /** What the session has in place of the rows that `patch` has changed, and what that has added to a count. */
-  readonly #patched: Records = new Map();
+  /** The session's rows that the check has found to be outdated. */
+  readonly #withheld = new Map<string, CopiedRecord>();
+  /** What `addToCount` has added. */
   #added: number | undefined;
   #isLive = false;
 
@@ -62,9 +65,11 @@ export class Answer {
     topic: AnyTopic,
     name: string,
     selection: Selection,
+    floors: Floors,
     onUpdate: () => void,
     seed?: Seed,
   ) {
+    this.#floors = floors;
     this.#room = room;
     this.known = { selection, loading: NOT_READY, span: [-1, -1] };
     this.#wanted = room.wants.add<'rows'>({
@@ -73,6 +78,7 @@ export class Answer {
         room: room.name,
         topic: name,
         seenOffset: this.marks.lastOffset,
+        restoredAt: floors.restoredAt,
         seed,
       }),
       onUpdate: (update) => {
@@ -93,6 +99,11 @@ export class Answer {
     return this.#check !== undefined && this.#room.wants.version !== 1;
   }
 
+  /** As of the last update that has arrived. */
+  get isLive(): boolean {
+    return this.#isLive;
+  }
+
   /** Whether it shows stored rows, which the server has yet to bring up to date. */
   get isBehind(): boolean {
     return this.known.loading.completeAtMs !== undefined && !this.latest!.isReady;
@@ -103,44 +114,39 @@ export class Answer {
     return this.known.loading.completeAtMs !== undefined && this.#isLive && this.rank < Infinity;
   }
 
-  /** Keeps the prediction of an accepted write in an answer that is not live, until the server has brought that up to date. */
-  patch(key: string, row: CopiedRecord | undefined, wasIn: boolean, isIn: boolean): void {
-    const { rows, known } = this;
-    if (known.selection.limit === 0) {
-      this.#added = (this.#added ?? 0) + +isIn - +wasIn;
-      this.known = { ...known, count: known.count! + +isIn - +wasIn, isLate: true };
-    } else if (isIn || rows.has(key)) {
-      if (!this.#patched.has(key)) this.#patched.set(key, rows.get(key));
-      this.#set(key, row);
-    }
+  /** Keeps the prediction of an accepted write in a count that is not live, until the server has brought that up to date. */
+  addToCount(added: number): void {
+    this.#added = (this.#added ?? 0) + added;
+    this.known = { ...this.known, count: this.known.count! + added, isLate: true };
   }
 
   /** Takes the updates up to an offset, and adds their keys. Returns whether those were all. */
-  take({ changed, replaced, outdated, left }: Taken, upTo: number): boolean {
+  take(taken: Taken, upTo: number): boolean {
+    const { changed, takenBack, outdated } = taken;
     const { rows } = this;
     for (let update; (update = this.#arrived[0]); this.#arrived.shift()) {
       const { change } = update;
       if ((change?.lastOffset ?? -1) > upTo) return false;
+      if (this.#floors.noteRestore(change?.restoredAt)) taken.isRestored = true;
+      if (change && change.lastOffset >= 0) this.hasView = change.hasView ?? true;
       if (this.#isLive || change?.isFirst) {
-        for (const [key, row] of this.#patched) {
+        for (const [key, row] of this.#withheld) {
           changed.add(key);
           this.#set(key, row);
         }
-        this.#patched.clear();
+        this.#withheld.clear();
         this.#added = undefined;
       }
       if (change?.isFirst) {
         for (const key of rows.keys()) changed.add(key);
-        if (change.lastOffset < 0) for (const key of rows.keys()) replaced.add(key);
+        if (change.lastOffset < 0) for (const row of rows.values()) takenBack.push(row);
         rows.clear();
       }
       for (const row of change?.records ?? []) {
         changed.add(row.key!);
-        const before = row.value || row.key === SUMMARY_KEY ? undefined : rows.get(row.key!);
-        const hasView = change!.hasView ?? true;
-        if (before)
-          left.set(row.key!, { row: before, rank: Math.max(this.rank, before.offset), hasView });
-        this.#patched.delete(row.key!);
+        // A state with gaps lacks the rows that a view has hidden meanwhile.
+        if (!row.value && change!.lacksRow && this.hasView) takenBack.push(row);
+        this.#withheld.delete(row.key!);
         this.#set(row.key!, row);
       }
       const { lastOffset, writer, ownSequence } = change ?? this.marks;
@@ -148,8 +154,8 @@ export class Answer {
       const { count = 0, last } = summary ? (serdes.json.deserialize(summary) as Summary) : {};
       const rank = this.#isLive ? Infinity : lastOffset;
       if (rank !== this.rank) for (const key of rows.keys()) changed.add(key);
-      const lacksRow =
-        !this.#isLive && (change?.lacksRow || (rank === this.rank && this.known.lacksRow));
+      const stillLacksRow = !this.#isLive && rank === this.rank && this.known.lacksRow;
+      const lacksRow = change?.lacksRow || stillLacksRow;
       const until = this.#isLive ? Infinity : (change?.heardOffset ?? lastOffset);
       this.rank = rank;
       this.marks = { lastOffset, writer, ownSequence };
@@ -170,7 +176,8 @@ export class Answer {
     if (verdict === undefined) return true;
     for (const row of verdict.outdated) {
       if (rows.get(row.key!) !== row) continue;
-      this.patch(row.key!, undefined, true, false);
+      this.#withheld.set(row.key!, row);
+      rows.delete(row.key!);
       outdated.push(row);
     }
     const lacksRow = this.known.lacksRow || verdict.lacksRow;

@@ -11,9 +11,9 @@ import { Timer } from '../../timer.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
 import { Answer, type Taken } from './answer.ts';
-import { BorrowedRows } from './borrowed-rows.ts';
-import { isSettled, rangesUpTo, type Known, type Span } from './coverage.ts';
-import { MergedRows } from './merged-rows.ts';
+import { coveredBy, covers, isSettled, rangesUpTo, type Known, type Span } from './coverage.ts';
+import { floorsOf, type Floors } from './floors.ts';
+import { MergedRows, type Merged, type Sources } from './merged-rows.ts';
 import { Proofs, hasPlace, placeOf, type Disprover } from './proofs.ts';
 import type { Found } from './search.ts';
 import { Searches } from './searches.ts';
@@ -22,15 +22,25 @@ import { Searches } from './searches.ts';
 const TOGETHER_MS = 1000;
 /** So many answers that nobody uses stay open for others that are loading. */
 const PARKED_MAX = 16;
-/** Of so many rows the tab remembers the last change, also when no answer has them any more. */
-const CHANGES_MAX = 10_000;
 
 type RowVersion = Pick<CopiedRecord, 'key' | 'offset'>;
+
+/** A write whose prediction the store has dropped, because the server has dealt with it. */
+interface Left extends Pick<Layer, 'written' | 'write'> {
+  /** It lies behind the first of these offsets, and not behind the second. */
+  readonly between: Span;
+}
+
+/** Whether an answer tells that its ranges have had no other rows. */
+const isProof = (known: Known): boolean => !known.lacksRow && coveredBy(known).length > 0;
 
 export class Answers {
   /** By the name of their virtual topic. */
   readonly all = new Map<string, Answer>();
   readonly searches: Searches;
+  readonly floors: Floors;
+  /** The keys of the rows that show the prediction of a write in `#unsettled`. */
+  readonly inDoubt = new Set<string>();
   /** As of the last `merge`, with what the searches know. It is the same map until something changes. */
   known: ReadonlyMap<string, Known> = new Map();
   /** Those of the latest answer, so that no write is applied twice. */
@@ -42,12 +52,12 @@ export class Answers {
   readonly #released = new Set<string>();
   /** The names of the answers that nobody uses, the oldest first. Their rows may be on the screen for a query that is loading. */
   readonly #parked = new Set<string>();
-  readonly #merged = new MergedRows();
-  readonly #borrowed = new BorrowedRows();
-  /** By key, the least recent first: the versions in front of this offset are older than what the tab has shown. */
-  readonly #changedAt = new Map<string, number>();
-  /** The highest offset that `#changedAt` has forgotten. */
-  #forgottenAt = -1;
+  readonly #merged: MergedRows;
+  /** The writes that the server has dealt with, while the tab has yet to hear whether it has accepted them. */
+  #unsettled: Left[] = [];
+  /** The rank of the rows that the live answers have had in the last render. */
+  #liveRank = -1;
+  #hadView = true;
   readonly #together: Timer;
   #isDirty = true;
   #isImpatient = false;
@@ -55,6 +65,8 @@ export class Answers {
   constructor(room: RoomContext, topic: AnyTopic, onChange: () => void) {
     this.#room = room;
     this.#topic = topic;
+    this.floors = floorsOf(room, topic);
+    this.#merged = new MergedRows(this.floors);
     this.#together = new Timer(room.clock);
     this.onChange = () => {
       this.#isDirty = true;
@@ -73,6 +85,7 @@ export class Answers {
         this.#topic,
         name,
         selection ?? { ...wholeTable(''), limit: 0 },
+        this.floors,
         this.onChange,
         seed,
       );
@@ -91,31 +104,42 @@ export class Answers {
     };
   }
 
+  /** Another store shows these preloaded rows, so no list may show earlier versions from now on, not even after a reload. */
+  notePreloaded(rows: readonly CopiedRecord[], rank: number): void {
+    for (const row of rows) {
+      if (!this.floors.isAbove(row.key!, row.offset)) this.floors.show(row, rank);
+      this.#released.add(row.key!);
+    }
+    this.#report(rows.map(({ key, offset }) => ({ key, offset: offset - 1 })));
+    this.onChange();
+  }
+
   /** Adds the rows of a preloaded answer, until the result is called. */
   give(selection: Selection, found: Found, hasView: boolean): () => void {
-    const end = this.searches.give(selection, found);
-    return () => {
-      for (const [key, version] of found.rows) this.#borrowed.add(key, { ...version, hasView });
-      end();
-    };
+    this.#hadView = hasView;
+    return this.searches.give(selection, found);
+  }
+
+  /** The store has let go of its rows. */
+  clear(): void {
+    this.searches.closeUnused(0, () => false);
+    this.#merged.clear();
+    this.#unsettled = [];
+    this.inDoubt.clear();
   }
 
   /** Takes what has arrived, and gives the store each row that may have changed. */
   merge(store: RecordStore<unknown>): void {
-    if (!this.#isDirty && this.#leaving(store).length === 0) return;
+    if (!this.#isDirty && this.#unsettled.length + this.#leaving(store).length === 0) return;
     this.#isDirty = false;
-    const taken: Taken = { changed: new Set(), replaced: new Set(), outdated: [], left: new Map() };
+    const taken: Taken = { changed: new Set(), takenBack: [], outdated: [], isRestored: false };
     const { changed } = taken;
-    const lastOffset = this.marks?.lastOffset ?? -1;
+    const { floors } = this;
+    const { lastOffset = -1, ownSequence = 0 } = this.marks ?? {};
+    const { rank: headRank, marks: headMarks } = this.#head;
+    const news = this.#take(taken, lastOffset);
     const headOffset = this.#head.marks.lastOffset;
-    const news = this.#take(taken);
-    const isTakenBack = taken.replaced.size > 0 || this.#head.marks.lastOffset < headOffset;
-    if (isTakenBack) this.searches.forgetAccepted();
-    for (const [key, version] of taken.left)
-      this.#borrowed.add(key, {
-        ...version,
-        rank: version.rank < Infinity ? version.rank : lastOffset + 0.5,
-      });
+    const isEmptied = taken.isRestored || headOffset < headMarks.lastOffset;
     const outdated = taken.outdated.concat(this.searches.take(changed));
     // A query begins its search when it has seen the news, and awaits rows from then on.
     if (news.length === 0) this.#closeParked();
@@ -123,20 +147,21 @@ export class Answers {
     const answers = [...this.all.values()];
     const found = this.searches.found;
     const { writer = '' } = this.#room.mirror;
-    const allMarks = [...answers, ...found].map(({ marks }) => marks);
+    const all = [...answers, ...found];
+    const ownSequenceOf = (some: typeof all): number =>
+      Math.max(...some.map(({ marks }) => (marks.writer === writer ? marks.ownSequence : 0)));
     // After a restore, stored rows can have higher offsets than the writes that are still to come back.
-    const present =
-      this.#head.rank === Infinity
-        ? answers.filter((it) => it.rank === Infinity)
-        : [...answers, ...found];
+    const live = answers.filter((it) => it.rank === Infinity);
+    const present = live.length > 0 ? live : all;
     this.marks = {
       writer,
       lastOffset: Math.max(...present.map((it) => it.marks.lastOffset)),
-      ownSequence: Math.max(...allMarks.map((it) => (it.writer === writer ? it.ownSequence : 0))),
+      ownSequence: ownSequenceOf(present),
     };
     const late = answers.filter((it) => it.rank < Infinity && it.known.loading.completeAtMs);
     if (this.#head.rank === Infinity)
       for (const it of late) it.known = { ...it.known, isLate: true };
+    if (this.#head.rank === Infinity && headRank < Infinity) floors.endAt(this.marks.lastOffset);
     const replaced = this.#keepAccepted(store, late, changed, lastOffset);
     const isServed = ({ key }: RowVersion): boolean =>
       answers.some(({ rank, rows }) => rank === Infinity && rows.has(key!));
@@ -145,24 +170,44 @@ export class Answers {
       replaced.filter((it) => !isServed(it)),
       true,
     );
-    if (isTakenBack) this.#merged.forgetOffsets();
-    const isAwaited = (row: CopiedRecord): boolean => !isTakenBack && this.#isRowAwaited(row);
-    this.#borrowed.prune(this.#isOnline, isAwaited, this.#released);
-    if (this.#isOnline) for (const key of this.#merged.unchecked) this.#released.add(key);
-    for (const key of taken.replaced) this.#merged.forget(key);
+    // Under a view, other sources must not bring back what the server has taken back.
+    const hasView = this.#hasView;
+    for (const { key, offset } of hasView && !taken.isRestored ? taken.takenBack : [])
+      floors.outdate(key!, offset, Math.max(lastOffset, this.marks.lastOffset));
+    const takenBack = new Set(taken.takenBack.map(({ key }) => key));
+    const isOnline = this.#isOnline;
+    const lastLiveRank = this.#liveRank;
+    // After a restore, the live rows also have to outrank the sources that are from before it.
+    this.#liveRank = Math.max(...all.map((it) => it.marks.lastOffset)) + 0.5;
+    let proofs: Disprover[] | undefined;
+    const sources: Sources = {
+      answers,
+      found,
+      proofs: () =>
+        (proofs ??= [new Proofs(this.#topic, answers), ...found.map((it) => it.proofs)]),
+      lastOffset: this.marks.lastOffset,
+      liveRank: this.#liveRank,
+      pending: this.#pendingUpTo(store, ownSequenceOf(all)),
+      lastLive(key) {
+        const row = store.confirmed(key);
+        return row && row.offset >= 0 ? { row, rank: lastLiveRank, ownSequence } : undefined;
+      },
+      // No view can take back a kept row. The device's own writes tell it nothing new.
+      mayKeep: ({ key, offset }) =>
+        !isEmptied && !takenBack.has(key) && (offset < 0 || !(hasView && isOnline)),
+      isAwaited: (row) => this.#isRowAwaited(row),
+    };
+    for (const key of this.#merged.keysToDrop(sources)) changed.add(key);
     if (!this.#merged.isEmpty)
-      for (const proofs of [new Proofs(this.#topic, news), ...this.searches.newProofs()])
-        for (const key of this.#merged.keysAgainst(proofs)) changed.add(key);
-    this.#confirm(store, changed, outdated);
+      for (const each of [new Proofs(this.#topic, news), ...this.searches.newProofs()])
+        for (const key of this.#merged.keysAgainst(each)) changed.add(key);
+    this.#confirm(store, sources, changed, outdated);
     this.#report(outdated);
+    // Sources from before a restore must leave no floors.
+    if (floors.restoredAt && live.length > 0 && this.#liveRank > this.marks.lastOffset + 1)
+      floors.endAt(this.marks.lastOffset);
     this.known = new Map([...this.all].map(([name, { known }]) => [name, known]));
     this.searches.addKnownTo(this.known as Map<string, Known>);
-  }
-
-  /** Whether the tab has shown that a row of an answer with this offset has changed since, or may have. */
-  hasSeenLater({ key, offset }: CopiedRecord, lastOffset: number): boolean {
-    const changedAt = this.#changedAt.get(key!);
-    return changedAt === undefined ? this.#forgottenAt > lastOffset : changedAt > offset;
   }
 
   /** When the server is known to have had this version of a row. */
@@ -181,12 +226,21 @@ export class Answers {
     return this.#room.status().connection === 'online';
   }
 
+  /** Without any sign of it, the tab assumes that there is one. */
+  get #hasView(): boolean {
+    const signs = [...this.all.values()].flatMap(({ known, hasView }) =>
+      known.selection.limit > 0 ? (hasView ?? []) : [],
+    );
+    if (signs.length > 0) this.#hadView = signs.includes(true);
+    return this.#hadView;
+  }
+
   get #head(): Answer {
     return this.all.get(headOf(this.#topic.name))!;
   }
 
-  /** Returns the answers that have changed. */
-  #take(taken: Taken): Answer[] {
+  /** Returns the answers that have changed. `lastOffset` is that of the last render. */
+  #take(taken: Taken, lastOffset: number): Answer[] {
     const answers = [...this.all.values()];
     const isOneBehind = answers.some((it) => it.isBehind);
     // The head is the last to arrive of each change. An earlier server has none.
@@ -195,15 +249,21 @@ export class Answers {
     let isWaiting = false;
     for (const answer of answers) {
       if (answer.isChecking) continue;
+      const followsHead = answer.rank === Infinity || (answer.isLive && this.#head.isLive);
       const upTo =
-        answer.rank === Infinity
-          ? headOffset
-          : isOneBehind && answer.hasCaughtUp
-            ? -Infinity
-            : Infinity;
+        isOneBehind && answer.hasCaughtUp ? -Infinity : followsHead ? headOffset : Infinity;
       const before = answer.known;
+      const rank = answer.rank < Infinity ? answer.rank : lastOffset;
       if (!answer.take(taken, this.#isImpatient ? Infinity : upTo)) isWaiting = true;
       if (answer.known === before) continue;
+      const hasMoved = before.last !== answer.known.last;
+      if (
+        hasMoved &&
+        !taken.isRestored &&
+        isProof(before) &&
+        !covers([answer.known], before.selection, before.last)
+      )
+        this.floors.addPast(before, rank);
       if (this.#isForeign(answer)) answer.known = { ...answer.known, isForeign: true };
       news.push(answer);
     }
@@ -218,52 +278,44 @@ export class Answers {
   }
 
   /** Adds the versions that turn out to be outdated. */
-  #confirm(store: RecordStore<unknown>, changed: Set<string>, outdated: CopiedRecord[]): void {
-    const answers = [...this.all.values()];
-    const { found } = this.searches;
-    let all: Disprover[] | undefined;
-    const proofs = (): Disprover[] =>
-      (all ??= [new Proofs(this.#topic, answers), ...found.map((it) => it.proofs)]);
-    const sources = {
-      answers,
-      found,
-      borrowed: this.#borrowed.all,
-      proofs,
-      liveRank: Math.max(...[...answers, ...found].map((it) => it.marks.lastOffset)) + 0.5,
-      isOnline: this.#isOnline,
-    };
+  #confirm(
+    store: RecordStore<unknown>,
+    sources: Sources,
+    changed: Set<string>,
+    outdated: CopiedRecord[],
+  ): void {
     const onOutdated = (row: CopiedRecord): void => {
       outdated.push(row);
-      this.#noteChange(row.key!, row.offset + 1);
-      if (row.offset >= 0) this.#merged.raiseFloor(row.key!, row.offset + 1, this.marks.lastOffset);
+      this.floors.outdate(row.key!, row.offset, sources.lastOffset);
     };
+    const predictions = new Map<string, Merged>();
+    for (const { written, write, between } of this.#unsettled)
+      for (const [key, row] of written)
+        predictions.set(key, { row, rank: between[1], ownSequence: write.sequence });
     for (const key of new Set([...changed, ...this.#released])) {
       if (key === SUMMARY_KEY) continue;
-      const version = this.#merged.rowOf(key, sources, onOutdated);
-      const before = version || !changed.has(key) ? undefined : store.confirmed(key);
-      // Answers that are only stored may have it, too.
-      if (before && proofs()[0]!.against(before, Number.MAX_VALUE) !== undefined)
-        onOutdated(before);
-      if (version?.row) this.#noteChange(key, version.row.offset);
-      for (const it of version && !version.row ? answers : [])
-        if (it.rows.has(key)) it.known = { ...it.known, lacksRow: true };
-      if (version && !version.row) this.searches.onLacking(key);
+      let version = this.#merged.rowOf(key, sources, onOutdated);
+      const prediction = predictions.get(key);
+      this.inDoubt.delete(key);
+      if (
+        prediction &&
+        version?.rank !== Infinity &&
+        (version?.ownSequence ?? -1) < prediction.ownSequence
+      ) {
+        const { row, rank } = prediction;
+        const isShown = row && sources.isAwaited(row) && !sources.proofs()[0]!.against(row, rank);
+        if (isShown || version?.row) this.inDoubt.add(key);
+        version = { ...prediction, row: isShown ? row : undefined };
+      }
+      // The sources that have this row are not complete with a prediction in its place, either.
+      if (version && (version.row?.offset ?? -1) < 0) {
+        for (const it of sources.answers)
+          if (it.rows.has(key)) it.known = { ...it.known, lacksRow: true };
+        this.searches.onLacking(key);
+      }
       store.confirm(key, version?.row);
     }
     this.#released.clear();
-  }
-
-  #noteChange(key: string, offset: number): void {
-    const changes = this.#changedAt;
-    if (offset <= (changes.get(key) ?? -1)) return;
-    changes.delete(key);
-    changes.set(key, offset);
-    if (changes.size <= CHANGES_MAX) return;
-    for (const [oldest, at] of changes) {
-      if (changes.size <= CHANGES_MAX / 2) break;
-      changes.delete(oldest);
-      this.#forgottenAt = Math.max(this.#forgottenAt, at);
-    }
   }
 
   #report(outdated: readonly RowVersion[], areOwn = false): void {
@@ -275,8 +327,12 @@ export class Answers {
       wants.send({ type: 'outdated', room, topic: this.#topic.name, rows, areOwn });
   }
 
-  #hasAwaitedRows({ known, rows }: Answer): boolean {
-    return rows.size > 0 && this.#isAwaited(known.selection);
+  #hasAwaitedRows({ known, rows, rank, marks }: Answer): boolean {
+    const head = this.#head;
+    // The other live answers have yet to get the change that this one has brought into their lists.
+    const isAhead =
+      rank === Infinity && head?.rank === rank && marks.lastOffset > head.marks.lastOffset;
+    return rows.size > 0 && (isAhead || this.#isAwaited(known.selection));
   }
 
   /** Whether a query that is loading may show rows of this selection. */
@@ -284,10 +340,9 @@ export class Answers {
     return [...this.all].some(([name, { users, rank, known: other }]) => {
       const isLoading = !isSettled(other) || this.searches.isSearching(name);
       const isBehind = rank < Infinity && this.#isOnline && !other.loading.error;
-      const isWaiting = isLoading || (isBehind && other.loading.completeAtMs !== undefined);
       return (
         users > 0 &&
-        isWaiting &&
+        (isLoading || isBehind) &&
         other.selection.limit > 0 &&
         mayHaveRowsOf(other.selection, selection)
       );
@@ -316,7 +371,10 @@ export class Answers {
 
   #close(name: string): void {
     const answer = this.all.get(name)!;
+    const { known, rank, rows } = answer;
     answer.close();
+    if (isProof(known))
+      this.floors.addPast(known, rank < Infinity ? rank : this.marks.lastOffset, rows.values());
     this.all.delete(name);
     this.#parked.delete(name);
     for (const key of answer.rows.keys()) this.#released.add(key);
@@ -324,8 +382,8 @@ export class Answers {
   }
 
   /**
-   * The store is about to drop the predictions of these writes, which would undo them in the late answers and the found rows.
-   * Returns their keys, each with an offset in front of its write. `lastOffset` is that of the last render.
+   * The store is about to drop the predictions of some writes, which would undo them in the sources that are not live. Returns the
+   * keys of those that were accepted, each with an offset in front of its write. `lastOffset` is that of the last render.
    */
   #keepAccepted(
     store: RecordStore<unknown>,
@@ -333,31 +391,48 @@ export class Answers {
     changed: Set<string>,
     lastOffset: number,
   ): RowVersion[] {
-    const replaced: RowVersion[] = [];
     const rows: Records = new Map();
-    for (const { written, write } of this.#leaving(store))
+    for (const { written, write } of this.#leaving(store)) {
+      this.#unsettled.push({ written, write, between: [lastOffset, this.marks.lastOffset] });
       for (const [key, row] of written) {
         const before = rows.has(key) ? rows.get(key) : store.confirmed(key);
-        const { sequence, outcome } = write;
         rows.set(key, row);
         changed.add(key);
         for (const answer of late) {
           const { selection } = answer.known;
-          const isIn = (it: typeof row): boolean =>
-            isWithin(selection.ranges, placeOf(this.#topic, selection, it));
-          if (answer.marks.ownSequence < sequence) answer.patch(key, row, isIn(before), isIn(row));
+          const isIn = (it: typeof row): number =>
+            +isWithin(selection.ranges, placeOf(this.#topic, selection, it));
+          if (selection.limit === 0 && answer.marks.ownSequence < write.sequence)
+            answer.addToCount(isIn(row) - isIn(before));
         }
-        const rank = outcome?.state === 'sent' ? outcome.offset : this.marks.lastOffset;
-        // A mutation has the offset of its last record.
-        const inFront = outcome?.state === 'sent' ? outcome.offset - written.size : -1;
-        replaced.push({ key, offset: Math.max(lastOffset, inFront) });
-        this.searches.patch(key, { row, rank, until: rank, ownSequence: sequence });
-        this.#borrowed.patch(key, { row, rank });
       }
+    }
+    const replaced: RowVersion[] = [];
+    this.#unsettled = this.#unsettled.filter(({ written, write, between }) => {
+      const present = this.#inOutbox(write);
+      if (present && !present.outcome) return true;
+      const { sequence, outcome } = present ?? write;
+      const rank = outcome?.state === 'sent' ? outcome.offset : between[1];
+      // A mutation has the offset of its last record.
+      const inFront = outcome?.state === 'sent' ? rank - (written.size || 1) : -1;
+      const offset = Math.min(Math.max(between[0], inFront), rank - 1);
+      // A write that was accepted before the store was opened has no prediction.
+      for (const key of write.key === null ? written.keys() : [write.key]) {
+        const row = written.get(key);
+        changed.add(key);
+        if (this.#room.mirror.refused.has(sequence) || this.floors.isAbove(key, rank)) continue;
+        replaced.push({ key, offset });
+        this.floors.outdate(key, offset, rank - 1);
+        // It is a new record, so that its readers render when it is no longer in doubt.
+        if (written.has(key))
+          this.#merged.accept(key, { row: row && { ...row }, rank, ownSequence: sequence });
+      }
+      return false;
+    });
     return replaced;
   }
 
-  /** The accepted writes whose predictions this render drops. The server takes writes in their order, so these are the first. */
+  /** The writes whose predictions this render drops. The server takes writes in their order, so these are the first. */
   #leaving({ layers }: RecordStore<unknown>): Pick<Layer, 'written' | 'write'>[] {
     const leaving: Pick<Layer, 'written' | 'write'>[] = [];
     for (let layer, after = -Infinity; (layer = layers.scan({ after }, 1)[0]);) {
@@ -369,6 +444,16 @@ export class Answers {
       else if (this.#inOutbox(layer.write)) break;
     }
     return leaving;
+  }
+
+  /** As in `Sources`. Only a source that is ahead of the live answers can contain a write that is still predicted. */
+  #pendingUpTo({ layers }: RecordStore<unknown>, sequence: number): Map<string, number> {
+    const pending = new Map<string, number>();
+    const range = { after: this.marks.ownSequence, before: sequence + 1, isReversed: true };
+    for (const { write, written } of sequence > range.after ? layers.scan(range) : [])
+      if (!this.#ifConfirmed(write))
+        for (const key of written.keys()) pending.set(key, write.sequence);
+    return pending;
   }
 
   #inOutbox(write: StoredWrite): StoredWrite | undefined {

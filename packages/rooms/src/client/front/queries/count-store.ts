@@ -2,7 +2,7 @@ import { isWithin, selectionOf } from '../../../queries/selection.ts';
 import { keyInTable, tableOfKey } from '../../../queries/tables.ts';
 import type { Loading } from '../../api.ts';
 import type { CountSnapshot } from './api.ts';
-import { commonSpan, covers, isEmptySpan, sinceOf, type Known } from './coverage.ts';
+import { commonSpan, covers, isEmptySpan, type Known } from './coverage.ts';
 import { SelectionStore } from './selection-store.ts';
 
 export class CountStore extends SelectionStore<never, CountSnapshot> {
@@ -12,9 +12,9 @@ export class CountStore extends SelectionStore<never, CountSnapshot> {
     const index = held.indexOf(table, selection);
     if (!own) {
       const rows = index.scan(ranges);
-      return { count: rows.length, isComplete: this.isCovered(sinceOf(rows)) };
+      return { count: rows.length, isComplete: this.isCovered(held.sinceOf(rows)) };
     }
-    let [count, isCertain] = [own.count ?? 0, !own.isLate];
+    let [count, isCertain] = [own.count ?? 0, !own.isLate && !own.lacksRow];
     // A pending write corrects the number only if the tab has its row as the server has counted it.
     let { span } = own;
     const isOfThatTime = (it: Known): boolean => !isEmptySpan(commonSpan(span, it.span));

@@ -2,7 +2,7 @@
  * The rows of one topic in one room that a tab has for its queries and tables, with the pending writes on top. Each write is
  * predicted once, and all readers change in one render.
  */
-import type { MaybePromise } from '@odradek/client/maybe-promise';
+import { whenKnown, type MaybePromise } from '@odradek/client/maybe-promise';
 import type { Table as Described } from '../../../queries/api.ts';
 import { isSameIndex } from '../../../queries/overlap.ts';
 import { wholeTable, type Selection } from '../../../queries/selection.ts';
@@ -17,8 +17,8 @@ import type { FrontRoom } from '../room.ts';
 import { RowsStore, withRowsCheck } from '../rows.ts';
 import type { Wanted } from '../wants.ts';
 import { Answers } from './answers.ts';
-import { checkRows } from './checked-rows.ts';
-import { covers, isSettled, type Known } from './coverage.ts';
+import { covers, isSettled, sinceOf, type Known } from './coverage.ts';
+import { checkAndFloorRows } from './floored-rows.ts';
 import { LocalIndex } from './local-index.ts';
 import { Proofs } from './proofs.ts';
 
@@ -82,13 +82,20 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
     return index;
   }
 
+  /** As `sinceOf`. Only a live answer can tell what the server has made of a prediction. */
+  sinceOf(rows: readonly (readonly [unknown, CopiedRecord])[]): number {
+    const isPredicted = ({ key, offset }: CopiedRecord): boolean =>
+      offset < 0 && (this.store.confirmed(key!)?.offset ?? 0) < 0;
+    return rows.some(([, row]) => isPredicted(row)) ? Infinity : sinceOf(rows);
+  }
+
   has(key: string): boolean {
     return !!this.store.confirmed(key);
   }
 
   /** Whether the tab knows that one of these rows has changed or gone since an offset. */
   hasLaterThan(rows: readonly CopiedRecord[], offset: number): boolean {
-    if (rows.some((row) => row.key && this.answers.hasSeenLater(row, offset))) return true;
+    if (rows.some((row) => row.key && this.answers.floors.doubts(row, offset))) return true;
     const later = [...this.answers.all.values()].filter(({ marks }) => marks.lastOffset > offset);
     if (later.length === 0) return false;
     const proofs = new Proofs(this.topic, later);
@@ -110,7 +117,15 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
   }
 
   override run(layer: Layer, below: Below): MaybePromise<Records> {
-    return super.run(layer, below, this);
+    const { outcome } = layer.write;
+    const { floors } = this.answers;
+    const running = super.run(layer, below, this);
+    if (outcome?.state !== 'sent') return running;
+    // The storage may be behind the tab, and then takes an old write for one that has yet to come back.
+    return whenKnown(
+      running,
+      (written) => new Map([...written].filter(([key]) => !floors.isAbove(key, outcome.offset))),
+    );
   }
 
   /** Each reader decodes the rows that it shows, with its own description. */
@@ -176,7 +191,7 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
   protected override clear(): void {
     super.clear();
     this.#endSearches();
-    this.answers.searches.closeUnused(0, () => false);
+    this.answers.clear();
     this.known = new Map();
     this.#indexes = [];
     this.#refreshedFor = undefined;
@@ -195,4 +210,4 @@ function rowsOf(room: Room, of: AnyTopic): HeldRows {
   return (room as FrontRoom).storeOf(topic.key, HELD, () => new HeldRows(room as FrontRoom, topic));
 }
 
-export const heldRowsOf: typeof rowsOf = /*@__PURE__*/ withRowsCheck(checkRows, rowsOf);
+export const heldRowsOf: typeof rowsOf = /*@__PURE__*/ withRowsCheck(checkAndFloorRows, rowsOf);

@@ -1,109 +1,106 @@
 /** Decides which version of a row a tab shows, when its answers and its searches differ in age. */
+import { QUERY_ROWS_MAX } from '../../../queries/selection.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import { isSameRecord } from '../../store/same-record.ts';
 import type { Answer } from './answer.ts';
+import type { Floors } from './floors.ts';
 import type { Disprover } from './proofs.ts';
 import type { Found, Version } from './search.ts';
 
-/** Of so many rows the tab remembers the offset, also when no source has them any more. */
-const OFFSETS_MAX = 10_000;
+export interface Merged extends Version {
+  /** It contains the effects of this browser's writes up to this one. */
+  readonly ownSequence: number;
+}
 
 /** The state of one render. */
 export interface Sources {
   readonly answers: readonly Answer[];
   readonly found: readonly Found[];
-  readonly borrowed: ReadonlyMap<string, Version>;
   /** Made when they are first needed. */
   proofs(): readonly Disprover[];
+  /** The offset up to which the tab has heard. */
+  readonly lastOffset: number;
   /** The rank that the live answers have now, for the time when they are gone. It is above that of all other sources. */
   readonly liveRank: number;
-  readonly isOnline: boolean;
+  /** By key, the first write that is still predicted, so that a version which contains it would get it twice. */
+  readonly pending: ReadonlyMap<string, number>;
+  /** What a live answer has had of a row in the last render. */
+  lastLive(key: string): Merged | undefined;
+  /** Whether the tab may show a version that no source has any more. */
+  mayKeep(row: CopiedRecord): boolean;
+  /** Whether a query that is not live may show this row. */
+  isAwaited(row: CopiedRecord): boolean;
 }
 
 export class MergedRows {
   /**
-   * What the tab has last shown of each row that an older source has, too. That source must not bring its version back when the
-   * later one is closed, or when the row leaves it.
+   * What the tab shows of each row that no live answer has. It counts like one more source. So an older source does not bring its
+   * version back when a later one is closed, and a list keeps the rows that it has borrowed from other answers until it has its own.
    */
-  readonly #shown = new Map<string, Version>();
-  /** The keys of the rows that only `#shown` has in that version. No view can take those back, so they are shown only offline. */
-  readonly unchecked = new Set<string>();
+  readonly #shown = new Map<string, Merged>();
+  /** The keys of the rows that only `#shown` has in that version, each with whether a source has another version. */
+  readonly #kept = new Map<string, boolean>();
+  readonly #floors: Floors;
 
-  /**
-   * By key, the least recent first: the versions in front of `offset` are older than what the tab has shown, unless a source of at
-   * least this rank has them. A search may find those when no answer has the row any more.
-   */
-  readonly #offsets = new Map<string, { readonly offset: number; readonly rank: number }>();
-
-  /** After a restore, a lower offset need not be an earlier one. */
-  forgetOffsets(): void {
-    this.#offsets.clear();
+  constructor(floors: Floors) {
+    this.#floors = floors;
   }
 
-  /** The server has taken back a copy with this row, perhaps because a view hides it. */
-  forget(key: string): void {
-    this.#shown.delete(key);
+  get isEmpty(): boolean {
+    return this.#shown.size === 0;
+  }
+
+  /** Takes the prediction of an accepted write, which stands for the row until a source has the server's version. */
+  accept(key: string, version: Merged): void {
+    if (version.rank <= (this.#shown.get(key)?.rank ?? -1)) return;
+    this.#shown.set(key, version);
+    this.#kept.delete(key);
   }
 
   /** Returns the row to show. `onDisproved` gets a version that is known to be outdated from now on. */
   rowOf(
     key: string,
-    { answers, found, borrowed, proofs, liveRank, isOnline }: Sources,
+    sources: Sources,
     onDisproved: (row: CopiedRecord) => void,
-  ): Version | undefined {
-    let best: Version | undefined;
-    let hasOlderSource = false;
-    const offer = (version: Version | undefined): void => {
-      if (version === undefined) return;
-      hasOlderSource ||= version.rank < Infinity;
-      if (best === undefined || version.rank > best.rank) best = version;
-    };
-    for (const { rows, rank } of answers) {
-      const row = rows.get(key);
-      // A stored answer has the device's latest version of each row, which can be later than the answer.
-      if (row) offer({ row, rank: Math.max(rank, row.offset) });
+  ): Merged | undefined {
+    const floors = this.#floors;
+    const offered = latestOf(key, sources);
+    const shown = this.#shown.get(key) ?? sources.lastLive(key);
+    this.#shown.delete(key);
+    this.#kept.delete(key);
+    if (offered?.rank === Infinity) {
+      floors.show(offered.row!, sources.lastOffset);
+      return offered;
     }
-    for (const { rows } of found) offer(rows.get(key));
-    offer(borrowed.get(key));
-    this.unchecked.delete(key);
-    if (!hasOlderSource) {
-      this.#shown.delete(key);
-      this.#noteOffset(best?.row);
-      return best;
-    }
-    const shown = this.#shown.get(key);
-    if (shown && shown.rank > best!.rank) {
-      const isUnchecked = shown.row !== undefined && !isSameRecord(shown.row, best!.row);
-      best = isUnchecked && isOnline ? { row: undefined, rank: shown.rank } : shown;
-      if (isUnchecked && !isOnline) this.unchecked.add(key);
-    }
-    let { row, rank } = best!;
-    const floor = this.#offsets.get(key);
-    if (row && floor && row.offset >= 0 && row.offset < floor.offset && rank < floor.rank)
-      row = undefined;
-    for (const each of row && rank < Infinity ? proofs() : []) {
-      const against = each.against(row!, rank);
+    const best = shown && shown.rank > (offered?.rank ?? -1) ? shown : offered;
+    if (best === undefined) return undefined;
+    let { row, rank } = best;
+    if (row && floors.rejects(row, rank)) row = undefined;
+    for (const proofs of row ? sources.proofs() : []) {
+      const against = proofs.against(row!, rank);
       if (against === undefined) continue;
       onDisproved(row!);
       row = undefined;
-      rank = against;
+      rank = Math.max(rank, against < Infinity ? against : sources.liveRank);
       break;
     }
-    this.#shown.set(key, { row, rank: rank < Infinity ? rank : liveRank });
-    this.#noteOffset(row);
-    return { row, rank };
+    if (row) floors.show(row, Math.floor(rank));
+    if (row && !isSameRecord(row, offered?.row)) {
+      const hasRoom = !!offered || this.#kept.size < QUERY_ROWS_MAX;
+      if (hasRoom && stays(row, !!offered, sources)) this.#kept.set(key, !!offered);
+      else row = undefined;
+    }
+    if (!row && !offered) return undefined;
+    const merged = { row, rank, ownSequence: best.ownSequence };
+    this.#shown.set(key, merged);
+    return merged;
   }
 
-  #noteOffset(row: CopiedRecord | undefined): void {
-    if (row && row.offset >= 0) this.raiseFloor(row.key!, row.offset, row.offset);
-  }
-
-  raiseFloor(key: string, offset: number, rank: number): void {
-    const offsets = this.#offsets;
-    offsets.delete(key);
-    offsets.set(key, { offset, rank });
-    if (offsets.size <= OFFSETS_MAX) return;
-    for (const oldest of offsets.keys()) if (offsets.size > OFFSETS_MAX / 2) offsets.delete(oldest);
+  /** The kept rows that have to go. */
+  keysToDrop(sources: Sources): string[] {
+    return [...this.#kept].flatMap(([key, hasSource]) =>
+      stays(this.#shown.get(key)!.row!, hasSource, sources) ? [] : key,
+    );
   }
 
   /** The rows that only an older source vouches for, which a new answer may disprove. */
@@ -113,7 +110,28 @@ export class MergedRows {
     );
   }
 
-  get isEmpty(): boolean {
-    return this.#shown.size === 0;
+  clear(): void {
+    this.#shown.clear();
+    this.#kept.clear();
   }
+}
+
+const stays = (row: CopiedRecord, hasSource: boolean, sources: Sources): boolean =>
+  sources.mayKeep(row) && (hasSource || sources.isAwaited(row));
+
+function latestOf(key: string, { answers, found, pending }: Sources): Merged | undefined {
+  let latest: Merged | undefined;
+  const offer = (version: Merged | undefined): void => {
+    if (!version || version.ownSequence >= (pending.get(key) ?? Infinity)) return;
+    const isLater =
+      latest?.rank === version.rank && (version.row?.offset ?? -1) > (latest.row?.offset ?? -1);
+    if (!latest || version.rank > latest.rank || isLater) latest = version;
+  };
+  for (const { rows, rank, marks } of answers) {
+    const row = rows.get(key);
+    // A stored answer has the device's latest version of each row, which can be later than the answer.
+    if (row) offer({ row, rank: Math.max(rank, row.offset), ownSequence: marks.ownSequence });
+  }
+  for (const { rows } of found) offer(rows.get(key));
+  return latest;
 }

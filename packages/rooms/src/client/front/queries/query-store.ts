@@ -1,7 +1,7 @@
 import { QUERY_ROWS_MAX, isWithin } from '../../../queries/selection.ts';
 import type { Loading } from '../../api.ts';
 import type { Query, QuerySnapshot } from './api.ts';
-import { covers, rangesUpTo, sinceOf, type Known } from './coverage.ts';
+import { covers, rangesUpTo, type Known } from './coverage.ts';
 import { SelectionStore } from './selection-store.ts';
 
 /** A window grows by at least this factor, so that a long scroll names each row only a few times. */
@@ -45,7 +45,10 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
     const isSame =
       rows?.length === shown.rows.length && rows.every((it, at) => it === shown.rows[at]);
     // With a later row, the list is no longer the one that its own answer vouches for.
-    const since = Math.max(sinceOf(found), this.isLive ? -1 : this.#since);
+    const since = Math.max(
+      held.sinceOf(found),
+      this.isLive ? -1 : Math.max(this.#since, this.seenOffset),
+    );
     this.#since = since;
     const isComplete =
       own && own.span[1] >= since

@@ -91,8 +91,10 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
   /** `own` is undefined until the device has the answer. The result is undefined while a schema is at work. */
   protected abstract compose(own: Known | undefined): Omit<Snapshot, keyof Loading> | undefined;
 
-  readonly isPending = (key: string): boolean =>
-    this.held.isPending(storedKeyOf(this.selection.table, key));
+  readonly isPending = (key: string): boolean => {
+    const storedKey = storedKeyOf(this.selection.table, key);
+    return this.held.isPending(storedKey) || this.held.answers.inDoubt.has(storedKey);
+  };
 
   refresh(): (() => void) | undefined {
     const { known, answers } = this.held;
@@ -149,7 +151,9 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
       this.#endBeginning();
       return false;
     }
-    if (!this.#given && ((isRead && this.isBeyondPreload) || beginning.isOutdated()))
+    // A device that has come further may know that they have changed, and other lists must not show them then.
+    const isLatest = held.answers.marks.lastOffset <= beginning.lastOffset;
+    if (!this.#given && ((isRead && (isLatest || this.isBeyondPreload)) || beginning.isOutdated()))
       this.#given = { end: beginning.give(), known: held.answers.known };
     return this.#given?.known === held.known;
   }

@@ -1,0 +1,132 @@
+/**
+ * Keeps a tab from going back. The storage can be behind what a tab has shown: it may have been full, or the leading tab may have
+ * crashed before it has stored a change. So the tab remembers a *floor* for each row, which is the earliest version that it may
+ * still show. Each row that does not come straight from the server must pass it. Floors outlive their stores and their room, and
+ * have no values of rows.
+ */
+import { laneKeyOf, type CopiedRecord } from '../../storage/format.ts';
+import type { RoomContext } from '../lazy-store.ts';
+import type { AnyTopic } from '../messages.ts';
+import type { Known } from './coverage.ts';
+import { Proofs, type Ranked } from './proofs.ts';
+
+/** A tab has floors for so many pairs of a room and a topic. Each has so many floors and past answers. */
+const LANES_MAX = 32;
+const FLOORS_MAX = 10_000;
+const PAST_ANSWERS_MAX = 100;
+
+/** The versions in front of `offset` are outdated. The tab has known that as of `rank` (proofs.ts). */
+interface Floor {
+  readonly offset: number;
+  readonly rank: number;
+}
+
+export class Floors {
+  /** As in `CopyChange`. */
+  restoredAt: number | undefined;
+  readonly #topic: AnyTopic;
+  /** By key, the least recent first. */
+  readonly #floors = new Map<string, Floor>();
+  /** The highest offset of the floors that had to make room. */
+  #forgottenAt = -1;
+  /**
+   * The ranges that answers have covered before they were closed, or before their windows moved on. They disprove a row that the
+   * tab has not had since, which the row's floor tells.
+   */
+  #past: Ranked[] = [];
+  #proofs: Proofs | undefined;
+
+  constructor(topic: AnyTopic) {
+    this.#topic = topic;
+  }
+
+  /** Whether a version from a source of this rank is older than what the tab has shown. */
+  rejects(row: CopiedRecord, rank: number): boolean {
+    const floor = this.#floors.get(row.key!);
+    // A later source can have a lower offset, as when a view has revealed the row again.
+    if (floor && row.offset >= 0 && row.offset < floor.offset && rank <= floor.rank) return true;
+    this.#proofs ??= new Proofs(this.#topic, this.#past);
+    return this.#proofs.against(row, Math.max(rank, floor?.rank ?? -1)) !== undefined;
+  }
+
+  /** As `rejects`, but also true if the tab may have forgotten a later version. */
+  doubts(row: CopiedRecord, rank: number): boolean {
+    return this.rejects(row, rank) || (!this.#floors.has(row.key!) && this.#forgottenAt > rank);
+  }
+
+  /** Whether the tab has shown a change of this row that lies behind an offset. */
+  isAbove(key: string, offset: number): boolean {
+    return (this.#floors.get(key)?.offset ?? -1) > offset;
+  }
+
+  /** The tab shows this version, which was the present one at this rank. */
+  show({ key, offset }: CopiedRecord, rank: number): void {
+    if (offset >= 0) this.#set(key!, offset, rank);
+  }
+
+  /** The versions up to this offset have changed or gone. */
+  outdate(key: string, offset: number, rank: number): void {
+    if (offset >= 0 && !this.isAbove(key, offset + 1)) this.#set(key, offset + 1, rank);
+  }
+
+  /** The tab has had all rows of a selection up to the index key `last`. `rows` are those of them that it lets go now. */
+  addPast(
+    { selection, last }: Pick<Known, 'selection' | 'last'>,
+    rank: number,
+    rows: Iterable<CopiedRecord> = [],
+  ): void {
+    const loading = { isReady: true, error: undefined, completeAtMs: 0 };
+    const known: Known = { selection, last, loading, span: [rank, rank] };
+    this.#setPast([...this.#past.slice(1 - PAST_ANSWERS_MAX), { known, rank }]);
+    for (const row of rows) if (!this.isAbove(row.key!, row.offset)) this.show(row, rank);
+  }
+
+  /** Takes the field of a `CopyChange`. Returns true if it tells of a further restore, after which offsets repeat. */
+  noteRestore(restoredAt: number | undefined): boolean {
+    if (restoredAt === undefined || restoredAt <= (this.restoredAt ?? -1)) return false;
+    this.restoredAt = restoredAt;
+    this.endAt(-2);
+    return true;
+  }
+
+  /** The server's log ends at this offset. So whatever lies behind it is from before a restore. */
+  endAt(offset: number): void {
+    const isLost = ({ rank }: { readonly rank: number }): boolean => rank >= offset + 1;
+    for (const [key, floor] of this.#floors) if (isLost(floor)) this.#floors.delete(key);
+    this.#forgottenAt = Math.min(this.#forgottenAt, offset);
+    if (this.#past.some(isLost)) this.#setPast([]);
+  }
+
+  #set(key: string, offset: number, rank: number): void {
+    const floors = this.#floors;
+    rank = Math.max(rank, floors.get(key)?.rank ?? -1);
+    floors.delete(key);
+    floors.set(key, { offset, rank });
+    if (floors.size <= FLOORS_MAX) return;
+    this.#setPast([]);
+    for (const [oldest, floor] of floors) {
+      if (floors.size <= FLOORS_MAX / 2) break;
+      floors.delete(oldest);
+      this.#forgottenAt = Math.max(this.#forgottenAt, floor.offset);
+    }
+  }
+
+  #setPast(past: Ranked[]): void {
+    this.#past = past;
+    this.#proofs = undefined;
+  }
+}
+
+/** By the `shownOffsets` of a front, and then by lane, the least recently opened first. */
+const all = /*@__PURE__*/ new WeakMap<object, Map<string, Floors>>();
+
+export function floorsOf({ name, shownOffsets }: RoomContext, topic: AnyTopic): Floors {
+  const byLane = all.get(shownOffsets) ?? new Map<string, Floors>();
+  const lane = laneKeyOf({ room: name, topic: topic.name });
+  const floors = byLane.get(lane) ?? new Floors(topic);
+  all.set(shownOffsets, byLane);
+  byLane.delete(lane);
+  byLane.set(lane, floors);
+  if (byLane.size > LANES_MAX) byLane.delete(byLane.keys().next().value!);
+  return floors;
+}
