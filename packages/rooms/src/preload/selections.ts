@@ -33,11 +33,7 @@ export function withBeginning<Snapshot extends Loading>(
     store.hasRowsAfter(lastOffset) ||
     store.held.hasLaterThan(records, lastOffset);
   const give = (): (() => void) =>
-    store.held.answers.give(
-      store.selection,
-      foundIn(store.held, store.selection, records),
-      hasView(records),
-    );
+    store.held.answers.give(foundIn(store.held, store.selection, records), hasView(records));
   const getSnapshot = (): Snapshot => {
     const snapshot = store.getSnapshot();
     const showsMore = snapshot.isReady && store.isBeyondPreload && store.hasBeginning;

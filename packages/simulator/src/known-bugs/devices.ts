@@ -9,8 +9,8 @@ const BUGS: readonly RoomEdit[] = [
     what: 'a live answer stays incomplete if its stored copy has lacked a row',
     seed: 236,
     file: `${CLIENT}/front/queries/answer.ts`,
-    find: '!this.#isLive && (change?.lacksRow',
-    replace: '(PLANTED || !this.#isLive) && (change?.lacksRow',
+    find: '!this.#isLive && rank === this.rank &&',
+    replace: '(PLANTED || (!this.#isLive && rank === this.rank)) &&',
   },
   {
     name: 'devices.deletedRoom',

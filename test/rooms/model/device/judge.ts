@@ -123,7 +123,9 @@ export function judgeList(
     const predicted = known.predicted.get(key);
     const accepted = predicted && history.find(key, 0, (it) => it?.version === predicted);
     known.predicted.delete(key);
+    // A restore takes a write back until it is sent again.
     if (accepted && !mayBeResent) known.seen.raise(key, accepted);
+    // The device cannot run the view, so only the server's answer tells it that its own write is hidden.
     if (job && history.ownHidden.has(job.version)) continue;
     const left = !job && isInWindow(key, before.get(key)) ? before.get(key) : undefined;
     // The server may have pushed a row out of the window, for which a pending write then makes room again.
@@ -143,7 +145,8 @@ export function judgeList(
           ? !isInWindow(key, it)
           : it?.version !== left!.version,
     );
-    // A stored answer can be complete as of a time before a row has entered it, although another list has seen that row change since.
+    // A stored answer is complete as of its own time. Another list may have shown a row that has entered it since, but a tab keeps
+    // no values of the rows of closed lists, and so cannot know where that row belongs.
     const isOfEarlierTime =
       moment === undefined &&
       !job &&

@@ -66,7 +66,7 @@ export class Tab {
   readonly front: RoomFront;
   readonly room: Room;
   readonly stores: Open[] = [];
-  /** Plain `rows` have a copy of their own in the tab, which can be a moment ahead of the queries, or behind. */
+  /** Plain `rows` render by themselves. So they can be a moment ahead of the queries, or behind, which is no step back for either. */
   known: Record<'queries' | 'rows', Knowledge>;
   readonly #site: Site;
   readonly #name: string;
@@ -145,6 +145,7 @@ export class Tab {
       const seen = { count: number, isAnswered, changes: [...site.changes] };
       site.rendered(`${this.#name} count ${JSON.stringify(question)}`, store.getSnapshot(), () => {
         if (!isComplete) return undefined;
+        // An evicted answer takes its rows along, and a count has no keys to which the tab's floors could apply.
         const floors = site.mayEvict ? new Floors() : known.queries.proven;
         const moment = judgeCount(site.history, floors, question, floor, seen);
         floor = moment ?? floor;
@@ -184,7 +185,7 @@ export class Tab {
       const isFirst = isPreloaded();
       const pending = new Set(isFirst ? [] : KEYS.filter((key) => store.isPending(key)));
       const limit = isFirst ? question.limit! : partial.limit;
-      // The server takes back whole lists under a view, and after a restore.
+      // Rows that a view may hide by now, or that a restore may have undone, must go before the server has sent the right ones.
       const mayShrink = site.hasView || site.wasRestored;
       const seen: ListRender = {
         rows: rows!,
@@ -195,13 +196,20 @@ export class Tab {
         mayShrink,
         mayBeResent: site.wasRestored,
       };
+      // Preloaded rows are shown before the storage is read.
       const known = isFirst ? new Knowledge() : this.known[group];
       const name = `${this.#name} ${isFirst ? 'preloaded ' : ''}${kind} ${JSON.stringify(question)}`;
       const versions = rows!.map(([key, { version }]) => `${key}:${version}`).join();
       site.rendered(name, { versions, isComplete, limit, pending: [...pending].join() }, () => {
-        // Nothing tells a page that preloaded rows are from before a restore.
-        viewer.inTab = isFirst && site.wasRestored ? new Floors() : this.#seen;
-        return judgeList(site.history, known, viewer, seen);
+        // Offsets repeat after a restore, and preloaded rows do not tell on which side of it they lie.
+        const unordered = isFirst &&
+          site.wasRestored && { floors: new Floors(), inTab: new Floors() };
+        return judgeList(
+          site.history,
+          known,
+          unordered ? { ...viewer, ...unordered } : viewer,
+          seen,
+        );
       });
     };
     render();

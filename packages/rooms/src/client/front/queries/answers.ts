@@ -115,9 +115,9 @@ export class Answers {
   }
 
   /** Adds the rows of a preloaded answer, until the result is called. */
-  give(selection: Selection, found: Found, hasView: boolean): () => void {
+  give(found: Found, hasView: boolean): () => void {
     this.#hadView = hasView;
-    return this.searches.give(selection, found);
+    return this.searches.give(found);
   }
 
   /** The store has let go of its rows. */

@@ -42,6 +42,11 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
     const rows = this.messagesOf(found.map(([, row]) => row))?.filter((it) => it !== undefined);
     this.#shownUpTo = found.at(-1)?.[0];
     const reached = found[limit - 1]?.[0];
+    const isShort =
+      own?.last !== undefined &&
+      !covers([{ ...own, hasLater: false, lacksRow: false }], selection, reached);
+    if (isShort && held.store.layers.size > 0 && this.room.status().connection === 'offline')
+      this.searchBehindWindow();
     const isSame =
       rows?.length === shown.rows.length && rows.every((it, at) => it === shown.rows[at]);
     // With a later row, the list is no longer the one that its own answer vouches for.

@@ -24,7 +24,7 @@ export interface Version {
   readonly rank: number;
 }
 
-export interface FoundRow extends Version {
+interface FoundRow extends Version {
   /** It contains the effects of this browser's writes up to this one. */
   readonly ownSequence: number;
   /** As in `Span`. */
@@ -200,8 +200,6 @@ export class Search {
   found: Found | undefined;
   /** It waits for the next render. */
   arrived: Found | undefined;
-  /** By key, the accepted writes that `found` has got from the tab. The device may lack them when it is searched again. */
-  readonly accepted = new Map<string, FoundRow>();
   /** Whether `found` is from before `restart`. */
   isRestarted = false;
   #after: number;

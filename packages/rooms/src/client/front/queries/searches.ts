@@ -1,12 +1,12 @@
 /** The searches of the device that the queries and the predictions of one topic in one room need. */
-import { isWithin, type Selection } from '../../../queries/selection.ts';
+import type { Selection } from '../../../queries/selection.ts';
 import { nameOf } from '../../../queries/virtual-topic.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Known } from './coverage.ts';
-import { placeOf, type Disprover } from './proofs.ts';
-import { Search, type Found, type FoundRow } from './search.ts';
+import type { Disprover } from './proofs.ts';
+import { Search, type Found } from './search.ts';
 
 export class Searches {
   readonly #room: RoomContext;
@@ -16,7 +16,7 @@ export class Searches {
   /** By the name of their selection. */
   readonly #all = new Map<string, Search>();
   /** Preloaded answers, which count like results. Each has whether a render has taken it. */
-  readonly #given = new Map<Found, { readonly selection: Selection; isTaken: boolean }>();
+  readonly #given = new Map<Found, { isTaken: boolean }>();
   #newProofs: Disprover[] = [];
 
   /** `released` gets the keys of each search that ends. */
@@ -34,8 +34,8 @@ export class Searches {
   }
 
   /** Adds a preloaded answer, until the result is called. */
-  give(selection: Selection, found: Found): () => void {
-    this.#given.set(found, { selection, isTaken: false });
+  give(found: Found): () => void {
+    this.#given.set(found, { isTaken: false });
     this.#onChange();
     return () => {
       this.#given.delete(found);
@@ -100,8 +100,6 @@ export class Searches {
       const { found, arrived } = search;
       if (arrived === undefined) continue;
       for (const key of found?.rows.keys() ?? []) this.#released.add(key);
-      for (const [key, version] of search.accepted)
-        if ((arrived.rows.get(key)?.rank ?? -1) < version.rank) arrived.rows.set(key, version);
       for (const key of arrived.rows.keys()) changed.add(key);
       outdated = outdated.concat(arrived.outdated);
       this.#newProofs.push(arrived.proofs);
@@ -132,28 +130,5 @@ export class Searches {
   onLacking(key: string): void {
     for (const search of this.#all.values())
       if (search.found?.rows.get(key)?.row) search.found = { ...search.found, known: [] };
-  }
-
-  /** Keeps the prediction of an accepted write in the results that are older. */
-  patch(key: string, version: FoundRow): void {
-    const given = [...this.#given].map(([found, { selection }]) => ({
-      selection,
-      found,
-      accepted: undefined,
-    }));
-    for (const { selection, found, accepted } of [...this.#all.values(), ...given]) {
-      const before = found?.rows.get(key);
-      const isConcerned = before
-        ? before.ownSequence < version.ownSequence
-        : isWithin(selection.ranges, placeOf(this.#topic, selection, version.row));
-      if (!isConcerned) continue;
-      found?.rows.set(key, version);
-      accepted?.set(key, version);
-    }
-  }
-
-  /** The server has taken back rows, perhaps also those that this device has written. */
-  forgetAccepted(): void {
-    for (const { accepted } of this.#all.values()) accepted.clear();
   }
 }

@@ -19,6 +19,8 @@ interface Followed {
   readonly release: (isSuperseded?: boolean) => void;
   /** Whether the server has brought it up to date during this use, and the session has not lost it since. */
   wasServed?: boolean;
+  /** Set from the time when pending writes have made room in its window while offline, until it is live again. */
+  isShort?: boolean;
   /** Set while the device is searched for it. */
   endSearch?: (() => void) | undefined;
 }
@@ -50,7 +52,7 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
   /** Set once those are among the rows of the tab. `known` is the state of the answers just before. */
   #given: { readonly end: () => void; readonly known: unknown } | undefined;
   readonly held: HeldRows;
-  /** The highest offset of an answer that it has shown, also in an earlier use. */
+  /** The highest offset of an answer or a row that it has shown, also in an earlier use. */
   seenOffset: number;
   /** Under this name the front remembers `seenOffset`, because the store is freed with its room. */
   readonly #lane: Lane;
@@ -185,12 +187,22 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     const isWindow = selection.limit > 0 && selection.limit < Infinity;
     // Other stored answers may be later than its own.
     const mayFind = isAnswered ? loading.isReady && selection.limit > 0 : isWindow || !isOnline;
-    if (isServed || (isOnline && loading.error)) endSearch(largest);
+    if (isLive) largest.isShort = false;
+    if ((isServed && !largest.isShort) || (isOnline && loading.error)) endSearch(largest);
     else if (mayFind)
       largest.endSearch ??= searches.use(selection, isAnswered ? lastOffset : -Infinity);
     const hasEnded = largest.endSearch === undefined || !searches.isSearching(largest.name);
     if (hasEnded && loading.isReady) for (const it of smaller) endSearch(it);
     for (const it of isServed ? this.#followed.splice(1, smaller.length - 1) : []) it.release(true);
+  }
+
+  /** Searches all stored answers, also the earlier ones, for the rows behind its largest window. */
+  protected searchBehindWindow(): void {
+    const [largest] = this.#followed;
+    if (largest === undefined || largest.isShort) return;
+    largest.isShort = true;
+    endSearch(largest);
+    largest.endSearch = this.held.answers.searches.use(largest.selection);
   }
 
   /** Whether the tab has a row for it that is later than an answer with this offset. */
@@ -295,6 +307,7 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     const known = this.#messages;
     const messages = rows.map((row) => {
       if (row && !known.has(row)) {
+        this.seenOffset = Math.max(this.seenOffset, row.offset);
         const message = decodeOrSkip(this.room, this.table, keyInTable(row.key!), row);
         known.set(row, message);
         if (message instanceof Promise)

@@ -1,0 +1,214 @@
+/** Tests that a tab does not go back when its storage, its outbox or one of its answers is behind what it has shown. */
+import { defineApp, mutation, preloadedQuery, query, refuse, topic } from '@odradek/rooms/strict';
+import type { Connection } from '@odradek/ports';
+import { describe, expect, it } from 'vitest';
+import { backUp } from '../testing/backups.ts';
+import { ClientPage, watched } from '../testing/client-page.ts';
+import { startBoard } from '../testing/test-board.ts';
+
+const name = 'team';
+const jobs = topic<{ n: number }>('jobs', { keep: 'latest', indexes: { n: ['n'] } });
+const add = mutation('add', {
+  topic: jobs,
+  args: 'json',
+  async run(tx, key) {
+    const job = await tx.get(key as string);
+    return job ? tx.set(key as string, { n: job.n + 10 }) : refuse('there is no such job');
+  },
+});
+const app = defineApp({
+  topics: { jobs },
+  authenticate: () => ({ id: 'ann' }),
+  rooms: { [name]: { read: () => true, write: { jobs: () => true }, mutations: [add] } },
+});
+const first = (limit: number) => ({ index: 'n', limit });
+
+interface Snapshot {
+  readonly rows: { values(): Iterable<{ id: string; value: { n: number } }> };
+}
+
+const textOf = ({ rows }: Snapshot): string =>
+  Array.from(rows.values(), ({ id, value }) => id + value.n).join();
+
+/** The different renders that have rows. */
+const renders = ({ all }: { all: Snapshot[] }): string[] =>
+  all.map(textOf).filter((text, at, texts) => text && text !== texts[at - 1]);
+
+/** The room has the rows a1, b2 and c3. */
+async function start() {
+  const world = await startBoard(app);
+  const serverRoom = () => world.servers[0]!.server!.room(name);
+  const page = new ClientPage(world, 'ann');
+  let connection: Connection;
+  page.onConnection = (it) => void (connection = it);
+  const device = {
+    world,
+    page,
+    room: page.front().room(name),
+    set: (key: string, n: number | null) =>
+      world.result(serverRoom().publish(jobs, { key, value: n === null ? null : { n } })),
+    preload: (options: object) =>
+      world.result(serverRoom().preload(jobs, { user: { id: 'ann' }, query: options })),
+    /** Without options it opens all rows. */
+    async open(options?: object) {
+      const shown = options
+        ? watched(query(device.room, jobs, options))
+        : watched(device.room.rows(jobs));
+      await world.wait(300);
+      return shown;
+    },
+    async close(...all: { stop(): void }[]) {
+      for (const it of all) it.stop();
+      await world.wait(1500);
+    },
+    /** The storage takes no further change before the next crash. */
+    freeze() {
+      page.storageError = new Error('the disk is busy');
+    },
+    async crash({ isReload = false, isOffline = true } = {}) {
+      if (isReload) device.room.leave();
+      page.crash();
+      page.storageError = undefined;
+      page.setOffline(isOffline);
+      await page.lead();
+      if (isReload) device.room = page.front().room(name);
+    },
+    /** The connection does not send the messages that have this text. */
+    dropRequests(text: string) {
+      const send = connection.send.bind(connection);
+      connection.send = (chunks) => Buffer.concat(chunks).includes(text) || send(chunks);
+    },
+  };
+  for (const [at, key] of ['a', 'b', 'c'].entries()) await device.set(key, at + 1);
+  await page.lead();
+  return device;
+}
+
+describe('a tab whose storage has missed a change', () => {
+  it.each([
+    ['a query', first(9)],
+    ['all rows', undefined],
+  ])('leaves the earlier versions out of %s', async (_, options) => {
+    const device = await start();
+    const before = await device.open(options);
+    device.freeze();
+    await device.set('a', null);
+    await device.set('b', 7);
+    await device.close(before);
+    await device.crash();
+    const shown = await device.open(options);
+    expect(renders(shown)).toEqual(['c3']);
+    expect(shown()).not.toMatchObject({ isComplete: true });
+    device.page.setOffline(false);
+    await device.world.until(() => textOf(shown()).includes('b7'));
+  });
+
+  it('does not call a list complete that lacks a row which it has had', async () => {
+    const device = await start();
+    const before = await device.open(first(9));
+    device.freeze();
+    await device.set('d', 4);
+    await device.close(before);
+    await device.crash();
+    expect((await device.open(first(9)))()).toMatchObject({ isComplete: false });
+  });
+
+  it('does not return to the rows from before a restore', async () => {
+    const device = await start();
+    const restore = await backUp(device.world);
+    for (const n of [4, 5, 6]) await device.set('c', n);
+    const shown = await device.open(first(9));
+    await device.world.until(() => textOf(shown()) === 'a1,b2,c6');
+    device.page.setOffline(true);
+    await restore();
+    device.freeze();
+    device.page.setOffline(false);
+    await device.world.until(() => textOf(shown()) === 'a1,b2,c3');
+    await device.crash();
+    await device.world.wait(300);
+    expect(renders(shown)).toEqual(['a1,b2,c6', 'a1,b2,c3']);
+  });
+});
+
+it('does not bring back a deleted row after the window that has lacked it has moved on', async () => {
+  const device = await start();
+  await device.close(await device.open({ key: 'b' }));
+  await device.set('b', null);
+  await device.open(first(2));
+  await device.set('d', 0);
+  await device.world.wait(100);
+  device.page.setOffline(true);
+  expect(renders(await device.open({ key: 'b' }))).toEqual([]);
+});
+
+it('does not predict an accepted write that a later one has replaced', async () => {
+  const device = await start();
+  const before = await device.open(first(9));
+  await device.world.result(device.room.publish(jobs, { key: 'b', value: { n: 4 } }));
+  await device.world.wait(100);
+  await device.set('b', 5);
+  await device.close(before);
+  await device.crash({ isReload: true });
+  const { storage } = device.page;
+  const { transact } = storage;
+  storage.transact = (...args) => device.world.scheduler.sleep(5).then(() => transact(...args));
+  expect(renders(await device.open(first(9)))).toEqual(['a1,c3,b5']);
+  expect(renders(await device.open()).join()).not.toContain('b4');
+});
+
+it('shows a call as pending until it knows that the server has refused it', async () => {
+  const device = await start();
+  const { page, world } = device;
+  await device.close(await device.open({ key: 'b' }));
+  await device.open({ key: 'c' });
+  await device.set('b', null);
+  device.dropRequests('3b ');
+  const store = query(device.room, jobs, { key: 'b' });
+  const confirmed: string[] = [];
+  store.subscribe(() => store.isPending('b') || confirmed.push(textOf(store.getSnapshot())));
+  await world.until(() => textOf(store.getSnapshot()) === 'b2');
+  await world.result(device.room.mutate(add, 'b'));
+  // The outbox tells an outcome only when it has stored that.
+  device.freeze();
+  await world.wait(300);
+  expect([textOf(store.getSnapshot()), store.isPending('b')]).toEqual(['b12', true]);
+  page.storageError = undefined;
+  await world.until(() => !store.isPending('b'));
+  expect([...confirmed, textOf(store.getSnapshot())]).not.toContain('b12');
+});
+
+describe('preloaded rows', () => {
+  it.each([false, true])('are not followed by older stored ones (reload: %s)', async (isReload) => {
+    const device = await start();
+    await device.close(await device.open(first(9)));
+    device.page.setOffline(true);
+    await device.set('b', 7);
+    const preloaded = await device.preload({ key: 'b' });
+    const shown = watched(preloadedQuery(device.room, jobs, preloaded, { key: 'b' }));
+    await device.close(shown);
+    if (isReload) await device.crash({ isReload });
+    expect(renders(await device.open(first(9)))).toEqual(['a1,c3']);
+  });
+
+  it('do not replace the later rows that the list has found on the device', async () => {
+    const device = await start();
+    const preloaded = await device.preload({ key: 'd' });
+    await device.set('d', 4);
+    await device.close(await device.open(first(9)));
+    await device.crash({ isReload: true });
+    await device.close(await device.open({ key: 'd' }));
+    const shown = watched(preloadedQuery(device.room, jobs, preloaded, { key: 'd' }));
+    await device.world.wait(300);
+    expect(shown.all.filter((it) => it.isComplete).map(textOf)).not.toContain('');
+  });
+});
+
+it('fills a window from the storage when an offline write makes room in it', async () => {
+  const device = await start();
+  await device.close(await device.open({ key: 'c' }));
+  const shown = await device.open(first(2));
+  device.page.setOffline(true);
+  await device.world.result(device.room.publish(jobs, { key: 'a', value: null }));
+  await device.world.wait(300);
+  expect(textOf(shown())).toBe('b2,c3');
+});
