@@ -133,8 +133,10 @@ describe('a tab whose storage has missed a change', () => {
 it('does not bring back a deleted row after the window that has lacked it has moved on', async () => {
   const device = await start();
   await device.close(await device.open({ key: 'b' }));
+  await device.open(first(1));
   await device.set('b', null);
-  await device.open(first(2));
+  await device.set('a', null);
+  await device.world.wait(100);
   await device.set('d', 0);
   await device.world.wait(100);
   device.page.setOffline(true);
@@ -167,7 +169,7 @@ it('shows a call as pending until it knows that the server has refused it', asyn
   const confirmed: string[] = [];
   store.subscribe(() => store.isPending('b') || confirmed.push(textOf(store.getSnapshot())));
   await world.until(() => textOf(store.getSnapshot()) === 'b2');
-  await world.result(device.room.mutate(add, 'b'));
+  await world.result(Promise.all([device.room.mutate(add, 'b'), device.room.mutate(add, 'c')]));
   // The outbox tells an outcome only when it has stored that.
   device.freeze();
   await world.wait(300);
@@ -197,9 +199,8 @@ describe('preloaded rows', () => {
     await device.close(await device.open(first(9)));
     await device.crash({ isReload: true });
     await device.close(await device.open({ key: 'd' }));
-    const shown = watched(preloadedQuery(device.room, jobs, preloaded, { key: 'd' }));
-    await device.world.wait(300);
-    expect(shown.all.filter((it) => it.isComplete).map(textOf)).not.toContain('');
+    const store = preloadedQuery(device.room, jobs, preloaded, { key: 'd' });
+    expect(store.getSnapshot().isComplete).toBe(false);
   });
 });
 

@@ -58,6 +58,8 @@ export class Answers {
   /** The rank of the rows that the live answers have had in the last render. */
   #liveRank = -1;
   #hadView = true;
+  /** How far the tab had come at the last restore or deletion of the room. No row up to that offset is kept. */
+  #emptiedAt = -1;
   readonly #together: Timer;
   #isDirty = true;
   #isImpatient = false;
@@ -140,6 +142,7 @@ export class Answers {
     const news = this.#take(taken, lastOffset);
     const headOffset = this.#head.marks.lastOffset;
     const isEmptied = taken.isRestored || headOffset < headMarks.lastOffset;
+    if (isEmptied) this.#emptiedAt = lastOffset;
     const outdated = taken.outdated.concat(this.searches.take(changed));
     // A query begins its search when it has seen the news, and awaits rows from then on.
     if (news.length === 0) this.#closeParked();
@@ -150,7 +153,7 @@ export class Answers {
     const all = [...answers, ...found];
     const ownSequenceOf = (some: typeof all): number =>
       Math.max(...some.map(({ marks }) => (marks.writer === writer ? marks.ownSequence : 0)));
-    // After a restore, stored rows can have higher offsets than the writes that are still to come back.
+    // A search can be ahead of the live answers. After a restore, stored rows can even be ahead of the server.
     const live = answers.filter((it) => it.rank === Infinity);
     const present = live.length > 0 ? live : all;
     this.marks = {
@@ -194,7 +197,8 @@ export class Answers {
       },
       // No view can take back a kept row. The device's own writes tell it nothing new.
       mayKeep: ({ key, offset }) =>
-        !isEmptied && !takenBack.has(key) && (offset < 0 || !(hasView && isOnline)),
+        !takenBack.has(key) &&
+        (offset < 0 ? !isEmptied : offset > this.#emptiedAt && !(hasView && isOnline)),
       isAwaited: (row) => this.#isRowAwaited(row),
     };
     for (const key of this.#merged.keysToDrop(sources)) changed.add(key);

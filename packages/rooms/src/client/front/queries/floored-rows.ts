@@ -48,7 +48,7 @@ export const checkAndFloorRows: RowsCheck = (room, topic, deliver) => {
     });
     for (const [key, { offset }] of left ?? [])
       floors.outdate(key, offset, Math.max(offset, lastOffset));
-    if (isLive) completeAt = lastOffset;
+    if (isLive) completeAt = change.lacksRow ? -1 : lastOffset;
     const lacksRow = change.lacksRow || withheld.size > 0;
     deliver({ ...update, change: { ...change, records, lacksRow } });
   }
