@@ -122,9 +122,10 @@ export class Answers {
     return this.searches.give(found);
   }
 
-  /** The store has let go of its rows. */
-  clear(): void {
-    this.searches.closeUnused(0, () => false);
+  /** The store is about to let go of its rows, and of the predictions of these writes. */
+  clear(layers: readonly Layer[]): void {
+    const calls = [...this.#unsettled, ...layers].filter(({ write }) => write.key === null);
+    this.floors.predicted = new Map(calls.map((it) => [it.write.sequence, this.#keysOf(it)]));
     this.#merged.clear();
     this.#unsettled = [];
     this.inDoubt.clear();
@@ -417,11 +418,11 @@ export class Answers {
       if (present && !present.outcome) return true;
       const { sequence, outcome } = present ?? write;
       const rank = outcome?.state === 'sent' ? outcome.offset : between[1];
+      const keys = this.#keysOf({ written, write });
       // A mutation has the offset of its last record.
-      const inFront = outcome?.state === 'sent' ? rank - (written.size || 1) : -1;
+      const inFront = outcome?.state === 'sent' ? rank - keys.length : -1;
       const offset = Math.min(Math.max(between[0], inFront), rank - 1);
-      // A write that was accepted before the store was opened has no prediction.
-      for (const key of write.key === null ? written.keys() : [write.key]) {
+      for (const key of keys) {
         const row = written.get(key);
         changed.add(key);
         if (this.#room.mirror.refused.has(sequence) || this.floors.isAbove(key, rank)) continue;
@@ -458,6 +459,14 @@ export class Answers {
       if (!this.#ifConfirmed(write))
         for (const key of written.keys()) pending.set(key, write.sequence);
     return pending;
+  }
+
+  /** A write that was accepted before the store was opened has no prediction, but may have had one in an earlier use. */
+  #keysOf({ written, write }: Pick<Layer, 'written' | 'write'>): readonly string[] {
+    if (write.key !== null) return [write.key];
+    return written.size > 0
+      ? [...written.keys()]
+      : (this.floors.predicted.get(write.sequence) ?? []);
   }
 
   #inOutbox(write: StoredWrite): StoredWrite | undefined {

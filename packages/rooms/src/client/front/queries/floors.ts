@@ -24,6 +24,8 @@ interface Floor {
 export class Floors {
   /** As in `CopyChange`. */
   restoredAt: number | undefined;
+  /** By sequence number, the keys that the pending calls had written when the store was last closed. */
+  predicted: ReadonlyMap<number, readonly string[]> = new Map();
   readonly #topic: AnyTopic;
   /** By key, the least recent first. */
   readonly #floors = new Map<string, Floor>();

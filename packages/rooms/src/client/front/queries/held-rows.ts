@@ -188,10 +188,15 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
     };
   }
 
+  protected override deactivate(): void {
+    this.answers.clear(this.store.layers.scan());
+    super.deactivate();
+  }
+
   protected override clear(): void {
     super.clear();
     this.#endSearches();
-    this.answers.clear();
+    this.answers.searches.closeUnused(0, () => false);
     this.known = new Map();
     this.#indexes = [];
     this.#refreshedFor = undefined;
