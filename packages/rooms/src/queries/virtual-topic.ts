@@ -22,6 +22,9 @@ export interface Summary {
 /** Has no rows. It tells how far all of a page's queries of a topic in a room have come. */
 export const headOf = (topic: string): string => `${topic}?`;
 
+/** Has no rows either. The server ends it when the user loses a row or a field of the table. Earlier servers refuse this name. */
+export const watchOf = (topic: string, table: string): string => `${topic}?!${table}`;
+
 /**
  * If a selection has an `indexing`, that follows its fields, behind this name that no field can have. So earlier releases
  * take it for an index that they lack.

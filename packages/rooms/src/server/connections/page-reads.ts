@@ -64,8 +64,10 @@ export class PageReads implements ReadOwner {
       return failRequest(this.#page, { id, room, topic }, query.errorName, query.reason);
     }
     const problem =
-      whyTooMany(membership, query?.isPlain === false) ??
-      account.whyFull(costOf(message.type === 'count') + (query?.bytes ?? 0));
+      whyTooMany(
+        membership,
+        query?.isWatch ? 'watches' : query?.isPlain === false ? 'queries' : 'requests',
+      ) ?? account.whyFull(costOf(message.type === 'count') + (query?.bytes ?? 0));
     if (problem !== undefined) return fail('TooManyRequests', problem);
     if (partition.hasRows && message.type !== 'follow')
       return fail('InvalidRequest', `${topic} has rows, so it has no older or unread events`);
@@ -155,11 +157,17 @@ export class PageReads implements ReadOwner {
   }
 }
 
-function whyTooMany({ requests }: Membership, isQuery: boolean): string | undefined {
-  const most = isQuery ? QUERIES_PER_ROOM_MAX : REQUESTS_PER_ROOM_MAX;
-  const isAlike = (request: Request): boolean => request instanceof LiveQuery === isQuery;
+/** Each has a limit of its own, so the watches that a session begins by itself take no place from the app. */
+type RequestKind = 'queries' | 'watches' | 'requests';
+
+const kindOf = (request: Request): RequestKind =>
+  request instanceof LiveQuery ? (request.isWatch ? 'watches' : 'queries') : 'requests';
+
+function whyTooMany({ requests }: Membership, kind: RequestKind): string | undefined {
+  const most = kind === 'queries' ? QUERIES_PER_ROOM_MAX : REQUESTS_PER_ROOM_MAX;
+  const isAlike = (request: Request): boolean => kindOf(request) === kind;
   return requests.size >= most && requests.values().filter(isAlike).length >= most
-    ? `a page may have ${most} ${isQuery ? 'queries' : 'requests'} in a room`
+    ? `a page may have ${most} ${kind} in a room`
     : undefined;
 }
 

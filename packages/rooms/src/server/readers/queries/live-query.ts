@@ -37,6 +37,7 @@ import { QuerySender, type ResetCause } from './query-sender.ts';
 import type { RangeListener, RoomQueries } from './room-queries.ts';
 import { ScanPace, UNPACED, type Pace } from './scan-pace.ts';
 import { stampOf } from './user-stamp.ts';
+import { isLoss, watchAnswerOf } from './watch-answer.ts';
 
 /** A wait for the partition would outlive a request that is cancelled. */
 const BUILD_POLL_MS = 100;
@@ -71,6 +72,7 @@ interface Start extends QueryWishes {
 export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOwner, ChildQuery {
   readonly kind: Member['kind'];
   readonly isPlain: boolean;
+  readonly isWatch: boolean;
   readonly #onCaughtUp: Start['onCaughtUp'];
   readonly isResumed: boolean;
   readonly #query: Query;
@@ -91,7 +93,9 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
     super(parts);
     const { after, saved, changes, differs, views, lists, references } = start;
     const { selection, isViewed } = query;
-    this.kind = selection === undefined ? 'head' : selection.limit === Infinity ? 'table' : 'range';
+    this.isWatch = query.isWatch ?? false;
+    const isTable = selection?.limit === Infinity && !this.isWatch;
+    this.kind = selection === undefined ? 'head' : isTable ? 'table' : 'range';
     this.isPlain = query.isPlain;
     this.#onCaughtUp = start.onCaughtUp;
     this.isResumed = saved !== undefined;
@@ -195,6 +199,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
     this.#page?.settle();
     const state = this.#state;
     if (!this.#query.isViewed || state.phase === 'ended') return;
+    if (this.isWatch) return this.#endWatch();
     this.#copy.doubt();
     if (this.#persistence.survives() && 'view' in state) {
       this.#sender.unheededRechecks++;
@@ -215,6 +220,10 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
     if (this.#state.phase === 'asleep') this.#wake();
     const state = this.#state;
     const { before, after } = change;
+    if (this.isWatch && state.phase !== 'waking') {
+      if (this.#query.isViewed && 'view' in state && isLoss(state.view, change)) this.#endWatch();
+      return;
+    }
     if (change.isOfParent && state.phase !== 'waking' && !this.#tracksParentsInDoubt) {
       if (!('view' in state) || isShownAlike(state.view, change)) return;
       // A page that cannot compare takes the rows of a whole table only in the order of the log.
@@ -234,6 +243,11 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
   }
 
   onAncestorsChange(news: AncestorNews, mayHideRows: boolean): void {
+    if (this.isWatch) {
+      // A stored copy may have a former child. Without its user, the watch also gets the news of parents that were never shown.
+      if (news.hidden.size > 0 && 'view' in this.#state) this.#endWatch();
+      return;
+    }
     this.#answer.pastRows?.onAncestorsChange(news);
     // No single change has told of it, and the page may have these rows in other copies, too.
     const isInDoubt = this.#state.phase === 'doubting' || this.#persistence.needsAnotherPass;
@@ -305,6 +319,15 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
   get #tracksParentsInDoubt(): boolean {
     if (this.#state.phase !== 'doubting' || this.kind !== 'table') return false;
     return this.#sender.isComparable && this.#sender.wishes.changes !== false;
+  }
+
+  /** A change is being delivered to the room's queries, so this one leaves them only afterwards. */
+  #endWatch(): void {
+    const { id, membership } = this.parts;
+    membership.page.output.send({ type: 'done', id, hasOlder: false });
+    super.end();
+    this.#state = { phase: 'ended' };
+    void Promise.resolve().then(() => this.end());
   }
 
   #askForAnotherPass(view: View): void {
@@ -476,7 +499,10 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
 
   #join(store: RoomStore, beginning: Beginning): void {
     this.#holdings.joinIndex(this.#enlist(store));
-    this.#setAnswer(createAnswer(this.#sender, this.#query.selection, beginning));
+    const { selection } = this.#query;
+    this.#setAnswer(
+      this.isWatch ? watchAnswerOf(selection!) : createAnswer(this.#sender, selection, beginning),
+    );
   }
 
   #setAnswer(answer: Answer): void {

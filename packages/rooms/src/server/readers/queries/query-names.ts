@@ -9,7 +9,7 @@ import {
   type Selection,
 } from '../../../queries/selection.ts';
 import { TABLE_NAME, joinName, splitName } from '../../../queries/tables.ts';
-import { headOf, nameOf, selectionIn } from '../../../queries/virtual-topic.ts';
+import { headOf, nameOf, selectionIn, watchOf } from '../../../queries/virtual-topic.ts';
 import { kindOfTopic } from '../../admission/actor-version.ts';
 import type { Services } from '../../services.ts';
 import { COSTS } from '../../users/accounts.ts';
@@ -30,6 +30,8 @@ export interface Query {
    * changes, and it has a row with an empty key, too.
    */
   readonly isPlain: boolean;
+  /** As in watch-answer.ts. */
+  readonly isWatch?: boolean;
   /** Its memory without any rows. */
   readonly bytes: number;
 }
@@ -81,7 +83,12 @@ export function queryIn(
     return plainQueryOf(topic);
   if (name === headOf(topic))
     return { name, selection: undefined, isViewed: false, isPlain: false, bytes: COSTS.query };
-  const selection = parsed(topic, name);
+  const watchPrefix = watchOf(topic, '');
+  const isWatch = name.startsWith(watchPrefix) && changes !== false;
+  const selection = parsed(
+    topic,
+    isWatch ? nameOf(topic, wholeTable(name.slice(watchPrefix.length))) : name,
+  );
   if (selection === undefined) return invalid(`a query of ${topic} is malformed`);
   const { table, fields, ranges, limit } = selection;
   if (changes === false && limit < Infinity) return invalid('a loop cannot follow a query');
@@ -98,7 +105,7 @@ export function queryIn(
   warnOfAbsentTypes(services, partition, room, described, selection);
   const isViewed = app.rulesOf(room)?.view?.has(fullName) ?? false;
   const bytes = COSTS.query + COSTS.range * ranges.length + BYTES_PER_CHARACTER * name.length;
-  return { name, selection, isViewed, isPlain: false, bytes };
+  return { name, selection, isViewed, isPlain: false, ...(isWatch && { isWatch }), bytes };
 }
 
 const invalid = (reason: string): NoQuery => ({ errorName: 'InvalidRequest', reason });
