@@ -1,5 +1,6 @@
 /** Keeps the local copy of one topic in one room up to date, and tells the views of all fronts about it. */
 import { messageOf } from '@odradek/client/client-errors';
+import { hasRows } from '../../queries/virtual-topic.ts';
 import { targetOf } from '../../records/changes.ts';
 import { STAMPED_MIN, type Position } from '../../records/room-record.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
@@ -62,12 +63,15 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   #wasDiscarded = false;
   /** What the copy had before the server reported a change of its log. */
   #doubted: readonly CopiedRecord[] | undefined;
+  /** Whether the copy was opened online, and has not been live since. It then shows no rows that a view may hide by now. */
+  #awaitsServer: boolean;
 
   constructor(context: Context, room: RoomState, name: CopyName) {
     super(context, room);
     this.name = { kind: name.kind, room: name.room, topic: name.topic };
     this.#lane = { room: name.room, topic: name.topic.split('?')[0]! };
     this.key = copyKeyOf(name);
+    this.#awaitsServer = context.server.status.connection === 'online';
     this.stored = context.cache.use(this.key);
     this.stored.onSaved = () => this.tell();
     this.stored.isLive = () => this.phase === 'live';
@@ -118,6 +122,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   }
 
   close(): void {
+    if (this.#hasView && this.phase !== 'live') this.context.cache.verified.delete(this.key);
     this.stop();
     this.save();
     this.phase = 'closed';
@@ -298,6 +303,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     } else if (answer.type === 'live') {
       const records = this.#commit(answer);
       this.phase = 'live';
+      this.#awaitsServer = false;
       this.context.cache.doubted.delete(this.key);
       if (this.name.kind === 'rows') this.#live = { connection: this.stored.stamp.connection };
       if (answer.hasGaps) this.noteGaps();
@@ -326,7 +332,6 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   }
 
   #commit({ ownSequence = 0 }: { readonly ownSequence?: number }): CopiedRecord[] {
-    const before = this.position;
     const records = this.commit();
     this.ownSequence = Math.max(this.ownSequence, ownSequence);
     if (this.name.kind !== 'rows') return records;
@@ -334,12 +339,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.stored.mixed = undefined;
     this.#hasGaps = false;
     this.context.cache.committed(this.key, this.name, records);
-    if (this.phase !== 'live') return records;
-    const { verified, spare } = this.context.cache;
-    // A change without a write comes from a recheck. The server's notice of that can be some seconds late.
-    if (this.#hasView && before?.offset === this.position?.offset)
-      for (const key of spare) verified.delete(key);
-    verified.add(this.key);
+    if (this.phase === 'live') this.context.cache.verified.add(this.key);
     return records;
   }
 
@@ -419,7 +419,15 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const isTakenBack = failure !== undefined || (isUnreachable && this.#wasDiscarded);
     const isGivenUp = want.seed ? this.room.denial !== undefined : isTakenBack;
     const mayBeDeleted = lastOffset < 0 && (isGivenUp || this.#following !== undefined);
+    const mayBeHidden =
+      this.#awaitsServer &&
+      isStale &&
+      !isUnreachable &&
+      this.#hasView &&
+      !this.context.cache.verified.has(this.key) &&
+      hasRows(this.name.topic);
     const isWithheld =
+      mayBeHidden ||
       phase === 'replacing' ||
       isFirstLoad ||
       isRefilling ||
