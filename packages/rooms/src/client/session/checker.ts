@@ -1,10 +1,12 @@
 import { Timer } from '../timer.ts';
 import type { CopyUpdate } from '../link.ts';
-import type { CopyName } from '../storage/format.ts';
+import { copyKeyOf, type CopyName } from '../storage/format.ts';
 import type { Context, Interest } from './part.ts';
+import type { RoomTable } from './room-table.ts';
+import { ViewWatches } from './view-watches.ts';
 
 type CheckerContext = Pick<Context, 'clock' | 'server' | 'cache' | 'outbox'>;
-type Rooms = Record<'add' | 'remove', (interest: Interest) => void>;
+type Rooms = Pick<RoomTable, 'add' | 'remove' | 'onAdded' | 'onAccess'>;
 
 /** The joined rooms come first. */
 const FIRST_MS = 1_000;
@@ -29,6 +31,7 @@ export class Checker {
   /** The copies of rows that were in use when the round began. Such a use can end before the server has vouched for the copy. */
   readonly #inUse = new Set<string>();
   readonly #rooms: Rooms;
+  readonly #watches: ViewWatches;
   /** With whether each is done. */
   readonly #catchingUp = new Map<Interest, boolean>();
 
@@ -36,9 +39,18 @@ export class Checker {
     this.#rooms = rooms;
     this.#context = context;
     this.#timer = new Timer(context.clock);
+    const watches = new ViewWatches(context, (key) => this.add(key));
+    this.#watches = watches;
     context.cache.onReleased = (key) => {
-      if (this.#inUse.delete(key) && !context.cache.verified.has(key)) this.add(key);
+      const wasUnchecked = this.#inUse.delete(key) && !context.cache.verified.has(key);
+      const needsCheck = watches.onReleased(key) || this.#isUnconfirmed(key);
+      // A copy that has failed to catch up would be asked about again and again.
+      if (wasUnchecked || (needsCheck && !this.#isCatchingUp(key))) this.add(key);
     };
+    rooms.onAdded = (interest) => {
+      if (!this.#catchingUp.has(interest)) watches.onUse(interest.want.room);
+    };
+    rooms.onAccess = (room, isJoined) => (isJoined ? watches.onUse(room) : watches.onLeave(room));
   }
 
   start(): void {
@@ -48,6 +60,7 @@ export class Checker {
     for (const [key, { kind }] of heads)
       if (kind === 'rows' && !spare.has(key)) this.#inUse.add(key);
     if (this.#due.size > 0 && !this.#timer.isSet) this.#after(FIRST_MS);
+    this.#watches.start();
   }
 
   /** Asks about one more copy. Call it only while online. */
@@ -59,12 +72,27 @@ export class Checker {
 
   stop(onlyDone?: boolean): void {
     this.#timer.clear();
-    if (!onlyDone) this.#inUse.clear();
+    if (!onlyDone) {
+      this.#inUse.clear();
+      this.#watches.stop();
+    }
     for (const [interest, isDone] of this.#catchingUp)
       if (isDone || !onlyDone) {
         this.#rooms.remove(interest);
         this.#catchingUp.delete(interest);
       }
+  }
+
+  /** Whether a copy has rows that no server has confirmed. Those that were preloaded may be from before a restore. */
+  #isUnconfirmed(key: string): boolean {
+    const { cache, server } = this.#context;
+    const head = cache.heads.get(key);
+    const isUnconfirmed = head?.kind === 'rows' && !!head.position && !head.completeAtMs;
+    return isUnconfirmed && server.welcome !== undefined;
+  }
+
+  #isCatchingUp(key: string): boolean {
+    return [...this.#catchingUp.keys()].some(({ want }) => copyKeyOf(want as CopyName) === key);
   }
 
   #after(delayMs: number): void {
@@ -96,6 +124,7 @@ export class Checker {
       if (this.#catchingUp.size < CATCHING_UP_MAX) this.#after(SLOW_MS);
       const { room, topic } = head;
       const check = { type: 'check', room, topic, after, views: true, lists: true } as const;
+      const isWatched = this.#watches.guard(key);
       return void server.request(check, (answer) => {
         const isLater = answer.type === 'failed' && answer.errorName === 'Unavailable';
         if (isLater) this.#due.add(key);
@@ -110,7 +139,7 @@ export class Checker {
           const { changedAt = -1, digest = stored } = answer;
           if (changedAt > after.offset || digest !== stored || head.draft)
             return this.#catchUp(head);
-          cache.verified.add(key);
+          if (isWatched()) cache.verified.add(key);
         }
         const pauseMs = isLater ? Math.max(FIRST_MS, RETRY_MS / this.#due.size) : PAUSE_MS;
         if (this.#due.size > 0) this.#after(pauseMs);

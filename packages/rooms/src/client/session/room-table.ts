@@ -18,6 +18,10 @@ import { headOf } from '../../queries/virtual-topic.ts';
 const ARRIVAL_MS = 10_000;
 
 export class RoomTable {
+  /** Gets each interest that is added or has changed. */
+  onAdded: (interest: Interest) => void = () => {};
+  /** Gets each room that was left or denied, and with `isJoined` each that the server has granted after a denial. */
+  onAccess: (room: string, isJoined: boolean) => void = () => {};
   readonly #host: RoomHost;
   readonly #delays: Delays;
   readonly #rooms = new Map<string, JoinedRoom>();
@@ -57,6 +61,7 @@ export class RoomTable {
     const room = this.#rooms.get(name) ?? new JoinedRoom(this.#host, name);
     this.#rooms.set(name, room);
     room.add(interest);
+    this.onAdded(interest);
   }
 
   remove(interest: Interest): void {
@@ -66,6 +71,7 @@ export class RoomTable {
     if (room.isWanted) return;
     this.#rooms.delete(room.name);
     this.#delays.end(room.name);
+    this.onAccess(room.name, false);
     server.send({ type: 'leave', room: room.name });
     if (this.#crowdedOut.delete(room)) return;
     const [next] = this.#crowdedOut;
@@ -96,6 +102,8 @@ export class RoomTable {
     }
     if (room && message.type === 'denied' && message.errorName === 'TooManyRooms')
       this.#crowdedOut.add(room);
+    if (message.type === 'denied') this.onAccess(name, false);
+    else if (message.type === 'joined' && room?.denial) this.onAccess(name, true);
     room?.receive(message);
   }
 
