@@ -1,9 +1,9 @@
 /** A store that begins with preloaded records. It imports only types from the client, so other pages do not load it. */
 import { subscribeOf } from '@odradek/ports';
-import type { Loading, Room, Store } from '../client/api.ts';
+import type { Loading, Room, Store, TimelineSnapshot } from '../client/api.ts';
 import type { View } from '../client/front/view.ts';
 import type { Beginning } from './first-snapshot.ts';
-import { unescaped } from './format.ts';
+import { isSameVersion, unescaped } from './format.ts';
 import type { Preloaded } from './format.ts';
 
 const NOTHING: Beginning = { records: [], hasOlder: false, completeAtMs: undefined };
@@ -63,6 +63,7 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
     // Without the option `user`, a page learns later who its user is.
     if (this.view.room.user() === undefined) ends.push(this.#room.subscribe(() => this.#check()));
     return () => {
+      this.#noteIfRestored();
       for (const end of ends) end();
     };
   });
@@ -76,6 +77,21 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
     this.#show(this.#isOfOtherUser() ? NOTHING : start);
     // If the local copy has gone since then, these records must not bring it back.
     if (wasReplaced) view.seed = undefined;
+  }
+
+  /** A restore lets other records have the preloaded offsets, which then do not tell that those are superseded. */
+  #noteIfRestored(): void {
+    const { view } = this;
+    const { records, preloaded } = this.start;
+    const last = records.at(-1);
+    if (view.seed !== undefined || view.marks.lastOffset !== last?.offset) return;
+    const isIntact =
+      preloaded.kind === 'rows'
+        ? records.every((it) => !it.key || isSameVersion(it, view.store.confirmed(it.key)))
+        : (view.getSnapshot() as Loading as TimelineSnapshot<unknown>).messages.some((it) =>
+            isSameVersion(last, it),
+          );
+    if (!isIntact) view.room.shownOffsets.raise(view.lane, last.offset + 1);
   }
 
   #isOfOtherUser(): boolean {

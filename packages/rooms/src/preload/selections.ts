@@ -7,9 +7,15 @@ import type { HeldRows } from '../client/front/queries/held-rows.ts';
 import { Proofs } from '../client/front/queries/proofs.ts';
 import type { Found } from '../client/front/queries/search.ts';
 import type { Selection } from '../queries/selection.ts';
-import { SUMMARY_KEY, type Summary } from '../queries/virtual-topic.ts';
+import { SUMMARY_KEY, nameOf, type Summary } from '../queries/virtual-topic.ts';
 import { STAMPED_MIN } from '../records/room-record.ts';
-import { unescaped, unpacked, type Preloaded, type PreloadedRecord } from './format.ts';
+import {
+  isSameVersion,
+  unescaped,
+  unpacked,
+  type Preloaded,
+  type PreloadedRecord,
+} from './format.ts';
 
 /** By the room's ordinary store. */
 const stores = /*@__PURE__*/ new WeakMap<object, readonly [Preloaded, LiveStore<unknown>]>();
@@ -62,11 +68,30 @@ export function withBeginning<Snapshot extends Loading>(
     }
     const end = store.subscribe(listener);
     store.seed = undefined;
-    return end;
+    return () => {
+      // After a restore, the server's answer need not have a higher offset than the rows that it has replaced.
+      if (isContradicted(store, records))
+        store.seenOffset = Math.max(store.seenOffset, lastOffset + 1);
+      end();
+    };
   });
   const result = { getSnapshot, subscribe };
   stores.set(store, [preloaded, result]);
   return result;
+}
+
+/** Whether the server has answered the store's query with other rows than these. */
+function isContradicted(
+  { held, selection }: SelectionStore<unknown, Loading>,
+  records: readonly PreloadedRecord[],
+): boolean {
+  const answer = held.answers.all.get(nameOf(held.described.name, selection));
+  if (!answer?.wasLive || answer.known.loading.completeAtMs === undefined) return false;
+  const rows = records.filter(({ key }) => key !== null);
+  return (
+    rows.length !== answer.rows.size ||
+    rows.some((row) => !isSameVersion(row, answer.rows.get(row.key!)))
+  );
 }
 
 const hasView = (records: readonly PreloadedRecord[]): boolean =>
