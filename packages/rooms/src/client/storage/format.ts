@@ -58,10 +58,20 @@ export interface StoredApp {
   readonly parameters?: readonly string[] | undefined;
   /** The names of the parameters that have changed without a change of the app. */
   readonly varying?: readonly string[];
-  /** The names of the parameters that have changed since the last welcome, while no server has answered. */
+  /** Only earlier versions write it: the names that have changed offline. Their writes have no `madeAt`. */
   readonly doubted?: readonly string[];
   /** Another query at the same path has led to another app, so no address may borrow the storage any more. */
   readonly isQueryStrict?: boolean | undefined;
+}
+
+/** An address that no server had confirmed when a write was made there. */
+export interface MadeAt {
+  /** In the form of `StoredApp.addresses`. */
+  readonly address: string;
+  /** As from `parametersOf`. Both are missing if an earlier version has made the write. */
+  readonly parameters?: readonly string[];
+  /** Those of them that are no secrets, as "name=value". */
+  readonly plain?: readonly string[];
 }
 
 export interface NewWrite {
@@ -77,6 +87,8 @@ export interface NewWrite {
   readonly defaults?: readonly string[] | undefined;
   /** As in the message `write`. */
   readonly origin?: string | number | undefined;
+  /** The write is sent only if that leads to the storage's app. A session of an earlier version ignores it. */
+  readonly madeAt?: MadeAt | undefined;
 }
 
 export interface StoredWrite extends NewWrite {
