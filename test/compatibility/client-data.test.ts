@@ -81,7 +81,6 @@ it('a storage knows the URL parameters that are in doubt', async () => {
   const storage = await storageWith(data.tables);
   const claim = { clock, dial: noNetwork, isShared: async () => true };
   expect(await claimStorage(storage, { ...claim, address: `${ADDRESS}?x=3` })).toBeUndefined();
-  expect(await claimStorage(storage, { ...claim, address: `${ADDRESS}?y=3` })).toContain('belongs');
   const { front } = await connect(storage);
   const refused: unknown[] = [];
   front.onRefused((write) => refused.push(write));

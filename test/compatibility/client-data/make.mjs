@@ -70,6 +70,21 @@ const FILLERS = {
     return { tables: dumps.at(-1) };
   },
 
+  /** A storage with two writes from offline, at `?x=2&sig=1` and at `?x=3`. */
+  async 'made-at'(stage) {
+    const { RoomFront, madeAtOf, ADDRESS } = stage.product;
+    const { front, session, dumps, options } = await startClient(stage);
+    await until(() => dumps.at(-1).includes('seenAtMs'));
+    await Promise.all([front.close(), session.close()]);
+    for (const value of ['x=2&sig=1', 'x=3']) {
+      const madeAt = () => madeAtOf(`${ADDRESS}?${value}`);
+      const tab = new RoomFront({ ...options, madeAt, onError: assert.fail });
+      await tab.room('shop').publish('notes', { value });
+      await tab.close();
+    }
+    return { tables: dumps.at(-1) };
+  },
+
   /** Ada has removed the first of her three events, and a review has dropped its kept write. */
   async reviewed(stage) {
     const { front, session, dumps, room } = await startClient(stage);

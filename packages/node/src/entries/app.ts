@@ -11,7 +11,13 @@ export { UnsentRecords } from './bus.ts';
 /** Applications get the types of the entry for pages. */
 interface Options extends NodeRoomOptions {
   readonly url?: string;
-  readonly storage?: { openRooms?(options: Options, dial: Dial): Promise<unknown> };
+  readonly storage?: {
+    openRooms?(
+      options: Options,
+      dial: Dial,
+      dialAt: (url: string) => Promise<unknown>,
+    ): Promise<unknown>;
+  };
 }
 
 export async function openRooms(options?: Options): Promise<unknown> {
@@ -22,5 +28,7 @@ export async function openRooms(options?: Options): Promise<unknown> {
     );
   const { dialerInNode } = await import('../room-client.ts');
   const { headers: _headers, tls: _tls, ...others } = options;
-  return options.storage.openRooms(others, await dialerInNode(options.url ?? '/bus', options));
+  const dial = await dialerInNode(options.url ?? '/bus', options);
+  const dialAt = async (url: string): Promise<unknown> => (await dialerInNode(url, options))();
+  return options.storage.openRooms(others, dial, dialAt);
 }

@@ -111,7 +111,7 @@ it('a new token in the query needs no server, and no query is stored or told', a
   expect(await claim('s2?k=secret')).toBeUndefined();
   world.servers[0]!.kill();
   expect(await claim('s1?access_token=secret2&tenant=secret7')).toBeUndefined();
-  const reason = await claim('s1?access_token=secret2&tenant=secret8');
+  const reason = await claim('down?access_token=secret2&tenant=secret8');
   expect(reason).toContain('belongs to the app');
   const stored = await page.storage.transact('read', (all) => all.list('app'));
   expect(JSON.stringify([stored, reason])).not.toContain('secret');
@@ -124,52 +124,4 @@ it("an app that begins to call its `environment` 'production' stays the same", a
     for (const node of world.servers) node.app = { ...node.app, environment: 'production' };
   });
   expect(await reach(world)).toEqual(['accepted', 'pending']);
-});
-
-/** A page has been online at `s1?FIRST`, and then writes at `s1?OFFLINE` while no server answers. */
-async function borrow(first: string, offline: string) {
-  const all = await start();
-  const { world, page, claim, publish } = all;
-  await page.lead({ address: `s1?${first}` });
-  await world.result((await publish('accepted')).settled());
-  page.setOffline(true);
-  page.crash();
-  expect(await claim(`s1?${offline}`, false, 'down')).toBeUndefined();
-  await publish('borrowed');
-  return all;
-}
-
-it.each([
-  ['x=1', 'x=2', 'x=2', true],
-  ['x=1', 'x=2', 'x=3', true],
-  ['lang=de', 'lang=en', 'lang=de', true],
-  ['x=1', 'x=2', 'x=1', false],
-  ['x=1&y=1', 'x=2&y=2', 'x=1&y=3', false],
-])('after ?%s, a write offline at ?%s is sent at ?%s: %s', async (first, offline, last, isSent) => {
-  const { world, page, refused, claim, reach } = await borrow(first, offline);
-  expect(await claim(`s1?${last}`)).toBeUndefined();
-  await page.lead({ address: `s1?${last}` });
-  expect(await reach(world)).toEqual(isSent ? ['accepted', 'borrowed'] : ['accepted']);
-  expect(refused).toMatchObject(isSent ? [] : [{ errorName: 'OtherApp', value: 'borrowed' }]);
-});
-
-it('beside another tab, only a parameter that is known not to choose the app may change offline', async () => {
-  const { world, page, claim, reach } = await borrow('x=1&y=1', 'x=2&y=1');
-  await page.lead({ address: 's1?x=2&y=1' });
-  await reach(world);
-  expect(await claim('s1?x=3&y=1&build=7', true, 'down')).toBeUndefined();
-  expect(await claim('s1?x=3&y=2', true, 'down')).toContain('belongs to the app');
-});
-
-it('if a borrowing address leads to another app, neither app gets the writes', async () => {
-  const { world, page, refused, another, claim, reach } = await borrow('v=1', 'v=2');
-  const other = await another();
-  await page.lead({ address: 's1?v=2' });
-  expect(await reach(other)).toEqual([]);
-  page.setOffline(true);
-  page.crash();
-  expect(await claim('s1?v=2', false, 'down')).toContain('belongs to the app');
-  await page.lead({ address: 's1?v=1' });
-  expect(await reach(world)).toEqual(['accepted']);
-  expect(refused).toMatchObject([{ errorName: 'OtherApp', value: 'borrowed' }]);
 });

@@ -8,13 +8,13 @@ import { UserData } from '../users/user-data.ts';
 import { UserGuard } from '../users/user-guard.ts';
 import { checkRoomsOptions } from './check-options.ts';
 import type { DeviceStorage, OpenRoomsOptions, Rooms } from './page-api.ts';
-import { PageRooms, assertOwnApp, hostOf } from './page-rooms.ts';
+import { PageRooms, assertOwnApp, claimOf, hostOf, type OwnDial } from './page-rooms.ts';
 import { StoredRegister } from './stored-register.ts';
 
 /** What a `DeviceStorage` hides. */
 export interface RoomsOpener {
-  /** @param dial - replaces the global WebSocket */
-  openRooms(options: OpenRoomsOptions, dial?: Dial): Promise<Rooms>;
+  /** The two functions are as in `OwnDial`. */
+  openRooms(options: OpenRoomsOptions, dial?: Dial, dialAt?: OwnDial['dialAt']): Promise<Rooms>;
 }
 
 const NAME = /^\w[\w.-]{0,99}$/;
@@ -27,12 +27,13 @@ export function defineStorage(adapter: StorageAdapter): DeviceStorage {
     isDeviceStorage: true,
     open: (name) => adapter.open(name),
     erase: (name) => adapter.erase(name),
-    async openRooms(options, dial) {
+    async openRooms(options, dial, dialAt) {
       check(options);
+      const own = dial && { dial, dialAt };
       // A component opens the rooms of the next user without waiting for the end of the last one's.
       const opening = Promise.resolve(latest.get(options.name))
         .then((earlier) => earlier?.giveWay())
-        .then(() => DeviceRooms.openIn(adapter, { transport: 'websocket', ...options }, dial));
+        .then(() => DeviceRooms.openIn(adapter, { transport: 'websocket', ...options }, own));
       latest.set(
         options.name,
         opening.catch(() => {}),
@@ -67,9 +68,10 @@ class DeviceRooms extends PageRooms {
   static async openIn(
     adapter: StorageAdapter,
     options: OpenRoomsOptions,
-    dial?: Dial,
+    own?: OwnDial,
   ): Promise<DeviceRooms> {
-    const host = hostOf(options, dial);
+    const host = hostOf(options, own);
+    const claim = claimOf(host);
     const register = await StoredRegister.open(options.name, adapter);
     let storage: ClosableStorage | undefined;
     let guard: UserGuard | undefined;
@@ -88,11 +90,10 @@ class DeviceRooms extends PageRooms {
       const who = { ...options, register };
       const chosen = await openStore(who);
       storage = await adapter.open(chosen.store.storageName);
-      await assertOwnApp(storage, host);
+      await assertOwnApp(storage, claim);
       const data = new UserData((guard = new UserGuard(who, chosen)));
-      const opened = (rooms = new DeviceRooms(options, data, storage, host));
+      const opened = (rooms = new DeviceRooms(options, data, storage, host, claim));
       opened.#release = release;
-      opened.confirmOnceOnline(host);
       await opened.runAlone(() => void opened.giveWay());
       // Its first snapshot then counts the stored writes.
       await opened.front.outbox.unsent();

@@ -1,9 +1,15 @@
 /** The rooms of one tab, for `openRooms` and for `openBus`. */
 import { asyncDispose } from '@odradek/ports';
-import type { Dial } from '@odradek/ports';
+import type { Connection, Dial } from '@odradek/ports';
 import { MemoryStorage, RoomError, RoomFront, RoomSession } from '@odradek/rooms/client';
-import { claimStorage, countUnsent, linkDirectly, observerOf } from '@odradek/rooms/client';
-import type { Claim, RoomStorage, SessionOptions } from '@odradek/rooms/client';
+import {
+  claimStorage,
+  countUnsent,
+  linkDirectly,
+  madeAtOf,
+  observerOf,
+} from '@odradek/rooms/client';
+import type { Claim, MadeAt, RoomStorage, SessionOptions } from '@odradek/rooms/client';
 import type { BusNetwork } from '../bus/bus-network.ts';
 import { createBrowserClock, createBrowserRandom } from '../host.ts';
 import { Composed, toConsole } from '../listeners.ts';
@@ -30,27 +36,50 @@ const soon = <T>(work: Promise<T>): Promise<T | void> => within(START_MS, work, 
 
 const lobbyOf = (storageName: string): string => `odradek/${storageName}/rooms`;
 
-type Host = Claim & Pick<SessionOptions, 'random'>;
+type Host = Claim & Pick<SessionOptions, 'random' | 'dialAt'>;
+
+/** Replaces the global WebSocket. `dialAt` gets the `url` with another query. */
+export interface OwnDial {
+  readonly dial: Dial;
+  readonly dialAt?: SessionOptions['dialAt'];
+}
 
 /** Throws RangeError for an invalid address or transport. */
-export function hostOf({ url = '/bus', transport, network }: Options, direct?: Dial): Host {
+export function hostOf({ url = '/bus', transport, network }: Options, own?: OwnDial): Host {
   const host = {
     clock: createBrowserClock(),
     random: createBrowserRandom(),
     address: roomsUrlOf(url),
   };
-  direct ??= dialerOfRooms(host.address, host, transport);
-  const dial = network?.through('server', direct) ?? direct;
-  return { ...host, dial: () => dial({ host: 'rooms', port: 0 }) };
+  const { dial, dialAt }: OwnDial = own ?? {
+    dial: dialerOfRooms(host.address, host, transport),
+    dialAt: (address) => dialerOfRooms(address, host, transport)(),
+  };
+  const connect = (direct: Dial): Promise<Connection> =>
+    (network?.through('server', direct) ?? direct)({ host: 'rooms', port: 0 });
+  return {
+    ...host,
+    dial: () => connect(dial),
+    dialAt: dialAt && ((address) => connect(() => dialAt(address))),
+  };
 }
 
-/** `isBorrowed` is set while no server has confirmed that the address leads to the storage's app. */
-export type PageClaim = Claim & { isBorrowed?: boolean };
+/** `unconfirmed` is the address, until a server has confirmed that it leads to the storage's app. */
+export type PageClaim = Claim & { unconfirmed: MadeAt | undefined };
+
+export const claimOf = (claim: Claim): PageClaim => ({
+  ...claim,
+  unconfirmed: madeAtOf(claim.address),
+});
 
 /** Rejects if the storage has the data of another app. */
-export async function assertOwnApp(storage: RoomStorage, claim: PageClaim): Promise<void> {
-  const onBorrowed = (): void => void (claim.isBorrowed = true);
-  const reason = await claimStorage(storage, { ...claim, onBorrowed });
+export async function assertOwnApp(
+  storage: RoomStorage,
+  claim: PageClaim,
+  isWelcomed = false,
+): Promise<void> {
+  const onConfirmed = (): void => (claim.unconfirmed = undefined);
+  const reason = await claimStorage(storage, { ...claim, isWelcomed, onConfirmed });
   if (reason) throw new RoomError({ errorName: 'OtherApp', reason });
 }
 
@@ -95,7 +124,7 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     let lack = globalThis.navigator?.locks
       ? (register.failure ?? (await within(START_MS, database.tryWrite(), () => LATE)))
       : 'tabs can share a storage only over https or on localhost';
-    const claim: PageClaim = { ...host, isShared };
+    const claim = claimOf({ ...host, isShared });
     database.admitAfter((storage) => assertOwnApp(storage, claim));
     // The page does not wait for a storage that hangs, but its writes do.
     if (lack === LATE) lack = undefined;
@@ -106,8 +135,8 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
       data,
       lack === undefined ? database : new MemoryStorage(),
       host,
+      claim,
     );
-    rooms.confirmOnceOnline(claim);
     if (lack === undefined) await soon(rooms.#share(database));
     else await rooms.#goAlone(lack);
     const unsent = async (): Promise<Unsent[]> => [
@@ -121,7 +150,13 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     return rooms;
   }
 
-  protected constructor(options: Options, data: UserData, storage: RoomStorage, host: Host) {
+  protected constructor(
+    options: Options,
+    data: UserData,
+    storage: RoomStorage,
+    host: Host,
+    claim: PageClaim,
+  ) {
     const { name, network } = options;
     this.name = name;
     this.#options = options;
@@ -133,7 +168,9 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
       storage,
       onError: (error) => this.#report(error),
       keepUnstored: (unstored) => this.#lastWrites?.keep(unstored),
+      madeAt: () => claim.unconfirmed,
     });
+    this.#confirmOnceOnline(claim);
     this.#observe = observerOf(options.debug, this.front);
     this.front.subscribe(this.#status.changed);
     data.subscribe(this.#status.changed);
@@ -224,13 +261,17 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
   }
 
   /** The session may be that of another tab, with another address. So a borrower asks its own server when it can. */
-  protected confirmOnceOnline(claim: PageClaim): void {
+  #confirmOnceOnline(claim: PageClaim): void {
+    let seen: string | undefined;
     this.front.subscribe(() => {
-      if (!claim.isBorrowed) return;
-      const { connection, lastError } = this.front.getSnapshot();
-      if (connection !== 'online' && !lastError?.endsWith('(OtherApp)')) return;
-      claim.isBorrowed = false;
-      assertOwnApp(this.#storage, claim).catch((error: unknown) => this.#giveBack(error));
+      if (!claim.unconfirmed) return;
+      const { connection, lastError, refused } = this.front.getSnapshot();
+      const isOnline = connection === 'online';
+      const before = seen;
+      // A refusal may mean that the session has found another app at this address.
+      seen = `${connection} ${lastError} ${refused}`;
+      if (seen === before || !(isOnline || lastError?.endsWith('(OtherApp)'))) return;
+      assertOwnApp(this.#storage, claim, isOnline).catch((error: unknown) => this.#giveBack(error));
     });
   }
 

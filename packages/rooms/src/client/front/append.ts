@@ -20,8 +20,8 @@ export function append(
     const next = { ...head, sequence, pending: head.pending + 1, bytes };
     if (!fits(next)) return undefined;
     head = next;
-    const { room, topic, key, timestampMs, body, removed, defaults } = write;
-    const content = { room, topic, key, timestampMs, body, removed };
+    const { room, topic, key, timestampMs, body, removed, defaults, madeAt } = write;
+    const content = { room, topic, key, timestampMs, body, removed, ...(madeAt && { madeAt }) };
     const stored = { ...content, ...(defaults && { defaults }), sequence, outcome: undefined };
     transaction.put(WRITES, sequence, stored);
     return stored;

@@ -9,7 +9,8 @@ import { checkOptions } from '@odradek/ports/options';
 import type { RoomWrite } from '../api.ts';
 import { RoomError } from '../errors.ts';
 import { WRITES, newHead, newWriter, readHead } from '../storage/format.ts';
-import type { Head, NewWrite, StoredWrite, Unstored, WriteName } from '../storage/format.ts';
+import type { Head, MadeAt, NewWrite, StoredWrite } from '../storage/format.ts';
+import type { Unstored, WriteName } from '../storage/format.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
 import { append, isStored, withStored } from './append.ts';
 import { idOf, type Changed } from './messages.ts';
@@ -30,6 +31,8 @@ export interface PublisherOptions {
    * and keeps it in a place from where another front can `adopt` it.
    */
   readonly keepUnstored?: ((unstored: Unstored) => Release | undefined) | undefined;
+  /** Returns the client's address, as long as no server has confirmed that it leads to the storage's app. */
+  readonly madeAt?: (() => MadeAt | undefined) | undefined;
 }
 
 /** Tells that something need not be kept any more, because it is stored or because storing it has failed. */
@@ -79,11 +82,11 @@ export class Publisher {
     if (write instanceof Promise) write.catch(() => {});
     const queued = this.#enqueue();
     const show = (encoded: NewWrite): void => {
-      queued.write = encoded;
+      queued.write = this.#withAddress(encoded);
       this.#checking.delete(queued.number);
       queued.release = this.#options.keepUnstored?.({
         front: this.#id!,
-        writes: [[queued.number, encoded]],
+        writes: [[queued.number, queued.write]],
         checking: this.#checking.values().next().value,
       });
       unstored.show(queued);
@@ -118,7 +121,7 @@ export class Publisher {
     // Drafts have numbers of their own, because most of them are never stored.
     return this.#options.keepUnstored?.({
       front: `${this.#id}-drafts`,
-      writes: [[++this.#draftCount, encode()]],
+      writes: [[++this.#draftCount, this.#withAddress(encode())]],
     });
   }
 
@@ -150,7 +153,8 @@ export class Publisher {
       if (head.writer !== writer || refused === undefined) return undefined;
       transaction.delete(WRITES, sequence);
       const rest = { ...head, refused: head.refused - 1, bytes: head.bytes - refused.body!.length };
-      return append(transaction, rest, again).writes as StoredWrite[];
+      const writes = again.map((write) => this.#withAddress(write));
+      return append(transaction, rest, writes).writes as StoredWrite[];
     });
     if (writer === this.#mirror.writer) this.#mirror.removed(sequence);
     this.#wants.send({ type: 'stored', removed: sequence });
@@ -195,6 +199,11 @@ export class Publisher {
 
   get #maxPending(): number {
     return this.#options.maxPending ?? 100_000;
+  }
+
+  #withAddress(write: NewWrite): NewWrite {
+    const madeAt = this.#options.madeAt?.();
+    return (madeAt ?? write.madeAt) ? { ...write, madeAt } : write;
   }
 
   #enqueue(): Queued {

@@ -155,9 +155,8 @@ export class Outbox {
     this.#saving.request();
   }
 
-  /** Refuses the pending writes, and forgets the accepted ones. Resolves when that is stored. */
-  async abandon(refusal: WriteOutcome): Promise<void> {
-    await this.refusePending(refusal);
+  /** Resolves when that is stored. */
+  async forgetAccepted(): Promise<void> {
     this.expire(Infinity);
     await this.#saving.finish();
   }
@@ -166,6 +165,24 @@ export class Outbox {
     await this.#reading.finish();
     for (const sequence of this.pending.keys()) this.settle(sequence, refusal);
     await this.#saving.finish();
+  }
+
+  /** These writes are for the storage's app. Once they may have been sent, no later doubt must refuse them. Never rejects. */
+  async confirmAddress(writes: readonly StoredWrite[]): Promise<void> {
+    const storing = this.#storage.transact('strict', (transaction) =>
+      Promise.all(
+        writes.map(async ({ sequence }) => {
+          const stored = (await transaction.get(WRITES, sequence)) as StoredWrite | undefined;
+          if (stored) transaction.put(WRITES, sequence, { ...stored, madeAt: undefined });
+        }),
+      ),
+    );
+    // A full storage must still send.
+    await storing.catch(() => {});
+    for (const { sequence } of writes) {
+      const write = this.pending.get(sequence);
+      if (write) this.pending.set(sequence, { ...write, madeAt: undefined });
+    }
   }
 
   /** Gives up the older half of the kept writes. */
@@ -202,10 +219,8 @@ export class Outbox {
     // A write that was sent again may have met a removal that has returned before it.
     if (proof || write.acceptedMs || decodeRecords(write.body!)[0]?.value === null)
       this.onTakenBack(write);
-    this.#decided.set(
-      sequence,
-      Object.assign({}, write, { outcome, acceptedMs }, proof && { origin: proof }),
-    );
+    const decided = Object.assign({}, write, { outcome, acceptedMs }, proof && { origin: proof });
+    this.#decided.set(sequence, write.madeAt ? { ...decided, madeAt: undefined } : decided);
     this.#saving.request();
   }
 

@@ -3,8 +3,8 @@
  * share a storage only if their addresses are known to lead to the same app.
  *
  * There is one exception. While its server does not answer, an address may *borrow* the storage if only its query is new,
- * as with `?build=42`. The changed parameters are then *doubted*, and the pending writes are sent only if the next welcome
- * shows that those parameters do not choose the app.
+ * as with `?build=42`. Until a server has confirmed an address, each write that is made there names it in `madeAt`, and is
+ * sent only when the address has turned out to lead to the storage's app (address-check.ts).
  */
 import { FrameReader, frameHead } from '../../wire/frames.ts';
 import { PROTOCOL_VERSION } from '../../wire/messages.ts';
@@ -21,18 +21,18 @@ import {
   writeHead,
 } from '../storage/format.ts';
 import type { StoredApp, StoredWrite } from '../storage/format.ts';
-import type { RoomStorage } from '../storage/storage.ts';
+import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
 import { Timer } from '../timer.ts';
 import type { Context } from './part.ts';
 import { FRAME_LIMITS } from './server-link.ts';
 import type { ServerLinkOptions } from './server-link.ts';
-import { changedNames, digestOf, mayBorrow, parametersOf } from './url-parameters.ts';
-import { pathOf, union, unproven } from './url-parameters.ts';
+import { changedNames, madeAtOf, parametersOf, pathOf } from './url-parameters.ts';
+import { storedFormOf, union } from './url-parameters.ts';
 
 const ADDRESSES_MAX = 8;
 const ANSWER_MS = 10_000;
 
-const OTHER_APP = {
+export const OTHER_APP = {
   state: 'refused',
   errorName: 'OtherApp',
   reason: 'earlier writes may be for another app, and are not sent: use a `name` for each app',
@@ -44,22 +44,25 @@ export interface Claim extends Asking {
   readonly address: string;
   /** Whether another client has the storage open. */
   readonly isShared?: () => Promise<boolean>;
-  /** Called if the address only borrows the storage. */
-  readonly onBorrowed?: () => void;
+  /** Whether the storage's session is online. If the storage still has no app, its server is too old to name one. */
+  readonly isWelcomed?: boolean;
+  /** Called if the address is known to lead to the storage's app. */
+  readonly onConfirmed?: () => void;
 }
 
-const hasPathOf = ({ addresses }: StoredApp, address: string): boolean =>
+export const hasPathOf = ({ addresses }: StoredApp, address: string): boolean =>
   addresses.some((known) => pathOf(known) === pathOf(address));
 
 const reasonOf = ({ addresses }: StoredApp, address: string): string =>
   `the data belongs to the app at ${addresses[0]}, and ${address} is not known to be the same: use a \`name\` for each app, or delete the data`;
 
-/** A query can choose the app, but can have secrets. So it is kept as a digest, without the tokens that a login changes. */
-const storedFormOf = (address: string): string =>
-  address.replace(
-    /\?.*/,
-    (query) => `?${digestOf(query.replace(/(token|auth|jwt|ticket)=[^&]*/gi, ''))}`,
-  );
+async function changePending(
+  transaction: StorageTransaction,
+  change: (write: StoredWrite) => Partial<StoredWrite>,
+): Promise<void> {
+  for (const write of (await transaction.list(WRITES)) as StoredWrite[])
+    if (!write.outcome) transaction.put(WRITES, write.sequence, { ...write, ...change(write) });
+}
 
 /** Before a client reads or writes. Resolves with the reason if it must not. Only a new address needs its server. */
 export async function claimStorage(
@@ -72,49 +75,50 @@ export async function claimStorage(
   const add = (id?: string, isAlone?: boolean): Promise<string | undefined> =>
     storage.transact('relaxed', async (transaction) => {
       const app = await readApp(transaction);
+      const head = await readHead(transaction);
       let { addresses } = app;
+      const [first = address] = addresses;
+      // Without an app, the pending writes of an earlier version belong to the storage's first address.
+      if (!app.id && head?.pending) {
+        const madeAt = first === address ? madeAtOf(claim.address) : { address: first };
+        await changePending(transaction, (write) => ({ madeAt: write.madeAt ?? madeAt }));
+      }
       if (addresses.includes(address)) {
         if (!app.parameters) transaction.put(APP, 0, { ...app, parameters });
+        if (app.id || claim.isWelcomed) claim.onConfirmed?.();
         return undefined;
       }
-      if (isAlone !== undefined && hasPathOf(app, address) && !(id && id === app.id)) {
+      const isConfirmed = !!id && id === app.id;
+      const isUnused = isAlone && !app.id && !head?.pending;
+      if (isAlone !== undefined && hasPathOf(app, address) && !isConfirmed && !isUnused) {
         if (id && app.id) transaction.put(APP, 0, { ...app, isQueryStrict: true });
-        // Without the id of the storage's app, no welcome can end a doubt.
-        else if (mayBorrow(app, claim.address, isAlone && !!app.id)) {
-          const doubted = union(app.doubted, changedNames(app, claim.address));
-          transaction.put(APP, 0, { ...app, doubted });
-          claim.onBorrowed?.();
-          return undefined;
-        }
+        // The address borrows the storage.
+        else if (!app.isQueryStrict) return undefined;
       }
-      const head = await readHead(transaction);
       // Without a user no server has ever answered, as at a mistyped address. Then no write was sent, and the app decides.
-      if (isAlone && !app.id && (!head?.pending || (id && !head.user))) {
+      if (isUnused || (isAlone && !app.id && id && !head?.user)) {
         if (head?.pending) {
-          for (const write of (await transaction.list(WRITES)) as StoredWrite[])
-            transaction.put(WRITES, write.sequence, {
-              ...write,
-              outcome: write.outcome ?? OTHER_APP,
-            });
+          await changePending(transaction, () => ({ outcome: OTHER_APP, madeAt: undefined }));
           writeHead(transaction, { ...head, pending: 0, refused: head.refused + head.pending });
         }
         // No server has named the app, so no other address could ever be confirmed.
         addresses = [];
         for (const table of [KEPT, KEPT_HEAD, KEPT_LANES]) transaction.clear(table);
       }
-      if (addresses.length > 0 && !(id && id === app.id)) return reasonOf(app, address);
+      if (addresses.length > 0 && !isConfirmed) return reasonOf(app, address);
       transaction.put(APP, 0, {
         ...app,
         parameters: addresses.length > 0 ? app.parameters : parameters,
         addresses: [address, ...addresses].slice(0, ADDRESSES_MAX),
       });
+      if (isConfirmed) claim.onConfirmed?.();
       return undefined;
     });
   return (await add()) && add(await askForApp(claim), !(await claim.isShared?.()));
 }
 
 /** Undefined if the server cannot be reached, or does not tell. */
-function askForApp({ clock, dial }: Asking): Promise<string | undefined> {
+export function askForApp({ clock, dial }: Asking): Promise<string | undefined> {
   const [timer, frames] = [new Timer(clock), new FrameReader(FRAME_LIMITS)];
   const answer = new Promise<string | undefined>((resolve) => {
     const giveUp = (): void => resolve(undefined);
@@ -158,25 +162,33 @@ export async function admitApp(
   const known = await storage.transact('read', readApp);
   const isOther = (known.id ?? id) !== id;
   const own = address && storedFormOf(address);
-  if (isOther && own && known.doubted && !known.addresses.includes(own)) {
+  const isBorrowed = !!own && hasPathOf(known, own) && !known.addresses.includes(own);
+  if (isOther && isBorrowed) {
     // The session's address has only borrowed the storage, which stays that of its app.
     await storage.transact('strict', async (transaction) =>
       transaction.put(APP, 0, { ...(await readApp(transaction)), isQueryStrict: true }),
     );
     throw new Error(`${reasonOf(known, own)} (OtherApp)`);
   }
-  const isProof = address && known.id === id && known.parameters && hasPathOf(known, address);
-  const varying = union(known.varying, isProof ? changedNames(known, address) : []);
-  // A page of another app may have borrowed the storage, and nothing tells its writes from the others.
-  const isMixed = unproven({ ...known, varying }, known.doubted ?? []).length > 0;
+  const isProof = address && known.id === id && hasPathOf(known, address);
+  const varying = union(
+    known.varying,
+    isProof && known.parameters ? changedNames(known.parameters, address) : [],
+  );
+  // A page of an earlier version has borrowed the storage, and nothing tells its writes from the others.
+  const isMixed = known.doubted?.some((name) => known.isQueryStrict || !varying.includes(name));
+  // The address that has lent the storage has never been confirmed, and may lead to another app.
+  const takesOver = isBorrowed && !known.id;
   if (isOther && seenAtMs - ageMs < known.seenAtMs!) {
     for (const { room } of outbox.lanes.values()) report(OTHER_APP, room);
     for (const key of cache.spare) cache.drop(key);
-    await outbox.abandon(OTHER_APP);
+    await outbox.refusePending(OTHER_APP);
+    await outbox.forgetAccepted();
   } else if (isMixed) await outbox.refusePending(OTHER_APP);
+  else if (takesOver) await outbox.forgetAccepted();
   const noting = storage.transact('relaxed', async (transaction) => {
     const { addresses, parameters, isQueryStrict } = await readApp(transaction);
-    const others = isOther ? [] : addresses.filter((it) => it !== own);
+    const others = isOther || takesOver ? [] : addresses.filter((it) => it !== own);
     transaction.put(APP, 0, {
       id,
       seenAtMs,
@@ -187,5 +199,5 @@ export async function admitApp(
     });
   });
   // A full storage must still send. The outbox reports it, and the next welcome is noted again.
-  await (isOther || isMixed ? noting : void noting.catch(() => {}));
+  await (isOther || isMixed || takesOver ? noting : void noting.catch(() => {}));
 }

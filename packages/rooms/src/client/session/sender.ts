@@ -2,6 +2,7 @@
 import type { Clock } from '@odradek/ports';
 import { describeExcess } from '@odradek/ports/errors';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
+import type { WriteOutcome } from '../api.ts';
 import { CANCELLED, type StoredWrite } from '../storage/format.ts';
 import type { Outbox } from './outbox.ts';
 import { SendWindow } from './send-window.ts';
@@ -70,11 +71,16 @@ export class Sender {
   /** If another session has sent it meanwhile, this one cannot store the outcome any more, and so never tells it. */
   cancelled(write: StoredWrite): void {
     const { sequence } = write;
-    if (this.#neverSent.delete(sequence)) {
-      this.#outbox.settle(sequence, CANCELLED);
-      this.#window?.remove(write);
-    } else if (this.#window && this.#server.welcome!.withdraws)
+    if (this.#neverSent.has(sequence)) this.refuse(write, CANCELLED);
+    else if (this.#window && this.#server.welcome!.withdraws)
       this.#server.send({ type: 'withdraw', sequence });
+  }
+
+  /** For a write that this connection has not sent. */
+  refuse(write: StoredWrite, refusal: WriteOutcome): void {
+    this.#neverSent.delete(write.sequence);
+    this.#outbox.settle(write.sequence, refusal);
+    this.#window?.remove(write);
   }
 
   /** Takes lost writes of one room, which is being verified and so sends nothing. */

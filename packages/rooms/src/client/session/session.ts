@@ -9,6 +9,7 @@ import { FencedStorage } from '../storage/fenced-storage.ts';
 import type { Opened } from '../storage/fenced-storage.ts';
 import { copyKeyOf, writeHead } from '../storage/format.ts';
 import type { RoomStorage } from '../storage/storage.ts';
+import { AddressCheck, type Addresses } from './address-check.ts';
 import { Checker } from './checker.ts';
 import { Delays } from './delays.ts';
 import { Outbox } from './outbox.ts';
@@ -21,14 +22,12 @@ import { Sender } from './sender.ts';
 import { ServerLink } from './server-link.ts';
 import { Cache } from './cache.ts';
 
-export interface SessionOptions {
+export interface SessionOptions extends Addresses {
   readonly clock: Clock;
   readonly random: Random;
   readonly storage: RoomStorage;
   /** Opens a connection to a room server. */
   readonly dial: () => Promise<Connection>;
-  /** What `dial` connects to, as `claimStorage` has got it. */
-  readonly address?: string | undefined;
   /** Lets a debug log wrap the connection and the storage. */
   readonly observe?: ((options: SessionOptions) => SessionOptions) | undefined;
   /** Called for each connection, and before a token expires. */
@@ -110,7 +109,10 @@ export class RoomSession {
       ...host,
       onFull: () => this.#makeSpace(),
       onChange: (change) => this.#broadcast(change),
-      onAdded: (writes) => sender.added(writes),
+      onAdded: (writes) => {
+        addresses.added(writes);
+        sender.added(writes);
+      },
       onCancelled: (write) => sender.cancelled(write),
       onRevived: (writes) => sender.revived(writes),
       onSent: () => {
@@ -133,7 +135,8 @@ export class RoomSession {
     this.#rooms = new RoomTable({ ...context, onGone }, () => this.#user, this.#delays);
     const checker: Checker = new Checker(context, this.#rooms);
     cache.onLacking = (key) => (this.#connection === 'online' ? checker.add(key) : undefined);
-    this.#whileOnline = [this.#recovery, sender, reviewer, checker];
+    const addresses: AddressCheck = new AddressCheck(context, this.#storage, this.#delays, options);
+    this.#whileOnline = [this.#recovery, addresses, sender, reviewer, checker];
     server.wake();
   }
 

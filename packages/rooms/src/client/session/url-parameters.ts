@@ -1,18 +1,14 @@
-/** What a storage knows about the parameters in its addresses. A value can be a secret, so only its digest is kept. */
+/** What a storage keeps of the query in an address. A query can choose the app, but a value in it can be a secret. */
 import { toggleRow } from '../../records/digest.ts';
-import type { StoredApp } from '../storage/format.ts';
-
-type Parameters = NonNullable<StoredApp['parameters']>;
+import type { MadeAt } from '../storage/format.ts';
 
 const NAMES_MAX = 32;
-/** Parameters with such names are taken to choose the app. */
-const CHOOSING =
-  /(tenant|org|organi.ation|app|project|workspace|account|env|environment)[_-]?(id)?$/i;
-/** Parameters with such names are taken not to choose it. */
-const HARMLESS =
-  /(token|auth|jwt|ticket|build|version|release|lang|language|locale|session|sig|signature|nonce|expires|^v)[_-]?(id)?$/i;
+/** A login changes these, so they are no part of an address. */
+const TOKEN = /(token|auth|jwt|ticket)=[^&]*/gi;
+/** Only a parameter that is short, and is not named like a secret, is ever stored as it is. */
+const PLAIN = /^(?![^=]*(token|auth|jwt|ticket|key|secret|pass|pw|sig|session))[^=]*=.{0,15}$/i;
 
-export function digestOf(text: string): number {
+function digestOf(text: string): number {
   let digest = 0;
   for (const unit of text) digest = toggleRow(0, digest, unit.charCodeAt(0));
   return digest;
@@ -20,34 +16,48 @@ export function digestOf(text: string): number {
 
 export const pathOf = (address: string): string => address.split('?')[0]!;
 
-/** Each as "name=digest". A parameter without a value may be a secret itself, and gets the empty name. */
-export const parametersOf = (address: string): Parameters =>
-  (address.slice(pathOf(address).length + 1).match(/[^&]+/g) ?? []).map(
-    (it) => `${it.slice(0, Math.max(0, it.indexOf('=')))}=${digestOf(it)}`,
-  );
+export const storedFormOf = (address: string): string =>
+  address.replace(/\?.*/, (query) => `?${digestOf(query.replace(TOKEN, ''))}`);
 
-/** The names of the parameters in which an address differs from the last one that was confirmed. */
-export function changedNames({ parameters = [] }: StoredApp, address: string): string[] {
+const partsOf = (address: string): string[] =>
+  address.slice(pathOf(address).length + 1).match(/[^&]+/g) ?? [];
+
+/** A parameter without a value may be a secret itself, and gets the empty name. */
+const nameOf = (parameter: string): string =>
+  parameter.slice(0, Math.max(0, parameter.indexOf('=')));
+
+const digested = (parameter: string): string => `${nameOf(parameter)}=${digestOf(parameter)}`;
+
+const isToken = (parameter: string): boolean => `${nameOf(parameter)}=`.search(TOKEN) >= 0;
+
+/** Each as "name=digest". */
+export const parametersOf = (address: string): string[] => partsOf(address).map(digested);
+
+export const madeAtOf = (address: string): MadeAt => ({
+  address: storedFormOf(address),
+  parameters: parametersOf(address),
+  plain: partsOf(address).filter((it) => PLAIN.test(it)),
+});
+
+/** The names of the parameters in which an address differs from a result of `parametersOf`, without tokens. */
+export function changedNames(parameters: readonly string[], address: string): string[] {
   const present = parametersOf(address);
   return [...parameters, ...present]
-    .filter((it) => parameters.includes(it) !== present.includes(it))
-    .map((it) => it.split('=')[0]!);
+    .filter((it) => !isToken(it) && parameters.includes(it) !== present.includes(it))
+    .map(nameOf);
 }
 
-/** Those of the names that may choose the app, for all that the storage knows. */
-export const unproven = (app: StoredApp, names: readonly string[]): string[] =>
-  names.filter((it) => app.isQueryStrict || !(HARMLESS.test(it) || app.varying?.includes(it)));
+/** Puts an earlier query together again, at the path of the present address. That lends its values for those that were not kept. */
+export function restoredAddress({ parameters = [], plain = [] }: MadeAt, present: string): string {
+  const own = partsOf(present);
+  const parts = parameters.flatMap(
+    (it) =>
+      [...plain, ...own].find((part) => digested(part) === it) ??
+      own.filter((part) => nameOf(part) === nameOf(it)),
+  );
+  const query = [...new Set([...parts, ...own.filter(isToken)])].join('&');
+  return pathOf(present) + (query && `?${query}`);
+}
 
 export const union = (...lists: (readonly string[] | undefined)[]): string[] =>
   [...new Set(lists.flatMap((list) => list ?? []))].slice(-NAMES_MAX);
-
-/**
- * Whether an address at a known path may use the storage before a server has confirmed it.
- *
- * @param isAlone - whether no other client has the storage open, whose session could send the new writes at once
- */
-export function mayBorrow(app: StoredApp, address: string, isAlone: boolean): boolean {
-  const isInDoubt = (name: string): boolean =>
-    !CHOOSING.test(name) && !!app.parameters && (isAlone || !!app.doubted?.includes(name));
-  return !app.isQueryStrict && unproven(app, changedNames(app, address)).every(isInDoubt);
-}

@@ -1,0 +1,136 @@
+/** Tests that a write which is made offline reaches the app of its address and no other, whatever the query is. */
+import { claimStorage, madeAtOf, type MadeAt, type RefusedWrite } from '@odradek/rooms/client';
+import { expect, it } from 'vitest';
+import { ClientPage } from '../testing/client-page.ts';
+import { messages, startTestWorld } from '../testing/test-app.ts';
+import { startClient } from '../workload/client-host.ts';
+import { ROOMS_PORT } from './server-node.ts';
+
+const ROOM = 'team/1';
+const LONG = 'f'.repeat(20);
+
+/** A query with the value `other` leads to a second app, and one with `silent` to no server. */
+async function start() {
+  const { world } = await startTestWorld({ servers: 1 });
+  const other = (await startTestWorld({ seed: 2, beside: { world, prefix: 'x' } })).world;
+  const page = new ClientPage(world, 'ann');
+  const { process, cluster } = startClient(world.environment, 'tab', 'tab');
+  const refused: RefusedWrite[] = [];
+  const network = { isUp: true };
+  const dialAt = async (address: string) => {
+    if (!network.isUp || address.includes('=silent')) throw new Error('no answer');
+    const { machine } = (address.includes('=other') ? other : world).servers[0]!;
+    return world.network.dialFrom(process)({ host: machine, port: ROOMS_PORT });
+  };
+  page.front().onRefused((write) => refused.push(write));
+
+  /** Opens a tab. Its writes have the query as their value. */
+  async function open(query: string) {
+    const address = `bus?${query}`;
+    let unconfirmed: MadeAt | undefined = madeAtOf(address);
+    const dial = () => dialAt(address);
+    const onConfirmed = () => (unconfirmed = undefined);
+    const claim = { address, clock: cluster.host.clock, dial, onConfirmed };
+    const reason = await world.result(claimStorage(page.storage, claim));
+    const room = page.front({ madeAt: () => unconfirmed }).room(ROOM);
+    return {
+      reason,
+      write: () => world.result(room.publish(messages, { value: query })),
+      async lead() {
+        if (page.session) page.crash();
+        await page.lead({ address, dial, dialAt });
+      },
+    };
+  }
+
+  return {
+    world,
+    page,
+    network,
+    open,
+    async writeOffline(...queries: string[]) {
+      if (page.session) page.crash();
+      network.isUp = false;
+      for (const query of queries) {
+        const tab = await open(query);
+        expect(tab.reason).toBeUndefined();
+        await tab.write();
+      }
+      network.isUp = true;
+    },
+    async visit(query: string) {
+      await (await open(query)).lead();
+      await world.wait(1000);
+    },
+    async outcome() {
+      await world.wait(20_000);
+      const [own, others] = await world.result(
+        Promise.all([world, other].map((it) => it.servers[0]!.server!.room(ROOM).read(messages))),
+      );
+      expect(refused.map(({ errorName }) => errorName)).toEqual(refused.map(() => 'OtherApp'));
+      expect(others).toEqual([]);
+      return { sent: own!.map((it) => it.value), refused: refused.map((it) => it.value) };
+    },
+  };
+}
+
+it.each([
+  ['x=1', ['x=2', 'x=1', 'v=3', 'tenant=b'], 'x=1', []],
+  ['x=1&y=1', ['x=2&y=2'], 'x=1&y=3', []],
+  ['v=1&token=1', ['v=2&token=2', 'v=other&token=3', 'v=1&token=4'], 'v=1&token=5', [1]],
+  ['lang=de', ['lang=other', 'lang=en'], 'lang=fr', [0]],
+  ['x=1', ['x=silent', 'x=1'], 'x=2', [0]],
+  [`s=${LONG}1`, [`s=${LONG}2`], `s=${LONG}2`, []],
+  [`s=${LONG}1`, [`s=${LONG}2`], `s=${LONG}1`, [0]],
+  ['sig=1&v=1', ['sig=2&v=2', 'sig=3&v=other'], 'sig=4&v=1', [1]],
+  ['sig=1&expires=1', ['sig=2&expires=silent'], 'sig=3&expires=3', []],
+])('after ?%s, writes at %j and a visit of ?%s', async (first, offline, last, wrong: number[]) => {
+  const { visit, writeOffline, outcome } = await start();
+  await visit(first);
+  await writeOffline(...offline);
+  await visit(last);
+  expect(await outcome()).toEqual({
+    sent: offline.filter((_, at) => !wrong.includes(at)),
+    refused: wrong.map((at) => offline[at]),
+  });
+});
+
+it('tells the writes of a storage apart that no server has ever welcomed', async () => {
+  const { visit, writeOffline, outcome } = await start();
+  await writeOffline('v=other', 'v=1', 'v=2');
+  await visit('v=2');
+  expect(await outcome()).toEqual({ sent: ['v=1', 'v=2'], refused: ['v=other'] });
+});
+
+it('sends nothing to another app that a borrowing address turns out to have, and lends the storage no more', async () => {
+  const { world, network, open, visit, writeOffline, outcome } = await start();
+  await visit('v=1');
+  await writeOffline('v=1', 'v=other');
+  network.isUp = false;
+  await (await open('v=other')).lead();
+  network.isUp = true;
+  await world.wait(5000);
+  network.isUp = false;
+  expect((await open('v=other')).reason).toContain('belongs to the app');
+  network.isUp = true;
+  await visit('v=1');
+  expect(await outcome()).toEqual({ sent: ['v=1'], refused: ['v=other'] });
+});
+
+it('checks the writes of a tab beside the leading one, and waits while no address answers', async () => {
+  const { world, page, network, open, visit, outcome } = await start();
+  await visit('v=1');
+  network.isUp = false;
+  for (const query of [`v=2&password=secret&k=secret${LONG}`, 'v=other', 'v=2', 'v=1'])
+    await (await open(query)).write();
+  const stored = await page.storage.transact('read', (all) => all.list('writes'));
+  expect(JSON.stringify(stored.map((it) => (it as { madeAt?: MadeAt }).madeAt))).not.toContain(
+    'secret',
+  );
+  await world.wait(120_000);
+  network.isUp = true;
+  await world.wait(60_000);
+  expect(await outcome()).toMatchObject({ sent: ['v=2', 'v=1'], refused: { length: 2 } });
+  const kept = await page.storage.transact('read', (all) => all.list('writes'));
+  expect(JSON.stringify(kept)).not.toContain('plain');
+});
