@@ -1,6 +1,7 @@
 /** Opens what client-data/make.mjs has stored with the commits that first wrote each format. */
 import { MemoryStorage, RoomFront, RoomSession } from '@odradek/rooms/client';
 import { claimStorage, linkDirectly, observerOf, type StorageKey } from '@odradek/rooms/client';
+import type { SessionOptions } from '@odradek/rooms/client';
 import { expect, it, onTestFinished } from 'vitest';
 import { findFolderServer } from '../../packages/cli/src/commands/room/folder-server.ts';
 import { createFakeWorld } from '../../packages/cli/src/testing/fake-world.ts';
@@ -42,12 +43,16 @@ async function start(name: string, app = appOf(product)) {
   // Kept writes expire by this clock.
   const clock = Object.assign(createNodeClock(), { wallTimeMs: () => data.wallTimeMs });
   /** `frames` has the text of both directions. */
-  async function connect(storage: MemoryStorage, direct = dial) {
+  async function connect(
+    storage: MemoryStorage,
+    direct = dial,
+    more: Partial<SessionOptions> = {},
+  ) {
     const frames: string[] = [];
     const options = { clock, random: createNodeRandom(), storage, dial: direct };
     const front = new RoomFront({ ...options, onError: (error) => expect.fail(String(error)) });
     const observe = observerOf(debugLog({ write: (line) => frames.push(line) }), front);
-    const session = await RoomSession.open({ ...options, observe });
+    const session = await RoomSession.open({ ...options, ...more, observe });
     onTestFinished(async () => void (await Promise.all([front.close(), session.close()])));
     linkDirectly(front, session);
     return { front, frames: () => frames.join('\n') };
@@ -86,6 +91,21 @@ it('a storage knows the URL parameters that are in doubt', async () => {
   front.onRefused((write) => refused.push(write));
   await expect.poll(() => refused).toMatchObject([{ errorName: 'OtherApp', value: 'unsent' }]);
   expect(await shop.read('notes')).toEqual([]);
+});
+
+it('a write knows the address at which it was made', async () => {
+  const { dial, data, connect, shop } = await start('made-at-232611c3');
+  const asked: string[] = [];
+  const dialAt = (address: string) => (asked.push(address), dial());
+  const { front } = await connect(await storageWith(data.tables), dial, {
+    address: ADDRESS,
+    dialAt,
+  });
+  const refused: unknown[] = [];
+  front.onRefused((write) => refused.push(write));
+  await expect.poll(() => shop.read('notes')).toMatchObject([{ value: 'x=3' }]);
+  await expect.poll(() => refused).toMatchObject([{ errorName: 'OtherApp', value: 'x=2&sig=1' }]);
+  expect(asked).toEqual([`${ADDRESS}?x=3`]);
 });
 
 it('a review goes on from its stored position', async () => {
