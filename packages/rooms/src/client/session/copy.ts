@@ -52,6 +52,8 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   protected readonly stale = new WeakSet<Interest<K>>();
   /** Of the writes that reach it. The copy of a query has the name of a virtual topic. */
   readonly #lane: Omit<CopyName, 'kind'>;
+  /** Whether the copy was opened online, and has not been live since. It then shows no rows that a view may hide by now. */
+  #awaitsServer: boolean;
   #completeAtMs: number | undefined;
   /** Whether the server has left out rows. The copy is then stored as one that has never been complete. */
   #hasGaps = false;
@@ -63,8 +65,6 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   #wasDiscarded = false;
   /** What the copy had before the server reported a change of its log. */
   #doubted: readonly CopiedRecord[] | undefined;
-  /** Whether the copy was opened online, and has not been live since. It then shows no rows that a view may hide by now. */
-  #awaitsServer: boolean;
 
   constructor(context: Context, room: RoomState, name: CopyName) {
     super(context, room);
