@@ -1,4 +1,5 @@
 /** Tests that a page which is online neither shows nor keeps the stored rows that a view has come to hide. */
+import type { Connection } from '@odradek/ports';
 import { childOf, defineApp, query, table, topic } from '@odradek/rooms/strict';
 import { describe, expect, it } from 'vitest';
 import { ClientPage, watched } from '../testing/client-page.ts';
@@ -17,6 +18,21 @@ const notes = table<{ n: number; job: string }>(jobs, 'notes', {
   indexes: { n: ['n'], job: ['job'] },
 });
 const below = (lt: number) => ({ index: 'n', where: { n: { lt } } });
+
+/** Lets a server start the connection again, as after a sleep. */
+function resumable(connection: Connection): Connection {
+  const startOnce = connection.start.bind(connection);
+  const present = {} as Parameters<Connection['start']>[0];
+  connection.start = (handler) => {
+    const isFirst = !('onBytes' in present);
+    present.onBytes = (...all) => handler.onBytes(...all);
+    present.onDrain = () => handler.onDrain();
+    present.onClose = (...all) => handler.onClose(...all);
+    if (isFirst) startOnce(present);
+    else connection.resume();
+  };
+  return connection;
+}
 
 async function start(of: typeof jobs | typeof notes = jobs, servers = 1) {
   const banned = new Set<string>();
@@ -44,6 +60,11 @@ async function start(of: typeof jobs | typeof notes = jobs, servers = 1) {
     const value = { n, job: key, text: `secret of ${key}` };
     await world.result(server.room(name).publish(notes, { key, value }));
   }
+  const { accept } = server;
+  Object.assign(server, {
+    accept: (...[connection, ...rest]: Parameters<typeof accept>) =>
+      accept(resumable(connection), ...rest),
+  });
   const page = new ClientPage(world, 'ann');
   let isHeld = false;
   const held: (() => void)[] = [];
@@ -172,4 +193,27 @@ it.each([0, 1])('hears of a hidden row through server %i of two', async (server)
   await device.set('a', { n: 0, access: 'none' });
   await device.world.wait(8000);
   expect(await device.stored()).toBe('b');
+});
+
+it.each([
+  ['a row', jobs],
+  ['a parent', notes],
+])('hears of %s that is hidden after its server has slept, and of no other', async (_, of) => {
+  const { world, page, set, stored } = await start(of);
+  const { suspension } = world.servers[0]!.server!;
+  const sleep = async () => {
+    const pages = [...(await world.result(suspension.suspend()))];
+    expect(pages).toHaveLength(1);
+    const identify = async () => ({ user: { id: 'ann' }, expiresAtMs: undefined });
+    suspension.resume(pages.map(([connection, saved]) => ({ connection, identify, saved })));
+  };
+  await sleep();
+  await set('c', { n: 0, access: 'none' });
+  await set('c', null);
+  await world.wait(1000);
+  expect(page.received).not.toContain('done');
+  await sleep();
+  await set('a', { n: 0, access: 'none' });
+  await world.wait(8000);
+  expect([await stored(), page.dialedAtMs.length]).toEqual(['b', 1]);
 });
