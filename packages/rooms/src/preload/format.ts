@@ -35,12 +35,6 @@ export interface PreloadedRecord extends RoomRecord {
 
 export const PRELOADED_VERSION = 1;
 
-/** The offset alone does not tell, because a restore repeats offsets. */
-export const isSameVersion = (
-  record: PreloadedRecord,
-  other: { readonly offset?: number | undefined; readonly timestampMs: number } | undefined,
-): boolean => record.offset === other?.offset && record.timestampMs === other.timestampMs;
-
 /** Leaves only ASCII that means nothing to HTML or to `String.replace`. Unlike Base64, it still compresses well. */
 export const escaped = (text: string): string =>
   text.replace(/[^ -~]|[$%&'<>`]/g, (character) => {

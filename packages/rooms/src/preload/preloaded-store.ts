@@ -3,8 +3,9 @@ import { subscribeOf } from '@odradek/ports';
 import type { Loading, Room, Store, TimelineSnapshot } from '../client/api.ts';
 import type { View } from '../client/front/view.ts';
 import type { Beginning } from './first-snapshot.ts';
-import { isSameVersion, unescaped } from './format.ts';
+import { unescaped } from './format.ts';
 import type { Preloaded } from './format.ts';
+import { isRefuted, isSameVersion, refute } from './refuted.ts';
 
 const NOTHING: Beginning = { records: [], hasOlder: false, completeAtMs: undefined };
 
@@ -79,7 +80,7 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
     if (wasReplaced) view.seed = undefined;
   }
 
-  /** A restore lets other records have the preloaded offsets, which then do not tell that those are superseded. */
+  /** The view notes by itself if its offset goes back. */
   #noteIfRestored(): void {
     const { view } = this;
     const { records, preloaded } = this.start;
@@ -91,7 +92,7 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
         : (view.getSnapshot() as Loading as TimelineSnapshot<unknown>).messages.some((it) =>
             isSameVersion(last, it),
           );
-    if (!isIntact) view.room.shownOffsets.raise(view.lane, last.offset + 1);
+    if (!isIntact) refute(view.room, preloaded);
   }
 
   #isOfOtherUser(): boolean {
@@ -125,13 +126,14 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
 
 /** Whether this tab shows or has shown a later state of the view's topic and room than the preloaded one. */
 export function isSuperseded(
-  { records }: Preloaded,
+  preloaded: Preloaded,
   { room, lane }: View<unknown, unknown>,
 ): boolean {
-  const lastOffset = records.at(-1)?.[0] ?? -1;
+  const lastOffset = preloaded.records.at(-1)?.[0] ?? -1;
   const views = [...room.mirror.lanes.watchersOf(lane)] as Partial<View<unknown, unknown>>[];
   return (
     room.shownOffsets.get(lane) > lastOffset ||
+    isRefuted(room, preloaded) ||
     views.some(({ marks }) => marks !== undefined && marks.lastOffset > lastOffset)
   );
 }

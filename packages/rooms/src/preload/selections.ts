@@ -9,13 +9,8 @@ import type { Found } from '../client/front/queries/search.ts';
 import type { Selection } from '../queries/selection.ts';
 import { SUMMARY_KEY, nameOf, type Summary } from '../queries/virtual-topic.ts';
 import { STAMPED_MIN } from '../records/room-record.ts';
-import {
-  isSameVersion,
-  unescaped,
-  unpacked,
-  type Preloaded,
-  type PreloadedRecord,
-} from './format.ts';
+import { unescaped, unpacked, type Preloaded, type PreloadedRecord } from './format.ts';
+import { isRefuted, isSameVersion, refute } from './refuted.ts';
 
 /** By the room's ordinary store. */
 const stores = /*@__PURE__*/ new WeakMap<object, readonly [Preloaded, LiveStore<unknown>]>();
@@ -36,6 +31,7 @@ export function withBeginning<Snapshot extends Loading>(
   let beginning = first();
   const isOutdated = (): boolean =>
     store.seenOffset > lastOffset ||
+    isRefuted(store.room, preloaded) ||
     store.hasRowsAfter(lastOffset) ||
     store.held.hasLaterThan(records, lastOffset);
   const give = (): (() => void) =>
@@ -69,9 +65,8 @@ export function withBeginning<Snapshot extends Loading>(
     const end = store.subscribe(listener);
     store.seed = undefined;
     return () => {
-      // After a restore, the server's answer need not have a higher offset than the rows that it has replaced.
-      if (isContradicted(store, records))
-        store.seenOffset = Math.max(store.seenOffset, lastOffset + 1);
+      if (store.seenOffset <= lastOffset && isContradicted(store, records))
+        refute(store.room, preloaded);
       end();
     };
   });

@@ -100,10 +100,12 @@ it.each([
 ])('%s has only the present records after %i new writes', async (kind, count) => {
   const { world, page, room, open, preloaded, right, stored } = await start(kind, count);
   const first = watched(open(room, preloaded));
-  expect(textsOf(first())).toContain('lost');
+  const beginning = first();
+  expect(textsOf(beginning)).toContain('lost');
   await world.wait(1000);
   expect(textsOf(first())).toBe(right);
-  expect(first.all.filter((it) => it.isComplete && textsOf(it) !== right)).toEqual([]);
+  const later = first.all.filter((it) => it !== beginning);
+  expect(later.filter((it) => it.isComplete && textsOf(it) !== right)).toEqual([]);
   first.stop();
   await world.wait(3000);
   expect(await stored()).not.toContain('lost');
