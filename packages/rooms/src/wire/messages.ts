@@ -78,7 +78,7 @@ export type EarlyMessage =
    * tombstones may have expired within `awayMs`, which is the time since it last lacked no deletion.
    *
    * `topic` may name a query (queries/virtual-topic.ts). With `views`, the page's digests use `digestTimeOf`. With `lists`, it
-   * answers `list`.
+   * answers `list`. A watch of a table (`watchOf`) gets `live` without any rows, and `done` when its user loses a row or a field.
    *
    * If a request for rows names `references`, the server may refer to the rows of its copy in the `records` of the page's
    * other requests for that topic and room (references.ts). If it is true, the request may also get such references.

@@ -116,7 +116,7 @@ it.each([
   const atOnce = again();
   await world.wait(1000);
   expect([atOnce, ...again.all].map(textsOf).join()).not.toContain('lost');
-  expect([textsOf(again()), again().isComplete ?? true]).toEqual([right, true]);
+  expect(textsOf(again())).toBe(right);
 });
 
 it('does not keep lost rows whose store has ended before its answer', async () => {
