@@ -177,3 +177,20 @@ it('closes the rooms if a URL parameter that has changed offline leads to anothe
   expect(errors).toMatchObject([{ errorName: 'OtherApp' }]);
   expect(await broker.room('team/ann').read(messages)).toEqual([]);
 });
+
+it('asks the URL of an offline write for its app, and then sends the write', async () => {
+  const options = { ...optionsIn(), ...as('ann') };
+  const at = (query: string) => ({ ...options, url: stage.site.url + query });
+  const first = await open(at('?x=1'));
+  await expect.poll(() => first.getSnapshot().connection).toBe('online');
+  await first.close();
+  const opener = options.storage as unknown as RoomsOpener;
+  const second = await opener.openRooms(at('?x=2'), () => Promise.reject(new Error('no network')));
+  await second.room('team/ann').publish(messages, { value: 'made at x=2' });
+  await second.close();
+  await using third = await open(at('?x=1'));
+  await third.flush();
+  expect(await stage.broker.room('team/ann').read(messages)).toContainEqual(
+    expect.objectContaining({ value: 'made at x=2' }),
+  );
+});
