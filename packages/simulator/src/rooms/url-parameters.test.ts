@@ -75,7 +75,7 @@ async function start() {
 }
 
 it.each([
-  ['x=1', ['x=2', 'x=1', 'v=3', 'tenant=b'], 'x=1', []],
+  ['x=1', ['x=2', 'x=1', 'v=3', 'shop=b'], 'x=1', []],
   ['x=1&y=1', ['x=2&y=2'], 'x=1&y=3', []],
   ['v=1&token=1', ['v=2&token=2', 'v=other&token=3', 'v=1&token=4'], 'v=1&token=5', [1]],
   ['lang=de', ['lang=other', 'lang=en'], 'lang=fr', [0]],
@@ -133,4 +133,19 @@ it('checks the writes of a tab beside the leading one, and waits while no addres
   expect(await outcome()).toMatchObject({ sent: ['v=2', 'v=1'], refused: { length: 2 } });
   const kept = await page.storage.transact('read', (all) => all.list('writes'));
   expect(JSON.stringify(kept)).not.toContain('plain');
+});
+
+it('shows no stored data at a changed parameter that is likely to choose the app', async () => {
+  const { network, open, visit } = await start();
+  const reasonOffline = async (query: string) => {
+    network.isUp = false;
+    const { reason } = await open(query);
+    network.isUp = true;
+    return reason;
+  };
+  await visit('tenantId=a&v=1');
+  expect(await reasonOffline('tenantId=a&v=2')).toBeUndefined();
+  expect(await reasonOffline('tenantId=b&v=1')).toContain('is not known to be the same');
+  await visit('tenantId=b&v=1');
+  expect(await reasonOffline('tenantId=c&v=1')).toBeUndefined();
 });

@@ -26,7 +26,7 @@ import { Timer } from '../timer.ts';
 import type { Context } from './part.ts';
 import { FRAME_LIMITS } from './server-link.ts';
 import type { ServerLinkOptions } from './server-link.ts';
-import { changedNames, madeAtOf, parametersOf, pathOf } from './url-parameters.ts';
+import { changedNames, madeAtOf, mayBorrow, parametersOf, pathOf } from './url-parameters.ts';
 import { storedFormOf, union } from './url-parameters.ts';
 
 const ADDRESSES_MAX = 8;
@@ -93,7 +93,7 @@ export async function claimStorage(
       if (isAlone !== undefined && hasPathOf(app, address) && !isConfirmed && !isUnused) {
         if (id && app.id) transaction.put(APP, 0, { ...app, isQueryStrict: true });
         // The address borrows the storage.
-        else if (!app.isQueryStrict) return undefined;
+        else if (mayBorrow(app, claim.address)) return undefined;
       }
       // Without a user no server has ever answered, as at a mistyped address. Then no write was sent, and the app decides.
       if (isUnused || (isAlone && !app.id && id && !head?.user)) {

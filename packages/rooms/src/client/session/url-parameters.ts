@@ -1,12 +1,15 @@
 /** What a storage keeps of the query in an address. A query can choose the app, but a value in it can be a secret. */
 import { toggleRow } from '../../records/digest.ts';
-import type { MadeAt } from '../storage/format.ts';
+import type { MadeAt, StoredApp } from '../storage/format.ts';
 
 const NAMES_MAX = 32;
 /** A login changes these, so they are no part of an address. */
 const TOKEN = /(token|auth|jwt|ticket)=[^&]*/gi;
 /** Only a parameter that is short, and is not named like a secret, is ever stored as it is. */
 const PLAIN = /^(?![^=]*(token|auth|jwt|ticket|key|secret|pass|pw|sig|session))[^=]*=.{0,15}$/i;
+/** Parameters with such names are likely to choose the app. */
+const CHOOSING =
+  /(tenant|org|organi.ation|app|project|workspace|account|env|environment)[_-]?(id)?$/i;
 
 function digestOf(text: string): number {
   let digest = 0;
@@ -45,6 +48,12 @@ export function changedNames(parameters: readonly string[], address: string): st
   return [...parameters, ...present]
     .filter((it) => !isToken(it) && parameters.includes(it) !== present.includes(it))
     .map(nameOf);
+}
+
+/** Whether a page at this address may show the storage's data before a server has confirmed that it is the same app. */
+export function mayBorrow(app: StoredApp, address: string): boolean {
+  const chooses = (name: string): boolean => CHOOSING.test(name) && !app.varying?.includes(name);
+  return !app.isQueryStrict && !changedNames(app.parameters ?? [], address).some(chooses);
 }
 
 /** Puts an earlier query together again, at the path of the present address. That lends its values for those that were not kept. */
