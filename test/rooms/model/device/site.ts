@@ -119,7 +119,10 @@ export class Site {
   async jump(event: () => Promise<unknown>, isRestore = false): Promise<void> {
     await this.judge();
     const timeMs = this.#clock.wallTimeMs();
+    const { hiddenGroup } = this.history;
     await event();
+    // After a restore the device may send a lost write again at any time, so also between a recheck and its end.
+    if (this.history.hiddenGroup !== hiddenGroup) this.history.addMoment(timeMs);
     if (isRestore) {
       this.wasRestored = true;
       // Nothing tells a page that preloaded rows are from before a restore.

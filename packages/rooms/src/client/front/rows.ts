@@ -46,6 +46,8 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
   /** The first write that it has seen before its acceptance, and whether it has left out an earlier one. */
   #firstPending = Infinity;
   #hasLeftOut = false;
+  /** Of the last change that has gone into the check. The store is going to show it, even if its session ends first. */
+  #checkedOffset: number | undefined;
   /** As in `CopyChange`. */
   #restoredAt: number | undefined;
 
@@ -132,14 +134,18 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
   }
 
   protected want(): Want<'rows'> {
-    const seenOffset = this.marks.lastOffset;
+    const seenOffset = this.#checkedOffset ?? this.marks.lastOffset;
     const restoredAt = this.#restoredAt;
     return { kind: 'rows', room: this.room.name, topic: this.topic.name, seenOffset, restoredAt };
   }
 
   protected override follow(): Wanted {
     const check = checkRows?.(this.room, this.topic, (update) => this.update(update));
-    const { refresh, release } = super.follow(check?.onUpdate);
+    const onUpdate = (update: CopyUpdate): void => {
+      this.#checkedOffset = update.change?.lastOffset ?? this.#checkedOffset;
+      check!.onUpdate(update);
+    };
+    const { refresh, release } = super.follow(check && onUpdate);
     return {
       refresh,
       release() {
@@ -179,5 +185,6 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     this.#predictor = undefined;
     this.#lacksRow = false;
     this.#firstPending = Infinity;
+    this.#checkedOffset = undefined;
   }
 }

@@ -77,7 +77,7 @@ export class Answer {
         kind: 'rows',
         room: room.name,
         topic: name,
-        seenOffset: this.marks.lastOffset,
+        seenOffset: this.arrivedOffset,
         restoredAt: floors.restoredAt,
         seed,
       }),

@@ -163,8 +163,7 @@ export class Answers {
       ownSequence: ownSequenceOf(present),
     };
     const late = answers.filter((it) => it.rank < Infinity && it.known.loading.completeAtMs);
-    if (this.#head.rank === Infinity)
-      for (const it of late) it.known = { ...it.known, isLate: true };
+    if (live.length > 0) for (const it of late) it.known = { ...it.known, isLate: true };
     if (this.#head.rank === Infinity && headRank < Infinity) floors.endAt(this.marks.lastOffset);
     const replaced = this.#keepAccepted(store, late, changed, lastOffset);
     const isServed = ({ key }: RowVersion): boolean =>
