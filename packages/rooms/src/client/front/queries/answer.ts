@@ -120,6 +120,15 @@ export class Answer {
     this.known = { ...this.known, count: this.known.count! + added, isLate: true };
   }
 
+  /** Its updates wait for a check. Meanwhile the rows that an earlier session has sent must not count as live. */
+  endLive(changed: Set<string>): void {
+    if (this.rank < Infinity) return;
+    const { lastOffset } = this.marks;
+    this.rank = lastOffset;
+    this.known = { ...this.known, span: [lastOffset, lastOffset] };
+    for (const key of this.rows.keys()) changed.add(key);
+  }
+
   /** Takes the updates up to an offset, and adds their keys. Returns whether those were all. */
   take(taken: Taken, upTo: number): boolean {
     const { changed, takenBack, outdated } = taken;

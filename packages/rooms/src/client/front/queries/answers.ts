@@ -252,7 +252,10 @@ export class Answers {
     const news: Answer[] = [];
     let isWaiting = false;
     for (const answer of answers) {
-      if (answer.isChecking) continue;
+      if (answer.isChecking) {
+        answer.endLive(taken.changed);
+        continue;
+      }
       const followsHead = answer.rank === Infinity || (answer.isLive && this.#head.isLive);
       const upTo =
         isOneBehind && answer.hasCaughtUp ? -Infinity : followsHead ? headOffset : Infinity;
