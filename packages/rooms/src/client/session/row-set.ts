@@ -84,6 +84,8 @@ export class RowSet {
   readonly #outdated = new Map<string, number>();
   /** The keys of those that this device has written. */
   readonly #written = new Set<string>();
+  /** What `read` has got by key since the last step. The check of a stored answer asks for the same rows a moment later. */
+  #justRead = new Map<string, SharedRow | undefined>();
   readonly #storage: FencedStorage;
   readonly #table: string;
   #storedHolders = 0;
@@ -132,10 +134,14 @@ export class RowSet {
     const hasMostRows = this.bytes <= 2 * (holder.stored?.state.rowBytes ?? 0);
     if (hasMostRows || !isWindow(holder)) return this.scan(holder.selection.table, visit);
     for (let after: string | undefined; ;) {
+      // A step that ends meanwhile replaces the map.
+      const justRead = this.#justRead;
       const [keys, rows] = await this.#storage.transact('read', async (transaction) => {
         const listed = await this.#keysOf(transaction, holder, READ_RECORDS, after);
         return [listed, await this.#get(transaction, listed)] as const;
       });
+      if (justRead.size < READ_RECORDS)
+        for (const [at, key] of keys.entries()) justRead.set(key, rows[at]);
       visit(this.present(rows));
       if (keys.length < READ_RECORDS) return;
       after = keys.at(-1);
@@ -158,6 +164,8 @@ export class RowSet {
   }
 
   async get(keys: readonly string[]): Promise<SharedRow[]> {
+    if (keys.every((key) => this.#justRead.has(key)))
+      return this.present(keys.map((key) => this.#justRead.get(key)));
     return this.present(await this.#storage.transact('read', (it) => this.#get(it, keys)));
   }
 
@@ -309,6 +317,7 @@ export class RowSet {
       transaction.put(COPIES, this.key, ofSet);
       return ofSet;
     });
+    this.#justRead = new Map();
     this.bytes = head.bytes;
     this.#storedHolders = head.holders;
     for (const [holder, next] of heads) holder.stored = next;
