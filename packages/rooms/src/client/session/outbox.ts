@@ -7,7 +7,7 @@ import { decodeRecords } from '../../wire/records.ts';
 import type { WriteOutcome } from '../api.ts';
 import type { WritesChange } from '../link.ts';
 import type { FencedStorage, Opened } from '../storage/fenced-storage.ts';
-import { WRITES, laneKeyOf, writeHead } from '../storage/format.ts';
+import { WRITES, laneKeyOf, readHead, writeHead } from '../storage/format.ts';
 import type { KeptLane, KeptWrite, StoredWrite } from '../storage/format.ts';
 import { KeptWrites } from '../storage/kept-writes.ts';
 import type { Review } from '../storage/kept-writes.ts';
@@ -255,7 +255,8 @@ export class Outbox {
   async #read(): Promise<void> {
     const doubted = [...this.#doubted];
     this.#doubted.clear();
-    const reading = this.#storage.transact('read', (transaction, head) => {
+    const reading = this.#storage.transact('read', async (transaction) => {
+      const head = (await readHead(transaction))!;
       const read = (sequences: readonly number[]) =>
         Promise.all(sequences.map((it) => transaction.get(WRITES, it) as Promise<StoredWrite>));
       const length = head.sequence - this.#sequence;

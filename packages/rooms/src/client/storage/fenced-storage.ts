@@ -11,6 +11,11 @@ export interface Opened {
   readonly lanes: readonly KeptLane[];
 }
 
+type Work<T, Given extends unknown[]> = (
+  transaction: StorageTransaction,
+  ...given: Given
+) => T | Promise<T>;
+
 /** A session's access to the storage. It ends when another session opens the storage, or the storage is cleared. */
 export class FencedStorage {
   onFenced: () => void = () => {};
@@ -38,21 +43,32 @@ export class FencedStorage {
     this.#own = own;
   }
 
-  async transact<T>(
-    mode: TransactionMode,
-    work: (transaction: StorageTransaction, head: Head) => T | Promise<T>,
-  ): Promise<T> {
+  /**
+   * Rejects if the session has lost the storage. A change waits for that check. A read runs beside it, which saves a round
+   * trip, and its result counts only if the check passes.
+   */
+  transact<T>(mode: 'read', work: Work<T, []>): Promise<T>;
+  transact<T>(mode: 'relaxed' | 'strict', work: Work<T, [head: Head]>): Promise<T>;
+  async transact<T>(mode: TransactionMode, work: Work<T, [head: Head]>): Promise<T> {
     if (this.#isClosed) throw new Error('the session has ended');
     return this.#storage.transact(mode, async (transaction) => {
-      const head = await readHead(transaction);
-      if (head?.writer === this.#own.writer && head.epoch === this.#own.epoch)
-        return work(transaction, head);
-      this.onFenced();
-      throw new Error('the storage was cleared, or another session has opened it');
+      const checking = this.#checkedHead(transaction);
+      if (mode !== 'read') return work(transaction, await checking);
+      const reading = (async () => (work as Work<T, []>)(transaction))();
+      await Promise.allSettled([checking, reading]);
+      await checking;
+      return reading;
     });
   }
 
   close(): void {
     this.#isClosed = true;
+  }
+
+  async #checkedHead(transaction: StorageTransaction): Promise<Head> {
+    const head = await readHead(transaction);
+    if (head?.writer === this.#own.writer && head.epoch === this.#own.epoch) return head;
+    this.onFenced();
+    throw new Error('the storage was cleared, or another session has opened it');
   }
 }
