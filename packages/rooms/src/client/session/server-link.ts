@@ -35,7 +35,7 @@ export interface ServerLinkOptions {
   readonly dial: () => Promise<Connection>;
   readonly credentials: (() => Promise<string>) | undefined;
   readonly writer: string;
-  /** The id of the user whose outbox this is, if it is known. Called before each attempt, which fails if it rejects. */
+  /** The id of the user whose outbox this is, if it is known. Called for each attempt, which fails before its `hello` if this rejects. */
   readonly owner: () => Promise<string | undefined>;
   /** What would be asked if the link were online now. */
   readonly guesses: () => Guess[];
@@ -189,11 +189,16 @@ export class ServerLink {
       unsentBytes: 0,
     });
     this.#timer.limit(WELCOME_MS, () => this.#fail(attempt, 'the server has not answered in time'));
+    // The storage is asked while the socket opens.
+    const identifying = owner().then(
+      (id) => void (attempt.owner = id),
+      (error: unknown) => this.#fail(attempt, messageOf(error)),
+    );
     try {
-      attempt.owner = await owner();
       const token = credentials && (await this.#firstToken(attempt));
       if (attempt !== this.#attempt) return;
       const connection = await dial();
+      await identifying;
       if (attempt !== this.#attempt) return connection.destroy();
       this.#listen(attempt, connection);
       const hello = { type: 'hello', version: PROTOCOL_VERSION, writer, token } as const;
