@@ -54,6 +54,16 @@ export async function assertOwnApp(storage: RoomStorage, claim: PageClaim): Prom
   if (reason) throw new RoomError({ errorName: 'OtherApp', reason });
 }
 
+/** Resolves with the reason if the page cannot write to the database, or if that belongs to another app. */
+async function problemWith(database: RoomDatabase, claim: PageClaim): Promise<unknown> {
+  const trying = within(START_MS, database.tryWrite(), () => LATE);
+  database.admitAfter((storage) => assertOwnApp(storage, claim));
+  const claiming = database.admit!().catch((error: unknown) => error);
+  const problem = await trying;
+  // The page does not wait for a storage that hangs, but its writes do.
+  return problem === LATE ? undefined : (problem ?? claiming);
+}
+
 /** Counts the writes in a database that this tab does not use. */
 export function countUnsentIn(name: string): Promise<Unsent> {
   const database = new RoomDatabase(name);
@@ -92,14 +102,10 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     const database = new RoomDatabase(name);
     const isShared = async (): Promise<boolean> =>
       (await navigator.locks.query()).held!.some((lock) => lock.name === lobbyOf(storageName));
-    let lack = globalThis.navigator?.locks
-      ? (register.failure ?? (await within(START_MS, database.tryWrite(), () => LATE)))
-      : 'tabs can share a storage only over https or on localhost';
     const claim: PageClaim = { ...host, isShared };
-    database.admitAfter((storage) => assertOwnApp(storage, claim));
-    // The page does not wait for a storage that hangs, but its writes do.
-    if (lack === LATE) lack = undefined;
-    else lack = lack ?? (await database.admit!().catch((error: unknown) => error));
+    const lack = globalThis.navigator?.locks
+      ? (register.failure ?? (await problemWith(database, claim)))
+      : 'tabs can share a storage only over https or on localhost';
     if (lack !== undefined) database.close();
     const rooms = new PageRooms(
       options,

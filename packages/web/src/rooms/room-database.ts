@@ -153,9 +153,9 @@ export class RoomDatabase implements RoomStorage {
     return result.value;
   }
 
-  /** Resolves with the error if the storage is full or forbidden. */
+  /** Resolves with the error if the storage is full or forbidden. It does not wait for `admit`. */
   tryWrite(): Promise<unknown> {
-    return this.transact('relaxed', async (transaction) => {
+    return this.#run('relaxed', async (transaction) => {
       transaction.put('trial', 0, 0);
       transaction.clear('trial');
     }).catch((error: unknown) => error);

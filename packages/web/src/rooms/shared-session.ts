@@ -98,13 +98,16 @@ export class SharedSession {
       void lead.session?.close();
     });
     try {
-      await holdLock(name, signal);
-      if (!signal.aborted) await this.#options.prepare();
+      // Only other tabs need this lock, once they know the name. So the session opens meanwhile.
+      const locking = holdLock(name, signal);
+      locking.catch(() => {});
+      await this.#options.prepare();
       if (signal.aborted) return;
       const onFenced = (): void => this.#election.resign();
       const options = session();
       const credentials = this.#version.noting(options.credentials);
       lead.session = await RoomSession.open({ ...options, credentials, storage, onFenced });
+      await locking;
       if (signal.aborted) return;
       lead.name = name;
       signal.addEventListener('abort', this.#linkToOwn(lead.session));

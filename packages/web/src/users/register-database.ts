@@ -91,7 +91,7 @@ export const allRegisters = (): Promise<ReadonlyMap<string, Register>> =>
     return new Map(names.map((name, at) => [String(name), registers[at]]));
   });
 
-/** Resolves with the result of `work` after the commit. */
+/** Resolves with the result of `work`, which for a change is after the commit. */
 function transact<Mode extends IDBTransactionMode, T>(
   mode: Mode,
   work: (store: Store<Mode>) => Promise<T>,
@@ -103,8 +103,10 @@ function transact<Mode extends IDBTransactionMode, T>(
     const transaction = database.transaction(STORE, mode, { durability: 'strict' });
     // The transaction still completes.
     database.close();
-    const [, result] = await Promise.all([transaction.done, work(transaction.store)]);
-    return result;
+    const working = work(transaction.store);
+    const ended = Promise.all([transaction.done, working]).then(() => working);
+    // A read has nothing to commit, and the news of its end would take another round trip.
+    return mode === 'readonly' ? Promise.race([working, ended]) : ended;
   };
   const late = (): Promise<never> => Promise.reject(new Error(`no answer within ${ANSWER_MS} ms`));
   return within(ANSWER_MS, run(), late).catch((cause: unknown) => {
