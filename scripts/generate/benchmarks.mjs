@@ -218,8 +218,8 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
   first. In the second it has also shown 999 others, which together have 100,000 rows of about 300 bytes, in one topic and room. Ten of
   them use another index and are later than the shown answer, so they may have newer versions of its rows. Then the server is stopped.
   - A *reload* lasts from the navigation until the DOM has the right rows. The two browsers reload in turn, and a round gives the
-    median of 11 reloads, after two that do not count. *Reading after the reload* is the search for those newer versions, which follows
-    in the background. It lasts from when the page knows that it is offline until its last transaction has ended.
+    median of 11 reloads, after two that do not count. The ten later answers may also have further rows for the list, so the page then
+    searches all stored rows in the background. The answer is *complete* when that has ended, which counts from the navigation, too.
   - The *query that is not stored* finds its 50 rows among all stored ones. A round gives the median of three, each after a reload.
   - A *stall* is the time between two calls of a timer that is due every 4 ms. So it is the page's longest task, and up to 4 ms more.
 - **Cursors** (\`--only rooms-cursors\`). Each of 1,000 members of one room changes its presence once a second, and a

@@ -22,8 +22,9 @@ const MANY = '1,000 queries and 100,000 rows';
 interface Reload {
   /** From the navigation. */
   readonly shownMs: number;
-  /** For how long the page goes on reading its storage after that, and its longest stall meanwhile. */
-  readonly readingMs: number;
+  /** From the navigation until the query says `isComplete`. */
+  readonly completeMs: number;
+  /** The longest one from the rows being shown until the storage is idle. */
   readonly stallMs: number;
 }
 
@@ -150,7 +151,7 @@ export async function storedQueries(context: Context): Promise<Measurement[]> {
     ]);
   return [
     ...ofReloads('an offline reload shows 50 rows', 'shownMs', ['one', 'many']),
-    ...ofReloads('reading after the reload', 'readingMs', ['many']),
+    ...ofReloads('the reloaded answer is complete', 'completeMs', ['many']),
     ...ofReloads('longest stall after the reload', 'stallMs', ['one', 'many']),
     ...ofSearches('an offline query that is not stored', 'foundMs'),
     ...ofSearches('longest stall during that query', 'stallMs'),

@@ -9,7 +9,7 @@ const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 const resultOf = (request) =>
   new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
 
-/** Returns a function that resolves when the storage is idle, with the time at which its last transaction has ended. */
+/** Returns a function that resolves when the storage is idle. */
 function watchStorage() {
   let running = 0;
   let endedMs = 0;
@@ -28,7 +28,6 @@ function watchStorage() {
   return async () => {
     const isBusy = () => running > 0 || performance.now() - endedMs < IDLE_MS;
     while (isBusy()) await pause(50);
-    return endedMs;
   };
 }
 
@@ -80,12 +79,11 @@ export function install({ openRooms, query, topic }) {
     });
     const shownMs = performance.now();
     const endWatch = watchStalls();
-    // Only a page that knows that it is offline looks for later versions of its rows.
-    if (!store.getSnapshot().isReady) await subscribeUntil(store, (it) => it.isReady);
-    const offlineMs = performance.now();
-    await pause(IDLE_MS);
-    const idleMs = await whenIdle();
-    return { shownMs, readingMs: Math.max(0, idleMs - offlineMs), stallMs: endWatch() };
+    // The answer is complete when the page has searched its storage for the rows that later answers add.
+    if (!store.getSnapshot().isComplete) await subscribeUntil(store, (it) => it.isComplete);
+    const completeMs = performance.now();
+    await whenIdle();
+    return { shownMs, completeMs, stallMs: endWatch() };
   }
 
   globalThis.app = {
