@@ -96,8 +96,10 @@ async function expectWhole({ device, line, broker, shop, heads }: Scene): Promis
   await device.close();
 }
 
-// The second commit is the first with row sets.
-it.each(['2050c415', '208eded3'])('the files of a device of %s open whole', async (commit) => {
+// The second commit is the first with row sets, and the third the first with `live` in the head of a copy.
+const COMMITS = ['2050c415', '208eded3', 'b1072517'];
+
+it.each(COMMITS)('the files of a device of %s open whole', async (commit) => {
   const data = await storedData<Record<'server' | 'device', StoredFiles>>(
     `stored-answers-${commit}`,
   );
