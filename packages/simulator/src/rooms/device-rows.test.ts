@@ -213,6 +213,51 @@ describe('a device', () => {
     const other = await device.open(between(0, 3));
     expect([...new Set(other.all.map(keysOf))].filter(Boolean)).toEqual(['k1']);
   });
+
+  it('takes back a row that it has found, if a view hides it before the server answers', async () => {
+    const device = await start(0);
+    for (const n of [0, 1]) await device.set(`k${n}`, n, 'secret');
+    await device.reload(false, 'secret');
+    await device.store(between(0, 2));
+    device.holdRequests((request) => request.includes('follow'));
+    const shown = watched(query(device.room, jobs, between(0, 3)));
+    await device.world.wait(3000);
+    expect(keysOf(shown())).toBe('k0,k1');
+    device.hidden.add('k0');
+    await device.world.result(device.server.recheck());
+    await device.world.until(() => !keysOf(shown()).includes('k0'));
+  });
+
+  it('checks a stored answer only against later ones, and reads its rows once', async () => {
+    const device = await start();
+    await device.store(...numbers(10).map((_, n) => between(4 * n, 4 * n + 4)));
+    await device.set('k39', 38);
+    await device.store(between(3, 40));
+    await device.reload();
+    /** The number of stored answers in each search. */
+    const searched: number[] = [];
+    const session = device.page.session!;
+    const attach = session.attach.bind(session);
+    session.attach = (send) =>
+      attach((messages) => {
+        for (const it of messages)
+          if (it.type === 'update' && 'copies' in it.update) searched.push(it.update.copies.length);
+        send(messages);
+      });
+    device.room = device.page.front().room(name);
+    const readKeys: unknown[] = [];
+    const { storage } = device.page;
+    const { transact } = storage;
+    storage.transact = (mode, work) =>
+      transact(mode, (it) =>
+        work({ ...it, get: (table, key) => (readKeys.push(key), it.get(table, key)) }),
+      );
+    const shown = await device.open(between(0, 4));
+    expect(keysOf(shown())).toBe('k0,k1,k2,k3');
+    expect(readKeys.filter((key) => key === 'k0')).toHaveLength(1);
+    // Its own answer, the later one, and the one whose row `k39` has changed.
+    expect(searched[0]).toBe(3);
+  });
 });
 
 describe('offline, a device whose stored answers differ in age', () => {

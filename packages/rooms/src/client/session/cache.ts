@@ -28,16 +28,41 @@ const isAnswer = (key: string): boolean => key.includes('?["');
 const spaceOf = (head: StoredHead | undefined): number =>
   head ? COPY_BYTES + head.bytes + (head.draft?.bytes ?? 0) : 0;
 
+/** A set of keys that tells when it loses any. */
+class WatchedKeys extends Set<string> {
+  readonly #onLoss: () => void;
+
+  constructor(onLoss: () => void) {
+    super();
+    this.#onLoss = onLoss;
+  }
+
+  override delete(key: string): boolean {
+    if (this.has(key)) this.#onLoss();
+    return super.delete(key);
+  }
+
+  override clear(): void {
+    if (this.size > 0) this.#onLoss();
+    super.clear();
+  }
+}
+
 export class Cache {
   /** By key. */
   readonly heads = new Map<string, StoredHead>();
   /** The copies that are not in use, the least recently used first. */
   readonly spare = new Set<string>();
   /** The copies for which a server has vouched since the last connect, and since the last change of a view. */
-  readonly verified = new Set<string>();
+  readonly verified: Set<string> = new WatchedKeys(() => this.#tellWatchers());
   /** The open copies that may be from before a restore, which another copy of their row set has noticed. */
   readonly doubted = new Set<string>();
   readonly sets: RowSets;
+  /**
+   * They are called when a copy is dropped, doubted, released or no longer verified, because rows that were found in it may
+   * have to go. The call comes in the middle of the change, so they must look at the cache later.
+   */
+  readonly watchers = new Set<() => void>();
   /** Gets each copy that has lost a row to a write of this device. */
   onLacking: (key: string) => void = () => {};
   /** Gets each copy whose use has ended. */
@@ -69,20 +94,28 @@ export class Cache {
       this.#saving.request();
     });
     const drafts = new Map<string, StoredHead>();
-    for (let head of this.sets.open(copies).sort((one, other) => one.usedAtMs - other.usedAtMs)) {
+    const stored = this.sets.open(copies);
+    const usedAtMsOf = (key: string): number => stored.get(key)!.usedAtMs;
+    const withDrafts: string[] = [];
+    for (const key of [...stored.keys()].sort(
+      (one, other) => usedAtMsOf(one) - usedAtMsOf(other),
+    )) {
+      let head: StoredHead = stored.get(key)!;
       if ((head.kind as string) === FOLDING) head = { ...head, kind: 'rows' };
-      const key = copyKeyOf(head);
       if (key.startsWith(DRAFT)) drafts.set(key.slice(DRAFT.length), head);
       else {
         this.#list(key, head);
         this.spare.add(key);
+        if (head.draft) withDrafts.push(key);
       }
     }
     // An earlier version may have changed a copy or deleted a draft. Rows that were being folded are then torn.
-    for (const [key, { draft, ...head }] of this.heads)
-      if (draft && !drafts.delete(key))
-        if (draft.load) this.#list(key, head);
-        else this.drop(key);
+    for (const key of withDrafts) {
+      if (drafts.delete(key)) continue;
+      const { draft, ...head } = this.heads.get(key)!;
+      if (draft!.load) this.#list(key, head);
+      else this.drop(key);
+    }
     for (const [key, { draft }] of drafts) {
       if (draft) this.drop(key);
       this.#dropped.add(DRAFT + key);
@@ -117,6 +150,7 @@ export class Cache {
       for (const old of [...this.spare].filter(isAnswer).slice(0, -SPARE_ANSWERS_MAX))
         this.drop(old);
     this.#evict();
+    this.#tellWatchers();
     this.onReleased(key);
   }
 
@@ -170,6 +204,11 @@ export class Cache {
     return copy.records.scan();
   }
 
+  /** Resolves when the storage has answered the reads that are under way. A failure is theirs to report. */
+  afterReads(): Promise<void> {
+    return this.#storage.transact('read', () => {}).catch(() => {});
+  }
+
   /** As `RowSet.outdate`. `topic` may name a query. */
   outdate(room: string, topic: string, ...rows: Parameters<RowSet['outdate']>): void {
     const set = this.sets.of(room, topic);
@@ -212,6 +251,7 @@ export class Cache {
     this.#open.get(key)?.dropped();
     if (this.spare.delete(key)) this.#open.delete(key);
     this.#dropped.add(key).add(DRAFT + key);
+    this.#tellWatchers();
     this.#saving.request();
   }
 
@@ -230,6 +270,7 @@ export class Cache {
       if (this.spare.has(key)) this.drop(key);
       else this.doubted.add(key);
     }
+    this.#tellWatchers();
   }
 
   /**
@@ -248,6 +289,10 @@ export class Cache {
 
   close(): Promise<void> {
     return this.#saving.close();
+  }
+
+  #tellWatchers(): void {
+    for (const watcher of this.watchers) watcher();
   }
 
   #giveUp(key: string): void {

@@ -4,10 +4,10 @@
  */
 import { messageOf } from '@odradek/client/client-errors';
 import { mayHaveRowsOf } from '../../queries/overlap.ts';
-import { SUMMARY_KEY, selectionIn } from '../../queries/virtual-topic.ts';
+import { SUMMARY_KEY, nameOf, selectionIn } from '../../queries/virtual-topic.ts';
 import { STAMPED_MIN } from '../../records/room-record.ts';
 import type { SearchedCopy } from '../link.ts';
-import type { CopiedRecord } from '../storage/format.ts';
+import { copyKeyOf, type CopiedRecord } from '../storage/format.ts';
 import type { SharedRow } from '../storage/row-set-format.ts';
 import { Part, type Context, type Interest, type RoomState } from './part.ts';
 import type { Holder } from './row-set.ts';
@@ -45,6 +45,7 @@ export class RowSearch extends Part<'search'> {
   constructor(context: Context, room: RoomState, topic: string) {
     super(context, room);
     this.#topic = topic;
+    context.cache.watchers.add(this.#reviewLater);
   }
 
   wanted(searcher: Searcher): void {
@@ -61,6 +62,7 @@ export class RowSearch extends Part<'search'> {
   }
 
   close(): void {
+    this.context.cache.watchers.delete(this.#reviewLater);
     this.retry.clear();
   }
 
@@ -68,15 +70,14 @@ export class RowSearch extends Part<'search'> {
     return this.context.server.status.connection === 'online';
   }
 
-  /** Most queries have their own answers before the first review, and end their searches. */
-  #reviewLater(): void {
+  /** Follows each change that can withdraw rows. Most queries have their own answers before the review, and end their searches. */
+  readonly #reviewLater = (): void => {
     if (!this.#isOnline || this.interests.size === 0 || this.retry.isSet) return;
     this.retry.set(REVIEW_MS, () => {
       for (const searcher of this.#isOnline ? this.interests : [])
         if (this.#results.get(searcher)?.some((it) => this.#isWithdrawn(it))) this.wanted(searcher);
-      this.#reviewLater();
     });
-  }
+  };
 
   /** Whether the rows that were found in a copy may no longer be shown. */
   #isWithdrawn({ key, head }: Source): boolean {
@@ -86,15 +87,16 @@ export class RowSearch extends Part<'search'> {
     return hasChanged || doubted.has(key) || this.#mayBeHidden(key, head);
   }
 
-  #mayBeHidden(key: string, { position }: StoredHead): boolean {
-    const hasView = (position?.timestampMs ?? 0) >= STAMPED_MIN;
-    return hasView && this.#isOnline && !this.context.cache.verified.has(key);
+  #mayBeHidden(key: string, head: StoredHead): boolean {
+    return hasView(head) && this.#isOnline && !this.context.cache.verified.has(key);
   }
 
   /** All who wait for the same table share one pass over it. */
   async #run(lane: 'keys' | 'table'): Promise<void> {
     this.#running.add(lane);
     await undefined;
+    // Rows wait for their check before they are shown. Preparing a pass looks at every stored answer, so it comes afterwards.
+    if (lane === 'table' && this.#running.has('keys')) await this.context.cache.afterReads();
     for (const first of this.#due) {
       if (laneOf(first) !== lane) continue;
       const { selection, isCheck = false } = first.want;
@@ -111,12 +113,11 @@ export class RowSearch extends Part<'search'> {
       );
     }
     this.#running.delete(lane);
-    this.#reviewLater();
   }
 
   async #search(table: string, all: readonly Searcher[], isCheck: boolean): Promise<void> {
     const { cache, outbox, report } = this.context;
-    const stored = this.room.denial ? [] : this.#sourcesOf(table, all);
+    const stored = this.room.denial ? [] : this.#sourcesOf(table, all, isCheck);
     const sources = stored.filter(({ key, head }) => isCheck || !this.#mayBeHidden(key, head));
     const copies = sources.map(({ copy }) => copy);
     const set = cache.sets.of(this.room.name, this.#topic);
@@ -156,15 +157,41 @@ export class RowSearch extends Part<'search'> {
     }
   }
 
-  #sourcesOf(table: string, searchers: readonly Searcher[]): Source[] {
+  /**
+   * Returns a test for the holders that cannot change the verdict of these checks: they are no later than the checked answers,
+   * and the set has their own versions of their rows. So a check costs little beside a thousand earlier answers.
+   */
+  #irrelevantTo(checks: readonly Searcher[]): (head: StoredHead, holder: Holder) => boolean {
+    const { heads, sets, doubted } = this.context.cache;
+    const room = this.room.name;
+    const names = new Set(checks.map(({ want }) => nameOf(this.#topic, want.selection)));
+    // A pass takes only the rows of its sources, so the checked answers must bring their own.
+    const areHolders = [...names].every((topic) => {
+      const key = copyKeyOf({ kind: 'rows', room, topic });
+      return sets.shares.has(key) && !doubted.has(key) && heads.get(key)?.completeAtMs;
+    });
+    if (!areHolders || sets.of(room, this.#topic)?.hasOutdated) return () => false;
+    const after = checks.reduce((lowest, { want }) => Math.min(lowest, want.after), Infinity);
+    return (head, { stored }) => {
+      const offset = head.position?.offset ?? -1;
+      // A view can hide a row without a new offset.
+      const isNoLater = offset < after || (offset === after && !hasView(head));
+      return isNoLater && stored?.isMixed === false && !names.has(head.topic);
+    };
+  }
+
+  #sourcesOf(table: string, searchers: readonly Searcher[], isCheck: boolean): Source[] {
     const { cache } = this.context;
+    const isIrrelevant = isCheck ? this.#irrelevantTo(searchers) : undefined;
+    const queryPrefix = `${this.#topic}?[`;
     const sources: Source[] = [];
     for (const [key, listed] of cache.heads) {
       const { kind, room, topic: name } = listed;
-      const isOfTopic = name === this.#topic || name.startsWith(`${this.#topic}?[`);
+      const isOfTopic = name === this.#topic || name.startsWith(queryPrefix);
       if (kind !== 'rows' || room !== this.room.name || !isOfTopic || cache.doubted.has(key))
         continue;
       const holder = cache.sets.shares.get(key)?.holder;
+      if (holder && isIrrelevant?.(listed, holder)) continue;
       const selection = holder?.selection ?? selectionIn(name);
       const isAskedFor =
         selection.limit > 0 || searchers.some((it) => it.want.earlierName === name);
@@ -226,6 +253,8 @@ export class RowSearch extends Part<'search'> {
     return isFolding || !isSame;
   }
 }
+
+const hasView = ({ position }: StoredHead): boolean => (position?.timestampMs ?? 0) >= STAMPED_MIN;
 
 const laneOf = ({ want }: Searcher): 'keys' | 'table' => (want.keys ? 'keys' : 'table');
 

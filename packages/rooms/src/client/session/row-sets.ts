@@ -22,8 +22,8 @@ export class RowSets {
     this.#erase = erase;
   }
 
-  /** Takes all heads of the storage. Returns those of the copies, with the holders in the form of the others. */
-  open(stored: readonly CopyHead[]): CopyHead[] {
+  /** Takes all heads of the storage. Returns those of the copies by key, with the holders in the form of the others. */
+  open(stored: readonly CopyHead[]): Map<string, CopyHead> {
     const copies = new Map<string, CopyHead>();
     const holders = new Map<string, HolderHead[]>();
     const sets = new Map<string, RowSetHead>();
@@ -54,7 +54,7 @@ export class RowSets {
       }
       this.#eraseIfUnused(set);
     }
-    return [...copies.values()];
+    return copies;
   }
 
   all(): RowSet[] {

@@ -73,7 +73,7 @@ export class Pass {
     number,
     { readonly copy: SearchedCopy; readonly known: Findings; readonly rank: number }
   >();
-  /** Of all keys so far, because a copy with a table of its own may have another version. */
+  /** Of the keys that may come again. Copies with tables of their own come first, and the row set then has each key once. */
   readonly #ranks = new Map<string, number>();
   readonly #matches = new Map<string, Match>();
   readonly #disproved = new Set<string>();
@@ -121,9 +121,11 @@ export class Pass {
           !isWithin(selection.ranges, placeOf(this.#topic, selection, row));
     }
     if (key === SUMMARY_KEY || rank < (this.#ranks.get(key) ?? -1)) return;
-    this.#ranks.set(key, rank);
     const place = placeOf(this.#topic, this.#selection, row);
-    if (!isWithin(this.#selection.ranges, place)) return void this.#matches.delete(key);
+    const isMatch = isWithin(this.#selection.ranges, place);
+    const isOfRowSet = holders[0]! >= 0;
+    if (isMatch || !isOfRowSet) this.#ranks.set(key, rank);
+    if (!isMatch) return void this.#matches.delete(key);
     holders = [...holders, ...(this.#matches.get(key)?.holders ?? [])];
     this.#matches.set(key, { row: row!, rank, until, ownSequence, place: place!, holders });
   }
@@ -162,18 +164,18 @@ export class Pass {
     const all = copies.map(({ known }) => known);
     const searched = rangesUpTo(selection, last);
     const loading = { isReady: true, error: undefined, completeAtMs: 0 };
-    const parts = all.flatMap((it): Known[] => {
+    const partsOf = (it: Known): Known[] => {
       const ranges = coveredPartOf([it], { ...selection, ranges: searched });
       const part = { ...selection, ranges, limit: Infinity };
       return ranges.length > 0 ? [{ selection: part, loading, span: it.span }] : [];
-    });
+    };
     const topic = this.#topic;
     return {
       rows: new Map(
         matches.map((match) => [match.row.key!, { ...match, rank: Math.floor(match.rank) }]),
       ),
       // With all rows of the table, each stored answer holds as it is.
-      known: selection.limit === Infinity ? all : parts,
+      known: selection.limit === Infinity ? all : all.flatMap(partsOf),
       proofs: {
         against: (row, rank) =>
           isWithin(searched, placeOf(topic, selection, row))
