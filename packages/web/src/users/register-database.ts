@@ -3,7 +3,7 @@
  * tabs. No connection stays open, because that of a frozen tab could not be closed.
  */
 import { openDB } from 'idb';
-import type { IDBPObjectStore } from 'idb';
+import type { IDBPDatabase, IDBPObjectStore } from 'idb';
 import { within } from '../timing.ts';
 import { HostedBrokerError } from '../worker/failure.ts';
 import { markedStores } from './owner-marks.ts';
@@ -91,24 +91,40 @@ export const allRegisters = (): Promise<ReadonlyMap<string, Register>> =>
     return new Map(names.map((name, at) => [String(name), registers[at]]));
   });
 
+/** The connection that is being opened. All who ask meanwhile share it. */
+let opening: Promise<IDBPDatabase> | undefined;
+
+/** Begin the transaction as soon as this resolves. The connection is closed right after that, and its transactions still complete. */
+function connect(): Promise<IDBPDatabase> {
+  if (opening) return opening;
+  const own = openDB(DATABASE, 1, { upgrade: (created) => created.createObjectStore(STORE) });
+  opening = own;
+  const end = (database?: IDBPDatabase): void => {
+    if (opening === own) opening = undefined;
+    // Those who wait for the connection have their turns first.
+    queueMicrotask(() => database?.close());
+  };
+  own.then(end, () => end());
+  return own;
+}
+
 /** Resolves with the result of `work`, which for a change is after the commit. */
 function transact<Mode extends IDBTransactionMode, T>(
   mode: Mode,
   work: (store: Store<Mode>) => Promise<T>,
 ): Promise<T> {
   const run = async (): Promise<T> => {
-    const database = await openDB(DATABASE, 1, {
-      upgrade: (created) => created.createObjectStore(STORE),
-    });
+    const database = await connect();
     const transaction = database.transaction(STORE, mode, { durability: 'strict' });
-    // The transaction still completes.
-    database.close();
     const working = work(transaction.store);
     const ended = Promise.all([transaction.done, working]).then(() => working);
     // A read has nothing to commit, and the news of its end would take another round trip.
     return mode === 'readonly' ? Promise.race([working, ended]) : ended;
   };
-  const late = (): Promise<never> => Promise.reject(new Error(`no answer within ${ANSWER_MS} ms`));
+  const late = (): Promise<never> => {
+    opening = undefined;
+    return Promise.reject(new Error(`no answer within ${ANSWER_MS} ms`));
+  };
   return within(ANSWER_MS, run(), late).catch((cause: unknown) => {
     const message = `the IndexedDB database ${DATABASE}, which keeps the data of users apart, cannot be used: ${String(cause)}`;
     throw new HostedBrokerError(message, { cause });

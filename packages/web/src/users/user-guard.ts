@@ -96,7 +96,8 @@ export class UserGuard {
 
   /** Looks at the register and at a new token. */
   check(): void {
-    this.checkRegister();
+    // The check of a token ends with that of the register, but may have to wait for the token or for an earlier check.
+    if (this.options.credentials || this.#isChecking) this.checkRegister();
     this.#isCheckDue = true;
     if (!this.#isChecking) void this.#checkTokens();
   }
@@ -136,11 +137,13 @@ export class UserGuard {
    * That is so in an application whose tabs have a login each.
    */
   async #checkToken(): Promise<void> {
-    const asked = askUser(this.options);
-    // A late token still counts when it arrives.
-    const proof = asked.then((user) => this.#confirm(user)).catch(() => {});
-    const isInTime = asked.then(() => true).catch(() => false);
-    if (await within(TOKEN_WAIT_MS, isInTime, () => false)) await proof;
+    if (this.options.credentials) {
+      const asked = askUser(this.options);
+      // A late token still counts when it arrives.
+      const proof = asked.then((user) => this.#confirm(user)).catch(() => {});
+      const isInTime = asked.then(() => true).catch(() => false);
+      if (await within(TOKEN_WAIT_MS, isInTime, () => false)) await proof;
+    }
     const register = await this.#confirm(undefined);
     if (register === undefined || this.user === undefined || this.#isCheckDue) return;
     if (register.turn > this.#turn) this.#lockOut(REPLACED);
