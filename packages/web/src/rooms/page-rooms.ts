@@ -56,6 +56,8 @@ export async function assertOwnApp(storage: RoomStorage, claim: PageClaim): Prom
 
 /** Resolves with the reason if the page cannot write to the database, or if that belongs to another app. */
 async function problemWith(database: RoomDatabase, claim: PageClaim): Promise<unknown> {
+  // A page's first use of Web Locks takes some milliseconds longer. This call spends them while the database opens.
+  navigator.locks.query().catch(() => {});
   const trying = within(START_MS, database.tryWrite(), () => LATE);
   database.admitAfter((storage) => assertOwnApp(storage, claim));
   const claiming = database.admit!().catch((error: unknown) => error);
