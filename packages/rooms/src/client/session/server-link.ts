@@ -195,6 +195,8 @@ export class ServerLink {
       (error: unknown) => this.#fail(attempt, messageOf(error)),
     );
     try {
+      // The app's functions must not run within a transition of the machine.
+      await undefined;
       const token = credentials && (await this.#firstToken(attempt));
       if (attempt !== this.#attempt) return;
       const connection = await dial();
