@@ -1,10 +1,11 @@
 /** A store that begins with preloaded records. It imports only types from the client, so other pages do not load it. */
 import { subscribeOf } from '@odradek/ports';
-import type { Loading, Room, Store } from '../client/api.ts';
+import type { Loading, Room, Store, TimelineSnapshot } from '../client/api.ts';
 import type { View } from '../client/front/view.ts';
 import type { Beginning } from './first-snapshot.ts';
 import { unescaped } from './format.ts';
 import type { Preloaded } from './format.ts';
+import { isRefuted, isSameVersion, refute } from './refuted.ts';
 
 const NOTHING: Beginning = { records: [], hasOlder: false, completeAtMs: undefined };
 
@@ -63,6 +64,7 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
     // Without the option `user`, a page learns later who its user is.
     if (this.view.room.user() === undefined) ends.push(this.#room.subscribe(() => this.#check()));
     return () => {
+      this.#noteIfRestored();
       for (const end of ends) end();
     };
   });
@@ -76,6 +78,21 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
     this.#show(this.#isOfOtherUser() ? NOTHING : start);
     // If the local copy has gone since then, these records must not bring it back.
     if (wasReplaced) view.seed = undefined;
+  }
+
+  /** The view notes by itself if its offset goes back. */
+  #noteIfRestored(): void {
+    const { view } = this;
+    const { records, preloaded } = this.start;
+    const last = records.at(-1);
+    if (view.seed !== undefined || view.marks.lastOffset !== last?.offset) return;
+    const isIntact =
+      preloaded.kind === 'rows'
+        ? records.every((it) => !it.key || isSameVersion(it, view.store.confirmed(it.key)))
+        : (view.getSnapshot() as Loading as TimelineSnapshot<unknown>).messages.some((it) =>
+            isSameVersion(last, it),
+          );
+    if (!isIntact) refute(view.room, preloaded);
   }
 
   #isOfOtherUser(): boolean {
@@ -109,13 +126,14 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
 
 /** Whether this tab shows or has shown a later state of the view's topic and room than the preloaded one. */
 export function isSuperseded(
-  { records }: Preloaded,
+  preloaded: Preloaded,
   { room, lane }: View<unknown, unknown>,
 ): boolean {
-  const lastOffset = records.at(-1)?.[0] ?? -1;
+  const lastOffset = preloaded.records.at(-1)?.[0] ?? -1;
   const views = [...room.mirror.lanes.watchersOf(lane)] as Partial<View<unknown, unknown>>[];
   return (
     room.shownOffsets.get(lane) > lastOffset ||
+    isRefuted(room, preloaded) ||
     views.some(({ marks }) => marks !== undefined && marks.lastOffset > lastOffset)
   );
 }
