@@ -218,6 +218,8 @@ describe('a device', () => {
     const device = await start(0);
     for (const n of [0, 1]) await device.set(`k${n}`, n, 'secret');
     await device.reload(false, 'secret');
+    // A closed answer stays verified only while the server watches its topic for the page.
+    await device.open(between(8, 9));
     await device.store(between(0, 2));
     device.holdRequests((request) => request.includes('follow'));
     const shown = watched(query(device.room, jobs, between(0, 3)));
