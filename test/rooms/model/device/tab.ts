@@ -55,6 +55,7 @@ interface Site {
   readonly hasView: boolean;
   readonly mayEvict: boolean;
   readonly wasRestored: boolean;
+  readonly wasDeleted: boolean;
   readonly isAtRest: boolean;
   rendered(store: string, shown: object, judge: () => string | undefined): void;
 }
@@ -186,7 +187,9 @@ export class Tab {
       const pending = new Set(isFirst ? [] : KEYS.filter((key) => store.isPending(key)));
       const limit = isFirst ? question.limit! : partial.limit;
       // Rows that a view may hide by now, or that a restore may have undone, must go before the server has sent the right ones.
-      const mayShrink = site.hasView || site.wasRestored;
+      // The same holds for the stored copy of plain rows that is from before a deletion of the room.
+      const isPlain = kind === 'rows' && site.layout === 'topic';
+      const mayShrink = site.hasView || site.wasRestored || (isPlain && site.wasDeleted);
       const seen: ListRender = {
         rows: rows!,
         pending,

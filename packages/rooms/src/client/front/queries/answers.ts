@@ -122,10 +122,9 @@ export class Answers {
     return this.searches.give(found);
   }
 
-  /** The store is about to let go of its rows, and of the predictions of these writes. */
-  clear(layers: readonly Layer[]): void {
-    const calls = [...this.#unsettled, ...layers].filter(({ write }) => write.key === null);
-    this.floors.predicted = new Map(calls.map((it) => [it.write.sequence, this.#keysOf(it)]));
+  /** The store has let go of its rows. */
+  clear(): void {
+    this.searches.closeUnused(0, () => false);
     this.#merged.clear();
     this.#unsettled = [];
     this.inDoubt.clear();
@@ -463,7 +462,7 @@ export class Answers {
     return pending;
   }
 
-  /** A write that was accepted before the store was opened has no prediction, but may have had one in an earlier use. */
+  /** A call that has no prediction now may have had one before. */
   #keysOf({ written, write }: Pick<Layer, 'written' | 'write'>): readonly string[] {
     if (write.key !== null) return [write.key];
     return written.size > 0

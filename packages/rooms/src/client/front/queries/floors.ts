@@ -14,6 +14,7 @@ import { Proofs, type Ranked } from './proofs.ts';
 const LANES_MAX = 32;
 const FLOORS_MAX = 10_000;
 const PAST_ANSWERS_MAX = 100;
+const PREDICTIONS_MAX = 1000;
 
 /** The versions in front of `offset` are outdated. The tab has known that as of `rank` (proofs.ts). */
 interface Floor {
@@ -24,8 +25,8 @@ interface Floor {
 export class Floors {
   /** As in `CopyChange`. */
   restoredAt: number | undefined;
-  /** By sequence number, the keys that the pending calls had written when the store was last closed. */
-  predicted: ReadonlyMap<number, readonly string[]> = new Map();
+  /** By sequence number, the keys that calls were last predicted to write. A prediction ends with its store, or with its rows. */
+  readonly predicted = new Map<number, readonly string[]>();
   readonly #topic: AnyTopic;
   /** By key, the least recent first. */
   readonly #floors = new Map<string, Floor>();
@@ -81,6 +82,12 @@ export class Floors {
     const known: Known = { selection, last, loading, span: [rank, rank] };
     this.#setPast([...this.#past.slice(1 - PAST_ANSWERS_MAX), { known, rank }]);
     for (const row of rows) if (!this.isAbove(row.key!, row.offset)) this.show(row, rank);
+  }
+
+  notePrediction(sequence: number, keys: readonly string[]): void {
+    const { predicted } = this;
+    if (keys.length > 0) predicted.set(sequence, keys);
+    if (predicted.size > PREDICTIONS_MAX) predicted.delete(predicted.keys().next().value!);
   }
 
   /** Takes the field of a `CopyChange`. Returns true if it tells of a further restore, after which offsets repeat. */

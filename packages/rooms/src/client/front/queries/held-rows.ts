@@ -117,15 +117,14 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
   }
 
   override run(layer: Layer, below: Below): MaybePromise<Records> {
-    const { outcome } = layer.write;
+    const { key, sequence, outcome } = layer.write;
     const { floors } = this.answers;
-    const running = super.run(layer, below, this);
-    if (outcome?.state !== 'sent') return running;
-    // The storage may be behind the tab, and then takes an old write for one that has yet to come back.
-    return whenKnown(
-      running,
-      (written) => new Map([...written].filter(([key]) => !floors.isAbove(key, outcome.offset))),
-    );
+    return whenKnown(super.run(layer, below, this), (written) => {
+      if (key === null) floors.notePrediction(sequence, [...written.keys()]);
+      if (outcome?.state !== 'sent') return written;
+      // The storage may be behind the tab, and then takes an old write for one that has yet to come back.
+      return new Map([...written].filter(([id]) => !floors.isAbove(id, outcome.offset)));
+    });
   }
 
   /** Each reader decodes the rows that it shows, with its own description. */
@@ -188,15 +187,10 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
     };
   }
 
-  protected override deactivate(): void {
-    this.answers.clear(this.store.layers.scan());
-    super.deactivate();
-  }
-
   protected override clear(): void {
     super.clear();
     this.#endSearches();
-    this.answers.searches.closeUnused(0, () => false);
+    this.answers.clear();
     this.known = new Map();
     this.#indexes = [];
     this.#refreshedFor = undefined;
