@@ -91,6 +91,14 @@ export class Answer {
         this.#arrived.push((this.latest = explained(update, selection)));
         onUpdate();
       },
+      // The next session may bring other answers up to date before it says anything about this one.
+      onDetach: () => {
+        if (!this.#isLive) return;
+        this.#isLive = false;
+        this.latest = { ...this.latest!, change: undefined, isReady: false };
+        this.#arrived.push(this.latest);
+        onUpdate();
+      },
     });
   }
 
