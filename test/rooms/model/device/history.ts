@@ -104,6 +104,18 @@ export class History {
     return undefined;
   }
 
+  /** Whether one of these versions was written after a time, and its row has gone since. */
+  hasRemoved(versions: ReadonlySet<number>, afterMs: number): boolean {
+    const before = this.#timesMs.findLastIndex((timeMs) => timeMs <= afterMs);
+    return KEYS.some((key) => {
+      const earlier = this.states[before]!.get(key)?.version;
+      const isMeant = (job?: Job): boolean =>
+        !!job && job.version !== earlier && versions.has(job.version);
+      const written = this.find(key, before, isMeant);
+      return written !== undefined && this.find(key, written, (job) => !job) !== undefined;
+    });
+  }
+
   /** For a report. */
   describe(key: string): string {
     const texts = this.states.map((state) => JSON.stringify(state.get(key)) ?? 'none');

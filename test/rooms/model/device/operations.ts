@@ -1,5 +1,5 @@
 /** The table of what happens to a device. Each entry returns what it has done, or undefined if it has found nothing to do. */
-import { backUp, type SeededRandom } from '@odradek/simulator/testing/rooms';
+import type { SeededRandom } from '@odradek/simulator/testing/rooms';
 import { GROUPS, KEYS, type Change, type Filter, type Job, type Question } from './history.ts';
 import { rest } from './rest.ts';
 import type { Site } from './site.ts';
@@ -279,13 +279,13 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     2,
     async (step) => {
       const { site } = step;
-      const { restore, device, world } = site;
+      const { restore, device } = site;
       const { isOnline } = device;
       await site.flush();
       setOnline(step, false);
       site.restore = undefined;
       if (restore) await site.jump(restore, true);
-      else site.restore = await backUp(world);
+      else await site.backUp();
       const written = restore && (await writeOnServer(step));
       setOnline(step, isOnline);
       return written ? `restore, ${written}` : 'backup';

@@ -36,7 +36,10 @@ export async function runSeed(seed: number): Promise<Record<string, number>> {
     lines.push('online and rest');
     device.setOffline(false);
     await rest(site);
-    deepStrictEqual([world.violation, ...device.errors.map(String)], [undefined]);
+    const losses = device.errors.filter(({ errorName }) => errorName === 'RecordsLost');
+    const expected = losses.slice(0, site.lossReportsMax);
+    const errors = device.errors.filter((it) => !expected.includes(it));
+    deepStrictEqual([world.violation, ...errors.map(String)], [undefined]);
     return site.counts;
   } catch (error) {
     const replay = `TEST_SEED=${seed} TEST_ROUNDS=1 npx vitest run --project system model/device/device`;

@@ -4,7 +4,12 @@ import type { Clock } from '@odradek/ports';
 import type { ServerRoom } from '@odradek/rooms';
 import type { RoomServer } from '@odradek/rooms/server';
 import { hostJobs } from '@odradek/simulator/testing';
-import { RoomsWorld, startClient, type SeededRandom } from '@odradek/simulator/testing/rooms';
+import {
+  RoomsWorld,
+  backUp,
+  startClient,
+  type SeededRandom,
+} from '@odradek/simulator/testing/rooms';
 import { LAYOUTS, ROOM, appOf, type Layout } from './app.ts';
 import { Device } from './device.ts';
 import { History, type Change, type Job, type Question } from './history.ts';
@@ -49,6 +54,9 @@ export class Site {
   readonly #verdicts: (() => void)[] = [];
   #log: { readonly cluster: ReturnType<typeof startClient>['cluster']; offset: number } | undefined;
   readonly #clock: Clock;
+  #backedUpAtMs = 0;
+  /** The restores that have lost a write which the device no longer keeps, because its row was deleted. */
+  #lossyRestores = 0;
   #lastVersion = 0;
   #tabCount = 0;
 
@@ -75,6 +83,16 @@ export class Site {
 
   get room(): ServerRoom {
     return this.server.room(ROOM);
+  }
+
+  /** Each tab may hear once of each restore that has lost a write for good. That includes the closed tabs, whose fronts go on. */
+  get lossReportsMax(): number {
+    return this.#lossyRestores * this.#tabCount;
+  }
+
+  async backUp(): Promise<void> {
+    this.#backedUpAtMs = this.#clock.wallTimeMs();
+    this.restore = await backUp(this.world);
   }
 
   nextVersion(): number {
@@ -121,6 +139,8 @@ export class Site {
     await this.judge();
     const timeMs = this.#clock.wallTimeMs();
     const { hiddenGroup } = this.history;
+    if (isRestore && this.history.hasRemoved(this.ownVersions, this.#backedUpAtMs))
+      this.#lossyRestores++;
     await event();
     // After a restore the device may send a lost write again at any time, so also between a recheck and its end.
     if (this.history.hiddenGroup !== hiddenGroup) this.history.addMoment(timeMs);
