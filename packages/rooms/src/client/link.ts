@@ -172,6 +172,8 @@ export interface SearchedCopy {
   readonly heardOffset: number;
   readonly ownSequence: number;
   readonly completeAtMs: number;
+  /** As in `CopyChange`. */
+  readonly hasView?: boolean;
 }
 
 /** A search can begin again at any time. Its result replaces the earlier one at the next 'end'. */

@@ -3,6 +3,7 @@ import { serdes } from '@odradek/client/serdes';
 import { subscribeOf } from '@odradek/ports';
 import type { LiveStore, Loading, Room } from '../client/api.ts';
 import type { SelectionStore } from '../client/front/queries/selection-store.ts';
+import type { Known } from '../client/front/queries/coverage.ts';
 import type { HeldRows } from '../client/front/queries/held-rows.ts';
 import { Proofs } from '../client/front/queries/proofs.ts';
 import type { Found } from '../client/front/queries/search.ts';
@@ -58,7 +59,7 @@ export function withBeginning<Snapshot extends Loading>(
       store.seed = { user, records, hasOlder: false };
       store.beginning ??= { user, lastOffset, isOutdated, give };
       const rows = records.filter(({ key, value }) => key && value);
-      store.held.answers.notePreloaded(rows, lastOffset);
+      store.held.answers.notePreloaded(knownOf(store.selection, records), rows, hasView(records));
     }
     const end = store.subscribe(listener);
     store.seed = undefined;
@@ -90,15 +91,20 @@ function isContradicted(
 const hasView = (records: readonly PreloadedRecord[]): boolean =>
   records.at(-1)!.timestampMs >= STAMPED_MIN;
 
+function knownOf(selection: Selection, records: readonly PreloadedRecord[]): Known {
+  const { offset } = records.at(-1)!;
+  const summary = records.find(({ key }) => key === SUMMARY_KEY)?.value;
+  const { last } = summary ? (serdes.json.deserialize(summary) as Summary) : {};
+  const loading = { isReady: true, error: undefined, completeAtMs: 0 };
+  return { selection, loading, last, span: [offset, offset] };
+}
+
 /** A preloaded answer in the form of a search's result, without the rows that the tab has seen change since. */
 function foundIn(held: HeldRows, selection: Selection, records: readonly PreloadedRecord[]): Found {
   const rank = records.at(-1)!.offset;
   const { writer = '' } = held.room.mirror;
   const ownSequence = records.findLast(({ origin }) => origin?.[0] === writer)?.origin![1] ?? 0;
-  const summary = records.find(({ key }) => key === SUMMARY_KEY)?.value;
-  const { last } = summary ? (serdes.json.deserialize(summary) as Summary) : {};
-  const loading = { isReady: true, error: undefined, completeAtMs: 0 };
-  const known = { selection, loading, last, span: [rank, rank] } as const;
+  const known = knownOf(selection, records);
   const rows = records.filter((it) => it.key && it.value && !held.answers.floors.doubts(it, rank));
   return {
     rows: new Map(rows.map((row) => [row.key!, { row, rank, until: rank, ownSequence }])),

@@ -143,6 +143,22 @@ it('does not bring back a deleted row after the window that has lacked it has mo
   expect(renders(await device.open({ key: 'b' }))).toEqual([]);
 });
 
+it('does not bring back a deleted row that it had stored before a restore', async () => {
+  const device = await start();
+  const restore = await backUp(device.world);
+  for (const n of [4, 5, 6, 7]) await device.set('c', n);
+  const before = await device.open(first(9));
+  device.page.setOffline(true);
+  await restore();
+  device.page.setOffline(false);
+  await device.world.until(() => textOf(before()) === 'a1,b2,c3');
+  await device.close(before);
+  await device.set('b', null);
+  await device.close(await device.open(first(8)));
+  await device.crash({ isReload: true });
+  expect(renders(await device.open(first(7)))).toEqual(['a1,c3']);
+});
+
 it('does not predict an accepted write that a later one has replaced', async () => {
   const device = await start();
   const before = await device.open(first(9));
@@ -190,6 +206,28 @@ describe('preloaded rows', () => {
     await device.close(shown);
     if (isReload) await device.crash({ isReload });
     expect(renders(await device.open(first(9)))).toEqual(['a1,c3']);
+  });
+
+  it('outdate a copy of all rows on a device that has no stored answer', async () => {
+    const device = await start();
+    await device.close(await device.open());
+    device.page.setOffline(true);
+    await device.set('b', 7);
+    const preloaded = await device.preload({ key: 'b' });
+    await device.close(watched(preloadedQuery(device.room, jobs, preloaded, { key: 'b' })));
+    await device.crash({ isReload: true });
+    expect(renders(await device.open(first(9)))).toEqual(['a1,c3']);
+  });
+
+  it('are not followed by a stored row that they lack', async () => {
+    const device = await start();
+    await device.close(await device.open(first(9)));
+    device.page.setOffline(true);
+    await device.set('b', null);
+    const preloaded = await device.preload({ key: 'b' });
+    await device.close(watched(preloadedQuery(device.room, jobs, preloaded, { key: 'b' })));
+    await device.open({ key: 'c' });
+    expect(renders(await device.open(first(9))).join()).not.toContain('b2');
   });
 
   it('do not replace the later rows that the list has found on the device', async () => {

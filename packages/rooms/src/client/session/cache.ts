@@ -1,12 +1,12 @@
 /** Stores the copies of rooms in the background. Copies that nobody uses stay until their space is needed. */
-import { headOf } from '../../queries/virtual-topic.ts';
+import { SUMMARY_KEY, headOf } from '../../queries/virtual-topic.ts';
 import type { FencedStorage, Opened } from '../storage/fenced-storage.ts';
 import { copyKeyOf, erase, recordsTableOf } from '../storage/format.ts';
 import type { CopiedRecord, CopyHead, CopyName } from '../storage/format.ts';
 import type { Stamp } from '../storage/row-set-format.ts';
 import { Chore } from './chore.ts';
 import type { ChoreHost } from './chore.ts';
-import type { RowSet } from './row-set.ts';
+import type { Outdated, RowSet } from './row-set.ts';
 import { RowSets, baseOf } from './row-sets.ts';
 import { DRAFT, FOLDING, StoredCopy } from './stored-copy.ts';
 import type { StoredHead } from './stored-copy.ts';
@@ -209,10 +209,17 @@ export class Cache {
     return this.#storage.transact('read', () => {}).catch(() => {});
   }
 
-  /** As `RowSet.outdate`. `topic` may name a query. */
-  outdate(room: string, topic: string, ...rows: Parameters<RowSet['outdate']>): void {
-    const set = this.sets.of(room, topic);
-    set?.outdate(...rows);
+  /**
+   * As `RowSet.outdate`. `topic` names the copy that has found this out. If that belongs to a query, a copy of all rows that has
+   * a table of its own moves into a set, because only there it can lack single rows.
+   */
+  outdate(room: string, topic: string, rows: readonly Outdated[], areOwn?: boolean): void {
+    const needsSet =
+      topic.includes('?') &&
+      rows.some(([key]) => key !== SUMMARY_KEY) &&
+      this.heads.has(copyKeyOf({ kind: 'rows', room, topic: baseOf(topic) }));
+    const set = needsSet ? this.sets.ensure(room, topic) : this.sets.of(room, topic);
+    set?.outdate(rows, areOwn);
     if (set?.hasWork) this.#saving.request();
   }
 
@@ -241,13 +248,14 @@ export class Cache {
   }
 
   drop(key: string): void {
-    if (!this.heads.has(key)) return;
-    this.#bytes -= spaceOf(this.heads.get(key));
+    const head = this.heads.get(key);
+    if (head === undefined) return;
+    this.#bytes -= spaceOf(head);
     this.heads.delete(key);
     this.#unsaved.delete(key);
     this.verified.delete(key);
     this.doubted.delete(key);
-    this.sets.leave(key);
+    this.sets.leave(head);
     this.#open.get(key)?.dropped();
     if (this.spare.delete(key)) this.#open.delete(key);
     this.#dropped.add(key).add(DRAFT + key);
@@ -307,8 +315,9 @@ export class Cache {
   #dropForSpace(key: string): void {
     const head = this.heads.get(key)!;
     const unsaved = head.kind === 'rows' ? this.unsavedCopy(key) : undefined;
-    if (unsaved) this.#outdateBy(head, unsaved.records.scan());
+    // The set may end with this copy, and would take the outdated rows along.
     this.drop(key);
+    if (unsaved) this.#outdateBy(head, unsaved.records.scan());
   }
 
   /** A deletion has the offset of the row that it removes. A row that leaves a query need not have changed. */
@@ -365,7 +374,7 @@ export class Cache {
       if (this.#dropped.size > 0) return;
       const apart = this.#apartFrom(set);
       if (apart) await this.#moveIntoSet(apart);
-      else if (set.hasWork) await this.#workOn(set);
+      else if (set.hasWork && set.holders.size > 0) await this.#workOn(set);
     }
     for (const [key, head] of this.#unsaved) {
       const copy = this.#open.get(key)!;

@@ -216,7 +216,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   protected takeBack(rows: readonly CopiedRecord[]): void {
     const versions = rows.map(({ key, offset }) => [key!, offset] as const);
     this.context.outbox.onTakenBack(this.#lane);
-    this.context.cache.outdate(this.#lane.room, this.#lane.topic, versions);
+    this.context.cache.outdate(this.name.room, this.name.topic, versions);
   }
 
   protected tell(records: readonly CopiedRecord[] = []): void {

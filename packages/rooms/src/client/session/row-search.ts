@@ -4,7 +4,7 @@
  */
 import { messageOf } from '@odradek/client/client-errors';
 import { mayHaveRowsOf } from '../../queries/overlap.ts';
-import { SUMMARY_KEY, nameOf, selectionIn } from '../../queries/virtual-topic.ts';
+import { SUMMARY_KEY, headOf, nameOf, selectionIn } from '../../queries/virtual-topic.ts';
 import { STAMPED_MIN } from '../../records/room-record.ts';
 import type { SearchedCopy } from '../link.ts';
 import { copyKeyOf, type CopiedRecord } from '../storage/format.ts';
@@ -207,6 +207,7 @@ export class RowSearch extends Part<'search'> {
         heardOffset: cache.heardOffsetOf(listed),
         ownSequence,
         completeAtMs,
+        hasView: hasView(listed),
       };
       sources.push({ key, head: listed, copy, unsaved, holder: unsaved ? undefined : holder });
     }
@@ -240,8 +241,12 @@ export class RowSearch extends Part<'search'> {
       if (!pass(rowSet && cache.spare.has(key) ? rowSet.present(found) : found)) return;
     }
     const set = shared.length > 0 ? cache.sets.of(this.room.name, this.#topic) : undefined;
-    if (set && keys) pass(await set.get(keys));
-    else await set?.scan(table, pass, PAGE_ROWS);
+    const head = cache.heads.get(
+      copyKeyOf({ kind: 'rows', room: this.room.name, topic: headOf(this.#topic) }),
+    );
+    const corrected = withoutLostOffset([head, ...sources.map((it) => it.head)]);
+    if (set && keys) pass((await set.get(keys)).map(corrected));
+    else await set?.scan(table, (rows) => pass(rows.map(corrected)), PAGE_ROWS);
   }
 
   #isTorn({ key, head, holder, unsaved }: Source): boolean {
@@ -273,6 +278,26 @@ const haveOtherViews = (sources: readonly Source[], offset: number): boolean =>
         : [],
     ),
   ).size > 1;
+
+/**
+ * A row that a restore has left as it was keeps its stamp, whose offset would outrank the answers from after the restore. Such a
+ * stamp shows by a copy that has a lower offset from a later connection. The row then has only the ranks of its holders.
+ */
+function withoutLostOffset(
+  heads: readonly (StoredHead | undefined)[],
+): (row: SharedRow) => SharedRow {
+  /** By connection, the lowest offset of the copies that were live on a later one. */
+  const lowest = new Map<number, number>();
+  return (row) => {
+    const { connection, offset } = row;
+    if (!lowest.has(connection)) {
+      const later = heads.filter((it) => it?.position && (it.live?.connection ?? 0) > connection);
+      lowest.set(connection, Math.min(...later.map((it) => it!.position!.offset)));
+    }
+    // Preloaded rows have no connection, and can be later than any copy.
+    return connection > 0 && offset > lowest.get(connection)! ? { ...row, offset: -1 } : row;
+  };
+}
 
 const asShared = (
   rows: readonly (CopiedRecord | undefined)[],

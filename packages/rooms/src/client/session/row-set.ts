@@ -18,6 +18,9 @@ export const STEP_RECORDS = 500;
 /** Further outdated rows wait for the next check of their holders. */
 const OUTDATED_MAX = 250_000;
 
+/** A key, with the offset of a version that is no longer the row's present one. */
+export type Outdated = readonly [key: string, offset: number];
+
 /** A copy of rows, as its set knows it. */
 export class Holder {
   readonly id: number;
@@ -119,8 +122,7 @@ export class RowSet {
     return holder;
   }
 
-  /** Takes keys, each with the offset of a version that is no longer the row's present one. */
-  outdate(rows: Iterable<readonly [key: string, offset: number]>, areOwn = false): void {
+  outdate(rows: Iterable<Outdated>, areOwn = false): void {
     for (const [key, offset] of rows) {
       if (this.#outdated.size >= OUTDATED_MAX) return;
       this.#outdated.set(key, Math.max(offset, this.#outdated.get(key) ?? -1));

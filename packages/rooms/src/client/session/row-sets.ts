@@ -76,20 +76,30 @@ export class RowSets {
     return this.#sets.get(keyOfRowSet(room, baseOf(topic)));
   }
 
+  /** As `of`, but it makes the set if there is none. Such a set is stored with its first holder. */
+  ensure(room: string, topic: string): RowSet {
+    const set = this.of(room, topic) ?? new RowSet(this.#storage, room, baseOf(topic));
+    this.#sets.set(set.key, set);
+    return set;
+  }
+
   /** Undefined for a copy that is better off alone: one without rows, or all rows of a topic that has no set. */
   join(name: CopyName): Share | undefined {
     const { kind, room, topic } = name;
     const known = this.of(room, topic);
     if (kind !== 'rows' || !(topic.includes('?') ? hasRows(topic) : known)) return undefined;
-    const set = known ?? new RowSet(this.#storage, room, baseOf(topic));
+    const set = this.ensure(room, topic);
     const share = { set, holder: set.add(topic) };
-    this.#sets.set(set.key, set);
     this.shares.set(copyKeyOf(name), share);
     return share;
   }
 
-  leave(key: string): void {
+  leave(name: CopyName): void {
+    const key = copyKeyOf(name);
     const share = this.shares.get(key);
+    // The set may have been waiting for this copy of all rows.
+    const awaiting = this.#sets.get(keyOfRowSet(name.room, name.topic));
+    if (awaiting?.holders.size === 0) this.#eraseIfUnused(awaiting);
     if (share === undefined) return;
     const { set, holder } = share;
     this.shares.delete(key);

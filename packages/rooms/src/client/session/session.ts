@@ -1,5 +1,6 @@
 /** A session owns the connection, the local copies and the sending of the outbox, and serves any number of fronts. */
 import type { Clock, Connection, Random } from '@odradek/ports';
+import { headOf } from '../../queries/virtual-topic.ts';
 import type { FromServer, PublicUser } from '../../wire/messages.ts';
 import type { ConnectionStatus } from '../api.ts';
 import type { Failure } from '../errors.ts';
@@ -208,8 +209,10 @@ export class RoomSession {
       case 'stored':
         if (message.isFull) this.#makeSpace();
         return this.#outbox.refresh(message.removed);
-      case 'outdated':
-        return this.#cache.outdate(message.room, message.topic, message.rows, message.areOwn);
+      case 'outdated': {
+        const { room, topic, rows, areOwn } = message;
+        return this.#cache.outdate(room, headOf(topic), rows, areOwn);
+      }
       case 'superseded': {
         const key = copyKeyOf({ kind: 'rows', room: message.room, topic: message.topic });
         return this.#cache.spare.has(key) ? this.#cache.drop(key) : undefined;

@@ -53,11 +53,13 @@ export class Answers {
   /** The names of the answers that nobody uses, the oldest first. Their rows may be on the screen for a query that is loading. */
   readonly #parked = new Set<string>();
   readonly #merged: MergedRows;
+  /** Of the preloaded answers since the last `merge`. Afterwards the floors stand for them. */
+  readonly #preloaded: Disprover[] = [];
   /** The writes that the server has dealt with, while the tab has yet to hear whether it has accepted them. */
   #unsettled: Left[] = [];
   /** The rank of the rows that the live answers have had in the last render. */
   #liveRank = -1;
-  #hadView = true;
+  #hadView: boolean | undefined;
   /** How far the tab had come at the last restore or deletion of the room. No row up to that offset is kept. */
   #emptiedAt = -1;
   readonly #together: Timer;
@@ -106,12 +108,19 @@ export class Answers {
     };
   }
 
-  /** Another store shows these preloaded rows, so no list may show earlier versions from now on, not even after a reload. */
-  notePreloaded(rows: readonly CopiedRecord[], rank: number): void {
-    for (const row of rows) {
-      if (!this.floors.isAbove(row.key!, row.offset)) this.floors.show(row, rank);
-      this.#released.add(row.key!);
-    }
+  /**
+   * Another store shows this preloaded answer. So from now on no list may show the earlier rows that it lacks, nor earlier versions
+   * of its own rows. The latter holds even after a reload.
+   */
+  notePreloaded(known: Known, rows: readonly CopiedRecord[], hasView: boolean): void {
+    const isLive = [...this.all.values()].some(({ rank }) => rank === Infinity);
+    const rank = this.floors.addPreloaded(known, known.span[0], rows, hasView && !isLive);
+    const keys = new Set(rows.map(({ key }) => key!));
+    const proofs = new Proofs(this.#topic, [{ known, rank }]);
+    for (const key of keys) this.#released.add(key);
+    this.#preloaded.push({
+      against: (row, other) => (keys.has(row.key!) ? undefined : proofs.against(row, other)),
+    });
     this.#report(rows.map(({ key, offset }) => ({ key, offset: offset - 1 })));
     this.onChange();
   }
@@ -181,12 +190,17 @@ export class Answers {
     const lastLiveRank = this.#liveRank;
     // After a restore, the live rows also have to outrank the sources that are from before it.
     this.#liveRank = Math.max(...all.map((it) => it.marks.lastOffset)) + 0.5;
+    const preloaded = this.#preloaded.splice(0);
     let proofs: Disprover[] | undefined;
     const sources: Sources = {
       answers,
       found,
       proofs: () =>
-        (proofs ??= [new Proofs(this.#topic, answers), ...found.map((it) => it.proofs)]),
+        (proofs ??= [
+          new Proofs(this.#topic, answers),
+          ...found.map((it) => it.proofs),
+          ...preloaded,
+        ]),
       lastOffset: this.marks.lastOffset,
       liveRank: this.#liveRank,
       pending: this.#pendingUpTo(store, ownSequenceOf(all)),
@@ -202,7 +216,11 @@ export class Answers {
     };
     for (const key of this.#merged.keysToDrop(sources)) changed.add(key);
     if (!this.#merged.isEmpty)
-      for (const each of [new Proofs(this.#topic, news), ...this.searches.newProofs()])
+      for (const each of [
+        new Proofs(this.#topic, news),
+        ...this.searches.newProofs(),
+        ...preloaded,
+      ])
         for (const key of this.#merged.keysAgainst(each)) changed.add(key);
     this.#confirm(store, sources, changed, outdated);
     this.#report(outdated);
@@ -235,7 +253,9 @@ export class Answers {
       known.selection.limit > 0 ? (hasView ?? []) : [],
     );
     if (signs.length > 0) this.#hadView = signs.includes(true);
-    return this.#hadView;
+    // Until an answer has had a state, only the searched copies tell. One without a view may be of another table.
+    else for (const { hasView } of this.searches.found) this.#hadView ||= hasView ?? this.#hadView;
+    return this.#hadView ?? true;
   }
 
   get #head(): Answer {

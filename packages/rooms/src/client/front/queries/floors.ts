@@ -16,6 +16,9 @@ const FLOORS_MAX = 10_000;
 const PAST_ANSWERS_MAX = 100;
 const PREDICTIONS_MAX = 1000;
 
+/** Added to a rank, this outranks all other sources of the same offset. */
+const TIE_BREAK = 0.75;
+
 /** The versions in front of `offset` are outdated. The tab has known that as of `rank` (proofs.ts). */
 interface Floor {
   readonly offset: number;
@@ -38,6 +41,8 @@ export class Floors {
    */
   #past: Ranked[] = [];
   #proofs: Proofs | undefined;
+  /** The highest offset at which a preloaded answer has won a tie. The rows that the tab shows after it win against it. */
+  #tiedAt = -Infinity;
 
   constructor(topic: AnyTopic) {
     this.#topic = topic;
@@ -64,7 +69,7 @@ export class Floors {
 
   /** The tab shows this version, which was the present one at this rank. */
   show({ key, offset }: CopiedRecord, rank: number): void {
-    if (offset >= 0) this.#set(key!, offset, rank);
+    if (offset >= 0) this.#set(key!, offset, rank === this.#tiedAt ? rank + TIE_BREAK : rank);
   }
 
   /** The versions up to this offset have changed or gone. */
@@ -82,6 +87,22 @@ export class Floors {
     const known: Known = { selection, last, loading, span: [rank, rank] };
     this.#setPast([...this.#past.slice(1 - PAST_ANSWERS_MAX), { known, rank }]);
     for (const row of rows) if (!this.isAbove(row.key!, row.offset)) this.show(row, rank);
+  }
+
+  /**
+   * As `addPast`, for a preloaded answer. A view can hide a row without a new offset, and the tab cannot tell which of two answers
+   * with one offset is the later. With `winsTies`, a row that this one lacks counts as hidden. Returns the rank that it has got.
+   */
+  addPreloaded(
+    known: Known,
+    offset: number,
+    rows: readonly CopiedRecord[],
+    winsTies: boolean,
+  ): number {
+    const rank = winsTies ? offset + TIE_BREAK : offset;
+    if (winsTies) this.#tiedAt = Math.max(this.#tiedAt, offset);
+    this.addPast(known, rank, rows);
+    return rank;
   }
 
   notePrediction(sequence: number, keys: readonly string[]): void {
@@ -103,6 +124,7 @@ export class Floors {
     const isLost = ({ rank }: { readonly rank: number }): boolean => rank >= offset + 1;
     for (const [key, floor] of this.#floors) if (isLost(floor)) this.#floors.delete(key);
     this.#forgottenAt = Math.min(this.#forgottenAt, offset);
+    this.#tiedAt = Math.min(this.#tiedAt, offset);
     if (this.#past.some(isLost)) this.#setPast([]);
   }
 

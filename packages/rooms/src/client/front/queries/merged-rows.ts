@@ -75,7 +75,6 @@ export class MergedRows {
     const best = shown && shown.rank > (offered?.rank ?? -1) ? shown : offered;
     if (best === undefined) return undefined;
     let { row, rank } = best;
-    if (row && floors.rejects(row, rank)) row = undefined;
     for (const proofs of row ? sources.proofs() : []) {
       const against = proofs.against(row!, rank);
       if (against === undefined) continue;
@@ -84,6 +83,8 @@ export class MergedRows {
       rank = Math.max(rank, against < Infinity ? against : sources.liveRank);
       break;
     }
+    // The proofs come first, because the storage has to hear of what they disprove.
+    if (row && floors.rejects(row, rank)) row = undefined;
     if (row) floors.show(row, Math.floor(rank));
     if (row && !isSameRecord(row, offered?.row)) {
       const hasRoom = !!offered || this.#kept.size < QUERY_ROWS_MAX;

@@ -38,6 +38,8 @@ export interface Found {
   /** Of all stored answers of the table. They apply only within the search's ranges, because only there it tells who holds a row. */
   readonly proofs: Disprover;
   readonly isPartial: boolean;
+  /** Whether a view has made one of the searched copies. Undefined if none of them has rows. */
+  readonly hasView?: boolean | undefined;
   readonly marks: {
     readonly lastOffset: number;
     readonly writer: string;
@@ -170,6 +172,9 @@ export class Pass {
       return ranges.length > 0 ? [{ selection: part, loading, span: it.span }] : [];
     };
     const topic = this.#topic;
+    const signs = copies.flatMap(({ copy }) =>
+      copy.selection.limit > 0 ? (copy.hasView ?? true) : [],
+    );
     return {
       rows: new Map(
         matches.map((match) => [match.row.key!, { ...match, rank: Math.floor(match.rank) }]),
@@ -183,6 +188,7 @@ export class Pass {
             : undefined,
       },
       isPartial,
+      hasView: signs.length > 0 ? signs.includes(true) : undefined,
       outdated,
       earlier: copies.find(({ copy }) => copy.name === earlierName)?.known,
       marks: {
