@@ -65,6 +65,13 @@ async function start() {
     freeze() {
       page.storageError = new Error('the disk is busy');
     },
+    /** Each transaction of the storage waits so long before it begins, until the result is called. */
+    slowDown(delayMs: number) {
+      const { storage } = page;
+      const { transact } = storage;
+      storage.transact = (...args) => world.scheduler.sleep(delayMs).then(() => transact(...args));
+      return () => void (storage.transact = transact);
+    },
     async crash({ isReload = false, isOffline = true } = {}) {
       if (isReload) device.room.leave();
       page.crash();
@@ -154,6 +161,8 @@ it('does not bring back a deleted row that it had stored before a restore', asyn
   await device.world.until(() => textOf(before()) === 'a1,b2,c3');
   await device.close(before);
   await device.set('b', null);
+  // The server answers before the search has found the row, which the tab would report as outdated.
+  device.slowDown(20);
   await device.close(await device.open(first(8)));
   await device.crash({ isReload: true });
   expect(renders(await device.open(first(7)))).toEqual(['a1,c3']);
@@ -167,9 +176,7 @@ it('does not predict an accepted write that a later one has replaced', async () 
   await device.set('b', 5);
   await device.close(before);
   await device.crash({ isReload: true });
-  const { storage } = device.page;
-  const { transact } = storage;
-  storage.transact = (...args) => device.world.scheduler.sleep(5).then(() => transact(...args));
+  device.slowDown(5);
   expect(renders(await device.open(first(9)))).toEqual(['a1,c3,b5']);
   expect(renders(await device.open()).join()).not.toContain('b4');
 });
@@ -225,9 +232,11 @@ describe('preloaded rows', () => {
     device.page.setOffline(true);
     await device.set('b', null);
     const preloaded = await device.preload({ key: 'b' });
+    const speedUp = device.slowDown(2000);
     await device.close(watched(preloadedQuery(device.room, jobs, preloaded, { key: 'b' })));
-    await device.open({ key: 'c' });
-    expect(renders(await device.open(first(9))).join()).not.toContain('b2');
+    speedUp();
+    await device.world.wait(2000);
+    expect(renders(await device.open(first(9)))).toEqual(['a1,c3']);
   });
 
   it('do not replace the later rows that the list has found on the device', async () => {
