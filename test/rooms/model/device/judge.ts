@@ -123,8 +123,13 @@ export function judgeList(
     const predicted = known.predicted.get(key);
     const accepted = predicted && history.find(key, 0, (it) => it?.version === predicted);
     known.predicted.delete(key);
+    // The prediction of a change also ends when the tab hears of an earlier deletion of its row. It knows of no acceptance then.
+    const isEarlierDeletion = (it: Job | undefined, moment: number): boolean =>
+      !it && moment < accepted! && !!history.states[moment - 1]?.has(key);
+    const hasLostItsRow =
+      accepted && !job && history.find(key, known.seen.of(key), isEarlierDeletion);
     // A restore takes a write back until it is sent again.
-    if (accepted && !mayBeResent) known.seen.raise(key, accepted);
+    if (accepted && !hasLostItsRow && !mayBeResent) known.seen.raise(key, accepted);
     // The device cannot run the view, so only the server's answer tells it that its own write is hidden.
     if (job && history.ownHidden.has(job.version)) continue;
     const left = !job && isInWindow(key, before.get(key)) ? before.get(key) : undefined;

@@ -70,6 +70,7 @@ async function writeOnDevice(step: Step): Promise<Change> {
     { type: 'delete', key },
   ]);
   site.changes.push(change);
+  site.sinceBackup.push(change);
   site.ownVersions.add(job.version);
   site.lines.push(`  ${JSON.stringify(change)}`);
   await world.result<unknown>(

@@ -35,8 +35,10 @@ export class Site {
   readonly tabs: Tab[] = [];
   /** What the tabs had shown when the storage last had the time to save it. */
   saved = new Knowledge();
-  /** The device's writes since it was last online and at rest. */
+  /** The device's writes since it was last online and at rest, and those that a restore may have made pending again. */
   changes: Change[] = [];
+  /** The device's writes that the last backup may lack. */
+  sinceBackup: Change[] = [];
   readonly asked: Question[] = [];
   readonly beginnings: Beginning[] = [];
   restore: (() => Promise<void>) | undefined;
@@ -92,6 +94,7 @@ export class Site {
 
   async backUp(): Promise<void> {
     this.#backedUpAtMs = this.#clock.wallTimeMs();
+    this.sinceBackup = [...this.changes];
     this.restore = await backUp(this.world);
   }
 
@@ -146,6 +149,7 @@ export class Site {
     if (this.history.hiddenGroup !== hiddenGroup) this.history.addMoment(timeMs);
     if (isRestore) {
       this.wasRestored = true;
+      this.changes = [...this.sinceBackup];
       // Nothing tells a page that preloaded rows are from before a restore.
       this.beginnings.length = 0;
       this.#log!.cluster.close();
