@@ -141,6 +141,7 @@ export class Answers {
 
   /** Takes what has arrived, and gives the store each row that may have changed. */
   merge(store: RecordStore<unknown>): void {
+    this.#outdateUnderStripped(store);
     if (!this.#isDirty && this.#unsettled.length + this.#leaving(store).length === 0) return;
     this.#isDirty = false;
     const taken: Taken = { changed: new Set(), takenBack: [], outdated: [], isRestored: false };
@@ -456,6 +457,27 @@ export class Answers {
       return false;
     });
     return replaced;
+  }
+
+  /**
+   * After a deletion of the room or a restore, the outbox strips accepted writes of their content, which ends their predictions.
+   * The rows that they have replaced must not show again, unless a live answer has them.
+   */
+  #outdateUnderStripped(store: RecordStore<unknown>): void {
+    for (let layer, after = -Infinity; (layer = store.layers.scan({ after }, 1)[0]);) {
+      after = layer.write.sequence;
+      const write = this.#inOutbox(layer.write);
+      if (write && !write.outcome) return;
+      const { outcome } = write ?? layer.write;
+      if (outcome?.state !== 'sent' || write?.body || this.#ifConfirmed(layer.write)) continue;
+      for (const key of layer.written.keys()) {
+        const row = store.confirmed(key);
+        if (!row || row.offset >= outcome.offset) continue;
+        this.floors.outdate(key, row.offset, this.marks.lastOffset + 0.5);
+        this.#released.add(key);
+        this.#isDirty = true;
+      }
+    }
   }
 
   /** The writes whose predictions this render drops. The server takes writes in their order, so these are the first. */
