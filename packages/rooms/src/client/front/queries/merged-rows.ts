@@ -83,8 +83,11 @@ export class MergedRows {
       rank = Math.max(rank, against < Infinity ? against : sources.liveRank);
       break;
     }
-    // The proofs come first, because the storage has to hear of what they disprove.
-    if (row && floors.rejects(row, rank)) row = undefined;
+    if (row && floors.rejects(row, rank)) {
+      // The floors end with the tab, so the storage has to hear of this, too.
+      onDisproved(row);
+      row = undefined;
+    }
     if (row) floors.show(row, Math.floor(rank));
     if (row && !isSameRecord(row, offered?.row)) {
       const hasRoom = !!offered || this.#kept.size < QUERY_ROWS_MAX;
