@@ -59,7 +59,8 @@ export function withBeginning<Snapshot extends Loading>(
       store.seed = { user, records, hasOlder: false };
       store.beginning ??= { user, lastOffset, isOutdated, give };
       const rows = records.filter(({ key, value }) => key && value);
-      store.held.answers.notePreloaded(knownOf(store.selection, records), rows, hasView(records));
+      const read = knownOf(store.selection, records, preloaded.atMs);
+      store.held.answers.notePreloaded(read, rows, hasView(records));
     }
     const end = store.subscribe(listener);
     store.seed = undefined;
@@ -91,11 +92,15 @@ function isContradicted(
 const hasView = (records: readonly PreloadedRecord[]): boolean =>
   records.at(-1)!.timestampMs >= STAMPED_MIN;
 
-function knownOf(selection: Selection, records: readonly PreloadedRecord[]): Known {
+function knownOf(
+  selection: Selection,
+  records: readonly PreloadedRecord[],
+  completeAtMs = 0,
+): Known {
   const { offset } = records.at(-1)!;
   const summary = records.find(({ key }) => key === SUMMARY_KEY)?.value;
   const { last } = summary ? (serdes.json.deserialize(summary) as Summary) : {};
-  const loading = { isReady: true, error: undefined, completeAtMs: 0 };
+  const loading = { isReady: true, error: undefined, completeAtMs };
   return { selection, loading, last, span: [offset, offset] };
 }
 

@@ -113,8 +113,12 @@ export class Answers {
    * of its own rows. The latter holds even after a reload.
    */
   notePreloaded(known: Known, rows: readonly CopiedRecord[], hasView: boolean): void {
-    const isLive = [...this.all.values()].some(({ rank }) => rank === Infinity);
-    const rank = this.floors.addPreloaded(known, known.span[0], rows, hasView && !isLive);
+    // Only the clocks can order two answers with one offset.
+    const hasLater = [...this.all.values()].some(
+      ({ rank, known: { loading } }) =>
+        rank === Infinity || (loading.completeAtMs ?? 0) > known.loading.completeAtMs!,
+    );
+    const rank = this.floors.addPreloaded(known, known.span[0], rows, hasView && !hasLater);
     const keys = new Set(rows.map(({ key }) => key!));
     const proofs = new Proofs(this.#topic, [{ known, rank }]);
     for (const key of keys) this.#released.add(key);
@@ -268,7 +272,10 @@ export class Answers {
     const answers = [...this.all.values()];
     const isOneBehind = answers.some((it) => it.isBehind);
     // The head is the last to arrive of each change. An earlier server has none.
-    const headOffset = this.#head.latest?.failure ? Infinity : this.#head.arrivedOffset;
+    // One that has been emptied will never reach the changes that wait for it.
+    const { latest, arrivedOffset, marks } = this.#head;
+    const isHeadless = latest?.failure !== undefined || arrivedOffset < marks.lastOffset;
+    const headOffset = isHeadless ? Infinity : arrivedOffset;
     const news: Answer[] = [];
     let isWaiting = false;
     for (const answer of answers) {
