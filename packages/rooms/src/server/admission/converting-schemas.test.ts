@@ -7,7 +7,13 @@ import { z } from 'zod';
 import type { AnyTopic } from '../../app/rules.ts';
 import { withoutComputedValues } from './computed-values.ts';
 import { filledFields, mayCompute, type Choice } from './filled-fields.ts';
-import { choiceOf, hiddenNames, namesComputedField, shownNames } from './hidden-names.ts';
+import {
+  checkLaterRow,
+  choiceOf,
+  hiddenNames,
+  namesComputedField,
+  shownNames,
+} from './hidden-names.ts';
 import { bytesOf, inputOf, isAllKnown, knownPartOf, knownRowOf, outputOf } from './known-row.ts';
 import { migratedFor } from './migrated-rows.ts';
 
@@ -265,9 +271,8 @@ describe('the names in a view', () => {
   it('are taken to be up to date for a later row if the schema still has the field', () => {
     const schema = Order.extend({ cost: z.number().optional() });
     const work = topicOf(schema, ({ price, ...rest }) => ({ ...rest, cost: price }));
-    const hidden = (value: object, version: number): string[] =>
-      hiddenNames(work, rowOf(work, value, version), ['id', 'cost'], ['price']);
-    expect(hidden({ id: 1, cost: 2 }, 2)).toEqual(['price']);
+    const later = rowOf(work, { id: 1, cost: 2 }, 2);
+    expect(checkLaterRow(work, later, ['id', 'cost'], ['price'])).toBe(true);
     const choice: Choice = { kind: 'except', names: ['price'] };
     expect(() => migratedFor(work, rowOf(work, { id: 1, price: 2 }), choice)).toThrow(
       'from a hidden field',

@@ -8,15 +8,12 @@ import { WILDCARD } from './made-up-values.ts';
 import { isAmong, namesAt, trailOf, versionsWithFunctions } from './migrated-names.ts';
 import type { Trail } from './migrated-names.ts';
 import { MigrationTrial, without } from './migration-trials.ts';
+import { fieldsFedInLaterRow } from './nearby-trials.ts';
 import { convertsRows, declaresField, lacksField } from './schema-fields.ts';
 
 /** A name in `except` that does not tell which field it means. */
 export class UnknownField extends RangeError {}
 export class MovedField extends RangeError {}
-
-/** The message for a function that accepts no made-up value in a hidden field that the schema does not declare. */
-export const untestedMove = (topic: AnyTopic, name: string): string =>
-  `a migration of ${topic.name} may have moved ${name}, and accepts no made-up value for it: let the function pass a row without it, declare it in the schema if rows still have it, or name its successor in the view instead`;
 
 export function choiceOf(verdict: unknown): Choice {
   const { only, except, ...unknown } = Object(verdict) as Record<string, unknown>;
@@ -50,7 +47,6 @@ export function hiddenNames(
   stored: readonly string[],
   names: readonly string[],
 ): string[] {
-  checkLaterRow(topic, row, stored, names);
   return names.flatMap((name) => {
     const trail = trailOf(topic, name);
     if (!stored.includes(name)) checkSpelling(topic, row, stored, name, trail);
@@ -110,27 +106,29 @@ export function isCurrent(
 
 /**
  * For a row that was written after a migration with a function. Throws if the view may be older than that migration, and
- * the function would have computed a shown field from one of the `names` of `except`.
+ * the function would have computed a shown field from one of the `names` of `except`. Returns false if a function accepts
+ * none of the values that are tried.
  */
-function checkLaterRow(
+export function checkLaterRow(
   topic: AnyTopic,
   row: KnownRow,
   stored: readonly string[],
   names: readonly string[],
-): void {
+): boolean {
+  let isTested = true;
   for (const version of versionsWithFunctions(topic)) {
-    if (version > versionOf(row.record)) return;
+    if (version > versionOf(row.record)) break;
     const hidden = names.flatMap((name) => {
       const trail = trailOf(topic, name);
       return isCurrent(topic, row, stored, name, trail) ? [] : namesAt(trail, version);
     });
     if (hidden.length === 0) continue;
-    const { add = {} } = changesTo(topic, version);
+    const changes = changesTo(topic, version);
     const isHidden = (name: string): boolean =>
       hidden.includes(name) || isAmong(topic, name, names);
     // The row stands in for one that the migration could get.
     const fields = Object(inputOf(topic, row.record.value!)) as Record<string, unknown>;
-    const absent = [...Object.keys(fields).filter(isHidden), ...Object.keys(add)];
+    const absent = [...Object.keys(fields).filter(isHidden), ...Object.keys(changes.add ?? {})];
     const seen = without(fields, absent);
     let trial = new MigrationTrial(topic, version, seen);
     let outcome = trial.outcomeWith(hidden);
@@ -141,12 +139,20 @@ function checkLaterRow(
       trial = new MigrationTrial(topic, version, { ...seen, ...earlier });
       outcome = trial.outcomeWith(hidden);
     }
-    if (outcome === undefined) throw new MovedField(untestedMove(topic, hidden[0]!));
-    const moved = hidden.flatMap((name) => trial.destinationsOf(name));
-    const shown = [...outcome.dependent, ...moved].find((name) => !isHidden(name));
+    const asked = (): string[] => trial.missingFields().filter((name) => hidden.includes(name));
+    const fed = outcome
+      ? [...outcome.dependent, ...hidden.flatMap((name) => trial.destinationsOf(name))]
+      : fieldsFedInLaterRow(
+          changes,
+          without(fields, Object.keys(fields).filter(isHidden)),
+          asked(),
+        );
+    isTested &&= fed !== undefined;
+    const shown = fed?.find((name) => !isHidden(name));
     if (shown !== undefined)
       throw new MovedField(`a migration of ${topic.name} computes ${shown} from a hidden field`);
   }
+  return isTested;
 }
 
 function hasField(topic: AnyTopic, bytes: Uint8Array, names: readonly string[]): boolean {

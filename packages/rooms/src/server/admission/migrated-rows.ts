@@ -9,7 +9,7 @@ import type { AnyTopic } from '../../app/rules.ts';
 import { IndexedField } from '../../queries/indexed-field.ts';
 import { fieldsOf } from '../../records/patch.ts';
 import type { Choice } from './filled-fields.ts';
-import { MovedField, isCurrent, untestedMove } from './hidden-names.ts';
+import { MovedField, isCurrent } from './hidden-names.ts';
 import { bytesOf, inputOf, knownPartOf, type KnownRow } from './known-row.ts';
 import { isAmong, namesAt, trailOf, versionsWithFunctions } from './migrated-names.ts';
 import {
@@ -19,6 +19,7 @@ import {
   resultOf,
   without,
 } from './migration-trials.ts';
+import { fieldsFedBy } from './nearby-trials.ts';
 import { listedFields } from './schema-fields.ts';
 
 /** A shorter text can turn up in another field by chance. */
@@ -62,7 +63,10 @@ export function migratedFor(topic: AnyTopic, row: KnownRow, choice: Choice): Mig
     const { trial, hidden, isGuarded } = divide(topic, version, input, choice);
     const outcome = trial.outcomeWith(hidden);
     if (outcome === undefined) {
-      checkNames(topic, row, choice);
+      const undeclared = undeclaredNames(topic, row, version, choice);
+      const fed = fieldsFedBy(changes, input, undeclared)?.find(isGuarded);
+      if (fed !== undefined)
+        throw new MovedField(`a migration of ${topic.name} computes ${fed} from a hidden field`);
       isUntested = true;
       value = afterFunctions(changes, input);
       // Nothing else of the real result decides whether the row is shown, because the absence of a row would tell of it.
@@ -91,15 +95,22 @@ export function migratedFor(topic: AnyTopic, row: KnownRow, choice: Choice): Mig
   };
 }
 
-/** Throws if `except` has a name that the schema does not declare, because a function may have moved that field. */
-function checkNames(topic: AnyTopic, row: KnownRow, { kind, names }: Choice): void {
-  if (kind === 'only') return;
+/**
+ * The fields of `except` that the schema does not declare, by the names that they have in the migration to `version`. Its
+ * function may have moved these since the view was written.
+ */
+function undeclaredNames(
+  topic: AnyTopic,
+  row: KnownRow,
+  version: number,
+  choice: Choice,
+): string[] {
+  if (choice.kind === 'only') return [];
   const stored = [...fieldsOf(row.bytes).keys()];
-  for (const name of names) {
+  return choice.names.flatMap((name) => {
     const trail = trailOf(topic, name);
-    if (!isCurrent(topic, row, stored, name, trail))
-      throw new MovedField(untestedMove(topic, name));
-  }
+    return isCurrent(topic, row, stored, name, trail) ? [] : namesAt(trail, version);
+  });
 }
 
 /** The first guarded field of a result that contains the text of a hidden field, unless the user sees that text anyway. */

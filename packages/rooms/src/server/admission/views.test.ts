@@ -706,10 +706,69 @@ describe('an old row whose migration checks a hidden value', () => {
       expect(warnings[0]).toContain('may have moved');
     });
 
-    it('is hidden in each world if the schema does not declare the field', () => {
+    const UNDECLARED = [Person, unlisted(Person), NO_SCHEMA];
+
+    it.each<[string, Migration]>([
+      ['keeps', converting(check)],
+      ['drops', ({ secret, ...rest }) => (check(secret), { ...rest, name: 'A' })],
+    ])('is shown if the function %s a field that the schema does not declare', (_, migration) => {
+      for (const schema of UNDECLARED) {
+        const { texts, warnings } = worldsOf(VERDICTS[0]!, schema, migration, CODES);
+        expect(texts).toEqual([CONVERTED, CONVERTED]);
+        expect(warnings[0]).toContain('two `examples`');
+      }
+    });
+
+    it.each<[string, unknown, Check, Check]>([
+      [
+        'a number',
+        4200,
+        (it) => Math.abs(Math.sqrt(Number(it)) - 65) < 1,
+        (it) => Number(it) * 100,
+      ],
+      [
+        'an object',
+        { at: 41 },
+        (it) => Math.abs(Object(it).at - 41.5) < 1,
+        (it) => Object(it).at - 1,
+      ],
+      [
+        'the only accepted value',
+        'Q',
+        (it) => String(it).charCodeAt(0) === 81,
+        (it) => ({ was: it }),
+      ],
+    ])('is hidden if the function moves %s out of such a field', (_, secret, accepts, convert) => {
+      const moving: Migration = ({ secret: value, ...rest }) => {
+        if (!accepts(value)) throw new RangeError('not accepted');
+        return { ...rest, pay: convert(value) };
+      };
+      const { texts, warnings } = worldsOf(VERDICTS[0]!, NO_SCHEMA, moving, [secret]);
+      expect(texts).toEqual([undefined]);
+      expect(warnings[0]).toContain('may have moved');
+    });
+
+    it('shows a later row, unless the function would have moved the fields into it', () => {
+      const later = (migration: Migration, row: object): string | undefined => {
+        const { text } = start(() => ({ except: ['secret', 'pin'] }), NO_SCHEMA, migration);
+        return text(JSON.stringify({ name: 'a', ...row }), 2);
+      };
+      expect(later(converting(check), { secret: 'K1' })).toBe('{"name":"a"}');
+      expect(later(converting(check), { note: 'K1' })).toBe('{"name":"a","note":"K1"}');
+      const movesOne: Migration = ({ secret, ...rest }) => ({ ...rest, code: check(secret) });
+      expect(later(movesOne, { code: 'K1' })).toBeUndefined();
+      const movesTwo: Migration = ({ secret, pin, ...rest }) => ({
+        ...rest,
+        code: check(secret),
+        year: z.int().min(Number('1900')).max(Number('2100')).parse(pin),
+      });
+      expect(later(movesTwo, { year: 1990, code: 'K2' })).toBeUndefined();
+    });
+
+    it('is hidden in each world if the function moves a field that the schema does not declare', () => {
       const moving: Migration = ({ secret, ...rest }) =>
         check(secret) === CODES[0] ? { ...rest, note: secret } : rest;
-      for (const schema of [Person, unlisted(Person), NO_SCHEMA]) {
+      for (const schema of UNDECLARED) {
         const { texts, warnings } = worldsOf(VERDICTS[0]!, schema, moving, CODES);
         expect(texts).toEqual([undefined, undefined]);
         expect(warnings[0]).toContain('may have moved');

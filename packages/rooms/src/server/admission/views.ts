@@ -17,6 +17,7 @@ import { filledFields, type Choice } from './filled-fields.ts';
 import {
   MovedField,
   UnknownField,
+  checkLaterRow,
   choiceOf,
   hiddenNames,
   namesComputedField,
@@ -197,6 +198,7 @@ function partialSight(topic: AnyTopic, record: LogRecord, real: KnownRow, given:
   const fields = [...fieldsOf(row.bytes)];
   const stored = fields.map(([name]) => name);
   const { kind } = given;
+  const isTested = kind === 'only' || checkLaterRow(topic, row, stored, given.names);
   const names =
     kind === 'only' ? shownNames(topic, given.names) : hiddenNames(topic, row, stored, given.names);
   const hidesRenamed = kind === 'except' && namesComputedField(topic, row, stored, names);
@@ -219,7 +221,7 @@ function partialSight(topic: AnyTopic, record: LogRecord, real: KnownRow, given:
         shown,
         hides,
         hidesRenamed,
-        isUntested,
+        isUntested: isUntested || !isTested,
         replaced: replaced.filter((it) => !hides(it)),
         row: real,
       };
