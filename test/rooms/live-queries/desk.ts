@@ -86,19 +86,19 @@ export class Desk {
           read: () => true,
           write: { tickets: () => true, notes: () => true },
           view: {
-            ...this.furtherViews(),
             tickets: ({ id, name }, { key, value }) => {
               this.viewCalls++;
               if (this.banned.has(key)) return false;
               return name === 'Boss' || (value.owner === id && { except: ['price'] });
             },
+            ...this.furtherViews(),
           },
         },
       },
     });
   }
 
-  protected furtherViews(): { notes?: ViewRule<User, unknown, Row> } {
+  protected furtherViews(): Partial<Record<TableName, ViewRule<User, unknown, Row>>> {
     return {};
   }
 

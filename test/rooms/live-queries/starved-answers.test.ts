@@ -183,6 +183,30 @@ it.each<[Kind, Event, Limit]>([
   expect([page.errors, page.sent.filter(({ type }) => type === 'cancel')]).toEqual([[], []]);
 });
 
+it('lets a loop move on that does not know its keys, under a steady idle recheck', async () => {
+  const { world, room, page, interrupt, pause } = await start('idle recheck', 'scan');
+  const front = page.front().room(ROOM);
+  await page.lead();
+  const findLast = async () => {
+    for await (const message of front.follow(comments, { from: 'earliest' }))
+      if (message.key === 'tick-1') return message;
+    throw new Error('the loop has ended');
+  };
+  const last = await world.result(findLast());
+  const keys: string[] = [];
+  void (async () => {
+    for await (const { key } of front.follow(comments, { from: last })) keys.push(key!);
+  })();
+  for (const [tick, doomed] of DOOMED.slice(0, 30).entries()) {
+    await world.result(room.mutate(write, tick));
+    await interrupt(doomed);
+    await pause();
+  }
+  const ticks = keys.filter((key) => key.startsWith('tick'));
+  expect(ticks.slice(0, 15)).toEqual(Array.from({ length: 15 }, (_, tick) => `tick${tick}`));
+  expect(page.errors).toEqual([]);
+});
+
 it('does not take the state of a pass for complete offline, also after a reload', async () => {
   const { world, room, page, interrupt, pause } = await start('hiding recheck', 'scan');
   const shown = show(page, 'window');

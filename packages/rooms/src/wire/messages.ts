@@ -430,6 +430,8 @@ export type FromServer =
       left: readonly string[];
     }
   | { type: 'signal'; room: string; member: string; user: PublicUser; name: string; data: string }
+  /** Only for a page of an earlier release, whose load of rows is interrupted again and again. */
+  | { type: 'dropped'; room: string; what: 'load'; errorName: 'PageOutdated'; reason: string }
   /** A signal or a presence was not passed on. */
   | {
       type: 'dropped';

@@ -13,7 +13,7 @@ import type { SavedPresence } from './saved-page.ts';
 const UNDECIDED_MAX = 128;
 export const TOO_MANY_SIGNALS = 'you send more signals a second than the app allows';
 
-type Dropped = MessageOf<FromServer, 'dropped'>;
+type Dropped = Exclude<MessageOf<FromServer, 'dropped'>, { what: 'load' }>;
 
 /** Tells the page, and charges it, so that what is dropped is not free. */
 export function drop(

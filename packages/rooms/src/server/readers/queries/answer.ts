@@ -18,6 +18,7 @@ import type { QueryWishes, SavedAnswer } from '../saved-request.ts';
 import type { LoopHistory } from './loop-history.ts';
 import type { PastRows, PastRowsTools, ReadLog } from './past-rows.ts';
 import type { Lending } from './shared-rows.ts';
+import type { TimeShift } from './shifted-times.ts';
 import type { ShownKeys } from './shown-keys.ts';
 
 /** A change of a row, for one index. */
@@ -47,7 +48,7 @@ export interface Outlet {
   /** Only a loop of an earlier release under a view has them. */
   readonly shownKeys?: ShownKeys | undefined;
   /** Only a whole table under a view has it, for a page that does not know views (shifted-times.ts). */
-  readonly shift?: number | undefined;
+  readonly timeShift?: TimeShift | undefined;
   /** As partial records, unless no rows of the topic belong together. `mayBeReplaced` is for a snapshot of a window. */
   send(records: readonly LogRecord[], mayBeReplaced?: boolean): void;
   /** Takes the versions that the page has of a window, by key. Undefined if no other answer may refer to them. */

@@ -56,7 +56,7 @@ export function viewFor(
   const view = viewOf(services, user, room, topic, selection.table) ?? SHOW_ALL;
   const inIndex = viewInIndex(view, tableOf(services.app, topic, selection.table)!, selection);
   if (wishes.views || wishes.changes === false) return inIndex;
-  return (row) => withShiftedTime(inIndex(row), outlet.shift);
+  return (row) => withShiftedTime(inIndex(row), outlet.timeShift);
 }
 
 /** The argument of `open` in the topic of an actor. `show` changes values, and hides no row. */

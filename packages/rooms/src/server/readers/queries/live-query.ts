@@ -105,8 +105,8 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
     this.#sender.awayMs = start.awayMs;
     this.#hiddenNotice = hiddenNotice;
     const sender = this.#sender;
-    const mayPersist = changes === false ? sender.isComparable : !!lists;
-    const persistence = new Persistence(parts.membership.page.services.clock, mayPersist);
+    const onStarved = changes === false || lists ? undefined : (): void => sender.tellStarved();
+    const persistence = new Persistence(parts.membership.page.services.clock, onStarved);
     this.#persistence = persistence;
     this.#copy = new PageCopy({ parts, query, sender, hiddenNotice, persistence }, start, this);
     this.#holdings = new QueryHoldings(parts, query, this);
@@ -146,7 +146,8 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
 
   override save(): SavedRequest | undefined {
     if (!this.isAtRest || !this.#page?.isIdle || this.#persistence.isOn) return undefined;
-    const { told, wishes, stamp, shift } = this.#sender;
+    const { told, wishes, stamp, timeShift } = this.#sender;
+    const shift = timeShift?.stamp;
     const answer = { ...this.#answer.save(), told, ...(this.#query.isViewed && { stamp, shift }) };
     return { ...this.place, type: 'query', name: this.#query.name, wishes, answer };
   }
@@ -304,6 +305,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
     this.#copy.onComplete();
     const hasTold = this.#sender.complete(this.#answer, moment);
     this.#onCaughtUp?.();
+    this.#settleTimeShift();
     return hasTold;
   }
 
@@ -553,6 +555,15 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
     this.#sender.show(past, !this.#persistence.isOn);
     this.#page!.touch(this);
     this.#beginNextPass();
+    this.#settleTimeShift();
+  }
+
+  /** To be called when the page has been sent a state that it shows. */
+  #settleTimeShift(): void {
+    const { timeShift } = this.#sender;
+    const needsSecondLoad = timeShift?.needsSecondLoad;
+    timeShift?.onShown();
+    if (needsSecondLoad) this.#startAgain('behind');
   }
 
   async #compare(attempt: Attempt, rows: ComparedRows): Promise<void> {

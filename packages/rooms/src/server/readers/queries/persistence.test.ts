@@ -1,11 +1,11 @@
 import type { Clock } from '@odradek/ports';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { SHOW_ALL } from './answer.ts';
 import { Persistence } from './persistence.ts';
 
-function start(isPossible = true) {
+function start(onStarved?: () => void) {
   let nowMs = 0;
-  const persistence = new Persistence({ monotonicMs: () => nowMs } as Clock, isPossible);
+  const persistence = new Persistence({ monotonicMs: () => nowMs } as Clock, onStarved);
   /** Has a setback at each of these times, and returns which of them the answer has survived. */
   const setBackAt = (...times: number[]): boolean[] =>
     times.map((timeMs) => {
@@ -20,8 +20,16 @@ it('begins with the third setback, but not within a short burst', () => {
   expect(start().setBackAt(500, 501, 502, 1499, 1500)).toEqual([false, false, false, false, true]);
 });
 
-it('never begins for a page of an earlier release', () => {
-  expect(start(false).setBackAt(0, 1000, 2000, 3000)).not.toContain(true);
+it('never begins for a page of an earlier release, which is told once in each long wait', () => {
+  const onStarved = vi.fn<() => void>();
+  const { persistence, setBackAt } = start(onStarved);
+  expect(setBackAt(0, 1000, 2000, 9999)).not.toContain(true);
+  expect(onStarved).toHaveBeenCalledTimes(0);
+  expect(setBackAt(10_000, 30_000)).not.toContain(true);
+  expect(onStarved).toHaveBeenCalledTimes(1);
+  persistence.onComplete();
+  setBackAt(40_000, 45_000, 50_000);
+  expect(onStarved).toHaveBeenCalledTimes(2);
 });
 
 it('counts anew when the answer has been complete', () => {

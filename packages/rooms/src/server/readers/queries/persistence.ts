@@ -15,17 +15,20 @@ import type { View } from '../../admission/views.ts';
 const SETBACKS_MAX = 2;
 /** A short burst of events is better waited out. */
 const BURST_MS_MAX = 1000;
+/** An answer that cannot persist waits for a pause. After so long its page is told why. */
+const UNTOLD_MS_MAX = 10_000;
 
 /**
  * - yielding: each event interrupts the answer.
+ * - starved: the same, for an answer that cannot persist, and its page has been told.
  * - persisting: no event has come during the present pass.
  * - outdated: a further pass has to follow.
  */
-type State = 'yielding' | 'persisting' | 'outdated';
+type State = 'yielding' | 'starved' | 'persisting' | 'outdated';
 
 export class Persistence {
   readonly #clock: Clock;
-  readonly #isPossible: boolean;
+  readonly #onStarved: (() => void) | undefined;
   #state: State = 'yielding';
   /** These two count since the answer was last complete. */
   #setbacks = 0;
@@ -33,14 +36,17 @@ export class Persistence {
   /** What the view of the present pass asks. */
   #pass: { view: View } | undefined;
 
-  /** It is not possible for a page of an earlier release, which takes only exact states. */
-  constructor(clock: Clock, isPossible: boolean) {
+  /**
+   * With `onStarved` the answer does not persist. That is for a page of an earlier release, which cannot remove single rows,
+   * and would show the hidden ones for a whole pass.
+   */
+  constructor(clock: Clock, onStarved?: () => void) {
     this.#clock = clock;
-    this.#isPossible = isPossible;
+    this.#onStarved = onStarved;
   }
 
   get isOn(): boolean {
-    return this.#state !== 'yielding';
+    return this.#state === 'persisting' || this.#state === 'outdated';
   }
 
   get needsAnotherPass(): boolean {
@@ -52,8 +58,12 @@ export class Persistence {
     if (this.isOn) return true;
     const nowMs = this.#clock.monotonicMs();
     if (this.#setbacks++ === 0) this.#firstSetbackMs = nowMs;
-    const isStarved = this.#setbacks > SETBACKS_MAX && nowMs - this.#firstSetbackMs >= BURST_MS_MAX;
-    if (isStarved && this.#isPossible) this.#state = 'persisting';
+    const waitsMs = this.#onStarved ? UNTOLD_MS_MAX : BURST_MS_MAX;
+    const isStarved = this.#setbacks > SETBACKS_MAX && nowMs - this.#firstSetbackMs >= waitsMs;
+    if (isStarved && this.#state === 'yielding') {
+      this.#state = this.#onStarved ? 'starved' : 'persisting';
+      this.#onStarved?.();
+    }
     return this.isOn;
   }
 

@@ -16,9 +16,9 @@ import { blankRecord, positionOf, summaryRecord } from './made-records.ts';
 import type { Moment } from './page-queries.ts';
 import type { Query } from './query-names.ts';
 import { SharedRows, type Lending } from './shared-rows.ts';
-import { nextShift, shiftAt } from './shifted-times.ts';
+import { TimeShift } from './shifted-times.ts';
 import { ShownKeys } from './shown-keys.ts';
-import { NO_STAMP, stamped } from './user-stamp.ts';
+import { NO_STAMP, stampIn, stamped } from './user-stamp.ts';
 
 /** For so long the page's other queries wait for a scan of this one, and a suspect copy stays without an audit. */
 export const HOLD_MS_MAX = 250;
@@ -52,7 +52,8 @@ export class QuerySender implements Outlet {
   readonly isPlain: boolean;
   readonly history: LoopHistory | undefined;
   readonly shownKeys: ShownKeys | undefined;
-  shift: number | undefined;
+  /** Set for a whole table in a page that does not know views. */
+  readonly timeShift: TimeShift | undefined;
   /** As in the page's `follow`. */
   awayMs: number | undefined;
   /** What the next moment has to end. */
@@ -98,7 +99,7 @@ export class QuerySender implements Outlet {
     else if (isViewed && wishes.changes === false)
       this.shownKeys = ShownKeys.of(membership.page, membership.room, name);
     else if (isViewed && !wishes.views && selection!.limit === Infinity)
-      this.shift = saved?.shift ?? shiftAt(after, membership.page.services.clock.wallTimeMs());
+      this.timeShift = new TimeShift(saved?.shift ?? (after && stampIn(after)));
     this.told = saved?.told;
     this.stamp = this.#toldStamp = saved?.stamp ?? NO_STAMP;
     if (saved) this.#reached = partition.nextOffset - 1;
@@ -142,7 +143,7 @@ export class QuerySender implements Outlet {
     const needsTombstones = after !== undefined && !this.isViewed;
     if (needsTombstones && mayLackTombstones(this.partition, this.room, after, this.awayMs))
       cause ??= 'behind';
-    if (this.shift !== undefined) this.shift = nextShift(this.shift);
+    this.timeShift?.beginLoad();
     this.#wasCompared = false;
     this.#reached = cause === undefined ? (after ?? -1) : -1;
     if (cause !== undefined) {
@@ -168,6 +169,23 @@ export class QuerySender implements Outlet {
   takeBack(): void {
     this.#tell({ type: 'reset', id: this.#id, cause: 'behind', hides: true });
     [this.#phase, this.isSuspect] = ['loading', false];
+  }
+
+  /** For a page of an earlier release. Its code passes the reason of a `dropped` to `onError`, and goes on waiting. */
+  tellStarved(): void {
+    const { topic } = this.partition.client;
+    const reason = `the rows of ${topic} are hidden, revealed or erased faster than this page can load them: reload it with the current build of the app`;
+    this.#tell({
+      type: 'dropped',
+      room: this.room,
+      what: 'load',
+      errorName: 'PageOutdated',
+      reason,
+    });
+    this.#membership.page.services.warnings.warn(
+      'a page of an earlier release waits for a pause between rechecks, and has been asked to reload',
+      { topic, room: this.room },
+    );
   }
 
   onCompare(): void {
@@ -245,7 +263,7 @@ export class QuerySender implements Outlet {
     };
     const { output } = this.#membership.page;
     // Any stamp tells the page that there is a view, so that it does not keep rows which leave the answer.
-    const stamp = this.shift ?? (this.isSuspect ? NO_STAMP : this.stamp);
+    const stamp = this.timeShift?.stamp ?? (this.isSuspect ? NO_STAMP : this.stamp);
     const last = blankRecord(this.isViewed ? stamped(position, stamp) : position);
     output.together(() => {
       if (summary) this.send([summaryRecord(summary)]);
@@ -273,7 +291,9 @@ export class QuerySender implements Outlet {
     const needsBlank = !this.isPlain || this.#wasCompared || erasedAt > this.#reached;
     const plain = this.wishes.changes && needsBlank ? moment.blank() : undefined;
     const last =
-      plain && this.isViewed ? blankRecord(stamped(plain, this.shift ?? this.stamp)) : plain;
+      plain && this.isViewed
+        ? blankRecord(stamped(plain, this.timeShift?.stamp ?? this.stamp))
+        : plain;
     const hasNews = this.news !== 'none' || phase !== 'live' || this.stamp !== this.#toldStamp;
     const { output } = this.#membership.page;
     if (phase !== 'live') {
