@@ -99,7 +99,9 @@ export async function rest(site: Site): Promise<void> {
   if (!hasDraft) deepStrictEqual(keys, [...new Set(keys)], `rows are stored twice: ${keys}`);
   // Each store may use two windows, and all share a head.
   const allowed = Math.max((copyBytes ?? Infinity) / COPY_BYTES, 2 * stores.length + 1);
-  if (device.isOnline) ok(copies.length <= allowed, `${copies.length} copies exceed the budget`);
+  // A draft has a head of its own, but belongs to its copy.
+  const { length } = copies.filter(({ kind }) => !kind.startsWith('draft'));
+  if (device.isOnline) ok(length <= allowed, `${length} copies exceed the budget`);
   if (!device.isOnline) {
     for (const open of hasDraft || site.mayEvict ? [] : stores)
       expectStoredRows(site, open, stored);
