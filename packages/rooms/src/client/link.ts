@@ -114,6 +114,8 @@ interface CopyWant {
   readonly topic: string;
   /** The view has come this far with an earlier session, which may not have stored it. */
   readonly seenOffset: number;
+  /** The `viewedAtMs` of that state. A session of an earlier version ignores it. */
+  readonly seenAtMs?: number | undefined;
   /** The latest one that the view has got in a `CopyChange`. An earlier session may not have stored what follows from it. */
   readonly restoredAt?: number | undefined;
   /** The front needs no records. A session of an earlier version sends them anyway. */
@@ -157,6 +159,8 @@ export interface CopyChange {
   readonly heardOffset?: number | undefined;
   /** Whether a view decides which of these rows the user sees. A session of an earlier version does not tell. */
   readonly hasView?: boolean;
+  /** A view can change the rows without a new offset. This orders such states by the device's clock. */
+  readonly viewedAtMs?: number | undefined;
   /** Set if the server was restored. The copies that were last live on a connection with a lower number (`Stamp`) are from before that. */
   readonly restoredAt?: number | undefined;
 }

@@ -65,6 +65,11 @@ export class OutboxMirror {
     };
   }
 
+  /** Unlike the lanes, this also has the accepted writes that have lost their content. */
+  get(sequence: number): StoredWrite | undefined {
+    return this.#writes.get(sequence);
+  }
+
   apply({ writer, isFirst, sequence, set, removed, cancelled }: WritesChange): void {
     if (!this.#adopt(writer)) return;
     const kept = new Set(isFirst ? set.map((write) => write.sequence) : []);

@@ -106,6 +106,12 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     return (this.position?.timestampMs ?? 0) >= STAMPED_MIN;
   }
 
+  /** As in `CopyChange`. A state with gaps is later than the last complete one. */
+  get #viewedAtMs(): number | undefined {
+    if (!this.#hasView) return undefined;
+    return this.#hasGaps ? this.context.clock.wallTimeMs() : this.#completeAtMs;
+  }
+
   wanted(interest: Interest<K>): void {
     const { restoredAt } = interest.want;
     if (restoredAt) this.#dropCopiesBefore(restoredAt);
@@ -444,7 +450,8 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const isUnreachable = failure !== undefined || server.status.connection === 'offline';
     const lastOffset = this.position?.offset ?? -1;
     const isFirstLoad = !!stored.draft && !this.isKnown;
-    const isBehindView = !isLive && lastOffset < want.seenOffset;
+    const isEarlier = lastOffset === want.seenOffset && this.#completeAtMs! < want.seenAtMs!;
+    const isBehindView = !isLive && (lastOffset < want.seenOffset || isEarlier);
     const isTakenBack = failure !== undefined || (isUnreachable && this.#wasDiscarded);
     const isGivenUp = want.seed ? this.room.denial !== undefined : isTakenBack;
     const mayBeDeleted = lastOffset < 0 && (isGivenUp || this.#following !== undefined);
@@ -485,6 +492,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       lacksRow,
       heardOffset,
       hasView: this.#hasView,
+      viewedAtMs: this.#viewedAtMs,
       restoredAt: this.#restoredAt,
     };
     interest.tell({ change: { isFirst: isStale, ...content, ...marks }, ...state });
