@@ -3,7 +3,7 @@ import { tableOfKey } from '../../queries/tables.ts';
 import { hidingAs, mayHidePartOf } from '../../records/hidden-fields.ts';
 import { updatedRow } from '../../records/updates.ts';
 import type { Loading, RoomMessage, Rows, RowsSnapshot } from '../api.ts';
-import type { CopyUpdate, Want } from '../link.ts';
+import type { CopyChange, CopyUpdate, Want } from '../link.ts';
 import type { CopiedRecord } from '../storage/format.ts';
 import type { Below, Layer, Records } from '../store/overlay.ts';
 import { isSameRow } from '../store/same-record.ts';
@@ -18,6 +18,8 @@ import {
   type Predictor,
 } from './messages.ts';
 import { lazyRowsOf, rowsSnapshotOf } from './row-map.ts';
+import type { SeenRows } from './shown-offsets.ts';
+import { strippedWrites } from './stripped-writes.ts';
 import { View } from './view.ts';
 import type { Wanted } from './wants.ts';
 
@@ -48,8 +50,15 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
   #hasLeftOut = false;
   /** Of the last change that has gone into the check. The store is going to show it, even if its session ends first. */
   #checkedOffset: number | undefined;
-  /** As in `CopyChange`. */
-  #restoredAt: number | undefined;
+  /** Undefined until it has had a change. The tab remembers it for the next use. */
+  #seen: SeenRows | undefined;
+  /** Whether there is a `RowsCheck`. That leaves out single rows, so the session need not withhold a whole copy. */
+  #isChecked = false;
+  /** Whether it shows a copy that the server has yet to bring up to date. */
+  #isBehind = false;
+  #wasLive = false;
+  /** By key, the offsets of the stripped writes that such a copy lacks. Their rows are left out. */
+  readonly #replaced = new Map<string, number>();
 
   readonly get = (key: string): RoomMessage<V> | undefined =>
     this.shown.table.entries.get(key)?.message;
@@ -134,13 +143,14 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
   }
 
   protected want(): Want<'rows'> {
-    const seenOffset = this.#checkedOffset ?? this.marks.lastOffset;
-    const restoredAt = this.#restoredAt;
-    return { kind: 'rows', room: this.room.name, topic: this.topic.name, seenOffset, restoredAt };
+    const seen = this.#lastSeen();
+    const seenOffset = Math.max(seen.seenOffset, this.#checkedOffset ?? this.marks.lastOffset);
+    return { kind: 'rows', ...this.lane, ...seen, seenOffset };
   }
 
   protected override follow(): Wanted {
     const check = checkRows?.(this.room, this.topic, (update) => this.update(update));
+    this.#isChecked = check !== undefined;
     const onUpdate = (update: CopyUpdate): void => {
       this.#checkedOffset = update.change?.lastOffset ?? this.#checkedOffset;
       check!.onUpdate(update);
@@ -155,17 +165,69 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     };
   }
 
-  protected apply({ change }: CopyUpdate): void {
+  protected apply({ change, isReady, failure }: CopyUpdate): void {
+    this.#isBehind = !isReady || !!failure || this.room.status().connection !== 'online';
     if (change === undefined) return;
-    if (this.#lacksRow !== !!change.lacksRow) this.reruns++;
-    this.#lacksRow = !!change.lacksRow;
-    this.#restoredAt = change.restoredAt ?? this.#restoredAt;
+    this.#noteSeen(change);
+    this.#endReplaced(change);
+    this.#setLacksRow(!!change.lacksRow || this.#replaced.size > 0);
     this.#deletedAt = change.deletedAt ?? Infinity;
     for (const record of change.records)
-      if (record.key !== null) this.store.confirm(record.key, record.value ? record : undefined);
+      if (record.key !== null && !this.#replaced.has(record.key))
+        this.store.confirm(record.key, record.value ? record : undefined);
+  }
+
+  #setLacksRow(lacksRow: boolean): void {
+    if (this.#lacksRow !== lacksRow) this.reruns++;
+    this.#lacksRow = lacksRow;
+  }
+
+  #lastSeen(): SeenRows {
+    return this.#seen ?? this.room.shownOffsets.rowsOf(this.lane);
+  }
+
+  #noteSeen({ lastOffset, viewedAtMs, restoredAt }: CopyChange): void {
+    const before = this.#lastSeen();
+    const isEmptied = lastOffset < 0 && this.marks.lastOffset >= 0;
+    // Preloaded rows that are taken back may have been those of another user.
+    if (isEmptied && this.seed) return void (this.#seen = undefined);
+    // The rows have gone with their room, which is later than all of them.
+    const offset = isEmptied ? this.marks.lastOffset + 1 : lastOffset;
+    const seenOffset = this.#isChecked ? -1 : offset;
+    // After a restore, the server's offset is right although it is lower.
+    const isPresent = !this.#isBehind && lastOffset >= 0;
+    const seenAtMs = this.#isChecked ? undefined : viewedAtMs;
+    const later = isPresent || seenOffset >= before.seenOffset ? { seenOffset, seenAtMs } : before;
+    this.#seen = { ...later, restoredAt: restoredAt ?? before.restoredAt };
+    this.#wasLive ||= isPresent;
+  }
+
+  #leaveOutReplaced(): void {
+    for (const [{ written, write }, offset] of strippedWrites(this.store, this.room.mirror)) {
+      if (offset <= this.marks.lastOffset || write.sequence <= this.marks.ownSequence) continue;
+      for (const key of written.keys()) {
+        this.#replaced.set(key, offset);
+        this.store.confirm(key, undefined);
+      }
+      this.#setLacksRow(true);
+      const seen = this.#lastSeen();
+      this.#seen = { ...seen, seenOffset: Math.max(seen.seenOffset, offset) };
+    }
+  }
+
+  #endReplaced({ lastOffset, records, isFirst }: CopyChange): void {
+    const ended = new Set<string | null>();
+    for (const [key, offset] of this.#replaced)
+      if (!this.#isBehind || offset <= lastOffset) ended.add(key);
+    if (ended.size === 0) return;
+    for (const key of ended) this.#replaced.delete(key!);
+    for (const { key } of records) ended.delete(key);
+    // A restore has lost their writes, so the session has these rows unchanged. It now sends all rows again.
+    if (ended.size > 0 && !isFirst) this.wanted?.refresh();
   }
 
   protected prepare(isReady = this.loading.isReady): () => boolean {
+    if (this.#isBehind) this.#leaveOutReplaced();
     if (this.#hasLeftOut && this.marks.lastOffset >= 0) {
       this.#hasLeftOut = false;
       this.reruns++;
@@ -186,5 +248,13 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     this.#lacksRow = false;
     this.#firstPending = Infinity;
     this.#checkedOffset = undefined;
+    const { shownOffsets } = this.room;
+    const seen = this.#seen;
+    // A store with another description of the topic may have come further.
+    if (seen && (this.#wasLive || seen.seenOffset >= shownOffsets.rowsOf(this.lane).seenOffset))
+      shownOffsets.setRows(this.lane, seen);
+    this.#seen = undefined;
+    this.#isChecked = this.#isBehind = this.#wasLive = false;
+    this.#replaced.clear();
   }
 }

@@ -8,6 +8,7 @@ import type { Layer, Records } from '../../store/overlay.ts';
 import type { RecordStore } from '../../store/record-store.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
+import { strippedWrites } from '../stripped-writes.ts';
 import type { Answer } from './answer.ts';
 import type { Span } from './coverage.ts';
 import type { Floors } from './floors.ts';
@@ -118,21 +119,14 @@ export class AcceptedWrites {
     return replaced;
   }
 
-  /**
-   * After a deletion of the room or a restore, the outbox strips accepted writes of their content, which ends their predictions.
-   * The rows that they have replaced must not show again, unless a live answer has them. Returns their keys.
-   */
+  /** The rows that stripped writes have replaced must not show again, unless a live answer has them. Returns their keys. */
   outdateUnderStripped(store: RecordStore<unknown>): string[] {
     const keys: string[] = [];
-    for (let layer, after = -Infinity; (layer = store.layers.scan({ after }, 1)[0]);) {
-      after = layer.write.sequence;
-      const write = this.#inOutbox(layer.write);
-      if (write && !write.outcome) break;
-      const { outcome } = write ?? layer.write;
-      if (outcome?.state !== 'sent' || write?.body || this.#ifConfirmed(layer.write)) continue;
+    for (const [layer, offset] of strippedWrites(store, this.#room.mirror)) {
+      if (this.#ifConfirmed(layer.write)) continue;
       for (const key of layer.written.keys()) {
         const row = store.confirmed(key);
-        if (!row || row.offset >= outcome.offset) continue;
+        if (!row || row.offset >= offset) continue;
         this.#host.floors.outdate(key, row.offset, this.#host.marks().lastOffset + 0.5);
         keys.push(key);
       }
