@@ -7,6 +7,7 @@ import type { Known } from '../client/front/queries/coverage.ts';
 import type { HeldRows } from '../client/front/queries/held-rows.ts';
 import { Proofs } from '../client/front/queries/proofs.ts';
 import type { Found } from '../client/front/queries/search.ts';
+import type { PreloadedAnswer } from '../client/front/queries/ties.ts';
 import type { Selection } from '../queries/selection.ts';
 import { SUMMARY_KEY, nameOf, type Summary } from '../queries/virtual-topic.ts';
 import { STAMPED_MIN } from '../records/room-record.ts';
@@ -30,17 +31,27 @@ export function withBeginning<Snapshot extends Loading>(
   const records = preloaded.records.map(unpacked);
   const lastOffset = records.at(-1)?.offset ?? -1;
   let beginning = first();
+  let isNoted = false;
+  const answer =
+    records.length > 0 ? answerOf(store.selection, records, preloaded.atMs) : undefined;
+  const { answers } = store.held;
   const isOutdated = (): boolean =>
     store.seenOffset > lastOffset ||
     isRefuted(store.room, preloaded) ||
     store.hasRowsAfter(lastOffset) ||
-    store.held.hasLaterThan(records, lastOffset);
+    store.held.hasLaterThan(records, lastOffset) ||
+    (!!answer &&
+      hasView(records) &&
+      answers.floors.ties.contradicts(answer, [...answers.all.values()]));
   const give = (): (() => void) =>
-    store.held.answers.give(foundIn(store.held, store.selection, records), hasView(records));
+    answers.give(foundIn(store.held, answer!, records), hasView(records));
   const getSnapshot = (): Snapshot => {
     const snapshot = store.getSnapshot();
     const showsMore = snapshot.isReady && store.isBeyondPreload && store.hasBeginning;
-    const isBetter = store.isLive || store.seenOffset >= lastOffset;
+    // Under a view, an answer with the same offset has to learn first what the preloaded one knows (ties.ts).
+    const awaitsTie = !!answer && hasView(records) && !(isNoted && store.hasBeginning);
+    const isLive = store.isLive && !store.isTrailing;
+    const isBetter = isLive || store.seenOffset >= lastOffset + (awaitsTie ? 1 : 0);
     const isAnswered = snapshot.isReady && snapshot.completeAtMs !== undefined && isBetter;
     const { state } = room.getSnapshot();
     if (
@@ -55,12 +66,19 @@ export function withBeginning<Snapshot extends Loading>(
     return beginning ?? snapshot;
   };
   const subscribe = subscribeOf(getSnapshot, (listener) => {
-    if (getSnapshot() === beginning && records.length > 0) {
+    if (getSnapshot() === beginning && answer) {
       store.seed = { user, records, hasOlder: false };
-      store.beginning ??= { user, lastOffset, isOutdated, give };
-      const rows = records.filter(({ key, value }) => key && value);
-      const read = knownOf(store.selection, records, preloaded.atMs);
-      store.held.answers.notePreloaded(read, rows, hasView(records));
+      const { restoredAt } = answers.floors;
+      store.beginning ??= {
+        user,
+        lastOffset,
+        restoredAt,
+        hasView: hasView(records),
+        isOutdated,
+        give,
+      };
+      answers.notePreloaded(answer, hasView(records));
+      isNoted = true;
     }
     const end = store.subscribe(listener);
     store.seed = undefined;
@@ -92,25 +110,31 @@ function isContradicted(
 const hasView = (records: readonly PreloadedRecord[]): boolean =>
   records.at(-1)!.timestampMs >= STAMPED_MIN;
 
-function knownOf(
+function answerOf(
   selection: Selection,
   records: readonly PreloadedRecord[],
-  completeAtMs = 0,
-): Known {
+  atMs = 0,
+): PreloadedAnswer {
   const { offset } = records.at(-1)!;
   const summary = records.find(({ key }) => key === SUMMARY_KEY)?.value;
   const { last } = summary ? (serdes.json.deserialize(summary) as Summary) : {};
-  const loading = { isReady: true, error: undefined, completeAtMs };
-  return { selection, loading, last, span: [offset, offset] };
+  const loading = { isReady: true, error: undefined, completeAtMs: atMs };
+  const known: Known = { selection, loading, last, span: [offset, offset] };
+  const rows = records.filter(({ key, value }) => key && value);
+  const keys = new Set(rows.map(({ key }) => key!));
+  return { known, offset, atMs, rows, keys, isPreloaded: true };
 }
 
 /** A preloaded answer in the form of a search's result, without the rows that the tab has seen change since. */
-function foundIn(held: HeldRows, selection: Selection, records: readonly PreloadedRecord[]): Found {
-  const rank = records.at(-1)!.offset;
+function foundIn(
+  held: HeldRows,
+  answer: PreloadedAnswer,
+  records: readonly PreloadedRecord[],
+): Found {
+  const { known, offset: rank } = answer;
   const { writer = '' } = held.room.mirror;
   const ownSequence = records.findLast(({ origin }) => origin?.[0] === writer)?.origin![1] ?? 0;
-  const known = knownOf(selection, records);
-  const rows = records.filter((it) => it.key && it.value && !held.answers.floors.doubts(it, rank));
+  const rows = answer.rows.filter((it) => !held.answers.floors.doubts(it, rank));
   return {
     rows: new Map(rows.map((row) => [row.key!, { row, rank, until: rank, ownSequence }])),
     known: [],
@@ -119,5 +143,6 @@ function foundIn(held: HeldRows, selection: Selection, records: readonly Preload
     marks: { lastOffset: rank, writer, ownSequence },
     outdated: [],
     earlier: undefined,
+    preloaded: hasView(records) ? answer : undefined,
   };
 }

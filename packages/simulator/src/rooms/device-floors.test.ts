@@ -40,7 +40,21 @@ async function start() {
   const serverRoom = () => world.servers[0]!.server!.room(name);
   const page = new ClientPage(world, 'ann');
   let connection: Connection;
-  page.onConnection = (it) => void (connection = it);
+  let held: (() => void)[] | undefined;
+  page.onConnection = (it) => {
+    const startIt = it.start.bind(it);
+    connection = it;
+    it.start = (handler) =>
+      startIt({
+        onDrain: () => handler.onDrain(),
+        onClose: (...reason) => handler.onClose(...reason),
+        onBytes(bytes) {
+          const copy = Uint8Array.from(bytes);
+          if (held) held.push(() => handler.onBytes(copy, false));
+          else handler.onBytes(copy, false);
+        },
+      });
+  };
   const device = {
     world,
     page,
@@ -79,6 +93,17 @@ async function start() {
       page.setOffline(isOffline);
       await page.lead();
       if (isReload) device.room = page.front().room(name);
+    },
+    /** What the server sends waits until the result is called, and then arrives piece by piece. */
+    holdAnswers() {
+      const waiting: (() => void)[] = (held = []);
+      return async () => {
+        for (const arrive of waiting) {
+          arrive();
+          await world.wait(10);
+        }
+        held = undefined;
+      };
     },
     /** The connection does not send the messages that have this text. */
     dropRequests(text: string) {
@@ -213,6 +238,54 @@ describe('preloaded rows', () => {
     await device.close(shown);
     if (isReload) await device.crash({ isReload });
     expect(renders(await device.open(first(9)))).toEqual(['a1,c3']);
+  });
+
+  it('do not get ahead of the answers that are on their way', async () => {
+    const device = await start();
+    const { page, world } = device;
+    await device.close(await device.open(first(9)));
+    await device.open({ key: 'c' });
+    const deliver = device.holdAnswers();
+    const shown = await device.open(first(9));
+    await device.set('b', 7);
+    const preloaded = await device.preload({ key: 'b' });
+    watched(preloadedQuery(device.room, jobs, preloaded, { key: 'b' }));
+    await world.wait(100);
+    await deliver();
+    expect(renders(shown)).toEqual(['c3', 'a1,b2,c3', 'a1,c3,b7']);
+    expect(page.errors).toEqual([]);
+  });
+
+  it('wait for an answer that is live for another tab, but behind them', async () => {
+    const device = await start();
+    await device.open(first(9));
+    const deliver = device.holdAnswers();
+    await device.set('b', 7);
+    const preloaded = await device.preload(first(9));
+    const store = preloadedQuery(device.page.front().room(name), jobs, preloaded, first(9));
+    const shown = watched(store);
+    await device.world.wait(100);
+    expect(textOf(shown())).toBe('a1,c3,b7');
+    await deliver();
+    await device.set('b', 8);
+    await device.world.until(() => textOf(shown()) === 'a1,c3,b8');
+    expect(renders(shown).join()).not.toContain('b2');
+  });
+
+  it('from before a restore give way to an answer that is live for another tab', async () => {
+    const device = await start();
+    const restore = await backUp(device.world);
+    await device.set('b', 7);
+    const preloaded = await device.preload(first(9));
+    device.page.setOffline(true);
+    await restore();
+    device.page.setOffline(false);
+    const other = await device.open(first(9));
+    await device.world.until(() => textOf(other()) === 'a1,b2,c3');
+    const shown = watched(
+      preloadedQuery(device.page.front().room(name), jobs, preloaded, first(9)),
+    );
+    await device.world.until(() => renders(shown).at(-1) === 'a1,b2,c3');
   });
 
   it('outdate a copy of all rows on a device that has no stored answer', async () => {

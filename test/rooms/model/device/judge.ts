@@ -89,10 +89,7 @@ export function judgeList(
   const { floors } = viewer;
   for (const [, { version }] of isPreloaded ? rows : []) viewer.preloaded.add(version);
   // Pending writes can leave room for rows from behind the window, which the list does not hold.
-  viewer.shown =
-    isPreloaded || (pending.size > 0 && !isComplete)
-      ? []
-      : rows.filter(([key]) => !pending.has(key));
+  viewer.shown = pending.size > 0 && !isComplete ? [] : rows.filter(([key]) => !pending.has(key));
   if (
     rows.length > limit ||
     `${answerTo(question, shown).map(([key]) => key)}` !== `${[...shown.keys()]}`
@@ -131,7 +128,7 @@ export function judgeList(
     // A restore takes a write back until it is sent again.
     if (accepted && !hasLostItsRow && !mayBeResent) known.seen.raise(key, accepted);
     // The device cannot run the view, so only the server's answer tells it that its own write is hidden.
-    if (job && history.ownHidden.has(job.version)) continue;
+    if (job && !isComplete && history.ownHidden.has(job.version)) continue;
     const left = !job && isInWindow(key, before.get(key)) ? before.get(key) : undefined;
     // The server may have pushed a row out of the window, for which a pending write then makes room again.
     if (!job && !isComplete && (!left || mayShrink || (pending.size > 0 && limit < KEYS.length)))

@@ -271,7 +271,6 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     async (step) => {
       const { world, room } = step.site;
       if (step.random.happens(0.5)) return undefined;
-      step.site.wasDeleted = true;
       await betweenWrites(step, () => world.result(room.delete()));
       return writeOnServer(step, 8);
     },

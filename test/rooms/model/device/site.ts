@@ -45,7 +45,6 @@ export class Site {
   /** Set from a change of the leading tab until the next rest online. Open stores may then show more than the storage has. */
   mayBeAhead = false;
   wasRestored = false;
-  wasDeleted = false;
   readonly ownVersions = new Set<number>();
   /** Set while the stores are compared with the present state. */
   isAtRest = false;

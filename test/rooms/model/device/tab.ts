@@ -55,7 +55,6 @@ interface Site {
   readonly hasView: boolean;
   readonly mayEvict: boolean;
   readonly wasRestored: boolean;
-  readonly wasDeleted: boolean;
   readonly isAtRest: boolean;
   rendered(store: string, shown: object, judge: () => string | undefined): void;
 }
@@ -187,9 +186,7 @@ export class Tab {
       const pending = new Set(isFirst ? [] : KEYS.filter((key) => store.isPending(key)));
       const limit = isFirst ? question.limit! : partial.limit;
       // Rows that a view may hide by now, or that a restore may have undone, must go before the server has sent the right ones.
-      // The same holds for the stored copy of plain rows that is from before a deletion of the room.
-      const isPlain = kind === 'rows' && site.layout === 'topic';
-      const mayShrink = site.hasView || site.wasRestored || (isPlain && site.wasDeleted);
+      const mayShrink = site.hasView || site.wasRestored;
       const seen: ListRender = {
         rows: rows!,
         pending,

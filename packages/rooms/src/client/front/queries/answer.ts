@@ -47,6 +47,8 @@ export class Answer {
   /** The last one that has arrived. */
   latest: CopyUpdate | undefined;
   arrivedOffset = -1;
+  /** As `arrivedOffset`, or that of a later stored row. The device keeps only the latest version of each. */
+  newestOffset = -1;
   readonly #room: RoomContext;
   readonly #wanted: Wanted;
   readonly #floors: Floors;
@@ -59,6 +61,8 @@ export class Answer {
   /** What `addToCount` has added. */
   #added: number | undefined;
   #isLive = false;
+  /** As in `CopyChange`, of the last one that has arrived. */
+  #viewedAtMs: number | undefined;
 
   constructor(
     room: RoomContext,
@@ -78,11 +82,13 @@ export class Answer {
         room: room.name,
         topic: name,
         seenOffset: this.arrivedOffset,
+        seenAtMs: this.#viewedAtMs,
         restoredAt: floors.restoredAt,
         seed,
       }),
       onUpdate: (update) => {
         if (update.change) [seed, this.arrivedOffset] = [undefined, update.change.lastOffset];
+        if (update.change) this.#noteArrival(update.change);
         this.#isLive = update.isReady && !update.failure && room.status().connection === 'online';
         this.wasLive ||= this.#isLive;
         if (this.#isLive || update.change?.isFirst) this.#endCheck();
@@ -205,6 +211,13 @@ export class Answer {
   close(): void {
     this.#endCheck();
     this.#wanted.release();
+  }
+
+  #noteArrival({ isFirst, lastOffset, records, viewedAtMs }: CopyChange): void {
+    this.#viewedAtMs = viewedAtMs;
+    this.newestOffset = Math.max(lastOffset, isFirst ? -1 : this.newestOffset);
+    for (const { offset } of isFirst ? records : [])
+      this.newestOffset = Math.max(this.newestOffset, offset);
   }
 
   #beginCheck(topic: AnyTopic, change: CopyChange, onEnd: () => void): void {

@@ -12,10 +12,14 @@ import type { Answer, Taken } from './answer.ts';
 import type { Known, Span } from './coverage.ts';
 import { floorsOf, type Floors } from './floors.ts';
 import { MergedRows, type Sources } from './merged-rows.ts';
-import { OpenAnswers } from './open-answers.ts';
+import { OpenAnswers, isProof } from './open-answers.ts';
 import { Proofs, type Disprover } from './proofs.ts';
 import type { Found } from './search.ts';
 import { Searches } from './searches.ts';
+import { datedOf, lacks, type PreloadedAnswer } from './ties.ts';
+
+/** At most so many preloaded answers wait for the live ones. Those from before a restore would wait for ever. */
+const UNNOTED_MAX = 16;
 
 export class Answers {
   /** By the name of their virtual topic. */
@@ -38,11 +42,15 @@ export class Answers {
   readonly #accepted: AcceptedWrites;
   /** Of the preloaded answers since the last `merge`. Afterwards the floors stand for them. */
   readonly #preloaded: Disprover[] = [];
+  /** The preloaded answers that wait until the live answers have caught up with them, or the page is offline. */
+  readonly #unnoted: (readonly [PreloadedAnswer, hasView: boolean])[] = [];
   /** The rank of the rows that the live answers have had in the last render. */
   #liveRank = -1;
   #hadView: boolean | undefined;
   /** How far the tab had come at the last restore or deletion of the room. No row up to that offset is kept. */
   #emptiedAt = -1;
+  /** The `rows` of the sources that it had then. */
+  readonly #suspects = new WeakSet<object>();
   #isDirty = true;
 
   constructor(room: RoomContext, topic: AnyTopic, onChange: () => void) {
@@ -80,21 +88,35 @@ export class Answers {
    * Another store shows this preloaded answer. So from now on no list may show the earlier rows that it lacks, nor earlier versions
    * of its own rows. The latter holds even after a reload.
    */
-  notePreloaded(known: Known, rows: readonly CopiedRecord[], hasView: boolean): void {
-    // Only the clocks can order two answers with one offset.
-    const hasLater = [...this.all.values()].some(
-      ({ rank, known: { loading } }) =>
-        rank === Infinity || (loading.completeAtMs ?? 0) > known.loading.completeAtMs!,
-    );
-    const rank = this.floors.addPreloaded(known, known.span[0], rows, hasView && !hasLater);
-    const keys = new Set(rows.map(({ key }) => key!));
+  notePreloaded(preloaded: PreloadedAnswer, hasView: boolean): void {
+    this.#unnoted.push([preloaded, hasView]);
+    this.#noteUnlessAhead();
+    this.onChange();
+  }
+
+  /** As in `OpenAnswers`. */
+  awaits(offset: number): boolean {
+    return this.#open.awaits(offset);
+  }
+
+  #noteUnlessAhead(): void {
+    for (const [at, each] of this.#unnoted.splice(0).reverse().entries()) {
+      const [preloaded, hasView] = each;
+      if (at < UNNOTED_MAX && this.awaits(preloaded.offset)) this.#unnoted.unshift(each);
+      else this.#note(preloaded, hasView);
+    }
+  }
+
+  #note(preloaded: PreloadedAnswer, hasView: boolean): void {
+    const { known, offset, rows, keys } = preloaded;
+    const rank = this.floors.addPreloaded(known, offset, rows, hasView);
+    if (hasView) this.floors.ties.add(preloaded);
     const proofs = new Proofs(this.#topic, [{ known, rank }]);
-    for (const key of keys) this.#released.add(key);
+    for (const key of keys.keys()) this.#released.add(key);
     this.#preloaded.push({
       against: (row, other) => (keys.has(row.key!) ? undefined : proofs.against(row, other)),
     });
-    this.#report(rows.map(({ key, offset }) => ({ key, offset: offset - 1 })));
-    this.onChange();
+    this.#report(rows.map((row) => ({ key: row.key, offset: row.offset - 1 })));
   }
 
   /** Adds the rows of a preloaded answer, until the result is called. */
@@ -105,6 +127,7 @@ export class Answers {
 
   /** The store has let go of its rows. */
   clear(): void {
+    this.#noteUnlessAhead();
     this.searches.closeUnused(0, () => false);
     this.#merged.clear();
     this.#accepted.clear();
@@ -117,6 +140,7 @@ export class Answers {
     for (const key of stripped) this.#released.add(key);
     if (!this.#isDirty && stripped.length === 0 && !this.#accepted.hasWork(store)) return;
     this.#isDirty = false;
+    this.#noteUnlessAhead();
     const taken: Taken = { changed: new Set(), takenBack: [], outdated: [], isRestored: false };
     const { changed } = taken;
     const { floors } = this;
@@ -126,7 +150,8 @@ export class Answers {
     const headOffset = this.#open.head.marks.lastOffset;
     const isEmptied = taken.isRestored || headOffset < headMarks.lastOffset;
     if (isEmptied) this.#emptiedAt = lastOffset;
-    const outdated = taken.outdated.concat(this.searches.take(changed));
+    const isAhead = (offset: number): boolean => this.#open.isLiveBefore(offset);
+    const outdated = taken.outdated.concat(this.searches.take(changed, isAhead));
     // A query begins its search when it has seen the news, and awaits rows from then on.
     if (news.length === 0) this.#open.closeParked();
     else if (this.#open.hasParked || this.searches.hasUnused) this.onChange();
@@ -134,6 +159,7 @@ export class Answers {
     const found = this.searches.found;
     const { writer = '' } = this.#room.mirror;
     const all = [...answers, ...found];
+    for (const { rows } of isEmptied ? all : []) this.#suspects.add(rows);
     const ownSequenceOf = (some: typeof all): number =>
       Math.max(...some.map(({ marks }) => (marks.writer === writer ? marks.ownSequence : 0)));
     // A search can be ahead of the live answers. After a restore, stored rows can even be ahead of the server.
@@ -160,6 +186,7 @@ export class Answers {
     const hasView = this.#hasView;
     for (const { key, offset } of hasView && !taken.isRestored ? taken.takenBack : [])
       floors.outdate(key!, offset, Math.max(lastOffset, this.marks.lastOffset));
+    if (hasView) this.#settleTies(answers, found, changed);
     const takenBack = new Set(taken.takenBack.map(({ key }) => key));
     const isOnline = this.#open.isOnline;
     const lastLiveRank = this.#liveRank;
@@ -199,6 +226,7 @@ export class Answers {
         for (const key of this.#merged.keysAgainst(each)) changed.add(key);
     this.#confirm(store, sources, changed, outdated);
     this.#report(outdated);
+    if (this.#emptiedAt >= 0) this.#reviewSuspects(answers, found);
     // Sources from before a restore must leave no floors.
     if (floors.restoredAt && live.length > 0 && this.#liveRank > this.marks.lastOffset + 1)
       floors.endAt(this.marks.lastOffset);
@@ -227,6 +255,40 @@ export class Answers {
     // Until an answer has had a state, only the searched copies tell. One without a view may be of another table.
     else for (const { hasView } of this.searches.found) this.#hadView ||= hasView ?? this.#hadView;
     return this.#hadView ?? true;
+  }
+
+  /** Leaves out the preloaded rows that later answers lack, and marks the answers that may lack a revealed row (ties.ts). */
+  #settleTies(answers: readonly Answer[], found: readonly Found[], changed: Set<string>): void {
+    const { floors } = this;
+    const given = found.flatMap(({ preloaded }) => preloaded ?? []);
+    for (const preloaded of given) {
+      const { offset, atMs, rows } = preloaded;
+      const isLackedLater = (row: CopiedRecord): boolean =>
+        found.some((it) => (it.lackedAtMs?.(row, offset) ?? 0) > atMs);
+      const hidden = floors.ties.hiddenSince(preloaded, answers);
+      for (const row of [...hidden, ...rows.filter(isLackedLater)]) {
+        if (floors.rejects(row, offset)) continue;
+        floors.outdate(row.key!, row.offset, offset);
+        changed.add(row.key!);
+      }
+      this.searches.doubt((it) => rows.some((row) => it.lackedAtMs?.(row, offset) !== undefined));
+    }
+    for (const answer of answers) {
+      if (answer.rank === Infinity || !isProof(answer.known)) continue;
+      const stored = datedOf(answer);
+      const lacksRowOf = ({ offset, rows }: PreloadedAnswer): boolean =>
+        offset === stored.offset && rows.some((row) => lacks(this.#topic, stored, row));
+      if (!answer.wasLive && (floors.ties.hasMoreThan(stored) || given.some(lacksRowOf)))
+        answer.known = { ...answer.known, lacksRow: true };
+    }
+  }
+
+  /** Sources from before a restore or a deletion end sooner or later. From then on, rows with earlier offsets may be kept again. */
+  #reviewSuspects(answers: readonly Answer[], found: readonly Found[]): void {
+    const isHeadLive = this.#open.head.rank === Infinity;
+    const behind = answers.filter(({ rank }) => rank < Infinity || !isHeadLive);
+    if (![...behind, ...found].some(({ rows }) => rows.size > 0 && this.#suspects.has(rows)))
+      this.#emptiedAt = -1;
   }
 
   /** Adds the versions that turn out to be outdated. */

@@ -9,6 +9,7 @@ import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Known } from './coverage.ts';
 import { Proofs, type Ranked } from './proofs.ts';
+import { Ties } from './ties.ts';
 
 /** A tab has floors for so many pairs of a room and a topic. Each has so many floors and past answers. */
 const LANES_MAX = 32;
@@ -30,6 +31,7 @@ export class Floors {
   restoredAt: number | undefined;
   /** By sequence number, the keys that calls were last predicted to write. A prediction ends with its store, or with its rows. */
   readonly predicted = new Map<number, readonly string[]>();
+  readonly ties: Ties;
   readonly #topic: AnyTopic;
   /** By key, the least recent first. */
   readonly #floors = new Map<string, Floor>();
@@ -46,6 +48,7 @@ export class Floors {
 
   constructor(topic: AnyTopic) {
     this.#topic = topic;
+    this.ties = new Ties(topic);
   }
 
   /** Whether a version from a source of this rank is older than what the tab has shown. */
@@ -90,8 +93,8 @@ export class Floors {
   }
 
   /**
-   * As `addPast`, for a preloaded answer. A view can hide a row without a new offset, and the tab cannot tell which of two answers
-   * with one offset is the later. With `winsTies`, a row that this one lacks counts as hidden. Returns the rank that it has got.
+   * As `addPast`, for a preloaded answer. With `winsTies` (ties.ts), the rows that it lacks count as hidden, even if they
+   * come from a source with the same offset. Returns the rank that it has got.
    */
   addPreloaded(
     known: Known,
@@ -125,6 +128,7 @@ export class Floors {
     for (const [key, floor] of this.#floors) if (isLost(floor)) this.#floors.delete(key);
     this.#forgottenAt = Math.min(this.#forgottenAt, offset);
     this.#tiedAt = Math.min(this.#tiedAt, offset);
+    this.ties.endAt(offset);
     if (this.#past.some(isLost)) this.#setPast([]);
   }
 

@@ -12,6 +12,7 @@ import { coveredBy, covers, isSettled, rangesUpTo, type Known } from './coverage
 import type { Floors } from './floors.ts';
 import { hasPlace, placeOf } from './proofs.ts';
 import type { Searches } from './searches.ts';
+import { datedOf } from './ties.ts';
 
 /** Answers wait so long for each other, so that no mutation shows in part. */
 const TOGETHER_MS = 1000;
@@ -19,7 +20,7 @@ const TOGETHER_MS = 1000;
 const PARKED_MAX = 16;
 
 /** Whether an answer tells that its ranges have had no other rows. */
-const isProof = (known: Known): boolean => !known.lacksRow && coveredBy(known).length > 0;
+export const isProof = (known: Known): boolean => !known.lacksRow && coveredBy(known).length > 0;
 
 interface Host {
   readonly floors: Floors;
@@ -90,6 +91,30 @@ export class OpenAnswers {
     return this.all.get(headOf(this.#topic.name))!;
   }
 
+  /**
+   * Whether the connection has yet to bring the changes up to this offset. Live answers pass no floors, so they would take a list
+   * back that has shown those changes from another source.
+   */
+  isLiveBefore(offset: number): boolean {
+    const head = this.head as Answer | undefined;
+    return !!head?.isLive && head.arrivedOffset < offset;
+  }
+
+  /** As `isLiveBefore`, but also while the first answers are on their way. */
+  awaits(offset: number): boolean {
+    const { latest, arrivedOffset = -1 } = (this.head as Answer | undefined) ?? {};
+    return this.isOnline && !!latest && !latest.failure && arrivedOffset < offset;
+  }
+
+  /** Whether rows have arrived for an answer that is not live, and are too new to be shown yet. */
+  #isAhead({ isLive, latest, newestOffset, marks, rank }: Answer): boolean {
+    // An answer that shows rows must not miss a change that takes them back.
+    const isShown = rank === Infinity || marks.lastOffset >= 0;
+    if (isLive || isShown || latest?.failure) return false;
+    // Only preloaded rows have an offset without having been complete. Another store shows those meanwhile.
+    return latest?.completeAtMs ? this.isLiveBefore(newestOffset) : this.awaits(newestOffset);
+  }
+
   /** Returns the answers that have changed. `lastOffset` is that of the last render. */
   take(taken: Taken, lastOffset: number): Answer[] {
     const answers = [...this.all.values()];
@@ -106,6 +131,7 @@ export class OpenAnswers {
         answer.endLive(taken.changed);
         continue;
       }
+      if (this.#isAhead(answer)) continue;
       const followsHead = answer.rank === Infinity || (answer.isLive && this.head.isLive);
       const upTo =
         isOneBehind && answer.hasCaughtUp ? -Infinity : followsHead ? headOffset : Infinity;
@@ -188,6 +214,12 @@ export class OpenAnswers {
         rank < Infinity ? rank : this.#host.lastOffset(),
         rows.values(),
       );
+    if (isProof(known) && answer.hasView) {
+      const dated = datedOf(answer);
+      const atMs = rank === Infinity ? this.#room.clock.wallTimeMs() : dated.atMs;
+      const offset = rank === Infinity ? this.#host.lastOffset() : dated.offset;
+      this.#host.floors.ties.add({ ...dated, offset, atMs });
+    }
     this.all.delete(name);
     this.#parked.delete(name);
     for (const key of answer.rows.keys()) this.#host.released.add(key);

@@ -12,8 +12,9 @@ import { isSameRecord } from '../../store/same-record.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Wanted } from '../wants.ts';
-import { coveredPartOf, rangesUpTo, type Known, type Span } from './coverage.ts';
+import { coveredBy, coveredPartOf, rangesUpTo, type Known, type Span } from './coverage.ts';
 import { Proofs, hasPlace, placeOf, type Disprover } from './proofs.ts';
+import type { PreloadedAnswer } from './ties.ts';
 
 /** So many rows behind a window are kept, which fill it when pending writes delete others. */
 const SPARE_ROWS = 1000;
@@ -49,6 +50,10 @@ export interface Found {
   readonly outdated: readonly CopiedRecord[];
   /** What a release that knew no `indexing` has stored as the answer to the same query. */
   readonly earlier: Known | undefined;
+  /** Set if this is a preloaded answer under a view. */
+  readonly preloaded?: PreloadedAnswer | undefined;
+  /** The time of the latest stored answer with this offset that lacks the row although it covers its place (ties.ts). */
+  lackedAtMs?(row: CopiedRecord, offset: number): number | undefined;
 }
 
 interface Match extends FoundRow {
@@ -175,10 +180,11 @@ export class Pass {
     const signs = copies.flatMap(({ copy }) =>
       copy.selection.limit > 0 ? (copy.hasView ?? true) : [],
     );
+    const rows = new Map(
+      matches.map((match) => [match.row.key!, { ...match, rank: Math.floor(match.rank) }]),
+    );
     return {
-      rows: new Map(
-        matches.map((match) => [match.row.key!, { ...match, rank: Math.floor(match.rank) }]),
-      ),
+      rows,
       // With all rows of the table, each stored answer holds as it is.
       known: selection.limit === Infinity ? all : all.flatMap(partsOf),
       proofs: {
@@ -186,6 +192,18 @@ export class Pass {
           isWithin(searched, placeOf(topic, selection, row))
             ? proofs.against(row, Math.floor(rank) + 0.5)
             : undefined,
+      },
+      lackedAtMs: (row, offset) => {
+        if (!isWithin(searched, placeOf(topic, selection, row))) return undefined;
+        const holders = rows.get(row.key!)?.holders;
+        const times = copies.flatMap(({ copy, known }) =>
+          copy.offset === offset &&
+          !holders?.includes(copy.id) &&
+          isWithin(coveredBy(known), placeOf(topic, copy.selection, row))
+            ? copy.completeAtMs
+            : [],
+        );
+        return times.length > 0 ? Math.max(...times) : undefined;
       },
       isPartial,
       hasView: signs.length > 0 ? signs.includes(true) : undefined,

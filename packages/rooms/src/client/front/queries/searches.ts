@@ -8,6 +8,23 @@ import type { Known } from './coverage.ts';
 import type { Disprover } from './proofs.ts';
 import { Search, type Found } from './search.ts';
 
+const NOTHING: Found = {
+  rows: /*@__PURE__*/ new Map(),
+  known: [],
+  proofs: { against: () => undefined },
+  isPartial: true,
+  marks: { lastOffset: -1, writer: '', ownSequence: 0 },
+  outdated: [],
+  earlier: undefined,
+};
+
+/** The device can have a later version of a row than the searched answers have had. */
+function newestOffsetIn({ marks, rows }: Found): number {
+  let newest = marks.lastOffset;
+  for (const { row } of rows.values()) newest = Math.max(newest, row?.offset ?? -1);
+  return newest;
+}
+
 export class Searches {
   readonly #room: RoomContext;
   readonly #topic: AnyTopic;
@@ -92,20 +109,27 @@ export class Searches {
     for (const key of search.found?.rows.keys() ?? []) this.#released.add(key);
   }
 
-  /** Takes the results that have arrived, and adds their keys. Returns the stored rows that have turned out to be outdated. */
-  take(changed: Set<string>): CopiedRecord[] {
+  /**
+   * Takes the results that have arrived, and adds their keys. Returns the stored rows that have turned out to be outdated.
+   * A result whose offset `isAhead` of the live answers is ignored. The session searches again when it goes offline.
+   */
+  take(changed: Set<string>, isAhead: (offset: number) => boolean): CopiedRecord[] {
     let outdated: CopiedRecord[] = [];
     this.#newProofs = [];
     for (const search of this.#all.values()) {
       const { found, arrived } = search;
       if (arrived === undefined) continue;
+      search.arrived = undefined;
+      search.isRestarted = false;
       for (const key of found?.rows.keys() ?? []) this.#released.add(key);
+      if (isAhead(newestOffsetIn(arrived))) {
+        search.found = NOTHING;
+        continue;
+      }
       for (const key of arrived.rows.keys()) changed.add(key);
       outdated = outdated.concat(arrived.outdated);
       this.#newProofs.push(arrived.proofs);
       search.found = arrived;
-      search.arrived = undefined;
-      search.isRestarted = false;
     }
     for (const [found, given] of this.#given) {
       if (given.isTaken) continue;
@@ -128,7 +152,12 @@ export class Searches {
 
   /** A later answer says that this row has changed, but not how. */
   onLacking(key: string): void {
+    this.doubt((found) => !!found.rows.get(key)?.row);
+  }
+
+  /** From now on, the chosen results do not tell in which ranges they have all rows. */
+  doubt(isChosen: (found: Found) => boolean): void {
     for (const search of this.#all.values())
-      if (search.found?.rows.get(key)?.row) search.found = { ...search.found, known: [] };
+      if (search.found && isChosen(search.found)) search.found = { ...search.found, known: [] };
   }
 }

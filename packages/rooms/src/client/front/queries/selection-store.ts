@@ -5,12 +5,16 @@ import type { Loading, Room, RoomMessage } from '../../api.ts';
 import { RoomError } from '../../errors.ts';
 import type { Seed } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
+import { Timer } from '../../timer.ts';
 import type { Lane } from '../lanes.ts';
 import { LazyStore } from '../lazy-store.ts';
 import { NOT_READY } from '../loading.ts';
 import { decodeOrSkip, type AnyTopic } from '../messages.ts';
 import { coversAtOnce, type Known } from './coverage.ts';
 import { heldRowsOf, type HeldRows, type Reader } from './held-rows.ts';
+
+/** A preloaded answer waits at most so long for a live one that is behind it. */
+const TRAILING_MS = 5000;
 
 /** An answer that a store follows. */
 interface Followed {
@@ -29,6 +33,9 @@ interface Followed {
 export interface Beginning {
   readonly user: string;
   readonly lastOffset: number;
+  readonly hasView: boolean;
+  /** That of the tab's floors when it was first shown. */
+  readonly restoredAt: number | undefined;
   /** Whether the tab has later rows for the query. */
   isOutdated(): boolean;
   /** Adds its rows to those of the tab, until the result is called. */
@@ -51,6 +58,7 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
   beginning: Beginning | undefined;
   /** Set once those are among the rows of the tab. `known` is the state of the answers just before. */
   #given: { readonly end: () => void; readonly known: unknown } | undefined;
+  readonly #trailing = new Timer(this.room.clock);
   readonly held: HeldRows;
   /** The highest offset of an answer or a row that it has shown, also in an earlier use. */
   seenOffset: number;
@@ -148,16 +156,46 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     const { name } = this.#followed.at(-1)!;
     const { rank, known } = held.answers.all.get(name)!;
     const wasEmptied = !!this.shown.completeAtMs && !known.loading.completeAtMs;
-    const isOver = rank >= beginning.lastOffset || wasEmptied || !!known.loading.error;
+    // Its own answer is about to be shown, but may lack a row that the view has revealed since (ties.ts).
+    const isTie = beginning.hasView && rank === beginning.lastOffset;
+    const isTrailing = rank === Infinity && this.#trails(beginning);
+    const isReached = rank >= beginning.lastOffset && !isTie && !isTrailing;
+    const isOver = isReached || wasEmptied || !!known.loading.error;
     if (isOver || (this.room.user()?.id ?? beginning.user) !== beginning.user) {
       this.#endBeginning();
       return false;
     }
+    if (isTrailing) return true;
+    this.#trailing.clear();
     // A device that has come further may know that they have changed, and other lists must not show them then.
     const isLatest = held.answers.marks.lastOffset <= beginning.lastOffset;
-    if (!this.#given && ((isRead && (isLatest || this.isBeyondPreload)) || beginning.isOutdated()))
+    // The answers that are on their way may have earlier versions.
+    const isAhead = held.answers.awaits(beginning.lastOffset);
+    const isDue = isTie || (isRead && !isAhead && (isLatest || this.isBeyondPreload));
+    if (!this.#given && (isDue || beginning.isOutdated()))
       this.#given = { end: beginning.give(), known: held.answers.known };
     return this.#given?.known === held.known;
+  }
+
+  /**
+   * Whether the live answers have yet to get the changes that the preloaded one has. After a restore they never will. The server
+   * tells of that only if the session has taken the preloaded rows, so the wait is limited.
+   */
+  #trails({ lastOffset, restoredAt }: Beginning): boolean {
+    const { marks, floors } = this.held.answers;
+    const isBehind = marks.lastOffset >= 0 && marks.lastOffset < lastOffset;
+    if (!isBehind || floors.restoredAt !== restoredAt) return false;
+    if (!this.#trailing.isSet)
+      this.#trailing.set(TRAILING_MS, () => {
+        this.#endBeginning();
+        this.held.invalidate();
+      });
+    return true;
+  }
+
+  /** Whether its live answer is earlier than the preloaded one. */
+  get isTrailing(): boolean {
+    return this.#trailing.isSet;
   }
 
   /** Whether it has to show pending writes or a larger window, which a preloaded answer lacks. */
@@ -171,6 +209,7 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
   }
 
   #endBeginning(): void {
+    this.#trailing.clear();
     this.#given?.end();
     this.beginning = this.#given = undefined;
   }
