@@ -26,7 +26,18 @@ export interface Kinds {
     want: CopyWant & { readonly count: number; readonly keep: number };
     update: CopyUpdate;
   };
-  rows: { want: CopyWant; update: CopyUpdate };
+  rows: {
+    want: CopyWant & {
+      /** The front answers `candidates`. `keys` is as in a search. A session of an earlier version never asks. */
+      readonly picks?: { readonly keys: readonly string[] | undefined } | undefined;
+      /** That answer: the keys of the candidates that the window will probably have. The rest of the want is unchanged. */
+      readonly picked?: readonly string[] | undefined;
+    };
+    update: CopyUpdate & {
+      /** Stored rows that a new copy may offer to the server. They must not be shown, and the other fields mean nothing. */
+      readonly candidates?: readonly CopiedRecord[];
+    };
+  };
   /** The stored rows that may answer a query. It needs `LINK_VERSION` 2. */
   search: {
     want: {

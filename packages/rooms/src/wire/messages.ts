@@ -82,6 +82,7 @@ export type EarlyMessage =
    *
    * If a request for rows names `references`, the server may refer to the rows of its copy in the `records` of the page's
    * other requests for that topic and room (references.ts). If it is true, the request may also get such references.
+   * Until its first `live`, that includes references to the stored rows in its `offer`, which an earlier server ignores.
    */
   | {
       type: 'follow';
@@ -95,6 +96,7 @@ export type EarlyMessage =
       views?: boolean;
       lists?: boolean;
       references?: boolean;
+      offer?: string;
       awayMs?: number;
     };
 

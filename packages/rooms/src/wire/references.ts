@@ -4,6 +4,8 @@
  *
  * A reference is encoded as a record without a value, so it keeps its place among the rows of its frame. Its offset names the
  * lender, and its time is the digest of the row. No other record has such an offset: the lowest is that of a summary, -1.
+ *
+ * A `follow` can also *offer* rows that the page has only in its storage. A reference to such a row names that request itself.
  */
 import { EMPTY_DIGEST, digestTimeOf, toggleRow } from '../records/digest.ts';
 import type { RoomRecord } from '../records/room-record.ts';
@@ -30,3 +32,17 @@ export const lenderIdOf = ({ offset }: RoomRecord): number | undefined =>
 
 export const refersTo = (reference: RoomRecord, row: RoomRecord): boolean =>
   reference.timestampMs === digestOfRow(row);
+
+/** The most rows in an offer. */
+export const OFFERED_ROWS_MAX = 1000;
+/** What each row adds to an offer: 30 bits of its digest, in base 32. */
+export const OFFER_CHARACTERS = 6;
+
+export const offerOf = (rows: readonly RoomRecord[]): string =>
+  rows.map((row) => (digestOfRow(row) >>> 2).toString(32).padStart(OFFER_CHARACTERS, '0')).join('');
+
+/** Splits an offer into those of its single rows. */
+export const offeredIn = (offer: string): string[] =>
+  Array.from({ length: offer.length / OFFER_CHARACTERS }, (_, at) =>
+    offer.slice(at * OFFER_CHARACTERS, (at + 1) * OFFER_CHARACTERS),
+  );

@@ -3,7 +3,7 @@ import { utf8Decode } from '@odradek/protocol';
 import type { Connection } from '@odradek/ports';
 import { defineApp, query, table, topic } from '@odradek/rooms/strict';
 import { FrameReader, decodeRecords, encodeRecord, frameHead } from '@odradek/rooms/wire';
-import { lenderIdOf, type FromServer } from '@odradek/rooms/wire';
+import { lenderIdOf, offeredIn, type FromServer } from '@odradek/rooms/wire';
 import { describe, expect, it } from 'vitest';
 import { ClientPage, watched } from '../testing/client-page.ts';
 import { numbers } from '../testing/test-app.ts';
@@ -17,6 +17,8 @@ interface Row {
 
 const name = 'team/1';
 const ROWS = 60;
+/** A store without subscribers has closed after this time, and its rows are stored. */
+const CLOSED_MS = 1500;
 const options = { keep: 'latest', indexes: { byNumber: ['n'] } } as const;
 /** It has neither a table nor a view, so its rows are forwarded. */
 const plain = topic<Row>('plain', options);
@@ -53,7 +55,7 @@ class Tap {
           for (let frame; (frame = frames.next());) {
             const body = this.#pass(frame.body);
             const head = frameHead(frame.message as FromServer, body.length);
-            handler.onBytes(Uint8Array.of(...head, ...body), true);
+            handler.onBytes(Uint8Array.from([...head, ...body]), true);
           }
         },
       });
@@ -91,7 +93,7 @@ async function start(source: Source) {
   const tap = new Tap();
   const page = new ClientPage(world, 'ann');
   page.onConnection = (connection) => tap.attach(connection);
-  const room = page.front().room(name);
+  let room = page.front().room(name);
   await page.lead();
   const open = async (wanted: Wanted) => {
     const snapshot = watched(query(room, source, wanted));
@@ -100,7 +102,18 @@ async function start(source: Source) {
     return snapshot;
   };
   const follows = () => page.sent.filter((it) => it.type === 'follow');
-  return { world, server: server!, rights, write, tap, page, room, open, follows };
+  /** Closes the stores and ends the tab when they are stored. The next tab has nothing but the storage. */
+  const reload = async (...stores: { stop(): void }[]) => {
+    for (const store of stores) store.stop();
+    await world.wait(CLOSED_MS);
+    page.crash();
+    tap.take();
+    room = page.front().room(name);
+    return room;
+  };
+  /** How many rows each offer has named. */
+  const offered = () => follows().flatMap(({ offer }) => (offer ? offeredIn(offer).length : []));
+  return { world, server: server!, rights, write, tap, page, room, open, follows, reload, offered };
 }
 
 describe.each([
@@ -148,6 +161,93 @@ describe.each([
     await world.wait(1000);
     const larger = await open(first(22));
     expect([tap.take(), keysOf(larger())]).toEqual([['k20', 'k21'], keys(22)]);
+  });
+
+  it('does not travel again after a reload with another query, unless it has changed', async () => {
+    const { world, write, tap, page, room, open, reload, offered } = await start(source);
+    await reload(await open(first(50)));
+    expect(offered()).toEqual([]);
+    await write('k21', { n: 21, text: 'changed' });
+    await write('k22', null);
+    await page.lead();
+    const wanted = { ...first(40), order: 'desc' } as const;
+    const latest = await open(wanted);
+    const shown = keys(ROWS)
+      .filter((key) => key !== 'k22')
+      .slice(-40)
+      .reverse();
+    expect(keysOf(latest())).toEqual(shown);
+    expect(tap.take()).toEqual(['changed', ...keys(ROWS).slice(50)]);
+    expect(offered()).toEqual([40]);
+
+    await reload(latest);
+    await page.lead();
+    const listed = await open({ key: { in: ['k1', 'k21', 'k59'] } });
+    expect(listed().rows.map(({ value }) => value.text)).toEqual(['k1', 'changed', 'k59']);
+    listed.stop();
+    await world.wait(CLOSED_MS);
+    const all = watched(room.rows(source));
+    await world.wait(300);
+    expect([tap.take(), all().rows.size]).toEqual([[], ROWS - 1]);
+
+    await reload(all);
+    await page.lead();
+    await open(wanted);
+    expect([offered(), page.errors]).toEqual([[40, 3, ROWS - 1], []]);
+  });
+
+  it('does not travel again for the first query of a device that has all rows', async () => {
+    const { world, tap, page, room, open, reload } = await start(source);
+    const all = watched(room.rows(source));
+    await world.wait(300);
+    await reload(all);
+    await page.lead();
+    expect([keysOf((await open(first(10)))()), tap.take()]).toEqual([keys(10), []]);
+  });
+});
+
+describe('an offer of stored rows', () => {
+  it('does not bring back a field that the view has hidden since', async () => {
+    const { rights, tap, page, open, reload, offered } = await start(offers as unknown as Source);
+    await reload(await open(first(10)));
+    rights.seesPrices = false;
+    await page.lead();
+    const { rows } = (await open(first(5)))();
+    expect(rows.map(({ value }) => value.price)).toEqual(Array(5).fill(undefined));
+    expect([offered(), tap.take().slice(0, 5)]).toEqual([[5], keys(5)]);
+  });
+
+  it('is not repeated after a wrong reference', async () => {
+    const { tap, page, open, reload, offered } = await start(plain);
+    await reload(await open(first(10)));
+    tap.spoilsReferences = true;
+    await page.lead();
+    expect([keysOf((await open(first(5)))()), offered()]).toEqual([keys(5), [5]]);
+  });
+
+  it('is left out if the storage is slow', async () => {
+    const { world, tap, page, open, offered } = await start(plain);
+    (await open(first(10))).stop();
+    await world.wait(CLOSED_MS);
+    tap.take();
+    page.storage.transact = () => new Promise(() => {});
+    await open(first(5));
+    expect([offered(), tap.take()]).toEqual([[], keys(5)]);
+  });
+
+  it('has only the rows of named keys and of the same index beside many stored rows', async () => {
+    const { world, write, tap, page, open, reload, offered } = await start(plain);
+    const text = 'x'.repeat(20_000);
+    const large = keys(15).map((key) => `large ${key}`);
+    for (const key of large) await write(key, { n: 100, text });
+    await reload(await open({ key: { in: large } }), await open(first(10)));
+    await page.lead();
+    const window = await open(first(12));
+    expect(tap.take()).toEqual(['k10', 'k11']);
+    window.stop();
+    await world.wait(CLOSED_MS);
+    await open({ key: { in: ['k3', large[0]!] } });
+    expect([offered(), tap.take()]).toEqual([[10, 2], []]);
   });
 });
 

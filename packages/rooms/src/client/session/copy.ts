@@ -10,10 +10,11 @@ import { copyKeyOf } from '../storage/format.ts';
 import type { CopiedRecord, CopyHead, CopyName } from '../storage/format.ts';
 import { OrderedMap } from '../store/ordered-map.ts';
 import type { Follow } from './early-requests.ts';
+import type { LendableRows } from './lent-rows.ts';
 import { Part, failureOf, recordsOf } from './part.ts';
 import type { Context, Interest, RoomState } from './part.ts';
 import type { Answer, OpenRequest } from './server-link.ts';
-import type { Records, StoredCopy } from './stored-copy.ts';
+import type { StoredCopy } from './stored-copy.ts';
 
 export type CopyKind = 'events' | 'rows';
 
@@ -95,7 +96,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   protected abstract caughtUp(live: MessageOf<FromServer, 'live'>): void;
   protected abstract viewOf(interest: Interest<K>): ViewState;
   /** The rows to which the server may refer in the records of other copies. */
-  protected rowsToLend?(): Records;
+  protected rowsToLend?(): LendableRows;
 
   /** Whether an empty copy means an empty room. */
   protected get isKnown(): boolean {

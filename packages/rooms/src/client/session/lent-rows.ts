@@ -16,10 +16,12 @@ import type { Records } from './stored-copy.ts';
 
 type RecordsMessage = MessageOf<FromServer, 'records'>;
 
+export type LendableRows = Pick<Records, 'get' | 'snapshot'>;
+
 interface OpenLender {
   /** The topic and the room. References stay within them. */
   readonly subject: string;
-  readonly rows: () => Records;
+  readonly rows: () => LendableRows;
 }
 
 interface CancelledLender {
@@ -45,7 +47,7 @@ export class LentRows {
   }
 
   /** `rows` returns what the request's copy has, with its partial records applied. */
-  open(id: number, { room, topic }: Follow, rows: () => Records): void {
+  open(id: number, { room, topic }: Follow, rows: () => LendableRows): void {
     const subject = `${topic.split('?')[0]}?${room}`;
     this.#open.set(id, { subject, rows });
     this.#openCounts.set(subject, (this.#openCounts.get(subject) ?? 0) + 1);

@@ -4,6 +4,7 @@ import type { CopiedRecord } from '../storage/format.ts';
 import { Copy } from './copy.ts';
 import type { ViewState } from './copy.ts';
 import type { Follow } from './early-requests.ts';
+import type { LendableRows } from './lent-rows.ts';
 import type { Answer, Welcome } from './server-link.ts';
 import { positionOf } from './stored-copy.ts';
 import type { Load, Records, StoredCopy } from './stored-copy.ts';
@@ -40,7 +41,7 @@ export class RowCopy extends Copy<'rows'> {
     return follow && { ...follow, references: this.#missCount < MISSES_MAX };
   }
 
-  protected override rowsToLend(): Records {
+  protected override rowsToLend(): LendableRows {
     return (this.stored.draft ?? this.stored).records;
   }
 

@@ -14,9 +14,8 @@ import { connectionMachine } from './connection.machine.ts';
 import type { ConnectionState } from './connection.machine.ts';
 import { claimEarly, retractionOf } from './early-requests.ts';
 import type { EarlyRequests, Guess } from './early-requests.ts';
-import { LentRows } from './lent-rows.ts';
+import { LentRows, type LendableRows } from './lent-rows.ts';
 import { Liveness } from './liveness.ts';
-import type { Records } from './stored-copy.ts';
 
 export type Welcome = MessageOf<FromServer, 'welcome'>;
 export type Answer = Extract<FromServer, { id: number }>;
@@ -153,7 +152,7 @@ export class ServerLink {
   request(
     request: WithoutId<Request>,
     onAnswer: (answer: Answer, body: Uint8Array) => void,
-    rows?: () => Records,
+    rows?: () => LendableRows,
   ): OpenRequest {
     const early = claimEarly(this.#early, request);
     const id = early?.id ?? ++this.#lastId;

@@ -3,6 +3,7 @@ import { NAME_BYTES_MAX } from '../../queries/virtual-topic.ts';
 import { PATHS_LENGTH_MAX, PATHS_MAX } from '../../records/field-paths.ts';
 import { InvalidFrame } from '../../wire/frames.ts';
 import { BOUNDS_MAX, PAGE_RECORDS_MAX, VERIFIED_MAX, type FromPage } from '../../wire/messages.ts';
+import { OFFERED_ROWS_MAX, OFFER_CHARACTERS } from '../../wire/references.ts';
 
 type Check = (value: unknown) => boolean;
 
@@ -41,6 +42,9 @@ const paths: Check = (value) =>
   value.length <= PATHS_MAX &&
   value.every(anyText) &&
   value.join('').length <= PATHS_LENGTH_MAX;
+const offer: Check = (value) =>
+  text(OFFERED_ROWS_MAX * OFFER_CHARACTERS)(value) &&
+  (value as string).length % OFFER_CHARACTERS === 0;
 const request = { id: number, room: name, topic: name };
 
 const FIELDS: {
@@ -69,6 +73,7 @@ const FIELDS: {
     views: optional(boolean),
     lists: optional(boolean),
     references: optional(boolean),
+    offer: optional(offer),
     awayMs: optional(number),
   },
   digests: {

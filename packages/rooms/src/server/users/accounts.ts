@@ -20,6 +20,7 @@ export const COSTS = {
   query: 4096,
   range: 256,
   windowRow: 192,
+  offeredRow: 80,
   watch: 4096,
   write: 5120,
   text: 1024,

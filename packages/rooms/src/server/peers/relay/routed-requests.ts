@@ -33,7 +33,8 @@ export class RoutedRequests {
     const { page, account } = this.#routing;
     const { id, topic } = message;
     const receipts = message.type === 'verify' ? message.receipts.length : 0;
-    const heldBytes = COSTS.text + 2 * topic.length + RECEIPT_BYTES * receipts;
+    const offer = (message.type === 'follow' && message.offer) || '';
+    const heldBytes = COSTS.text + 2 * (topic.length + offer.length) + RECEIPT_BYTES * receipts;
     this.pass({ type: 'cancel', id });
     const problem = this.#whyTooMany(message, heldBytes);
     if (problem !== undefined) {

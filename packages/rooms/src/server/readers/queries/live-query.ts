@@ -62,8 +62,9 @@ type State =
 
 interface Start extends QueryWishes {
   readonly after?: Position | undefined;
-  /** As in `follow`. */
+  /** These two are as in `follow`. */
   readonly awayMs?: number | undefined;
+  readonly offer?: string | undefined;
   readonly saved?: SavedAnswer;
   /** Called at each moment at which the page has been sent everything. It may end the query. */
   readonly onCaughtUp?: () => void;
@@ -111,6 +112,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
     this.#copy = new PageCopy({ parts, query, sender, hiddenNotice, persistence }, start, this);
     this.#holdings = new QueryHoldings(parts, query, this);
     this.#holdings.charge(query.bytes);
+    if (start.offer) sender.takeOffer(start.offer);
     const resume = (store: RoomStore): void => {
       this.#join(store, { saved });
       if (isViewed) return;
@@ -157,6 +159,7 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
     this.#copy.end();
     this.#setAnswer(NO_ANSWER);
     this.#holdings.release();
+    this.#sender.dropOffer();
     super.end();
   }
 
@@ -586,6 +589,8 @@ export class LiveQuery extends RoomRead implements Member, RangeListener, CopyOw
     const bytes = this.#query.bytes + this.#answer.bytes + ('bytes' in state ? state.bytes : 0);
     const problem = this.#holdings.whyFull(bytes);
     if (problem === undefined) return this.#holdings.charge(bytes);
+    // An offer only saves bytes, so it must not make the query fail.
+    if (this.#sender.dropOffer()) return this.#keepUp();
     // These may need the memory only because their page is behind.
     const mayPass = this.#sender.isLive || this.kind === 'table';
     this.fail(mayPass ? 'Unavailable' : 'TooManyRequests', problem);

@@ -13,6 +13,7 @@ import { digestOfAnswer } from './create-answer.ts';
 import { mayLackTombstones } from './expired-tombstones.ts';
 import { LoopHistory } from './loop-history.ts';
 import { blankRecord, positionOf, summaryRecord } from './made-records.ts';
+import { OfferedRows } from './offered-rows.ts';
 import type { Moment } from './page-queries.ts';
 import type { Query } from './query-names.ts';
 import { SharedRows, type Lending } from './shared-rows.ts';
@@ -75,6 +76,8 @@ export class QuerySender implements Outlet {
   readonly #isWholeTable: boolean;
   readonly #id: number;
   readonly #membership: RoomAccess;
+  /** Set from `takeOffer` until the page is first told that it is live. */
+  #offered: OfferedRows | undefined;
   #phase: Phase;
   #wasCompared = false;
   /** Since when the others wait for it. */
@@ -227,6 +230,20 @@ export class QuerySender implements Outlet {
     this.#tell({ type: 'records', id: this.#id, isPartial: true, total });
   }
 
+  /** `offer` is as in the page's `follow`. */
+  takeOffer(offer: string): void {
+    if (this.wishes.references)
+      this.#offered = OfferedRows.take(this.#membership.page.account, this.#id, offer);
+  }
+
+  /** Returns whether there was an offer. */
+  dropOffer(): boolean {
+    const offered = this.#offered;
+    this.#offered = undefined;
+    offered?.release();
+    return offered !== undefined;
+  }
+
   lend(rows: ReadonlyMap<string, Position>): Lending | undefined {
     if (this.wishes.references === undefined) return undefined;
     return SharedRows.lendWindow(this.#parts, rows);
@@ -241,7 +258,9 @@ export class QuerySender implements Outlet {
     const isPartial = !this.#hasLooseRows || records.at(-1)!.group?.hasMore || undefined;
     const shared = this.wishes.references ? SharedRows.find(this.#parts) : undefined;
     const mayAskTable = !this.#isWholeTable && !mayBeReplaced;
-    const sent = shared?.withReferences(this.#id, records, mayAskTable) ?? records;
+    const lent = shared?.withReferences(this.#id, records, mayAskTable) ?? records;
+    const offered = this.#offered;
+    const sent = offered ? records.map((it, at) => offered.referenceTo(it) ?? lent[at]!) : lent;
     if (sent.length === 1) return output.sendRecord(this.#id, sent[0]!, isPartial);
     output.expectMore();
     output.sendRecords(this.#id, sent, isPartial);
@@ -321,6 +340,7 @@ export class QuerySender implements Outlet {
     deletedAt: number,
     doubts?: Pick<MessageOf<FromServer, 'live'>, 'hasGaps' | 'isUnchecked'>,
   ): void {
+    this.dropOffer();
     this.#tell({
       ...{ type: 'live', id: this.#id, digest, ownSequence },
       ...doubts,

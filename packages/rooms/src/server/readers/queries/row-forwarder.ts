@@ -24,7 +24,10 @@ import { LiveQuery } from './live-query.ts';
 import { positionOf } from './made-records.ts';
 import { plainQueryOf } from './query-names.ts';
 
-type Wishes = Pick<MessageOf<FromPage, 'follow'>, 'changes' | 'differs' | 'references' | 'awayMs'>;
+type Wishes = Pick<
+  MessageOf<FromPage, 'follow'>,
+  'changes' | 'differs' | 'references' | 'awayMs' | 'offer'
+>;
 
 export class RowForwarder implements Request, RoomListener, ReadOwner {
   readonly #parts: ReadParts;
@@ -60,7 +63,7 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
     partition.router.add(membership.room, this);
     if (after === 'live') return;
     if (after !== undefined && membership.state === 'checking') this.#resumeWhenDecided();
-    else if (!this.#resumeAtOnce()) this.#startQuery();
+    else if (!this.#resumeAtOnce()) this.#startQuery(wishes.offer);
   }
 
   save(): SavedRequest | undefined {
@@ -227,7 +230,7 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
     this.#startQuery();
   }
 
-  #startQuery(): void {
+  #startQuery(offer?: string): void {
     const { membership, partition } = this.#parts;
     const offset = this.#after;
     this.#dropQuery();
@@ -241,6 +244,7 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
         differs: this.#differs,
         references: this.#references,
         awayMs: this.#awayMs,
+        offer,
         onCaughtUp: () => this.#forwardFromNow(),
       },
       // Nothing is hidden here. The page's own notice would stay in memory with the idle page.
