@@ -9,6 +9,8 @@ import type { AnyTopic } from '../messages.ts';
 import type { Wanted } from '../wants.ts';
 import type { Known } from './coverage.ts';
 import type { Floors } from './floors.ts';
+import { pickRows } from './pick-rows.ts';
+import { keysOf } from './search.ts';
 import { checkStored, type Verdict } from './stored-check.ts';
 
 /** A server of 0.3.0 takes a selection with an `indexing` for an index that its app lacks. Later servers name the fields. */
@@ -72,6 +74,8 @@ export class Answer {
     this.#floors = floors;
     this.#room = room;
     this.known = { selection, loading: NOT_READY, span: [-1, -1] };
+    const isWindow = selection.limit > 0 && selection.limit < Infinity;
+    let picked: string[] | undefined;
     this.#wanted = room.wants.add<'rows'>({
       want: () => ({
         kind: 'rows',
@@ -80,8 +84,16 @@ export class Answer {
         seenOffset: this.arrivedOffset,
         restoredAt: floors.restoredAt,
         seed,
+        picks: isWindow ? { keys: keysOf(selection) } : undefined,
+        picked,
       }),
       onUpdate: (update) => {
+        if (update.candidates) {
+          picked = pickRows(topic, selection, update.candidates);
+          this.#wanted.refresh();
+          picked = undefined;
+          return;
+        }
         if (update.change) [seed, this.arrivedOffset] = [undefined, update.change.lastOffset];
         this.#isLive = update.isReady && !update.failure && room.status().connection === 'online';
         this.wasLive ||= this.#isLive;

@@ -60,7 +60,7 @@ interface Match extends FoundRow {
 type Findings = { -readonly [Field in keyof Known]: Known[Field] };
 
 /** Undefined unless the selection names single rows. */
-function keysOf({ table, fields, ranges }: Selection): string[] | undefined {
+export function keysOf({ table, fields, ranges }: Selection): string[] | undefined {
   const areSingle = ranges.every(([from, to]) => from.endsWith(' ') && to === from + ABOVE);
   if (fields.length > 0 || !areSingle) return undefined;
   return ranges.map(([from]) => storedKeyOf(table, valueOfPart(from) as string));
