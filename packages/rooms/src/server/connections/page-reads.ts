@@ -14,10 +14,11 @@ import { failRequest } from '../readers/fail-request.ts';
 import type { SavedRequest } from '../readers/saved-request.ts';
 import { HiddenNotice } from '../readers/queries/hidden-notice.ts';
 import { LiveQuery } from '../readers/queries/live-query.ts';
-import { hasViews, queryIn, topicIn } from '../readers/queries/query-names.ts';
+import { hasViews, queryIn, topicIn, type Query } from '../readers/queries/query-names.ts';
 import { RowForwarder } from '../readers/queries/row-forwarder.ts';
 import { SharedRows } from '../readers/queries/shared-rows.ts';
 import { NO_STAMP, isStamped, isSuspect, stampOf } from '../readers/queries/user-stamp.ts';
+import { Watch } from '../readers/queries/watch.ts';
 
 const REQUESTS_PER_ROOM_MAX = 128;
 /** A list may have a query for each of its lines. */
@@ -75,7 +76,7 @@ export class PageReads implements ReadOwner {
       if (message.type === 'follow' && query?.isPlain)
         return new RowForwarder(parts, message.after?.offset, message);
       if (message.type === 'follow' && query)
-        return new LiveQuery(parts, query, message, this.hiddenNotice);
+        return new (classOf(query))(parts, query, message, this.hiddenNotice);
       if (message.type === 'follow') return new Subscription(parts, message.after, message);
       if (message.type === 'older') return new OlderEvents(parts, message.before, message.count);
       return new UnreadCount(parts, undefined, message.after);
@@ -101,7 +102,7 @@ export class PageReads implements ReadOwner {
         return new RowForwarder(parts, 'live', saved.type === 'query' ? saved.wishes : saved);
       // The topic has got a view or a table, and nothing was saved for that.
       if (saved.type === 'follow') throw outdated();
-      return new LiveQuery(
+      return new (classOf(query))(
         parts,
         query,
         { ...saved.wishes, saved: saved.answer },
@@ -157,11 +158,13 @@ export class PageReads implements ReadOwner {
   }
 }
 
+const classOf = ({ isWatch }: Query): typeof LiveQuery => (isWatch ? Watch : LiveQuery);
+
 /** Each has a limit of its own, so the watches that a session begins by itself take no place from the app. */
 type RequestKind = 'queries' | 'watches' | 'requests';
 
 const kindOf = (request: Request): RequestKind =>
-  request instanceof LiveQuery ? (request.isWatch ? 'watches' : 'queries') : 'requests';
+  request instanceof Watch ? 'watches' : request instanceof LiveQuery ? 'queries' : 'requests';
 
 function whyTooMany({ requests }: Membership, kind: RequestKind): string | undefined {
   const most = kind === 'queries' ? QUERIES_PER_ROOM_MAX : REQUESTS_PER_ROOM_MAX;

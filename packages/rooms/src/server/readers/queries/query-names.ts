@@ -30,7 +30,7 @@ export interface Query {
    * changes, and it has a row with an empty key, too.
    */
   readonly isPlain: boolean;
-  /** As in watch-answer.ts. */
+  /** As in watch.ts. */
   readonly isWatch?: boolean;
   /** Its memory without any rows. */
   readonly bytes: number;
