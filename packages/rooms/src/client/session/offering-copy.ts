@@ -49,8 +49,9 @@ export class OfferingCopy extends RowCopy {
   }
 
   override close(): void {
-    this.#offer = undefined;
+    // References to the offered rows may be on their way, so the cancelled request has to lend them, too.
     super.close();
+    this.#offer = undefined;
   }
 
   protected override async read(): Promise<void> {
