@@ -7,10 +7,10 @@ import type { Copy } from './copy.ts';
 import type { Guess } from './early-requests.ts';
 import { EventCopy } from './event-copy.ts';
 import { Feed } from './feed.ts';
-import { OfferingCopy } from './offering-copy.ts';
 import { Part, failureOf } from './part.ts';
 import type { Context, Interest, RoomState } from './part.ts';
 import { OwnPresence, Watch, isSmall } from './presence.ts';
+import { newRowCopy } from './row-copy.ts';
 import { RowSearch } from './row-search.ts';
 import { UnreadCount } from './unread-count.ts';
 
@@ -168,7 +168,7 @@ export class JoinedRoom implements RoomState {
       case 'events':
         return new EventCopy(host, this, want);
       case 'rows':
-        return new OfferingCopy(host, this, want);
+        return newRowCopy(host, this, want);
       case 'search':
         return new RowSearch(host, this, want.topic);
       case 'feed':

@@ -193,3 +193,14 @@ export class RowCopy extends Copy<'rows'> {
     if (type === 'compare') this.context.server.send({ type: 'digests', id, digests });
   }
 }
+
+let Subclass: typeof RowCopy | undefined;
+
+/** Copies share stored rows only in an app with queries. So offering-copy.ts comes with these, and other pages do not download it. */
+export function withRowCopy<T>(subclass: typeof RowCopy, user: T): T {
+  Subclass = subclass;
+  return user;
+}
+
+export const newRowCopy = (...parts: ConstructorParameters<typeof RowCopy>): RowCopy =>
+  new (Subclass ?? RowCopy)(...parts);

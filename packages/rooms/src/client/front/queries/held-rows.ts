@@ -9,6 +9,8 @@ import { wholeTable, type Selection } from '../../../queries/selection.ts';
 import { tableOfKey } from '../../../queries/tables.ts';
 import { nameOf } from '../../../queries/virtual-topic.ts';
 import type { Loading, Room, RoomMessage } from '../../api.ts';
+import { OfferingCopy } from '../../session/offering-copy.ts';
+import { withRowCopy } from '../../session/row-copy.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import type { Below, Layer, Records } from '../../store/overlay.ts';
 import type { Table } from '../../store/table.ts';
@@ -209,4 +211,7 @@ function rowsOf(room: Room, of: AnyTopic): HeldRows {
   return (room as FrontRoom).storeOf(topic.key, HELD, () => new HeldRows(room as FrontRoom, topic));
 }
 
-export const heldRowsOf: typeof rowsOf = /*@__PURE__*/ withRowsCheck(checkAndFloorRows, rowsOf);
+export const heldRowsOf: typeof rowsOf = /*@__PURE__*/ withRowCopy(
+  OfferingCopy,
+  /*@__PURE__*/ withRowsCheck(checkAndFloorRows, rowsOf),
+);
