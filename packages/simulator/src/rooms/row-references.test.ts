@@ -6,6 +6,7 @@ import { FrameReader, decodeRecords, encodeRecord, frameHead } from '@odradek/ro
 import { lenderIdOf, offeredIn, type FromServer } from '@odradek/rooms/wire';
 import { describe, expect, it } from 'vitest';
 import { ClientPage, watched } from '../testing/client-page.ts';
+import { resumable } from '../testing/resumable.ts';
 import { numbers } from '../testing/test-app.ts';
 import { startBoard } from '../testing/test-board.ts';
 
@@ -71,7 +72,7 @@ class Tap {
   }
 }
 
-async function start(source: Source) {
+async function start(source: Source, servers = 1) {
   const rights = { seesPrices: true };
   const app = defineApp({
     topics: { plain, cards, offers },
@@ -84,7 +85,7 @@ async function start(source: Source) {
       },
     },
   });
-  const world = await startBoard(app);
+  const world = await startBoard(app, servers > 1 ? { servers, sharesPartitions: {} } : {});
   const { server } = world.servers[0]!;
   const write = (key: string, value: Row | null) =>
     world.result(server!.room(name).publish(source, { key, value }));
@@ -215,6 +216,36 @@ describe('an offer of stored rows', () => {
     const { rows } = (await open(first(5)))();
     expect(rows.map(({ value }) => value.price)).toEqual(Array(5).fill(undefined));
     expect([offered(), tap.take().slice(0, 5)]).toEqual([[5], keys(5)]);
+  });
+
+  it.each([0, 1])('works through server %i of two', async (server) => {
+    const { world, tap, page, open, reload } = await start(cards, 2);
+    await reload(await open(first(10)));
+    page.server = server;
+    await page.lead();
+    await world.wait(500);
+    expect([keysOf((await open(first(11)))()), tap.take()]).toEqual([keys(11), ['k10']]);
+  });
+
+  it('leaves an answer that goes on after its server has slept', async () => {
+    const { world, server, write, tap, page, open, reload } = await start(cards);
+    await reload(await open(first(10)));
+    const { accept } = server;
+    Object.assign(server, {
+      accept: (...[connection, ...rest]: Parameters<typeof accept>) =>
+        accept(resumable(connection), ...rest),
+    });
+    await page.lead();
+    const window = await open(first(5));
+    await world.wait(3000);
+    const pages = [...(await world.result(server.suspension.suspend()))];
+    expect(pages).toHaveLength(1);
+    const identify = async () => ({ user: { id: 'ann' }, expiresAtMs: undefined });
+    server.suspension.resume(pages.map(([connection, saved]) => ({ connection, identify, saved })));
+    expect(tap.take()).toEqual([]);
+    await write('k0', null);
+    await world.wait(300);
+    expect(keysOf(window())).toEqual(keys(6).slice(1));
   });
 
   it('is not repeated after a wrong reference', async () => {

@@ -1,8 +1,8 @@
 /** Tests that a page which is online neither shows nor keeps the stored rows that a view has come to hide. */
-import type { Connection } from '@odradek/ports';
 import { childOf, defineApp, query, table, topic } from '@odradek/rooms/strict';
 import { describe, expect, it } from 'vitest';
 import { ClientPage, watched } from '../testing/client-page.ts';
+import { resumable } from '../testing/resumable.ts';
 import { storedRecords } from '../testing/stored-rows.ts';
 import { startBoard } from '../testing/test-board.ts';
 
@@ -18,21 +18,6 @@ const notes = table<{ n: number; job: string }>(jobs, 'notes', {
   indexes: { n: ['n'], job: ['job'] },
 });
 const below = (lt: number) => ({ index: 'n', where: { n: { lt } } });
-
-/** Lets a server start the connection again, as after a sleep. */
-function resumable(connection: Connection): Connection {
-  const startOnce = connection.start.bind(connection);
-  const present = {} as Parameters<Connection['start']>[0];
-  connection.start = (handler) => {
-    const isFirst = !('onBytes' in present);
-    present.onBytes = (...all) => handler.onBytes(...all);
-    present.onDrain = () => handler.onDrain();
-    present.onClose = (...all) => handler.onClose(...all);
-    if (isFirst) startOnce(present);
-    else connection.resume();
-  };
-  return connection;
-}
 
 async function start(of: typeof jobs | typeof notes = jobs, servers = 1) {
   const banned = new Set<string>();
