@@ -1,7 +1,7 @@
 /** Tests that a write which is made offline reaches the app of its address and no other, whatever the query is. */
 import { claimStorage, madeAtOf, type MadeAt, type RefusedWrite } from '@odradek/rooms/client';
 import { expect, it } from 'vitest';
-import { ClientPage } from '../testing/client-page.ts';
+import { ClientPage, hideFields } from '../testing/client-page.ts';
 import { messages, startTestWorld } from '../testing/test-app.ts';
 import { startClient } from '../workload/client-host.ts';
 import { ROOMS_PORT } from './server-node.ts';
@@ -16,11 +16,14 @@ async function start() {
   const page = new ClientPage(world, 'ann');
   const { process, cluster } = startClient(world.environment, 'tab', 'tab');
   const refused: RefusedWrite[] = [];
-  const network = { isUp: true };
+  /** `moved` is a query that has begun to lead to the second app. */
+  const network = { isUp: true, moved: '=other' };
   const dialAt = async (address: string) => {
     if (!network.isUp || address.includes('=silent')) throw new Error('no answer');
-    const { machine } = (address.includes('=other') ? other : world).servers[0]!;
-    return world.network.dialFrom(process)({ host: machine, port: ROOMS_PORT });
+    const { machine } = (address.includes(network.moved) ? other : world).servers[0]!;
+    const connection = await world.network.dialFrom(process)({ host: machine, port: ROOMS_PORT });
+    if (page.hiddenFields.length > 0) hideFields(connection, page.hiddenFields);
+    return connection;
   };
   page.front().onRefused((write) => refused.push(write));
 
@@ -32,7 +35,9 @@ async function start() {
     const onConfirmed = () => (unconfirmed = undefined);
     const claim = { address, clock: cluster.host.clock, dial, onConfirmed };
     const reason = await world.result(claimStorage(page.storage, claim));
-    const room = page.front({ madeAt: () => unconfirmed }).room(ROOM);
+    const room = page
+      .front({ madeAt: (isDoubted) => (isDoubted ? madeAtOf(address) : unconfirmed) })
+      .room(ROOM);
     return {
       reason,
       write: () => world.result(room.publish(messages, { value: query })),
@@ -45,7 +50,9 @@ async function start() {
 
   return {
     world,
+    other,
     page,
+    refused,
     network,
     open,
     async writeOffline(...queries: string[]) {
@@ -133,6 +140,56 @@ it('checks the writes of a tab beside the leading one, and waits while no addres
   expect(await outcome()).toMatchObject({ sent: ['v=2', 'v=1'], refused: { length: 2 } });
   const kept = await page.storage.transact('read', (all) => all.list('writes'));
   expect(JSON.stringify(kept)).not.toContain('plain');
+});
+
+it('sends no write of an open tab to an app that has replaced the first one at another address', async () => {
+  const { world, other, page, refused, network, open, visit } = await start();
+  await visit('v=1');
+  const tab = await open('v=1');
+  await visit('v=2');
+  network.moved = 'v=2';
+  await visit('v=2');
+  await tab.write();
+  const write = { room: ROOM, topic: messages.name, key: null, timestampMs: 0, removed: undefined };
+  const [stored] = await page.storage.transact('read', (all) => all.list('writes'));
+  const { body } = stored as { body: Uint8Array };
+  const address = madeAtOf('bus?v=1').address;
+  await world.result(
+    page.front().outbox.adopt({ front: 'ended', address, writes: [[1, { ...write, body }]] }),
+  );
+  await (await open('v=2')).write();
+  await world.wait(5000);
+  const arrived = await world.result(other.servers[0]!.server!.room(ROOM).read(messages));
+  expect(arrived.map(({ value }) => value)).toEqual(['v=2']);
+  expect(refused.map(({ value }) => value)).toEqual(['v=1', 'v=1']);
+});
+
+it.each([
+  ['has named the first', []],
+  ['has never named one', ['app']],
+])('sends no write of the lender to a server that names no app, if one %s', async (_, hidden) => {
+  const { world, other, page, network, open, visit, writeOffline } = await start();
+  page.hiddenFields = hidden;
+  await visit('v=1');
+  await writeOffline('v=1');
+  page.hiddenFields = ['app'];
+  network.isUp = false;
+  await (await open('v=other')).lead();
+  network.isUp = true;
+  await world.wait(20_000);
+  expect(await world.result(other.servers[0]!.server!.room(ROOM).read(messages))).toEqual([]);
+  expect(await world.result(page.front().outbox.unsent())).toEqual(
+    hidden.length > 0 ? { pending: 0, refused: 1 } : { pending: 1, refused: 0 },
+  );
+});
+
+it('does not guess the app from a long value of a parameter that is likely to choose it', async () => {
+  const { visit, writeOffline, outcome } = await start();
+  await visit(`tenant=${LONG}1`);
+  await visit(`tenant=${LONG}2`);
+  await writeOffline(`tenant=other${LONG}`);
+  await visit(`tenant=${LONG}2`);
+  expect(await outcome()).toEqual({ sent: [], refused: [`tenant=other${LONG}`] });
 });
 
 it('shows no stored data at a changed parameter that is likely to choose the app', async () => {

@@ -194,7 +194,7 @@ function withoutChanges(connection: Connection): void {
   };
 }
 
-function hideFields(connection: Connection, fields: readonly string[]): void {
+export function hideFields(connection: Connection, fields: readonly string[]): void {
   const frames = new FrameReader({ messageBytes: Infinity, bodyBytes: Infinity });
   const start = connection.start.bind(connection);
   connection.start = (handler) =>

@@ -94,6 +94,29 @@ it('forgets a write that has failed, unless its page is leaving', async () => {
   ]);
 });
 
+it('leaves a write of an unconfirmed address in a form that earlier releases cannot adopt', async () => {
+  const { keys, open } = start();
+  const writer = open();
+  const madeAt = { address: 'bus?1' };
+  const [number, write] = unstored(1).writes[0]!;
+  const left: Unstored = {
+    front: 'front',
+    address: 'bus?1',
+    writes: [[number, { ...write, madeAt }]],
+  };
+  writer.tab.keep(left);
+  dispatchEvent(new PageTransitionEvent('pagehide'));
+  expect(keys()).toHaveLength(1);
+  expect(() => JSON.parse(storage.getItem(keys()[0]!)!)).toThrow(SyntaxError);
+  const next = open();
+  await next.tab.adoptAll();
+  expect(next.adopt.mock.calls[0]![0]).toMatchObject({
+    address: 'bus?1',
+    writes: [[1, { madeAt }]],
+  });
+  expect(keys()).toEqual([]);
+});
+
 it('makes no note while too much waits, and leaves no gap', () => {
   const { keys, open } = start();
   const { tab } = open();

@@ -9,6 +9,9 @@
  *
  * There are two prefixes. Earlier releases adopt a note with the prefix `ended` as soon as they see it, and do not know
  * the prefix `running`. So a page that does get `pagehide` replaces its notes by one with the prefix `ended`.
+ *
+ * Earlier releases would drop the `madeAt` of a write, and send it to their own address. So a note with such a write begins
+ * with a word that is no JSON. They report that note to `onError` and leave it, and their sign-out still removes it.
  */
 import { messageOf } from '@odradek/client/client-errors';
 import { backoffMs } from '@odradek/ports';
@@ -35,6 +38,7 @@ const BYTES_MAX = 512 * 1024;
 /** After the last retry, an adoption is tried again when the page is shown, or by the next page. */
 const RETRY_PAUSES = { firstMs: 500, maxMs: 30_000 };
 const RETRIES_MAX = 10;
+const UNCONFIRMED = 'unconfirmed ';
 
 function bodyOf(text: string): Uint8Array {
   const body = base64ToBytes(text);
@@ -43,12 +47,15 @@ function bodyOf(text: string): Uint8Array {
 }
 
 const toText = (unstored: Unstored): string =>
+  (unstored.writes.some(([, { madeAt }]) => madeAt) ? UNCONFIRMED : '') +
   JSON.stringify(unstored, (_, value) =>
     value instanceof Uint8Array ? bytesToBase64(value) : value,
   );
 
 const fromText = (text: string): Unstored =>
-  JSON.parse(text, (name, value) => (name === 'body' ? bodyOf(value) : value)) as Unstored;
+  JSON.parse(text.slice(text.startsWith(UNCONFIRMED) ? UNCONFIRMED.length : 0), (name, value) =>
+    name === 'body' ? bodyOf(value) : value,
+  ) as Unstored;
 
 /** Makes one `Unstored` for each front, with its writes in order. */
 function joinByFront(parts: readonly Unstored[]): Unstored[] {
@@ -57,6 +64,7 @@ function joinByFront(parts: readonly Unstored[]): Unstored[] {
     const first = own.reduce((min, { checking = min }) => Math.min(min, checking), Infinity);
     return {
       front,
+      address: own[0]!.address,
       writes: [...new Map(own.flatMap(({ writes }) => writes))].toSorted(([a], [b]) => a - b),
       cancelled: own.flatMap(({ cancelled = [] }) => cancelled),
       checking: first === Infinity ? undefined : first,

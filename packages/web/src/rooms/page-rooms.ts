@@ -171,12 +171,13 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     this.#data = data;
     this.#host = host;
     this.#storage = storage;
+    const address = madeAtOf(claim.address);
     this.front = new RoomFront({
       ...this.#host,
       storage,
       onError: (error) => this.#report(error),
-      keepUnstored: (unstored) => this.#lastWrites?.keep(unstored),
-      madeAt: () => claim.unconfirmed,
+      keepUnstored: (unstored) => this.#lastWrites?.keep({ ...unstored, address: address.address }),
+      madeAt: (isDoubted) => (isDoubted ? address : claim.unconfirmed),
     });
     this.#confirmOnceOnline(claim);
     this.#observe = observerOf(options.debug, this.front);
@@ -272,13 +273,15 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
   #confirmOnceOnline(claim: PageClaim): void {
     let seen: string | undefined;
     this.front.subscribe(() => {
-      if (!claim.unconfirmed) return;
       const { connection, lastError, refused } = this.front.getSnapshot();
+      // A confirmed address may have been dropped since. Its tab must not keep the lead then.
+      const isOtherApp = lastError?.endsWith('(OtherApp)');
+      if (!claim.unconfirmed && !isOtherApp) return;
       const isOnline = connection === 'online';
       const before = seen;
       // A refusal may mean that the session has found another app at this address.
       seen = `${connection} ${lastError} ${refused}`;
-      if (seen === before || !(isOnline || lastError?.endsWith('(OtherApp)'))) return;
+      if (seen === before || !(isOnline || isOtherApp)) return;
       assertOwnApp(this.#storage, claim, isOnline).catch((error: unknown) => this.#giveBack(error));
     });
   }

@@ -1,33 +1,47 @@
 /** Adds writes to the stored outbox, within a transaction. */
-import { WRITES, writeHead } from '../storage/format.ts';
+import { isTrusted } from '../session/url-parameters.ts';
+import { readApp, writeHead } from '../storage/format.ts';
 import type { Head, NewWrite, StoredWrite } from '../storage/format.ts';
+import { putWrite, withHeld } from '../storage/held-writes.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 
 /** Far more than the tabs that can write between the end of a page and the storing of what it has left. */
 const FRONTS_MAX = 32;
 
-/** A write that does not fit is undefined in the result. */
-export function append(
+export interface Appended {
+  readonly head: Head;
+  /** A write that does not fit is undefined. */
+  readonly writes: (StoredWrite | undefined)[];
+}
+
+/** It may read, so call it before the transaction's other changes. */
+export async function append(
   transaction: StorageTransaction,
   before: Head,
   wanted: readonly NewWrite[],
   fits: (head: Head) => boolean = () => true,
-): { writer: string; writes: (StoredWrite | undefined)[] } {
+): Promise<Appended> {
+  const app = wanted.some(({ madeAt }) => madeAt) ? await readApp(transaction) : undefined;
   let head = before;
   const writes = wanted.map((write) => {
     const sequence = head.sequence + 1;
     const bytes = head.bytes + write.body!.length;
     const next = { ...head, sequence, pending: head.pending + 1, bytes };
     if (!fits(next)) return undefined;
-    head = next;
     const { room, topic, key, timestampMs, body, removed, defaults, madeAt } = write;
-    const content = { room, topic, key, timestampMs, body, removed, ...(madeAt && { madeAt }) };
-    const stored = { ...content, ...(defaults && { defaults }), sequence, outcome: undefined };
-    transaction.put(WRITES, sequence, stored);
+    const isHeld = madeAt && !isTrusted(app!, madeAt);
+    head = isHeld ? withHeld(next, 1) : next;
+    const stored = {
+      ...{ room, topic, key, timestampMs, body, removed, sequence, outcome: undefined },
+      ...(defaults && { defaults }),
+      ...(madeAt && { madeAt }),
+      ...(isHeld && { heldIn: head.hold!.id }),
+    };
+    putWrite(transaction, stored);
     return stored;
   });
   writeHead(transaction, head);
-  return { writer: head.writer, writes };
+  return { head, writes };
 }
 
 function entryOf({ fronts }: Head, front: string): NonNullable<Head['fronts']>[number] {

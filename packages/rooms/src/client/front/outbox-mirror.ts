@@ -65,6 +65,11 @@ export class OutboxMirror {
     };
   }
 
+  /** Whether the storage, which now has this writer, was cleared while this front was open. */
+  wasCleared(writer: string): boolean {
+    return this.#formerWriters.size > 0 || (this.writer ?? writer) !== writer;
+  }
+
   apply({ writer, isFirst, sequence, set, removed, cancelled }: WritesChange): void {
     if (!this.#adopt(writer)) return;
     const kept = new Set(isFirst ? set.map((write) => write.sequence) : []);

@@ -8,11 +8,12 @@ import type { Clock, Random } from '@odradek/ports';
 import { checkOptions } from '@odradek/ports/options';
 import type { RoomWrite } from '../api.ts';
 import { RoomError } from '../errors.ts';
-import { WRITES, newHead, newWriter, readHead } from '../storage/format.ts';
+import { WRITES, holdOf, newHead, newWriter, readHead, writeHead } from '../storage/format.ts';
 import type { Head, MadeAt, NewWrite, StoredWrite } from '../storage/format.ts';
 import type { Unstored, WriteName } from '../storage/format.ts';
+import { putWrite, readPending, readWrite, withoutHeld } from '../storage/held-writes.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
-import { append, isStored, withStored } from './append.ts';
+import { append, isStored, withStored, type Appended } from './append.ts';
 import { idOf, type Changed } from './messages.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
 import type { UnstoredWrite } from './unstored-writes.ts';
@@ -31,8 +32,11 @@ export interface PublisherOptions {
    * and keeps it in a place from where another front can `adopt` it.
    */
   readonly keepUnstored?: ((unstored: Unstored) => Release | undefined) | undefined;
-  /** Returns the client's address, as long as no server has confirmed that it leads to the storage's app. */
-  readonly madeAt?: (() => MadeAt | undefined) | undefined;
+  /**
+   * Returns the client's address, as long as no server has confirmed that it leads to the storage's app. With `isDoubted`
+   * an earlier confirmation does not count, because the storage may belong to another app by now.
+   */
+  readonly madeAt?: ((isDoubted: boolean) => MadeAt | undefined) | undefined;
 }
 
 /** Tells that something need not be kept any more, because it is stored or because storing it has failed. */
@@ -62,6 +66,8 @@ export class Publisher {
   readonly #checking = new Set<number>();
   #count = 0;
   #draftCount = 0;
+  /** As in `madeAt`. */
+  #isAddressDoubted = false;
   /** Settles when all that was asked for so far is stored. */
   #last: Promise<unknown> = Promise.resolve();
   #isClosed = false;
@@ -126,13 +132,18 @@ export class Publisher {
   }
 
   /** Stores what another front has left, unless that has done so after all. Later writes of this front come behind. */
-  adopt({ front, writes, cancelled = [], checking }: Unstored): Promise<void> {
+  adopt({ front, writes, cancelled = [], checking, address }: Unstored): Promise<void> {
     const adopted = this.#last.then(async () => {
       await Promise.all(cancelled.map((name) => this.#markCancelled(name)));
       await this.#transact(async (transaction, head) => {
-        const rest = writes.flatMap(([number, it]) => (isStored(head, front, number) ? [] : it));
+        const doubted = address && this.#isAddressDoubted ? { address } : undefined;
+        const rest = writes.flatMap(([number, it]) =>
+          isStored(head, front, number) ? [] : { ...it, madeAt: it.madeAt ?? doubted },
+        );
         const numbers = writes.map(([number]) => number);
-        append(transaction, withStored(head, front, numbers, checking), rest);
+        const after = await append(transaction, withStored(head, front, numbers, checking), rest);
+        // An earlier release, which could not adopt them, has had the connection and may have sent later writes.
+        if (head.hold && !holdOf(head)) writeHead(transaction, withoutHeld(after.head));
       });
       this.#wants.send({ type: 'stored' });
     });
@@ -151,10 +162,11 @@ export class Publisher {
     const added = await this.#transact(async (transaction, head) => {
       const refused = (await transaction.get(WRITES, sequence)) as StoredWrite | undefined;
       if (head.writer !== writer || refused === undefined) return undefined;
-      transaction.delete(WRITES, sequence);
       const rest = { ...head, refused: head.refused - 1, bytes: head.bytes - refused.body!.length };
       const writes = again.map((write) => this.#withAddress(write));
-      return append(transaction, rest, writes).writes as StoredWrite[];
+      const appended = await append(transaction, rest, writes);
+      transaction.delete(WRITES, sequence);
+      return appended.writes as StoredWrite[];
     });
     if (writer === this.#mirror.writer) this.#mirror.removed(sequence);
     this.#wants.send({ type: 'stored', removed: sequence });
@@ -165,9 +177,9 @@ export class Publisher {
   async pending(room: string): Promise<(readonly [StoredWrite, RoomWrite])[]> {
     await this.#last;
     const [writer, all] = await this.#transact(
-      async (transaction, head) => [head.writer, await transaction.list(WRITES)] as const,
+      async (transaction, head) => [head.writer, await readPending(transaction, head)] as const,
     );
-    const writes = (all as StoredWrite[]).filter((it) => it.room === room && !it.outcome);
+    const writes = all.filter((it) => it.room === room);
     // An empty storage has no writer yet.
     if (writes.length === 0) return [];
     return (await Promise.all(this.#announce(writer, writes))).map((it, at) => [writes[at]!, it]);
@@ -202,7 +214,7 @@ export class Publisher {
   }
 
   #withAddress(write: NewWrite): NewWrite {
-    const madeAt = this.#options.madeAt?.();
+    const madeAt = this.#options.madeAt?.(this.#isAddressDoubted);
     return (madeAt ?? write.madeAt) ? { ...write, madeAt } : write;
   }
 
@@ -228,8 +240,12 @@ export class Publisher {
     const valid = batch.filter(({ write }) => write);
     if (valid.length === 0) return;
     try {
-      const { writer, writes, own } = await this.#transact(
-        async (transaction, head) => this.#append(transaction, head, valid),
+      const {
+        head: { writer },
+        writes,
+        own,
+      } = await this.#transact(
+        (transaction, head) => this.#append(transaction, head, valid),
         () => {
           for (const queued of valid) queued.assigned = undefined;
         },
@@ -261,19 +277,19 @@ export class Publisher {
   }
 
   /** `own` lacks the writes that another tab has stored for this one. */
-  #append(
+  async #append(
     transaction: StorageTransaction,
     head: Head,
     batch: readonly Queued[],
-  ): ReturnType<typeof append> & { own: ReadonlySet<Queued> } {
+  ): Promise<Appended & { own: ReadonlySet<Queued> }> {
     const { maxPendingBytes = 64 * 2 ** 20 } = this.#options;
     const id = this.#id;
     const own = batch.filter(({ number }) => !id || !isStored(head, id, number));
     const numbers = batch.map(({ number }) => number);
-    const appended = append(
+    const appended = await append(
       transaction,
       id ? withStored(head, id, numbers) : head,
-      own.map(({ write }) => write!),
+      own.map(({ write }) => (this.#isAddressDoubted ? this.#withAddress(write!) : write!)),
       (next) => next.pending + next.refused <= this.#maxPending && next.bytes <= maxPendingBytes,
     );
     for (const queued of batch) queued.assigned = 0;
@@ -327,10 +343,10 @@ export class Publisher {
 
   async #markCancelled([writer, sequence]: WriteName): Promise<void> {
     const marking = this.#transact(async (transaction, head) => {
-      const write = (await transaction.get(WRITES, sequence)) as StoredWrite | undefined;
+      const write = await readWrite(transaction, head, sequence);
       // A write that is sent again after a restore has been accepted.
       if (head.writer !== writer || !write || write.outcome || write.acceptedMs) return false;
-      transaction.put(WRITES, sequence, { ...write, isCancelled: true });
+      putWrite(transaction, { ...write, isCancelled: true });
       return true;
     });
     if (await marking) this.#mirror.cancelled(sequence);
@@ -343,9 +359,12 @@ export class Publisher {
     const { storage, random, clock } = this.#options;
     for (let attempt = 0; ; attempt++)
       try {
-        return await storage.transact('strict', async (it) =>
-          work(it, (await readHead(it)) ?? newHead(random)),
-        );
+        return await storage.transact('strict', async (it) => {
+          const head = (await readHead(it)) ?? newHead(random);
+          this.#isAddressDoubted ||=
+            head.hasDroppedAddresses || this.#mirror.wasCleared(head.writer);
+          return work(it, head);
+        });
       } catch (error) {
         const pauseMs = FULL_PAUSES_MS[attempt];
         if ((error as Error)?.name !== 'QuotaExceededError' || !pauseMs || this.#isClosed)

@@ -10,7 +10,7 @@ import { Timer, retryMs } from '../timer.ts';
 import type { Delays } from './delays.ts';
 import { OTHER_APP, askForApp, hasPathOf } from './own-app.ts';
 import type { Context } from './part.ts';
-import { changedNames, restoredAddress, storedFormOf } from './url-parameters.ts';
+import { changedNames, isIrrelevant, restoredAddress, storedFormOf } from './url-parameters.ts';
 
 /** So often an address may fail to answer while the session's own one does. */
 const SILENCES_MAX = 4;
@@ -68,11 +68,10 @@ export class AddressCheck {
   /** Call it before the sender gets these writes. */
   added(writes: Iterable<StoredWrite>): void {
     const groups = this.#groups;
-    const { address } = this.#addresses;
     const wasIdle = groups?.size === 0;
     for (const write of groups ? writes : []) {
-      const { madeAt, room } = write;
-      if (!madeAt || (address && madeAt.address === storedFormOf(address))) continue;
+      const { madeAt, room, heldIn } = write;
+      if (!madeAt || (!heldIn && this.#isOwn(madeAt))) continue;
       const group: Group = groups!.get(madeAt.address) ?? {
         madeAt,
         writes: [],
@@ -111,6 +110,11 @@ export class AddressCheck {
     }
   }
 
+  #isOwn(madeAt: MadeAt): boolean {
+    const { address } = this.#addresses;
+    return !!address && madeAt.address === storedFormOf(address);
+  }
+
   #release({ holds }: Group): void {
     for (const [room, release] of holds) {
       this.#delays.end(room);
@@ -126,9 +130,9 @@ export class AddressCheck {
     const { parameters } = madeAt;
     const ownId = server.welcome?.app?.id;
     const app = await this.#storage.transact('read', readApp);
-    if (app.addresses.includes(madeAt.address)) return true;
+    if (this.#isOwn(madeAt) || app.addresses.includes(madeAt.address)) return true;
     if (!address || !parameters || !hasPathOf(app, madeAt.address)) return false;
-    const varies = (name: string): boolean => !app.isQueryStrict && !!app.varying?.includes(name);
+    const varies = (name: string): boolean => isIrrelevant(app, name);
     const restored = restoredAddress(madeAt, address);
     const lost = changedNames(parameters, restored);
     if (!lost.every(varies)) return false;

@@ -9,6 +9,7 @@ import type { WritesChange } from '../link.ts';
 import type { FencedStorage, Opened } from '../storage/fenced-storage.ts';
 import { WRITES, laneKeyOf, readHead, writeHead } from '../storage/format.ts';
 import type { KeptLane, KeptWrite, StoredWrite } from '../storage/format.ts';
+import { readWrite, withHeld } from '../storage/held-writes.ts';
 import { KeptWrites } from '../storage/kept-writes.ts';
 import type { Review } from '../storage/kept-writes.ts';
 import { Chore } from './chore.ts';
@@ -47,6 +48,9 @@ const CANCELLED_MAX = 100;
 
 const isWithdrawn = ({ isCancelled, outcome }: StoredWrite): boolean | undefined =>
   isCancelled && outcome!.state === 'refused';
+
+const withoutAddress = (write: StoredWrite): StoredWrite =>
+  write.madeAt ? { ...write, madeAt: undefined, heldIn: undefined } : write;
 
 const bySequence = (one: StoredWrite, other: StoredWrite): number => one.sequence - other.sequence;
 
@@ -167,21 +171,32 @@ export class Outbox {
     await this.#saving.finish();
   }
 
-  /** These writes are for the storage's app. Once they may have been sent, no later doubt must refuse them. Never rejects. */
-  async confirmAddress(writes: readonly StoredWrite[]): Promise<void> {
-    const storing = this.#storage.transact('strict', (transaction) =>
-      Promise.all(
-        writes.map(async ({ sequence }) => {
-          const stored = (await transaction.get(WRITES, sequence)) as StoredWrite | undefined;
-          if (stored) transaction.put(WRITES, sequence, { ...stored, madeAt: undefined });
-        }),
-      ),
-    );
-    // A full storage must still send.
-    await storing.catch(() => {});
-    for (const { sequence } of writes) {
+  /**
+   * These writes are for the storage's app. Resolves when that is stored. They must not be sent before, because a later doubt
+   * or an earlier release would refuse a write that the server has accepted.
+   */
+  confirmAddress(writes: readonly StoredWrite[]): Promise<void> {
+    return this.#inTurn(async () => {
+      await this.#storage.transact('strict', async (transaction, head) => {
+        const stored = await Promise.all(
+          writes.map(({ sequence }) => readWrite(transaction, head, sequence)),
+        );
+        const pending = stored.filter((it) => it && !it.outcome) as StoredWrite[];
+        for (const write of pending) transaction.put(WRITES, write.sequence, withoutAddress(write));
+        writeHead(transaction, withHeld(head, -pending.filter((it) => it.heldIn).length));
+      });
+      for (const { sequence } of writes) {
+        const write = this.pending.get(sequence);
+        if (write) this.pending.set(sequence, withoutAddress(write));
+      }
+    });
+  }
+
+  /** These writes are being stored as held. */
+  readdressed(writes: readonly StoredWrite[]): void {
+    for (const { sequence, madeAt, heldIn } of writes) {
       const write = this.pending.get(sequence);
-      if (write) this.pending.set(sequence, { ...write, madeAt: undefined });
+      if (write) this.pending.set(sequence, { ...write, madeAt, heldIn });
     }
   }
 
@@ -220,7 +235,7 @@ export class Outbox {
     if (proof || write.acceptedMs || decodeRecords(write.body!)[0]?.value === null)
       this.onTakenBack(write);
     const decided = Object.assign({}, write, { outcome, acceptedMs }, proof && { origin: proof });
-    this.#decided.set(sequence, write.madeAt ? { ...decided, madeAt: undefined } : decided);
+    this.#decided.set(sequence, withoutAddress(decided));
     this.#saving.request();
   }
 
@@ -273,7 +288,9 @@ export class Outbox {
     const reading = this.#storage.transact('read', async (transaction) => {
       const head = (await readHead(transaction))!;
       const read = (sequences: readonly number[]) =>
-        Promise.all(sequences.map((it) => transaction.get(WRITES, it) as Promise<StoredWrite>));
+        Promise.all(
+          sequences.map((it) => readWrite(transaction, head, it) as Promise<StoredWrite>),
+        );
       const length = head.sequence - this.#sequence;
       const next = Array.from({ length }, (_, index) => this.#sequence + 1 + index);
       return Promise.all([read(next), read(doubted)]);
@@ -374,9 +391,9 @@ export class Outbox {
     const mode = decided.length > 0 ? 'strict' : 'relaxed';
     const keptAtMs = this.#options.clock.wallTimeMs();
     const done = await this.#storage.transact(mode, async (transaction, head) => {
-      const stored = (await Promise.all(
-        decided.map(({ sequence }) => transaction.get(WRITES, sequence)),
-      )) as (StoredWrite | undefined)[];
+      const stored = await Promise.all(
+        decided.map(({ sequence }) => readWrite(transaction, head, sequence)),
+      );
       const accepted = decided.flatMap(({ sequence, outcome, acceptedMs, origin }, index) => {
         const before = stored[index];
         if (!before || before.outcome || outcome?.state !== 'sent' || acceptedMs === undefined)
@@ -388,6 +405,7 @@ export class Outbox {
       });
       const onDone = await this.#kept.add(transaction, accepted);
       let { pending, refused, bytes, cancelled } = head;
+      let held = 0;
       for (const [index, write] of decided.entries()) {
         const before = stored[index];
         // A transaction that was reported as failed may have taken effect.
@@ -397,6 +415,7 @@ export class Outbox {
           cancelled = [...(cancelled ?? []), write.sequence].slice(-CANCELLED_MAX);
         } else transaction.put(WRITES, write.sequence, write);
         pending -= 1;
+        if (before.heldIn) held += 1;
         if (write.outcome!.state === 'refused' && !write.isCancelled) refused += 1;
         else bytes -= before.body!.length;
       }
@@ -405,7 +424,7 @@ export class Outbox {
         if (receipt === undefined) transaction.delete(WRITES, sequence);
         else transaction.put(WRITES, sequence, receipt);
       }
-      writeHead(transaction, { ...head, pending, refused, bytes, cancelled });
+      writeHead(transaction, withHeld({ ...head, pending, refused, bytes, cancelled }, -held));
       this.#cancelled = cancelled;
       return onDone;
     });

@@ -4,7 +4,8 @@
  *
  * There is one exception. While its server does not answer, an address may *borrow* the storage if only its query is new,
  * as with `?build=42`. Until a server has confirmed an address, each write that is made there names it in `madeAt`, and is
- * sent only when the address has turned out to lead to the storage's app (address-check.ts).
+ * sent only when the address has turned out to lead to the storage's app (address-check.ts). Until then it is stored in a
+ * form that no earlier release sends (held-writes.ts).
  */
 import { FrameReader, frameHead } from '../../wire/frames.ts';
 import { PROTOCOL_VERSION } from '../../wire/messages.ts';
@@ -15,19 +16,19 @@ import {
   KEPT,
   KEPT_HEAD,
   KEPT_LANES,
-  WRITES,
   readApp,
   readHead,
   writeHead,
 } from '../storage/format.ts';
-import type { StoredApp, StoredWrite } from '../storage/format.ts';
+import type { Head, StoredApp, StoredWrite } from '../storage/format.ts';
+import { putWrite, readPending, withHeld } from '../storage/held-writes.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
 import { Timer } from '../timer.ts';
 import type { Context } from './part.ts';
 import { FRAME_LIMITS } from './server-link.ts';
 import type { ServerLinkOptions } from './server-link.ts';
 import { changedNames, madeAtOf, mayBorrow, parametersOf, pathOf } from './url-parameters.ts';
-import { storedFormOf, union } from './url-parameters.ts';
+import { isIrrelevant, storedFormOf, union } from './url-parameters.ts';
 
 const ADDRESSES_MAX = 8;
 const ANSWER_MS = 10_000;
@@ -56,12 +57,26 @@ export const hasPathOf = ({ addresses }: StoredApp, address: string): boolean =>
 const reasonOf = ({ addresses }: StoredApp, address: string): string =>
   `the data belongs to the app at ${addresses[0]}, and ${address} is not known to be the same: use a \`name\` for each app, or delete the data`;
 
-async function changePending(
+/**
+ * The session's address becomes the storage's only one. What was written at the others is held, and so is what their tabs
+ * still write. Returns the writes that it has changed.
+ *
+ * @param unnamed - the address of the writes that name none, unless those are for the session's app
+ */
+async function dropAddresses(
   transaction: StorageTransaction,
-  change: (write: StoredWrite) => Partial<StoredWrite>,
-): Promise<void> {
-  for (const write of (await transaction.list(WRITES)) as StoredWrite[])
-    if (!write.outcome) transaction.put(WRITES, write.sequence, { ...write, ...change(write) });
+  head: Head,
+  own: string,
+  unnamed: string | undefined,
+): Promise<StoredWrite[]> {
+  const changed = (await readPending(transaction, head)).flatMap((write) => {
+    const madeAt = write.madeAt ?? (unnamed && { address: unnamed });
+    const isHeld = madeAt && madeAt.address !== own && !write.heldIn;
+    return isHeld ? { ...write, madeAt, heldIn: head.hold!.id } : [];
+  });
+  for (const write of changed) putWrite(transaction, write);
+  writeHead(transaction, { ...withHeld(head, changed.length), hasDroppedAddresses: true });
+  return changed;
 }
 
 /** Before a client reads or writes. Resolves with the reason if it must not. Only a new address needs its server. */
@@ -79,10 +94,9 @@ export async function claimStorage(
       let { addresses } = app;
       const [first = address] = addresses;
       // Without an app, the pending writes of an earlier version belong to the storage's first address.
-      if (!app.id && head?.pending) {
-        const madeAt = first === address ? madeAtOf(claim.address) : { address: first };
-        await changePending(transaction, (write) => ({ madeAt: write.madeAt ?? madeAt }));
-      }
+      const pending = !app.id && head?.pending ? await readPending(transaction, head) : [];
+      const madeAt = first === address ? madeAtOf(claim.address) : { address: first };
+      for (const write of pending) if (!write.madeAt) putWrite(transaction, { ...write, madeAt });
       if (addresses.includes(address)) {
         if (!app.parameters) transaction.put(APP, 0, { ...app, parameters });
         if (app.id || claim.isWelcomed) claim.onConfirmed?.();
@@ -98,8 +112,16 @@ export async function claimStorage(
       // Without a user no server has ever answered, as at a mistyped address. Then no write was sent, and the app decides.
       if (isUnused || (isAlone && !app.id && id && !head?.user)) {
         if (head?.pending) {
-          await changePending(transaction, () => ({ outcome: OTHER_APP, madeAt: undefined }));
-          writeHead(transaction, { ...head, pending: 0, refused: head.refused + head.pending });
+          for (const write of pending)
+            putWrite(transaction, {
+              ...write,
+              outcome: OTHER_APP,
+              madeAt: undefined,
+              heldIn: undefined,
+            });
+          const refused = head.refused + head.pending;
+          const held = pending.filter(({ heldIn }) => heldIn).length;
+          writeHead(transaction, withHeld({ ...head, pending: 0, refused }, -held));
         }
         // No server has named the app, so no other address could ever be confirmed.
         addresses = [];
@@ -151,26 +173,36 @@ export function askForApp({ clock, dial }: Asking): Promise<string | undefined> 
 /**
  * Before a session sends anything. Another app can answer at a known address. If it was created since the last welcome, it
  * has replaced the storage's app, as after the deletion of a data folder. An older one gets nothing that is stored.
+ *
+ * @param app - undefined if the server is too old to name its app
  */
 export async function admitApp(
   { clock, outbox, cache, report }: Pick<Context, 'clock' | 'outbox' | 'cache' | 'report'>,
   storage: FencedStorage,
-  { id, ageMs = Infinity }: AppIdentity,
+  app: AppIdentity | undefined,
   address: string | undefined,
 ): Promise<void> {
+  const { id, ageMs = Infinity } = app ?? {};
   const seenAtMs = clock.wallTimeMs();
   const known = await storage.transact('read', readApp);
   const isOther = (known.id ?? id) !== id;
   const own = address && storedFormOf(address);
-  const isBorrowed = !!own && hasPathOf(known, own) && !known.addresses.includes(own);
-  if (isOther && isBorrowed) {
-    // The session's address has only borrowed the storage, which stays that of its app.
-    await storage.transact('strict', async (transaction) =>
-      transaction.put(APP, 0, { ...(await readApp(transaction)), isQueryStrict: true }),
-    );
+  const isUnknown = !!own && known.addresses.length > 0 && !known.addresses.includes(own);
+  const isBorrowed = isUnknown && hasPathOf(known, own);
+  if (!id) {
+    if (!isUnknown) return;
+    const changed = known.parameters && changedNames(known.parameters, address!);
+    if (isBorrowed && changed?.every((name) => isIrrelevant(known, name))) return;
+  }
+  if (isOther && isUnknown) {
+    // The session's address has only borrowed the storage, or was dropped. The storage stays that of its app.
+    if (isBorrowed)
+      await storage.transact('strict', async (transaction) =>
+        transaction.put(APP, 0, { ...(await readApp(transaction)), isQueryStrict: true }),
+      );
     throw new Error(`${reasonOf(known, own)} (OtherApp)`);
   }
-  const isProof = address && known.id === id && hasPathOf(known, address);
+  const isProof = address && id && known.id === id && hasPathOf(known, address);
   const varying = union(
     known.varying,
     isProof && known.parameters ? changedNames(known.parameters, address) : [],
@@ -178,16 +210,23 @@ export async function admitApp(
   // A page of an earlier version has borrowed the storage, and nothing tells its writes from the others.
   const isMixed = known.doubted?.some((name) => known.isQueryStrict || !varying.includes(name));
   // The address that has lent the storage has never been confirmed, and may lead to another app.
-  const takesOver = isBorrowed && !known.id;
-  if (isOther && seenAtMs - ageMs < known.seenAtMs!) {
+  const takesOver = isUnknown && !known.id;
+  const isOlder = isOther && seenAtMs - ageMs < known.seenAtMs!;
+  if (isOlder) {
     for (const { room } of outbox.lanes.values()) report(OTHER_APP, room);
     for (const key of cache.spare) cache.drop(key);
     await outbox.refusePending(OTHER_APP);
     await outbox.forgetAccepted();
   } else if (isMixed) await outbox.refusePending(OTHER_APP);
   else if (takesOver) await outbox.forgetAccepted();
-  const noting = storage.transact('relaxed', async (transaction) => {
+  const noting = storage.transact('relaxed', async (transaction, head) => {
     const { addresses, parameters, isQueryStrict } = await readApp(transaction);
+    const dropped = own && (isOther || takesOver) && addresses.find((it) => it !== own);
+    if (dropped) {
+      const unnamed = takesOver || isOlder ? dropped : undefined;
+      // Before the commit, which may take effect although it is reported as failed.
+      outbox.readdressed(await dropAddresses(transaction, head, own, unnamed));
+    }
     const others = isOther || takesOver ? [] : addresses.filter((it) => it !== own);
     transaction.put(APP, 0, {
       id,

@@ -56,6 +56,17 @@ export function mayBorrow(app: StoredApp, address: string): boolean {
   return !app.isQueryStrict && !changedNames(app.parameters ?? [], address).some(chooses);
 }
 
+/**
+ * Whether a session of an earlier release may send a write that was made here. Until a server has named the storage's app, a
+ * tab of such a release may have any other query. An address without parameters is taken for that of all tabs.
+ */
+export const isTrusted = (app: StoredApp, { address, parameters = [] }: MadeAt): boolean =>
+  app.addresses.includes(address) && (!!app.id || parameters.every(isToken));
+
+/** Whether a value of this parameter that no server can confirm may be taken to lead to the same app, as with a signature. */
+export const isIrrelevant = (app: StoredApp, name: string): boolean =>
+  !app.isQueryStrict && !CHOOSING.test(name) && !!app.varying?.includes(name);
+
 /** Puts an earlier query together again, at the path of the present address. That lends its values for those that were not kept. */
 export function restoredAddress({ parameters = [], plain = [] }: MadeAt, present: string): string {
   const own = partsOf(present);

@@ -1,6 +1,7 @@
 import type { Random } from '@odradek/ports';
 import { COPIES, KEPT_LANES, WRITES, newHead, readHead, writeHead } from './format.ts';
 import type { CopyHead, Head, KeptLane, StoredWrite } from './format.ts';
+import { asRead, withNextEpoch } from './held-writes.ts';
 import type { RoomStorage, StorageTransaction, TransactionMode } from './storage.ts';
 
 export interface Opened {
@@ -26,13 +27,14 @@ export class FencedStorage {
   static open(storage: RoomStorage, random: Random): Promise<Opened> {
     // A power failure ends all sessions, so the epoch need not survive it. Each write stores the head again.
     return storage.transact('relaxed', async (transaction) => {
-      const [before = newHead(random), writes, copies, lanes] = await Promise.all([
+      const [before = newHead(random), stored, copies, lanes] = await Promise.all([
         readHead(transaction),
         transaction.list(WRITES) as Promise<StoredWrite[]>,
         transaction.list(COPIES) as Promise<CopyHead[]>,
         transaction.list(KEPT_LANES) as Promise<KeptLane[]>,
       ]);
-      const head = { ...before, epoch: before.epoch + 1 };
+      const head = withNextEpoch(before);
+      const writes = stored.map((write) => asRead(head, write));
       writeHead(transaction, head);
       return { storage: new FencedStorage(storage, head), head, writes, copies, lanes };
     });

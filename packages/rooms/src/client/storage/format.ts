@@ -45,6 +45,18 @@ export interface Head {
   ])[];
   /** The latest writes that were cancelled in time and are deleted, for fronts that have missed the outcome. */
   readonly cancelled?: readonly number[] | undefined;
+  readonly hold?: Hold;
+  /** Addresses that tabs may still have were taken from `StoredApp.addresses`, because they may lead to another app. */
+  readonly hasDroppedAddresses?: boolean;
+}
+
+/** The held writes (held-writes.ts). The stored head counts them as refused, and `readHead` as pending. */
+export interface Hold {
+  /** As in `StoredWrite.heldIn`. It is the epoch in which the hold began, so never 0. */
+  readonly id: number;
+  /** The hold has ended if this is not the head's epoch. */
+  readonly epoch: number;
+  readonly count: number;
 }
 
 /** The app that the storage belongs to. */
@@ -52,7 +64,7 @@ export interface StoredApp {
   /** Those that are known to lead to it, the latest first. */
   readonly addresses: readonly string[];
   /** Of the last welcome that has named an app. The time is by this device's clock. */
-  readonly id?: string;
+  readonly id?: string | undefined;
   readonly seenAtMs?: number;
   /** Of the last address that was confirmed, as from `parametersOf`. Earlier versions drop this field and the next ones. */
   readonly parameters?: readonly string[] | undefined;
@@ -87,7 +99,7 @@ export interface NewWrite {
   readonly defaults?: readonly string[] | undefined;
   /** As in the message `write`. */
   readonly origin?: string | number | undefined;
-  /** The write is sent only if that leads to the storage's app. A session of an earlier version ignores it. */
+  /** The write is sent only if that leads to the storage's app. */
   readonly madeAt?: MadeAt | undefined;
 }
 
@@ -99,6 +111,8 @@ export interface StoredWrite extends NewWrite {
   readonly outcome?: WriteOutcome | undefined;
   /** When the server has accepted it. A pending write that has this was lost by the server, and is sent again. */
   readonly acceptedMs?: number | undefined;
+  /** Set if the write is held, or was until its `Hold` ended. */
+  readonly heldIn?: number | undefined;
 }
 
 export const CANCELLED: WriteOutcome = {
@@ -115,6 +129,8 @@ export interface Unstored {
   readonly cancelled?: readonly WriteName[];
   /** The number of the first write that a schema was still checking. From there on, `writes` may have gaps. */
   readonly checking?: number | undefined;
+  /** Of the front, in the form of `StoredApp.addresses`. The storage may have dropped it before the front has noticed. */
+  readonly address?: string | undefined;
 }
 
 export type WriteName = readonly [writer: string, sequence: number];
@@ -200,14 +216,25 @@ export function erase(transaction: StorageTransaction, key: string): void {
   transaction.delete(COPIES, key);
 }
 
-export const readHead = (transaction: StorageTransaction): Promise<Head | undefined> =>
-  transaction.get(HEAD, 0) as Promise<Head | undefined>;
+export const holdOf = ({ hold, epoch }: Head): Hold | undefined =>
+  hold?.epoch === epoch ? hold : undefined;
+
+/** Moves the held writes from the refused to the pending ones, or with -1 back. */
+function recounted(head: Head, sign: 1 | -1): Head {
+  const moved = sign * (holdOf(head)?.count ?? 0);
+  return moved ? { ...head, pending: head.pending + moved, refused: head.refused - moved } : head;
+}
+
+export async function readHead(transaction: StorageTransaction): Promise<Head | undefined> {
+  const head = (await transaction.get(HEAD, 0)) as Head | undefined;
+  return head && recounted(head, 1);
+}
 
 export const readApp = async (transaction: StorageTransaction): Promise<StoredApp> =>
   ((await transaction.get(APP, 0)) as StoredApp | undefined) ?? { addresses: [] };
 
 export const writeHead = (transaction: StorageTransaction, head: Head): void =>
-  transaction.put(HEAD, 0, head);
+  transaction.put(HEAD, 0, recounted(head, -1));
 
 export function newHead(random: Random): Head {
   return { writer: newWriter(random), sequence: 0, pending: 0, refused: 0, bytes: 0, epoch: 0 };
