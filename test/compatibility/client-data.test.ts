@@ -93,20 +93,24 @@ it('a storage knows the URL parameters that are in doubt', async () => {
   expect(await shop.read('notes')).toEqual([]);
 });
 
-it('a write knows the address at which it was made', async () => {
-  const { dial, data, connect, shop } = await start('made-at-232611c3');
-  const asked: string[] = [];
-  const dialAt = (address: string) => (asked.push(address), dial());
-  const { front } = await connect(await storageWith(data.tables), dial, {
-    address: ADDRESS,
-    dialAt,
-  });
-  const refused: unknown[] = [];
-  front.onRefused((write) => refused.push(write));
-  await expect.poll(() => shop.read('notes')).toMatchObject([{ value: 'x=3' }]);
-  await expect.poll(() => refused).toMatchObject([{ errorName: 'OtherApp', value: 'x=2&sig=1' }]);
-  expect(asked).toEqual([`${ADDRESS}?x=3`]);
-});
+// The maker `made-at` has written both.
+it.each(['made-at-232611c3', 'held-writes-265795f5'])(
+  'a write of %s knows the address at which it was made',
+  async (name) => {
+    const { dial, data, connect, shop } = await start(name);
+    const asked: string[] = [];
+    const dialAt = (address: string) => (asked.push(address), dial());
+    const { front } = await connect(await storageWith(data.tables), dial, {
+      address: ADDRESS,
+      dialAt,
+    });
+    const refused: unknown[] = [];
+    front.onRefused((write) => refused.push(write));
+    await expect.poll(() => shop.read('notes')).toMatchObject([{ value: 'x=3' }]);
+    await expect.poll(() => refused).toMatchObject([{ errorName: 'OtherApp', value: 'x=2&sig=1' }]);
+    expect(asked).toEqual([`${ADDRESS}?x=3`]);
+  },
+);
 
 it('a review goes on from its stored position', async () => {
   const { data, clock, connect, shop } = await start('reviewed-7c210dbc');
