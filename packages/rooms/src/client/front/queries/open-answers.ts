@@ -137,7 +137,9 @@ export class OpenAnswers {
         isOneBehind && answer.hasCaughtUp ? -Infinity : followsHead ? headOffset : Infinity;
       const before = answer.known;
       const rank = answer.rank < Infinity ? answer.rank : lastOffset;
-      if (!answer.take(taken, this.#isImpatient ? Infinity : upTo)) isWaiting = true;
+      // After a restore, the updates in front of the last one can have offsets that the head will not reach.
+      const takesAll = this.#isImpatient || answer.arrivedOffset <= upTo;
+      if (!answer.take(taken, takesAll ? Infinity : upTo)) isWaiting = true;
       if (answer.known === before) continue;
       const hasMoved = before.last !== answer.known.last;
       if (
