@@ -114,7 +114,11 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   }
 
   wanted(interest: Interest<K>): void {
-    const { restoredAt } = interest.want;
+    const { restoredAt, seed } = interest.want;
+    // An answer that is on its way may be earlier than the preloaded one.
+    const isOvertaken = seed && seed.records.at(-1)!.offset > (this.position?.offset ?? -1);
+    const isAsking = this.#following && this.phase !== 'live' && this.name.topic.includes('?');
+    if (isOvertaken && isAsking) this.restart();
     if (restoredAt) this.#dropCopiesBefore(restoredAt);
     this.stale.add(interest);
     this.#tellOne(interest, []);
