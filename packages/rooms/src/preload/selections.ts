@@ -68,11 +68,9 @@ export function withBeginning<Snapshot extends Loading>(
   const subscribe = subscribeOf(getSnapshot, (listener) => {
     if (getSnapshot() === beginning && answer) {
       store.seed = { user, records, hasOlder: false };
-      const { restoredAt } = answers.floors;
       store.beginning ??= {
         user,
         lastOffset,
-        restoredAt,
         hasView: hasView(records),
         isOutdated,
         give,

@@ -256,10 +256,11 @@ describe('preloaded rows', () => {
     expect(page.errors).toEqual([]);
   });
 
-  it('wait for an answer that is live for another tab, but behind them', async () => {
+  it.each([true, false])("wait for another tab's earlier answer (live: %s)", async (isLive) => {
     const device = await start();
-    await device.open(first(9));
+    await device.open(isLive ? first(9) : { key: 'c' });
     const deliver = device.holdAnswers();
+    await device.open(first(9));
     await device.set('b', 7);
     const preloaded = await device.preload(first(9));
     const store = preloadedQuery(device.page.front().room(name), jobs, preloaded, first(9));

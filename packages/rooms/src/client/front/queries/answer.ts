@@ -43,6 +43,8 @@ export class Answer {
   /** Of two answers the one with the higher rank is right. It is Infinity while the answer is live. */
   rank = -1;
   wasLive = false;
+  /** Whether the session has asked the server since the last preloaded answer to its query. Otherwise it may be behind that. */
+  isAskedAnew = false;
   /** As in `CopyChange`. Undefined until the answer has had a state. */
   hasView: boolean | undefined;
   users = 0;
@@ -103,6 +105,7 @@ export class Answer {
         if (update.change) this.#noteArrival(update.change);
         this.#isLive = update.isReady && !update.failure && room.status().connection === 'online';
         this.wasLive ||= this.#isLive;
+        this.isAskedAnew ||= !this.#isLive;
         if (this.#isLive || update.change?.isFirst) this.#endCheck();
         if (!this.#isLive && update.change?.isFirst)
           this.#beginCheck(topic, update.change, onUpdate);

@@ -70,6 +70,7 @@ export class OpenAnswers {
       );
     this.all.set(name, answer);
     this.#parked.delete(name);
+    if (seed) answer.isAskedAnew = false;
     answer.users++;
     this.#host.onChange();
     return (isSuperseded) => {

@@ -34,8 +34,6 @@ export interface Beginning {
   readonly user: string;
   readonly lastOffset: number;
   readonly hasView: boolean;
-  /** That of the tab's floors when it was first shown. */
-  readonly restoredAt: number | undefined;
   /** Whether the tab has later rows for the query. */
   isOutdated(): boolean;
   /** Adds its rows to those of the tab, until the result is called. */
@@ -154,11 +152,11 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     const { beginning, held } = this;
     if (beginning === undefined) return false;
     const { name } = this.#followed.at(-1)!;
-    const { rank, known } = held.answers.all.get(name)!;
+    const { rank, known, isAskedAnew } = held.answers.all.get(name)!;
     const wasEmptied = !!this.shown.completeAtMs && !known.loading.completeAtMs;
     // Its own answer is about to be shown, but may lack a row that the view has revealed since (ties.ts).
     const isTie = beginning.hasView && rank === beginning.lastOffset;
-    const isTrailing = rank === Infinity && this.#trails(beginning);
+    const isTrailing = rank === Infinity && !isAskedAnew && this.#trails(beginning);
     const isReached = rank >= beginning.lastOffset && !isTie && !isTrailing;
     const isOver = isReached || wasEmptied || !!known.loading.error;
     if (isOver || (this.room.user()?.id ?? beginning.user) !== beginning.user) {
@@ -178,13 +176,12 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
   }
 
   /**
-   * Whether the live answers have yet to get the changes that the preloaded one has. After a restore they never will. The server
-   * tells of that only if the session has taken the preloaded rows, so the wait is limited.
+   * Whether the live answers have yet to get the changes that the preloaded one has. After a restore they never will, so the
+   * wait is limited.
    */
-  #trails({ lastOffset, restoredAt }: Beginning): boolean {
-    const { marks, floors } = this.held.answers;
-    const isBehind = marks.lastOffset >= 0 && marks.lastOffset < lastOffset;
-    if (!isBehind || floors.restoredAt !== restoredAt) return false;
+  #trails({ lastOffset }: Beginning): boolean {
+    const { marks } = this.held.answers;
+    if (marks.lastOffset < 0 || marks.lastOffset >= lastOffset) return false;
     if (!this.#trailing.isSet)
       this.#trailing.set(TRAILING_MS, () => {
         this.#endBeginning();
