@@ -11,6 +11,10 @@ import { StoreRetired } from './table/buffered-table.ts';
 /** A start after a crash reads about this much of all logs together again. */
 const UNWRITTEN_LOG_BYTES_MAX = 32 * 1024 * 1024;
 const UNREPORTED_BYTES_MAX = 64 * 1024;
+/** A burst has ended when the buffer of its store has hardly changed for this long. */
+const QUIET_MS = 2000;
+/** The rest of a burst is not worth a commit up to this size. */
+const SMALL_BUFFER_BYTES = 64 * 1024;
 const RETRY = { firstMs: 500, maxMs: 4000 };
 /** A full store stops the server's writes, but needs memory for those on their way, because readers wait for them. */
 const OVERDRAFT = 1.5;
@@ -45,6 +49,8 @@ export class WriteBehind {
   /** The stores that are being written, and those that pause after a failure. */
   readonly #writing = new Map<Buffered, Promise<void>>();
   readonly #pausing = new Map<Buffered, TimerHandle>();
+  /** The stores that have been written for lack of memory, until their burst has ended. */
+  readonly #bursting = new Map<Buffered, TimerHandle>();
   readonly #waiting = new Map<Buffered, (() => void)[]>();
   #bytes = 0;
   #logBytes = 0;
@@ -78,6 +84,7 @@ export class WriteBehind {
   async close(isWorthStoring?: (unwrittenLogBytes: number) => boolean): Promise<void> {
     this.#isClosed = true;
     for (const timer of this.#pausing.values()) this.#clock.clearTimeout(timer);
+    for (const timer of this.#bursting.values()) this.#clock.clearTimeout(timer);
     this.#wakeOwners();
     await Promise.all(this.#writing.values());
     const last = async (store: Buffered): Promise<void> => {
@@ -139,6 +146,21 @@ export class WriteBehind {
     const sizeOf = ({ bytes, logBytes }: Account): number => (needsMemory ? bytes : logBytes);
     const [largest] = [...this.#stores].reduce((a, b) => (sizeOf(b[1]) > sizeOf(a[1]) ? b : a));
     this.#write(largest);
+    if (needsMemory) this.#writeAfterBurst(largest);
+  }
+
+  /** Otherwise the last changes of a burst, such as an import, would keep their large buffer until the next burst. */
+  #writeAfterBurst(store: Buffered): void {
+    if (this.#isClosed || this.#bursting.has(store)) return;
+    const before = store.bufferedBytes;
+    const check = (): void => {
+      this.#bursting.delete(store);
+      if (store.bufferedBytes <= SMALL_BUFFER_BYTES) return;
+      const hasChanged = Math.abs(store.bufferedBytes - before) > this.unreportedBytesMax;
+      if (hasChanged || this.#writing.size > 0) this.#writeAfterBurst(store);
+      else this.#write(store);
+    };
+    this.#bursting.set(store, this.#clock.setTimeout(check, QUIET_MS));
   }
 
   #write(store: Buffered): void {
