@@ -8,6 +8,7 @@ import { loadSqlite } from './engine.ts';
 import { filesIn, openIn, temporaryFolder, withJobs } from './folder.testing.ts';
 import { emptyDatabase } from './pages.ts';
 import { READERS_MAX } from './readers.ts';
+import { buffersOf } from './thread/jobs.ts';
 import { WritingThread } from './thread/thread.ts';
 
 const ONE = Uint8Array.of(1);
@@ -135,6 +136,25 @@ it('begins empty without a warning if a kill has cut the first write', async () 
   const directory = temporaryFolder({ 'a.sqlite': emptyDatabase(), 'a.sqlite-wal': Buffer.of() });
   const engine = await openIn(directory);
   expect([(await engine.open('a')).get('key'), engine.warnings]).toEqual([undefined, []]);
+  await engine.close();
+});
+
+it('hands its copies of the values over to the thread, and leaves those of the caller alone', async () => {
+  const lengths: number[] = [];
+  const load = withJobs((job, writer) => {
+    const done = writer(job);
+    lengths.push(...buffersOf(job).map(({ byteLength }) => byteLength));
+    return done;
+  });
+  const engine = await openIn(temporaryFolder(), { load });
+  const table = await engine.open('a');
+  const large = new Uint8Array(5000).fill(7);
+  await table.write([
+    ['large', large],
+    ['small', ONE],
+  ]);
+  expect(lengths).toEqual([0, 0]);
+  expect([large.length, table.get('large'), table.get('small')]).toEqual([5000, large, ONE]);
   await engine.close();
 });
 

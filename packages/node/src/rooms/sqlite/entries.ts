@@ -48,7 +48,10 @@ let scratch: Buffer | undefined;
 
 export type Statement = readonly [sql: string, ...parameters: Parameter[]];
 
-/** Takes up to `count` puts, and returns the statements that apply them. There are none at the end of the puts. */
+/**
+ * Takes up to `count` puts, and returns the statements that apply them. There are none at the end of the puts. Their blobs are
+ * copies, which share no buffer with anything else.
+ */
 export function takeBatch(puts: Iterator<Put>, count: number): Statement[] {
   let bytes = (scratch ??= Buffer.allocUnsafe(BATCH_BYTES + 2 * FRAME_BYTES_MAX));
   const written: number[] = [];

@@ -7,7 +7,7 @@ import { dirname } from 'node:path';
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import type { Put } from '@odradek/rooms/store';
 import { flushFolder } from '@odradek/storage/node';
-import { takeBatch } from './entries.ts';
+import { takeBatch, type Statement } from './entries.ts';
 import { WAL } from './files.ts';
 import { PAGE_BYTES, PAGES_MAX } from './pages.ts';
 import type { Writer } from './thread/thread.ts';
@@ -40,10 +40,15 @@ export async function applyPuts(
     // After a failure SQLite may have rolled back, and would commit the next batch by itself.
     await applied;
     if (statements.length === 0) return;
-    applied = writer({ type: 'run', statements });
+    applied = writer({ type: 'run', statements, buffers: buffersIn(statements) });
     applied.catch(() => {});
     await (isLeisurely ? setTimeout(PAUSE_MS) : setImmediate());
   }
+}
+
+function buffersIn(statements: readonly Statement[]): ArrayBuffer[] {
+  const blobs = statements.flat().filter((it) => it instanceof Uint8Array);
+  return [...new Set(blobs.map(({ buffer }) => buffer as ArrayBuffer))];
 }
 
 /** Gives the file the size that the open transaction needs. A full disk must show while the write can still be undone. */

@@ -7,9 +7,17 @@ import { seal } from '../pages.ts';
 export type Job =
   | { readonly type: 'open'; readonly path: string }
   | { readonly type: 'exec'; readonly sql: string }
-  | { readonly type: 'run'; readonly statements: readonly Statement[] }
+  | {
+      readonly type: 'run';
+      readonly statements: readonly Statement[];
+      /** The buffers of parameters that the sender gives up. The thread gets them without a copy, and frees them. */
+      readonly buffers?: readonly ArrayBuffer[];
+    }
   | { readonly type: 'checkpoint' }
   | { readonly type: 'close' };
+
+export const buffersOf = (job: Job): readonly ArrayBuffer[] =>
+  (job.type === 'run' && job.buffers) || [];
 
 /** Does a job on the connection with this id. For `run`, it returns the first row of the last statement. */
 export type DoJob = (id: number, job: Job) => Row | undefined;

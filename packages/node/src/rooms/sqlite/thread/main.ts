@@ -4,7 +4,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { messageOf } from '@odradek/ports/errors';
 import { DamagedStore } from '@odradek/rooms/store';
 import { openerOf, type Row } from '../connection.ts';
-import { createJobs, type Job } from './jobs.ts';
+import { buffersOf, createJobs, type Job } from './jobs.ts';
 
 export interface Reply {
   readonly row?: Row | undefined;
@@ -24,7 +24,17 @@ function replyTo(id: number, job: Job): Reply {
     return { row: doJob(id, job) };
   } catch (error) {
     return { failure: messageOf(error), isDamage: error instanceof DamagedStore };
+  } finally {
+    for (const buffer of buffersOf(job)) free(buffer);
   }
+}
+
+/**
+ * This thread makes few objects, so its garbage collector would let many megabytes of buffers gather, and the allocator keeps
+ * such memory for good. Node 20 has no `transfer`, and leaves them to the collector.
+ */
+function free(buffer: ArrayBuffer & { transfer?: (length: number) => unknown }): void {
+  buffer.transfer?.(0);
 }
 
 // oxlint-disable unicorn/require-post-message-target-origin -- the port of a thread has no origin

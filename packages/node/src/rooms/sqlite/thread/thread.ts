@@ -4,7 +4,7 @@ import { messageOf } from '@odradek/ports/errors';
 import { DamagedStore } from '@odradek/rooms/store';
 import type { Row } from '../connection.ts';
 import type { Driver } from '../driver.ts';
-import { createJobs, type Job } from './jobs.ts';
+import { buffersOf, createJobs, type Job } from './jobs.ts';
 import type { Reply } from './main.ts';
 import { THREAD_SOURCE } from './source.generated.ts';
 
@@ -75,8 +75,7 @@ async function startWorker(library: string, onEnd: () => void): Promise<Send> {
   await nextReply();
   worker.on('exit', onEnd);
   return async (id, job) => {
-    // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread has no origin
-    worker.postMessage([id, job]);
+    worker.postMessage([id, job], buffersOf(job));
     return nextReply();
   };
 }
