@@ -30,7 +30,11 @@ export type RowsCheck = (
 
 let checkRows: RowsCheck | undefined;
 
-/** Only the answers to queries can disprove stored rows. So the check comes with the queries, and other pages do not download it. */
+/**
+ * Only the answers to queries can disprove stored rows. So the check comes with the queries, and other pages do not download it.
+ * It is set once, when their code is loaded. A room or a topic could only get it from a call of `query`, but answers of an earlier
+ * visit can disprove the rows of a store that opens before that call.
+ */
 export function withRowsCheck<T>(check: RowsCheck, user: T): T {
   checkRows = check;
   return user;
