@@ -208,6 +208,7 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
   - A *visit* or a *reload* lasts from the navigation until the DOM has the right rows. Each first visit has a new profile.
   - The *download* is what the WebSocket receives until a second after the page has loaded. The *heap* is read after a full
     collection, and includes buffers. The *scripts* are all that the page has loaded. Only Odradek's page has a mutation.
+    [A profile](../internals/package.md#what-a-page-with-queries-downloads) shows what its script and its heap consist of.
   - *Commit to page* has 100 updates of visible rows, after ten that do not count. They are 30 to 50 ms apart. After 10 s without a
     change, or within 20 ms of the last, Odradek takes up to 20 ms longer.
   - The *servers' memory* is the summed proportional set size, without Postgres. For Zero that is \`zero-cache\` and the app's
