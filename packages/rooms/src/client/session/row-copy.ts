@@ -4,6 +4,7 @@ import type { CopiedRecord } from '../storage/format.ts';
 import { Copy } from './copy.ts';
 import type { ViewState } from './copy.ts';
 import type { Follow } from './early-requests.ts';
+import type { LendableRows } from './lent-rows.ts';
 import type { Answer, Welcome } from './server-link.ts';
 import { positionOf } from './stored-copy.ts';
 import type { Load, Records, StoredCopy } from './stored-copy.ts';
@@ -40,7 +41,7 @@ export class RowCopy extends Copy<'rows'> {
     return follow && { ...follow, references: this.#missCount < MISSES_MAX };
   }
 
-  protected override rowsToLend(): Records {
+  protected override rowsToLend(): LendableRows {
     return (this.stored.draft ?? this.stored).records;
   }
 
@@ -192,3 +193,14 @@ export class RowCopy extends Copy<'rows'> {
     if (type === 'compare') this.context.server.send({ type: 'digests', id, digests });
   }
 }
+
+let Subclass: typeof RowCopy | undefined;
+
+/** Copies share stored rows only in an app with queries. So offering-copy.ts comes with these, and other pages do not download it. */
+export function withRowCopy<T>(subclass: typeof RowCopy, user: T): T {
+  Subclass = subclass;
+  return user;
+}
+
+export const newRowCopy = (...parts: ConstructorParameters<typeof RowCopy>): RowCopy =>
+  new (Subclass ?? RowCopy)(...parts);
