@@ -141,6 +141,8 @@ export interface Seed {
   readonly records: readonly PreloadedRecord[];
   readonly hasOlder: boolean;
   readonly hasChanges?: boolean | undefined;
+  /** When they were read, by the server's clock. A front of an earlier version does not tell. */
+  readonly atMs?: number | undefined;
 }
 
 /** Only a session of an earlier version leaves out the property `completeAtMs`. */

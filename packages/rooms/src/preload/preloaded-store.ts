@@ -2,6 +2,8 @@
 import { subscribeOf } from '@odradek/ports';
 import type { Loading, Room, Store, TimelineSnapshot } from '../client/api.ts';
 import type { View } from '../client/front/view.ts';
+import { isSameRecord } from '../client/store/same-record.ts';
+import { addClaim } from './claims.ts';
 import type { Beginning } from './first-snapshot.ts';
 import { unescaped } from './format.ts';
 import type { Preloaded } from './format.ts';
@@ -75,6 +77,7 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
     if (this.#hasSkipped) return void (view.seed = undefined);
     const wasReplaced = this.#begun === start.preloaded && view.seed === undefined;
     [this.#begun, this.#blank] = [start.preloaded, view.getSnapshot()];
+    if (!this.#isOfOtherUser()) addClaim(view, start.preloaded, start.records, true);
     this.#show(this.#isOfOtherUser() ? NOTHING : start);
     // If the local copy has gone since then, these records must not bring it back.
     if (wasReplaced) view.seed = undefined;
@@ -88,7 +91,7 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
     if (view.seed !== undefined || view.marks.lastOffset !== last?.offset) return;
     const isIntact =
       preloaded.kind === 'rows'
-        ? records.every((it) => !it.key || isSameVersion(it, view.store.confirmed(it.key)))
+        ? records.every((it) => !it.key || isSameRecord(it, view.store.confirmed(it.key)))
         : (view.getSnapshot() as Loading as TimelineSnapshot<unknown>).messages.some((it) =>
             isSameVersion(last, it),
           );
@@ -119,8 +122,9 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
       count: 0,
       fill: 'loading',
     });
-    const { user, hasChanges } = this.start.preloaded;
-    if (records.length > 0) view.seed = { user: unescaped(user), records, hasOlder, hasChanges };
+    const { user, hasChanges, atMs } = this.start.preloaded;
+    if (records.length > 0)
+      view.seed = { user: unescaped(user), records, hasOlder, hasChanges, atMs };
   }
 }
 

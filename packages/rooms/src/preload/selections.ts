@@ -8,11 +8,13 @@ import type { HeldRows } from '../client/front/queries/held-rows.ts';
 import { Proofs } from '../client/front/queries/proofs.ts';
 import type { Found } from '../client/front/queries/search.ts';
 import type { PreloadedAnswer } from '../client/front/queries/ties.ts';
+import { isSameRecord } from '../client/store/same-record.ts';
 import type { Selection } from '../queries/selection.ts';
 import { SUMMARY_KEY, nameOf, type Summary } from '../queries/virtual-topic.ts';
 import { STAMPED_MIN } from '../records/room-record.ts';
+import { addClaim, type Claim } from './claims.ts';
 import { unescaped, unpacked, type Preloaded, type PreloadedRecord } from './format.ts';
-import { isRefuted, isSameVersion, refute } from './refuted.ts';
+import { isRefuted, refute } from './refuted.ts';
 
 /** By the room's ordinary store. */
 const stores = /*@__PURE__*/ new WeakMap<object, readonly [Preloaded, LiveStore<unknown>]>();
@@ -32,12 +34,14 @@ export function withBeginning<Snapshot extends Loading>(
   const lastOffset = records.at(-1)?.offset ?? -1;
   let beginning = first();
   let isNoted = false;
+  let claim: Claim | undefined;
   const answer =
     records.length > 0 ? answerOf(store.selection, records, preloaded.atMs) : undefined;
   const { answers } = store.held;
   const isOutdated = (): boolean =>
     store.seenOffset > lastOffset ||
     isRefuted(store.room, preloaded) ||
+    !!claim?.isContradicted ||
     store.hasRowsAfter(lastOffset) ||
     store.held.hasLaterThan(records, lastOffset) ||
     (!!answer &&
@@ -67,7 +71,8 @@ export function withBeginning<Snapshot extends Loading>(
   };
   const subscribe = subscribeOf(getSnapshot, (listener) => {
     if (getSnapshot() === beginning && answer) {
-      store.seed = { user, records, hasOlder: false };
+      store.seed = { user, records, hasOlder: false, atMs: preloaded.atMs };
+      claim = addClaim(store.held, preloaded, records, false);
       store.beginning ??= {
         user,
         lastOffset,
@@ -101,7 +106,7 @@ function isContradicted(
   const rows = records.filter(({ key }) => key !== null);
   return (
     rows.length !== answer.rows.size ||
-    rows.some((row) => !isSameVersion(row, answer.rows.get(row.key!)))
+    rows.some((row) => !isSameRecord(row, answer.rows.get(row.key!)))
   );
 }
 
@@ -129,12 +134,12 @@ function foundIn(
   answer: PreloadedAnswer,
   records: readonly PreloadedRecord[],
 ): Found {
-  const { known, offset: rank } = answer;
+  const { known, offset: rank, atMs } = answer;
   const { writer = '' } = held.room.mirror;
   const ownSequence = records.findLast(({ origin }) => origin?.[0] === writer)?.origin![1] ?? 0;
   const rows = answer.rows.filter((it) => !held.answers.floors.doubts(it, rank));
   return {
-    rows: new Map(rows.map((row) => [row.key!, { row, rank, until: rank, ownSequence }])),
+    rows: new Map(rows.map((row) => [row.key!, { row, rank, until: rank, atMs, ownSequence }])),
     known: [],
     proofs: new Proofs(held.described, [{ known, rank }]),
     isPartial: true,

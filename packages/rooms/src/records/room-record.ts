@@ -25,3 +25,6 @@ export interface RoomRecord extends Content, Position {
   /** Null if the app's server or a Kafka program has written the record and named nobody. */
   readonly author: string | null;
 }
+
+/** The time in a stamped position is a multiple of this, which stands for a second, plus the stamp of the user. */
+export const STAMPS = 0x10_0000;

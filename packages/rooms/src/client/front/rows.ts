@@ -3,7 +3,7 @@ import { tableOfKey } from '../../queries/tables.ts';
 import { hidingAs, mayHidePartOf } from '../../records/hidden-fields.ts';
 import { updatedRow } from '../../records/updates.ts';
 import type { Loading, RoomMessage, Rows, RowsSnapshot } from '../api.ts';
-import type { CopyChange, CopyUpdate, Want } from '../link.ts';
+import type { CopyChange, CopyUpdate, Seed, Want } from '../link.ts';
 import type { CopiedRecord } from '../storage/format.ts';
 import type { Below, Layer, Records } from '../store/overlay.ts';
 import { isSameRow } from '../store/same-record.ts';
@@ -28,7 +28,12 @@ export type RowsCheck = (
   room: RoomContext,
   topic: AnyTopic,
   deliver: (update: CopyUpdate) => void,
-) => { onUpdate(update: CopyUpdate): void; release(): void };
+) => {
+  onUpdate(update: CopyUpdate): void;
+  /** Looks for the preloaded rows of which a view has hidden something since. */
+  checkSeed?(seed: Seed, onHidden: (rows: readonly CopiedRecord[]) => void): Wanted;
+  release(): void;
+};
 
 let checkRows: RowsCheck | undefined;
 
@@ -63,6 +68,9 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
   #wasLive = false;
   /** By key, the offsets of the stripped writes that such a copy lacks. Their rows are left out. */
   readonly #replaced = new Map<string, number>();
+
+  /** By key, what the session has of the rows that a preloaded answer has corrected. */
+  readonly #uncorrected = new Map<string | null, CopiedRecord>();
 
   readonly get = (key: string): RoomMessage<V> | undefined =>
     this.shown.table.entries.get(key)?.message;
@@ -141,6 +149,13 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     return before?.place || ++this.#lastPlace;
   }
 
+  /** The tab has got further `Corrections`, which may concern the rows that it shows. */
+  review(): void {
+    const isLive = this.#wasLive && !this.#isBehind && this.room.status().connection === 'online';
+    if (isLive) this.room.shownOffsets.correctionsOf(this.lane)?.settleAll();
+    else this.wanted?.refresh();
+  }
+
   /** Undefined if the store has no rows of that table. */
   protected tableOf(storedKey: string): AnyTopic | undefined {
     return tableOfKey(storedKey) ? undefined : this.topic;
@@ -160,9 +175,15 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
       check!.onUpdate(update);
     };
     const { refresh, release } = super.follow(check && onUpdate);
+    const { seed } = this;
+    const seedCheck =
+      seed && this.room.shownOffsets.correctionsOf(this.lane)
+        ? check?.checkSeed?.(seed, (rows) => this.#hideInSeed(rows))
+        : undefined;
     return {
       refresh,
       release() {
+        seedCheck?.release();
         check?.release();
         release();
       },
@@ -174,11 +195,42 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     if (change === undefined) return;
     this.#noteSeen(change);
     this.#endReplaced(change);
-    this.#setLacksRow(!!change.lacksRow || this.#replaced.size > 0);
+    const records = this.#corrected(change);
+    this.#setLacksRow(!!change.lacksRow || this.#replaced.size + this.#uncorrected.size > 0);
     this.#deletedAt = change.deletedAt ?? Infinity;
-    for (const record of change.records)
+    for (const record of records)
       if (record.key !== null && !this.#replaced.has(record.key))
         this.store.confirm(record.key, record.value ? record : undefined);
+  }
+
+  #hideInSeed(rows: readonly CopiedRecord[]): void {
+    for (const store of this.room.mirror.lanes.watchersOf(this.lane))
+      if (store !== this) (store as Partial<RowsStore<unknown>>).review?.();
+    if (this.seed === undefined) return;
+    for (const row of rows) this.store.confirm(row.key!, row.value ? row : undefined);
+    this.#setLacksRow(true);
+    this.invalidate();
+  }
+
+  #corrected({ records, isFirst, lastOffset, viewedAtMs }: CopyChange): readonly CopiedRecord[] {
+    const corrections = this.room.shownOffsets.correctionsOf(this.lane);
+    const uncorrected = this.#uncorrected;
+    if (!corrections && uncorrected.size === 0) return records;
+    if (isFirst) uncorrected.clear();
+    for (const { key } of records) uncorrected.delete(key);
+    if (!this.#isBehind) {
+      // The server has vouched for the rows that it has not sent again.
+      const all = [...uncorrected.values(), ...records];
+      uncorrected.clear();
+      corrections?.settleAll();
+      return all;
+    }
+    return records.map((row) => {
+      if (!corrections || row.key === null || !row.value) return row;
+      const corrected = corrections.correct(row, lastOffset, viewedAtMs ?? Infinity);
+      if (corrected !== row) uncorrected.set(row.key, row);
+      return corrected ?? { ...row, value: null };
+    });
   }
 
   #setLacksRow(lacksRow: boolean): void {
@@ -260,5 +312,6 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     this.#seen = undefined;
     this.#isChecked = this.#isBehind = this.#wasLive = false;
     this.#replaced.clear();
+    this.#uncorrected.clear();
   }
 }

@@ -1,5 +1,5 @@
 import type { Want } from '../link.ts';
-import { laneKeyOf } from '../storage/format.ts';
+import { laneKeyOf, type CopiedRecord } from '../storage/format.ts';
 import type { Lane } from './lanes.ts';
 
 /** The oldest entry goes first. A router keeps far fewer pages to go back to. */
@@ -8,11 +8,29 @@ const LANES_MAX = 1_000;
 /** The latest state of all rows of a topic that a tab has shown. The session withholds a stored copy that is behind it. */
 export type SeenRows = Pick<Want<'rows'>, 'seenOffset' | 'seenAtMs' | 'restoredAt'>;
 
-function setLatest<Value>(byLane: Map<string, Value>, lane: Lane, value: Value): void {
+/** What preloaded answers under a view tell about the rows of a topic (preload/claims.ts). */
+export interface Corrections {
+  /** What the tab may show in place of a row that was right at this offset and time, and is not live. */
+  correct(row: CopiedRecord, offset: number, atMs: number): CopiedRecord | undefined;
+  /** The server vouches for this row, in an answer with this offset. */
+  settle(row: CopiedRecord, offset: number): void;
+  /** The server has sent all rows. */
+  settleAll(): void;
+}
+
+/** Corrections hold rows, so the tab keeps fewer of them. */
+const CORRECTED_LANES_MAX = 32;
+
+function setLatest<Value>(
+  byLane: Map<string, Value>,
+  lane: Lane,
+  value: Value,
+  max = LANES_MAX,
+): void {
   const key = laneKeyOf(lane);
   byLane.delete(key);
   byLane.set(key, value);
-  if (byLane.size > LANES_MAX) byLane.delete(byLane.keys().next().value!);
+  if (byLane.size > max) byLane.delete(byLane.keys().next().value!);
 }
 
 /** How far the views that have ended had come in each topic of each room. Preloaded records must not go back behind it. */
@@ -20,6 +38,7 @@ export class ShownOffsets {
   readonly #byLane = new Map<string, number>();
   /** Unlike those offsets, these go down after a restore. */
   readonly #rows = new Map<string, SeenRows>();
+  readonly #corrections = new Map<string, Corrections>();
 
   get(lane: Lane): number {
     return this.#byLane.get(laneKeyOf(lane)) ?? -1;
@@ -31,6 +50,14 @@ export class ShownOffsets {
 
   rowsOf(lane: Lane): SeenRows {
     return this.#rows.get(laneKeyOf(lane)) ?? { seenOffset: -1 };
+  }
+
+  correctionsOf(lane: Lane): Corrections | undefined {
+    return this.#corrections.size > 0 ? this.#corrections.get(laneKeyOf(lane)) : undefined;
+  }
+
+  setCorrections(lane: Lane, corrections: Corrections): void {
+    setLatest(this.#corrections, lane, corrections, CORRECTED_LANES_MAX);
   }
 
   setRows(lane: Lane, seen: SeenRows): void {

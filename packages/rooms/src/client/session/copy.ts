@@ -2,10 +2,10 @@
 import { messageOf } from '@odradek/client/client-errors';
 import { hasRows } from '../../queries/virtual-topic.ts';
 import { targetOf } from '../../records/changes.ts';
-import { STAMPED_MIN, type Position } from '../../records/room-record.ts';
+import { STAMPED_MIN, STAMPS, type Position } from '../../records/room-record.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import type { Failure } from '../errors.ts';
-import type { CopyUpdate, Want } from '../link.ts';
+import type { CopyUpdate, Seed, Want } from '../link.ts';
 import { copyKeyOf } from '../storage/format.ts';
 import type { CopiedRecord, CopyHead, CopyName } from '../storage/format.ts';
 import { OrderedMap } from '../store/ordered-map.ts';
@@ -13,6 +13,7 @@ import type { Follow } from './early-requests.ts';
 import type { LendableRows } from './lent-rows.ts';
 import { Part, failureOf, recordsOf } from './part.ts';
 import type { Context, Interest, RoomState } from './part.ts';
+import { winsTie } from './seeds.ts';
 import type { Answer, OpenRequest } from './server-link.ts';
 import type { StoredCopy } from './stored-copy.ts';
 
@@ -117,11 +118,19 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const { restoredAt, seed } = interest.want;
     // An answer that is on its way may be earlier than the preloaded one.
     const isOvertaken = seed && seed.records.at(-1)!.offset > (this.position?.offset ?? -1);
-    const isAsking = this.#following && this.phase !== 'live' && this.name.topic.includes('?');
-    if (isOvertaken && isAsking) this.restart();
+    const isAsking = this.#following && this.phase !== 'live';
+    // Under a view, the server has to judge the preloaded rows. It may take back the copy although they are right.
+    const isViewed = seed && seed.records.at(-1)!.timestampMs >= STAMPED_MIN;
+    const mayAdopt = isViewed || this.name.topic.includes('?');
+    if (isAsking && mayAdopt && (isOvertaken || this.#losesTie(seed))) this.restart();
     if (restoredAt) this.#dropCopiesBefore(restoredAt);
     this.stale.add(interest);
     this.#tellOne(interest, []);
+  }
+
+  #losesTie(seed: Seed | undefined): boolean {
+    if (seed === undefined || !this.#hasView) return false;
+    return winsTie(seed, this.stored.records, this.position!, this.#viewedAtMs);
   }
 
   get #connection(): number {
@@ -307,7 +316,10 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     if (seed?.user !== server.welcome!.user.id) return;
     const { offset, timestampMs } = this.position ?? { offset: -1, timestampMs: -1 };
     const last = seed.records.at(-1)!;
-    if (last.offset <= offset || last.timestampMs < timestampMs) return;
+    // Under a view, the last digits of a time stand for the user, and have no order.
+    const unit = this.#hasView ? STAMPS : 1;
+    const isEarlier = Math.floor(last.timestampMs / unit) < Math.floor(timestampMs / unit);
+    if (isEarlier || (last.offset <= offset && !this.#losesTie(seed))) return;
     const records = seed.records.map(({ origin, ...record }) =>
       origin?.[0] === outbox.writer ? { ...record, sequence: origin[1] } : record,
     );
@@ -455,7 +467,9 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const isUnreachable = failure !== undefined || server.status.connection === 'offline';
     const lastOffset = this.position?.offset ?? -1;
     const isFirstLoad = !!stored.draft && !this.isKnown;
-    const isEarlier = lastOffset === want.seenOffset && this.#completeAtMs! < want.seenAtMs!;
+    const isEarlier =
+      lastOffset === want.seenOffset &&
+      (want.seed ? this.#losesTie(want.seed) : this.#completeAtMs! < want.seenAtMs!);
     const isBehindView = !isLive && (lastOffset < want.seenOffset || isEarlier);
     const isTakenBack = failure !== undefined || (isUnreachable && this.#wasDiscarded);
     const isGivenUp = want.seed ? this.room.denial !== undefined : isTakenBack;

@@ -128,6 +128,10 @@ export class Answer {
     return this.#check !== undefined && this.#room.wants.version !== 1;
   }
 
+  get viewedAtMs(): number | undefined {
+    return this.#viewedAtMs;
+  }
+
   /** As of the last update that has arrived. */
   get isLive(): boolean {
     return this.#isLive;

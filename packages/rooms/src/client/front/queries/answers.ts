@@ -7,11 +7,12 @@ import type { RecordStore } from '../../store/record-store.ts';
 import { isSameRecord } from '../../store/same-record.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
+import type { Corrections } from '../shown-offsets.ts';
 import { AcceptedWrites, type RowVersion } from './accepted-writes.ts';
 import type { Answer, Taken } from './answer.ts';
 import type { Known, Span } from './coverage.ts';
 import { floorsOf, type Floors } from './floors.ts';
-import { MergedRows, type Sources } from './merged-rows.ts';
+import { MergedRows, type Merged, type Sources } from './merged-rows.ts';
 import { OpenAnswers, isProof } from './open-answers.ts';
 import { Proofs, type Disprover } from './proofs.ts';
 import type { Found } from './search.ts';
@@ -117,6 +118,14 @@ export class Answers {
       against: (row, other) => (keys.has(row.key!) ? undefined : proofs.against(row, other)),
     });
     this.#report(rows.map((row) => ({ key: row.key, offset: row.offset - 1 })));
+  }
+
+  /** As in `RowsStore`. */
+  review(): void {
+    for (const { rows } of [...this.all.values(), ...this.searches.found])
+      for (const key of rows.keys()) this.#released.add(key);
+    for (const key of this.#merged.keys()) this.#released.add(key);
+    this.onChange();
   }
 
   /** Adds the rows of a preloaded answer, until the result is called. */
@@ -303,9 +312,12 @@ export class Answers {
       this.floors.outdate(row.key!, row.offset, sources.lastOffset);
     };
     const predictions = this.#accepted.predictions();
+    const lane = { room: this.#room.name, topic: this.#topic.name };
+    const corrections = this.#room.shownOffsets.correctionsOf(lane);
     for (const key of new Set([...changed, ...this.#released])) {
       if (key === SUMMARY_KEY) continue;
       let version = this.#merged.rowOf(key, sources, onOutdated);
+      if (corrections && version?.row) version = this.#corrected(version, corrections, sources);
       const prediction = predictions.get(key);
       this.inDoubt.delete(key);
       if (
@@ -327,6 +339,27 @@ export class Answers {
       store.confirm(key, version?.row);
     }
     this.#released.clear();
+  }
+
+  /** A source whose row has to be corrected is not complete. */
+  #corrected(version: Merged, corrections: Corrections, sources: Sources): Merged {
+    const row = version.row!;
+    const key = row.key!;
+    if (version.rank === Infinity) {
+      corrections.settle(row, sources.lastOffset);
+      return version;
+    }
+    const holders = sources.answers.filter(({ rows }) => isSameRecord(rows.get(key), row));
+    const found = sources.found.flatMap(({ rows }) => rows.get(key) ?? []);
+    const atMs = Math.max(
+      ...holders.map(({ viewedAtMs }) => viewedAtMs ?? Infinity),
+      ...found.map((it) => (isSameRecord(it.row, row) ? it.atMs : 0)),
+    );
+    const corrected = corrections.correct(row, Math.floor(version.rank), atMs);
+    if (corrected === row) return version;
+    for (const it of holders) it.known = { ...it.known, isLate: true };
+    this.searches.onLacking(key);
+    return { ...version, row: corrected };
   }
 
   #report(outdated: readonly RowVersion[], areOwn = false): void {

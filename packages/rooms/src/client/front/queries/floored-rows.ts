@@ -4,6 +4,7 @@ import type { CopyUpdate } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import type { RowsCheck } from '../rows.ts';
 import { checkRows } from './checked-rows.ts';
+import { checkSeed } from './checked-seed.ts';
 import { floorsOf } from './floors.ts';
 
 export const checkAndFloorRows: RowsCheck = (room, topic, deliver) => {
@@ -56,6 +57,7 @@ export const checkAndFloorRows: RowsCheck = (room, topic, deliver) => {
   const check = checkRows(room, topic, pass);
   return {
     onUpdate: check.onUpdate,
+    checkSeed: (seed, onHidden) => checkSeed(room, topic, seed, onHidden),
     release() {
       check.release();
       if (completeAt >= 0)

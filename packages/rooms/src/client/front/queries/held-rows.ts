@@ -145,6 +145,10 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
     }
   }
 
+  override review(): void {
+    this.answers.review();
+  }
+
   override changed(): void {
     this.#refreshedFor = undefined;
     this.refreshReaders();

@@ -50,6 +50,10 @@ export class MergedRows {
     return this.#shown.size === 0;
   }
 
+  keys(): Iterable<string> {
+    return this.#shown.keys();
+  }
+
   /** Takes the prediction of an accepted write, which stands for the row until a source has the server's version. */
   accept(key: string, version: Merged): void {
     if (version.rank <= (this.#shown.get(key)?.rank ?? -1)) return;

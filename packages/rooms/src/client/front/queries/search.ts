@@ -30,6 +30,8 @@ interface FoundRow extends Version {
   readonly ownSequence: number;
   /** As in `Span`. */
   readonly until: number;
+  /** When a source of this rank has last had it. */
+  readonly atMs: number;
 }
 
 export interface Found {
@@ -114,10 +116,12 @@ export class Pass {
     if (row === undefined) this.#disproved.add(key);
     let rank = Math.max(offset, row?.offset ?? -1);
     let until = rank;
+    let atMs = 0;
     for (const { copy, known, rank: copyRank } of copies) {
       const { selection } = copy;
       rank = Math.max(rank, copyRank);
       until = Math.max(until, copy.heardOffset);
+      atMs = Math.max(atMs, copy.completeAtMs);
       ownSequence = Math.max(ownSequence, copy.ownSequence);
       if (row === undefined) known.lacksRow = true;
       else if (key === SUMMARY_KEY && selection.limit < Infinity)
@@ -134,7 +138,7 @@ export class Pass {
     if (isMatch || !isOfRowSet) this.#ranks.set(key, rank);
     if (!isMatch) return void this.#matches.delete(key);
     holders = [...holders, ...(this.#matches.get(key)?.holders ?? [])];
-    this.#matches.set(key, { row: row!, rank, until, ownSequence, place: place!, holders });
+    this.#matches.set(key, { row: row!, rank, until, atMs, ownSequence, place: place!, holders });
   }
 
   /** After a pass over a whole table: whether the device knows better than a row of an answer with this offset. */

@@ -9,7 +9,7 @@ import type { CopiedRecord } from '../../storage/format.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Wanted } from '../wants.ts';
-import { Pass, type Version } from './search.ts';
+import { Pass, type Found, type Version } from './search.ts';
 
 /** For more rows, a pass over their table is faster. */
 const KEYS_MAX = 10_000;
@@ -23,13 +23,14 @@ export interface Verdict {
   readonly lacksRow: boolean;
   /** Whether other stored answers may have further rows for it. */
   readonly hasLater: boolean;
+  readonly found: Found;
 }
 
 export function checkStored(
   room: RoomContext,
   topic: AnyTopic,
   selection: Selection,
-  { records, lastOffset: after }: CopyChange,
+  { records, lastOffset: after }: Pick<CopyChange, 'records' | 'lastOffset'>,
   onVerdict: (verdict: Verdict) => void,
 ): Wanted {
   const rows = records.filter(({ key }) => key !== SUMMARY_KEY);
@@ -50,7 +51,7 @@ export function checkStored(
         wanted.release();
         const outdated = rows.filter((row) => pass.outdates(found, row, after));
         const lacksRow = outdated.some(({ key }) => !found.rows.has(key!));
-        onVerdict({ outdated, later: found.rows, lacksRow, hasLater });
+        onVerdict({ outdated, later: found.rows, lacksRow, hasLater, found });
       }
     },
   });

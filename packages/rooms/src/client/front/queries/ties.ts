@@ -5,7 +5,9 @@
  */
 import { isWithin, type Selection } from '../../../queries/selection.ts';
 import { SUMMARY_KEY, nameOf } from '../../../queries/virtual-topic.ts';
+import { mayHidePartOf } from '../../../records/hidden-fields.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
+import { isSameRecord } from '../../store/same-record.ts';
 import type { AnyTopic } from '../messages.ts';
 import { coveredBy, type Known } from './coverage.ts';
 import { placeOf } from './proofs.ts';
@@ -92,7 +94,7 @@ export class Ties {
     return preloaded.rows.filter((row) => later.some((it) => lacks(this.#topic, it, row)));
   }
 
-  /** Whether a later answer lacks one of the preloaded rows, or has a further one. */
+  /** Whether a later answer lacks one of the preloaded rows or a field of it, or has a further row. */
   contradicts(preloaded: PreloadedAnswer, open: readonly Answer[]): boolean {
     const closed = this.#closed.get(idOf(preloaded.known.selection));
     const hasFurtherRow = (answer: Answer): boolean =>
@@ -100,7 +102,16 @@ export class Ties {
       [...answer.rows.values()].some(
         (row) => row.key !== SUMMARY_KEY && lacks(this.#topic, preloaded, row),
       );
+    const lacksField = (answer: Answer): boolean =>
+      isLater(datedOf(answer), preloaded) &&
+      preloaded.rows.some((row) => {
+        const later = answer.rows.get(row.key!);
+        return (
+          later?.offset === row.offset && !isSameRecord(later, row) && mayHidePartOf(later, row)
+        );
+      });
     return (
+      open.some(lacksField) ||
       (closed !== undefined && isLater(closed, preloaded) && lacksKeyOf(preloaded, closed)) ||
       open.some(hasFurtherRow) ||
       this.hiddenSince(preloaded, open).length > 0

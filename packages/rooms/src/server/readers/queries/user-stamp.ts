@@ -3,12 +3,12 @@
  * compares the times of its copy and of a preloaded answer.
  */
 import type { User } from '../../../app/rules.ts';
-import { STAMPED_MIN, type Position } from '../../../records/room-record.ts';
+import { STAMPED_MIN, STAMPS, type Position } from '../../../records/room-record.ts';
 import { hashOfUser } from '../../users/user-hash.ts';
 import type { Services } from '../../services.ts';
 
+/** The hexadecimal digits of a number below `STAMPS`. */
 const DIGITS = 5;
-const STAMPS = 16 ** DIGITS;
 
 /** Equals no user's. */
 export const NO_STAMP = 0;

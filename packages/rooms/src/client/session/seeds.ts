@@ -1,0 +1,35 @@
+/** Compares a copy of rows under a view with preloaded rows that have the same offset, which is a tie. */
+import { mayHidePartOf } from '../../records/hidden-fields.ts';
+import type { Position } from '../../records/room-record.ts';
+import type { Seed } from '../link.ts';
+import { isSameRecord } from '../store/same-record.ts';
+import type { Records } from './stored-copy.ts';
+
+/**
+ * Whether the two differ, and the preloaded rows are the better ones. The clocks decide that only if those have a row or a field
+ * that the copy lacks. Otherwise it is safe to prefer them, whichever is later.
+ */
+export function winsTie(
+  { records, atMs = 0 }: Seed,
+  rows: Records,
+  position: Position,
+  viewedAtMs = Infinity,
+): boolean {
+  const last = records.at(-1)!;
+  if (last.offset !== position.offset) return false;
+  const preloaded = records.filter(({ key, value }) => key !== null && value);
+  const differing = preloaded.filter((row) => !isSameRecord(row, rows.get(row.key!)));
+  // The times differ if the two were made for different data of the user (server/readers/queries/user-stamp.ts).
+  const isSame =
+    last.timestampMs === position.timestampMs &&
+    preloaded.length === rows.size &&
+    differing.length === 0;
+  if (isSame) return false;
+  return (
+    atMs > viewedAtMs ||
+    differing.every((row) => {
+      const stored = rows.get(row.key!);
+      return stored?.offset === row.offset && !mayHidePartOf(stored, row);
+    })
+  );
+}
