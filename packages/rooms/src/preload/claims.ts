@@ -12,7 +12,7 @@ import type { RowsStore } from '../client/front/rows.ts';
 import type { Corrections } from '../client/front/shown-offsets.ts';
 import type { CopiedRecord } from '../client/storage/format.ts';
 import { isSameRecord } from '../client/store/same-record.ts';
-import { mayHidePartOf } from '../records/hidden-fields.ts';
+import { mayHidePartOf, mayLackFieldOf } from '../records/hidden-fields.ts';
 import { STAMPED_MIN } from '../records/room-record.ts';
 import { unescaped, type Preloaded, type PreloadedRecord } from './format.ts';
 
@@ -75,7 +75,7 @@ class Claims implements Corrections {
       // Until the user is known, only the store of `preloadedRows` shows what those add.
       const mayAdd = !isLater && !claim.isContradicted && (user !== undefined || !claim.isWhole);
       if (isOtherForm && (!lacksField || mayAdd)) corrected = claimed;
-      else if (!claimed || (!isSameRecord(claimed, row) && mayHidePartOf(claimed, row)))
+      else if (!claimed || (!isSameRecord(claimed, row) && mayLackFieldOf(claimed, row)))
         corrected = undefined;
     }
     return corrected;

@@ -70,3 +70,15 @@ export function mayHidePartOf(later: Content, earlier: Content): boolean {
     return true;
   }
 }
+
+/** Whether a view has cut `one`, and it lacks a field of `other`. Unlike in `mayHidePartOf`, a changed value does not count. */
+export function mayLackFieldOf(one: Content, other: Content): boolean {
+  if (!mayHidePartOf(one, other)) return false;
+  if (versionOf(one) !== versionOf(other)) return true;
+  try {
+    const fields = fieldsOf(one.value!);
+    return [...fieldsOf(other.value!).keys()].some((name) => !fields.has(name));
+  } catch {
+    return true;
+  }
+}

@@ -123,6 +123,16 @@ describe.each([
     }
   });
 
+  it('a cached page gives way to a later query, although an earlier copy agrees with it', async () => {
+    const device = await start(of, limit, 'office');
+    await device.store(limit);
+    const preloaded = await device.preload();
+    await device.reload('tech', false);
+    await device.store(8);
+    await device.reload('tech', true);
+    expect(textOf((await device.show(preloaded))())).not.toMatch(/[$c]/);
+  });
+
   it.each([limit, 8])('a cached page gives way to later stored rows (limit: %s)', async (size) => {
     const device = await start(of, limit, 'office');
     const preloaded = await device.preload();

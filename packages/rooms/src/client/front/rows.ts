@@ -225,9 +225,11 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
       corrections?.settleAll();
       return all;
     }
+    // A session replaces preloaded rows only with a later copy.
+    const atMs = this.seed ? Infinity : (viewedAtMs ?? Infinity);
     return records.map((row) => {
       if (!corrections || row.key === null || !row.value) return row;
-      const corrected = corrections.correct(row, lastOffset, viewedAtMs ?? Infinity);
+      const corrected = corrections.correct(row, lastOffset, atMs);
       if (corrected !== row) uncorrected.set(row.key, row);
       return corrected ?? { ...row, value: null };
     });

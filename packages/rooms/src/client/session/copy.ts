@@ -130,7 +130,15 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
 
   #losesTie(seed: Seed | undefined): boolean {
     if (seed === undefined || !this.#hasView) return false;
-    return winsTie(seed, this.stored.records, this.position!, this.#viewedAtMs);
+    const { offset, timestampMs } = seed.records.at(-1)!;
+    let viewedAtMs = this.#viewedAtMs ?? Infinity;
+    // The copy shares its stored rows with those of queries, which may have got them later for other data of the user.
+    for (const { room, topic, position, completeAtMs = 0 } of this.context.cache.heads.values()) {
+      const isOfLane = room === this.#lane.room && topic.split('?')[0] === this.#lane.topic;
+      if (isOfLane && position && position.offset >= offset && position.timestampMs !== timestampMs)
+        viewedAtMs = Math.max(viewedAtMs, completeAtMs);
+    }
+    return winsTie(seed, this.stored.records, this.position!, viewedAtMs);
   }
 
   get #connection(): number {

@@ -13,7 +13,7 @@ export function winsTie(
   { records, atMs = 0 }: Seed,
   rows: Records,
   position: Position,
-  viewedAtMs = Infinity,
+  viewedAtMs: number,
 ): boolean {
   const last = records.at(-1)!;
   if (last.offset !== position.offset) return false;
