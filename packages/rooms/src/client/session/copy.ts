@@ -71,6 +71,10 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   #askedAt = 0;
   /** As in `CopyChange`. */
   #restoredAt: number | undefined;
+  /** Whether it has preloaded records, which the server has yet to confirm. */
+  #isAdopted = false;
+  /** The views that have got records from it, or have brought preloaded ones. */
+  readonly #showing = new WeakSet<Interest<K>>();
 
   constructor(context: Context, room: RoomState, name: CopyName) {
     super(context, room);
@@ -123,6 +127,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const isViewed = seed && seed.records.at(-1)!.timestampMs >= STAMPED_MIN;
     const mayAdopt = isViewed || this.name.topic.includes('?');
     if (isAsking && mayAdopt && (isOvertaken || this.#losesTie(seed))) this.restart();
+    if (seed || interest.want.seenOffset >= 0) this.#showing.add(interest);
     if (restoredAt) this.#dropCopiesBefore(restoredAt);
     this.stale.add(interest);
     this.#tellOne(interest, []);
@@ -214,6 +219,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     stored.draft = this.position = this.digest = this.#completeAtMs = this.#live = undefined;
     this.phase = 'replacing';
     this.#wasDiscarded = true;
+    this.#isAdopted = false;
     for (const interest of this.interests) this.stale.add(interest);
   }
 
@@ -232,6 +238,19 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
         live: this.#live,
         ...this.name,
       });
+  }
+
+  /**
+   * Gives adopted rows to the views that show others, so that the server can check them in place of taking everything back.
+   * Returns whether no view shows other rows any more.
+   */
+  protected showAdopted(): boolean {
+    if (!this.#isAdopted) return false;
+    this.phase = 'behind';
+    this.tell();
+    return [...this.interests].every(
+      (it) => it.want.isHidden || !this.#showing.has(it) || !this.stale.has(it),
+    );
   }
 
   /** It lasts until the next commit. */
@@ -336,6 +355,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     if (!isContinued) this.discard();
     this.stage(records);
     this.#complete({});
+    this.#isAdopted = true;
     this.stored.stamp = { ...this.stored.stamp, connection: 0 };
     if (!isContinued) this.stored.hasOlder = seed.hasOlder;
   }
@@ -363,6 +383,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       const records = this.#commit(answer);
       this.phase = 'live';
       this.#awaitsServer = false;
+      this.#isAdopted = false;
       this.context.cache.doubted.delete(this.key);
       if (this.name.kind === 'rows') this.#live = { connection: this.stored.stamp.connection };
       if (answer.hasGaps) this.noteGaps();
@@ -486,6 +507,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       this.#awaitsServer &&
       isStale &&
       !isUnreachable &&
+      !(this.#isAdopted && this.#showing.has(interest)) &&
       this.#hasView &&
       !this.context.cache.verified.has(this.key) &&
       hasRows(this.name.topic);
@@ -506,6 +528,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const state = { isReady, failure, count, fill, completeAtMs, progress } as const;
     if (isWithheld || want.isHidden) return interest.tell(state);
     this.stale.delete(interest);
+    this.#showing.add(interest);
     want.seed = undefined;
     const content = isStale ? first() : { records, hasOlder: false };
     const ownSequence = Math.max(this.ownSequence, stored.mixed?.ownSequence ?? 0);

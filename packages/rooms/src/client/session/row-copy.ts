@@ -160,7 +160,7 @@ export class RowCopy extends Copy<'rows'> {
       .slice(0, LISTED_ROWS_MAX)
       .flatMap((row) => [row.offset, toggled(EMPTY_DIGEST, row)]);
     // While a copy is replaced, views still show the rows that it has dropped.
-    const isListed = this.phase !== 'replacing';
+    const isListed = this.phase !== 'replacing' || this.showAdopted();
     this.context.server.send({ type: 'digests', id, digests, isListed });
   }
 
