@@ -529,7 +529,9 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     if (isWithheld || want.isHidden) return interest.tell(state);
     this.stale.delete(interest);
     this.#showing.add(interest);
-    want.seed = undefined;
+    // A query gets the stored rows while it still shows better preloaded ones. The next `follow` has to begin with those.
+    const isOvertaken = this.#hasView && (want.seed?.records.at(-1)!.offset ?? -1) > lastOffset;
+    if (this.#following || !(isOvertaken || this.#losesTie(want.seed))) want.seed = undefined;
     const content = isStale ? first() : { records, hasOlder: false };
     const ownSequence = Math.max(this.ownSequence, stored.mixed?.ownSequence ?? 0);
     const lacksRow = stored.mixed?.lacksRow;
