@@ -194,6 +194,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.context.cache.drop(this.key);
     stored.records = new OrderedMap();
     stored.hasOlder = false;
+    stored.mixed = undefined;
     stored.draft = this.position = this.digest = this.#completeAtMs = this.#live = undefined;
     this.phase = 'replacing';
     this.#wasDiscarded = true;
@@ -479,7 +480,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     if (completeAtMs === undefined ? isFilled : !isLive && !isWithheld)
       this.#shownAtMs.set(interest, (completeAtMs = this.#completeAtMs));
     // A copy that is kept for offline use is of no use in memory.
-    if (want.isHidden && !stored.isSaved) completeAtMs = undefined;
+    if (want.isHidden && (!stored.isSaved || stored.mixed?.lacksRow)) completeAtMs = undefined;
     const progress = this.#progress(isFirstLoad && isUnreachable);
     const state = { isReady, failure, count, fill, completeAtMs, progress } as const;
     if (isWithheld || want.isHidden) return interest.tell(state);

@@ -51,6 +51,13 @@ const STEP_BYTES = 2 ** 20;
 const HOLD_BYTES = 40;
 const NO_STAMP: Stamp = { connection: 0, offset: -1, ownSequence: 0 };
 
+interface Mixed {
+  readonly lacksRow: boolean;
+  readonly ownSequence: number;
+  /** Set when the storage has lost the copy, and with it the note of which rows it lacks. */
+  readonly isDropped?: boolean;
+}
+
 /** The place of a copy in a row set. */
 export interface Share {
   readonly set: RowSet;
@@ -77,7 +84,7 @@ export class StoredCopy implements OpenCopy {
   isLive: () => boolean = () => false;
   readonly differing = new Set<string>();
   /** What reading its rows from a set has found, until the server has brought the copy up to date. */
-  mixed: { readonly lacksRow: boolean; readonly ownSequence: number } | undefined;
+  mixed: Mixed | undefined;
   #share: Share | undefined;
   /** The stamp with which the differing rows were last offered to the set. */
   #offered = NO_STAMP;
@@ -204,7 +211,8 @@ export class StoredCopy implements OpenCopy {
 
   /** The storage loses the copy. What is in memory stays. */
   dropped(): void {
-    this.#share = this.mixed = undefined;
+    this.#share = undefined;
+    this.mixed &&= { ...this.mixed, isDropped: true };
     this.differing.clear();
     this.hasOlder ||= this.floor > 0;
     this.floor = this.excess = this.#bytes = 0;
@@ -224,6 +232,7 @@ export class StoredCopy implements OpenCopy {
     const share = (this.#share ??= joined);
     const bytes = share ? HOLD_BYTES * records.size : this.#bytes;
     let head: StoredHead = { ...latest, hasOlder, bytes };
+    if (this.mixed?.lacksRow && this.mixed.isDropped) head = { ...head, completeAtMs: undefined };
     if (share) {
       const summary =
         share.holder.selection.limit < Infinity ? records.get(SUMMARY_KEY) : undefined;
