@@ -150,7 +150,8 @@ export interface Loading {
   readonly error: Error | undefined;
   /**
    * When this device last knew that it had all that the store asks for. Undefined if it never has: then a record that is
-   * missing here may well exist. It does not advance while the store is live.
+   * missing here may well exist. It does not advance while the store is live. For `rows` it is also undefined while stored rows
+   * are left out, or are of different times. A query tells that by `isComplete`.
    */
   readonly completeAtMs?: number | undefined;
   /** Set while a long load is under way, or was cut. It counts records. */

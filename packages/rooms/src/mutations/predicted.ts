@@ -44,14 +44,14 @@ export async function predicted(
   try {
     await waiting.until(() => {
       if (!rows.wanted) throw new ClientClosed('the room was left');
-      const { isReady, completeAtMs, progress } = rows.getLoading();
+      const { isReady, completeAtMs, progress } = rows.loadingForCalls();
       // A first load may take long, and is not ready even offline.
       return answer ?? (isReady || (completeAtMs ? undefined : progress));
     }, options);
     await rows.rendered();
     const layer = rows.store.layers.get(Number(call.id.split(':')[1]));
     if (answer || !layer) return await waiting.until(() => answer, options);
-    const { error, completeAtMs } = rows.getLoading();
+    const { error, completeAtMs } = rows.loadingForCalls();
     if (completeAtMs === undefined) return unknown(error?.message ?? NOT_LOADED);
     return predictions.get(layer) ?? unknown('this page cannot run the mutation');
   } finally {

@@ -130,7 +130,7 @@ describe('a tab whose storage has missed a change', () => {
     await device.crash();
     const shown = await device.open(options);
     expect(renders(shown)).toEqual(['c3']);
-    expect(shown()).not.toMatchObject({ isComplete: true });
+    expect(shown()).toMatchObject(options ? { isComplete: false } : { completeAtMs: undefined });
     device.page.setOffline(false);
     await device.world.until(() => textOf(shown()).includes('b7'));
   });

@@ -373,10 +373,31 @@ describe('offline, a device whose stored answers differ in age', () => {
     const all = watched(device.room.rows(jobs));
     await device.world.until(() => all().isReady);
     expect([all().rows.size, all.all.some(({ rows }) => rows.has('k1'))]).toEqual([39, false]);
+    expect(all.all.filter(({ completeAtMs }) => completeAtMs !== undefined)).toEqual([]);
+    expect(device.room.rows(jobs).getLoading().completeAtMs).toBeUndefined();
+    const other = await device.world.result(device.room.mutate(numberOf, 'k2'));
+    expect(await device.world.result(other.predicted())).toEqual({ state: 'accepted', value: 2 });
     const call = await device.world.result(device.room.mutate(numberOf, 'k1'));
     expect((await device.world.result(call.predicted())).state).toBe('unknown');
     device.page.setOffline(false);
     await device.world.until(() => all().rows.get('k1')?.value.n === 99);
+    expect(all().completeAtMs).toBeDefined();
+  });
+
+  it('does not call the kept rows complete after a query has dropped one of them', async () => {
+    const device = await start(3);
+    const first = watched(keepOffline(device.room, jobs));
+    await device.world.until(() => first().completeAtMs !== undefined);
+    first.stop();
+    await device.world.wait(3000);
+    await device.set('k1', 99);
+    await device.store(between(0, 3));
+    await device.reload();
+    await device.store({ key: 'k1' });
+    await device.reload();
+    const kept = watched(keepOffline(device.room, jobs));
+    await device.world.until(() => kept().isReady);
+    expect(kept().completeAtMs).toBeUndefined();
   });
 
   it('shows its pending writes on top of preloaded rows that are later than the stored ones', async () => {
@@ -413,6 +434,24 @@ describe('offline, a device whose stored answers differ in age', () => {
     expect(renders(shown)).toEqual(['k0,k2']);
   });
 
+  it('keeps the prediction of a call when the query that has had one of its rows is closed', async () => {
+    const device = await start();
+    const shown = await device.open(between(0, 3));
+    const source = await device.open({ key: 'k30' });
+    await device.world.wait(1000);
+    device.page.setOffline(true);
+    await device.world.wait(1000);
+    await device.world.result(device.room.mutate(copyNumber, ['k30', 'k1']));
+    await device.world.wait(100);
+    const { storage } = device.page;
+    const { transact } = storage;
+    storage.transact = (...args) => device.world.scheduler.sleep(5).then(() => transact(...args));
+    const since = shown.all.length - 1;
+    source.stop();
+    await device.world.wait(3000);
+    expect(renders({ all: shown.all.slice(since) })).toEqual(['k0,k2']);
+  });
+
   it('keeps a list on the screen that a new leading tab does not find in the storage', async () => {
     const device = await start();
     const { page, world } = device;
@@ -440,6 +479,8 @@ describe('offline, a device whose stored answers differ in age', () => {
     const all = watched(device.room.rows(jobs));
     await device.world.until(() => all().isReady);
     expect([...all().rows.values()].map(({ value }) => value.n)).toEqual([1, 7, 8]);
+    // For all that the device knows, k1 has changed before the others.
+    expect(all().completeAtMs).toBeUndefined();
     expect((await device.storedKeys()).sort()).toEqual(['k0', 'k1', 'new']);
   });
 });

@@ -3,7 +3,7 @@
  * earliest moment that fits all that was shown of it so far. A render must show each row as it was at its floor or later.
  */
 import { KEYS, answerTo, changed, compare, matches } from './history.ts';
-import type { Change, History, Job, Question, Row } from './history.ts';
+import type { Change, History, Job, Question, Row, State } from './history.ts';
 
 export class Floors {
   readonly #moments = new Map<string, number>();
@@ -171,6 +171,20 @@ export function judgeList(
     if (job ?? left) for (const it of [known.seen, known.inTab, inTab]) it.raise(key, moment);
   }
   return undefined;
+}
+
+/** For `rows` with a `completeAtMs`. Apart from those with pending writes, the user must have had exactly these rows at one moment. */
+export function judgeWhole(history: History, { rows, pending }: ListRender): string | undefined {
+  const shown = new Map(rows);
+  // The device cannot run the view, so only the server's answer tells it that its own write is hidden.
+  const keys = KEYS.filter(
+    (key) => !pending.has(key) && !history.ownHidden.has(shown.get(key)?.version ?? -1),
+  );
+  const isShown = (state: State): boolean =>
+    keys.every((key) => state.get(key)?.version === shown.get(key)?.version);
+  return history.states.slice(0, history.now + 1).some(isShown)
+    ? undefined
+    : 'the rows have a completeAtMs, but the room has never had them together';
 }
 
 export interface CountRender {

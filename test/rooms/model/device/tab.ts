@@ -13,7 +13,7 @@ import {
   type Question,
   type Row,
 } from './history.ts';
-import { Floors, Knowledge, judgeCount, judgeList, type ListRender } from './judge.ts';
+import { Floors, Knowledge, judgeCount, judgeList, judgeWhole, type ListRender } from './judge.ts';
 import type { Device } from './device.ts';
 
 const LINGER_MS = 1000;
@@ -181,7 +181,8 @@ export class Tab {
       inTab: this.#seen,
     };
     const render = (): void => {
-      const { rows, isComplete } = partial.shown();
+      const { rows, isComplete, completeAtMs } = partial.shown();
+      const isWhole = kind === 'rows' && completeAtMs !== undefined;
       const isFirst = isPreloaded();
       const pending = new Set(isFirst ? [] : KEYS.filter((key) => store.isPending(key)));
       const limit = isFirst ? question.limit! : partial.limit;
@@ -200,7 +201,10 @@ export class Tab {
       const known = isFirst ? new Knowledge() : this.known[group];
       const name = `${this.#name} ${isFirst ? 'preloaded ' : ''}${kind} ${JSON.stringify(question)}`;
       const versions = rows!.map(([key, { version }]) => `${key}:${version}`).join();
-      site.rendered(name, { versions, isComplete, limit, pending: [...pending].join() }, () => {
+      const line = { versions, isComplete, isWhole, limit, pending: [...pending].join() };
+      site.rendered(name, line, () => {
+        const problem = isWhole ? judgeWhole(site.history, seen) : undefined;
+        if (problem) return problem;
         // Offsets repeat after a restore, and preloaded rows do not tell on which side of it they lie.
         const unordered = isFirst &&
           site.wasRestored && { floors: new Floors(), inTab: new Floors() };

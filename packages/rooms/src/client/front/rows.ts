@@ -49,6 +49,10 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
   #lastPlace = 0;
   /** As in `CopyChange`. A prediction then cannot take a missing row for one that does not exist. */
   #lacksRow = false;
+  /** The offset of the latest stored row that the server has yet to confirm. Another copy may have brought it. */
+  #newestOffset = -1;
+  /** Set while it shows rows that the room may never have had together. The app then gets the second in place of the first. */
+  #torn: readonly [ofCopy: Loading, forApp: Loading] | undefined;
   /** The first write that it has seen before its acceptance, and whether it has left out an earlier one. */
   #firstPending = Infinity;
   #hasLeftOut = false;
@@ -72,7 +76,12 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
 
   readonly deletedAt = (): number => this.#deletedAt;
 
-  readonly getLoading = (): Loading => this.shown.loading;
+  readonly getLoading = (): Loading => this.#torn?.[1] ?? this.shown.loading;
+
+  /** For `predicted`. It also has a `completeAtMs` if rows are left out, because a prediction tells by itself what it lacks. */
+  loadingForCalls(): Loading {
+    return this.shown.loading;
+  }
 
   readonly onChange = (listener: (keys: readonly string[]) => void): (() => void) => {
     let told: typeof this.shown | undefined = this.shown;
@@ -176,6 +185,9 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     this.#endReplaced(change);
     this.#setLacksRow(!!change.lacksRow || this.#replaced.size > 0);
     this.#deletedAt = change.deletedAt ?? Infinity;
+    if (change.isFirst || !this.#isBehind) this.#newestOffset = -1;
+    for (const { offset, value } of this.#isBehind ? change.records : [])
+      if (value) this.#newestOffset = Math.max(this.#newestOffset, offset);
     for (const record of change.records)
       if (record.key !== null && !this.#replaced.has(record.key))
         this.store.confirm(record.key, record.value ? record : undefined);
@@ -236,20 +248,28 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
       this.#hasLeftOut = false;
       this.reruns++;
     }
+    const { loading } = this;
+    const isTorn = this.#lacksRow || this.#newestOffset > this.marks.lastOffset;
     return () => {
       // Before the rows are there, a function may well miss one.
       if (isReady) this.#predictor?.reportFailures(this.store.layers);
-      return false;
+      const before = this.#torn;
+      if (!isTorn) this.#torn = undefined;
+      else if (before?.[0] !== loading)
+        this.#torn = [loading, { ...loading, completeAtMs: undefined }];
+      return this.#torn !== before;
     };
   }
 
   protected compose(): RowsSnapshot<V> {
-    return rowsSnapshotOf(this.content(lazyRowsOf), this.shown.loading);
+    return rowsSnapshotOf(this.content(lazyRowsOf), this.getLoading());
   }
 
   protected clear(): void {
     this.#predictor = undefined;
     this.#lacksRow = false;
+    this.#newestOffset = -1;
+    this.#torn = undefined;
     this.#firstPending = Infinity;
     this.#checkedOffset = undefined;
     const { shownOffsets } = this.room;

@@ -21,6 +21,7 @@ import type { Wanted } from '../wants.ts';
 import { Answers } from './answers.ts';
 import { covers, isSettled, sinceOf, type Known } from './coverage.ts';
 import { checkAndFloorRows } from './floored-rows.ts';
+import { LastPredictions } from './last-predictions.ts';
 import { LocalIndex } from './local-index.ts';
 import { Proofs } from './proofs.ts';
 
@@ -41,12 +42,19 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
   /** The searches for the rows that predictions lack, by name, each with its release. */
   readonly #sought = new Map<string, () => void>();
   #isLacking = false;
+  /** How often a call has needed rows for which the device was still being searched. */
+  #misses = 0;
+  readonly #lastPredictions: LastPredictions;
+  /** Whether a call has kept its last prediction, and so must run again when the searches have ended. */
+  #hasKept = false;
   #refreshedFor: unknown;
   readonly #untold = new Map<Reader, () => void>();
 
   constructor({ presence }: FrontRoom, topic: AnyTopic) {
     super(presence.room, topic);
     this.answers = new Answers(this.room, topic, () => this.invalidate());
+    const confirmed = (key: string): CopiedRecord | undefined => this.store.confirmed(key);
+    this.#lastPredictions = new LastPredictions(this.answers.floors, confirmed);
   }
 
   get table(): Table {
@@ -63,14 +71,12 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
     return [...this.#sought.keys()].some((name) => this.answers.searches.isSearching(name));
   }
 
-  /** For `predicted`. A prediction tells by itself what it lacks. */
-  override readonly getLoading = (): Loading => ({
-    isReady:
+  override loadingForCalls(): Loading {
+    const isReady =
       !this.isSeeking &&
-      [...this.answers.all.keys()].every((name) => isSettled(this.known.get(name))),
-    error: undefined,
-    completeAtMs: 1,
-  });
+      [...this.answers.all.keys()].every((name) => isSettled(this.known.get(name)));
+    return { isReady, error: undefined, completeAtMs: 1 };
+  }
 
   /** The root topic, whose tables share these rows. */
   get described(): AnyTopic {
@@ -115,13 +121,22 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
     const sought = this.#sought.size < SEARCHES_MAX ? selection : wholeTable(selection.table);
     const name = nameOf(this.topic.name, sought);
     if (!this.#sought.has(name)) this.#sought.set(name, this.answers.searches.use(sought));
+    if (this.answers.searches.isSearching(name)) this.#misses++;
     return false;
   }
 
   override run(layer: Layer, below: Below): MaybePromise<Records> {
     const { key, sequence, outcome } = layer.write;
     const { floors } = this.answers;
+    const misses = this.#misses;
     return whenKnown(super.run(layer, below, this), (written) => {
+      // The layer of a preview is not one of the store's.
+      if (key === null && this.store.layers.get(sequence) === layer) {
+        const isKept = this.#misses > misses && this.#lastPredictions.holds(layer, below);
+        if (isKept) written = layer.written;
+        else this.#lastPredictions.note(layer, below, written);
+        this.#hasKept ||= isKept;
+      }
       if (key === null) floors.notePrediction(sequence, [...written.keys()]);
       if (outcome?.state !== 'sent') return written;
       // The storage may be behind the tab, and then takes an old write for one that has yet to come back.
@@ -178,6 +193,10 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
       [...known].some(([name, it]) => it.loading !== before.get(name)?.loading)
     ) {
       this.#isLacking = false;
+      this.reruns++;
+    }
+    if (this.#hasKept && !this.isSeeking) {
+      this.#hasKept = false;
       this.reruns++;
     }
     const report = super.prepare(true);

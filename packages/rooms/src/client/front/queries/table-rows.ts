@@ -6,14 +6,22 @@ import { Table } from '../../store/table.ts';
 import { NOT_READY } from '../loading.ts';
 import type { AnyTopic } from '../messages.ts';
 import { lazyRowsOf, rowsSnapshotOf } from '../row-map.ts';
+import type { Known } from './coverage.ts';
 import { SelectionStore } from './selection-store.ts';
 
+interface Shown<V> extends RowsSnapshot<V> {
+  /** Whether the room may never have had these rows together. The app then gets no `completeAtMs`. */
+  readonly isTorn?: boolean;
+}
+
 /** `room.rows` for a table, and for a topic that has tables. */
-class TableRows<V> extends SelectionStore<V, RowsSnapshot<V>> implements Rows<V> {
+class TableRows<V> extends SelectionStore<V, Shown<V>> implements Rows<V> {
   /** The rows of all tables from which `#rows` has come. */
   #source = new Table();
   #rows = new Table<V>();
   #loading = NOT_READY;
+  /** The offset of the latest row that it has got since it was last live. */
+  #newestOffset = -1;
   /** `shown` has `LazyRows`, and the app gets the second. */
   #snapshots: readonly [shown: object, forApp: RowsSnapshot<V>] | undefined;
 
@@ -25,7 +33,8 @@ class TableRows<V> extends SelectionStore<V, RowsSnapshot<V>> implements Rows<V>
   readonly deletedAt = (): number => -1;
 
   readonly getLoading = (): Loading => {
-    const { rows: _, ...loading } = this.shown;
+    const { rows: _, isTorn, ...loading } = this.shown;
+    if (isTorn) loading.completeAtMs = undefined;
     return isSameValue(loading, this.#loading) ? this.#loading : (this.#loading = loading);
   };
 
@@ -43,7 +52,7 @@ class TableRows<V> extends SelectionStore<V, RowsSnapshot<V>> implements Rows<V>
     };
   };
 
-  protected compose(): Pick<RowsSnapshot<V>, 'rows'> | undefined {
+  protected compose(own: Known | undefined): Omit<Shown<V>, keyof Loading> | undefined {
     const { table } = this.held;
     const changes = table.entries
       .diff(this.#source.entries)
@@ -55,22 +64,27 @@ class TableRows<V> extends SelectionStore<V, RowsSnapshot<V>> implements Rows<V>
     for (const [at, [key, entry]] of changes.entries())
       rows.set(keyInTable(key), { ...entry!, message: messages[at] });
     this.#source = table;
+    for (const [, entry] of changes)
+      this.#newestOffset = Math.max(this.#newestOffset, entry?.confirmed?.offset ?? -1);
+    if (this.isLive) this.#newestOffset = -1;
     const hasChanged = rows.changedSince(before).length > 0;
-    return { rows: hasChanged ? (lazyRowsOf(rows) as RowsSnapshot<V>['rows']) : this.shown.rows };
+    return {
+      rows: hasChanged ? (lazyRowsOf(rows) as RowsSnapshot<V>['rows']) : this.shown.rows,
+      isTorn: !!own && (!!own.lacksRow || this.#newestOffset > own.span[1]),
+    };
   }
 
   protected override snapshot(): RowsSnapshot<V> {
     const shown = super.snapshot();
-    if (this.#snapshots?.[0] !== shown) {
-      const { rows, ...loading } = shown;
-      this.#snapshots = [shown, rowsSnapshotOf(rows, loading)];
-    }
+    if (this.#snapshots?.[0] !== shown)
+      this.#snapshots = [shown, rowsSnapshotOf(shown.rows, this.getLoading())];
     return this.#snapshots[1];
   }
 
   protected override deactivate(): void {
     super.deactivate();
     this.#snapshots = undefined;
+    this.#newestOffset = -1;
     this.#source = this.#rows = new Table();
   }
 }
