@@ -1,12 +1,14 @@
 import { isSameValue } from '@odradek/client/same-value';
 import { wholeTable } from '../../../queries/selection.ts';
 import { keyInTable, splitName, tableOfKey } from '../../../queries/tables.ts';
+import { SUMMARY_KEY, nameOf } from '../../../queries/virtual-topic.ts';
 import type { Loading, Room, RoomMessage, Rows, RowsSnapshot } from '../../api.ts';
+import { isSameRecord } from '../../store/same-record.ts';
 import { Table } from '../../store/table.ts';
 import { NOT_READY } from '../loading.ts';
 import type { AnyTopic } from '../messages.ts';
 import { lazyRowsOf, rowsSnapshotOf } from '../row-map.ts';
-import type { Known } from './coverage.ts';
+import type { Known, Span } from './coverage.ts';
 import { SelectionStore } from './selection-store.ts';
 
 interface Shown<V> extends RowsSnapshot<V> {
@@ -20,8 +22,8 @@ class TableRows<V> extends SelectionStore<V, Shown<V>> implements Rows<V> {
   #source = new Table();
   #rows = new Table<V>();
   #loading = NOT_READY;
-  /** The offset of the latest row that it has got since it was last live. */
-  #newestOffset = -1;
+  /** Whether it has had other rows than its own answer since that has last changed, and so has got this span. */
+  #compared: { readonly span: Span; readonly differs: boolean } | undefined;
   /** `shown` has `LazyRows`, and the app gets the second. */
   #snapshots: readonly [shown: object, forApp: RowsSnapshot<V>] | undefined;
 
@@ -64,14 +66,29 @@ class TableRows<V> extends SelectionStore<V, Shown<V>> implements Rows<V> {
     for (const [at, [key, entry]] of changes.entries())
       rows.set(keyInTable(key), { ...entry!, message: messages[at] });
     this.#source = table;
-    for (const [, entry] of changes)
-      this.#newestOffset = Math.max(this.#newestOffset, entry?.confirmed?.offset ?? -1);
-    if (this.isLive) this.#newestOffset = -1;
+    const differs = !!own && !this.isLive && this.#differsFrom(own, changes);
     const hasChanged = rows.changedSince(before).length > 0;
     return {
       rows: hasChanged ? (lazyRowsOf(rows) as RowsSnapshot<V>['rows']) : this.shown.rows,
-      isTorn: !!own && (!!own.lacksRow || this.#newestOffset > own.span[1]),
+      isTorn: differs || !!own?.lacksRow,
     };
+  }
+
+  /** Whether the tab has a row in another version than this answer has had at its own time. Other answers may have brought it. */
+  #differsFrom({ span }: Known, changes: readonly (readonly [string, ...unknown[]])[]): boolean {
+    const { held, selection } = this;
+    const { rows } = held.answers.all.get(nameOf(held.described.name, selection))!;
+    const isOther = (key: string): boolean => {
+      if (key === SUMMARY_KEY || tableOfKey(key) !== selection.table) return false;
+      const row = held.table.entries.get(key)?.confirmed;
+      return !isSameRecord(row, rows.get(key)) || (row?.offset ?? -1) > span[1];
+    };
+    const differs =
+      this.#compared?.span === span
+        ? this.#compared.differs || changes.some(([key]) => isOther(key))
+        : [...held.table.ids(), ...rows.keys()].some(isOther);
+    this.#compared = { span, differs };
+    return differs;
   }
 
   protected override snapshot(): RowsSnapshot<V> {
@@ -84,7 +101,7 @@ class TableRows<V> extends SelectionStore<V, Shown<V>> implements Rows<V> {
   protected override deactivate(): void {
     super.deactivate();
     this.#snapshots = undefined;
-    this.#newestOffset = -1;
+    this.#compared = undefined;
     this.#source = this.#rows = new Table();
   }
 }
