@@ -102,6 +102,38 @@ it.each([
   });
 });
 
+it('tells refusals in the order of the writes, whichever is decided first', async () => {
+  const { visit, writeOffline, outcome } = await start();
+  const queries = ['v=other', 'v=silent', 'v=other&w=1', 'v=other'];
+  await visit('v=1');
+  await writeOffline(...queries);
+  await visit('v=1');
+  expect(await outcome()).toEqual({ sent: [], refused: queries });
+});
+
+it('tells a listener the stored refusals in their order, whenever it is added', async () => {
+  const { world, page, visit, writeOffline } = await start();
+  const queries = ['v=other1', 'v=other2', 'v=other3'];
+  await visit('v=1');
+  await writeOffline(...queries);
+  await visit('v=1');
+  const heard: unknown[][] = [];
+  const front = page.front();
+  // One listener is added in each microtask while the front goes through the refusals.
+  const stop = front.subscribe(async () => {
+    if (front.getSnapshot().refused === 0) return;
+    stop();
+    for (let count = 0; count < 40; count++) {
+      const values: unknown[] = [];
+      heard.push(values);
+      front.onRefused(({ value }) => values.push(value));
+      await Promise.resolve();
+    }
+  });
+  await world.wait(1000);
+  expect(heard).toEqual(Array.from({ length: 40 }, () => queries));
+});
+
 it('tells the writes of a storage apart that no server has ever welcomed', async () => {
   const { visit, writeOffline, outcome } = await start();
   await writeOffline('v=other', 'v=1', 'v=2');

@@ -49,7 +49,10 @@ export class RoomFront implements Store<RoomsSnapshot> {
     const report = (error: unknown): void => notify([options.onError], () => {}, error);
     const wants = new Wants();
     const mirror = new OutboxMirror({
-      onChange: () => this.#changed(),
+      onChange: () => {
+        refusals.tellDue();
+        this.#changed();
+      },
       onRefused: (write, isFresh) => refusals.add(write, isFresh),
       onCancelled: (removed) => wants.send({ type: 'stored', removed }),
       onCleared(unsent) {

@@ -70,6 +70,17 @@ export class OutboxMirror {
     return this.#writes.get(sequence);
   }
 
+  /** By room, the first write that may still be refused for the app. A write that is sent again after a restore does not count. */
+  firstPendingByRoom(): Map<string, number> {
+    const first = new Map<string, number>();
+    for (const { room, sequence } of this.#pending.values()) {
+      if (first.has(room)) continue;
+      const { isCancelled, acceptedMs } = this.#writes.get(sequence)!;
+      if (!isCancelled && acceptedMs === undefined) first.set(room, sequence);
+    }
+    return first;
+  }
+
   /** Whether the storage, which now has this writer, was cleared while this front was open. */
   wasCleared(writer: string): boolean {
     return this.#formerWriters.size > 0 || (this.writer ?? writer) !== writer;

@@ -31,18 +31,26 @@ interface Listening {
   readonly id: string | undefined;
   readonly listener: (write: RefusedWrite) => void;
   readonly told: WeakSet<StoredWrite>;
+  /** The number of the first turn that may tell this listener. It has missed some of the earlier ones. */
+  readonly firstTurn: number;
 }
+
+/** A refusal is `fresh` if this front has seen the write pending, and otherwise `stored`. A `replay` is for a new listener. */
+type Occasion = 'fresh' | 'stored' | 'replay';
 
 /** A page that has just started gets this long to add its listeners. */
 const START_MS = 5_000;
 
-/** Tells each listener about each refused write once, in the order of the refusals. */
+/** Tells each listener about each refused write once. Those of a room come in the order of the writes. */
 export class Refusals {
   readonly #options: RefusalsOptions;
   readonly #listenings = new Set<Listening>();
   /** Refused before this front knew of them, and not told to anybody yet. */
   readonly #untold = new Set<StoredWrite>();
+  /** These wait for the outcome of an earlier write of their room, which may be a refusal, too. */
+  readonly #waiting = new Map<StoredWrite, Occasion>();
   readonly #timer: Timer;
+  #turns = 0;
   #last: Promise<void> = Promise.resolve();
   #isClosed = false;
 
@@ -52,14 +60,46 @@ export class Refusals {
   }
 
   listen(room: string | undefined, listener: Listening['listener'], id?: string): () => void {
-    const listening = { room, id, listener, told: new WeakSet<StoredWrite>() };
+    const listening = {
+      room,
+      id,
+      listener,
+      told: new WeakSet<StoredWrite>(),
+      firstTurn: this.#turns,
+    };
     this.#listenings.add(listening);
     for (const write of this.#options.mirror.refused.values())
-      if (write.room === (room ?? write.room)) this.add(write, false, true);
+      if (write.room === (room ?? write.room) && !this.#waiting.has(write))
+        this.#waiting.set(write, 'replay');
+    this.tellDue();
     return () => void this.#listenings.delete(listening);
   }
 
-  add(write: StoredWrite, isFresh: boolean, isReplay = false): void {
+  add(write: StoredWrite, isFresh: boolean): void {
+    this.#waiting.set(write, isFresh ? 'fresh' : 'stored');
+  }
+
+  /** Call it after each change of the mirror. */
+  tellDue(): void {
+    if (this.#waiting.size === 0) return;
+    const firstPending = this.#options.mirror.firstPendingByRoom();
+    const due = [...this.#waiting].filter(
+      ([{ room, sequence }]) => sequence < (firstPending.get(room) ?? Infinity),
+    );
+    for (const [write, occasion] of due.sort(([a], [b]) => a.sequence - b.sequence)) {
+      this.#waiting.delete(write);
+      this.#tell(write, occasion);
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#timer.clear();
+  }
+
+  #tell(write: StoredWrite, occasion: Occasion): void {
+    const isFresh = occasion === 'fresh';
+    const turn = this.#turns++;
     this.#last = this.#last
       .then(async () => {
         await this.#options.mirror.lanes.rendered(write);
@@ -69,19 +109,15 @@ export class Refusals {
         const all = [...this.#listenings].filter(
           ({ room = write.room, id = refused.id }) => room === write.room && id === refused.id,
         );
-        const listeners = all.filter(({ told }) => !told.has(write)).map((it) => it.listener);
-        for (const { told } of all) told.add(write);
+        const ready = all.filter(({ firstTurn }) => firstTurn <= turn);
+        const listeners = ready.filter(({ told }) => !told.has(write)).map((it) => it.listener);
+        for (const { told } of ready) told.add(write);
         notify(listeners, this.#options.report, refused);
-        if (all.length > 0) this.#untold.delete(write);
-        else if (isFresh) this.#report(write);
-        else if (!isReplay) this.#reportLater(write);
+        if (ready.length > 0) this.#untold.delete(write);
+        else if (isFresh && all.length === 0) this.#report(write);
+        else if (occasion !== 'replay') this.#reportLater(write);
       })
       .catch(this.#options.report);
-  }
-
-  close(): void {
-    this.#isClosed = true;
-    this.#timer.clear();
   }
 
   /** What the app is shown of a write. */
