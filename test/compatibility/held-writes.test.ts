@@ -140,6 +140,34 @@ describe.each(['c8019ccf', '2050c415'])('a session of %s', (commit) => {
     expect([await arrived(), refused]).toMatchObject([[], [{ errorName: 'OtherApp' }]]);
   });
 
+  it.each([
+    ['sends', 'nothing', '', false, ['a'], []],
+    ['refuses', 'a later write', '', true, ['b'], ['a']],
+    ['sends as a draft', 'a later write', '-drafts', true, ['b', 'a'], []],
+  ])('%s what a killed page has left before %s', async (_, __, suffix, writes, sent, late) => {
+    const { world, page, present, lead, known, old, refused, write, unsent, arrived } =
+      await start();
+    page.client = present;
+    const notes: Parameters<RoomFront['outbox']['adopt']>[0][] = [];
+    const killed = page.front({
+      keepUnstored: (note) =>
+        void notes.push({ ...note, front: note.front + suffix, address: KNOWN }),
+      storage: { transact: () => new Promise(() => {}) },
+    });
+    void killed.room('firm').publish('notes', { value: 'a' });
+    await lead(earlier);
+    if (writes) await write(old, 'b');
+    await arrived();
+    await world.result(known.outbox.adopt(notes[0]!));
+    // The earlier session is still running.
+    expect(await arrived()).toEqual(sent);
+    await lead(earlier);
+    await lead(present);
+    expect(await arrived()).toEqual(sent);
+    expect(refused).toMatchObject(late.map((value) => ({ errorName: 'Superseded', value })));
+    expect(await unsent(known)).toEqual({ pending: 0, refused: late.length });
+  });
+
   it('is not overtaken by what an ended page has left before it', async () => {
     const { world, page, present, lead, borrower, write, unsent, arrived } = await start();
     page.client = present;

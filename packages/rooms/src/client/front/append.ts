@@ -1,12 +1,19 @@
 /** Adds writes to the stored outbox, within a transaction. */
+import type { WriteOutcome } from '../api.ts';
 import { isTrusted } from '../session/url-parameters.ts';
-import { readApp, writeHead } from '../storage/format.ts';
+import { WRITES, holdOf, readApp, writeHead } from '../storage/format.ts';
 import type { Head, NewWrite, StoredWrite } from '../storage/format.ts';
-import { putWrite, withHeld } from '../storage/held-writes.ts';
+import { putWrite, withHeld, withoutHeld } from '../storage/held-writes.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 
 /** Far more than the tabs that can write between the end of a page and the storing of what it has left. */
 const FRONTS_MAX = 32;
+
+const OVERTAKEN: WriteOutcome = {
+  state: 'refused',
+  errorName: 'Superseded',
+  reason: 'its tab was closed, and an earlier release may have sent later writes',
+};
 
 export interface Appended {
   readonly head: Head;
@@ -42,6 +49,50 @@ export async function append(
   });
   writeHead(transaction, head);
   return { head, writes };
+}
+
+/**
+ * Adds the writes that an ended page has left. If the last session is of an earlier release, that could not adopt them.
+ * Then the held ones are refused like all others (held-writes.ts), and so are those that might overwrite a later write.
+ *
+ * @param needsOrder - false if the writes may arrive behind later ones
+ */
+export async function appendLeft(
+  transaction: StorageTransaction,
+  before: Head,
+  left: readonly NewWrite[],
+  needsOrder: boolean,
+): Promise<void> {
+  const isEarlierSession = before.epoch > 0 && !holdOf(before);
+  const isLate =
+    isEarlierSession &&
+    needsOrder &&
+    left.length > 0 &&
+    (await mayHaveLater(transaction, before, left[0]!));
+  const appended = await append(transaction, before, left);
+  if (!isEarlierSession) return;
+  const head = withoutHeld(appended.head);
+  const late = isLate ? appended.writes.filter((write) => !write!.heldIn) : [];
+  for (const write of late)
+    putWrite(transaction, { ...write!, outcome: OVERTAKEN, madeAt: undefined });
+  writeHead(transaction, {
+    ...head,
+    // A running session would take the refused writes for pending ones, so it has to end.
+    epoch: head.epoch + (late.length > 0 ? 1 : 0),
+    pending: head.pending - late.length,
+    refused: head.refused + late.length,
+  });
+}
+
+/** Whether a write was made after this one. If the latest is not stored any more, its time is unknown. */
+async function mayHaveLater(
+  transaction: StorageTransaction,
+  head: Head,
+  { timestampMs }: NewWrite,
+): Promise<boolean> {
+  const stored = (await transaction.list(WRITES)) as StoredWrite[];
+  const isLatestGone = (stored.at(-1)?.sequence ?? 0) < head.sequence;
+  return isLatestGone || stored.some((write) => write.timestampMs > timestampMs);
 }
 
 function entryOf({ fronts }: Head, front: string): NonNullable<Head['fronts']>[number] {

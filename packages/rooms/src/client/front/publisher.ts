@@ -8,12 +8,12 @@ import type { Clock, Random } from '@odradek/ports';
 import { checkOptions } from '@odradek/ports/options';
 import type { RoomWrite } from '../api.ts';
 import { RoomError } from '../errors.ts';
-import { WRITES, holdOf, newHead, newWriter, readHead, writeHead } from '../storage/format.ts';
+import { WRITES, newHead, newWriter, readHead } from '../storage/format.ts';
 import type { Head, MadeAt, NewWrite, StoredWrite } from '../storage/format.ts';
 import type { Unstored, WriteName } from '../storage/format.ts';
-import { putWrite, readPending, readWrite, withoutHeld } from '../storage/held-writes.ts';
+import { putWrite, readPending, readWrite } from '../storage/held-writes.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
-import { append, isStored, withStored, type Appended } from './append.ts';
+import { append, appendLeft, isStored, withStored, type Appended } from './append.ts';
 import { idOf, type Changed } from './messages.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
 import type { UnstoredWrite } from './unstored-writes.ts';
@@ -51,6 +51,8 @@ interface Queued extends UnstoredWrite {
 }
 
 const BATCH_MAX = 500;
+/** Ends the name under which a front keeps its drafts. */
+const DRAFTS = '-drafts';
 /** After a full quota the session gets these pauses to free space. */
 const FULL_PAUSES_MS = [100, 200, 400, 800, 1600];
 
@@ -118,7 +120,8 @@ export class Publisher {
 
   /**
    * Keeps a draft: a write that is made only if the page ends before the draft is released. A caller that collects
-   * changes for one later write keeps a draft of each. Both may arrive, so to repeat a change must do no harm.
+   * changes for one later write keeps a draft of each. Both may arrive, so a change must do no harm
+   * if it is repeated or late.
    *
    * @param encode - is not called if this front cannot keep drafts
    */
@@ -126,7 +129,7 @@ export class Publisher {
     if (this.#isClosed) return undefined;
     // Drafts have numbers of their own, because most of them are never stored.
     return this.#options.keepUnstored?.({
-      front: `${this.#id}-drafts`,
+      front: this.#id + DRAFTS,
       writes: [[++this.#draftCount, this.#withAddress(encode())]],
     });
   }
@@ -141,9 +144,9 @@ export class Publisher {
           isStored(head, front, number) ? [] : { ...it, madeAt: it.madeAt ?? doubted },
         );
         const numbers = writes.map(([number]) => number);
-        const after = await append(transaction, withStored(head, front, numbers, checking), rest);
-        // An earlier release, which could not adopt them, has had the connection and may have sent later writes.
-        if (head.hold && !holdOf(head)) writeHead(transaction, withoutHeld(after.head));
+        // Notes without an address are those of an earlier release, which adopts them itself before it writes.
+        const needsOrder = address !== undefined && !front.endsWith(DRAFTS);
+        await appendLeft(transaction, withStored(head, front, numbers, checking), rest, needsOrder);
       });
       this.#wants.send({ type: 'stored' });
     });
