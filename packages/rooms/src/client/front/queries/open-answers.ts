@@ -108,10 +108,11 @@ export class OpenAnswers {
   }
 
   /** Whether rows have arrived for an answer that is not live, and are too new to be shown yet. */
-  #isAhead({ isLive, latest, newestOffset, marks, rank }: Answer): boolean {
+  #isAhead({ wasLive, latest, newestOffset, marks, rank }: Answer): boolean {
     // An answer that shows rows must not miss a change that takes them back.
     const isShown = rank === Infinity || marks.lastOffset >= 0;
-    if (isLive || isShown || latest?.failure) return false;
+    // A slow page gets past states from the server, which the head may never reach.
+    if (wasLive || isShown || latest?.failure) return false;
     // Only preloaded rows have an offset without having been complete. Another store shows those meanwhile.
     return latest?.completeAtMs ? this.isLiveBefore(newestOffset) : this.awaits(newestOffset);
   }
