@@ -203,6 +203,7 @@ export class Answer {
         hasLater: !this.#isLive && this.known.hasLater,
         span: [lastOffset, until],
         isRead: true,
+        size: rows.size - +rows.has(SUMMARY_KEY),
         last,
         lacksRow,
         selection: this.known.selection,

@@ -20,6 +20,8 @@ export interface Known extends Summary {
   readonly selection: Selection;
   readonly loading: Loading;
   readonly span: Span;
+  /** How many rows the session has told. */
+  readonly size?: number;
   /** Set once the session has told what the device has of it. */
   readonly isRead?: boolean;
   /** Later stored answers may have further rows for it, which only a search finds. */

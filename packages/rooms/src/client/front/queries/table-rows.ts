@@ -22,6 +22,8 @@ class TableRows<V> extends SelectionStore<V, Shown<V>> implements Rows<V> {
   #source = new Table();
   #rows = new Table<V>();
   #loading = NOT_READY;
+  /** How many rows of its table `#source` has without the pending writes. */
+  #confirmedRows = 0;
   /** Whether it has had other rows than its own answer since that has last changed, and so has got this span. */
   #compared: { readonly span: Span; readonly differs: boolean } | undefined;
   /** `shown` has `LazyRows`, and the app gets the second. */
@@ -65,8 +67,12 @@ class TableRows<V> extends SelectionStore<V, Shown<V>> implements Rows<V> {
     const rows = (this.#rows = before.snapshot());
     for (const [at, [key, entry]] of changes.entries())
       rows.set(keyInTable(key), { ...entry!, message: messages[at] });
+    for (const [key, entry] of changes)
+      this.#confirmedRows += +!!entry?.confirmed - +!!this.#source.entries.get(key)?.confirmed;
     this.#source = table;
-    const differs = !!own && !this.isLive && this.#differsFrom(own, changes);
+    // Beside a live answer, another live one can still have a row that a view has just hidden.
+    const differs =
+      !!own && (this.isLive ? this.#confirmedRows > own.size! : this.#differsFrom(own, changes));
     const hasChanged = rows.changedSince(before).length > 0;
     return {
       rows: hasChanged ? (lazyRowsOf(rows) as RowsSnapshot<V>['rows']) : this.shown.rows,
@@ -102,6 +108,7 @@ class TableRows<V> extends SelectionStore<V, Shown<V>> implements Rows<V> {
     super.deactivate();
     this.#snapshots = undefined;
     this.#compared = undefined;
+    this.#confirmedRows = 0;
     this.#source = this.#rows = new Table();
   }
 }
