@@ -272,6 +272,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       const { world, room } = step.site;
       if (step.random.happens(0.5)) return undefined;
       await betweenWrites(step, () => world.result(room.delete()));
+      step.site.noteDeletion();
       return writeOnServer(step, 8);
     },
   ],

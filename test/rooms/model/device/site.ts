@@ -58,6 +58,8 @@ export class Site {
   #backedUpAtMs = 0;
   /** The restores that have lost a write which the device no longer keeps, because its row was deleted. */
   #lossyRestores = 0;
+  /** Whether the last restore is not among these, although the device had written before it. */
+  #hasResendableLoss = false;
   #lastVersion = 0;
   #tabCount = 0;
 
@@ -89,6 +91,12 @@ export class Site {
   /** Each tab may hear once of each restore that has lost a write for good. That includes the closed tabs, whose fronts go on. */
   get lossReportsMax(): number {
     return this.#lossyRestores * this.#tabCount;
+  }
+
+  /** The device does not send a write again that a restore has lost if the room is deleted first. */
+  noteDeletion(): void {
+    if (this.#hasResendableLoss) this.#lossyRestores++;
+    this.#hasResendableLoss = false;
   }
 
   async backUp(): Promise<void> {
@@ -141,8 +149,11 @@ export class Site {
     await this.judge();
     const timeMs = this.#clock.wallTimeMs();
     const { hiddenGroup } = this.history;
-    if (isRestore && this.history.hasRemoved(this.ownVersions, this.#backedUpAtMs))
-      this.#lossyRestores++;
+    if (isRestore) {
+      const isLossy = this.history.hasRemoved(this.ownVersions, this.#backedUpAtMs);
+      if (isLossy) this.#lossyRestores++;
+      this.#hasResendableLoss = !isLossy && this.ownVersions.size > 0;
+    }
     await event();
     // After a restore the device may send a lost write again at any time, so also between a recheck and its end.
     if (this.history.hiddenGroup !== hiddenGroup) this.history.addMoment(timeMs);
