@@ -1,19 +1,31 @@
 import { isSameValue } from '@odradek/client/same-value';
 import { wholeTable } from '../../../queries/selection.ts';
 import { keyInTable, splitName, tableOfKey } from '../../../queries/tables.ts';
+import { SUMMARY_KEY, nameOf } from '../../../queries/virtual-topic.ts';
 import type { Loading, Room, RoomMessage, Rows, RowsSnapshot } from '../../api.ts';
+import { isSameRecord } from '../../store/same-record.ts';
 import { Table } from '../../store/table.ts';
 import { NOT_READY } from '../loading.ts';
 import type { AnyTopic } from '../messages.ts';
 import { lazyRowsOf, rowsSnapshotOf } from '../row-map.ts';
+import type { Known, Span } from './coverage.ts';
 import { SelectionStore } from './selection-store.ts';
 
+interface Shown<V> extends RowsSnapshot<V> {
+  /** Whether the room may never have had these rows together. The app then gets no `completeAtMs`. */
+  readonly isTorn?: boolean;
+}
+
 /** `room.rows` for a table, and for a topic that has tables. */
-class TableRows<V> extends SelectionStore<V, RowsSnapshot<V>> implements Rows<V> {
+class TableRows<V> extends SelectionStore<V, Shown<V>> implements Rows<V> {
   /** The rows of all tables from which `#rows` has come. */
   #source = new Table();
   #rows = new Table<V>();
   #loading = NOT_READY;
+  /** How many rows of its table `#source` has without the pending writes. */
+  #confirmedRows = 0;
+  /** Whether it has had other rows than its own answer since that has last changed, and so has got this span. */
+  #compared: { readonly span: Span; readonly differs: boolean } | undefined;
   /** `shown` has `LazyRows`, and the app gets the second. */
   #snapshots: readonly [shown: object, forApp: RowsSnapshot<V>] | undefined;
 
@@ -25,7 +37,8 @@ class TableRows<V> extends SelectionStore<V, RowsSnapshot<V>> implements Rows<V>
   readonly deletedAt = (): number => -1;
 
   readonly getLoading = (): Loading => {
-    const { rows: _, ...loading } = this.shown;
+    const { rows: _, isTorn, ...loading } = this.shown;
+    if (isTorn) loading.completeAtMs = undefined;
     return isSameValue(loading, this.#loading) ? this.#loading : (this.#loading = loading);
   };
 
@@ -43,7 +56,7 @@ class TableRows<V> extends SelectionStore<V, RowsSnapshot<V>> implements Rows<V>
     };
   };
 
-  protected compose(): Pick<RowsSnapshot<V>, 'rows'> | undefined {
+  protected compose(own: Known | undefined): Omit<Shown<V>, keyof Loading> | undefined {
     const { table } = this.held;
     const changes = table.entries
       .diff(this.#source.entries)
@@ -54,23 +67,48 @@ class TableRows<V> extends SelectionStore<V, RowsSnapshot<V>> implements Rows<V>
     const rows = (this.#rows = before.snapshot());
     for (const [at, [key, entry]] of changes.entries())
       rows.set(keyInTable(key), { ...entry!, message: messages[at] });
+    for (const [key, entry] of changes)
+      this.#confirmedRows += +!!entry?.confirmed - +!!this.#source.entries.get(key)?.confirmed;
     this.#source = table;
+    // Beside a live answer, another live one can still have a row that a view has just hidden.
+    const differs =
+      !!own && (this.isLive ? this.#confirmedRows > own.size! : this.#differsFrom(own, changes));
     const hasChanged = rows.changedSince(before).length > 0;
-    return { rows: hasChanged ? (lazyRowsOf(rows) as RowsSnapshot<V>['rows']) : this.shown.rows };
+    return {
+      rows: hasChanged ? (lazyRowsOf(rows) as RowsSnapshot<V>['rows']) : this.shown.rows,
+      isTorn: differs || !!own?.lacksRow,
+    };
+  }
+
+  /** Whether the tab has a row in another version than this answer has had at its own time. Other answers may have brought it. */
+  #differsFrom({ span }: Known, changes: readonly (readonly [string, ...unknown[]])[]): boolean {
+    const { held, selection } = this;
+    const { rows } = held.answers.all.get(nameOf(held.described.name, selection))!;
+    const isOther = (key: string): boolean => {
+      if (key === SUMMARY_KEY || tableOfKey(key) !== selection.table) return false;
+      const row = held.table.entries.get(key)?.confirmed;
+      return !isSameRecord(row, rows.get(key)) || (row?.offset ?? -1) > span[1];
+    };
+    const differs =
+      this.#compared?.span === span
+        ? this.#compared.differs || changes.some(([key]) => isOther(key))
+        : [...held.table.ids(), ...rows.keys()].some(isOther);
+    this.#compared = { span, differs };
+    return differs;
   }
 
   protected override snapshot(): RowsSnapshot<V> {
     const shown = super.snapshot();
-    if (this.#snapshots?.[0] !== shown) {
-      const { rows, ...loading } = shown;
-      this.#snapshots = [shown, rowsSnapshotOf(rows, loading)];
-    }
+    if (this.#snapshots?.[0] !== shown)
+      this.#snapshots = [shown, rowsSnapshotOf(shown.rows, this.getLoading())];
     return this.#snapshots[1];
   }
 
   protected override deactivate(): void {
     super.deactivate();
     this.#snapshots = undefined;
+    this.#compared = undefined;
+    this.#confirmedRows = 0;
     this.#source = this.#rows = new Table();
   }
 }
