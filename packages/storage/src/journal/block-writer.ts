@@ -1,5 +1,5 @@
 /** Collects entries in blocks, and writes one block at a time to the journal's files (group commit). */
-import { BlockBuilder, entryBytes, fileNameOf } from './format.ts';
+import { BlockBuilder, WHOLE, entryBytes, fileNameOf } from './format.ts';
 import type { JournalFiles } from './journal-disk.ts';
 
 /** The entries that share one write. */
@@ -68,6 +68,7 @@ export class BlockWriter {
     this.#filling = new BlockBuilder(memory.subarray(0, this.#blockBytes));
     this.#spare = new BlockBuilder(memory.subarray(this.#blockBytes));
     this.#onFailed = onFailed;
+    this.#addMarkerEntry();
   }
 
   /** Whether the next entry would begin a block behind the end of the lap. A lap's last block may exceed its size. */
@@ -79,6 +80,14 @@ export class BlockWriter {
     this.#lap += 1;
     this.#lapFile = fileNameOf(this.#salt, this.#lap);
     this.#position = 0;
+    this.#addMarkerEntry();
+  }
+
+  /** The entry is written with the first block of the lap. */
+  #addMarkerEntry(): void {
+    const { marker } = this.#files;
+    if (marker !== undefined)
+      this.#filling.add(marker.name, WHOLE, [marker.replayed], marker.replayed.length);
   }
 
   /** Copies the chunks. Returns undefined if the block has no room for them. */

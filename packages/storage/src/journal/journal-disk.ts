@@ -16,10 +16,22 @@ export interface Piece {
   readonly bytes: Uint8Array;
 }
 
+/**
+ * A file beside the volume's files that says that the folder needs its journal. Earlier versions replay a journal, but
+ * do not know this file. So each lap begins with an entry that replaces its content, and their replay cancels it.
+ */
+export interface JournalMarker {
+  readonly name: string;
+  /** The content of a marker that asks for no journal. */
+  readonly replayed: Uint8Array;
+}
+
 /** The journal's own files. They are not files of the volume. All methods reject with a `VolumeError`. */
 export interface JournalFiles {
   /** Where the files are, for messages. */
   readonly location: string;
+  /** `write` creates the marker, and `removeAll` removes it. */
+  readonly marker?: JournalMarker;
   /** Every write begins and ends at a multiple of this size, so that a torn write cannot damage an earlier one. */
   readonly pageBytes: number;
   /** Files get their space in blocks of this size, and keep it. 0 if that is not known, or if each write needs new space. */

@@ -25,6 +25,8 @@ export async function replayJournal(disk: ReplayDisk): Promise<void> {
     for (const block of blocks)
       for (const entry of entriesIn(block)) {
         if (!isFileName(entry.name)) throw damageError(disk.files, file, block.position);
+        // The marker stays valid until the replay is complete.
+        if (entry.name === disk.files.marker?.name) continue;
         const pieces = piecesByName.get(entry.name);
         if (pieces === undefined) piecesByName.set(entry.name, [entry]);
         else pieces.push(entry);
@@ -76,9 +78,14 @@ async function restore(disk: ReplayDisk, name: string, pieces: readonly Piece[])
   if (reachable.length > 0) await disk.restore(name, reachable, false);
 }
 
-const damageError = ({ location }: JournalFiles, file: string, position: number): VolumeError =>
+const damageError = (
+  { location, marker }: JournalFiles,
+  file: string,
+  position: number,
+): VolumeError =>
   new VolumeError(
     'failed',
     `the journal ${location}/${file} is damaged at byte ${position}. The other files may lack the latest acknowledged records. ` +
-      `Restore a backup, or accept their loss: run sync, and remove ${location}`,
+      `Restore a backup, or accept their loss: run sync, and remove ${location}` +
+      (marker === undefined ? '' : ` and the file ${marker.name} beside it`),
   );

@@ -7,6 +7,7 @@ import { createFolderDurably, syncFolder } from './create-folder.ts';
 import { volumeError } from './errors.ts';
 import { IdleWrites } from './idle-writes.ts';
 import { isErrorOf, isTransient, writeFully, type Io, type SystemError } from './io.ts';
+import { MARKER, removeMarker, writeMarker } from './journal-marker.ts';
 import { FILE_MODE, JOURNAL_FOLDER } from './small-files.ts';
 
 const WASM_PAGE_BYTES = 64 * 1024;
@@ -27,6 +28,7 @@ interface OpenFile {
 
 export class NodeJournalFiles implements JournalFiles {
   readonly location: string;
+  readonly marker = MARKER;
   readonly pageBytes = 4096;
   allocationBytes = 0;
   readonly checksum = (bytes: Uint8Array, seed: number): number => crc32(bytes, seed);
@@ -36,6 +38,8 @@ export class NodeJournalFiles implements JournalFiles {
   readonly #root: string;
   readonly #confirmOwner: () => Promise<void> | undefined;
   readonly #open = new Map<string, OpenFile>();
+  /** The files that the marker lists. */
+  #marked: readonly string[] = [];
   /** Elsewhere O_DSYNC is missing, or does not empty the disk's cache. */
   #mayBeDirect = process.platform === 'linux';
   readonly #idleWrites = new IdleWrites();
@@ -115,6 +119,8 @@ export class NodeJournalFiles implements JournalFiles {
     await this.#confirmOwner();
     try {
       await this.close();
+      await removeMarker(this.#io, this.#root);
+      this.#marked = [];
       const files = await this.list();
       for (const file of files.toSorted((a, b) => Number(b === first) - Number(a === first))) {
         await this.#io.unlink(join(this.location, file));
@@ -152,6 +158,7 @@ export class NodeJournalFiles implements JournalFiles {
       const grows = end > open.sizeBytes;
       await this.#io.write(open.fd, grows ? [bytes, zeros] : [bytes], position);
       if (!open.isDirect) await this.#io.fdatasync(open.fd);
+      if (!this.#marked.includes(file)) await this.#mark(file);
       if (grows) open.sizeBytes = end + zeros.length;
     } catch (error) {
       // Some file systems refuse O_DIRECT when the file is opened, and others at the first write.
@@ -160,6 +167,12 @@ export class NodeJournalFiles implements JournalFiles {
       await this.#close(file);
       return this.#writeCarefully(file, position, bytes);
     }
+  }
+
+  async #mark(file: string): Promise<void> {
+    const marked = [...this.#marked, file];
+    await writeMarker(this.#io, this.#root, marked);
+    this.#marked = marked;
   }
 
   async #create(file: string): Promise<OpenFile> {

@@ -1,13 +1,18 @@
 /** The journal in a real folder. A copy of an open volume's folder, with files cut short, stands for a power loss. */
-import * as nodeFs from 'node:fs';
+import changeableFs, * as nodeFs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { silentLogger } from '@odradek/ports';
 import { ManualClock, seededRandom, volumeContract } from '@odradek/ports/testing';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { bytesOf, commit, journalingAll } from '../journal/machine.testing.ts';
+import { replayJournal } from '../journal/replay.ts';
 import { DATA_FOLDER, createBackup, restoreBackup } from './backup/index.ts';
 import { openNodeVolume, type NodeFs } from './index.ts';
+import { createIo } from './io.ts';
+import { NodeJournalFiles } from './journal-files.ts';
+import { JOURNAL_MARKER } from './journal-marker.ts';
 import { refusingFs } from './refusing-fs.testing.ts';
 import { JOURNAL_FOLDER } from './small-files.ts';
 
@@ -58,6 +63,7 @@ async function afterPowerLoss(fs?: NodeFs): Promise<string> {
   await Promise.all([commit(a, 'one'), commit(b, 'uno')]);
   await commit(a, ' two');
   cpSync(join(directory, JOURNAL_FOLDER), join(copy, JOURNAL_FOLDER), { recursive: true });
+  cpSync(join(directory, JOURNAL_MARKER), join(copy, JOURNAL_MARKER));
   await volume.close();
   expect(readdirSync(directory).sort()).toEqual(['a', 'b']);
   nodeFs.mkdirSync(join(copy, 'a'));
@@ -121,6 +127,99 @@ describe('a journal that a power loss has left', () => {
     expect(existsSync(join(directory, 'a'))).toBe(false);
     await (await openNodeVolume({ directory: replacedFolder! })).close();
     expect(contentsOf(replacedFolder!)).toEqual(CONTENTS);
+  });
+});
+
+/** Returns a folder whose journal has had several laps, and so has two files. */
+async function afterLaps(): Promise<string> {
+  const [directory, copy] = [folderOfTest(), folderOfTest()];
+  const volume = await open(directory);
+  const file = await volume.open('log');
+  for (let i = 0; i < 30; i++) await commit(file, 'x');
+  for (const name of ['log', JOURNAL_FOLDER, JOURNAL_MARKER])
+    cpSync(join(directory, name), join(copy, name), { recursive: true });
+  await volume.close();
+  return copy;
+}
+
+describe('a folder that has lost its journal', () => {
+  it('is refused by a broker and a backup until the journal is back', async () => {
+    const directory = await afterPowerLoss();
+    const [journal, aside] = [join(directory, JOURNAL_FOLDER), join(folderOfTest(), 'aside')];
+    nodeFs.renameSync(journal, aside);
+    const refusal = /journal .* is missing.*remove .*journal-in-use/;
+    await expect(openNodeVolume({ directory })).rejects.toThrow(refusal);
+    await expect(createBackup(directory, folderOfTest())).rejects.toThrow(refusal);
+    nodeFs.renameSync(aside, journal);
+    await (await openNodeVolume({ directory })).close();
+    expect(contentsOf(directory)).toEqual(CONTENTS);
+  });
+
+  it.each([0, 1])('is refused without file %i, until the loss is accepted', async (index) => {
+    const directory = await afterLaps();
+    const journal = join(directory, JOURNAL_FOLDER);
+    rmSync(join(journal, readdirSync(journal)[index]!));
+    await expect(openNodeVolume({ directory })).rejects.toThrow('is missing');
+    rmSync(join(directory, JOURNAL_MARKER));
+    await (await openNodeVolume({ directory })).close();
+  });
+
+  it('opens if a version that does not know the marker has replayed the journal', async () => {
+    const directory = await afterLaps();
+    const files = new NodeJournalFiles(createIo(nodeFs), directory, () => undefined);
+    await replayJournal({
+      files: Object.assign(files, {
+        marker: undefined,
+        removeAll: async () => remove(files.location),
+      }) as never,
+      sizeOf: async () => 0,
+      async restore(name, pieces, isWhole) {
+        if (isWhole) nodeFs.writeFileSync(join(directory, name), pieces[0]!.bytes);
+      },
+    });
+    await (await openNodeVolume({ directory })).close();
+    expect(readdirSync(directory)).toEqual(['log']);
+  });
+});
+
+describe('a backup of a read-only folder', () => {
+  /** Permissions do not stop root, so this refuses to open files for writing, as a read-only mount does. */
+  const backUp = (directory: string, backup = folderOfTest()) => {
+    const refusal = Object.assign(new Error('read-only'), { code: 'EROFS' });
+    const realOpen = changeableFs.open as (...all: unknown[]) => void;
+    const opening = vi.spyOn(changeableFs, 'open').mockImplementation(((...all: unknown[]) => {
+      if (String(all[0]).startsWith(directory) && all[1] !== 'r')
+        (all.at(-1) as (error: Error) => void)(refusal);
+      else realOpen(...all);
+    }) as never);
+    syncBuiltinESMExports();
+    return createBackup(directory, backup).finally(() => {
+      opening.mockRestore();
+      syncBuiltinESMExports();
+    });
+  };
+
+  it('replays the journal in the copy, and leaves the folder as it is', async () => {
+    const [directory, backup] = [await afterPowerLoss(), folderOfTest()];
+    const restored = folderOfTest();
+    await backUp(directory, backup);
+    expect(read(directory, 'a/id')).toBe('garbage');
+    await restoreBackup(backup, restored, { mayReplace: false });
+    expect(contentsOf(restored)).toEqual(CONTENTS);
+    expect(readdirSync(join(backup, DATA_FOLDER)).sort()).toEqual(['a', 'b']);
+  });
+
+  it('refuses a folder that has lost its journal', async () => {
+    const directory = await afterPowerLoss();
+    remove(join(directory, JOURNAL_FOLDER));
+    await expect(backUp(directory)).rejects.toThrow('is missing');
+  });
+
+  it('refuses a folder that a broker uses', async () => {
+    const directory = folderOfTest();
+    const volume = await open(directory);
+    await expect(backUp(directory)).rejects.toThrow('a broker uses');
+    await volume.close();
   });
 });
 

@@ -3,7 +3,7 @@
  * A file's name is its path relative to this folder.
  *
  * Some files in the folder cannot be listed or opened through the volume: the lock file that marks the folder as in
- * use, temporary files ('~…'), and any other file whose name `isFileName` rejects.
+ * use, the journal's marker, temporary files ('~…'), and any other file whose name `isFileName` rejects.
  */
 import { join, resolve as resolvePath } from 'node:path';
 import {
@@ -32,15 +32,16 @@ import { volumeError } from './errors.ts';
 import { Folders } from './folders.ts';
 import { isErrorOf, type Io } from './io.ts';
 import { NodeJournalFiles } from './journal-files.ts';
+import { JOURNAL_MARKER } from './journal-marker.ts';
 import { listFiles } from './list-files.ts';
 import { acquireLock, type FolderLock } from './lock-file.ts';
 import { NodeFile, type FileHost } from './node-file.ts';
 import { openOrCreate } from './open-file.ts';
 import { overwrite } from './overwrite.ts';
-import { replayFolder } from './replay-folder.ts';
+import { hasTracesOfJournal, replayFolder } from './replay-folder.ts';
 import { Semaphore } from './semaphore.ts';
 import { endOfTinyFile } from './shortcuts.ts';
-import { JOURNAL_FOLDER, SmallFiles, removeDrafts } from './small-files.ts';
+import { SmallFiles, removeDrafts } from './small-files.ts';
 import { Spellings } from './spellings.ts';
 import { UNFINISHED_RESTORE, isOfSnapshot } from './snapshot/names.ts';
 import { SnapshotKeeper, removeSnapshots } from './snapshot/snapshot-keeper.ts';
@@ -87,7 +88,7 @@ export async function openFolder({
       );
     await removeDrafts(io, location, names);
     await removeSnapshots(location, names.filter(isOfSnapshot));
-    if (names.includes(JOURNAL_FOLDER)) await replayFolder(io, location, lock);
+    if (hasTracesOfJournal(names)) await replayFolder(io, location, lock);
     spellings = await Spellings.of(io, location, lockFile);
   } catch (error) {
     await lock?.release();
@@ -203,7 +204,8 @@ class NodeVolume implements Volume {
     this.#assertOpen();
     const { location } = this.traits;
     if (this.#spellings.hasOthers(prefix) && (await this.#isForeign(prefix))) return [];
-    const isIncluded = (name: string): boolean => name !== this.#lockFile;
+    const isIncluded = (name: string): boolean =>
+      name !== this.#lockFile && name !== JOURNAL_MARKER;
     return this.#tasks.track(
       listFiles(this.#io, location, prefix, isIncluded).catch((error: unknown) => {
         throw volumeError(error, `list of ${location}`);
@@ -351,10 +353,9 @@ class NodeVolume implements Volume {
 
   #assertValidName(name: string): void {
     assertFileName(name);
-    if (name === this.#lockFile)
-      throw new VolumeError('invalid', `${name} is the lock file: use another name`, {
-        file: name,
-      });
+    if (name !== this.#lockFile && name !== JOURNAL_MARKER) return;
+    const what = name === JOURNAL_MARKER ? "the journal's marker" : 'the lock file';
+    throw new VolumeError('invalid', `${name} is ${what}: use another name`, { file: name });
   }
 
   #assertNotInUse(name: string): void {

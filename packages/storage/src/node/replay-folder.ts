@@ -6,13 +6,25 @@ import { volumeError } from './errors.ts';
 import { Folders } from './folders.ts';
 import { isErrorOf, type Io } from './io.ts';
 import { NodeJournalFiles } from './journal-files.ts';
+import { JOURNAL_MARKER, assertJournalIsPresent } from './journal-marker.ts';
 import type { FolderLock } from './lock-file.ts';
 import { openOrCreate } from './open-file.ts';
 import { Semaphore } from './semaphore.ts';
+import { JOURNAL_FOLDER } from './small-files.ts';
 
 const OPEN_FOLDERS_MAX = 16;
 
-export function replayFolder(io: Io, location: string, lock: FolderLock): Promise<void> {
+/** Whether a folder with these entries needs `replayFolder`. */
+export const hasTracesOfJournal = (names: readonly string[]): boolean =>
+  names.includes(JOURNAL_FOLDER) || names.includes(JOURNAL_MARKER);
+
+/** Rejects if the folder has lost its journal. */
+export async function replayFolder(
+  io: Io,
+  location: string,
+  lock: Pick<FolderLock, 'confirm'>,
+): Promise<void> {
+  await assertJournalIsPresent(io, location);
   const folders = new Folders(io, location, new Semaphore(OPEN_FOLDERS_MAX));
   const restore = async (name: string, pieces: readonly Piece[], isWhole: boolean) => {
     await lock.confirm();

@@ -33,10 +33,11 @@ export async function createBackup(
       throw explained(error, location);
     });
     const createdAt = new Date().toISOString();
-    const files = await copyEach(source.files, async ({ name }, index) => ({
+    const copied = await copyEach(source.files, async ({ name }, index) => ({
       name,
       ...(await source.copy(index, join(unfinished, name))),
     })).finally(() => source.close());
+    const files = (await source.complete?.(unfinished, copied)) ?? copied;
     await syncFolders(
       unfinished,
       files.map(({ name }) => name),

@@ -1,9 +1,9 @@
 /**
  * Gives a backup the files of a folder as they were at one moment. An unused folder is locked meanwhile. The owner of a
- * folder in use is asked for a snapshot (snapshot/names.ts).
+ * folder in use is asked for a snapshot (snapshot/names.ts). A read-only folder allows neither (read-only-source.ts).
  */
 import { randomBytes } from 'node:crypto';
-import { chmod, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises';
+import { chmod, readFile, readdir, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { VolumeError } from '@odradek/ports';
@@ -11,14 +11,15 @@ import { LOCK_FILE_DEFAULT } from '../index.ts';
 import { isErrorOf } from '../io.ts';
 import { acquireLock } from '../lock-file.ts';
 import type { FolderLock } from '../lock-file.ts';
-import { replayFolder } from '../replay-folder.ts';
-import { JOURNAL_FOLDER } from '../small-files.ts';
+import { hasTracesOfJournal, replayFolder } from '../replay-folder.ts';
 import { ANSWER, REQUEST, UNFINISHED_RESTORE, snapshotFolder } from '../snapshot/names.ts';
 import type { Answer, SnapshotFile } from '../snapshot/names.ts';
 import { fileNamesIn } from '../snapshot/walk.ts';
 import { BackupError, undefinedIfMissing } from './errors.ts';
 import { copyTo, plainIo, withFile } from './files.ts';
 import type { Digest } from './files.ts';
+import type { Manifest } from './manifest.ts';
+import { readOnlyFolder } from './read-only-source.ts';
 
 export interface Source {
   readonly files: readonly SnapshotFile[];
@@ -27,6 +28,8 @@ export interface Source {
   readonly warning: string | undefined;
   /** Call it at most once for each file. */
   copy(index: number, path: string): Promise<Digest>;
+  /** Called when all files are copied to `folder`. It may change the copies, and returns the files of the backup. */
+  complete?(folder: string, copied: Manifest['files']): Promise<Manifest['files']>;
   close(): Promise<void>;
 }
 
@@ -38,10 +41,15 @@ const POLL_MS = 50;
 
 export async function openSource(location: string, signal?: AbortSignal): Promise<Source> {
   const lock = await acquireLock(plainIo(), location, LOCK_FILE_DEFAULT).catch((error: unknown) => {
-    if (error instanceof VolumeError && error.kind === 'locked') return undefined;
+    if (error instanceof VolumeError && error.kind === 'locked') return 'locked' as const;
+    if (isErrorOf(error, 'EROFS', 'EACCES', 'EPERM')) return 'readOnly' as const;
     throw error;
   });
-  if (lock === undefined) return snapshotOf(location, signal);
+  if (lock === 'locked') return snapshotOf(location, signal);
+  if (lock === 'readOnly') {
+    await assertNoRestore(location);
+    return readOnlyFolder(location, signal);
+  }
   try {
     return await unusedFolder(location, lock, signal);
   } catch (error) {
@@ -50,16 +58,19 @@ export async function openSource(location: string, signal?: AbortSignal): Promis
   }
 }
 
+async function assertNoRestore(location: string): Promise<void> {
+  if (await stat(join(location, UNFINISHED_RESTORE)).catch(undefinedIfMissing))
+    throw new BackupError(`a restore into ${location} has not finished: run odradek restore again`);
+}
+
 async function unusedFolder(
   location: string,
   lock: FolderLock,
   signal: AbortSignal | undefined,
 ): Promise<Source> {
-  if (await stat(join(location, UNFINISHED_RESTORE)).catch(undefinedIfMissing))
-    throw new BackupError(`a restore into ${location} has not finished: run odradek restore again`);
+  await assertNoRestore(location);
   // After a power loss, the files may lack records that are only in the journal.
-  if (await stat(join(location, JOURNAL_FOLDER)).catch(undefinedIfMissing))
-    await replayFolder(plainIo(), location, lock);
+  if (hasTracesOfJournal(await readdir(location))) await replayFolder(plainIo(), location, lock);
   const files: SnapshotFile[] = [];
   for (const name of fileNamesIn(location, LOCK_FILE_DEFAULT))
     files.push({ name, sizeBytes: (await stat(join(location, name))).size });
