@@ -324,6 +324,16 @@ describe('a share fetch', () => {
     await queue.stop();
   });
 
+  it('takes no records with a limit of 0 bytes, and one batch with a limit of 1', async () => {
+    const queue = await startQueue();
+    const ann = queue.join('ann');
+    await ann.ask({ maxWaitMs: 0 });
+    await queue.add('a');
+    expect(await ann.take({ maxBytes: 0 })).toBe('');
+    expect(await ann.take({ maxBytes: 1 })).toBe('a');
+    await queue.stop();
+  });
+
   it('waits for the minimum size, but not longer than it wants', async () => {
     const clock = new ManualClock();
     const queue = await startQueue({ clock });

@@ -165,7 +165,8 @@ const poll = async (
     {
       partitions: session.partitions.values(),
       memberId,
-      maxRecords: request.maxRecords,
+      // Any other limit gets at least one batch.
+      maxRecords: request.maxBytes > 0 ? request.maxRecords : 0,
       batchSize: request.batchSize,
       isExact: request.shareAcquireMode === EXACT_MODE,
       reportsStarts: request.reportsStarts,
