@@ -32,6 +32,11 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: 'a broker is down or behind' }
+      - alert: OdradekCopyStalled
+        expr: kafka_partitions_stalled > 0 or kafka_link_stalled > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: 'a replica or a link makes no progress; the log has the reason' }
       - alert: OdradekRequestsFail
         expr: rate(kafka_request_failures_total[5m]) > 0
         for: 5m

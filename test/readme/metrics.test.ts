@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { createLink } from '@odradek/client/links';
 import { postgres } from '@odradek/postgres';
 import { beforeAll, expect, it } from 'vitest';
 import { createMachine } from 'xstate';
@@ -67,6 +68,15 @@ beforeAll(async () => {
     }
     for (const value of [2, 3]) await bus.send('jobs', { value });
     await bus.admin.setGroupOffsets('readers', [{ topic: 'jobs', partition: 0, offset: 1 }]);
+    await createLink(bus.cluster, {
+      name: 'old',
+      direction: 'from',
+      addresses: [broker.brokers],
+      topics: ['absent'],
+      groups: [],
+      settings: new Map(),
+    });
+    await until(async () => (await has('kafka_link_stalled')) && text.includes('{link="old"} 1'));
     await has('kafka_group_lag');
     ofGroup = text;
     await until(() => has('kafka_share_group_given_up_records_total'));

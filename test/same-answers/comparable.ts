@@ -31,6 +31,7 @@ const IGNORED = new Set([
   'finalizedFeaturesEpoch',
   'zkMigrationReady',
   'memberVersions',
+  'stalledReplicas',
   'documentation',
   'apiKeys',
   'recordErrors',

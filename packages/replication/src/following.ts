@@ -31,8 +31,8 @@ export type FetchedOutcome =
   /** The leader epoch or the log end offset has changed since the fetch. */
   | { readonly status: 'stale' }
   /**
-   * This log is empty, and the leader's first batch begins at a lower offset than this log. This log must start again
-   * at that offset.
+   * This log is empty, and the leader's first batch begins before its end, or the leader has deleted all records of
+   * this log. This log must start again.
    */
   | { readonly status: 'beginsBefore'; readonly truncation: Truncation }
   | { readonly status: 'refused'; readonly errorCode: ErrorCode; readonly message: string };
@@ -80,7 +80,10 @@ export const appendFetched = (
   if (log === undefined || !isFollowingIn(replica, epoch) || log.logEndOffset !== fetchOffset)
     return { status: 'stale' };
   mirror?.sourceEnd.update(fetched.highWatermark);
-  const outcome = appendRecords(log, fetchOffset, fetched.records);
+  const truncation = restartFor(replica, log, epoch, fetched);
+  if (truncation !== undefined) return { status: 'beginsBefore', truncation };
+  if (mirror !== undefined) mirror.sourceStart = fetched.logStartOffset;
+  const outcome = appendRecords(log, fetched.records);
   if (outcome.status !== 'appended') return outcome;
   // The high watermark of a mirror advances with the flush.
   if (mirror === undefined && fetched.highWatermark > log.highWatermark) {
@@ -98,16 +101,45 @@ export const appendFetched = (
   return outcome;
 };
 
-const appendRecords = (
-  log: PartitionLog,
-  fetchOffset: Offset,
-  fetched: readonly Uint8Array[],
-): FetchedOutcome => {
-  const first = fetched.find((it) => it.length > 0);
-  const firstOffset = first === undefined ? fetchOffset : baseOffsetOf(first);
-  if (firstOffset < fetchOffset && log.logStartOffset === fetchOffset) {
-    return { status: 'beginsBefore', truncation: { kind: 'reset', startOffset: firstOffset } };
+/** How the log must start again if the leader's first batch begins before the log's end. Otherwise undefined. */
+const restartFor = (
+  replica: ReplicaState,
+  { logStartOffset, logEndOffset }: PartitionLog,
+  epoch: LeaderEpoch,
+  fetched: FetchedRecords,
+): Truncation | undefined => {
+  const first = fetched.records.find((it) => it.length > 0);
+  if (first === undefined) return undefined;
+  const baseOffset = baseOffsetOf(first);
+  if (baseOffset >= logEndOffset) return undefined;
+  if (logStartOffset < logEndOffset) {
+    // A leader knows no epochs before its start, so a diverged log may have been cut there, within the leader's batch.
+    const isAllDeleted = fetched.logStartOffset >= logEndOffset;
+    return isAllDeleted ? { kind: 'reset', startOffset: logEndOffset } : undefined;
   }
+  // The memory of a response is used again.
+  const records = [new Uint8Array(first.subarray(0, new BatchView(first, 0).sizeBytes))];
+  replica.firstBatch = { ...fetched, records, epoch, baseOffset };
+  return { kind: 'reset', startOffset: baseOffset };
+};
+
+/**
+ * Call this after each truncation. Appends the batch for which the log has started again, if there is one, and hides its
+ * deleted records. If the log refuses the batch, the next fetch leads here again, and the replica counts as stalled.
+ */
+export const appendFirstBatch = async (replica: ReplicaState, log: PartitionLog): Promise<void> => {
+  const { firstBatch, mirror } = replica;
+  replica.firstBatch = undefined;
+  if (firstBatch?.baseOffset !== log.logEndOffset || !isFollowingIn(replica, firstBatch.epoch))
+    return;
+  if (mirror !== undefined) mirror.sourceStart = firstBatch.logStartOffset;
+  if (appendRecords(log, firstBatch.records).status !== 'appended') return;
+  // The log start offset may move only over flushed records.
+  await log.flush();
+  appendFetched(replica, firstBatch.epoch, log.logEndOffset, { ...firstBatch, records: [] });
+};
+
+const appendRecords = (log: PartitionLog, fetched: readonly Uint8Array[]): FetchedOutcome => {
   let sizeBytes = 0;
   for (const records of fetched) {
     if (records.length === 0) continue;

@@ -4,6 +4,7 @@
  * serves clients like a leader.
  */
 import type { PartitionLog } from '@odradek/log';
+import { offset } from '@odradek/protocol';
 import { moveHighWatermark } from './invariants.ts';
 import type { MirrorState, ReplicaState } from './replica-state.ts';
 
@@ -35,6 +36,7 @@ export const holdReads = ({ mirror, watchers }: ReplicaState): void => {
 
 export const truncated = (mirror: MirrorState): void => {
   mirror.areReadsHeld = false;
+  mirror.sourceStart = 0;
   mirror.sourceEnd.forget();
 };
 
@@ -51,9 +53,12 @@ export const hasTooManyPendingBytes = (log: PartitionLog): boolean =>
  * record that is lost in a crash.
  */
 export const commitFlushed = (replica: ReplicaState): void => {
-  const { log, watchers } = replica;
+  const { log, mirror, watchers } = replica;
   if (log === undefined || log.flushedOffset <= log.highWatermark) return;
-  if (moveHighWatermark(replica, log, log.flushedOffset)) watchers.notify();
+  if (!moveHighWatermark(replica, log, log.flushedOffset)) return;
+  const start = Math.min(mirror?.sourceStart ?? 0, log.highWatermark);
+  if (start > log.logStartOffset) log.deleteRecordsBefore(offset(start));
+  watchers.notify();
 };
 
 export const readOnlyMessage = (topic: string): string =>

@@ -19,6 +19,7 @@ import { ALONE, type ReplicaCluster } from './cluster-view.ts';
 import { advanceHighWatermark, isrChanged, roleFacts } from './committing.ts';
 import {
   appendFetched,
+  appendFirstBatch,
   divergenceFrom,
   followerPosition,
   whenFetchable,
@@ -44,6 +45,7 @@ import {
 } from './replica-state.ts';
 import { endOffsetForEpoch, readPartition } from './serving-reads.ts';
 import { SourceEnd } from './source-end.ts';
+import { StallWatch } from './stall-watch.ts';
 import { Watchers, type ReadWatcher } from './watchers.ts';
 
 export interface PartitionReplicaOptions {
@@ -65,6 +67,8 @@ export interface PartitionReplicaOptions {
 export class PartitionReplica {
   /** The high watermark of a mirror's source. */
   readonly sourceEnd = new SourceEnd();
+  /** Whether this follower or mirror makes no progress. */
+  readonly stall = new StallWatch();
   /** Undefined until a mirror is fed. */
   cleaning: MirrorCleaning | undefined;
   readonly #state: ReplicaState;
@@ -86,10 +90,13 @@ export class PartitionReplica {
       settings,
       onReadFailed,
       cluster,
-      mirror: isMirror ? { sourceEnd: this.sourceEnd, areReadsHeld: false } : undefined,
+      mirror: isMirror
+        ? { sourceEnd: this.sourceEnd, sourceStart: 0, areReadsHeld: false }
+        : undefined,
       role: { kind: 'loading' },
       log: undefined,
       highWatermarkFloor: 0,
+      firstBatch: undefined,
       flushed: new Acknowledgements(),
       committed: new Acknowledgements(),
       watchers: new Watchers(),
@@ -199,6 +206,7 @@ export class PartitionReplica {
     if (log === undefined)
       throw new Error(`${this.topic}-${this.partition} cannot lead: its log is not open`);
     log.completed();
+    this.stall.clear();
     const previous = this.leadership;
     if (previous?.assignment.leaderEpoch === assignment.leaderEpoch) previous.assigned(assignment);
     else {
@@ -358,8 +366,8 @@ export class PartitionReplica {
     return divergenceFrom(this.#openLog('diverges'), leaders);
   }
 
-  /** Resolves when the truncation is durable. */
-  async truncate(truncation: Truncation): Promise<void> {
+  /** Resolves when the truncation is durable. `beforeAppend` runs after it, and before the log gets new records. */
+  async truncate(truncation: Truncation, beforeAppend?: () => Promise<void>): Promise<void> {
     const log = this.#openLog('is truncated');
     await whileTruncating(this.#state, log, () =>
       truncation.kind === 'cut'
@@ -367,6 +375,8 @@ export class PartitionReplica {
         : log.truncateFullyAndStartAt(truncation.startOffset),
     );
     if (this.#state.mirror !== undefined) truncated(this.#state.mirror);
+    await beforeAppend?.();
+    await appendFirstBatch(this.#state, log);
   }
 
   #openLog(what: string): PartitionLog {

@@ -4,7 +4,7 @@
  * committing.ts also read and change the state.
  */
 import type { PartitionLog } from '@odradek/log';
-import { ErrorCode, type NodeId } from '@odradek/protocol';
+import { ErrorCode, type LeaderEpoch, type NodeId, type Offset } from '@odradek/protocol';
 import type { Acknowledgements } from './acknowledgements.ts';
 import type { PartitionAssignment } from './assignment.ts';
 import type { ReplicaCluster } from './cluster-view.ts';
@@ -43,6 +43,8 @@ export interface ReplicaState {
   log: PartitionLog | undefined;
   /** The high watermark of this log must not fall below this offset. Undefined during a truncation. */
   highWatermarkFloor: number | undefined;
+  /** Present only until the truncation that it needs has ended. */
+  firstBatch: FirstBatch | undefined;
   /** Callbacks that wait for a flush of this log: of produce requests with acks=1, and of a follower's next fetch. */
   readonly flushed: Acknowledgements;
   /** Produce requests with acks=all. */
@@ -51,8 +53,22 @@ export interface ReplicaState {
   readonly onReadFailed: (error: unknown) => void;
 }
 
+/**
+ * The batch within which the leader's log starts. A follower stores whole batches, so its log starts again at the base
+ * offset of this batch. It cannot fetch that offset, which the leader has deleted, so it keeps the batch meanwhile.
+ */
+export interface FirstBatch {
+  readonly records: readonly Uint8Array[];
+  readonly highWatermark: number;
+  readonly logStartOffset: number;
+  readonly epoch: LeaderEpoch;
+  readonly baseOffset: Offset;
+}
+
 export interface MirrorState {
   readonly sourceEnd: SourceEnd;
+  /** The log start offset of the source. The mirror takes it over when it has flushed the records before it. */
+  sourceStart: number;
   /** The log must be truncated before clients may read it again. */
   areReadsHeld: boolean;
 }

@@ -117,12 +117,14 @@ const partitionFamilies = ({ replicas, image }: MetricSources): MetricFamily[] =
   let leaders = 0;
   let offline = 0;
   let underReplicated = 0;
+  let stalled = 0;
   let waitingProduces = 0;
   const sizes = new Map<string, number>();
   const ends: ScalarSample[] = [];
   for (const { topic, partition, replica, log } of replicas?.all() ?? []) {
     if (replica.role === 'leader') leaders += 1;
     if (replica.role === 'offline') offline += 1;
+    if (replica.stall.reason !== undefined) stalled += 1;
     const assignment = image.partition(topic, partition);
     if (
       replica.role === 'leader' &&
@@ -145,6 +147,11 @@ const partitionFamilies = ({ replicas, image }: MetricSources): MetricFamily[] =
       'kafka_partitions_under_replicated',
       'Partitions with this broker as the leader and replicas out of sync',
       [one(underReplicated)],
+    ),
+    gauge(
+      'kafka_partitions_stalled',
+      'Followers and copies of links on this broker that make no progress',
+      [one(stalled)],
     ),
     gauge('kafka_produces_waiting', 'Produce requests that wait for a flush or for replicas', [
       one(waitingProduces),

@@ -280,6 +280,17 @@ export class Feeding implements MirrorFeed {
     return lag === 0 && isInDoubt ? undefined : lag;
   }
 
+  /** Why a partition of the topic makes no progress. Undefined if none is stalled. */
+  stallOf(topic: string): string | undefined {
+    const { image, replicas } = this.#options.services;
+    for (const partition of image.topics.get(topic)?.partitions.keys() ?? []) {
+      const replica = replicas.get(topic, partition);
+      const reason = replica?.role === 'offline' ? 'its storage has failed' : replica?.stall.reason;
+      if (reason !== undefined) return `partition ${partition} makes no progress: ${reason}`;
+    }
+    return undefined;
+  }
+
   /** Leader epochs that truncations still wait for. */
   get pendingEpochs(): readonly NewEpoch[] {
     return [...this.#truncations.values()].flatMap(({ key, foundInEpoch }) => {
@@ -307,7 +318,11 @@ export class Feeding implements MirrorFeed {
     const selection = this.#options.selection();
     if (!selection.isWanted(key.topic) || this.restarts.has(key.topic, key.topicId)) return;
     const source = this.#metadata.partition(key.topic, key.partition);
-    if (!this.#isOn || source === undefined || source.leader < 0) return;
+    if (!this.#isOn || source === undefined) return;
+    if (source.leader < 0) {
+      replica.stall.noteSetback('it has no leader at the source', this.#options.services.clock);
+      return;
+    }
     const keyAtSource = this.#metadata.keyAtSource(key);
     const { mirrorOf } = this.#options.services.image.topics.get(key.topic) ?? {};
     // The source has a new topic with this name, and the mirror is not replaced yet.

@@ -21,7 +21,7 @@ export const requestFault = ({ replicaId, replicaState }: FetchRequest): string 
 
 /**
  * For a truncation that the fetcher asks for. Only the admission may cut a log, because it first rules out a restore of
- * the source. The fetcher may empty a log, if the source no longer has the records that are next.
+ * the source. The fetcher may empty a log, if the source no longer has any of its records.
  */
 export const truncationFault = (
   { logStartOffset, logEndOffset }: PartitionLog,
@@ -29,9 +29,9 @@ export const truncationFault = (
 ): string | undefined => {
   if (truncation.kind === 'cut')
     return `the mirror is cut at offset ${truncation.endOffset} without a comparison with the source`;
-  return logStartOffset === logEndOffset || truncation.startOffset > logEndOffset
+  return logStartOffset === logEndOffset || truncation.startOffset >= logEndOffset
     ? undefined
-    : `the mirror is emptied, but the source begins at offset ${truncation.startOffset}, not after its end at ${logEndOffset}`;
+    : `the mirror is emptied, but the source begins at offset ${truncation.startOffset}, before its end at ${logEndOffset}`;
 };
 
 /** Judges by the current metadata, because a promotion turns a mirror into an ordinary topic. */

@@ -324,6 +324,7 @@ export class Mirror implements BrokerPlugin {
       broken: this.#feeding.broken,
       loginFailure: reason?.startsWith(LOGIN_ERROR) === true ? reason : undefined,
       lagOf: (topic) => (isCurrent(topic) ? this.#feeding.lagOf(topic) : undefined),
+      stallOf: (topic) => this.#feeding.stallOf(topic),
       isAwaited: (topic) => state === 'following' && !isCurrent(topic),
     });
   }

@@ -35,7 +35,7 @@ export interface MirroredTopic {
    * means that it has what the source has.
    */
   readonly lag?: number;
-  /** Why the topic cannot be mirrored. */
+  /** Why the topic cannot be mirrored, or why its copy makes no progress. */
   readonly reason?: string;
   /** Set if the refusal is not about this topic or the user's rights, but about a login or a request that has failed. */
   readonly isTemporary?: boolean;

@@ -14,6 +14,8 @@ export interface TopicFacts extends AlignedTopics {
   /** Why the source has rejected the login. Then no topic can be copied. */
   readonly loginFailure: string | undefined;
   lagOf(topic: string): number | undefined;
+  /** Why the copy of a topic makes no progress. */
+  stallOf(topic: string): string | undefined;
   /** Whether the source is being asked for the topic, so that it is not known whether the topic is missing. */
   isAwaited(topic: string): boolean;
 }
@@ -35,7 +37,13 @@ export const topicStates = (facts: TopicFacts): readonly MirroredTopic[] => {
       return { topic, state: 'refused', reason, ...(isTemporary && { isTemporary }) };
     if (isMissing) return { topic, state: 'missing' };
     const lag = facts.lagOf(topic);
-    return { topic, state: 'mirrored', ...(lag !== undefined && { lag }) };
+    const stall = facts.stallOf(topic);
+    return {
+      topic,
+      state: 'mirrored',
+      ...(lag !== undefined && { lag }),
+      ...(stall !== undefined && { reason: stall }),
+    };
   };
   const others = selection.topics?.filter((it) => !names.has(it) && !facts.isAwaited(it)) ?? [];
   return [...new Set([...[...names].filter(selection.isWanted), ...others])].sort().map(stateOf);

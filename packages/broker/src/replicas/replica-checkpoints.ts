@@ -52,6 +52,8 @@ export class ReplicaCheckpoints {
   #firstDirty = new Map<string, Offset>();
   /** Removed logs that the checkpoint files may still contain, each with the number of its removal. */
   readonly #removed = new Map<string, number>();
+  /** The highest offset that the files may have for a log, see `whileLowered`. */
+  readonly #ceilings = new Map<string, Offset>();
   #removals = 0;
   #waiting: { readonly removal: number; readonly done: () => void }[] = [];
   #timer: TimerHandle | undefined;
@@ -161,6 +163,27 @@ export class ReplicaCheckpoints {
     }, REMOVALS_DELAY_MS);
   }
 
+  /**
+   * Runs a truncation that makes a log end before its present start. The files get the lower offset first, because a
+   * log that ends before its stored start counts as damaged after a crash.
+   */
+  async whileLowered(
+    topic: string,
+    partition: number,
+    end: Offset,
+    truncate: () => Promise<void>,
+  ): Promise<void> {
+    const id = idOf(topic, partition);
+    this.#ceilings.set(id, end);
+    try {
+      await this.rewrite();
+      await truncate();
+    } finally {
+      this.#ceilings.delete(id);
+    }
+    await this.writeLogStarts();
+  }
+
   async rewrite(): Promise<void> {
     const [last, removed] = [this.#removals, [...this.#removed]];
     await this.writeLogStarts();
@@ -194,7 +217,10 @@ export class ReplicaCheckpoints {
     for (const { topic, partition, log } of this.#hosted()) {
       // A log that could not be opened keeps its old recovery point and log start offset in the files.
       const offset = log === undefined ? ofUnopened.get(idOf(topic, partition)) : offsetOf(log);
-      if (offset !== undefined) entries.push({ topic, partition, offset });
+      if (offset === undefined) continue;
+      const ceiling =
+        this.#ceilings.size === 0 ? undefined : this.#ceilings.get(idOf(topic, partition));
+      entries.push({ topic, partition, offset: Math.min(offset, ceiling ?? offset) as Offset });
     }
     await this.#files.write(name, entries);
   }

@@ -51,10 +51,15 @@ export const replicaMachineWithEffects = (
     actors: {
       openLog: fromPromise(({ input }) => files.open(hostedOf(input))),
       truncateLog: fromPromise(async ({ input }) => {
-        await hostedOf(input.key).replica.truncate(input.truncation);
-        // This must happen before the next append. Otherwise the next start would miss the truncated records and
-        // refuse the log.
-        await checkpoints.rewrite();
+        const { key, truncation } = input;
+        const { replica } = hostedOf(key);
+        // The rewrite must happen before the next append. Otherwise the next start would miss the truncated records
+        // and refuse the log.
+        const truncate = (): Promise<void> =>
+          replica.truncate(truncation, () => checkpoints.rewrite());
+        const end = truncation.kind === 'cut' ? truncation.endOffset : truncation.startOffset;
+        if (end >= (replica.log?.logStartOffset ?? 0)) await truncate();
+        else await checkpoints.whileLowered(key.topic, key.partition, end, truncate);
       }),
       closeLog: fromPromise(({ input }) => files.close(hostedOf(input.key), input.clean)),
       // A replica that is being deleted may already have a successor, which waits until the files are gone.

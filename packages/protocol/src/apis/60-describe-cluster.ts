@@ -25,6 +25,8 @@ export const describeClusterRequest = /*@__PURE__*/ message(
     wantsVersions: boolean({ since: 0, default: false, tag: EXTENSION_TAG }),
     /** An extension of Odradek: asks for `metadataStamp`. */
     wantsStamp: boolean({ since: 0, default: false, tag: EXTENSION_TAG + 1 }),
+    /** An extension of Odradek: asks for `stalledReplicas`. */
+    wantsStalls: boolean({ since: 0, default: false, tag: EXTENSION_TAG + 2 }),
   }),
 );
 export type DescribeClusterRequest = Body<typeof describeClusterRequest>;
@@ -63,6 +65,11 @@ export const describeClusterResponse = /*@__PURE__*/ message(
      * this connection.
      */
     metadataStamp: string({ since: 0, default: '', tag: EXTENSION_TAG + 1 }),
+    /** An extension of Odradek: this broker's replicas that make no progress, for a client that may describe the cluster. */
+    stalledReplicas: array(
+      { topic: string(), partition: int32(), reason: string() },
+      { since: 0, tag: EXTENSION_TAG + 2 },
+    ),
   }),
 );
 export type DescribeClusterResponse = Body<typeof describeClusterResponse>;

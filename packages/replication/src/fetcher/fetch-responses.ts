@@ -2,9 +2,15 @@
  * Processes the Fetch responses that a follower receives from a leader. For each partition, it appends the fetched
  * records to the local log, or requests a truncation if that log has diverged from the leader's.
  */
-import { ErrorCode, offset, type FetchResponse } from '@odradek/protocol';
+import { ErrorCode, errorName, offset, type FetchResponse } from '@odradek/protocol';
 import type { Truncation } from '../following.ts';
-import { backOff, isThrottled, type FetchedPartition } from './fetched-partition.ts';
+import {
+  backOff,
+  isThrottled,
+  noteProgress,
+  noteSetback,
+  type FetchedPartition,
+} from './fetched-partition.ts';
 import type { LeaderFetcherOptions } from './fetcher-options.ts';
 import { partitionKey, type FollowerSession, type WantedPartition } from './follower-session.ts';
 
@@ -54,6 +60,10 @@ export class FetchResponses {
     answer: PartitionAnswer,
   ): Promise<void> | undefined {
     const { replica, leaderEpoch } = partition;
+    if (answer.errorCode !== ErrorCode.NONE) {
+      const reason = `the fetch at offset ${requested.fetchOffset} fails with ${errorName(answer.errorCode)}`;
+      noteSetback(partition, this.#options, reason);
+    }
     switch (answer.errorCode) {
       case ErrorCode.NONE:
         break;
@@ -76,6 +86,7 @@ export class FetchResponses {
     switch (outcome.status) {
       case 'appended':
         partition.failures = 0;
+        noteProgress(partition, this.#options);
         if (outcome.sizeBytes === 0) return undefined;
         if (isThrottled(partition, this.#options))
           this.#options.throttle!.quota.take(outcome.sizeBytes);
@@ -90,6 +101,7 @@ export class FetchResponses {
           errorCode: outcome.errorCode,
           reason: outcome.message,
         });
+        noteSetback(partition, this.#options, `the records are refused: ${outcome.message}`);
         backOff(partition, this.#options);
         return undefined;
       case 'stale':
@@ -137,6 +149,8 @@ export class FetchResponses {
 
   #diverged(partition: FetchedPartition, requested: WantedPartition, truncation: Truncation): void {
     const { logger, onDiverged } = this.#options;
+    const reason = `the log does not fit the leader's at offset ${requested.fetchOffset}`;
+    noteSetback(partition, this.#options, reason);
     if (truncation.kind === 'cut' && truncation.endOffset >= requested.fetchOffset) {
       logger.error('the leader reports a divergence, but this log does not diverge', {
         ...partition.key,

@@ -34,6 +34,23 @@ export const backOff = (
   partition.notBeforeMs = clock.monotonicMs() + backoffMs(backoff, partition.failures++);
 };
 
+/** Call this after a fetch with which the log has not gone on (stall-watch.ts). */
+export const noteSetback = (
+  { key, replica }: FetchedPartition,
+  { clock, logger, leader }: LeaderFetcherOptions,
+  reason: string,
+): void => {
+  if (replica.stall.noteSetback(reason, clock))
+    logger.warn('a replica makes no progress', { ...key, leader, reason });
+};
+
+export const noteProgress = (
+  { key, replica }: FetchedPartition,
+  { logger }: LeaderFetcherOptions,
+): void => {
+  if (replica.stall.clear()) logger.info('a replica makes progress again', { ...key });
+};
+
 /** In-sync replicas are never throttled: acknowledgements wait for them, and they fetch no more than producers send. */
 export const mayBeThrottled = (
   { replica }: FetchedPartition,

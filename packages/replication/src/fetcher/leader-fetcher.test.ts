@@ -240,6 +240,32 @@ describe('a leader fetcher', () => {
     expect(diverged).toEqual([[0, 4, { kind: 'reset', startOffset: 9 }]]);
   });
 
+  it('empties a log that ends where the leader’s starts, within a batch of the leader', async () => {
+    const { follow, answer, diverged } = fetcher();
+    follow(0, 5);
+    await runMicrotasks();
+    // The base offset of this batch is 0.
+    await answer([[0, { logStartOffset: 5, records: new Uint8Array(100) }]]);
+    expect(diverged).toEqual([[0, 4, { kind: 'reset', startOffset: 5 }]]);
+  });
+
+  it('reports a replica that starts again and again, once', async () => {
+    const warn = vi.fn();
+    const { follow, answer, clock } = fetcher({ logger: { ...silentLogger, warn } });
+    const { replica } = follow(0, 5);
+    await runMicrotasks();
+    const reasons: unknown[] = [];
+    for (let round = 0; round < 4; round++) {
+      await answer([[0, { errorCode: ErrorCode.OFFSET_OUT_OF_RANGE, logStartOffset: 9 }]]);
+      reasons.push(replica.stall.reason !== undefined);
+      clock.advance(10_000);
+    }
+    expect(reasons).toEqual([false, false, true, true]);
+    expect(warn.mock.calls).toMatchObject([['a replica makes no progress', { topic: 'words' }]]);
+    await answer([[0, {}]]);
+    expect(replica.stall.reason).toBeUndefined();
+  });
+
   it('truncates a log only if it is longer than the leader’s', async () => {
     const { follow, answer, diverged, ends, clock } = fetcher();
     follow(0, 5);

@@ -4,13 +4,14 @@
  * off for that partition and continues with the others.
  */
 import { sharingStates, type Clock } from '@odradek/ports';
+import { messageOf } from '@odradek/ports/errors';
 import type { FetchResponse, LeaderEpoch, NodeId } from '@odradek/protocol';
 import { createActor, fromPromise, type ActorRefFrom } from 'xstate';
 import type { ReplicaKey } from '../partition-replica.machine.ts';
 import type { PartitionReplica } from '../partition-replica.ts';
 import { FetchResponses } from './fetch-responses.ts';
 import { FetchablePartitions } from './fetchable-partitions.ts';
-import type { FetchedPartition } from './fetched-partition.ts';
+import { noteSetback, type FetchedPartition } from './fetched-partition.ts';
 import type { LeaderFetcherOptions } from './fetcher-options.ts';
 import { FollowerSession, partitionKey } from './follower-session.ts';
 import { leaderFetcherMachine } from './leader-fetcher.machine.ts';
@@ -60,6 +61,9 @@ export class LeaderFetcher {
   add(key: ReplicaKey, replica: PartitionReplica, leaderEpoch: LeaderEpoch): void {
     const id = partitionKey(key.topicId, key.partition);
     const watcher = (): void => this.#fetchable.touch(id);
+    const { clock, config } = this.#options;
+    // A replica is added again after each truncation. If it is stalled, it must not truncate at full speed.
+    const isStalled = replica.stall.reason !== undefined;
     this.remove(key);
     this.#fetchable.touch(id);
     replica.watch(watcher);
@@ -67,7 +71,7 @@ export class LeaderFetcher {
       key,
       replica,
       leaderEpoch,
-      notBeforeMs: -Infinity,
+      notBeforeMs: isStalled ? clock.monotonicMs() + config().backoffMs : -Infinity,
       failures: 0,
       isFlushAwaited: false,
       watcher,
@@ -236,5 +240,9 @@ export class LeaderFetcher {
   #failed(error: unknown): void {
     this.#session.failed();
     this.#options.logger.warn('fetching from a leader failed', { leader: this.leader, error });
+    // A mirror reports an unreachable source by itself. For a page that is offline it is no fault.
+    for (const partition of this.#partitions.values())
+      if (!partition.replica.isMirror)
+        noteSetback(partition, this.#options, `the fetch fails: ${messageOf(error)}`);
   }
 }

@@ -73,7 +73,9 @@ class CopyingLink implements RunningLink {
       return { state: 'refused', reason: this.#openFailure, topics: [] };
     const { state, reason, topics } = this.#status;
     const advice = state === 'refused' ? `. ${OTHER_CLUSTER_ADVICE}` : '';
-    const shown = (reason && reason + advice) ?? this.#waitingFor ?? this.#groupsFailure;
+    const stalled = topics.find((it) => it.state === 'mirrored' && it.reason !== undefined);
+    const stall = stalled && `topic "${stalled.topic}": ${stalled.reason}`;
+    const shown = (reason && reason + advice) ?? this.#waitingFor ?? stall ?? this.#groupsFailure;
     return {
       state: STATES[state],
       ...(shown !== undefined && { reason: shown }),

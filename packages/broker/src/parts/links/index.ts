@@ -13,6 +13,7 @@ export const linksPart: Part<LinkServices, Links> = {
         if (runners !== undefined && services.cluster === undefined)
           manager = new LinkManager({ services, runners });
       },
+      metrics: () => manager?.metrics() ?? [],
       stop: () => manager?.stop(),
     };
   },

@@ -5,13 +5,15 @@
  */
 import { ErrorCode } from '@odradek/protocol';
 import { messageOf } from '@odradek/ports/errors';
+import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { BrokerPlugin } from '../../broker.ts';
 import { decided, refuse, type Decision } from '../../controller/outcome.ts';
 import type { LinkDirection, LinkNode } from '../../metadata/nodes.ts';
 import { LINKS_PATH } from '../../metadata/paths.ts';
+import { periodically, type PeriodicTask } from '../../scheduling/periodically.ts';
 import type { LinkRunner } from './link-runner.ts';
 import { abortOpenTransactions } from './open-transactions.ts';
-import type { LinkSnapshot, RunningLink } from './running-link.ts';
+import { problemOf, type LinkSnapshot, type RunningLink } from './running-link.ts';
 import type { LinkService, LinkServices } from './services.ts';
 import { decideCreateLink, decideDeleteLink, decidePromoteLink } from './change-links.ts';
 
@@ -26,19 +28,31 @@ interface Entry {
   isFinishing: boolean;
   /** Why the last promotion has failed. */
   failure: string | undefined;
+  /** Whether the log has said that the link makes no progress. */
+  isReported: boolean;
 }
+
+const PROGRESS_CHECK_MS = 15_000;
 
 export class LinkManager implements BrokerPlugin, LinkService {
   readonly #options: LinkManagerOptions;
   readonly #entries = new Map<string, Entry>();
   readonly #unwatch: () => void;
+  readonly #progressChecks: PeriodicTask;
   /** Changes follow one another, so that a link has ended before one with the same name starts. */
   #aligning: Promise<void> = Promise.resolve();
   #isStopped = false;
 
   constructor(options: LinkManagerOptions) {
     this.#options = options;
-    const { quorum, links } = options.services;
+    const { quorum, links, clock, logger } = options.services;
+    this.#progressChecks = periodically(
+      'the check of links',
+      () => PROGRESS_CHECK_MS,
+      clock,
+      logger,
+      async () => this.#reportProgress(),
+    );
     this.#unwatch = quorum.onChange((changes) => {
       if (changes.some((it) => 'path' in it && it.path.startsWith(`${LINKS_PATH}/`)))
         this.#scheduleAlign();
@@ -118,8 +132,19 @@ export class LinkManager implements BrokerPlugin, LinkService {
     };
   }
 
+  metrics(): readonly MetricFamily[] {
+    if (this.#entries.size === 0) return [];
+    const samples = [...this.#entries].map(([name, { link }]) => ({
+      labels: { link: name },
+      value: problemOf(link.getSnapshot()) === undefined ? 0 : 1,
+    }));
+    const help = 'Whether a link makes no progress with at least one of its topics';
+    return [{ name: 'kafka_link_stalled', help, type: 'gauge', samples }];
+  }
+
   stop(): void {
     this.#isStopped = true;
+    void this.#progressChecks.stop();
     this.#unwatch();
     this.#options.services.links.manager = undefined;
     for (const { link } of this.#entries.values()) void link.stop();
@@ -144,6 +169,16 @@ export class LinkManager implements BrokerPlugin, LinkService {
       ...(incomplete !== undefined && { incomplete }),
     });
     await abortOpenTransactions(services, services.image.links.get(name)?.finished?.topics ?? []);
+  }
+
+  #reportProgress(): void {
+    for (const [name, entry] of this.#entries) {
+      const reason = problemOf(entry.link.getSnapshot());
+      if (entry.isReported === (reason !== undefined)) continue;
+      entry.isReported = reason !== undefined;
+      if (entry.isReported) this.#loggerOf(name).warn('the link makes no progress', { reason });
+      else this.#loggerOf(name).info('the link makes progress again');
+    }
   }
 
   #scheduleAlign(): void {
@@ -173,7 +208,13 @@ export class LinkManager implements BrokerPlugin, LinkService {
       }
       const link = await runner.run({ ...services, logger: this.#loggerOf(name) }, node);
       if (this.#isStopped) return link.stop();
-      this.#entries.set(name, { node, link, isFinishing: false, failure: undefined });
+      this.#entries.set(name, {
+        node,
+        link,
+        isFinishing: false,
+        failure: undefined,
+        isReported: false,
+      });
     }
   }
 

@@ -22,6 +22,13 @@ export interface LinkedTopic {
   readonly reason?: string;
 }
 
+/** Why a link does not copy all its topics at present. Undefined if it does, or has not begun or has finished. */
+export const problemOf = ({ state, reason, topics }: LinkSnapshot): string | undefined => {
+  if (state === 'away' || state === 'refused') return reason ?? state;
+  const troubled = topics.find((it) => it.reason !== undefined);
+  return troubled && `topic "${troubled.topic}": ${troubled.reason}`;
+};
+
 export interface RunningLink {
   getSnapshot(): LinkSnapshot;
   /** Copies everything that the source has. Rejects with the reason if this takes too long. */

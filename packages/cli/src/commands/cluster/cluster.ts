@@ -1,8 +1,20 @@
 /** `odradek cluster` prints the state of the cluster. Information that the brokers do not report is left out. */
 import { Admin } from '@odradek/client';
 import type { ClusterInfo, QuorumInfo } from '@odradek/client';
-import { brokerFacts, readVersions, singleReplicas, troubledPartitions } from './facts.ts';
-import type { BrokerFacts, Feature, SingleReplicas, TroubledPartition } from './facts.ts';
+import {
+  brokerFacts,
+  readStalls,
+  readVersions,
+  singleReplicas,
+  troubledPartitions,
+} from './facts.ts';
+import type {
+  BrokerFacts,
+  Feature,
+  SingleReplicas,
+  StalledReplica,
+  TroubledPartition,
+} from './facts.ts';
 import type { ClientOptions } from '../../connection/connect-options.ts';
 import { withCluster } from '../../connection/connect.ts';
 import { plural } from '../../output/messages.ts';
@@ -19,6 +31,7 @@ interface ClusterState {
   readonly features: readonly (Feature & { readonly missingOn: readonly number[] })[];
   readonly quorum: QuorumInfo | undefined;
   readonly troubled: readonly TroubledPartition[];
+  readonly stalled: readonly StalledReplica[];
   readonly singleReplicas: SingleReplicas | undefined;
 }
 
@@ -32,7 +45,10 @@ export const cluster = (world: World, { json, ...connect }: ClientOptions): Prom
       admin.listTopics(),
       admin.describeQuorum(),
     ]);
-    const { members, features } = await readVersions(client, info, quorum?.leaderId);
+    const [{ members, features }, stalled] = await Promise.all([
+      readVersions(client, info, quorum?.leaderId),
+      readStalls(client, info),
+    ]);
     const state: ClusterState = {
       info,
       brokers: brokerFacts(info, topics, quorum, members),
@@ -44,6 +60,7 @@ export const cluster = (world: World, { json, ...connect }: ClientOptions): Prom
       })),
       quorum,
       troubled: troubledPartitions(topics),
+      stalled,
       singleReplicas: singleReplicas(topics, info.brokers.length),
     };
     if (json) await writeJson(world, [toJson(state)]);
@@ -72,6 +89,7 @@ async function print(
     features,
     quorum,
     troubled,
+    stalled,
     singleReplicas: single,
   }: ClusterState,
 ): Promise<void> {
@@ -112,6 +130,7 @@ async function print(
   }
   if (single !== undefined)
     await world.stdout.write(`\n${red(single.problem)}\nadd replicas with: ${single.command}\n`);
+  if (stalled.length > 0) await printStalled(world, stalled);
   // Partitions of a single broker cannot be under-replicated, but they can be without a leader.
   if (troubled.length === 0) {
     if (brokers.length > 1) await world.stdout.write(`\n${green('all replicas are in sync')}\n`);
@@ -136,6 +155,22 @@ async function print(
   if (troubled.length > TROUBLED_SHOWN_MAX)
     await world.stdout.write(
       `... and ${troubled.length - TROUBLED_SHOWN_MAX} more (--json prints all)\n`,
+    );
+}
+
+async function printStalled(world: World, stalled: readonly StalledReplica[]): Promise<void> {
+  const { red } = styleFor(world, world.stdout);
+  await world.stdout.write(`\n${red(`${plural(stalled.length, 'replica')} without progress`)}\n`);
+  await writeTable(
+    world,
+    ['TOPIC', 'PARTITION', 'BROKER', 'REASON'],
+    stalled
+      .slice(0, TROUBLED_SHOWN_MAX)
+      .map(({ topic, partition, nodeId, reason }) => [topic, partition, nodeId, reason]),
+  );
+  if (stalled.length > TROUBLED_SHOWN_MAX)
+    await world.stdout.write(
+      `... and ${stalled.length - TROUBLED_SHOWN_MAX} more (--json prints all)\n`,
     );
 }
 

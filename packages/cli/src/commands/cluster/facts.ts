@@ -92,6 +92,33 @@ export async function readVersions(
   return { members: [], features: featuresIn(await client.askAny(apiVersionsApi, SOFTWARE)) };
 }
 
+/** A replica that has made no progress for some time, with the reason that its broker gives. */
+export interface StalledReplica {
+  readonly nodeId: number;
+  readonly topic: string;
+  readonly partition: number;
+  readonly reason: string;
+}
+
+/** Apache Kafka and earlier versions report none. Neither does a broker that has just stopped. */
+export async function readStalls(
+  client: Cluster,
+  info: ClusterInfo,
+): Promise<readonly StalledReplica[]> {
+  const asked = {
+    includeClusterAuthorizedOperations: false,
+    includeFencedBrokers: false,
+    wantsStalls: true,
+  };
+  const byBroker = await Promise.all(
+    info.brokers.map(async ({ nodeId }) => {
+      const answer = await client.ask(nodeId, describeClusterApi, asked).catch(() => undefined);
+      return answer?.stalledReplicas.map((it) => ({ nodeId, ...it })) ?? [];
+    }),
+  );
+  return byBroker.flat();
+}
+
 function featuresIn({
   supportedFeatures,
   finalizedFeatures,

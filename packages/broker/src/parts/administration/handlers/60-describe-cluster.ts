@@ -61,6 +61,7 @@ export const describeCluster = handler({
         : OPERATIONS_NOT_ASKED,
       memberVersions: request.wantsVersions ? memberVersions(broker) : [],
       metadataStamp: request.wantsStamp ? stampOf(broker, context) : '',
+      stalledReplicas: request.wantsStalls ? stalledReplicas(broker) : [],
     };
   },
 });
@@ -68,6 +69,14 @@ export const describeCluster = handler({
 /** On another connection, the client may have other rights. */
 const stampOf = ({ image, random }: BrokerServices, { connection }: RequestContext): string =>
   `${(image.stamp ??= `${random.uint32()}-${random.uint32()}`)}-${connection}`;
+
+const stalledReplicas = ({
+  replicas,
+}: BrokerServices): DescribeClusterResponse['stalledReplicas'] =>
+  [...replicas.all()].flatMap(({ topic, partition, replica }) => {
+    const { reason } = replica.stall;
+    return reason === undefined ? [] : [{ topic, partition, reason }];
+  });
 
 function memberVersions({
   features,

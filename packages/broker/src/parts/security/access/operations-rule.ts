@@ -50,7 +50,8 @@ export const operationsOnGroups: AccessRule = ofItems(
 export const operationsOnCluster: AccessRule = onAnswer((call, answer) => {
   const bits = answer['clusterAuthorizedOperations'];
   const hasVersions = ((answer['memberVersions'] ?? []) as readonly unknown[]).length > 0;
-  if (!isAsked(bits) && !hasVersions) return answer;
+  const hasStalls = ((answer['stalledReplicas'] ?? []) as readonly unknown[]).length > 0;
+  if (!isAsked(bits) && !hasVersions && !hasStalls) return answer;
   const isVisible = call.mayDo(Operation.DESCRIBE, CLUSTER);
   return {
     ...answer,
@@ -58,6 +59,6 @@ export const operationsOnCluster: AccessRule = onAnswer((call, answer) => {
       clusterAuthorizedOperations: isVisible ? allowedOf(call, bits, CLUSTER) : 0,
     }),
     // The versions of the brokers tell which weaknesses they have.
-    ...(!isVisible && { memberVersions: [] }),
+    ...(!isVisible && { memberVersions: [], stalledReplicas: [] }),
   };
 });
