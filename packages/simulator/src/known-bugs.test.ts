@@ -5,7 +5,10 @@ import { KNOWN_BUGS } from './known-bugs/index.ts';
 import { hostJobs } from './testing/host-jobs.ts';
 
 /** A search that would be long begins with a seed that has found the bug. */
-const FIRST_SEEDS: Readonly<Record<string, number>> = { forgetProducerStateOnRestart: 18 };
+const FIRST_SEEDS: Readonly<Record<string, number>> = {
+  forgetProducerStateOnRestart: 18,
+  'replication.startWithinBatch': 3,
+};
 
 describe('a simulation', () => {
   // These faults show each bug within seconds. The campaign `known-bugs` searches for all known bugs, with all kinds of
@@ -16,6 +19,7 @@ describe('a simulation', () => {
     ['truncateTornTailTooFar', 'each', ['powerCut']],
     ['highWatermarkAheadOfFlush', 'each', ['powerCut']],
     ['replication.truncateToHighWatermark', 'one', ['kill', 'powerCut']],
+    ['replication.startWithinBatch', 'one', ['emptyDisk']],
     ['share.finishedMessagesForgotten', 'each', ['kill']],
     // This one shows without faults.
     ['coordinator.partitionNotReleased', 'each', ['clientKill']],

@@ -35,6 +35,20 @@ export const REPLICATION_BUGS: readonly KnownBug[] = [
     ],
   },
   {
+    name: 'replication.startWithinBatch',
+    origin: 'KIP-107',
+    what: 'a follower with an empty disk drops the batch within which the log starts, and asks for its deleted base offset',
+    shape: 'one',
+    faults: ['emptyDisk'],
+    edits: [
+      {
+        file: FOLLOWING,
+        find: 'replica.firstBatch = { ...fetched, records, epoch, baseOffset };',
+        replace: '',
+      },
+    ],
+  },
+  {
     name: 'replication.truncateToHighWatermark',
     number: 2,
     origin: 'KIP-101',

@@ -14,6 +14,7 @@ import { QueueWorkload, type LeaderEpoch } from './queue-workload.ts';
 import { ReaderClient } from './reader-client.ts';
 import { TransactionWorkload } from './transaction-workload.ts';
 import { TreeClient } from './tree-client.ts';
+import { TrimmingClient } from './trimming-client.ts';
 
 export interface ClientsOptions {
   /** The name of the cluster. */
@@ -47,6 +48,7 @@ export interface Clients {
   readonly treeClients: readonly TreeClient[];
   readonly transactions: TransactionWorkload | undefined;
   readonly queue: QueueWorkload | undefined;
+  readonly trimmer: TrimmingClient | undefined;
 }
 
 /** The average interval between the bursts of all producers together. */
@@ -63,6 +65,9 @@ const GROUP_PROTOCOLS = ['classic', 'consumer'] as const;
 const TRANSACTIONS_PROBABILITY = 0.25;
 /** The probability that clients process a topic as a queue. */
 const QUEUES_PROBABILITY = 0.25;
+/** The probability that a client of a cluster with several brokers deletes records. */
+const TRIMMING_PROBABILITY = 0.5;
+const TRIMMING_INTERVAL_MS = 2_000;
 
 export function createClients(options: ClientsOptions): Clients {
   const { name, environment, history, randomness, brokers, partitions, slowdown } = options;
@@ -99,6 +104,7 @@ export function createClients(options: ClientsOptions): Clients {
     treeClients: createTreeClients(options),
     transactions: createTransactions(options),
     queue: createQueue(options),
+    trimmer: createTrimmer(options),
   };
 }
 
@@ -191,5 +197,17 @@ function createQueue(options: ClientsOptions): QueueWorkload | undefined {
     randomness,
     partitions: source,
     leaderEpoch,
+  });
+}
+
+function createTrimmer(options: ClientsOptions): TrimmingClient | undefined {
+  const { name, environment, history, brokers, slowdown } = options;
+  const randomness = new SeededRandom(environment.seed, `trimming workload ${name}`);
+  if (brokers.length === 1 || !randomness.happens(TRIMMING_PROBABILITY)) return undefined;
+  return new TrimmingClient(environment, {
+    machine: `${name}-d1`,
+    name: `${name} trimmer`,
+    history,
+    intervalMs: TRIMMING_INTERVAL_MS * slowdown,
   });
 }

@@ -11,6 +11,7 @@ import { checkFinalState } from './final-state.ts';
 import type { OperatorClient } from './operator-client.ts';
 import { ProducerClient } from './producer-client.ts';
 import { ReaderClient } from './reader-client.ts';
+import { TRIMMED_TOPIC } from './trimming-client.ts';
 
 export interface ClusterWorkloadOptions extends Omit<
   ClientsOptions,
@@ -59,7 +60,7 @@ export class ClusterWorkload {
       partitions: this.#partitions,
       replicationFactor: this.#replicationFactor,
     });
-    const { producers, reader, members, operator, treeClients, transactions, queue } =
+    const { producers, reader, members, operator, treeClients, transactions, queue, trimmer } =
       this.#clients;
     this.clients = [
       ...producers,
@@ -69,6 +70,7 @@ export class ClusterWorkload {
       ...treeClients,
       ...(transactions?.clients ?? []),
       ...(queue?.clients ?? []),
+      ...(trimmer ? [trimmer] : []),
     ];
   }
 
@@ -78,7 +80,7 @@ export class ClusterWorkload {
 
   createTopics(): Promise<void> {
     const { environment, name, history, brokers, tabs } = this.#options;
-    const { transactions } = this.#clients;
+    const { transactions, trimmer } = this.#clients;
     const [tab] = tabs;
     return createTopics(environment, name, history, {
       topics: new Map([
@@ -86,6 +88,7 @@ export class ClusterWorkload {
         ...(transactions
           ? [[transactions.topic.name, transactions.topic.partitions] as const]
           : []),
+        ...(trimmer ? [[TRIMMED_TOPIC, 1] as const] : []),
       ]),
       replicationFactor: this.#replicationFactor,
       replicas: tab === undefined ? undefined : [tab, ...brokers.slice(0, 2)],
@@ -102,8 +105,8 @@ export class ClusterWorkload {
    */
   endProducing(): void {
     for (const client of this.clients) if (client.process === undefined) client.start();
-    const { producers, operator, treeClients } = this.#clients;
-    for (const client of [...producers, operator, ...treeClients]) client.quiet();
+    const { producers, operator, treeClients, trimmer } = this.#clients;
+    for (const client of [...producers, operator, ...treeClients, trimmer]) client?.quiet();
     const { environment, history, name, takeNumber } = this.#options;
     this.#prober = new ProducerClient(environment, {
       machine: `${name}-probe`,
