@@ -674,7 +674,7 @@ describe('an old row whose migration checks a hidden value', () => {
   );
 
   it('is tried with another kind of text in each field whose name suggests one', () => {
-    const { text } = start(
+    const { text, warn } = start(
       () => ({ except: ['email', 'iban', 'secret'] }),
       NO_SCHEMA,
       (row) => {
@@ -684,6 +684,7 @@ describe('an old row whose migration checks a hidden value', () => {
     );
     const hidden = { email: 'a@b.test', iban: 'BE68539007547034', secret: 'https://b.test' };
     expect(text(JSON.stringify({ name: 'a', ...hidden }))).toBe('{"name":"A"}');
+    expect(warn).not.toHaveBeenCalled();
   });
 
   describe('and accepts no made-up one', () => {

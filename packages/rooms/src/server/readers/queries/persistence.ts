@@ -55,7 +55,6 @@ export class Persistence {
 
   /** Notes a setback. Returns true if the answer is to go on in spite of it. */
   survives(): boolean {
-    if (this.isOn) return true;
     const nowMs = this.#clock.monotonicMs();
     if (this.#setbacks++ === 0) this.#firstSetbackMs = nowMs;
     const waitsMs = this.#onStarved ? UNTOLD_MS_MAX : BURST_MS_MAX;
