@@ -1,8 +1,10 @@
 /** Opens data of the commits that first wrote a format (docs/internals/architecture.md). make-first-data.mjs has stored it. */
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { connect, topic as describeTopic, type Bus } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
 import { defineApp } from '@odradek/rooms/app';
+import { openNodeVolume } from '@odradek/storage/node';
 import { expect, it } from 'vitest';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { startSite } from '../page/page.ts';
@@ -78,6 +80,13 @@ it('a journal of format 1 is replayed', async () => {
   await unpack(await storedData('journal-3ca74902'), folder.path);
   await using server = await serving(folder.path);
   expect(await firstValues(server.bus, 'words', 2)).toEqual(['one', 'two']);
+});
+
+it('a marker of format 1 shows that the journal is missing', async () => {
+  await using folder = await temporaryFolder();
+  await unpack(await storedData('journal-marker-7c40f43a'), folder.path);
+  await rm(join(folder.path, '~replace-journal'), { recursive: true });
+  await expect(openNodeVolume({ directory: folder.path })).rejects.toThrow(/journal .* is missing/);
 });
 
 it('topics with rooms of format 1 have their authors, rows, read markers and deletions', async () => {

@@ -250,7 +250,7 @@ describe('a leader fetcher', () => {
   });
 
   it('reports a replica that starts again and again, once', async () => {
-    const warn = vi.fn();
+    const warn = vi.fn<() => void>();
     const { follow, answer, clock } = fetcher({ logger: { ...silentLogger, warn } });
     const { replica } = follow(0, 5);
     await runMicrotasks();

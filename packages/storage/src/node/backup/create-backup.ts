@@ -8,7 +8,7 @@ import { areNested, copyEach, plainIo, syncFolders } from './files.ts';
 import { DATA_FOLDER, verifyFiles, writeManifest } from './manifest.ts';
 import type { Manifest } from './manifest.ts';
 import { openSource } from './source.ts';
-import type { Source } from './source.ts';
+import type { Source } from './source-types.ts';
 
 export interface CreatedBackup extends Pick<Source, 'pausedMs' | 'warning'> {
   readonly manifest: Manifest;

@@ -15,7 +15,7 @@ import { fileNamesIn } from '../snapshot/walk.ts';
 import { BackupError, undefinedIfMissing } from './errors.ts';
 import { copyEach, copyTo, digestOf, plainIo, withFile } from './files.ts';
 import type { Manifest } from './manifest.ts';
-import type { Source } from './source.ts';
+import type { Source } from './source-types.ts';
 
 interface SeenFile extends SnapshotFile {
   readonly changedMs: number;

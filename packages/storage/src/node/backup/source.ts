@@ -18,20 +18,8 @@ import { fileNamesIn } from '../snapshot/walk.ts';
 import { BackupError, undefinedIfMissing } from './errors.ts';
 import { copyTo, plainIo, withFile } from './files.ts';
 import type { Digest } from './files.ts';
-import type { Manifest } from './manifest.ts';
 import { readOnlyFolder } from './read-only-source.ts';
-
-export interface Source {
-  readonly files: readonly SnapshotFile[];
-  /** How long the owner paused for the snapshot. Undefined if the folder has no owner. */
-  readonly pausedMs: number | undefined;
-  readonly warning: string | undefined;
-  /** Call it at most once for each file. */
-  copy(index: number, path: string): Promise<Digest>;
-  /** Called when all files are copied to `folder`. It may change the copies, and returns the files of the backup. */
-  complete?(folder: string, copied: Manifest['files']): Promise<Manifest['files']>;
-  close(): Promise<void>;
-}
+import type { Source } from './source-types.ts';
 
 const TOUCH_MS = 1_000;
 /** A request that was not touched for this time belongs to a backup that has ended. */
