@@ -194,7 +194,7 @@ describe('odradek cluster', () => {
     expect(out).toContain(`cluster ${broker.clusterId}  1 broker, `);
     expect(out).toContain(`${broker.nodeId}   ${broker.bootstrap}  -     controller `);
     expect(await json(['cluster'])).toMatchObject([
-      { clusterId: broker.clusterId, controllerId: broker.nodeId, troubled: [] },
+      { clusterId: broker.clusterId, controllerId: broker.nodeId, troubled: [], stalled: [] },
     ]);
   });
 });

@@ -193,6 +193,7 @@ export class PartitionReplica {
   /** The log is closed, and another log will take its place. */
   detach(): void {
     this.leadership?.end();
+    this.stall.forgetLog();
     this.#state.log = undefined;
   }
 

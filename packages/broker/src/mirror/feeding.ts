@@ -282,9 +282,10 @@ export class Feeding implements MirrorFeed {
 
   /** Why a partition of the topic makes no progress. Undefined if none is stalled. */
   stallOf(topic: string): string | undefined {
-    const { image, replicas } = this.#options.services;
+    const { image, replicas, clock } = this.#options.services;
     for (const partition of image.topics.get(topic)?.partitions.keys() ?? []) {
       const replica = replicas.get(topic, partition);
+      if (replica?.log !== undefined) replica.stall.checkFlush(replica.log, clock);
       const reason = replica?.role === 'offline' ? 'its storage has failed' : replica?.stall.reason;
       if (reason !== undefined) return `partition ${partition} makes no progress: ${reason}`;
     }

@@ -106,7 +106,10 @@ export class Replication {
       clock,
       logger,
       async () => {
-        for (const { replica } of options.replicas()) replica.shrinkIsr();
+        for (const { replica } of options.replicas()) {
+          replica.shrinkIsr();
+          this.#checkFlush(replica);
+        }
       },
     );
   }
@@ -158,6 +161,12 @@ export class Replication {
     this.#proposals.stop();
     this.#offline.stop();
     await this.#isrChecks.stop();
+  }
+
+  #checkFlush({ role, log, stall, topic, partition }: PartitionReplica): void {
+    const { clock, logger } = this.#options;
+    if (role === 'follower' && log !== undefined && stall.checkFlush(log, clock))
+      logger.warn('a replica makes no progress', { topic, partition, reason: stall.reason });
   }
 
   #fetcherOf(leader: NodeId): LeaderFetcher {
