@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createClientHost } from '@odradek/node';
-import { defineApp, table, topic } from '@odradek/rooms';
+import { defineApp, mutation, table, topic } from '@odradek/rooms';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import * as mini from 'zod/mini';
@@ -10,6 +10,7 @@ import type { Output } from '../../packages/cli/src/host/world.ts';
 import { run } from '../../packages/cli/src/run.ts';
 import { createFakeWorld } from '../../packages/cli/src/testing/fake-world.ts';
 import { startBroker, type EmbeddedBroker } from '../../packages/node/src/entries/broker.ts';
+import { RoomProvider, yjsTopic } from '../../packages/yjs/src/entry.ts';
 import { quietLogger } from '../support/broker-logs.ts';
 import { temporaryFolder, type TemporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
@@ -49,14 +50,84 @@ const people = topic('people', {
   value: mini.strictObject({ name: mini.string() }),
 });
 const loans = topic('loans', { keep: 'forever', value: Book });
+const lenient = topic('lenient', {
+  keep: 'latest',
+  value: z.object({
+    stock: z.number().max(100).catch(0).optional(),
+    active: z.boolean().catch(false).optional(),
+    seen: z
+      .number()
+      .catch(() => Math.random())
+      .optional(),
+    sizes: z.array(z.object({ mm: z.number().catch(0) })).optional(),
+    tags: z
+      .string()
+      .transform((text) => text.split(' ').join('+'))
+      .catch('')
+      .optional(),
+  }),
+});
+const contacts = topic('contacts', {
+  keep: 'latest',
+  value: z.object({
+    name: z.string(),
+    note: z.string().nullable().optional(),
+    code: z.string().optional(),
+    amount: z.number().optional(),
+    at: z.iso.datetime().optional(),
+    tags: z.array(z.string()).optional(),
+    sizes: z.array(z.number()).optional(),
+  }),
+});
+const todos = topic('todos', {
+  keep: 'latest',
+  value: z.object({ title: z.string(), done: z.boolean(), owner: z.string().nullable() }),
+});
+const states = topic('states', {
+  keep: 'latest',
+  value: z.object({
+    isOpen: z.preprocess((text) => text === 'open', z.boolean()),
+    owner: z.string().nullable().default('ann'),
+  }),
+});
+const guarded = topic('guarded', {
+  keep: 'latest',
+  value: z.object({ name: z.string(), stock: z.number() }).catch({ name: '', stock: 0 }),
+});
+const texts = yjsTopic('texts');
+const log = mutation('log', {
+  topic: tasks,
+  args: z.number(),
+  run: (tx, step) => void tx.append(audit, { step }),
+});
 const yes = (): boolean => true;
 const app = defineApp({
-  topics: { tasks, labels, audit, messages, files, names, notes, coerced, books, loans, people },
+  topics: {
+    tasks,
+    labels,
+    audit,
+    messages,
+    files,
+    names,
+    notes,
+    coerced,
+    books,
+    loans,
+    people,
+    lenient,
+    contacts,
+    todos,
+    states,
+    guarded,
+    texts,
+  },
   authenticate: () => undefined,
   rooms: {
     ':id': {
       read: yes,
-      write: { messages: yes },
+      write: { messages: yes, texts: yes },
+      mutations: [log],
+      presence: true,
       edit: { messages: yes },
       remove: { messages: yes },
     },
@@ -180,7 +251,7 @@ describe('an export', () => {
     expect((await imported(file, '--room one')).err).toContain('--room takes one room');
   });
 
-  it('keeps the events of a table in front of later ones', async () => {
+  it("keeps the keys of a table's events, in front of later ones", async () => {
     const room = from.room('audited');
     // The source's log must be the longer one.
     const filler = (at: number) => ({ key: `t${at}`, value: { title: '', hours: 0 } });
@@ -189,10 +260,81 @@ describe('an export', () => {
     const file = await exported(from, 'audited --topic tasks/audit');
     await imported(file);
     expect((await imported(file)).err).toContain('0 added');
+    expect(await exported(to, 'audited')).toBe(file);
     await to.room('audited').publish(audit, { value: { step: 3 } });
+    await to.room('audited').mutate(log, 4);
+    await imported('{"step":5}', '--room audited --topic tasks/audit');
+    await to.room('audited').publish(audit, { value: { step: 6 } });
     const rows = await to.room('audited').read(audit);
     const byKey = rows.toSorted((a, b) => (a.key! < b.key! ? -1 : 1));
-    expect(byKey.map(({ value }) => value)).toEqual([{ step: 1 }, { step: 2 }, { step: 3 }]);
+    expect(byKey.map(({ value }) => value.step)).toEqual([1, 2, 3, 4, 5, 6]);
+  });
+
+  it('keeps the ids that pages see, also through an edit', async () => {
+    const watch = async (broker: EmbeddedBroker, user: string) => {
+      const page = (await broker.connectAs({ id: user })).room('thread');
+      const timeline = page.timeline(messages);
+      const stop = timeline.subscribe(() => {});
+      const shown = () => timeline.getSnapshot().messages;
+      await until(() => shown().length === 2);
+      return { page, shown, ids: () => shown().map(({ id }) => id), [Symbol.dispose]: stop };
+    };
+    for (const value of ['gone', 'question', 'answer'])
+      await from.room(value === 'gone' ? 'before' : 'thread').publish(messages, { value });
+    await to.room('before').publish(messages, { value: 'shifts the offsets' });
+    using source = await watch(from, 'cy');
+    const file = await exported(from, 'thread');
+    await imported(file);
+    using target = await watch(to, 'cy');
+    expect(target.ids()).toEqual(source.ids());
+    expect(target.shown()[0]!.offset).not.toBe(source.shown()[0]!.offset);
+
+    await target.page.edit(messages, target.shown()[0]!, 'better');
+    await until(async () => (await to.room('thread').read(messages))[0]!.value === 'better');
+    using later = await watch(to, 'di');
+    expect(later.ids()).toEqual(source.ids());
+    expect((await imported(file)).err).toContain('0 added');
+    expect((await imported(file.replace('question', 'other'))).err).toMatch(
+      /line 2: the room has this event with another value.*\n.*0 added/,
+    );
+  });
+
+  it('doubles no event that came without its id, and gives none the id of another', async () => {
+    const line = (text: string, id?: string): string =>
+      linesOf([{ room: 'ids', topic: 'messages', id, timestampMs: 5, value: { text } }]);
+    await imported(line('a'));
+    expect((await imported(line('a', '900@5') + line('b', '901@5'))).err).toContain('1 added');
+    expect((await imported(line('c', '901@5'))).err).toMatch(/line 1: another event.*\n.*1 added/);
+    expect((await imported(line('c', '901@5'))).err).toContain('0 added');
+    expect(new Set(recordsIn(await exported(to, 'ids')).map(({ id }) => id)).size).toBe(3);
+    expect((await imported(line('d', '1@1') + line('e', '1@1'))).err).toContain('line 2: another');
+    expect((await imported(line('d', 'w:1'))).err).toContain('line 1: id: ');
+  });
+
+  it('is merged into a Yjs document whose rows have been used again', async () => {
+    const open = async (room: string) => {
+      const provider = new RoomProvider((await to.connectAs({ id: 'ann' })).room(room), texts);
+      await provider.ready();
+      return { provider, text: provider.doc.getText(), [Symbol.dispose]: () => provider.destroy() };
+    };
+    using writer = await open('doc');
+    writer.text.insert(0, 'Agenda.');
+    await writer.provider.flush();
+    const file = await exported(to, 'doc');
+    writer.text.insert(7, ' Budget.');
+    await writer.provider.flush();
+    expect((await imported(file)).err).toContain('0 added, 0 replaced');
+
+    await imported(file, '--room fork');
+    using forked = await open('fork');
+    forked.text.insert(0, 'Monday: ');
+    await forked.provider.flush();
+    const [, { key }] = recordsIn(file) as [unknown, { key: string }];
+    const fork = (await exported(to, 'fork')).replaceAll(/"key":"\d+"/g, `"key":"${key}"`);
+    await imported(fork, '--room doc');
+    using reader = await open('doc');
+    expect(String(reader.text)).toBe('Monday: Agenda. Budget.');
+    expect((await imported(fork, '--room doc')).err).toContain('0 added, 0 replaced');
   });
 
   it('has all rows of a large room, also those that change meanwhile', async () => {
@@ -216,7 +358,7 @@ describe('an export', () => {
 
   it('keeps long numbers and earlier versions, and refuses later ones', async () => {
     const lines = [
-      '{"room":"exact","topic":"messages","timestampMs":5,"value":{"n": 9007199254740993}}',
+      '{"room":"exact","topic":"messages","id":"7@5","timestampMs":5,"value":{"n": 9007199254740993}}',
       '{"room":"exact","topic":"notes","key":"old","timestampMs":5,"value":{"body":"hi"}}',
     ];
     await imported(lines.join('\n'));
@@ -448,5 +590,183 @@ describe('CSV', () => {
       a: { on: false, at: new Date('2026-03-14') },
     });
     expect(await tasksOf('id,on,at\na,true,01/02/2026', '', 'coerced')).toContain('--date-order');
+  });
+});
+
+/** Returns the new room's rows by key, and the warnings. */
+async function outcomeOf(name: string, content: string, options = '') {
+  const room = `sheet${count++}`;
+  const { code, err } = await imported(content, `--room ${room} --topic ${name} ${options}`);
+  const rows = await to.room(room).read(name);
+  const said = err.replace(/^imported: .*\n/m, '');
+  return { code, said, rows: Object.fromEntries(rows.map(({ key, value }) => [key, value])) };
+}
+
+describe('no value changes in silence', () => {
+  const OID = '65f1c2a4b7e8d90012345678';
+  const MILK = { title: 'Milk', done: true, owner: null };
+
+  it.each<[string, string, string, object]>([
+    ['lenient', 'id,stock,active,seen\na,5,true,7', '', { a: { stock: 5, active: true, seen: 7 } }],
+    [
+      'lenient',
+      'id,stock,active,tags\na,0,f,x y',
+      '',
+      { a: { stock: 0, active: false, tags: 'x+y' } },
+    ],
+    ['guarded', 'id,name,stock\na,tap,5', '', { a: { name: 'tap', stock: 5 } }],
+    [
+      'tasks/labels',
+      `{"_id":{"$oid":"${OID}"},"color":"red"}`,
+      '',
+      { [OID]: { id: OID, color: 'red' } },
+    ],
+    ['lenient', '{"id":"a","stock":"5"}', '', { a: { stock: 5 } }],
+    [
+      'contacts',
+      'id,name,note\na,"5"" pipe",""\nb,"best" 5" pump,',
+      '',
+      { a: { name: '5" pipe', note: '' }, b: { name: '"best" 5" pump' } },
+    ],
+    [
+      'contacts',
+      'id§name§note\r\na§"x\r\ny"§""\r\n"b"§z§""',
+      '--delimiter §',
+      { a: { name: 'x\r\ny', note: '' }, b: { name: 'z', note: '' } },
+    ],
+    ['contacts', '"id","name","code"\n"a","Ann",""', '', { a: { name: 'Ann' } }],
+    ['contacts', 'id,name,note\na,Ann,', '--empty null', { a: { name: 'Ann', note: null } }],
+    [
+      'contacts',
+      'id,name,amount\na,Ann,1.1%',
+      '--percent fraction',
+      { a: { name: 'Ann', amount: 0.011 } },
+    ],
+    [
+      'todos',
+      'id,title,done,owner\n1,Milk,t,\n2,"",f,""',
+      '',
+      { 1: MILK, 2: { title: '', done: false, owner: '' } },
+    ],
+    [
+      'todos',
+      '1\tMilk\tt\t\\N\n2\ta\\tb\\\\\tf\t\n',
+      '--format postgres --columns id,title,done,owner',
+      { 1: MILK, 2: { title: 'a\tb\\', done: false, owner: '' } },
+    ],
+    ['todos', '1,Milk,t,', '--columns id,title,done,owner', { 1: MILK }],
+    [
+      'contacts',
+      'id,name,at,tags,sizes\na,Ann,2026-03-01 10:00:00+01,"{x,""y, z""}","{1,2.125}"\nb,Bo,,{},',
+      '',
+      {
+        a: { name: 'Ann', at: '2026-03-01T09:00:00.000Z', tags: ['x', 'y, z'], sizes: [1, 2.125] },
+        b: { name: 'Bo', tags: [] },
+      },
+    ],
+    [
+      'contacts',
+      `{"_id":{"$oid":"${OID}"},"name":"Ann","at":{"$date":{"$numberLong":"-1000"}},"amount":{"$numberDecimal":"12.50"},"code":{"$numberLong":"9007199254740993"}}`,
+      '',
+      {
+        [OID]: {
+          name: 'Ann',
+          at: '1969-12-31T23:59:59.000Z',
+          amount: 12.5,
+          code: '9007199254740993',
+        },
+      },
+    ],
+    [
+      'todos',
+      JSON.stringify({ '-Nx1aB': MILK, '-Nx1aC': MILK }, null, 2),
+      '--rows-at /',
+      { '-Nx1aB': MILK, '-Nx1aC': MILK },
+    ],
+    [
+      'todos',
+      JSON.stringify({ users: { todos: [1] }, todos: [null, MILK], z: 1 }),
+      '--rows-at /todos',
+      { 1: MILK },
+    ],
+    [
+      'todos',
+      '\ufeffTitle,Done,Owner\nMilk,checked,\nTea,,',
+      '--key-field Title',
+      { Milk: MILK, Tea: { ...MILK, title: 'Tea', done: false } },
+    ],
+    [
+      'contacts',
+      'Name,Tags,At\nAnn,"x,y","March 14, 2026 2:05pm"',
+      '--key-field name --time-zone UTC',
+      { Ann: { name: 'Ann', tags: ['x', 'y'], at: '2026-03-14T14:05:00.000Z' } },
+    ],
+  ])('%s takes %j %s', async (name, content, options, rows) => {
+    expect(await outcomeOf(name, content, options)).toEqual({ code: 0, said: '', rows });
+  });
+
+  it.each<[string, string, string, RegExp]>([
+    ['lenient', 'id,stock\na,many', '--allow-fallbacks', /line 2: stock: .*replaces "many" with 0/],
+    ['states', 'id,isOpen\na,shut', '', /line 2: isOpen: .*replaces "shut" with false/],
+    ['states', 'id,isOpen,owner\na,open,', '', /line 2: owner: .*--empty/],
+    ['todos', 'id,title,done,owner\n1,,t,""', '', /line 2: title: null becomes empty text/],
+    [
+      'contacts',
+      'id,name,code\na,Ann,1.23E+11\nb,Bo,"4,5E+12"',
+      '',
+      /line 2: code: .*cut.*also in line 3/,
+    ],
+    ['contacts', 'id,name\n4111111111111110,Ann', '', /line 2: id: .*cut/],
+    [
+      'contacts',
+      'id,name,code\na,A,10115\nb,B,1067\nc,C,80331',
+      '',
+      /line 3: code: .*leading zeros/,
+    ],
+    ['contacts', 'id,name,amount\na,Ann,007', '', /line 2: amount: .*leading zeros/],
+    ['contacts', 'id,name,amount\na,Ann,0.12345678901234567890', '', /line 2: amount: .*rounded/],
+    ['contacts', '{"id":"a","name":"","amount":1e-400}', '', /line 1: amount: .*rounded to 0/],
+    ['contacts', 'id,name,amount\na,Ann,$12.50', '', /line 2: amount: .*read as 12.5/],
+    [
+      'contacts',
+      'id,name,at\na,Ann,2026-03-01 10:00:00.123456+00',
+      '',
+      /line 2: at: .*milliseconds/,
+    ],
+    ['contacts', 'name,amount\nAnn,1\nTotal,1', '--key-field name', /line 3: "Total" looks like/],
+    ['contacts', 'id,name,note\na,"Ann,x\nb,pipe 5",y', '', /line 2: name: .*quotation mark/],
+    ['contacts', 'id,name\na,\\N', '', /line 2: name: .*--format postgres/],
+    ['contacts', 'id,name\na,Café', '--encoding windows-1252', /line 2: this looks like UTF-8/],
+    ['messages', '{"-Nx1aB0123456789abcd":{"text":"hi"}}', '', /line 1: .*--rows-at/],
+  ])('%s warns of %j %s', async (name, content, options, warning) => {
+    const said = expect.stringMatching(warning);
+    expect(await outcomeOf(name, content, options)).toMatchObject({ code: 0, said });
+  });
+
+  const DEEP = '['.repeat(200_000);
+  it.each<[string, string, RegExp]>([
+    ['lenient', 'id,stock\na,500', /line 2: stock: .*replace it with 0.*--allow-fallbacks/],
+    ['lenient', 'id,seen\na,never', /line 2: seen: .*replace/],
+    ['lenient', '{"id":"a","sizes":[{"mm":1},{"mm":"x"}]}', /line 1: sizes: .*replace/],
+    ['guarded', '{"id":"a","name":"tap","stock":null}', /line 1: .*replace/],
+    ['books', 'id,copies\na,t', /line 2: copies: /],
+    [
+      'contacts',
+      'id,name\na,"best pump\nb,valve\nc,"hose"\n',
+      /line 2: a quotation mark is not closed/,
+    ],
+    ['todos', 'id,title,done,owner\n1,Milk,t,\n2,Tea,,', /line 3: done: an empty cell/],
+    ['contacts', 'id,name,sizes\na,Ann,[9007199254740993]', /line 2: sizes: .*more digits/],
+    ['contacts', 'id,name,amount\na,Ann,50%', /line 2: amount: .*--percent/],
+    ['contacts', '{"id":"a","name":"Ann","name":"Bo"}', /line 1: .*two fields/],
+    ['contacts', `id,name,tags\na,Ann,${DEEP}`, /line 2: tags: JSON may be nested/],
+    ['messages', `{}\n{"a":${DEEP}${']'.repeat(DEEP.length)}}`, /line 2: JSON may be nested/],
+    ['messages', '[1,2]\n[3,4]', /line 2: .*several lists/],
+    ['todos', JSON.stringify({ '-Nx1aB': MILK }), /line 1: .*\n.*--rows-at/],
+    ['todos', '1\tMilk\tt\t\\N', /--columns.*--format postgres/],
+    ['todos', ' id | title\n----+------\n  1 | Milk\n(1 row)', /line 2: .*psql --csv/],
+  ])('%s refuses file %#', async (name, content, message) => {
+    const said = expect.stringMatching(message);
+    expect(await outcomeOf(name, content)).toEqual({ code: 1, said, rows: {} });
   });
 });

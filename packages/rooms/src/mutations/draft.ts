@@ -34,8 +34,8 @@ export interface DraftRefused {
 
 export type DraftContext = MutationContext &
   Pick<RowTransaction<never>, 'isServer' | 'timestampMs'> & {
-    /** The key of the run's event with this number, from 0. */
-    readonly eventKeyOf: (number: number) => string;
+    /** The key of the run's event with this number, from 0, in the table `TOPIC/TABLE`. */
+    readonly eventKeyOf: (number: number, table: string) => string;
   };
 
 /** The refusal, if a mutation's function has returned one. */
@@ -162,7 +162,7 @@ function transactionOf(
     table: table as never,
     append(to, value) {
       if (!to?.events) throw new RangeError('`append` needs a table with `events: true`');
-      return table(to).set(eventKeyOf(events++), value);
+      return table(to).set(eventKeyOf(events++, to.name), value);
     },
   };
 }

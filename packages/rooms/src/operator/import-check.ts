@@ -1,10 +1,11 @@
 /** Says why a record cannot be imported. An import writes as a Kafka program does, so no server's gate sees it. */
-import { Admin, type Cluster } from '@odradek/client';
+import { Admin, type Cluster, type StandardSchema } from '@odradek/client';
 import { lifted, withVersion } from '@odradek/client/versions';
 import { describeExcess, messageOf } from '@odradek/ports/errors';
 import { utf8Encode, utf8Length } from '@odradek/protocol/core';
 import type { AnyTopic, App } from '../app/rules.ts';
 import { isEventTable, storingTopicOf, topicOrTable } from '../app/tables.ts';
+import { definitionOf, partOfSchema } from '../queries/schema-parts.ts';
 import { splitName, storedKeyOf, tableOfKey } from '../queries/tables.ts';
 import { ACTOR_TOPICS } from '../records/actors.ts';
 import { problemOfRoom } from '../records/keys.ts';
@@ -24,6 +25,25 @@ const OVERHEAD_BYTES = 1024;
 const AUTHOR_BYTES_MAX = 512;
 /** Stands for the key that an event of a table gets when it is written. */
 const EVENT_KEY = '0'.repeat(20);
+/** No other form is safe, because a page names its own events `WRITER:SEQUENCE`. */
+const EVENT_ID = /^\d{1,16}@-?\d{1,19}$/;
+
+/** Whether the schema has a `catch` of Zod or a `fallback` of Valibot. True for a schema of another library. */
+export function mayDeclareFallback(schema: StandardSchema): boolean {
+  const definition = definitionOf(schema);
+  return definition === undefined || /[{,](catchValue|fallback):/.test(definition.text);
+}
+
+/** A fallback for the whole row would hide which of its fields does not fit. */
+export function withoutRowFallback(schema: StandardSchema): StandardSchema {
+  try {
+    const part = partOfSchema(schema);
+    return part.kind === 'default' ? withoutRowFallback(part.inner) : schema;
+  } catch {
+    // An app may wrap a schema, so that it has the name of a library without its insides.
+    return schema;
+  }
+}
 
 export class ImportCheck {
   /** What does not stop the import, but may surprise. */
@@ -102,12 +122,15 @@ export class ImportCheck {
 }
 
 function problemOfForm(app: App, topic: AnyTopic, record: CarriedRecord): string | undefined {
-  const { author, value, headers, editedMs } = record;
+  const { author, value, headers, editedMs, id } = record;
   const [, table] = splitName(topic.name);
   const key = record.key ?? (isEventTable(topic) ? EVENT_KEY : null);
   if (author !== null && (author === '' || utf8Length(author) > AUTHOR_BYTES_MAX))
     return `an author must be the id of a user, with 1 to ${AUTHOR_BYTES_MAX} bytes`;
+  if (id !== undefined && !EVENT_ID.test(id))
+    return 'id: an export writes it as OFFSET@TIME. Leave it out to give the event a new one';
   if (topic.keep === 'latest') {
+    if (id !== undefined) return 'a row has no id besides its key';
     if (value === null) return 'the value is null, and an import deletes no row';
     if (editedMs !== undefined) return 'only an event can have editedMs';
     if (table === '' && tableOfKey(key) !== '') return 'a key cannot begin with U+001F';

@@ -4,8 +4,16 @@ import { withVersion } from '@odradek/client/versions';
 import { SEAL_HEADER, TopicSeals } from '@odradek/protocol/seal';
 import type { App } from '../app/rules.ts';
 import { isEventTable, topicOrTable } from '../app/tables.ts';
-import { sortableNumber, splitName, storedKeyOf } from '../queries/tables.ts';
-import { EDITED_HEADER } from '../records/changes.ts';
+import {
+  EVENT_KEY,
+  EVENT_KEYS_END,
+  joinName,
+  numberInEventKey,
+  sortableNumber,
+  splitName,
+  storedKeyOf,
+} from '../queries/tables.ts';
+import { EDITED_HEADER, ID_HEADER } from '../records/changes.ts';
 import { AUTHOR_HEADER, recordKeyOf } from '../records/keys.ts';
 import { textHeader } from '../server/log/log-record.ts';
 import type { CarriedRecord } from './carried-record.ts';
@@ -17,9 +25,7 @@ const SMALL_BATCH_BYTES = 8 * 1024;
 const LARGE_BATCH_BYTES = 128 * 1024;
 /** The average number of a room's consecutive records from which a run counts as long. */
 const LONG_RUN_RECORDS = 200;
-/** As server/admission/event-keys.ts makes them: an offset, and digits that keep apart those of one offset. */
-const EVENT_KEY = /^([\da-z]{11})([\da-z]{9})$/;
-const NO_SUFFIX = '0'.repeat(9);
+const KEY_SUFFIX_DIGITS = 9;
 
 /** Whether it is added to its room, as an event of a topic or a table is. A row replaces the one with its key. */
 export function isEvent(app: App, { topic: name, key }: CarriedRecord): boolean {
@@ -35,15 +41,21 @@ interface Partition {
 }
 
 export class ImportWriter {
-  readonly #app: App;
+  /** Keeps the event keys of this import apart from those that another one has made at the same offsets of another log. */
+  readonly #keySuffix: string;
   readonly #smallBatches: Producer;
   readonly #largeBatches: Producer;
   /** By `TOPIC|NUMBER`, and by `TOPIC|ROOM`. */
   readonly #partitions = new Map<string, Partition>();
   readonly #ofRooms = new Map<string, Partition>();
+  /** By `TOPIC/TABLE|ROOM`: the number in the last key of a table whose keys are ahead of its log. */
+  readonly #lastKeys = new Map<string, number>();
 
-  constructor(cluster: Cluster, app: App) {
-    this.#app = app;
+  constructor(cluster: Cluster) {
+    this.#keySuffix = sortableNumber(
+      Math.floor(cluster.host.clock.wallTimeMs()),
+      KEY_SUFFIX_DIGITS,
+    );
     const producerOf = (batchBytes: number): Producer =>
       new Producer(cluster, { batchBytes, deliveryTimeoutMs: cluster.retry.timeoutMs });
     this.#smallBatches = producerOf(SMALL_BATCH_BYTES);
@@ -51,11 +63,13 @@ export class ImportWriter {
   }
 
   /** Only a server knows a room's partition, because partitions may have been added. Call this before the first `write`. */
-  locate(room: string, topic: string, { partition: number, nextOffset }: RoomPart): void {
+  locate(room: string, topic: string, { partition: number, nextOffset, records }: RoomPart): void {
     const partition = this.#partitions.get(`${topic}|${number}`) ?? { number, nextOffset };
     partition.nextOffset = Math.max(partition.nextOffset, nextOffset);
     this.#partitions.set(`${topic}|${number}`, partition);
     this.#ofRooms.set(`${topic}|${room}`, partition);
+    for (const { table, key } of records)
+      if (table) this.#noteKey(joinName(topic, table), room, key!, nextOffset);
   }
 
   /** Resolves when all are stored. The records of a room and topic keep their order. One call must end before the next. */
@@ -84,16 +98,32 @@ export class ImportWriter {
     );
   }
 
+  #noteKey(table: string, room: string, key: string, offset: number): void {
+    if (key >= EVENT_KEYS_END || !EVENT_KEY.test(key)) return;
+    const number = numberInEventKey(key);
+    const name = `${table}|${room}`;
+    if (number >= offset && number > (this.#lastKeys.get(name) ?? -1))
+      this.#lastKeys.set(name, number);
+  }
+
+  /** As the key that a server would make, it lies behind all events of its table. */
+  #newKey({ topic, room }: CarriedRecord, offset: number): string {
+    const last = this.#lastKeys.get(`${topic}|${room}`) ?? -1;
+    return sortableNumber(Math.max(offset, last + 1)) + this.#keySuffix;
+  }
+
   #kafkaRecordOf(record: CarriedRecord, seals: TopicSeals): ProducerRecord {
-    const { room, author, value, timestampMs, editedMs } = record;
+    const { room, author, value, timestampMs, editedMs, id } = record;
     const [topic, table] = splitName(record.topic);
     const partition = this.#ofRooms.get(`${topic}|${room}`)!;
     const offset = partition.nextOffset++;
-    const own = table && isEvent(this.#app, record) ? eventKeyAt(offset, record.key) : record.key;
+    const own = record.key ?? (table ? this.#newKey(record, offset) : null);
+    if (table) this.#noteKey(record.topic, room, own!, offset);
     const key = own === null ? null : storedKeyOf(table, own);
     const headers = withVersion(record.headers, record.version);
     // The edit has no record of its own, so no offset follows the time.
     if (editedMs !== undefined) headers.push(textHeader(EDITED_HEADER, `${editedMs}@`));
+    if (id !== undefined) headers.push(textHeader(ID_HEADER, id));
     if (author !== null) headers.push(textHeader(AUTHOR_HEADER, author));
     headers.push(textHeader(SEAL_HEADER, seals.sealOf(room, key, value)));
     return {
@@ -104,11 +134,4 @@ export class ImportWriter {
       ...(timestampMs !== undefined && { timestampMs }),
     };
   }
-}
-
-/** A key from a longer log would lie behind the events that are appended here later. */
-function eventKeyAt(offset: number, key: string | null): string {
-  const here = sortableNumber(offset);
-  const [, there = here, suffix = NO_SUFFIX] = EVENT_KEY.exec(key ?? '') ?? [];
-  return (there < here ? there : here) + suffix;
 }

@@ -1,3 +1,4 @@
+export { shapeOf } from '../records/json.ts';
 export { problemOfRoom } from '../records/keys.ts';
 export { appsAmong, controlTopicOf, listApps } from './apps.ts';
 export { checkDeploy, type Change, type Unfit } from './deploy-check.ts';
@@ -7,6 +8,11 @@ export { RoomOperator, type RecordsPage, type RoomsPage } from './room-operator.
 export type { StoredRecord } from './stored-records.ts';
 export type { JoinedRoom, UserConnection, UserReport } from './user-report.ts';
 export { carriedOf, type CarriedRecord } from './carried-record.ts';
-export { ImportCheck, fieldsOfSchema } from './import-check.ts';
+export {
+  ImportCheck,
+  fieldsOfSchema,
+  mayDeclareFallback,
+  withoutRowFallback,
+} from './import-check.ts';
 export { ImportWriter, isEvent } from './import-writer.ts';
 export { WholeRooms } from './whole-rooms.ts';

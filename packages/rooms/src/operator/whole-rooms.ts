@@ -16,6 +16,7 @@ const READ_BYTES = 4 * 1024 * 1024;
 export interface RoomPart {
   /** Events have their present values. The last part can be empty. */
   readonly records: readonly StoredRecord[];
+  readonly hasRows: boolean;
   readonly partition: number;
   /** The partition has at least this end. */
   readonly nextOffset: number;
@@ -52,7 +53,8 @@ export class WholeRooms {
         hasMissed ||= records.length < some.length;
         const bytes = records.reduce((sum, { value }) => sum + (value?.length ?? 0), 1);
         if (records.length > 0) count = Math.ceil((READ_BYTES * records.length) / bytes);
-        yield { records, partition, nextOffset, originals: () => read(edited, new Map()) };
+        const { hasRows } = place;
+        yield { records, hasRows, partition, nextOffset, originals: () => read(edited, new Map()) };
       } while (start < offsets.length);
     }
   }

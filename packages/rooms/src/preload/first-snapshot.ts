@@ -4,6 +4,7 @@ import { lifted, withVersion } from '@odradek/client/versions';
 import type { Readable, RoomMessage, RowsSnapshot, TimelineSnapshot } from '../client/api.ts';
 import type { AnyTopic } from '../client/front/messages.ts';
 import { keyInTable } from '../queries/tables.ts';
+import { sharedIdOf } from '../records/changes.ts';
 import { withoutHidden } from '../records/hidden-fields.ts';
 import { PRELOADED_VERSION, unescaped, unpacked } from './format.ts';
 import type { Preloaded, PreloadedRecord } from './format.ts';
@@ -36,7 +37,7 @@ export function firstTimeline<V>(
   topic: AnyTopic,
   { records, hasOlder, completeAtMs }: Beginning,
 ): TimelineSnapshot<V> | undefined {
-  const messages = messagesOf<V>(topic, records, (it) => `${it.offset}@${it.timestampMs}`);
+  const messages = messagesOf<V>(topic, records, sharedIdOf);
   return messages && { ...READY, completeAtMs, messages, hasOlder };
 }
 

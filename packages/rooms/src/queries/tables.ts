@@ -28,6 +28,13 @@ export const tableOfKey = (storedKey: string | null): string =>
 export const keyInTable = (storedKey: string): string =>
   storedKey[0] === TABLE_MARK ? storedKey.replace(PREFIX, '') : storedKey;
 
+/** The key that a server gives to an event of a table: a `sortableNumber`, and digits that keep apart events with the same one. */
+export const EVENT_KEY = /^[\da-z]{20}$/;
+/** No log is so long that its event keys reach this one. Later keys are the app's own. */
+export const EVENT_KEYS_END = '001';
+
+export const numberInEventKey = (key: string): number => Number.parseInt(key.slice(0, 11), 36);
+
 /** Event keys begin with a number, such as the end of the log, so that they lie in the order of the events. */
 export const sortableNumber = (value: number, digits = 11): string =>
   value.toString(36).padStart(digits, '0');

@@ -1,6 +1,6 @@
 /** The headers by which pages and servers tell each other of an edited, a removed or an erased event. */
 import { utf8Decode } from '@odradek/protocol/utf8';
-import type { Content } from './room-record.ts';
+import type { Content, Position } from './room-record.ts';
 
 /**
  * As a record's first header, it makes the record a change of the event `OFFSET@TIMESTAMP`, or with `ALL_OF_AUTHOR` of all
@@ -10,6 +10,8 @@ export const REPLACES_HEADER = 'odradek.replaces';
 export const ALL_OF_AUTHOR = '*';
 /** `TIMESTAMP@OFFSET` of an event's last edit. It has only the time while the edit is pending. */
 export const EDITED_HEADER = 'odradek.edited';
+/** In an imported event and in its edits: the id that the event had where it was exported. */
+export const ID_HEADER = 'odradek.id';
 
 export function headerText(
   { headers }: Pick<Content, 'headers'>,
@@ -23,6 +25,10 @@ export const targetOf = (record: Content): string | undefined =>
   headerText(record, REPLACES_HEADER);
 
 export const editOf = (record: Content): string | undefined => headerText(record, EDITED_HEADER);
+
+/** The `id` of an event on every page but the one that has written it. */
+export const sharedIdOf = (event: Pick<Content, 'headers'> & Position): string =>
+  headerText(event, ID_HEADER) ?? `${event.offset}@${event.timestampMs}`;
 
 export const editedBy = <Event extends Content>(
   event: Event,

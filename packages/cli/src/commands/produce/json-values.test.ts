@@ -12,23 +12,6 @@ function valuesIn(text: string): readonly JsonText[] {
 }
 
 describe('JSON values', () => {
-  it('are found in a line that comes in parts, wherever it is cut', () => {
-    const objects = fc.array(fc.dictionary(fc.string(), fc.jsonValue()));
-    fc.assert(
-      fc.property(objects, fc.integer({ min: 1, max: 20 }), (list, length) => {
-        const text = JSON.stringify(list);
-        const values = new JsonValues();
-        const found: JsonText[] = [];
-        let rest = '';
-        for (let at = 0; at < text.length; at += length)
-          rest = values.addPart(rest + text.slice(at, at + length), found);
-        values.add(rest, found);
-        values.end();
-        expect(found).toEqual(list.map((each) => ({ text: JSON.stringify(each), line: 1 })));
-      }),
-    );
-  });
-
   it('are found in any layout: one per line, in a list, over many lines', () => {
     const object = fc.dictionary(fc.string(), fc.jsonValue());
     fc.assert(

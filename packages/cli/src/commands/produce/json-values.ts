@@ -37,19 +37,7 @@ export class JsonValues {
     for (let at = 0; at < line.length;) at = this.#step(line, at, found);
     if (this.#depth === 0) this.#end(found);
     else this.#text += '\n';
-    this.#limit(0);
-  }
-
-  /** As `add`, for the beginning of a line that is too long to wait for. Returns what must be passed again, with more. */
-  addPart(part: string, found: JsonText[]): string {
-    this.#line += 1;
-    let at = 0;
-    while (at < part.length && (part[at] !== '"' || stringAt(part, at) !== undefined))
-      at = this.#step(part, at, found);
-    if (this.#text === '') this.#firstLine = this.#line;
-    this.#line -= 1;
-    this.#limit(part.length - at);
-    return part.slice(at);
+    this.#limit();
   }
 
   /** The input has ended. Throws an Error if a value or the list is incomplete. */
@@ -60,8 +48,8 @@ export class JsonValues {
       throw new Error(`line ${this.#listLine} of the input is not JSON: the list has no end`);
   }
 
-  #limit(waiting: number): void {
-    if (this.#text.length + waiting > VALUE_LENGTH_MAX)
+  #limit(): void {
+    if (this.#text.length > VALUE_LENGTH_MAX)
       throw new Error(
         `line ${this.#firstLine} of the input starts a value that is too large or has no end`,
       );

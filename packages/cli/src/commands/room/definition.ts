@@ -118,16 +118,29 @@ const withImportOptions = (command: Command): Command =>
     .option('--dry-run', 'check the file and print what would be written')
     .option('--room <room>', 'write into this room, also an export of another one')
     .option('-t, --topic <topic>', 'topic, or TOPIC/TABLE, for a file that is no export')
-    .option('--key-field <field>', 'field with the key (default for rows: id, or key)')
+    .option('--key-field <field>', 'field with the key (default for rows: id, key or _id)')
     .option('--room-field <field>', 'field with the room')
     .option('--author-field <field>', "field with the author's id")
     .option('--time-field <field>', 'field with the time (default: the time of the import)')
     .option('--rename <old=new>', 'rename a field; can be repeated', collectPair)
     .option('--ignore <field>', 'leave a field out of the values; can be repeated', collect)
-    .option('--format <format>', 'json or csv (default: by the content)', oneOf(['json', 'csv']))
+    .option(
+      '--format <format>',
+      'json, csv, or postgres for the text format of COPY (default: by the content)',
+      oneOf(['json', 'csv', 'postgres']),
+    )
+    .option('--rows-at <path>', 'JSON: the object whose fields are the rows, such as / or /tasks')
+    .option('--columns <names>', 'the columns of a file without a header, with commas between them')
     .option('--encoding <name>', 'such as windows-1252 (default: UTF-8, or UTF-16 with its mark)')
     .option('--delimiter <character>', 'CSV: a character, or tab (default: by the content)')
     .option('--header-line <n>', 'CSV: line of the header (default: by the content)', positive)
     .option('--decimal <mark>', 'CSV: point or comma, for 1.234', oneOf(['point', 'comma']))
+    .option('--percent <as>', 'CSV: fraction or number, for 50%', oneOf(['fraction', 'number']))
+    .option(
+      '--empty <as>',
+      'CSV: missing, null or text, for an empty cell',
+      oneOf(['missing', 'null', 'text']),
+    )
+    .option('--allow-fallbacks', "let a schema's fallback replace a value that does not fit")
     .option('--date-order <order>', 'dmy or mdy, for 01/02/2026', oneOf(['dmy', 'mdy']))
     .option('--time-zone <zone>', 'for times without one, such as UTC or Europe/Prague');

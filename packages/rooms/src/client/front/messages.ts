@@ -6,7 +6,7 @@ import { toRecord } from '@odradek/client/outgoing';
 import { serdes } from '@odradek/client/serdes';
 import { VERSION_HEADER, lifted, versionOf, withVersion } from '@odradek/client/versions';
 import { utf8Encode } from '@odradek/protocol/utf8';
-import { EDITED_HEADER, REPLACES_HEADER, editOf } from '../../records/changes.ts';
+import { EDITED_HEADER, REPLACES_HEADER, editOf, sharedIdOf } from '../../records/changes.ts';
 import { withoutHidden } from '../../records/hidden-fields.ts';
 import { RESERVED_HEADERS, problemOfKey } from '../../records/keys.ts';
 import { joinFields } from '../../records/patch.ts';
@@ -77,10 +77,8 @@ const REMOVED_LENGTH_MAX = 1024;
 
 export const idOf = (writer: string, sequence: number): string => `${writer}:${sequence}`;
 
-export const eventIdOf = (
-  writer: string,
-  { sequence, offset, timestampMs }: CopiedRecord,
-): string => (sequence === undefined ? `${offset}@${timestampMs}` : idOf(writer, sequence));
+export const eventIdOf = (writer: string, record: CopiedRecord): string =>
+  record.sequence === undefined ? sharedIdOf(record) : idOf(writer, record.sequence);
 
 export const contentOf = ({ body }: Pick<StoredWrite, 'body'>): Content => decodeRecords(body!)[0]!;
 

@@ -1,4 +1,5 @@
 /** Takes the changes of a database into the log, each once. The store knows the last position of each room and topic. */
+import { tableOfKey } from '../../queries/tables.ts';
 import { problemOfRoom } from '../../records/keys.ts';
 import { eventKeysOf } from '../admission/event-keys.ts';
 import { HAS_ORPHANS } from '../admission/orphans.ts';
@@ -77,11 +78,13 @@ export class ChangeWriter {
       as: { writer: { id, key: id, mayBeRepeated: false }, sequence },
       async decide(_, own) {
         last = await partition.ask(({ writes }) => writes.last(room, id));
-        const eventKeyOf = eventKeysOf(partition, own);
+        const eventKeyOf = eventKeysOf(partition, room, own);
         let rest = chunk
           .filter(({ position }) => position > last)
           .map((it, at) =>
-            partition.hasRows && isNewEvent(it) ? { ...it, key: it.key + eventKeyOf(at) } : it,
+            partition.hasRows && isNewEvent(it)
+              ? { ...it, key: it.key + eventKeyOf(tableOfKey(it.key), at) }
+              : it,
           );
         if (guard !== undefined) {
           refused = await guard.refusedAmong(rest);

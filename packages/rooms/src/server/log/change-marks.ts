@@ -4,6 +4,7 @@ import type { Change } from '../../store/state/events.ts';
 import {
   ALL_OF_AUTHOR,
   EDITED_HEADER,
+  ID_HEADER,
   REPLACES_HEADER,
   headerText,
   targetOf,
@@ -34,12 +35,14 @@ export function changeMark(
 ): ChangeMark {
   const { offset, timestampMs, author } = event;
   const digest = digestOf(event, false);
+  // The headers of an edit replace those of its event, and an imported event must keep its id.
+  const id = 'headers' in event ? event.headers.filter(({ key }) => key === ID_HEADER) : [];
   return {
     mark: value === null ? 'removed' : 'edited',
     value,
     headers: [
       textHeader(REPLACES_HEADER, `${offset}@${timestampMs}`),
-      ...(value === null ? [] : [...headers, textHeader(EVENT_AUTHOR_HEADER, author ?? '')]),
+      ...(value === null ? [] : [...headers, ...id, textHeader(EVENT_AUTHOR_HEADER, author ?? '')]),
       ...(digest === undefined ? [] : [textHeader(EVENT_ID_HEADER, digest)]),
     ],
   };

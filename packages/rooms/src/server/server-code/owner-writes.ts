@@ -123,7 +123,8 @@ function decisionOf(
         ...{ needsPrevious: true, scope: 'room' },
         dependsOn: (changed) => tableOfKey(changed) === table,
         decide(_, { writer, sequence }) {
-          const key = storedKeyOf(table, eventKeysOf(partition, { writer, sequence })(0));
+          const eventKeyOf = eventKeysOf(partition, room, { writer, sequence });
+          const key = storedKeyOf(table, eventKeyOf(table, 0));
           return { records: [noteOf({ writer, sequence, room, author, key }, change.content)] };
         },
       };

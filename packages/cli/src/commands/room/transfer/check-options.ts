@@ -7,6 +7,7 @@ import type { ImportOptions } from './import-options.ts';
 const FOR_PLAIN_VALUES = [
   ...(['keyField', 'roomField', 'authorField', 'timeField', 'rename', 'ignore'] as const),
   ...(['delimiter', 'headerLine', 'decimal', 'dateOrder', 'timeZone'] as const),
+  ...(['percent', 'empty', 'allowFallbacks', 'rowsAt', 'columns'] as const),
 ];
 
 export function checkOptions(options: ImportOptions): void {
@@ -20,6 +21,12 @@ export function checkOptions(options: ImportOptions): void {
     );
   if (delimiter !== undefined && !/^([^"\r\n]|tab)$/u.test(delimiter))
     throw new UsageError('--delimiter takes one character, or tab');
+  if (options.rowsAt !== undefined && ((options.format ?? 'json') !== 'json' || options.columns))
+    throw new UsageError('--rows-at is for JSON');
+  if (options.columns !== undefined && (options.format === 'json' || options.headerLine))
+    throw new UsageError('--columns is for a table without a header');
+  if (options.format === 'postgres' && (delimiter ?? options.headerLine) !== undefined)
+    throw new UsageError('--delimiter and --header-line are for CSV');
   if (encoding !== undefined && fails(() => new TextDecoder(encoding)))
     throw new UsageError(`--encoding ${encoding} is unknown: use a name such as windows-1252`);
   if (timeZone !== undefined && fails(() => offsetMsAt(timeZone, 0)))

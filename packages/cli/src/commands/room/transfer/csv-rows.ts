@@ -8,6 +8,10 @@ export const LINE_END = /\r\n|\n|\r/g;
 export interface CsvRow {
   readonly line: number;
   readonly cells: readonly string[];
+  /** The positions of the cells that are written as `""`. Databases write empty text like this, and null as nothing. */
+  readonly emptyTexts?: readonly number[];
+  /** Whether all cells are in quotation marks. */
+  readonly isAllQuoted?: boolean;
 }
 
 export interface Dialect {
@@ -25,6 +29,7 @@ export async function* csvRowsOf(
   const rows: CsvRow[] = [];
   // The parser's own count takes a CRLF within a cell for two lines.
   let line = firstLine;
+  let waitingLength = 0;
   const parser = new Parser({
     delimiter,
     record_delimiter: ['\r\n', '\n', '\r'],
@@ -32,9 +37,15 @@ export async function* csvRowsOf(
     relax_column_count: true,
     relax_quotes: true,
     max_record_size: ROW_LENGTH_MAX,
-    on_record(cells: string[]) {
-      if (cells.some((cell) => cell.trim() !== '')) rows.push({ line, cells });
-      line += cells.reduce((sum, cell) => sum + (cell.match(LINE_END)?.length ?? 0), 1);
+    raw: true,
+    on_record(parsed: unknown) {
+      const { record: cells, raw } = parsed as { record: string[]; raw: string };
+      const hasQuotes = raw.includes('"');
+      const row = hasQuotes ? { line, cells, ...quotingOf(raw, cells, isSpaced) } : { line, cells };
+      if (cells.some((cell) => cell.trim() !== '')) rows.push(row);
+      line++;
+      if (hasQuotes) for (const cell of cells) line += cell.match(LINE_END)?.length ?? 0;
+      waitingLength = 0;
       return null;
     },
   });
@@ -55,9 +66,48 @@ export async function* csvRowsOf(
     throw new Error(`line ${line}: ${problem}`, { cause });
   }
   try {
-    for await (const piece of pieces) yield* after((done) => parser.write(piece, done));
+    for await (const piece of pieces) {
+      // The parser's own limit does not count delimiters.
+      if (waitingLength > ROW_LENGTH_MAX) throw new Error(`line ${line}: the row is too long`);
+      waitingLength += piece.length;
+      yield* after((done) => parser.write(piece, done));
+    }
     yield* after((done) => parser.end(done));
   } finally {
     parser.destroy();
   }
+}
+
+/**
+ * Compares the cells with the text of their row. The parser is lenient, so that `5" pipe` and `"best" pump` stay as they are.
+ * But it would also take the first mark of a later cell for the end of one that was never closed. This throws an Error then.
+ */
+function quotingOf(
+  raw: string,
+  cells: readonly string[],
+  isSpaced: boolean,
+): Pick<CsvRow, 'emptyTexts' | 'isAllQuoted'> {
+  const emptyTexts: number[] = [];
+  let isAllQuoted = true;
+  let at = 0;
+  for (const [index, cell] of cells.entries()) {
+    if (isSpaced) at = behindSpaces(raw, at);
+    const inQuotes = raw[at] === '"' ? `"${cell.replaceAll('"', '""')}"` : undefined;
+    const isQuoted = inQuotes !== undefined && raw.startsWith(inQuotes, at);
+    if (inQuotes !== undefined && !isQuoted && (/[\r\n]/.test(cell) || !raw.startsWith(cell, at)))
+      throw new Error(
+        `a quotation mark is not closed in cell ${index + 1}, or one within that cell is not doubled`,
+      );
+    if (isQuoted && cell === '') emptyTexts.push(index);
+    isAllQuoted &&= isQuoted;
+    // The parser gives each delimiter one character in `raw`.
+    at += (isQuoted ? inQuotes : cell).length + 1;
+  }
+  return { emptyTexts, isAllQuoted };
+}
+
+function behindSpaces(raw: string, from: number): number {
+  let at = from;
+  while (/[\s\ufffd]/.test(raw[at] ?? '')) at++;
+  return at;
 }

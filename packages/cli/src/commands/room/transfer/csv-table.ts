@@ -2,13 +2,23 @@
 import { LINE_END, csvRowsOf, type CsvRow } from './csv-rows.ts';
 import type { ImportOptions } from './import-options.ts';
 import { piecesOf, type InputText } from './input-text.ts';
+import { copyRowsOf } from './postgres-text.ts';
 
 const DELIMITERS = [',', ';', '\t', '|'];
 const SAMPLE_ROWS = 50;
 /** Excel's way to name the delimiter, in the first line. */
 const SEPARATOR_LINE = /^"?sep=(.)"?[\r\n]/i;
+/** The line below the header of a table that psql has printed for people. */
+const PSQL_RULE = /^.*\|.*\r?\n-+(\+-+)+\r?\n/;
 
 export interface CsvTable {
+  /** Undefined for the text format of COPY. */
+  readonly delimiter: string | undefined;
+  /** Whether the file seems to put every cell in quotation marks. Then `""` says no more than an empty cell. */
+  readonly quotesAll: boolean;
+  /** The first rows below the header. */
+  readonly sample: readonly CsvRow[];
+  /** With --columns it has the line 0. */
   readonly header: CsvRow;
   /** Whether lines with text stand above the header. */
   readonly hasTitle: boolean;
@@ -17,6 +27,7 @@ export interface CsvTable {
 
 interface Layout {
   readonly delimiter: string;
+  readonly sample: readonly CsvRow[];
   readonly header: CsvRow;
   readonly hasTitle: boolean;
   /** How many cells of the header are known fields, and how many are filled. */
@@ -28,8 +39,20 @@ interface Layout {
 export async function csvTableOf(
   input: InputText,
   isKnown: (cell: string) => boolean,
-  { delimiter, headerLine }: Pick<ImportOptions, 'delimiter' | 'headerLine'>,
+  options: Pick<ImportOptions, 'delimiter' | 'headerLine' | 'columns' | 'format'>,
 ): Promise<CsvTable> {
+  const { delimiter, headerLine, columns, format } = options;
+  const named = columns === undefined ? undefined : { line: 0, cells: columns.split(',') };
+  if (format === 'postgres') {
+    const rows = copyRowsOf(piecesOf(input));
+    const header = named ?? (await rows.next()).value ?? { line: 1, cells: [] };
+    return { delimiter: undefined, quotesAll: false, sample: [], header, hasTitle: false, rows };
+  }
+  if (PSQL_RULE.test(input.start))
+    throw new Error(
+      'line 2: this is how psql prints a table for people, with padded values and no nulls: export it with psql --csv',
+    );
+  if (named !== undefined) return tableBelow(named, input, delimiter);
   const declared = SEPARATOR_LINE.exec(input.start)?.[1];
   const given = (delimiter === 'tab' ? '\t' : delimiter) ?? declared;
   const firstLine = headerLine ?? (declared === undefined ? 1 : 2);
@@ -45,7 +68,25 @@ export async function csvTableOf(
   const names = start.split(LINE_END, 1)[0]!.split(layout.delimiter).slice(1).filter(Boolean);
   const isSpaced = names.length > 0 && names.every((name) => name.startsWith(' '));
   const rows = csvRowsOf(piecesOf({ ...input, start }), { ...layout, isSpaced }, line);
-  return { header: (await rows.next()).value!, hasTitle: layout.hasTitle, rows };
+  const header = (await rows.next()).value!;
+  const quotesAll = [header, ...layout.sample].every((row) => row.isAllQuoted);
+  return { ...layout, quotesAll, header, rows };
+}
+
+/** For a file without a header. Its delimiter is the one that gives the first row a cell for each column. */
+async function tableBelow(
+  header: CsvRow,
+  input: InputText,
+  given: string | undefined,
+): Promise<CsvTable> {
+  for (const delimiter of given === undefined ? DELIMITERS : [given === 'tab' ? '\t' : given]) {
+    const sample = await sampleOf(input.start, delimiter, 1);
+    if (given === undefined && sample[0]?.cells.length !== header.cells.length) continue;
+    const rows = csvRowsOf(piecesOf(input), { delimiter, isSpaced: false });
+    const quotesAll = sample.every((row) => row.isAllQuoted);
+    return { delimiter, quotesAll, sample, header, hasTitle: false, rows };
+  }
+  throw new Error(`line 1 does not have the ${header.cells.length} cells that --columns names`);
 }
 
 function fromLine(text: string, line: number): string {
@@ -58,7 +99,11 @@ async function sampleOf(text: string, delimiter: string, firstLine: number): Pro
   const rows: CsvRow[] = [];
   try {
     const lines = text.split(/(?<=\n)/);
-    for await (const row of csvRowsOf(lines, { delimiter, isSpaced: true }, firstLine))
+    for await (const row of csvRowsOf(
+      lines,
+      { delimiter, isSpaced: delimiter !== '\t' },
+      firstLine,
+    ))
       if (rows.push(row) === SAMPLE_ROWS) break;
   } catch {
     // The sample may end within a cell. A real fault is reported when the whole file is read.
@@ -81,5 +126,13 @@ function layoutOf(
   const full = rows.findIndex((row) => filledIn(row) >= width);
   const at = isFirst ? 0 : most > 0 ? counts.indexOf(most) : full;
   const header = rows[at]!;
-  return { delimiter, header, hasTitle: at > 0, known: counts[at]!, width: filledIn(header) };
+  const sample = rows.slice(at + 1);
+  return {
+    delimiter,
+    sample,
+    header,
+    hasTitle: at > 0,
+    known: counts[at]!,
+    width: filledIn(header),
+  };
 }

@@ -4,6 +4,12 @@ import type { Conventions } from './import-options.ts';
 
 const DAY_MS = 86_400_000;
 const DATE = /^(\d{4}|\d\d?)([-/.]) ?(\d\d?)\2 ?(\d{4}|\d\d?)(?:(?:T|,? +)(.+))?$/;
+/** As in "March 14, 2026" and "14 Mar 2026". */
+const NAMED_DATE = /^(?:([a-z]{3,9}) (\d\d?),?|(\d\d?) ([a-z]{3,9})) (\d{4})(?=$|,? )/i;
+const MONTHS =
+  'january february march april may june july august september october november december'.split(
+    ' ',
+  );
 const TIME =
   /^(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d{1,9}))?)?\s?(?:([ap])m)? ?(z|utc|[-+]\d\d(?::?\d\d)?)?$/i;
 
@@ -16,7 +22,7 @@ export interface DateInCell {
 
 /** Undefined if it is no date. Throws `BadLine` if it could be two dates. */
 export function dateIn(cell: string, conventions: Conventions): DateInCell | undefined {
-  const [, first, mark, second, third, rest] = DATE.exec(cell.trim()) ?? [];
+  const [, first, mark, second, third, rest] = DATE.exec(withoutName(cell.trim())) ?? [];
   const time = TIME.exec(rest ?? '0:00');
   if (first === undefined || time === null) return undefined;
   const [year, month, day] =
@@ -38,6 +44,17 @@ export function dateIn(cell: string, conventions: Conventions): DateInCell | und
     instantMs: () =>
       zone === undefined ? inZone(cell, localMs, conventions) : localMs - offsetMsOf(zone),
   };
+}
+
+/** Writes a date with the English name of its month in numbers, with the year first. */
+function withoutName(text: string): string {
+  const [whole, monthFirst, daySecond, dayFirst, monthSecond, year] = NAMED_DATE.exec(text) ?? [];
+  if (whole === undefined) return text;
+  const name = (monthFirst ?? monthSecond!).toLowerCase();
+  const month = MONTHS.findIndex((it) => it.startsWith(name)) + 1;
+  return month === 0
+    ? text
+    : `${year}-${month}-${daySecond ?? dayFirst}${text.slice(whole.length)}`;
 }
 
 const padded = (number: string | number): string => String(number).padStart(2, '0');

@@ -43,8 +43,11 @@ export function exportRooms(
             leftOut.add(topic);
             continue;
           }
-          for await (const { records } of reader.read(room, options.topic ?? topic)) {
-            await world.stdout.write(records.map((it) => lineOf(carriedOf(room, it))).join(''));
+          for await (const { records, hasRows } of reader.read(room, options.topic ?? topic)) {
+            const carried = records.map((it) =>
+              carriedOf(room, it, hasRows ? undefined : it.offset),
+            );
+            await world.stdout.write(carried.map(lineOf).join(''));
             count += records.length;
             if (!world.stdout.isTerminal) progress.update(() => `exported ${count} records`);
           }

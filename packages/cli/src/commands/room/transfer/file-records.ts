@@ -1,20 +1,41 @@
 /** Reads the file of an import as records: an export, plain JSON or CSV. */
-import { parseExactly } from '@odradek/client/filter';
 import { messageOf } from '@odradek/ports/errors';
 import { isEventTable, topicOrTable, type App } from '@odradek/rooms/app';
 import type { CarriedRecord } from '@odradek/rooms/operator';
 import { UsageError } from '../../../host/world.ts';
 import { isObject } from '../../../records/envelope.ts';
 import { BadLine, quoted } from './bad-line.ts';
-import { csvTableOf } from './csv-table.ts';
+import type { CsvRow } from './csv-rows.ts';
+import { csvTableOf, type CsvTable } from './csv-table.ts';
+import { REPEATED_FIELD, parseWhole } from './exact-json.ts';
 import type { ImportOptions } from './import-options.ts';
 import type { InputText } from './input-text.ts';
-import { jsonItemsOf } from './json-items.ts';
+import { jsonItemsOf, type JsonItem } from './json-items.ts';
+import { TOO_LARGE, type JsonLimits } from './json-value-scanner.ts';
 import { PlainValues } from './plain-values.ts';
 import { FORMAT, isOfTail, recordOfLine } from './record-line.ts';
+import type { Remarks } from './remarks.ts';
+import { SheetDoubts } from './sheet-doubts.ts';
 
 /** A title such as "[Draft] Tasks" is none. JSON behind a comment is, so that the message is about that line. */
 const JSON_START = /^\s*((\/\/|#|```).*\s+)?(\{|\[\s*([-{["\]\d]|$))/;
+
+/** An object whose first field is an object or a list, and no wrapper of Extended JSON. */
+const OBJECT_OF_OBJECTS = /^\{\s*"[^"]*"\s*:\s*(\{\s*"[^$]|\[\s*(\{|null))/;
+/** An object that begins with a key that Firebase has made, at its top or one level below. */
+const FIREBASE_KEY = /^(\{\s*"[^"]*"\s*:\s*)?\{\s*"-[\w-]{19}"/;
+const ROWS_AT_ADVICE =
+  'if the fields of an object are the rows, as in an export of Firebase, pass its path: --rows-at / for the whole file, or --rows-at /tasks';
+const NO_HEADER_ADVICE =
+  'if the file has no header, name its columns, as in --columns id,title. For the text format of COPY, also pass --format postgres';
+
+/** The values of an export are not walked before their depth has been checked, and those of a topic of texts have no limit. */
+const EXPORTED_DEPTH_MAX = 100_000;
+/** The most that an app can allow. A field that is left out may be that deep in any app. */
+const IGNORED_DEPTH_MAX = 1000;
+/** Of `{"$date": {"$numberLong": "0"}}`. */
+const WRAPPER_DEPTH = 2;
+const VALUES_MAX = 1_000_000;
 
 export interface Place {
   readonly line: number;
@@ -23,33 +44,59 @@ export interface Place {
 }
 
 export interface FileRecord extends Place {
+  /** What may help if it is refused. With `isSuspect` the user gets that in any case. */
+  readonly advice?: string | undefined;
+  readonly isSuspect?: boolean;
   /** Throws `BadLine`. */
   read(): CarriedRecord | Promise<CarriedRecord>;
 }
 
-/** Throws an Error if the rest of the file cannot be read. `notes` gets what the user should know of the reading. */
+/** What the user should know of the reading: about the whole file, and about its lines. */
+export interface Findings {
+  readonly notes: Set<string>;
+  readonly remarks: Remarks;
+}
+
+/** Throws an Error if the rest of the file cannot be read. */
 export function fileRecordsOf(
   input: InputText,
   app: App,
   options: ImportOptions,
-  notes: Set<string>,
+  findings: Findings,
 ): AsyncIterable<FileRecord> {
   if (input.start.trim() === '') throw new Error('the file is empty');
-  const format = options.format ?? (JSON_START.test(input.start) ? 'json' : 'csv');
+  const isJson = options.rowsAt !== undefined || (!options.columns && JSON_START.test(input.start));
+  const format = options.format ?? (isJson ? 'json' : 'csv');
+  const limits = limitsOf(app, options);
   if (options.topic === undefined) {
-    if (format === 'csv')
+    if (format !== 'json')
       throw new UsageError('this is no export. For CSV, pass --room and --topic');
-    return exported(input, app, options);
+    return exported(input, app, options, limits);
   }
   const topic = topicOrTable(app, options.topic)!;
-  const values = new PlainValues(topic, topic.keep === 'latest' && !isEventTable(topic), options);
-  return format === 'json' ? ofJson(input, values) : ofCsv(input, values, options, notes);
+  const needsKey = topic.keep === 'latest' && !isEventTable(topic);
+  const context = { conventions: options, limits, remarks: findings.remarks };
+  const values = new PlainValues(topic, needsKey, options, context);
+  return format === 'json'
+    ? ofJson(input, values, options, limits)
+    : ofCsv(input, values, options, findings);
+}
+
+/** These protect the memory and the stack. `ImportCheck` then applies the app's exact limits. */
+function limitsOf({ limits }: App, { topic, ignore }: ImportOptions): JsonLimits {
+  const ofPlainValue = ignore === undefined ? limits.jsonDepth : IGNORED_DEPTH_MAX;
+  return {
+    depth: topic === undefined ? EXPORTED_DEPTH_MAX : ofPlainValue + WRAPPER_DEPTH,
+    values: Math.max(VALUES_MAX, limits.recordBytes / 2),
+    tooDeep: `JSON may be nested ${limits.jsonDepth} levels deep (limits.jsonDepth)`,
+  };
 }
 
 function parsed(text: string, parse: (text: string) => unknown): unknown {
   try {
     return parse(text);
   } catch (cause) {
+    if (cause instanceof BadLine) throw cause;
     throw new BadLine(`it is not JSON: ${messageOf(cause)}`, { cause });
   }
 }
@@ -64,6 +111,7 @@ async function* exported(
   input: InputText,
   app: App,
   { room }: ImportOptions,
+  limits: JsonLimits,
 ): AsyncGenerator<FileRecord, void, undefined> {
   let openedAt: number | undefined;
   let firstRoom: string | undefined;
@@ -73,16 +121,19 @@ async function* exported(
         `the export that begins in line ${openedAt} was cut short: its last line is missing`,
       );
   };
-  const recordIn = (text: string): CarriedRecord => {
+  const recordIn = ({ text, problem, ownFields }: JsonItem['value']): CarriedRecord => {
+    if (problem !== undefined) throw new BadLine(problem);
     const fields = parsed(text, JSON.parse);
+    if (isObject(fields) && Object.keys(fields).length < ownFields)
+      throw new BadLine(REPEATED_FIELD);
     const record = recordOfLine(app, text, isObject(fields) ? fields : {});
     if (room === undefined) return record;
     if (record.room === (firstRoom ??= record.room)) return { ...record, room };
     throw new BadLine(`--room takes one room, and this is ${record.room} after ${firstRoom}`);
   };
-  for await (const { text, line, item } of jsonItemsOf(input)) {
-    const frame = frameIn(text);
-    if (frame === undefined) yield { line, item, read: () => recordIn(text) };
+  for await (const { value, line, item } of jsonItemsOf(input, limits)) {
+    const frame = frameIn(value.text);
+    if (frame === undefined) yield { line, item, read: () => recordIn(value) };
     else if (frame['odradek'] === 'end') openedAt = undefined;
     else {
       checkClosed();
@@ -97,15 +148,22 @@ async function* exported(
 async function* ofJson(
   input: InputText,
   values: PlainValues,
+  { rowsAt }: ImportOptions,
+  limits: JsonLimits,
 ): AsyncGenerator<FileRecord, void, undefined> {
-  for await (const { text, line, item } of jsonItemsOf(input)) {
+  const path = rowsAt?.split('/').filter((name) => name !== '');
+  for await (const { value, line, item, name } of jsonItemsOf(input, limits, path)) {
+    const { text, problem, fields } = value;
     const read = (): Promise<CarriedRecord> => {
-      const json = parsed(text, parseExactly);
+      if (problem !== undefined) throw new BadLine(problem);
+      const json = parsed(text, () => parseWhole(text, fields));
       if (frameIn(text) !== undefined || (isObject(json) && isOfTail(json)))
         throw new UsageError('this file names its own topics: leave out --topic');
-      return values.recordOfJson(json);
+      return values.recordOfJson(json, name, text.includes('"$'));
     };
-    yield { line, item, read };
+    const mayHoldRows = problem === TOO_LARGE || OBJECT_OF_OBJECTS.test(text);
+    const advice = mayHoldRows ? ROWS_AT_ADVICE : undefined;
+    yield { line, item, read, advice, isSuspect: mayHoldRows && FIREBASE_KEY.test(text) };
   }
   values.checkOptionsUsed();
 }
@@ -114,10 +172,11 @@ async function* ofCsv(
   input: InputText,
   values: PlainValues,
   options: ImportOptions,
-  notes: Set<string>,
+  { notes, remarks }: Findings,
 ): AsyncGenerator<FileRecord, void, undefined> {
   const isKnown = (cell: string): boolean => values.knownFieldOf(cell) !== undefined;
-  const { header, hasTitle, rows } = await csvTableOf(input, isKnown, options);
+  const table = await csvTableOf(input, isKnown, options);
+  const { header, hasTitle, rows } = table;
   if (hasTitle)
     notes.add(
       `line ${header.line} is the header, and what is above it is left out (--header-line)`,
@@ -127,7 +186,9 @@ async function* ofCsv(
   try {
     columns = values.columnsOf(header.cells);
   } catch (cause) {
-    throw new Error(`line ${header.line}, the header: ${messageOf(cause)}`, { cause });
+    if (header.line > 0 && !header.cells.some(isKnown)) notes.add(NO_HEADER_ADVICE);
+    const place = header.line === 0 ? '--columns' : `line ${header.line}, the header`;
+    throw new Error(`${place}: ${messageOf(cause)}`, { cause });
   }
   const width = columns.findLastIndex((name) => name !== '') + 1;
   // A file with its columns in another order must give equal values.
@@ -145,6 +206,20 @@ async function* ofCsv(
       throw new BadLine(`cell ${stray + 1}, ${quoted(cells[stray]!)}, has no column in the header`);
     return new Map(named.map(([at, name]) => [name, cells[at]!]));
   };
-  for await (const { line, cells } of rows)
-    yield { line, read: () => values.recordOfCells(fieldsIn(cells)) };
+  const used = columns.map((name) => (values.isUsed(name) ? name : ''));
+  const doubts = new SheetDoubts(table, used, values.hasSchema, remarks);
+  const checkboxes = new Set(columns.filter((_, at) => mayBeCheckbox(table, at)));
+  const recordIn = async (row: CsvRow): Promise<CarriedRecord> => {
+    doubts.checkText(row);
+    const texts = table.quotesAll ? [] : (row.emptyTexts?.map((at) => columns[at]!) ?? []);
+    const [record, value] = await values.recordOfCells(fieldsIn(row.cells), { texts, checkboxes });
+    doubts.checkValue(row, value);
+    return record;
+  };
+  for await (const row of rows) yield { line: row.line, read: () => recordIn(row) };
+  doubts.checkColumns();
 }
+
+/** Airtable writes "checked" or nothing. In any other column of booleans, an empty cell is not known to be false. */
+const mayBeCheckbox = ({ sample }: CsvTable, at: number): boolean =>
+  sample.length > 0 && sample.every(({ cells }) => /^(checked)?$/.test(cells[at] ?? ''));

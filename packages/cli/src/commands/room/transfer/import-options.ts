@@ -5,6 +5,9 @@ export interface Conventions {
   readonly decimal?: 'point' | 'comma';
   readonly dateOrder?: 'dmy' | 'mdy';
   readonly timeZone?: string;
+  readonly percent?: 'fraction' | 'number';
+  readonly empty?: 'missing' | 'null' | 'text';
+  readonly allowFallbacks?: boolean;
 }
 
 export interface ImportOptions extends AppOptions, Conventions {
@@ -18,7 +21,9 @@ export interface ImportOptions extends AppOptions, Conventions {
   readonly timeField?: string;
   readonly rename?: Readonly<Record<string, string>>;
   readonly ignore?: readonly string[];
-  readonly format?: 'json' | 'csv';
+  readonly format?: 'json' | 'csv' | 'postgres';
+  readonly rowsAt?: string;
+  readonly columns?: string;
   readonly encoding?: string;
   readonly delimiter?: string;
   readonly headerLine?: number;

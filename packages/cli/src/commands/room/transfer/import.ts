@@ -1,9 +1,16 @@
 /** `odradek room import` checks a whole file, compares it with its rooms, and only then writes what they lack. */
+import { hash } from 'node:crypto';
 import { createReadStream, statSync } from 'node:fs';
 import type { Cluster } from '@odradek/client';
 import { messageOf } from '@odradek/ports/errors';
 import { storingTopicOf, topicOrTable, type App } from '@odradek/rooms/app';
-import { ImportCheck, ImportWriter, WholeRooms, carriedOf } from '@odradek/rooms/operator';
+import {
+  ImportCheck,
+  ImportWriter,
+  WholeRooms,
+  carriedOf,
+  type CarriedRecord,
+} from '@odradek/rooms/operator';
 import { importApp } from '../../../host/app-file.ts';
 import { EXIT_OK, UsageError, type World } from '../../../host/world.ts';
 import { plural, printMessage } from '../../../output/messages.ts';
@@ -13,12 +20,14 @@ import { withOperator } from '../operator.ts';
 import { asStored } from './as-stored.ts';
 import { BadLine, quoted } from './bad-line.ts';
 import { checkOptions } from './check-options.ts';
+import { checkFormat, isOfDocument, partsOfDocument } from './documents.ts';
 import { fileRecordsOf, type Place } from './file-records.ts';
 import type { ImportOptions } from './import-options.ts';
 import { inputTextOf } from './input-text.ts';
-import { Ledger, type Effect } from './ledger.ts';
+import { Ledger } from './ledger.ts';
 import { lineOf } from './record-line.ts';
-import { Spool } from './spool.ts';
+import { Remarks } from './remarks.ts';
+import { Spool, type Entry } from './spool.ts';
 
 const BAD_LINES_SHOWN_MAX = 20;
 const PROBLEM_LENGTH_MAX = 400;
@@ -64,24 +73,20 @@ class Import {
   readonly #progress: Progress;
   readonly #writer: ImportWriter;
   readonly #spool = new Spool();
+  readonly #remarks = new Remarks();
   #ledger: Ledger | undefined;
   /** The rooms of each topic, without its tables. */
   readonly #rooms = new Map<string, Set<string>>();
   #placeCount = 0;
   #badCount = 0;
-  readonly #effects: Record<Effect, number> = {
-    added: 0,
-    replaced: 0,
-    unchanged: 0,
-    superseded: 0,
-  };
+  readonly #effects = { added: 0, replaced: 0, unchanged: 0 };
 
   constructor(world: World, cluster: Cluster, app: App, options: ImportOptions) {
     this.#world = world;
     this.#app = app;
     this.#options = options;
     this.#progress = new Progress(world);
-    this.#writer = new ImportWriter(cluster, app);
+    this.#writer = new ImportWriter(cluster);
   }
 
   /** Rejects unless all lines are good. */
@@ -94,7 +99,8 @@ class Import {
       if (cause instanceof UsageError) throw cause;
       throw new Error(`${oneLine(messageOf(cause))}\nnothing was written`, { cause });
     } finally {
-      for (const note of [...notes, ...check.warnings]) await this.#say(note);
+      for (const note of [...notes, ...check.warnings, ...this.#remarks.take()])
+        await this.#say(note);
     }
     const shown =
       this.#badCount > BAD_LINES_SHOWN_MAX ? `, the first ${BAD_LINES_SHOWN_MAX} are above` : '';
@@ -114,8 +120,11 @@ class Import {
           const originals = new Map(
             (await part.originals()).map((it) => [it.offset, carriedOf(room, it)]),
           );
-          for (const record of part.records)
-            this.#ledger!.find(carriedOf(room, record), originals.get(record.offset));
+          for (const stored of part.records) {
+            const record = carriedOf(room, stored, part.hasRows ? undefined : stored.offset);
+            for (const each of this.#partsOf(record))
+              this.#ledger!.find(each, originals.get(stored.offset));
+          }
           count += part.records.length;
           this.#progress.update(() => `compared ${plural(count, 'stored record')}, now in ${room}`);
         }
@@ -127,11 +136,7 @@ class Import {
     const { stdout } = this.#world;
     let previewed = json ? 0 : stdout.isTerminal ? PREVIEW_ON_TERMINAL : Infinity;
     for (const group of this.#spool.groups()) {
-      const records = group.flatMap((entry) => {
-        const effect = this.#ledger!.effectOf(entry);
-        this.#effects[effect]++;
-        return effect === 'added' || effect === 'replaced' ? entry.record : [];
-      });
+      const records = group.flatMap((entry) => this.#toWrite(entry) ?? []);
       if (!dryRun)
         await this.#writer.write(records).catch((cause: unknown) => {
           throw new Error(
@@ -152,6 +157,7 @@ class Import {
   }
 
   async report(): Promise<void> {
+    for (const remark of this.#remarks.take()) await this.#say(remark);
     const { dryRun = false, json } = this.#options;
     const { added, replaced, unchanged } = this.#effects;
     const rooms = new Set([...this.#rooms.values()].flatMap((names) => [...names])).size;
@@ -172,19 +178,29 @@ class Import {
     check: ImportCheck,
     notes: Set<string>,
   ): Promise<void> {
-    const input = await inputTextOf(chunks, this.#options.encoding);
-    for await (const each of fileRecordsOf(input, this.#app, this.#options, notes)) {
+    const remarks = this.#remarks;
+    const input = await inputTextOf(chunks, this.#options.encoding, remarks);
+    const isNew = this.#options.topic !== undefined;
+    for await (const each of fileRecordsOf(input, this.#app, this.#options, { notes, remarks })) {
+      remarks.line = each.line;
       try {
-        const isNew = this.#options.topic !== undefined;
         const given = await each.read();
         let problem = await check.problemOf(given, isNew);
         const record = isNew && problem === undefined ? await asStored(this.#app, given) : given;
         if (record !== given) problem = check.problemOfSize(record, isNew);
-        if (problem === undefined) this.#spool.add(each, record);
-        else await this.#refuse(each, problem);
+        if (problem !== undefined) throw new BadLine(problem);
+        if (isOfDocument(this.#app, record)) {
+          checkFormat(this.#app, record);
+          notes.add(
+            `the Yjs document in ${record.topic} is merged: later edits and deletions stay`,
+          );
+        }
+        for (const part of this.#partsOf(record)) this.#spool.add(each, part);
+        if (each.isSuspect) remarks.add('advice', '', `it becomes one record: ${each.advice}`);
       } catch (error) {
         if (!(error instanceof BadLine)) throw error;
         await this.#refuse(each, error.message);
+        if (each.advice !== undefined) notes.add(each.advice);
       }
       this.#progress.update(() => `checked ${this.#spool.count + this.#badCount} records`);
     }
@@ -192,19 +208,57 @@ class Import {
   }
 
   async #index(): Promise<void> {
-    const ledger = (this.#ledger = new Ledger(this.#app, this.#spool.count));
+    const ledger = (this.#ledger = new Ledger(this.#app, this.#spool));
     for (const group of this.#spool.groups()) {
       for (const entry of group) {
-        const { room, topic, key } = entry.record;
+        const { room, topic, key, id } = entry.record;
         this.#addPlace(room, topic.split('/')[0]!);
         const earlier = ledger.expect(entry);
+        if (earlier === undefined) continue;
+        if (id !== undefined && !earlier.isEqual)
+          await this.#refuse(entry, `another event has the id ${id} in line ${earlier.line}`);
         // An export has a row again if it was changed meanwhile.
-        if (earlier !== undefined && this.#options.topic !== undefined)
-          await this.#refuse(entry, `the key ${quoted(key!)} is also in line ${earlier}`);
+        else if (this.#options.topic !== undefined)
+          await this.#refuse(entry, `the key ${quoted(key!)} is also in line ${earlier.line}`);
       }
       this.#progress.update(
         () => `indexed ${group.at(-1)!.number} of ${this.#spool.count} records`,
       );
+    }
+  }
+
+  #partsOf(record: CarriedRecord): CarriedRecord[] {
+    return isOfDocument(this.#app, record) ? partsOfDocument(record) : [record];
+  }
+
+  /** Counts the entry. Undefined if it need not be written. */
+  #toWrite(entry: Entry): CarriedRecord | undefined {
+    const { record, line } = entry;
+    const effect = this.#ledger!.effectOf(entry);
+    switch (effect) {
+      case 'superseded':
+        return undefined;
+      case 'kept':
+        this.#remarks.add(
+          effect,
+          '',
+          'the room has this event with another value, which stays',
+          line,
+        );
+        this.#effects.unchanged++;
+        return undefined;
+      case 'renamed':
+        this.#remarks.add(
+          effect,
+          '',
+          'another event of the room has its id, so it gets a new one',
+          line,
+        );
+        this.#effects.added++;
+        return { ...record, id: spareIdOf(record) };
+      default:
+        this.#effects[effect]++;
+        return effect === 'unchanged' ? undefined : record;
     }
   }
 
@@ -226,4 +280,10 @@ class Import {
     await this.#progress.end();
     await printMessage(this.#world, oneLine(text));
   }
+}
+
+/** An id whose first part no offset reaches. The event's place in the log could give it the id of a later line. */
+function spareIdOf({ id, value }: CarriedRecord): string {
+  const digest = hash('sha256', Buffer.concat([Buffer.from(id!), value ?? Buffer.of()]), 'buffer');
+  return `${10 ** 15 + digest.readUIntLE(0, 6)}@${id!.split('@')[1]}`;
 }

@@ -1,5 +1,7 @@
 /** Decodes the file of an import, a piece at a time. */
+import { isAscii, isUtf8 } from 'node:buffer';
 import { encodingOf, isUnmarkedUtf16, looksLike } from '@odradek/node/text-encoding';
+import type { Remarks } from './remarks.ts';
 
 /** The encoding, the format and the header of a table are found in so much of the file. */
 const START_BYTES = 64 * 1024;
@@ -16,8 +18,9 @@ export interface InputText {
 export async function inputTextOf(
   chunks: AsyncIterable<Uint8Array>,
   encoding: string | undefined,
+  remarks: Remarks,
 ): Promise<InputText> {
-  const rest = decoded(withLongStart(chunks), encoding);
+  const rest = decoded(withLongStart(chunks), encoding, remarks);
   return { start: (await rest.next()).value ?? '', rest };
 }
 
@@ -44,6 +47,7 @@ async function* withLongStart(chunks: AsyncIterable<Uint8Array>): AsyncGenerator
 async function* decoded(
   chunks: AsyncIterable<Uint8Array>,
   given: string | undefined,
+  remarks: Remarks,
 ): AsyncGenerator<string, undefined, undefined> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
   let line = 1;
@@ -60,6 +64,12 @@ async function* decoded(
         `line ${line + feedsIn(good)} is not ${decoder.encoding.toUpperCase()}. It looks like ${looksLike(chunk)}. Name its encoding, as in --encoding windows-1252`,
         { cause },
       );
+    }
+    // An encoding with one byte for each character takes any file, and makes "Ã©" of UTF-8's "é".
+    if (!decoder.encoding.startsWith('utf-') && !isAscii(chunk) && isUtf8(chunk)) {
+      const first = line + feedsIn(text.slice(0, text.search(/\P{ASCII}/u)));
+      const doubt = `this looks like UTF-8, which --encoding ${given} would garble`;
+      remarks.add('encoding', '', doubt, first);
     }
     line += feedsIn(text);
     yield text;

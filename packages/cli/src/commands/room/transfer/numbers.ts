@@ -32,3 +32,21 @@ export function numberIn(cell: string, { decimal }: Conventions): number | undef
     throw new BadLine(`${quoted(cell)} has more digits than a number can keep`);
   return Number.isFinite(number) ? number : undefined;
 }
+
+/** A double keeps any number with so many digits. */
+const DIGITS_KEPT = 15;
+const WRITTEN_LENGTH_MAX = 100;
+
+const significantIn = (text: string): string =>
+  text.replace(/e.*|\D/gi, '').replace(/^0+|0+$/g, '');
+
+/** Whether `number` has all the digits of the text from which it was read. */
+export function keepsDigits(text: string, number: number): boolean {
+  if (text.length > WRITTEN_LENGTH_MAX) return false;
+  const digits = significantIn(text);
+  if (digits.length <= DIGITS_KEPT) return (digits === '') === (number === 0);
+  // Some programs write 0.1 as 0.10000000000000001, which is the same double.
+  return [String(number), number.toExponential(digits.length - 1)].some(
+    (it) => significantIn(it) === digits,
+  );
+}

@@ -4,7 +4,7 @@ import { topicOrTable, type App } from '@odradek/rooms/app';
 import { carriedOf, type CarriedRecord } from '@odradek/rooms/operator';
 import { fieldsOf } from '@odradek/rooms/records';
 import { bytesOf, field, headersOf, textOf } from '../../../records/envelope.ts';
-import { BadLine } from './bad-line.ts';
+import { BadLine, wholeCharacters } from './bad-line.ts';
 
 export const FORMAT = 1;
 export const FIRST_LINE = `{"odradek":"rooms","format":${FORMAT}}\n`;
@@ -14,17 +14,18 @@ type Fields = Readonly<Record<string, unknown>>;
 
 const VALUE_FIELDS = ['value', 'valueText', 'valueBase64'];
 const FIELDS = new Set([
-  ...['room', 'topic', 'key', 'author', 'timestampMs', 'editedMs', 'version', 'headers'],
+  ...['room', 'topic', 'id', 'key', 'author', 'timestampMs', 'editedMs', 'version', 'headers'],
   ...VALUE_FIELDS,
 ]);
 /** Node's decoder would skip other characters. */
 const BASE64 = /^[\w+/-]*={0,2}$/;
 
 export function lineOf(record: CarriedRecord): string {
-  const { room, topic, key, author, timestampMs, editedMs, version, headers, value } = record;
+  const { room, topic, id, key, author, timestampMs, editedMs, version, headers, value } = record;
   const start = JSON.stringify({
     room,
     topic,
+    id,
     key: key ?? undefined,
     author: author ?? undefined,
     timestampMs,
@@ -71,18 +72,22 @@ export function recordOfLine(app: App, line: string, fields: Fields): CarriedRec
   const headers = headersIn(fields);
   if (VALUE_FIELDS.filter((name) => name in fields).length !== 1)
     throw new BadLine(`it needs exactly one of ${VALUE_FIELDS.join(', ')}`);
-  if (!BASE64.test(text(fields, 'valueBase64') ?? ''))
+  const base64 = text(fields, 'valueBase64') ?? '';
+  if (!BASE64.test(base64) || (base64.length - (/=?=$/.exec(base64)?.[0].length ?? 0)) % 4 === 1)
     throw new BadLine('valueBase64: this is not base64');
   if (isOfTail(fields)) {
     const [table, timestampMs] = [text(fields, 'table'), whole(fields, 'timestamp', -1)];
     const value = bytesOf(fields, 'value');
-    return carriedOf(room, { topic, table, key, author, timestampMs, value, headers });
+    const hasIds = topicOrTable(app, topic)?.keep !== 'latest';
+    const offset = hasIds ? whole(fields, 'offset', 0) : undefined;
+    return carriedOf(room, { topic, table, key, author, timestampMs, value, headers }, offset);
   }
   const unknown = Object.keys(fields).find((name) => !FIELDS.has(name));
   if (unknown !== undefined)
     throw new BadLine(`${unknown}: a record has only ${[...FIELDS].join(', ')}`);
   return {
     ...{ room, topic, key, author, headers },
+    id: text(fields, 'id'),
     timestampMs: whole(fields, 'timestampMs', 0),
     editedMs: whole(fields, 'editedMs', 0),
     version: whole(fields, 'version', 1) ?? 1,
@@ -93,7 +98,7 @@ export function recordOfLine(app: App, line: string, fields: Fields): CarriedRec
 function valueIn(line: string, fields: Fields, isOfTexts: boolean): Uint8Array | null {
   const { value } = fields;
   const given = isOfTexts && typeof value === 'string' ? value : text(fields, 'valueText');
-  if (given !== undefined) return utf8Encode(given);
+  if (given !== undefined) return utf8Encode(wholeCharacters('value', given));
   if (value === undefined || value === null) return bytesOf(fields, 'value');
   return utf8Encode(fieldsOf(utf8Encode(line)).get('value')!);
 }
@@ -108,7 +113,8 @@ function headersIn({ headers }: Fields): CarriedRecord['headers'] {
 
 function text(fields: Fields, name: string): string | undefined {
   const value = fields[name] ?? undefined;
-  if (value === undefined || typeof value === 'string') return value;
+  if (value === undefined) return undefined;
+  if (typeof value === 'string') return wholeCharacters(name, value);
   throw new BadLine(`${name}: expected a text`);
 }
 

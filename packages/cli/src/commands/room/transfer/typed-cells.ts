@@ -1,59 +1,206 @@
 /**
  * Gives the cells of a row the types that a schema accepts. Standard Schema cannot be asked for a field's type. So each
- * cell begins as text, and one that the schema refuses is tried with its next reading.
+ * cell begins as text, and one that the schema refuses, misreads or replaces is tried with its next reading.
  */
-import { inspect } from 'node:util';
+import { inspect, isDeepStrictEqual } from 'node:util';
 import type { StandardSchema } from '@odradek/client';
+import { mayDeclareFallback } from '@odradek/rooms/operator';
 import { BadLine, quoted } from './bad-line.ts';
-import { dateIn } from './dates.ts';
-import type { Conventions } from './import-options.ts';
-import { TRUTHS, isMisread } from './misread.ts';
-import { numberIn } from './numbers.ts';
+import { Fallbacks, addChanges } from './fallbacks.ts';
+import { isMisread, lossIn } from './misread.ts';
+import { Guess, readingsOf, readingsOfEmpty, type ReadingContext } from './readings.ts';
 
 /** What validation libraries say of a wrong type. Any other complaint is nearer to the cause. */
 const WRONG_TYPE = /expected \w+, received|invalid type|must be an? \w+ \(was/i;
+
+type Row = Record<string, unknown>;
+
+/** What a file tells about its empty cells, by the names of their fields. */
+export interface EmptyCells {
+  /** Those of this row that are written as empty text, unlike null. */
+  readonly texts: readonly string[];
+  readonly checkboxes: ReadonlySet<string>;
+}
 
 interface Cell {
   readonly text: string;
   readonly readings: Iterator<unknown>;
   /** Undefined leaves the field out. */
   value: unknown;
+  guess?: Guess | undefined;
   complaint?: string;
+  /** The first reading that the schema has replaced. It is taken if no other fits, and fallbacks are allowed. */
+  replaced?: { readonly value: unknown; isTaken: boolean };
 }
 
-/** Throws `BadLine`, which names the field. */
-export function typedCells(
-  texts: ReadonlyMap<string, string>,
-  schema: StandardSchema | undefined,
-  conventions: Conventions,
-): Promise<Record<string, unknown>> {
-  const cells = new Map<string, Cell>();
-  for (const [name, text] of texts) cells.set(name, cellOf(text, readingsOf(text, conventions)));
-  return accepted(cells, schema, conventions);
-}
+const shown = (value: unknown): string => inspect(value, { breakLength: Infinity }).slice(0, 100);
 
-/**
- * As `typedCells`, for an object of JSON. Its fields have their types, so only a text that the schema would misread gets
- * another reading. An object that the schema refuses is returned as it is.
- */
-export async function typedFields(
-  fields: Record<string, unknown>,
-  schema: StandardSchema,
-  conventions: Conventions,
-): Promise<Record<string, unknown>> {
-  const result = await schema['~standard'].validate(fields);
-  if (result.issues !== undefined) return fields;
-  const output = Object(result.value) as Record<string, unknown>;
-  const entries = Object.entries(fields);
-  if (!entries.some(([name, it]) => inField(name, () => isMisread(it, output[name], conventions))))
-    return fields;
-  const cells = entries.map(([name, it]): [string, Cell] => [
-    name,
-    typeof it === 'string' && it.trim() !== ''
-      ? cellOf(it, readingsOf(it, conventions))
-      : cellOf(JSON.stringify(it), [it].values()),
-  ]);
-  return accepted(new Map(cells), schema, conventions);
+/** The methods throw `BadLine`, which names the field. */
+export class TypedCells {
+  readonly #schema: StandardSchema;
+  readonly #context: ReadingContext;
+  readonly #fallbacks: Fallbacks;
+  readonly #allowsFallbacks: boolean;
+  /** The fields whose default has been examined, and whether it takes the place of a possible null. */
+  readonly #defaults = new Map<string, boolean>();
+
+  constructor(schema: StandardSchema, context: ReadingContext) {
+    this.#schema = schema;
+    this.#context = context;
+    this.#fallbacks = new Fallbacks(schema);
+    // A conversion such as `(text) => text === 'done'` looks like a fallback, and deserves only a warning.
+    this.#allowsFallbacks = context.conventions.allowFallbacks ?? !mayDeclareFallback(schema);
+  }
+
+  ofCells(texts: ReadonlyMap<string, string>, empty: EmptyCells): Promise<Row> {
+    const usual = this.#context.conventions.empty ?? 'missing';
+    const cells = new Map<string, Cell>();
+    for (const [name, text] of texts) {
+      const readings =
+        text === ''
+          ? readingsOfEmpty(empty.texts.includes(name) ? 'text' : usual, empty.checkboxes.has(name))
+          : readingsOf(text, name, this.#context);
+      cells.set(name, cellOf(text, readings));
+    }
+    return this.#accepted(cells);
+  }
+
+  /**
+   * For an object of JSON. Its fields have their types, so only a text that the schema would misread or replace gets another
+   * reading. An object that the schema refuses is returned as it is.
+   */
+  async ofFields(fields: Row): Promise<Row> {
+    if ((await this.verdictOn(fields)) !== 'changed') return fields;
+    const cells = Object.entries(fields).map(([name, it]): [string, Cell] => [
+      name,
+      typeof it === 'string' && it.trim() !== ''
+        ? cellOf(it, readingsOf(it, name, this.#context))
+        : cellOf(JSON.stringify(it), [it].values()),
+    ]);
+    return this.#accepted(new Map(cells));
+  }
+
+  /** 'changed' means that the schema accepts the object, but would misread or replace a part of it. */
+  async verdictOn(fields: Row): Promise<'accepted' | 'refused' | 'changed'> {
+    const result = await this.#schema['~standard'].validate(fields);
+    if (result.issues !== undefined) return 'refused';
+    const output = Object(result.value) as Row;
+    for (const [name, given] of Object.entries(fields)) {
+      if (given === output[name]) continue;
+      if (this.#isMisread(name, given, output)) return 'changed';
+      for (const path of this.#suspects(name, given, result.value))
+        if (await this.#fallbacks.isAt(path, fields, result.value)) return 'changed';
+      if (typeof given === 'string') this.#remarkOnLoss(name, given, output[name]);
+    }
+    return 'accepted';
+  }
+
+  async #accepted(cells: ReadonlyMap<string, Cell>): Promise<Row> {
+    for (;;) {
+      const value = Object.fromEntries(
+        [...cells].flatMap(([name, it]) => (it.value === undefined ? [] : [[name, it.value]])),
+      );
+      const result = await this.#schema['~standard'].validate(value);
+      const complaints =
+        result.issues === undefined
+          ? await this.#changesIn(cells, value, result.value)
+          : complaintsIn(result.issues, cells);
+      if (result.issues === undefined && complaints.size === 0) {
+        const output = Object(result.value) as Row;
+        for (const [name, cell] of cells)
+          if (cell.value !== undefined) this.#remarkOn(name, cell, output[name]);
+          else if (output[name] !== undefined) await this.#remarkOnDefault(name, value, output);
+        return value;
+      }
+      for (const [name, complaint] of complaints) this.#advance(name, cells.get(name)!, complaint);
+    }
+  }
+
+  /** The complaints about a row that the schema has accepted. */
+  async #changesIn(
+    cells: ReadonlyMap<string, Cell>,
+    value: Row,
+    whole: unknown,
+  ): Promise<Map<string, string>> {
+    const output = Object(whole) as Row;
+    const complaints = new Map<string, string>();
+    for (const [name, cell] of cells) {
+      const result = output[name];
+      if (cell.value === result || cell.replaced?.isTaken) continue;
+      const isOfOtherType = cell.guess && name in output && typeOf(cell.value) !== typeOf(result);
+      if (isOfOtherType || this.#isMisread(name, cell.value, output))
+        complaints.set(name, `the schema would misread it as ${shown(result)}`);
+      for (const path of cell.guess && isOfOtherType ? [] : this.#suspects(name, cell.value, whole))
+        if (await this.#fallbacks.isAt(path, value, whole)) {
+          cell.replaced ??= { value: cell.value, isTaken: false };
+          const advice = 'mend it, or pass --allow-fallbacks';
+          complaints.set(name, `the schema would replace it with ${shown(result)}: ${advice}`);
+          break;
+        }
+    }
+    return complaints;
+  }
+
+  #isMisread(name: string, given: unknown, output: Row): boolean {
+    return inField(name, () => isMisread(given, output[name], this.#context.conventions));
+  }
+
+  /** The places in a field at which a fallback may have replaced something. */
+  #suspects(name: string, given: unknown, output: unknown): (readonly string[])[] {
+    const changes: (readonly string[])[] = [];
+    if (given === undefined) return changes;
+    // A fallback for the whole row may be null.
+    if (output === null || output === undefined) changes.push([name]);
+    else if (name in Object(output)) addChanges(given, (output as Row)[name], [name], changes);
+    return changes.filter((path) => this.#fallbacks.mayBeAt(path));
+  }
+
+  #advance(name: string, cell: Cell, complaint: string): void {
+    const isNearer = WRONG_TYPE.test(cell.complaint ?? '') && !WRONG_TYPE.test(complaint);
+    if (cell.complaint === undefined || (isNearer && !cell.guess)) cell.complaint = complaint;
+    const next = inField(name, () => cell.readings.next());
+    if (!next.done) {
+      cell.guess = next.value instanceof Guess ? next.value : undefined;
+      cell.value = cell.guess ? cell.guess.value : next.value;
+    } else if (this.#allowsFallbacks && cell.replaced?.isTaken === false) {
+      cell.guess = undefined;
+      cell.value = cell.replaced.value;
+      cell.replaced.isTaken = true;
+    } else throw new BadLine(`${name}: ${described(cell)} does not fit: ${cell.complaint}`);
+  }
+
+  #remarkOn(name: string, cell: Cell, output: unknown): void {
+    const { remarks } = this.#context;
+    if (cell.replaced?.isTaken)
+      remarks.add('fallback', name, `the schema replaces ${described(cell)} with ${shown(output)}`);
+    else if (cell.guess?.isDoubtful)
+      remarks.add('guess', name, `${described(cell)} is read as ${shown(output)}`);
+    else if (output !== cell.text) this.#remarkOnLoss(name, cell.text, output);
+  }
+
+  #remarkOnLoss(name: string, text: string, output: unknown): void {
+    const loss = lossIn(text, output);
+    if (loss !== undefined) this.#context.remarks.add(loss, name, `${quoted(text)} ${loss}`);
+  }
+
+  /** A default is what an empty cell means, unless the field also takes null, or anything at all. */
+  async #remarkOnDefault(name: string, value: Row, output: Row): Promise<void> {
+    const { conventions, remarks } = this.#context;
+    if (conventions.empty !== undefined || output[name] === null) return;
+    if (!this.#defaults.has(name)) {
+      const ofNull = await this.#fallbacks.outputWith(value, [name], null);
+      const isDoubtful =
+        ofNull !== undefined &&
+        (ofNull.value === null || isDeepStrictEqual(ofNull.value, output[name]));
+      this.#defaults.set(name, isDoubtful);
+    }
+    if (this.#defaults.get(name))
+      remarks.add(
+        'default',
+        name,
+        `the schema fills an empty cell with ${shown(output[name])}. Say what it means with --empty missing, null or text`,
+      );
+  }
 }
 
 const cellOf = (text: string, readings: Iterator<unknown>): Cell => ({
@@ -61,6 +208,11 @@ const cellOf = (text: string, readings: Iterator<unknown>): Cell => ({
   readings,
   value: readings.next().value,
 });
+
+const described = ({ text }: Cell): string => (text.trim() === '' ? 'an empty cell' : quoted(text));
+
+const typeOf = (value: unknown): string =>
+  Array.isArray(value) || value instanceof Set ? 'list' : typeof value;
 
 function inField<T>(name: string, read: () => T): T {
   try {
@@ -70,76 +222,23 @@ function inField<T>(name: string, read: () => T): T {
   }
 }
 
-async function accepted(
-  cells: ReadonlyMap<string, Cell>,
-  schema: StandardSchema | undefined,
-  conventions: Conventions,
-): Promise<Record<string, unknown>> {
-  for (;;) {
-    const value = Object.fromEntries(
-      [...cells].flatMap(([name, it]) => (it.value === undefined ? [] : [[name, it.value]])),
-    );
-    const result = await schema?.['~standard'].validate(value);
-    if (result === undefined) return value;
-    const complaints = new Map<string, string>();
-    const others: string[] = [];
-    if (result.issues === undefined) {
-      const output = Object(result.value) as Record<string, unknown>;
-      for (const [name, cell] of cells)
-        if (inField(name, () => isMisread(cell.value, output[name], conventions)))
-          complaints.set(name, `the schema would misread it as ${inspect(output[name])}`);
-      if (complaints.size === 0) return value;
-    }
-    for (const { path = [], message } of result.issues ?? []) {
-      const names = path.map((step) => String(typeof step === 'object' ? step.key : step));
-      const [name = '', ...inner] = names;
-      if (!cells.has(name)) others.push(at(names, message));
-      else if (!complaints.has(name)) complaints.set(name, at(inner, message));
-    }
-    if (complaints.size === 0) {
-      const isOfWhole = result.issues!.some(({ path = [] }) => path.length === 0);
-      const advice = `. The row has ${[...cells.keys()].join(', ')}: --ignore FIELD leaves one out`;
-      throw new BadLine(others.join('; ') + (isOfWhole ? advice : ''));
-    }
-    for (const [name, complaint] of complaints) advance(name, cells.get(name)!, complaint);
+type Issues = NonNullable<Awaited<ReturnType<StandardSchema['~standard']['validate']>>['issues']>;
+
+/** By field. Throws `BadLine` if no issue is about a cell. */
+function complaintsIn(issues: Issues, cells: ReadonlyMap<string, Cell>): Map<string, string> {
+  const complaints = new Map<string, string>();
+  const others: string[] = [];
+  for (const { path = [], message } of issues) {
+    const names = path.map((step) => String(typeof step === 'object' ? step.key : step));
+    const [name = '', ...inner] = names;
+    if (!cells.has(name)) others.push(at(names, message));
+    else if (!complaints.has(name)) complaints.set(name, at(inner, message));
   }
+  if (complaints.size > 0) return complaints;
+  const isOfWhole = issues.some(({ path = [] }) => path.length === 0);
+  const advice = `. The row has ${[...cells.keys()].join(', ')}: --ignore FIELD leaves one out`;
+  throw new BadLine(others.join('; ') + (isOfWhole ? advice : ''));
 }
 
 const at = (path: readonly string[], message: string): string =>
   path.length === 0 ? message : `${path.join('.')}: ${message}`;
-
-function advance(name: string, cell: Cell, complaint: string): void {
-  const isNearer = WRONG_TYPE.test(cell.complaint ?? '') && !WRONG_TYPE.test(complaint);
-  if (cell.complaint === undefined || isNearer) cell.complaint = complaint;
-  const next = inField(name, () => cell.readings.next());
-  if (next.done)
-    throw new BadLine(
-      `${name}: ${cell.text.trim() === '' ? 'an empty cell' : quoted(cell.text)} does not fit: ${cell.complaint}`,
-    );
-  cell.value = next.value;
-}
-
-/** A reading that is ambiguous throws only when its turn comes, so it does no harm in a field of text. */
-function* readingsOf(cell: string, conventions: Conventions): Generator<unknown> {
-  const text = cell.trim();
-  if (text === '') return yield* [undefined, null, cell];
-  yield cell;
-  if (text !== cell) yield text;
-  const number = numberIn(text, conventions);
-  if (number !== undefined) yield number;
-  const truth = TRUTHS.get(text.toLowerCase());
-  if (truth !== undefined) yield truth;
-  if (/^[[{]|^null$/.test(text)) yield* jsonIn(text);
-  const date = dateIn(text, conventions);
-  if (date === undefined) return;
-  if (date.local !== undefined) yield date.local;
-  yield new Date(date.instantMs()).toISOString();
-}
-
-function jsonIn(text: string): unknown[] {
-  try {
-    return [JSON.parse(text)];
-  } catch {
-    return [];
-  }
-}

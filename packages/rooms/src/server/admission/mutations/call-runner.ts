@@ -93,9 +93,11 @@ export class CallRunner {
     const read = (this.read = new ReadRows(app, this.#partition, room));
     const params = app.rulesOf(room)?.params ?? {};
     this.#hasAppended = false;
-    const eventKeyOf = (number: number): string => {
+    let eventKeys: ReturnType<typeof eventKeysOf> | undefined;
+    const eventKeyOf = (number: number, table: string): string => {
       this.#hasAppended = true;
-      return eventKeysOf(this.#partition, calling)(number);
+      eventKeys ??= eventKeysOf(this.#partition, room, calling);
+      return eventKeys(splitName(table)[1], number);
     };
     const context = {
       user,
