@@ -299,6 +299,16 @@ describe('an export', () => {
     );
   });
 
+  it('reads the id of an event as commit 3b86c551 has exported and stored it', async () => {
+    const line = '{"room":"first","topic":"messages","id":"7@5","timestampMs":5,"value":{"n":1}}';
+    await imported(`{"odradek":"rooms","format":1}\n${line}\n{"odradek":"end"}\n`);
+    const tail = await odradek(to, 'room tail first --json');
+    expect(recordsIn(await exported(to, 'first'))).toEqual([JSON.parse(line)]);
+    expect(JSON.parse(tail.out).headers).toContainEqual({ name: 'odradek.id', value: '7@5' });
+    await imported(tail.out, '--room second');
+    expect(recordsIn(await exported(to, 'second'))).toMatchObject([{ id: '7@5' }]);
+  });
+
   it('doubles no event that came without its id, and gives none the id of another', async () => {
     const line = (text: string, id?: string): string =>
       linesOf([{ room: 'ids', topic: 'messages', id, timestampMs: 5, value: { text } }]);
@@ -764,7 +774,7 @@ describe('no value changes in silence', () => {
     ['messages', '[1,2]\n[3,4]', /line 2: .*several lists/],
     ['todos', JSON.stringify({ '-Nx1aB': MILK }), /line 1: .*\n.*--rows-at/],
     ['todos', '1\tMilk\tt\t\\N', /--columns.*--format postgres/],
-    ['todos', ' id | title\n----+------\n  1 | Milk\n(1 row)', /line 2: .*psql --csv/],
+    ['todos', ' id | title\n----+------\n  1 | Milk\n(1 row)', /line 2: .*csv header/],
   ])('%s refuses file %#', async (name, content, message) => {
     const said = expect.stringMatching(message);
     expect(await outcomeOf(name, content)).toEqual({ code: 1, said, rows: {} });

@@ -50,7 +50,7 @@ export async function csvTableOf(
   }
   if (PSQL_RULE.test(input.start))
     throw new Error(
-      'line 2: this is how psql prints a table for people, with padded values and no nulls: export it with psql --csv',
+      'line 2: this is how psql prints a table for people, with padded values and no nulls: export it with \\copy TABLE to FILE csv header',
     );
   if (named !== undefined) return tableBelow(named, input, delimiter);
   const declared = SEPARATOR_LINE.exec(input.start)?.[1];
