@@ -267,7 +267,7 @@ describe('an export', () => {
     await to.room('audited').publish(audit, { value: { step: 6 } });
     const rows = await to.room('audited').read(audit);
     const byKey = rows.toSorted((a, b) => (a.key! < b.key! ? -1 : 1));
-    expect(byKey.map(({ value }) => value.step)).toEqual([1, 2, 3, 4, 5, 6]);
+    expect(byKey.map(({ value }) => value!.step)).toEqual([1, 2, 3, 4, 5, 6]);
   });
 
   it('keeps the ids that pages see, also through an edit', async () => {
