@@ -25,8 +25,12 @@ groups:
         expr: odradek_rooms_servers_unreachable > 0
         for: 1m
         labels: { severity: critical }
-        annotations:
-          { summary: 'pages get nothing from the rooms of another server; the log has its address' }
+        annotations: { summary: 'a room server cannot reach another; the log has its address' }
+      - alert: OdradekPeerUnwell
+        expr: odradek_rooms_servers_unwell > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: 'a room server gets no rooms; its /readyz?verbose says why' }
       - alert: OdradekUnderReplicated
         expr: kafka_partitions_under_replicated > 0
         for: 5m

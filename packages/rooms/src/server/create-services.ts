@@ -85,7 +85,8 @@ export function createServices(
   });
   const otherTopics = new OtherTopics(app, cluster, logs);
   const common = { app, serverId, cluster, clock, random, logger, warnings, logs, otherTopics };
-  const { shares, calls } = options.peers?.createPeers({ ...common, channel, heardIds }) ?? {};
+  const { shares, calls } =
+    options.peers?.createPeers({ ...common, stores, channel, heardIds }) ?? {};
   const quotas = hasQuotas(app) ? new Quotas({ app, logs, shares, calls }, clock) : undefined;
   const services: Services = {
     ...common,

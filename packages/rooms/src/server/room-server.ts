@@ -134,7 +134,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
       if (closing !== undefined) return ['the rooms are stopping'];
       if (shares?.failure !== undefined) return [shares.failure];
       if (!desk.isReady) return ['the rooms are starting'];
-      return [...(shares?.checkReach() ?? []), ...(await readiness.problems())];
+      return [...(shares?.problems() ?? []), ...(await readiness.problems())];
     },
     close: () => (closing ??= close()),
   };

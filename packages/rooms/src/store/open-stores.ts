@@ -6,6 +6,9 @@ import { OldIndexes, type CheckpointTest } from './upgrade/old-indexes.ts';
 import { WriteBehind } from './write-behind.ts';
 
 const MEMORY_BYTES = 32 * 1024 * 1024;
+/** The name of a partition's store ends with a number, so none has this one. */
+const TRIAL_TABLE = 'trial';
+const TRIAL_BYTES = 16 * 1024;
 
 export interface StoresOptions {
   /** It is closed with the stores. */
@@ -38,6 +41,10 @@ export interface Stores {
   upgrade(store: PartitionStore, isValid: CheckpointTest): Promise<void>;
   /** Removes all other stores, open or not. */
   keepOnly(names: readonly string[]): Promise<void>;
+  /** Why one of the stores cannot be opened or written. Undefined if the last attempt of each has succeeded. */
+  diskError(): unknown;
+  /** Writes to a table of its own, which the next `keepOnly` removes. Rejects if the disk does not take that. */
+  tryWrite(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -50,6 +57,22 @@ export function openStores(options: StoresOptions): Stores {
   const old =
     options.oldIndexes && new OldIndexes(options.oldIndexes, logger, engine.isVolatile === true);
   let closed: Promise<void> | undefined;
+  let trialTable: Table | undefined;
+  /** A trial and a removal take turns, because no table may be removed while it is being written. Never rejects. */
+  let turn: Promise<unknown> = Promise.resolve();
+
+  function inTurn(work: () => Promise<void>): Promise<void> {
+    const done = turn.then(work);
+    turn = done.catch(() => {});
+    return done;
+  }
+
+  async function tryWrite(): Promise<void> {
+    if (closed !== undefined) return;
+    trialTable ??= await engine.open(TRIAL_TABLE);
+    await trialTable.clear();
+    await trialTable.write([['trial', new Uint8Array(TRIAL_BYTES)]]);
+  }
 
   async function closeAllBut(names: readonly string[]): Promise<void> {
     for (const [name, store] of stores) {
@@ -62,6 +85,7 @@ export function openStores(options: StoresOptions): Stores {
   async function close(): Promise<void> {
     await writeBehind.close(options.isWorthStoring);
     await closeAllBut([]);
+    await turn;
     await engine.close();
   }
 
@@ -82,12 +106,17 @@ export function openStores(options: StoresOptions): Stores {
       if (closed !== undefined) return;
       await closeAllBut(names);
       try {
-        await engine.keepOnly(names);
+        await inTurn(() => {
+          trialTable = undefined;
+          return engine.keepOnly(names);
+        });
         await old?.keepOnly(names);
       } catch (error) {
         logger.warn('unused stores of rooms stay until the next start', { error });
       }
     },
+    diskError: () => [...stores.values()].find((it) => it.diskError !== undefined)?.diskError,
+    tryWrite: () => inTurn(tryWrite),
     close: () => (closed ??= close()),
   };
 }

@@ -64,6 +64,8 @@ export class PartitionStore implements Buffered {
   unwrittenLogBytes = 0;
   /** Why the last write has failed. Undefined if it has succeeded. */
   writeError: unknown;
+  /** Why its table could not be opened, cleared or written at the last attempt. Damage does not count: a rebuild mends it. */
+  diskError: unknown;
   /** Whether it needs `load` or `clear`. */
   isRetired = true;
   readonly #parts: StoreParts;
@@ -294,7 +296,13 @@ export class PartitionStore implements Buffered {
 
   #inTurn(change: () => Promise<void>): Promise<void> {
     const changed = this.#changing.then(change);
-    this.#changing = changed.catch(() => {});
+    this.#changing = changed.then(
+      () => (this.diskError = undefined),
+      (error: unknown) => {
+        const isOfDisk = !(error instanceof DamagedStore || error instanceof StoreRetired);
+        this.diskError = isOfDisk ? error : undefined;
+      },
+    );
     return changed;
   }
 

@@ -39,6 +39,8 @@ export class ServerNode implements SimulatedClient {
   app: App;
   /** For its next start. Undefined if it has no peers. */
   sharing: SharingOptions | undefined;
+  /** The peers to which its new connections are refused, as by a firewall that lets theirs through. */
+  readonly barredPeers = new Set<string>();
   /** When a token ends, on the wall clock. */
   expiryOf: (token: string | undefined) => number | undefined = () => undefined;
   /** Why the server could not start. */
@@ -143,7 +145,10 @@ export class ServerNode implements SimulatedClient {
         sharingWith({
           address: machine,
           secret: 'the secret of the simulated servers',
-          dial: (host) => cluster.host.dial({ host, port: PEERS_PORT }),
+          dial: (host) =>
+            this.barredPeers.has(host)
+              ? Promise.reject(new Error(`a firewall bars the way to ${host}`))
+              : cluster.host.dial({ host, port: PEERS_PORT }),
           identify: () => identify,
           ...this.sharing,
         }),

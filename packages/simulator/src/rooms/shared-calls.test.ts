@@ -170,18 +170,22 @@ describe('server code', () => {
     expect(figureOf(own, 'visits_total')).toBeGreaterThan(0);
   });
 
-  it('rejects what needs an owner that it cannot reach', async () => {
-    const { world, server, room, run, inAll } = await start();
+  it('goes on without a server that is cut off, whose own calls are rejected', async () => {
+    const { world, room, run, inAll } = await start();
     await inAll((name) => room(name).publish(events, { value: 1, author: 'ann' }));
-    world.network.cut([['s1', 's2']]);
-    const writes = Promise.all(
-      ROOMS.map((name) => room(name).publish(cards, { key: 'a', value: null })),
+    world.network.cut([
+      ['s1', 's2'],
+      ['s1', 's3'],
+    ]);
+    const callsOf = ({ server }: ServerNode): Promise<unknown>[] => [
+      Promise.all(ROOMS.map((it) => server!.room(it).publish(cards, { key: 'a', value: null }))),
+      server!.eraseAuthor('ann'),
+      server!.listRooms('events'),
+    ];
+    const rejected = callsOf(world.servers[0]!).map((it) =>
+      expect(it).rejects.toThrow(OutcomeUnknown),
     );
-    const calls = [writes, server.eraseAuthor('ann'), server.listRooms('events')];
-    await run(Promise.all(calls.map((it) => expect(it).rejects.toThrow(OutcomeUnknown))));
-    expect((await run(world.servers[2]!.server!.listRooms('events'))).rooms).toHaveLength(
-      ROOMS.length,
-    );
+    await run(Promise.all([...rejected, ...callsOf(world.servers[1]!)]));
   });
 });
 

@@ -111,23 +111,120 @@ describe('the readiness of a server', () => {
     return rounds;
   }
 
-  it('names the owners that it cannot reach, while the others stay ready', async () => {
-    const world = await startWorld(0);
-    const unreachable = (): number[] =>
-      world.servers.map((it) => figureOf(it, 'servers_unreachable'));
+  const ROOMS = Array.from({ length: 12 }, (_, number) => `team/${number}`);
+
+  function writeToAll(world: RoomsWorld, { server }: ServerNode): Promise<unknown> {
+    const value = 'x'.repeat(100);
+    return world.result(
+      Promise.all(ROOMS.map((name) => server!.room(name).publish(notes, { value }))),
+    );
+  }
+
+  /** The records make each server try to write its stores. */
+  async function fillDisks(world: RoomsWorld, nodes: readonly ServerNode[]): Promise<void> {
+    for (const { store } of nodes) store.isFull = true;
+    for (let round = 0; round < 30; round++)
+      for (const name of ROOMS)
+        world.servers[0]!.server!.room(name)
+          .publish(notes, { value: round })
+          .catch((error: unknown) => world.violate(String(error)));
+    await world.wait(1000);
+  }
+
+  /** Only the first server is ever unready, and the others take all shares until `mend` is called. */
+  async function expectFirstUnwell(
+    world: RoomsWorld,
+    reason: RegExp,
+    mend: () => void,
+  ): Promise<void> {
+    const [broken, ...others] = world.servers as [ServerNode, ...ServerNode[]];
+    const rounds = await probe(world, world.servers, 25);
+    expect(rounds.at(-1)![0]).toMatch(reason);
+    expect(rounds.flatMap((it) => it.slice(1)).join()).not.toMatch(/peer|no rooms/);
+    expect(rounds.at(-1)!.slice(1).join('')).toBe('');
+    expect([figureOf(broken, 'shares'), storesOf(broken)]).toEqual([0, []]);
+    expect(figureOf(others[0]!, 'servers_unwell')).toBe(1);
+    await writeToAll(world, others[0]!);
+    const maps = figureOf(broken, 'rebalances_total');
+    await world.wait(30_000);
+    expect(figureOf(broken, 'rebalances_total')).toBe(maps);
+    mend();
+    await settle(world, world.servers, 2);
+    expect((await probe(world, world.servers, 1)).flat().join('')).toBe('');
+  }
+
+  it('ends for one whose packets to the others are lost', async () => {
+    const world = await startWorld(1);
     const mend = world.network.cut([
       ['s1', 's2'],
       ['s1', 's3'],
     ]);
-    expect((await probe(world, world.servers, 25)).at(-1)).toEqual([
-      expect.stringMatching(/cannot reach its peer s2: .*cannot reach its peer s3: /),
-      '',
-      '',
+    await expectFirstUnwell(world, /s2 cannot reach it at s1.*it cannot reach its peer s3/, mend);
+  });
+
+  it.each([
+    { servers: 2, barred: ['s2 s1'], reason: /its peer s2 cannot reach it at s1 .*firewall/ },
+    { servers: 3, barred: ['s1 s2', 's1 s3'], reason: /it cannot reach its peer s2/ },
+  ])('ends for s1 of $servers if a firewall bars $barred', async ({ servers, barred, reason }) => {
+    const world = worldOf({ servers });
+    await world.start();
+    await settle(world, world.servers, 2);
+    for (const [from, to] of barred.map((it) => it.split(' ') as [string, string])) {
+      world.servers.find(({ machine }) => machine === from)!.barredPeers.add(to);
+      world.network.reset(from, to);
+    }
+    await expectFirstUnwell(world, reason, () => {
+      for (const { barredPeers } of world.servers) barredPeers.clear();
+    });
+  });
+
+  it.each(['is cut off', 'has a full disk'])('never begins for a newcomer that %s', async (how) => {
+    const world = worldOf({ servers: 2 });
+    const [newcomer, healthy] = world.servers as [ServerNode, ServerNode];
+    for (const node of [...world.brokers, healthy]) node.start();
+    await world.until(() => healthy.isReady);
+    const mend = world.network.cut(how === 'is cut off' ? [['s2', 's1']] : []);
+    newcomer.store.isFull = how === 'has a full disk';
+    newcomer.start();
+    await world.until(() => newcomer.isReady || figureOf(healthy, 'shares') < SHARES);
+    expect(figureOf(healthy, 'shares')).toBe(SHARES);
+    await expectFirstUnwell(world, /s2 cannot reach it|cannot write its store/, () => {
+      mend();
+      newcomer.store.isFull = false;
+    });
+  });
+
+  it('ends for one whose disk fills up', async () => {
+    const world = await startWorld(1);
+    const broken = world.servers[0]!;
+    await fillDisks(world, [broken]);
+    await expectFirstUnwell(world, /cannot write its store \(the simulated disk is full/, () => {
+      broken.store.isFull = false;
+    });
+  });
+
+  it('leaves the shares where they are while all disks are full', async () => {
+    const world = await startWorld(1);
+    await fillDisks(world, world.servers);
+    await world.wait(30_000);
+    expect(world.servers.reduce((sum, it) => sum + figureOf(it, 'shares'), 0)).toBe(SHARES);
+    for (const name of ROOMS) await world.result(world.servers[0]!.server!.room(name).read(notes));
+    for (const { store } of world.servers) store.isFull = false;
+    await world.wait(30_000);
+    await settle(world, world.servers, 2);
+  });
+
+  it('lasts for one server if none reaches another', async () => {
+    const world = await startWorld(1);
+    world.network.cut([
+      ['s1', 's2'],
+      ['s2', 's3'],
+      ['s3', 's1'],
     ]);
-    expect(unreachable()).toEqual([2, 1, 1]);
-    mend();
-    expect((await probe(world, world.servers, 8)).at(-1)).toEqual(['', '', '']);
-    expect(unreachable()).toEqual([0, 0, 0]);
+    const problems = (await probe(world, world.servers, 25)).at(-1)!;
+    const ready = world.servers.filter((_, at) => problems[at] === '');
+    expect(ready.map((it) => figureOf(it, 'shares'))).toEqual([SHARES]);
+    await writeToAll(world, ready[0]!);
   });
 
   it.each(['dies', 'freezes'])('lasts while its only peer %s', async (fault) => {

@@ -22,6 +22,8 @@ export class VirtualStore {
   readonly tables = new Map<string, Table>();
   /** So many of the next writes fail. */
   failingWrites = 0;
+  /** All writes fail. */
+  isFull = false;
   onOpen: (name: string, table: Table) => void = () => {};
   /** An `open` waits for the result, and fails with it. */
   beforeOpen: (name: string) => Promise<void> | undefined = () => undefined;
@@ -103,6 +105,7 @@ export class VirtualStore {
       scan: (scan) => present().scan(scan),
       write: (puts) =>
         this.#paced(process, async () => {
+          if (this.isFull) return present().write(failingAfter(puts));
           if (this.failingWrites === 0) return present().write(puts);
           this.failingWrites--;
           return present().write(failingAfter(puts));

@@ -109,7 +109,7 @@ export class LogFollower {
     if (data === undefined) return this.#skipDeleted();
     const fetchedMs = this.#clock.monotonicMs();
     const bytes = data.records?.length ?? 0;
-    await this.#backpressure;
+    await this.#whenStoreHasMemory();
     if (bytes > 0) await beforeDelivery();
     const end = data.lastStableOffset < 0 ? data.highWatermark : data.lastStableOffset;
     if (!life.hasCaughtUp && this.#bytesLeft(data, end) > SHORT_READ_BYTES) {
@@ -127,7 +127,8 @@ export class LogFollower {
       if (!life.hasCaughtUp && !lacksIndexes) life.send({ type: 'end.reached' });
     }
     this.#progress.note(nextOffset, data.logStartOffset, life.hasCaughtUp ? nextOffset : end);
-    await this.#advance(bytes);
+    void this.#advance(bytes);
+    await this.#whenStoreHasMemory();
     this.#backpressure = undefined;
     if (lacksIndexes) await changes.until(() => store.catchUpIndexes(), INDEXES_WAIT_MS);
     // The log ends with a gap that compaction has left, or a quota holds records back.
@@ -164,7 +165,7 @@ export class LogFollower {
     // A new message does not stand in line behind long reads.
     let outcome = this.#wasAtEnd ? step() : await store.state.step(step);
     while (outcome === 'more') {
-      await this.#backpressure;
+      await this.#whenStoreHasMemory();
       outcome = await store.state.step(step);
     }
     return outcome === 'done' ? applied : undefined;
@@ -260,6 +261,18 @@ export class LogFollower {
     this.#backpressure = store.advance(check.toStore(position.checkpoint), logBytes);
     changes.notify();
     return this.#backpressure;
+  }
+
+  /** Rejects when the partition is closed. Otherwise a server with a full disk could never leave it, and delete its store. */
+  #whenStoreHasMemory(): Promise<unknown> | undefined {
+    if (this.#backpressure === undefined) return undefined;
+    const { changes } = this.#parts;
+    let hasMemory = false;
+    void this.#backpressure.then(() => {
+      hasMemory = true;
+      changes.notify();
+    });
+    return changes.until(() => hasMemory);
   }
 
   #setLogStart(offset: number): void {

@@ -23,6 +23,7 @@ export class LinkedPeer implements Peer {
   readonly #dialler: Dialler;
   #link: Link | undefined;
   #isDropped = false;
+  #hadLink = false;
   #firstAttemptMs = 0;
   #lastAttemptMs = 0;
   /** Before the present link. */
@@ -40,6 +41,11 @@ export class LinkedPeer implements Peer {
     return { durationMs: this.#lastAttemptMs - this.#firstAttemptMs, cause: link.cause };
   }
 
+  /** Whether the server has ever answered. */
+  get wasReached(): boolean {
+    return this.#hadLink || this.#link?.handshake.isDone === true;
+  }
+
   open(service: string, header: unknown): Connection {
     return this.connect().open(service, header);
   }
@@ -47,6 +53,7 @@ export class LinkedPeer implements Peer {
   /** Dials, unless there is a link or an attempt. */
   connect(): Link {
     if (this.#link?.hasEnded === false) return this.#link;
+    this.#hadLink = this.wasReached;
     this.#formerOutage = this.outage;
     this.#lastAttemptMs = this.#dialler.clock.monotonicMs();
     if (this.#formerOutage === undefined) this.#firstAttemptMs = this.#lastAttemptMs;

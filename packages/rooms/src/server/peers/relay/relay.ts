@@ -44,6 +44,8 @@ export function startRelay(
   shares.onRelease((isReleased) => {
     for (const { rooms } of pages.welcomed()) (rooms as Entrance | HeldRooms).onRelease(isReleased);
   });
+  // A load balancer leaves open sockets with a server that is not ready.
+  shares.onCutOff(() => pages.disconnectAll('the server cannot reach its peers'));
   // Pages verify their writes only when they connect. An owner that has started since a restore knows nothing of it.
   channel.add({
     onGap: () => pages.disconnectAll('the cluster may have lost records'),

@@ -27,7 +27,7 @@ export interface Shares {
   ownerOf(room: string): Owner | undefined;
   /** Exactly one of the servers that follow the partition. */
   ownerOfPartition(partition: number): Owner | undefined;
-  /** All other servers of the map. */
+  /** The other servers of the map, without those that are cut off from it and own nothing. */
   peers(): readonly Peer[];
   /** Called after each new map, and when this server has caught up with a share or has left one. */
   onChange(listener: () => void): void;
@@ -39,6 +39,8 @@ export interface Shares {
   whenPartitionHeld(partition: number): Promise<void>;
   /** Called just before partitions are left. For their rooms `holds` is false already, and `logs.of` still works. */
   onRelease(listener: (isReleased: (room: string) => boolean) => void): void;
+  /** Called now and then while the group counts this server as unwell, and it cannot reach an owner. */
+  onCutOff(listener: () => void): void;
   /** Holds the room during `work`. For a foreign room that reads whole partitions, so it is the last resort. */
   visit<T>(room: string, work: () => Promise<T>): Promise<T>;
   /** Takes the channels that peers open for `name`. They may come before the server is `ready`. */

@@ -5,7 +5,8 @@ import { assignShares } from './assignor.ts';
 import { NO_ROLES, overlaps, rolesIn, type Claim, type ShareMap } from './share-map.ts';
 
 const newcomer = (number: number, standbys: number): Claim => ({
-  ...{ ...NO_ROLES, held: [], standbys, isLeaving: false },
+  ...{ ...NO_ROLES, held: [], standbys, isLeaving: false, outages: {} },
+  reached: Array.from({ length: 100 }, (_, other) => `s${other}`),
   ...{ serverId: `s${number}`, address: `host${number}` },
 });
 

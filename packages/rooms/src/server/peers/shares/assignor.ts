@@ -1,5 +1,6 @@
 /** Spreads the shares evenly, moves as few as it can, and leaves each with a server that has read it until its heir has. */
 import type { Claim, ShareMap } from './share-map.ts';
+import { findProblems, isProven } from './verdicts.ts';
 
 /** `claims` is not empty. */
 export function assignShares(count: number, claims: readonly Claim[]): ShareMap {
@@ -8,16 +9,29 @@ export function assignShares(count: number, claims: readonly Claim[]): ShareMap 
     a.address + a.serverId < b.address + b.serverId ? -1 : 1,
   );
   const staying = all.every((it) => it.isLeaving) ? all : all.filter((it) => !it.isLeaving);
-  const heirs = chooseHeirs(count, staying);
-  const standbys = chooseStandbys(heirs, staying);
+  const problems = findProblems(staying);
+  const well = staying.filter(({ serverId }) => !problems.has(serverId));
+  const proven = well.filter((server) => isProven(server, well));
+  const leaving = all.filter(({ isLeaving }) => isLeaving);
+  const heirs = chooseHeirs(count, well);
+  const standbys = chooseStandbys(heirs, well);
   return {
     epoch: Math.max(...all.map(({ epoch }) => epoch)) + 1,
-    servers: all.map(({ serverId, address, isLeaving }) => ({ serverId, address, isLeaving })),
+    servers: all.map((server) => ({
+      serverId: server.serverId,
+      address: server.address,
+      isLeaving: server.isLeaving,
+      problem: problems.get(server.serverId),
+      isOnTrial: well.includes(server) && !proven.includes(server),
+    })),
     shares: heirs.map((heir, share) => {
       const former = claimantOf(all, 'owned', share);
-      const candidates = [heir, former?.isLeaving ? undefined : former, ...staying, ...all];
+      const preferred = [heir, former].filter((it) => it !== undefined && proven.includes(it));
+      const holder = [...preferred, ...proven, ...leaving, former].find((it) =>
+        it?.held.includes(share),
+      );
       return {
-        owner: (candidates.find((it) => it?.held.includes(share)) ?? heir).serverId,
+        owner: (holder ?? preferred[0] ?? proven[share % proven.length]!).serverId,
         heir: heir.serverId,
         standbys: standbys[share]!.map(({ serverId }) => serverId),
       };

@@ -1,28 +1,29 @@
-/** Judges whether a server reaches enough owners to be given pages. */
+/** What a server has found out about its links to the others, in the form in which it tells the group. */
 import type { LinkedPeer } from '../link/linked-peer.ts';
+import type { Claim, OutageReport } from './share-map.ts';
 
-/** By then the group has dropped a server that has died: that takes its session and a rebalance. */
-const OUTAGE_MS_MAX = 15_000;
+/** A shorter outage moves no shares. A server that has died leaves the group by itself. */
+const LASTING_MS = 4000;
+const CAUSE_LENGTH_MAX = 200;
 
-/** By share. */
-type Owners = readonly (LinkedPeer | 'self')[];
+export type Reach = Pick<Claim, 'reached' | 'outages'>;
 
-export const unreachableAmong = (owners: Owners): LinkedPeer[] =>
-  [...new Set(owners)]
-    .filter((owner) => owner !== 'self')
-    .filter(({ outage }) => outage !== undefined && outage.durationMs >= OUTAGE_MS_MAX);
-
-/**
- * Dials the owners to which there is no link, for the next call. A minority of unreachable owners is no problem of this
- * server: the others probably miss them too, and all would leave the load balancer.
- */
-export function checkReach(owners: Owners): string[] {
-  const distinct = new Set(owners);
-  for (const owner of distinct) if (owner !== 'self') owner.connect();
-  const unreachable = unreachableAmong(owners);
-  if (2 * unreachable.length < distinct.size) return [];
-  return unreachable.map(
-    ({ address, outage }) =>
-      `the server cannot reach its peer ${address}: check that one's odradek.rooms.peers.host, and the firewall (${outage!.cause.message})`,
-  );
+/** `peers` are by the id of the server. */
+export function reachOf(peers: ReadonlyMap<string, LinkedPeer>): Reach {
+  const reached: string[] = [];
+  const outages: Record<string, OutageReport> = {};
+  for (const [serverId, { outage, wasReached }] of peers)
+    if (outage !== undefined)
+      outages[serverId] = {
+        isLasting: outage.durationMs >= LASTING_MS,
+        cause: outage.cause.message.slice(0, CAUSE_LENGTH_MAX),
+      };
+    else if (wasReached) reached.push(serverId);
+  return { reached, outages };
 }
+
+/** The ids of the servers whose outage has lasted, in order. */
+export const unreachableIn = ({ outages }: Reach): string[] =>
+  Object.keys(outages)
+    .filter((serverId) => outages[serverId]!.isLasting)
+    .sort();

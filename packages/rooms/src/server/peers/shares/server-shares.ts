@@ -4,6 +4,7 @@ import type { Cluster } from '@odradek/client';
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import { utf8Encode } from '@odradek/protocol/utf8';
 import { partitionOfRoom } from '../../../records/partition.ts';
+import type { Stores } from '../../../store/open-stores.ts';
 import type { LinkedPeer } from '../link/linked-peer.ts';
 import { Links } from '../link/links.ts';
 import { PeerKey } from '../link/peer-key.ts';
@@ -21,16 +22,18 @@ import {
 } from './api.ts';
 import { Holdings } from './holdings.ts';
 import { OtherGroups, type OtherGroupsParts } from './other-groups.ts';
-import { checkReach, unreachableAmong } from './reach.ts';
+import { reachOf, unreachableIn } from './reach.ts';
 import { ServerGroup } from './server-group.ts';
-import { NO_ROLES, rolesIn, type Claim, type ShareMap } from './share-map.ts';
+import { NO_ROLES, rolesIn, type Claim, type MappedServer, type ShareMap } from './share-map.ts';
 import { shareMetrics } from './share-metrics.ts';
+import { StoreWatch } from './store-watch.ts';
 
 /**
  * Of everything that peers tell each other, and of what an owner can be trusted to do with it. An owner of version 1 lets
- * fields through a view that the schema lacks, and places rows in an index by their stored values.
+ * fields through a view that the schema lacks, and places rows in an index by their stored values. A server of version 2 does not
+ * say whom it reaches.
  */
-const PROTOCOL_VERSION = 2;
+const PROTOCOL_VERSION = 3;
 const GROUP_SUFFIX_BYTES = 6;
 const STANDBYS_DEFAULT = 1;
 /** The server that asks may have got the new map first. */
@@ -38,11 +41,19 @@ const NEWER_MAP_MS = 1000;
 const CATCH_UP_MS = 30_000;
 const HANDOVER_MS = 5000;
 const WARN_AFTER_MS = 15_000;
+const LOOK_MS = 1000;
+/** While a server is on trial, its start waits for the others. */
+const TRIAL_LOOK_MS = 50;
+/** By then the others have reached a newcomer, or have reported a lasting outage. */
+const TRIAL_MS_MAX = 15_000;
+/** The load balancer needs some probes to notice, and may send a page back until then. */
+const CUT_OFF_AGAIN_MS = 10_000;
 
 export interface SharesParts extends OtherGroupsParts {
   readonly serverId: string;
   readonly cluster: Cluster;
   readonly logs: RoomLogs;
+  readonly stores: Stores;
   readonly warnings: RareWarnings;
 }
 
@@ -52,6 +63,8 @@ export class ServerShares implements Shares {
   readonly #parts: SharesParts;
   readonly #changes: Changes;
   readonly #otherGroups: OtherGroups;
+  readonly #storeWatch: StoreWatch;
+  readonly #cutOffListeners = new Set<() => void>();
   readonly #changeListeners = new Set<() => void>();
   readonly #releaseListeners = new Set<(isReleased: (room: string) => boolean) => void>();
   #count = 1;
@@ -62,8 +75,13 @@ export class ServerShares implements Shares {
   #peers = new Map<string, LinkedPeer>();
   /** By share. */
   #owners: readonly (LinkedPeer | 'self')[] = [];
-  /** What the last claim has called held. */
-  #toldHeld: readonly number[] = [];
+  /** The result of `peers`. */
+  #callable: readonly Peer[] = [];
+  /** This server in the map. */
+  #own: MappedServer | undefined;
+  /** The last claim. */
+  #told: Claim | undefined;
+  #cutOffMs = -Infinity;
   #endNeed: (() => void) | undefined;
   #isLeaving = false;
   readonly #counts = { maps: 0, visits: 0 };
@@ -74,6 +92,7 @@ export class ServerShares implements Shares {
     this.#parts = parts;
     this.#changes = new Changes(clock);
     this.#otherGroups = new OtherGroups(parts);
+    this.#storeWatch = new StoreWatch(parts.stores, clock);
     this.links = new Links({ ...options, ...parts, clock, random });
   }
 
@@ -84,6 +103,7 @@ export class ServerShares implements Shares {
 
   /** The logs must be open. Resolves when the server has read the shares that are meant for it. */
   async open({ name: topic, partitionCount: shareCount }: TopicFacts): Promise<void> {
+    await this.#storeWatch.probe();
     if (this.#isLeaving) throw new NotOwner('all rooms');
     const { cluster, logs, warnings, logger } = this.#parts;
     const key = (this.links.key = new PeerKey(this.#options.secret, logs.secret));
@@ -114,7 +134,10 @@ export class ServerShares implements Shares {
     while (!(await this.#changes.until(isAnswered, WARN_AFTER_MS)))
       warnings.warn('rooms wait for the group of their servers', { reason: group.reason });
     if (this.#map === undefined) throw new RoomsConfigError(group.failure);
+    // It rejects when the server stops.
+    this.#watch().catch(() => {});
     await this.#changes.until(() => this.#roles.due.every(this.#holds));
+    await this.#changes.until(() => this.#own?.isOnTrial !== true, TRIAL_MS_MAX);
   }
 
   ownerOf(room: string): Owner | undefined {
@@ -126,7 +149,7 @@ export class ServerShares implements Shares {
   }
 
   peers(): readonly Peer[] {
-    return [...this.#peers.values()];
+    return this.#callable;
   }
 
   onChange(listener: () => void): void {
@@ -135,6 +158,10 @@ export class ServerShares implements Shares {
 
   onRelease(listener: (isReleased: (room: string) => boolean) => void): void {
     this.#releaseListeners.add(listener);
+  }
+
+  onCutOff(listener: () => void): void {
+    this.#cutOffListeners.add(listener);
   }
 
   holds(room: string): boolean {
@@ -175,20 +202,24 @@ export class ServerShares implements Shares {
   }
 
   /** Why pages should go to another server. */
-  checkReach(): readonly string[] {
-    return checkReach(this.#owners);
+  problems(): readonly string[] {
+    const own = this.#own;
+    if (own?.problem !== undefined) return [`the server gets no rooms: ${own.problem.text}`];
+    return own?.isOnTrial ? ['the server and its peers have not reached each other yet'] : [];
   }
 
   metrics(): readonly MetricFamily[] {
     const servers = this.#map?.servers.length ?? 0;
     const serversApart = this.#otherGroups.serverCount;
-    const unreachable = unreachableAmong(this.#owners).length;
+    const unreachable = unreachableIn(reachOf(this.#peers)).length;
+    const unwell = this.#map?.servers.filter(({ problem }) => problem !== undefined).length ?? 0;
     return shareMetrics(
       {
         ...this.#counts,
         servers,
         serversApart,
         unreachable,
+        unwell,
         roles: this.#roles,
         holds: this.#holds,
       },
@@ -237,8 +268,57 @@ export class ServerShares implements Shares {
   #claim(): Claim {
     const { address, standbys = STANDBYS_DEFAULT } = this.#options;
     const { serverId } = this.#parts;
-    const held = (this.#toldHeld = this.#holdings!.held);
-    return { ...this.#roles, serverId, address, standbys, held, isLeaving: this.#isLeaving };
+    this.#told = {
+      ...this.#roles,
+      ...reachOf(this.#peers),
+      serverId,
+      address,
+      standbys,
+      held: this.#holdings!.held,
+      isLeaving: this.#isLeaving,
+      storeProblem: this.#storeWatch.problem,
+    };
+    return this.#told;
+  }
+
+  /** Keeps a link to each peer, and asks for a new map when the last claim no longer describes the server's health. */
+  async #watch(): Promise<void> {
+    const trialIds = (): string[] =>
+      this.#map!.servers.filter((it) => it.isOnTrial).map((it) => it.serverId);
+    while (!this.#isLeaving) {
+      for (const { serverId, isLeaving } of this.#map!.servers)
+        if (!isLeaving) this.#peers.get(serverId)?.connect();
+      this.#storeWatch.look();
+      const news = this.#news(trialIds());
+      if (news !== undefined) this.#group!.rejoin(news);
+      this.#checkCutOff();
+      if (trialIds().length > 0) await this.#changes.pause(TRIAL_LOOK_MS);
+      else await this.#changes.until(() => trialIds().length > 0, LOOK_MS);
+    }
+  }
+
+  /** What the group has to know, and was not told in the last claim. */
+  #news(trialIds: readonly string[]): string | undefined {
+    const told = this.#told!;
+    const reach = reachOf(this.#peers);
+    if ((told.storeProblem === undefined) !== (this.#storeWatch.problem === undefined))
+      return 'the store of the server has failed or recovered';
+    const toldUnreachable = unreachableIn(told).filter((id) => this.#peers.has(id));
+    if (toldUnreachable.join() !== unreachableIn(reach).join())
+      return 'the server has lost or regained a peer';
+    const awaited = reach.reached.filter((id) => this.#own?.isOnTrial || trialIds.includes(id));
+    return awaited.every((id) => told.reached.includes(id))
+      ? undefined
+      : 'the server has reached a new peer';
+  }
+
+  #checkCutOff(): void {
+    const nowMs = this.#parts.cluster.host.clock.monotonicMs();
+    if (this.#own?.problem === undefined || nowMs - this.#cutOffMs < CUT_OFF_AGAIN_MS) return;
+    const unreachable = unreachableIn(reachOf(this.#peers));
+    if (!this.#map!.shares.some(({ owner }) => unreachable.includes(owner))) return;
+    this.#cutOffMs = nowMs;
+    this.#tell(this.#cutOffListeners, undefined);
   }
 
   #adopt(map: ShareMap): void {
@@ -248,7 +328,14 @@ export class ServerShares implements Shares {
     for (const { serverId, address } of map.servers)
       if (serverId !== ownId)
         this.#peers.set(serverId, former.get(serverId) ?? this.links.peerAt(serverId, address));
+    this.#logVerdicts(map);
     this.#map = map;
+    this.#own = map.servers.find(({ serverId }) => serverId === ownId);
+    const isCutOff = ({ serverId, problem }: MappedServer): boolean =>
+      problem?.kind === 'network' && !map.shares.some(({ owner }) => owner === serverId);
+    this.#callable = map.servers.flatMap((it) =>
+      isCutOff(it) ? [] : (this.#peers.get(it.serverId) ?? []),
+    );
     this.#owners = map.shares.map(({ owner }) => this.#peers.get(owner) ?? 'self');
     this.#roles = rolesIn(map, ownId, this.#roles);
     this.#endNeed = this.#holdings!.need(this.#roles.followed);
@@ -257,6 +344,19 @@ export class ServerShares implements Shares {
     this.#log(map);
     this.#changed();
     for (const [serverId, peer] of former) if (!this.#peers.has(serverId)) peer.drop();
+  }
+
+  /** Comes before the map is adopted. */
+  #logVerdicts({ servers }: ShareMap): void {
+    const { logger, serverId: ownId } = this.#parts;
+    for (const { serverId, address, problem, isLeaving } of servers) {
+      const before = this.#map?.servers.find((it) => it.serverId === serverId)?.problem;
+      if (isLeaving || before?.kind === problem?.kind) continue;
+      const fields = { address, reason: problem?.text };
+      if (problem === undefined) logger.info('a room server gets rooms again', { address });
+      else if (serverId === ownId) logger.error('this room server gets no rooms', fields);
+      else logger.warn('another room server gets no rooms', fields);
+    }
   }
 
   #log({ servers, shares }: ShareMap): void {
@@ -269,7 +369,7 @@ export class ServerShares implements Shares {
         'some room servers own nothing, because there are too few partitions. Their number is fixed at the first start: run fewer servers, or move to an app with another name and more partitions',
         fields,
       );
-    if (this.peers().some((peer) => peer.address === address))
+    if ([...this.#peers.values()].some((peer) => peer.address === address))
       warnings.warn('two room servers have the same address, so one cannot be reached', {
         address,
       });
@@ -278,7 +378,7 @@ export class ServerShares implements Shares {
   #changed(): void {
     const { due, owned } = this.#roles;
     const awaited = due.filter((share) => !owned.includes(share));
-    if (awaited.every(this.#holds) && awaited.some((share) => !this.#toldHeld.includes(share)))
+    if (awaited.every(this.#holds) && awaited.some((share) => !this.#told!.held.includes(share)))
       this.#group!.rejoin('the server has caught up');
     this.#changes.notify();
     this.#tell(this.#changeListeners, undefined);

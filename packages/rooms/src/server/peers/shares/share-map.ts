@@ -1,13 +1,38 @@
 /** What the servers tell each other through their group. Servers are named by their ids, and shares by their numbers. */
-export interface MappedServer {
+interface Member {
   readonly serverId: string;
   readonly address: string;
   /** It owns shares only until others have caught up with them. */
   readonly isLeaving: boolean;
 }
 
+/** Why a server is unwell. */
+export interface Problem {
+  readonly kind: 'network' | 'store';
+  readonly text: string;
+}
+
+export interface MappedServer extends Member {
+  /** With a problem, it owns shares only until others have caught up with them. */
+  readonly problem?: Problem | undefined;
+  /** It may read shares, but owns none until it and their owners have reached each other. */
+  readonly isOnTrial: boolean;
+}
+
+/** The latest attempts to connect to a server have failed. */
+export interface OutageReport {
+  readonly isLasting: boolean;
+  readonly cause: string;
+}
+
 /** What a server says when it joins. */
-export interface Claim extends MappedServer {
+export interface Claim extends Member {
+  /** The servers to which it has had a link, and has no outage. */
+  readonly reached: readonly string[];
+  /** By the id of the other server. */
+  readonly outages: Readonly<Record<string, OutageReport>>;
+  /** Set while it cannot write its stores. */
+  readonly storeProblem?: string | undefined;
   readonly standbys: number;
   /** Of its last map, which the next three are from. */
   readonly epoch: number;

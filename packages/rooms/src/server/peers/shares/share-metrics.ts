@@ -8,6 +8,7 @@ interface Figures {
   readonly servers: number;
   readonly serversApart: number;
   readonly unreachable: number;
+  readonly unwell: number;
   readonly maps: number;
   readonly visits: number;
   readonly roles: Roles;
@@ -15,7 +16,16 @@ interface Figures {
 }
 
 export function shareMetrics(
-  { servers, serversApart, unreachable, maps, visits, roles: { owned, followed }, holds }: Figures,
+  {
+    servers,
+    serversApart,
+    unreachable,
+    unwell,
+    maps,
+    visits,
+    roles: { owned, followed },
+    holds,
+  }: Figures,
   { counts, channelCount }: Links,
 ): readonly MetricFamily[] {
   return [
@@ -27,8 +37,13 @@ export function shareMetrics(
     ),
     gauge(
       'odradek_rooms_servers_unreachable',
-      'Owners of shares that this server has not reached for 15 seconds',
+      'Servers of the group that this server cannot reach',
       unreachable,
+    ),
+    gauge(
+      'odradek_rooms_servers_unwell',
+      'Servers that get no shares, because they are cut off or cannot write their store',
+      unwell,
     ),
     gauge('odradek_rooms_shares', 'Shares of the rooms that this server follows, by its role', [
       { labels: { role: 'owner' }, value: owned.length },
