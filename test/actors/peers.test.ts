@@ -20,6 +20,7 @@ const app = defineApp({
 });
 const PEERS = {
   'odradek.rooms.peers.port': 0,
+  'odradek.rooms.peers.release': 'first',
   'odradek.rooms.peers.secret': 'a secret of at least 32 characters',
   'odradek.rooms.peers.standbys': 0,
 };

@@ -10,6 +10,7 @@ import { teamApp } from './hosting/team-site.ts';
 const app = teamApp();
 const PEERS = {
   'odradek.rooms.peers.port': 0,
+  'odradek.rooms.peers.release': 'first',
   'odradek.rooms.peers.secret': 'a secret of at least 32 characters',
   'odradek.rooms.peers.standbys': 0,
 };

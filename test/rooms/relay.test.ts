@@ -8,6 +8,7 @@ import { messages, siteOf, teamApp } from './hosting/team-site.ts';
 const config = {
   'odradek.rooms.peers.host': '127.0.0.1',
   'odradek.rooms.peers.port': 0,
+  'odradek.rooms.peers.release': 'first',
   'odradek.rooms.peers.secret': 'the secret of the two gateways here',
 };
 

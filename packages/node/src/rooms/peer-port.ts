@@ -1,4 +1,5 @@
 /** The port on which a room server meets the app's other servers, and the way to theirs. */
+import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers';
 import {
   configOfListener,
@@ -9,6 +10,7 @@ import {
 } from '@odradek/broker';
 import { roomPeersListenerOf } from '@odradek/broker/entrances';
 import { TransportError, type Clock, type Connection, type Logger } from '@odradek/ports';
+import { messageOf } from '@odradek/ports/errors';
 import { PEER_SECRET_LENGTH_MIN, type PeerOptions } from '@odradek/rooms/server';
 import { createTcpDial } from '@odradek/transport/tcp';
 import type { ServerTls } from '@odradek/transport/tls';
@@ -16,10 +18,15 @@ import { isLoopback } from '@odradek/transport/websocket';
 import { isWildcard, readCertificates } from '../broker-listeners.ts';
 import { listenPort } from '../entrances/listen-port.ts';
 import { BrokerConfigError } from '../running-broker.ts';
+import { codeDigest } from './code-digest.ts';
 
 const ADVERTISED = 'odradek.rooms.peers.advertised.address';
 const SECRET = 'odradek.rooms.peers.secret';
+const RELEASE = 'odradek.rooms.peers.release';
 const CONNECTIONS_MAX = 2048;
+
+/** The process keeps the code that it has loaded, whatever happens to the files later. */
+let ownDigest: Promise<string> | undefined;
 
 export interface PeerPort {
   readonly options: PeerOptions;
@@ -46,6 +53,7 @@ export async function openPeerPort(
       `odradek.rooms.peers.port needs ${SECRET}, with at least ${PEER_SECRET_LENGTH_MIN} characters: give all servers the same result of \`openssl rand -hex 32\``,
     );
   const advertised = advertisedIn(config, listener.host);
+  const build = config[RELEASE] || (await unnamedBuild(logger));
   const certificates = await readCertificates(
     { ...parsed, listeners: [listener] },
     listener,
@@ -74,6 +82,7 @@ export async function openPeerPort(
       address: formatListener({ name: listener.protocol, host: advertised.host, port }),
       // Servers with and without TLS cannot reach each other. With different secrets they do not try.
       secret: `${listener.protocol} ${secret}`,
+      build,
       standbys: config['odradek.rooms.peers.standbys'],
       dial: dialWith(tls),
       afterTurn: (work) => void setImmediate(work),
@@ -83,6 +92,18 @@ export async function openPeerPort(
       return open.close();
     },
   };
+}
+
+/** A server that cannot tell its build must not take another's for the same. */
+async function unnamedBuild(logger: Logger): Promise<string> {
+  try {
+    return await (ownDigest ??= codeDigest(process.argv.slice(1), process.cwd()));
+  } catch (error) {
+    logger.warn(
+      `this server shares its rooms with no other, because it cannot tell which release of the app it runs: set ${RELEASE} (${messageOf(error)})`,
+    );
+    return randomUUID();
+  }
 }
 
 /** Port 0 stands for the one that is listened on. */

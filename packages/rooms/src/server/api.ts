@@ -20,7 +20,6 @@ import type { HandlerFailures } from './handlers/api.ts';
 import type { EndOfTurn, Identify, SuspendedPage } from './connections/api.ts';
 import type { PeerCallsParts } from './peers/calls/peer-calls.ts';
 import type { forwardVisits } from './streams/forwarded-visit.ts';
-import type { StandIns } from './handlers/stand-ins.ts';
 import type { Calls } from './peers/calls/api.ts';
 
 export type { Identity, Identify, SuspendedPage } from './connections/api.ts';
@@ -59,7 +58,6 @@ export interface RoomServerOptions {
 export interface Sharing {
   createPeers(parts: SharesParts & PeerCallsParts): { shares: ServerShares; calls: Calls };
   readonly forwardVisits: typeof forwardVisits;
-  readonly StandIns: typeof StandIns;
   startRelay(pages: Pages, channel: ControlChannel): void;
 }
 

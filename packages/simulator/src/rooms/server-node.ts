@@ -29,6 +29,7 @@ export interface StoreOptions {
 export interface SharingOptions {
   readonly standbys?: number;
   readonly secret?: string;
+  readonly build?: string;
   readonly linkBytesMax?: number;
 }
 
@@ -144,6 +145,7 @@ export class ServerNode implements SimulatedClient {
         this.sharing &&
         sharingWith({
           address: machine,
+          build: 'first',
           secret: 'the secret of the simulated servers',
           dial: (host) =>
             this.barredPeers.has(host)

@@ -78,7 +78,7 @@ async function start(settings: Settings = {}, standbys = 0, linkBytesMax = Infin
       await world.result(node.stop());
       node.app = appOf(next);
       node.start();
-      await settle();
+      await world.until(() => node.isReady);
     },
   };
 }

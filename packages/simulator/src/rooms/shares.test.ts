@@ -1,6 +1,6 @@
 /** Tests which server follows which partitions, while servers join, leave, freeze and die. */
 import { topic } from '@odradek/client';
-import { defineApp } from '@odradek/rooms/app';
+import { defineApp, type App } from '@odradek/rooms/app';
 import { describe, expect, it } from 'vitest';
 import { hostJobs } from '../testing/host-jobs.ts';
 import { RoomsWorld, type RoomsWorldOptions } from './rooms-world.ts';
@@ -237,6 +237,50 @@ describe('the readiness of a server', () => {
     else world.scheduler.pause(other.process!);
     expect(new Set((await probe(world, [own], 25)).flat())).toEqual(new Set(['']));
     expect(figureOf(own, 'servers')).toBe(1);
+  });
+});
+
+describe('a rolling deploy', () => {
+  const rows = topic('rows', { partitions: SHARES, keep: 'latest' });
+  const ROOMS = Array.from({ length: 12 }, (_, number) => `team/${number}`);
+  const user = { id: 'ann' };
+  type View = () => true | { except: string[] };
+  const appWith = (view: View): App =>
+    defineApp({
+      topics: { rows },
+      authenticate: () => user,
+      rooms: { 'team/:id': { read: () => true, view: { rows: view } } },
+    });
+  /** The source of the view is the same for all arguments. */
+  const hiding = (except: string[]): App => appWith(() => ({ except }));
+
+  it.each([
+    { change: 'the source of a view', before: appWith(() => true), build: 'first' },
+    { change: 'only what a view refers to', before: hiding(['age']), build: 'second' },
+  ])('of $change leaves each server its own rules, also in a rollback', async (deploy) => {
+    const world = worldOf({ app: deploy.before, servers: 2 });
+    await world.start();
+    const [newer, older] = world.servers as [ServerNode, ServerNode];
+    for (const name of ROOMS)
+      await world.result(older.server!.room(name).publish(rows, { key: 'a', value: { pay: 1 } }));
+    async function roomsWithPayAt({ server }: ServerNode): Promise<number> {
+      const queries = ROOMS.map((name) => server!.room(name).query(rows, { user }));
+      const answers = await world.result(Promise.all(queries));
+      return answers.filter((it) => JSON.stringify(it).includes('"pay"')).length;
+    }
+    async function restart(next: App, build: string): Promise<void> {
+      await world.result(newer.stop());
+      newer.app = next;
+      newer.sharing = { build };
+      newer.start();
+      await world.until(() => newer.isReady);
+    }
+    await restart(hiding(['pay']), deploy.build);
+    expect([await roomsWithPayAt(newer), await roomsWithPayAt(older)]).toEqual([0, ROOMS.length]);
+    await world.until(() => figureOf(older, 'servers_apart') === 1);
+    await restart(deploy.before, 'first');
+    await world.until(() => world.servers.every((it) => figureOf(it, 'shares') === SHARES / 2));
+    expect(await roomsWithPayAt(newer)).toBe(ROOMS.length);
   });
 });
 

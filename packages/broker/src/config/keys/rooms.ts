@@ -18,6 +18,9 @@ export const roomsKeys = {
   'odradek.rooms.peers.tls': boolean(false, {
     doc: 'Whether the servers use TLS with each other. The keys ssl.* apply, also with the prefix listener.name.rooms_peers.',
   }),
+  'odradek.rooms.peers.release': string(null, {
+    doc: "Name of the app's release, such as its commit. Only servers with the same release share rooms. The default is a digest of the code files in the app's project.",
+  }),
   'odradek.rooms.peers.standbys': int(1, {
     valid: between(0, 8),
     doc: "Number of servers that follow a partition besides its owner, to take over without reading it first. The highest of the servers' values applies.",

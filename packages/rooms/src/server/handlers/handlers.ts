@@ -14,7 +14,6 @@ import { GRACE_MS, PartitionHandler } from './partition-handler.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { endsOf, type LogEnds } from './log-ends.ts';
 import { ProgressRow, firstProgress } from './progress.ts';
-import type { StandIns } from './stand-ins.ts';
 
 /** How long a server that stops tries to store the progress. */
 const LAST_SAVE_MS = 1000;
@@ -22,7 +21,6 @@ const RETRY_MS = 1000;
 
 interface HandlersOptions {
   readonly localBroker?: { readonly nodeId: number } | undefined;
-  readonly peers?: { readonly StandIns: typeof StandIns } | undefined;
   readonly isAlone?: boolean | undefined;
 }
 
@@ -36,15 +34,10 @@ export class Handlers {
   readonly #holder: string;
   readonly #changes: Changes;
   readonly #running = new Set<PartitionHandler>();
-  readonly #standIns: StandIns | undefined;
   #abandoned = 0;
   #isStopping = false;
 
-  constructor(
-    { localBroker, isAlone, peers }: HandlersOptions,
-    services: Services,
-    host: HandlersHost,
-  ) {
+  constructor({ localBroker, isAlone }: HandlersOptions, services: Services, host: HandlersHost) {
     this.#services = services;
     this.#changes = new Changes(services.clock);
     // A broker has the same name after a restart, and so knows that the former holder has gone.
@@ -58,8 +51,6 @@ export class Handlers {
       const failures = new FailedWrites(services, calls, host.ready);
       return { services, calls, failures, turns: new Turns(handler.concurrency) };
     });
-    const all = this.#parts.map(({ calls }) => calls);
-    this.#standIns = peers && new peers.StandIns(services, all, () => this.#runOwn());
   }
 
   get areIdle(): boolean {
@@ -71,7 +62,6 @@ export class Handlers {
     this.#abandoned = await settleFormerHandlers(this.#services);
     for (const { failures } of this.#parts) await failures.open();
     for (const parts of this.#parts) await this.#fixPlaces(parts);
-    this.#standIns?.run().catch(() => {});
     this.#services.shares?.onChange(() => this.#runOwn());
     this.#runOwn();
   }
@@ -118,24 +108,21 @@ export class Handlers {
   /** One that stops gives its claim back, and only then can it start here again. */
   #runOwn(): void {
     if (this.#isStopping) return;
-    for (const handler of this.#running)
-      if (!this.#owns(handler.parts, handler.partition)) handler.stop();
+    for (const handler of this.#running) if (!this.#owns(handler.partition)) handler.stop();
     for (const parts of this.#parts) {
       const running = [...this.#running].filter((handler) => handler.parts === parts);
       const taken = new Set(running.map(({ partition }) => partition.client.partition));
       for (const { partition } of this.#services.logs.partitionsOf(parts.calls.topic))
-        if (this.#owns(parts, partition) && !taken.has(partition.client.partition))
+        if (this.#owns(partition) && !taken.has(partition.client.partition))
           void this.#run(new PartitionHandler(parts, partition, this.#holder));
     }
   }
 
-  #owns(parts: HandlerParts, { client, changes }: FollowedPartition): boolean {
+  #owns({ client, changes }: FollowedPartition): boolean {
     const { shares } = this.#services;
     return (
       !changes.isClosed &&
-      (shares === undefined ||
-        shares.ownerOfPartition(client.partition) === 'self' ||
-        this.#standIns!.has(parts.calls.handler.name, client.partition))
+      (shares === undefined || shares.ownerOfPartition(client.partition) === 'self')
     );
   }
 
@@ -160,7 +147,6 @@ export class Handlers {
   /** Undefined if there is nothing to wait for. */
   close(): Promise<void> | undefined {
     this.#isStopping = true;
-    this.#standIns?.close();
     if (this.#running.size === 0) return void this.#changes.close();
     for (const handler of this.#running) handler.stop();
     return this.#changes

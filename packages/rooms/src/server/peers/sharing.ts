@@ -6,7 +6,6 @@ import { ServerShares } from './shares/server-shares.ts';
 import { PeerCalls } from './calls/peer-calls.ts';
 import { StreamError } from '../streams/api.ts';
 import { forwardVisits } from '../streams/forwarded-visit.ts';
-import { StandIns } from '../handlers/stand-ins.ts';
 
 export const PEER_SECRET_LENGTH_MIN = 32;
 
@@ -28,7 +27,6 @@ export function sharingWith(options: SharingOptions): Sharing {
       return { shares, calls: new PeerCalls({ ...parts, shares }, { StreamError }) };
     },
     forwardVisits,
-    StandIns,
     startRelay: (pages, channel) => startRelay(pages, channel, options.identify),
   };
 }

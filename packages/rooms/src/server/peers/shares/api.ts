@@ -10,6 +10,8 @@ export interface PeerOptions {
   readonly address: string;
   /** The same on all servers, with at least 32 characters. Whoever has it can read and write all rooms. */
   readonly secret: string;
+  /** Names the code of the app, such as by its commit. Servers share rooms only if this and their apps' definitions are equal. */
+  readonly build: string;
   readonly dial: (address: string) => Promise<Connection>;
   /** How many servers follow a share besides its owner. Default: 1. */
   readonly standbys?: number | undefined;

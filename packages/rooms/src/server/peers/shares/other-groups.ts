@@ -6,7 +6,12 @@ import type { Logger } from '@odradek/ports';
 import type { ControlChannel } from '../../log/control-channel.ts';
 
 /** The end of a group's name, and what it depends on besides the secret. */
-export type GroupMark = readonly [suffix: string, version: number, shareCount: number];
+export type GroupMark = readonly [
+  suffix: string,
+  version: number,
+  shareCount: number,
+  release: string,
+];
 
 export interface OtherGroupsParts {
   readonly channel: ControlChannel;
@@ -15,9 +20,11 @@ export interface OtherGroupsParts {
   readonly heardIds: () => readonly string[];
 }
 
-function causeOf([, version, shareCount]: GroupMark, own: GroupMark): string {
+function causeOf([, version, shareCount, release]: GroupMark, own: GroupMark): string {
   if (version !== own[1]) return 'its version of Odradek has another protocol between peers';
   if (shareCount !== own[2]) return 'it has found another number of shares';
+  if (release !== own[3])
+    return 'it runs another release of the app: if that outlasts a deploy, compare odradek.rooms.peers.release, or else the files of the two';
   return 'its odradek.rooms.peers.secret or odradek.rooms.peers.tls differs: a mistake, unless you are changing it';
 }
 

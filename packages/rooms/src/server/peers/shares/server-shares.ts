@@ -4,6 +4,7 @@ import type { Cluster } from '@odradek/client';
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import { utf8Encode } from '@odradek/protocol/utf8';
 import { partitionOfRoom } from '../../../records/partition.ts';
+import type { App } from '../../../app/rules.ts';
 import type { Stores } from '../../../store/open-stores.ts';
 import type { LinkedPeer } from '../link/linked-peer.ts';
 import { Links } from '../link/links.ts';
@@ -23,6 +24,7 @@ import {
 import { Holdings } from './holdings.ts';
 import { OtherGroups, type OtherGroupsParts } from './other-groups.ts';
 import { reachOf, unreachableIn } from './reach.ts';
+import { releaseOf } from './release.ts';
 import { ServerGroup } from './server-group.ts';
 import { NO_ROLES, rolesIn, type Claim, type MappedServer, type ShareMap } from './share-map.ts';
 import { shareMetrics } from './share-metrics.ts';
@@ -35,6 +37,7 @@ import { StoreWatch } from './store-watch.ts';
  */
 const PROTOCOL_VERSION = 3;
 const GROUP_SUFFIX_BYTES = 6;
+const RELEASE_MARK_LENGTH = 12;
 const STANDBYS_DEFAULT = 1;
 /** The server that asks may have got the new map first. */
 const NEWER_MAP_MS = 1000;
@@ -50,6 +53,7 @@ const TRIAL_MS_MAX = 15_000;
 const CUT_OFF_AGAIN_MS = 10_000;
 
 export interface SharesParts extends OtherGroupsParts {
+  readonly app: App;
   readonly serverId: string;
   readonly cluster: Cluster;
   readonly logs: RoomLogs;
@@ -107,14 +111,17 @@ export class ServerShares implements Shares {
     if (this.#isLeaving) throw new NotOwner('all rooms');
     const { cluster, logs, warnings, logger } = this.#parts;
     const key = (this.links.key = new PeerKey(this.#options.secret, logs.secret));
+    const release = releaseOf(this.#parts.app, this.#options.build);
     // Servers that could not work together form separate groups. So each of these can change in a rolling deploy.
-    const signature = key.sign('group', utf8Encode(`${PROTOCOL_VERSION} ${shareCount}`));
+    const signature = key.sign('group', utf8Encode(`${PROTOCOL_VERSION} ${shareCount} ${release}`));
     const suffix = bytesToHex(signature.subarray(0, GROUP_SUFFIX_BYTES));
     const groupId = `${topic}.${suffix}`;
-    this.#otherGroups.own = [suffix, PROTOCOL_VERSION, shareCount];
+    const releaseMark = release.slice(0, RELEASE_MARK_LENGTH);
+    this.#otherGroups.own = [suffix, PROTOCOL_VERSION, shareCount, releaseMark];
     logger.info('the room server joins its peers', {
       server: this.#parts.serverId,
       group: groupId,
+      release: releaseMark,
       address: this.#options.address,
     });
     this.#count = shareCount;
