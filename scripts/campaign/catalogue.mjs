@@ -282,7 +282,7 @@ export const CAMPAIGNS = [
   },
   {
     name: 'room-model-shared',
-    what: 'the model of a room, with presence, on gateways that share the partitions and join, leave, freeze and die',
+    what: 'the model of a room, with presence, on gateways that share the partitions and join, leave, freeze, die, are cut off, fill their disks and run two releases',
     test: 'test/rooms/model/model.test.ts',
     variables: { TEST_SHARED: '1' },
     rounds: 20,

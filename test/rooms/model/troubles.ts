@@ -13,9 +13,16 @@ const FROZEN_MS = [300, 4000, 25_000];
 /** By then the others have a server's rooms and handlers, and have dropped its members. */
 const CALM_MS = 30_000;
 
-export const TROUBLES: Readonly<
-  Record<string, (node: Node, world: RoomsWorld, random: SeededRandom) => void>
-> = {
+/** A trouble that does not pass by itself returns the function that ends it. */
+type Strike = (node: Node, world: RoomsWorld, random: SeededRandom) => void | (() => void);
+
+const othersThan = (node: Node, world: RoomsWorld): Node[] =>
+  world.servers.filter((it) => it !== node);
+
+/** The trouble in which the server runs another release of the app than the others. */
+const OTHER_RELEASE = 'runs another release';
+
+export const TROUBLES: Readonly<Record<string, Strike>> = {
   joins: (node) => node.start(),
   leaves: (node, world) => void node.stop().catch((error) => world.violate(String(error))),
   dies: (node) => node.kill(),
@@ -23,6 +30,21 @@ export const TROUBLES: Readonly<
     scheduler.pause(process!);
     void scheduler.sleep(random.pick(FROZEN_MS)).then(() => scheduler.resume(process!));
   },
+  'loses its packets to its peers': (node, world) =>
+    world.network.cut(othersThan(node, world).map(({ machine }) => [node.machine, machine])),
+  'is behind a firewall'({ machine }, world) {
+    const others = world.servers.filter((it) => it.machine !== machine);
+    for (const other of others) {
+      other.barredPeers.add(machine);
+      world.network.reset(other.machine, machine);
+    }
+    return () => others.forEach(({ barredPeers }) => barredPeers.delete(machine));
+  },
+  'has a full disk'({ store }) {
+    store.isFull = true;
+    return () => void (store.isFull = false);
+  },
+  [OTHER_RELEASE]: (node) => node.start(),
 };
 
 export interface Trouble {
@@ -34,6 +56,9 @@ export interface Trouble {
   end(): Promise<void>;
 }
 
+/** Its rules refuse everything, so a model notices each page or call of another server that it judges. */
+const refusingAll = (app: Node['app']): Node['app'] => ({ ...app, rulesOf: () => undefined });
+
 /** It strikes within the next milliseconds. As behind a load balancer, new connections avoid the server. */
 export async function beginTrouble(
   world: RoomsWorld,
@@ -44,19 +69,26 @@ export async function beginTrouble(
   const [struck, ...others] = random.shuffled([...world.servers.keys()]);
   const node = world.servers[struck!]!;
   for (const page of pages) page.server = random.pick(others);
-  if (name === 'joins') {
+  const { app } = node;
+  const isStart = name === 'joins' || name === OTHER_RELEASE;
+  if (isStart) {
     await world.result(node.stop());
     await world.wait(CALM_MS);
   }
+  if (name === OTHER_RELEASE) node.app = refusingAll(app);
+  let mend: ReturnType<Strike>;
   const delayMs = random.below(random.pick([2, 20]));
-  void world.scheduler.sleep(delayMs).then(() => TROUBLES[name]!(node, world, random));
-  if (name === 'joins') await world.until(() => node.isReady);
+  void world.scheduler.sleep(delayMs).then(() => (mend = TROUBLES[name]!(node, world, random)));
+  if (isStart) await world.until(() => node.isReady);
   return {
     name,
     machine: node.machine,
     spared: others[0]!,
     async end() {
       await world.wait(CALM_MS);
+      if (mend) mend();
+      if (name === OTHER_RELEASE) await world.result(node.stop());
+      node.app = app;
       if (node.process === undefined) node.start();
       await world.until(() => node.isReady);
       await world.wait(CALM_MS / 3);
