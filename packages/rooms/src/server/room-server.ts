@@ -81,7 +81,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     services.calls?.open();
   });
   // A server with peers needs no partition of its own to be ready.
-  const ready = serving.then(() => (shares ? undefined : logs.whenUpToDate()));
+  const ready = serving.then(() => (shares ? shares.whenCaughtUp() : logs.whenUpToDate()));
   // The host decides what a failed start means.
   ready.catch(() => {});
   const pages: Pages = new Pages(services, serverId, serving);

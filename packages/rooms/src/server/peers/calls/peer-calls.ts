@@ -20,6 +20,8 @@ import { Line } from './line.ts';
 import type { ErrorClasses } from './values.ts';
 
 const SERVICE = 'calls';
+/** An owner gives up a write after the same time as its caller. Its error should come first, because it names the cause. */
+const OWNERS_ERROR_MS = 2000;
 const OPEN_MAX = 100_000;
 const WRITTEN_BYTES_MAX = 64 * 2 ** 20;
 
@@ -83,7 +85,7 @@ export class PeerCalls implements Calls {
     const errand = this.#errandOf(queue ?? id, to);
     let call: OpenCall;
     const giveUp = (): void => errand.settle(call, 'reject', unanswered(errand.cause));
-    const timer = isWrite ? clock.setTimeout(giveUp, PATIENCE_MS) : undefined;
+    const timer = isWrite ? clock.setTimeout(giveUp, PATIENCE_MS + OWNERS_ERROR_MS) : undefined;
     open.count++;
     this.#writtenBytes += writtenBytes ?? 0;
     try {

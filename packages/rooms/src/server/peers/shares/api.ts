@@ -33,7 +33,7 @@ export interface Shares {
   peers(): readonly Peer[];
   /** Called after each new map, and when this server has caught up with a share or has left one. */
   onChange(listener: () => void): void;
-  /** Whether this server follows the room's partitions and has caught up, as owner, former owner, standby or visitor. */
+  /** Whether this server follows the room's partitions and has caught up, as former owner, standby or visitor, or owns them and has opened them. */
   holds(room: string): boolean;
   /** Waits while the server catches up, or briefly for a newer map. Otherwise rejects with `NotOwner`. */
   whenHeld(room: string): Promise<void>;

@@ -11,7 +11,8 @@ const RETRY_MS = 2000;
 
 interface Holding {
   needs: number;
-  hasCaughtUp: boolean;
+  /** A share is `open` when each of its partitions has caught up, or has turned out to need long for that. */
+  progress: 'opening' | 'open' | 'caughtUp';
   timer: TimerHandle | undefined;
 }
 
@@ -43,14 +44,18 @@ export class Holdings {
   }
 
   holds(share: number): boolean {
-    return this.#shares.get(share)?.hasCaughtUp === true;
+    return this.#shares.get(share)?.progress === 'caughtUp';
+  }
+
+  isOpen(share: number): boolean {
+    return this.holds(share) || this.#shares.get(share)?.progress === 'open';
   }
 
   /** Returns a function that ends the need. */
   need(shares: readonly number[]): () => void {
     const fresh = shares.filter((share) => !this.follows(share));
     for (const share of fresh)
-      this.#shares.set(share, { needs: 0, hasCaughtUp: false, timer: undefined });
+      this.#shares.set(share, { needs: 0, progress: 'opening', timer: undefined });
     for (const share of shares) this.#count(share, 1);
     // Also a server without shares has to remove the stores of its last run.
     if (fresh.length > 0 || shares.length === 0) this.#adjust();
@@ -87,7 +92,7 @@ export class Holdings {
 
   async #follow(): Promise<void> {
     const { logs, warnings, shareCount } = this.#options;
-    const unread = [...this.#shares].filter(([, holding]) => !holding.hasCaughtUp);
+    const unread = [...this.#shares].filter(([, holding]) => holding.progress !== 'caughtUp');
     while (!this.#changes.isClosed) {
       try {
         await logs.followOnly((partition, count) =>
@@ -109,10 +114,15 @@ export class Holdings {
       .filter(({ partition: { client } }) =>
         overlaps(share, shareCount, client.partition, logs.partitionCountOf(client.topic)),
       );
+    const isWanted = (): boolean => !this.#changes.isClosed && this.#shares.get(share) === holding;
+    void Promise.all(own.map(({ partition }) => partition.started)).then(() => {
+      if (!isWanted() || holding.progress !== 'opening') return;
+      holding.progress = 'open';
+      onChange();
+    });
     await Promise.allSettled(own.map(({ partition }) => partition.whenCurrent()));
-    if (this.#changes.isClosed || this.#shares.get(share) !== holding || holding.hasCaughtUp)
-      return;
-    holding.hasCaughtUp = true;
+    if (!isWanted() || holding.progress === 'caughtUp') return;
+    holding.progress = 'caughtUp';
     onChange();
   }
 }

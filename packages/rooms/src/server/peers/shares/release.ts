@@ -15,7 +15,7 @@ export function releaseOf(app: App, build: string): string {
   const topics = [...app.topics.values(), ...(app.tables?.values() ?? [])];
   const definition = {
     build,
-    topics: topics.map((it) => [it.name, it.version, it.keep, it.merge, it.indexes]),
+    topics: topics.map((it) => [it.name, it.version, it.migrate, it.keep, it.merge, it.indexes]),
     // A pattern, read as the name of a room, matches itself, or else an earlier pattern that takes all its rooms.
     rooms: app.patterns?.map((pattern) => [pattern, app.rulesOf(pattern)]),
     links: app.links,

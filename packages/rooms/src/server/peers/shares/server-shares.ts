@@ -105,7 +105,7 @@ export class ServerShares implements Shares {
     return this.#group?.failure;
   }
 
-  /** The logs must be open. Resolves when the server has read the shares that are meant for it. */
+  /** The logs must be open. Resolves when the server can serve the shares that are meant for it. */
   async open({ name: topic, partitionCount: shareCount }: TopicFacts): Promise<void> {
     await this.#storeWatch.probe();
     if (this.#isLeaving) throw new NotOwner('all rooms');
@@ -143,8 +143,13 @@ export class ServerShares implements Shares {
     if (this.#map === undefined) throw new RoomsConfigError(group.failure);
     // It rejects when the server stops.
     this.#watch().catch(() => {});
-    await this.#changes.until(() => this.#roles.due.every(this.#holds));
+    await this.#changes.until(() => this.#roles.due.every(this.#serves));
     await this.#changes.until(() => this.#own?.isOnTrial !== true, TRIAL_MS_MAX);
+  }
+
+  /** Comes after `open`. */
+  async whenCaughtUp(): Promise<void> {
+    await this.#changes.until(() => this.#roles.due.every(this.#holds));
   }
 
   ownerOf(room: string): Owner | undefined {
@@ -172,7 +177,7 @@ export class ServerShares implements Shares {
   }
 
   holds(room: string): boolean {
-    return this.#holds(this.#shareOf(room));
+    return this.#serves(this.#shareOf(room));
   }
 
   async whenHeld(room: string): Promise<void> {
@@ -197,7 +202,7 @@ export class ServerShares implements Shares {
     }
     const endNeed = this.#holdings!.need([share]);
     try {
-      if (!this.#holds(share)) await this.#whenHeld(share);
+      if (!this.#serves(share)) await this.#whenHeld(share);
       return await work();
     } finally {
       endNeed();
@@ -261,6 +266,10 @@ export class ServerShares implements Shares {
 
   readonly #holds = (share: number): boolean => this.#holdings?.holds(share) === true;
 
+  /** An owner that is behind has no better server to leave its rooms to. So only the topic with the slow store waits. */
+  readonly #serves = (share: number): boolean =>
+    this.#holds(share) || (this.#owners[share] === 'self' && this.#holdings!.isOpen(share));
+
   #whenMapped(): Promise<unknown> {
     return this.#changes.until(() => this.#map !== undefined);
   }
@@ -268,8 +277,8 @@ export class ServerShares implements Shares {
   async #whenHeld(share: number): Promise<void> {
     const follows = (): boolean => this.#holdings!.follows(share);
     await this.#changes.until(follows, NEWER_MAP_MS);
-    await this.#changes.until(() => this.#holds(share) || !follows(), CATCH_UP_MS);
-    if (!this.#holds(share)) throw new NotOwner(`share ${share} of the rooms`);
+    await this.#changes.until(() => this.#serves(share) || !follows(), CATCH_UP_MS);
+    if (!this.#serves(share)) throw new NotOwner(`share ${share} of the rooms`);
   }
 
   #claim(): Claim {
