@@ -295,6 +295,13 @@ export const CAMPAIGNS = [
     rounds: 15,
   },
   {
+    name: 'rooms-with-peers',
+    what: 'the simulated tests of rooms, with peers for each server whose test does not rule that out',
+    test: 'packages/simulator/src/rooms/',
+    project: 'unit',
+    variables: { TEST_PEERS: '1' },
+  },
+  {
     name: 'query-races',
     what: 'live queries with slow scans, slow pages, rechecks and reconnects, while writes never pause',
     test: 'test/rooms/live-queries/races.test.ts',

@@ -32,7 +32,8 @@ const app = defineApp({
 });
 
 async function start() {
-  const world = await startBoard(app, { servers: 0, inBrokers: true });
+  // These tests count the work of a server without peers.
+  const world = await startBoard(app, { servers: 0, inBrokers: true, sharesPartitions: false });
   const server = world.servers[0]!.server!;
   await world.result(server.room('a').publish(events, { value: 0 }));
   return { world, server, room: server.room('a') };

@@ -15,7 +15,13 @@ const endOf = ({ brokers }: RoomsWorld, at: number, topic: string): number =>
 
 /** Three brokers that are far apart. `at` is the one that leads the rows. */
 async function startSlowCluster() {
-  const started = await startTestWorld({ brokers: 3, inBrokers: true, servers: 0 });
+  // With peers the broker that leads the partition need not own its rooms.
+  const started = await startTestWorld({
+    brokers: 3,
+    inBrokers: true,
+    servers: 0,
+    sharesPartitions: false,
+  });
   const { world, bus } = started;
   const { partitions } = await world.result(bus.cluster.topic('tasks'));
   const at = partitions[0]!.leaderId - 1;
@@ -130,7 +136,8 @@ describe('a server in the leader of a replicated partition', () => {
 
 describe('four busy gateways on one partition', () => {
   it('take turns, and rarely lose a race', async () => {
-    const { world } = await startTestWorld({ servers: 4 });
+    // With peers only one server writes to the partition.
+    const { world } = await startTestWorld({ servers: 4, sharesPartitions: false });
     const produced = (): number =>
       world.brokers[0]!.broker!.metrics()
         .find(({ name }) => name === 'kafka_requests_total')!

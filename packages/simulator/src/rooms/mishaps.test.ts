@@ -13,7 +13,8 @@ const CONTROL = 'odradek.rooms.app.control';
 
 describe('the control topic', () => {
   it('is created again after it was deleted', async () => {
-    const { world, bus } = await startTestWorld();
+    // With peers a gap in this topic ends the connection, and this page does not connect again.
+    const { world, bus } = await startTestWorld({ sharesPartitions: false });
     const page = await WirePage.open(world, 'ann');
     await world.result(bus.admin.deleteTopic(CONTROL));
     await world.wait(1000);
@@ -21,7 +22,8 @@ describe('the control topic', () => {
   });
 
   it('hides no recheck from a server that was cut off while the topic began again', async () => {
-    const { world, rules, bus } = await startTestWorld({ servers: 2 });
+    // With peers a gap in this topic ends the connections, and these pages do not connect again.
+    const { world, rules, bus } = await startTestWorld({ servers: 2, sharesPartitions: false });
     const server = world.servers[0]!.server!;
     const [ann, bob] = [
       await WirePage.open(world, 'ann', { server: 1 }),
@@ -87,7 +89,8 @@ describe('a server that is cut off together with a former leader', () => {
 
 describe('a topic that is created again', () => {
   it('with more partitions gets no write in a partition that other servers do not use for the room', async () => {
-    const { world, bus } = await startTestWorld({ servers: 2 });
+    // With peers the old server would pass some of the writes to the fresh one, which may store them.
+    const { world, bus } = await startTestWorld({ servers: 2, sharesPartitions: false });
     const [old, fresh] = world.servers;
     fresh!.kill();
     await world.result(bus.admin.deleteTopic('messages'));

@@ -22,7 +22,12 @@ describe('the metrics of rooms', () => {
   it.each([true, false])(
     'count writes, rules and deliveries (in a broker: %s)',
     async (inBrokers) => {
-      const { world, rules } = await startTestWorld({ inBrokers, servers: inBrokers ? 1 : 2 });
+      // With peers the owner of the room would count, which may be the other server.
+      const { world, rules } = await startTestWorld({
+        inBrokers,
+        servers: inBrokers ? 1 : 2,
+        sharesPartitions: false,
+      });
       const ann = await WirePage.open(world, 'ann');
       const bob = await WirePage.open(world, 'bob', { server: 1 });
       const followed = await bob.follow(room, 'messages');
@@ -228,7 +233,12 @@ describe('whether a write could be stored', () => {
   });
 
   it('needs enough replicas, and a majority', async () => {
-    const { world, bus } = await startTestWorld({ brokers: 3, inBrokers: true });
+    // With peers each server checks only its own partitions.
+    const { world, bus } = await startTestWorld({
+      brokers: 3,
+      inBrokers: true,
+      sharesPartitions: false,
+    });
     const checks = world.brokers.slice(0, 2).map((node) => new WriteCheck(node.broker!));
     const ofBrokers = (): string => checks.flatMap((check) => check.ofPartitions()).join('\n');
     world.brokers[2]!.kill();

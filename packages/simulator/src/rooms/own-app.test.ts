@@ -11,7 +11,8 @@ import { ROOMS_PORT } from './server-node.ts';
 const ROOM = 'team/1';
 
 async function start() {
-  const { world } = await startTestWorld({ servers: 2 });
+  // With peers the rooms of a killed server would wait for longer than these tests do.
+  const { world } = await startTestWorld({ servers: 2, sharesPartitions: false });
   const page = new ClientPage(world, 'ann');
   const front = page.front();
   const refused: RefusedWrite[] = [];

@@ -3,6 +3,13 @@ import type { App } from '@odradek/rooms/app';
 import { ClusterWorld, type ClusterWorldOptions } from '../cluster-world.ts';
 import { ServerNode, type SharingOptions, type StoreOptions } from './server-node.ts';
 
+interface Host {
+  readonly process?: { readonly env?: Readonly<Record<string, string | undefined>> };
+}
+
+/** The campaign `rooms-with-peers` sets this variable, and so gives peers to each world that does not decide for itself. */
+const SHARES_BY_DEFAULT = (globalThis as Host).process?.env?.['TEST_PEERS'] === '1';
+
 export interface RoomsWorldOptions extends ClusterWorldOptions {
   readonly app: App;
   /** On machines of their own. */
@@ -25,7 +32,7 @@ export class RoomsWorld extends ClusterWorld {
     servers,
     inBrokers = false,
     stores,
-    sharesPartitions = false,
+    sharesPartitions = SHARES_BY_DEFAULT,
     ...options
   }: RoomsWorldOptions) {
     super(options);

@@ -24,7 +24,8 @@ type Followed = Parameters<Room['follow']>[0];
 /** The page uses the first server, and writes go through the last one. */
 async function start(servers = 1) {
   const settings = { 'log.cleaner.backoff.ms': '500' };
-  const world = await startBoard(app, { servers, settings });
+  // One test needs a server that has missed a room's records while it was away.
+  const world = await startBoard(app, { servers, sharesPartitions: false, settings });
   const server = () => world.servers.at(-1)!.server!.room('team');
   const put = (of: { name: string }, key: string, value: object | null = {}) =>
     world.result(server().publish(of as typeof plain, { key, value }));

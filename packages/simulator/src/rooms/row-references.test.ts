@@ -85,7 +85,11 @@ async function start(source: Source, servers = 1) {
       },
     },
   });
-  const world = await startBoard(app, servers > 1 ? { servers, sharesPartitions: {} } : {});
+  // Only a server without peers can sleep.
+  const world = await startBoard(
+    app,
+    servers > 1 ? { servers, sharesPartitions: {} } : { sharesPartitions: false },
+  );
   const { server } = world.servers[0]!;
   const write = (key: string, value: Row | null) =>
     world.result(server!.room(name).publish(source, { key, value }));

@@ -34,7 +34,12 @@ const appWith = (mutations: Mutation[] = [], topics = { work, parts }): App =>
   });
 
 async function start(app = appWith(), servers = 1) {
-  const world = await startBoard(app, { servers, stores: { memoryBytes: 2 ** 17 } });
+  // Some tests need two servers that write to the same room.
+  const world = await startBoard(app, {
+    servers,
+    sharesPartitions: false,
+    stores: { memoryBytes: 2 ** 17 },
+  });
   const room = (server = 0, of = name) => world.servers[server]!.server!.room(of);
   const put = (day: number) =>
     room().publish('work', {

@@ -59,7 +59,10 @@ it('builds a store again whose files are removed, without waiting for the next r
 
 describe('other topics do not wait', () => {
   it('for a store that is slow to open, or fails to, and a new handler misses no write', async () => {
-    const { world, node, run, room, put, restart, chatWorks, handled } = await start();
+    // With peers, a call rejects after two minutes even while its store is being opened.
+    const { world, node, run, room, put, restart, chatWorks, handled } = await start({
+      sharesPartitions: false,
+    });
     await run(put('old'));
     let isFull = true;
     node.store.beforeOpen = async (name) => {

@@ -107,6 +107,8 @@ describe('a deletion', () => {
   it('does not wait in its own topics for one that only another version of the app has', async () => {
     const { node, run, room, said, holdRebuild, waits } = await startWithRecords();
     node.app = appWith([chat], {});
+    // With peers, an erasure waits for all stores of all servers, also of topics that it leaves out.
+    node.sharing = undefined;
     const release = await holdRebuild();
     const deletions = Promise.all([room('a').delete(), room('b').delete()]);
     expect([await waits(deletions), await said('a'), await said('b')]).toEqual([true, [], []]);

@@ -35,7 +35,11 @@ async function start(of: typeof jobs | typeof notes = jobs, servers = 1) {
       },
     },
   });
-  const world = await startBoard(app, servers > 1 ? { servers, sharesPartitions: {} } : {});
+  // Only a server without peers can sleep.
+  const world = await startBoard(
+    app,
+    servers > 1 ? { servers, sharesPartitions: {} } : { sharesPartitions: false },
+  );
   await world.until(() => world.servers.every(({ isReady }) => isReady));
   const server = world.servers[0]!.server!;
   const set = (key: string, value: Job | null) =>

@@ -68,7 +68,8 @@ describe('writes to a room', () => {
   it.each(['before it has read them', 'while its rule runs', 'while its batch is on the way'])(
     'are written once if they are repeated elsewhere, and the first server stalls %s',
     async (moment) => {
-      const { world, rules } = await startTestWorld({ servers: 2 });
+      // Two servers have to judge the same write. relay.test.ts has the races of peers.
+      const { world, rules } = await startTestWorld({ servers: 2, sharesPartitions: false });
       const first = await WirePage.open(world, 'ann', { writer: 'outbox' });
       const id = await first.follow(ROOM, 'messages');
       await first.answer(first.write(ROOM, 'messages', 0, { sequence: 10 }));
@@ -92,7 +93,8 @@ describe('writes to a room', () => {
   );
 
   it('stay refused, although a stalled server has allowed them', async () => {
-    const { world, rules } = await startTestWorld({ servers: 2 });
+    // Two servers have to judge the same write.
+    const { world, rules } = await startTestWorld({ servers: 2, sharesPartitions: false });
     const first = await WirePage.open(world, 'ann', { writer: 'outbox' });
     const id = await first.follow(ROOM, 'messages');
     await first.answer(first.write(ROOM, 'messages', 0));
@@ -272,7 +274,8 @@ describe('writes to a room', () => {
 
 describe('batches', () => {
   it('take the writes of several pages under load, but hold back no writer that waits for its answers', async () => {
-    const { world } = await startTestWorld();
+    // The limits are those of a server without peers.
+    const { world } = await startTestWorld({ sharesPartitions: false });
     const pages = [];
     for (const n of numbers(40)) pages.push(await WirePage.open(world, `user${n}`));
     const [reader] = pages as [WirePage];
