@@ -20,7 +20,15 @@ async function start(servers: number) {
     },
     rooms: { 'team/:id': { read: (user) => user.isMember } },
   });
-  const world: RoomsWorld = new RoomsWorld({ seed: 1, app, jobs: hostJobs(), brokers: 1, servers });
+  // With peers, a user would be asked for at both the entrance and the owner.
+  const world: RoomsWorld = new RoomsWorld({
+    seed: 1,
+    app,
+    jobs: hostJobs(),
+    brokers: 1,
+    servers,
+    sharesPartitions: false,
+  });
   await world.start();
   return { world, state, server: world.servers[0]!.server! };
 }

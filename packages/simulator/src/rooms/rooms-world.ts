@@ -8,6 +8,7 @@ interface Host {
 }
 
 /** The campaign `rooms-with-peers` sets this variable, and so gives peers to each world that does not decide for itself. */
+// oxlint-disable-next-line no-restricted-globals -- it chooses the layout of a test, and is the same for the whole run
 const SHARES_BY_DEFAULT = (globalThis as Host).process?.env?.['TEST_PEERS'] === '1';
 
 export interface RoomsWorldOptions extends ClusterWorldOptions {
