@@ -282,7 +282,7 @@ export const CAMPAIGNS = [
   },
   {
     name: 'room-model-shared',
-    what: 'the model of a room, with presence, on gateways that share the partitions and join, leave, freeze and die',
+    what: 'the model of a room, with presence, on gateways that share the partitions and join, leave, freeze, die, are cut off, fill their disks and run two releases',
     test: 'test/rooms/model/model.test.ts',
     variables: { TEST_SHARED: '1' },
     rounds: 20,
@@ -293,6 +293,13 @@ export const CAMPAIGNS = [
     test: 'test/rooms/model/firm/firm.test.ts',
     variables: { TEST_SHARED: '1' },
     rounds: 15,
+  },
+  {
+    name: 'rooms-with-peers',
+    what: 'the simulated tests of rooms, with peers for each server whose test does not rule that out',
+    test: 'packages/simulator/src/rooms/',
+    project: 'unit',
+    variables: { TEST_PEERS: '1' },
   },
   {
     name: 'query-races',

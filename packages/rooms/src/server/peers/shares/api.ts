@@ -10,6 +10,8 @@ export interface PeerOptions {
   readonly address: string;
   /** The same on all servers, with at least 32 characters. Whoever has it can read and write all rooms. */
   readonly secret: string;
+  /** Names the code of the app, such as by its commit. Servers share rooms only if this and their apps' definitions are equal. */
+  readonly build: string;
   readonly dial: (address: string) => Promise<Connection>;
   /** How many servers follow a share besides its owner. Default: 1. */
   readonly standbys?: number | undefined;
@@ -27,11 +29,11 @@ export interface Shares {
   ownerOf(room: string): Owner | undefined;
   /** Exactly one of the servers that follow the partition. */
   ownerOfPartition(partition: number): Owner | undefined;
-  /** All other servers of the map. */
+  /** The other servers of the map, without those that are cut off from it and own nothing. */
   peers(): readonly Peer[];
   /** Called after each new map, and when this server has caught up with a share or has left one. */
   onChange(listener: () => void): void;
-  /** Whether this server follows the room's partitions and has caught up, as owner, former owner, standby or visitor. */
+  /** Whether this server follows the room's partitions and has caught up, as former owner, standby or visitor, or owns them and has opened them. */
   holds(room: string): boolean;
   /** Waits while the server catches up, or briefly for a newer map. Otherwise rejects with `NotOwner`. */
   whenHeld(room: string): Promise<void>;
@@ -39,6 +41,8 @@ export interface Shares {
   whenPartitionHeld(partition: number): Promise<void>;
   /** Called just before partitions are left. For their rooms `holds` is false already, and `logs.of` still works. */
   onRelease(listener: (isReleased: (room: string) => boolean) => void): void;
+  /** Called now and then while the group counts this server as unwell, and it cannot reach an owner. */
+  onCutOff(listener: () => void): void;
   /** Holds the room during `work`. For a foreign room that reads whole partitions, so it is the last resort. */
   visit<T>(room: string, work: () => Promise<T>): Promise<T>;
   /** Takes the channels that peers open for `name`. They may come before the server is `ready`. */
