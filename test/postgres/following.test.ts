@@ -3,7 +3,7 @@ import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Logger } from '@odradek/ports';
 import { postgres } from '@odradek/postgres';
-import { defineApp, topic } from '@odradek/rooms';
+import { defineApp, mutation, topic } from '@odradek/rooms';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
@@ -15,6 +15,11 @@ import { until } from '../support/until.ts';
 
 const orders = topic('orders', { keep: 'latest', value: z.looseObject({ status: z.string() }) });
 const news = topic('news', { keep: 'forever' });
+const overwrite = mutation('overwrite', {
+  topic: orders,
+  args: z.string(),
+  run: (tx, key) => tx.set(key, { status: 'mutated' }),
+});
 const ALL = { topic: orders, room: "'team/1'", value: "jsonb_build_object('status', status)" };
 const NOTHING = { added: 0, changed: 0, deleted: 0 };
 
@@ -41,7 +46,13 @@ async function start() {
   const app = defineApp({
     topics: [orders, news],
     authenticate: () => undefined,
-    rooms: { 'team/:id': { read: async () => (await countOf('members')) > 0 } },
+    rooms: {
+      'team/:id': {
+        read: async () => (await countOf('members')) > 0,
+        write: { orders: () => true },
+        mutations: [overwrite],
+      },
+    },
   });
   async function serve(dataDir?: string) {
     const logged: string[] = [];
@@ -359,4 +370,43 @@ it('warns of a topic that the app lacks, and of a subquery without an index', as
   expect(logged.join()).toMatch(
     /topic that the app lacks.*scans public.orders: no index finds its rows by project_id/,
   );
+});
+
+it('refuses each write to a row of a table that does not go through Postgres, until the uninstall', async () => {
+  const { db, serve } = await start();
+  await db.syncTable('orders', ALL);
+  const { broker, bridge, rows } = await serve();
+  const room = broker.room('team/1');
+  const page = (await broker.connectAs({ id: 'ann' })).room('team/1');
+  const value = { status: 'written' };
+  const writesTo = (key: string): (() => Promise<unknown>)[] => [
+    () => room.publish(orders, { key, value }),
+    () => room.update(orders, key, value),
+    () => room.mutate(overwrite, key),
+    async () => {
+      const outcome = await (await page.publish(orders, { key, value })).settled();
+      if (outcome.state === 'refused') throw new Error(outcome.reason);
+    },
+    () => room.publish(orders, { key, value: null }),
+  ];
+  for (const write of writesTo('1')) await expect(write()).rejects.toThrow('follows a table');
+  for (const write of writesTo('own')) await write();
+  expect(await rows()).toEqual({ 1: 'open', 2: 'open', 3: 'open' });
+  await bridge.stop();
+  await db.uninstall();
+  for (const write of writesTo('1')) await write();
+});
+
+it('counts a reconciliation that is due as lag', async () => {
+  const { pool, db, serve } = await start();
+  await db.syncTable('orders', ALL);
+  const { bridge } = await serve();
+  const blocker = await pool.connect();
+  onTestFinished(() => blocker.release(true));
+  await blocker.query(`begin; lock table odradek.turn`);
+  await pool.query("select odradek.request_reconciliation('orders', 'a test')");
+  await until(async () => (await bridge.status()).lagSeconds > 0);
+  await blocker.query('commit');
+  await bridge.caughtUp();
+  expect((await bridge.status()).lagSeconds).toBe(0);
 });

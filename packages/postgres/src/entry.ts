@@ -2,6 +2,7 @@
 import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import type { Caller, Mutation } from '@odradek/rooms';
 import type { BridgePort } from '@odradek/rooms/bridges';
+import { appStateOf } from './app-state.ts';
 import type { Bridge, BridgeOptions } from './bridge/api.ts';
 import { startBridge, type StartedBridge } from './bridge/bridge.ts';
 import type { SqlMutationOptions } from './mutations/options.ts';
@@ -84,6 +85,7 @@ export function postgres(pool: Pool): Postgres {
     async uninstall(options = {}) {
       checkOptions('uninstall', options, UNINSTALL_OPTIONS);
       await uninstall(pool, options);
+      appStateOf(pool).source = 'uninstalled';
     },
     sql: {
       install: installSql,

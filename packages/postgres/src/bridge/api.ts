@@ -44,7 +44,7 @@ export interface FollowedTable {
 }
 
 export interface BridgeStatus {
-  /** The age of the oldest change that this log does not have. */
+  /** The age of the oldest change that this log does not have. A reconciliation counts from when this bridge saw that it was due. */
   readonly lagSeconds: number;
   /** How many such changes there are, counted up to 100,000. */
   readonly backlog: number;

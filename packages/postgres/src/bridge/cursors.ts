@@ -5,6 +5,7 @@ import { literal } from '../pool.ts';
 import { LOCALLY_ON_OWN_TABLES } from '../schema/settings.ts';
 import type { Reconciliation } from './api.ts';
 import { bookkeeping, json, texts, type ReservedConnection } from './connection.ts';
+import type { DueTimes } from './due-times.ts';
 import { mayFanOut } from './fan-out.ts';
 import { BULK_NOTES, LAST_NOTE, type BulkSigns } from './partial-rounds.ts';
 import type { Progress } from './progress.ts';
@@ -55,10 +56,17 @@ export const isDue = ({ generation, goal }: Cursor): boolean => generation < goa
 /** The bridge has to register again. */
 export class CursorsOutdated extends Error {}
 
+/** What a bridge keeps from one registration to the next. */
+export interface BridgeMemory {
+  readonly rulesRead: readonly string[] | undefined;
+  readonly dueTimes: DueTimes;
+}
+
 export class Cursors {
   readonly sql: ReservedConnection;
   readonly port: BridgePort;
   readonly log: SourceLog;
+  readonly dueTimes: DueTimes;
   /** Those of the app, and `RECHECKS`. */
   readonly topics: readonly string[];
   /** `RECHECKS`, and the topics whose earlier changes a recheck waits for. */
@@ -81,11 +89,12 @@ export class Cursors {
     port: BridgePort,
     log: SourceLog,
     id: string,
-    rulesRead?: readonly string[],
+    { rulesRead, dueTimes }: BridgeMemory,
   ) {
     this.sql = sql;
     this.port = port;
     this.log = log;
+    this.dueTimes = dueTimes;
     this.#id = id;
     this.topics = [RECHECKS, ...port.app.topics.keys()];
     this.orderedWithRechecks = rulesRead ? [RECHECKS, ...rulesRead] : this.topics;
@@ -180,6 +189,7 @@ export class Cursors {
   async verified(polled: Polled): Promise<Polled> {
     if (polled.cursors.length < this.topics.length)
       throw new CursorsOutdated('the database has no cursor for this log');
+    this.dueTimes.update(polled.cursors);
     await this.#checkLog();
     for (const { topic, witnesses } of polled.cursors)
       for (const witness of Object.values(witnesses))

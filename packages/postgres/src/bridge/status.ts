@@ -20,7 +20,13 @@ export async function statusOf(cursors: Cursors): Promise<BridgeStatus> {
     topic: joinName(it.topic, tableOfKey(it.name)),
     name: keyInTable(it.name),
   }));
-  return { ...status, tables, reconciliations: polled.cursors.filter(isDue).map(reportOf) };
+  cursors.dueTimes.update(polled.cursors);
+  return {
+    ...status,
+    lagSeconds: Math.max(status.lagSeconds, cursors.dueTimes.lagSeconds),
+    tables,
+    reconciliations: polled.cursors.filter(isDue).map(reportOf),
+  };
 }
 
 /** Of a cursor that is due. */

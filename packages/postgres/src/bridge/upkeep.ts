@@ -44,7 +44,7 @@ export class Upkeep {
       if (!hasMore) this.#purgedMs = port.clock.monotonicMs();
     }
     const isSettled = (await watchTables(sql, port.logger)) === 'settled';
-    this.#calm =
-      isSettled && !isLimitDue && status.backlog === 0 ? { snapshot, status } : undefined;
+    const isBehind = status.backlog > 0 || status.reconciliations.length > 0;
+    this.#calm = isSettled && !isLimitDue && !isBehind ? { snapshot, status } : undefined;
   }
 }

@@ -1,11 +1,13 @@
 /** What a bridge does in each state of postgres-bridge.machine.ts. */
 import type { AbortSignalLike } from '@odradek/ports';
 import type { BridgePort, Changes } from '@odradek/rooms/bridges';
+import { appStateOf, type AppState } from '../app-state.ts';
 import { inTransaction, literal, type Pool } from '../pool.ts';
 import { install, sourceOf } from '../schema/install.ts';
 import { upgradeTriggers } from '../upgrade/first-triggers.ts';
 import { ReservedConnection, bookkeeping } from './connection.ts';
-import { Cursors, isDue, type Polled } from './cursors.ts';
+import { Cursors, isDue, type BridgeMemory, type Polled } from './cursors.ts';
+import { DueTimes } from './due-times.ts';
 import { ReadyTopics } from './ready-topics.ts';
 import { Rotation } from './rotation.ts';
 import { BridgeMetrics } from './status.ts';
@@ -31,7 +33,8 @@ export class Worker {
   readonly #port: BridgePort;
   readonly #changes: Changes;
   readonly #pollMs: number;
-  readonly #rulesRead: readonly string[] | undefined;
+  readonly #memory: BridgeMemory;
+  readonly #app: AppState;
   readonly #name: string;
   #ready: ReadyTopics | undefined;
   #rotation: Rotation | undefined;
@@ -52,7 +55,9 @@ export class Worker {
     this.#port = port;
     this.#changes = changes;
     this.#pollMs = pollMs;
-    this.#rulesRead = rulesRead;
+    this.#app = appStateOf(pool);
+    this.#memory = { rulesRead, dueTimes: new DueTimes(port.clock) };
+    port.protectRows(this.#app);
     this.#name = `${port.random.uint32()}-${port.random.uint32()}`;
   }
 
@@ -68,13 +73,17 @@ export class Worker {
     const [isInstalled] = await sql.run<[boolean]>(
       "select (to_regclass('odradek.source') is not null)::text as answer",
     );
-    if (!isInstalled)
+    if (!isInstalled) {
+      // A schema that has been there may be in the middle of a restore.
+      if (this.#app.source === 'unknown') this.#app.source = 'uninstalled';
       throw new RangeError('the schema odradek is missing: call install() or syncTable()');
+    }
     await install(sql);
     await upgradeTriggers(sql, this.#port.logger);
     const source = await inTransaction(sql, sourceOf);
+    this.#app.source = { id: source };
     const log = this.#port.logOf(source);
-    const cursors = new Cursors(sql, this.#port, log, await log.id(), this.#rulesRead);
+    const cursors = new Cursors(sql, this.#port, log, await log.id(), this.#memory);
     await cursors.register();
     await cursors.poll();
     if (this.cursors?.hasLogRestarted)

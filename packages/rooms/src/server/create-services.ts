@@ -4,6 +4,7 @@ import { storingTopicOf, tablesOf } from '../app/tables.ts';
 import { readViewedSchemas } from './admission/schema-fields.ts';
 import type { RecheckOptions, RoomServerOptions } from './api.ts';
 import { controlTopicOf } from './log/create-topics.ts';
+import { FollowedRows } from './admission/followed-rows.ts';
 import { FormerIndexes } from './log/former-indexes.ts';
 import { LeaderWatch } from './log/leader-watch.ts';
 import { OtherTopics } from './log/other-topics.ts';
@@ -91,6 +92,7 @@ export function createServices(
     ...common,
     ...{ presence, rechecks, quotas, whyClosed },
     handledTopics: new Set(app.handlers?.map(({ topic }) => storingTopicOf(topic).name)),
+    followedRows: new FollowedRows(),
     formerIndexes: new FormerIndexes(described, {
       logs,
       clock,

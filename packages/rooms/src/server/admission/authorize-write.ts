@@ -11,6 +11,7 @@ import { whyRefused, type Asking, type RuleCaller } from '../users/rule-evaluato
 import { andThen, type MaybePromise } from '../waiting.ts';
 import { whyNoParent } from './authorize-child.ts';
 import { decoded, presentValue, uncheckedValue, type Decoded } from './decode.ts';
+import { FOLLOWS_TABLE } from './followed-rows.ts';
 import {
   checkVersion,
   tableOfWrite,
@@ -252,7 +253,8 @@ async function asNewParent(it: Authorization): Promise<Accepted | Refused> {
 }
 
 function allowed(it: Authorization): Verdict {
-  const { sender, topic } = it;
+  const { sender, topic, row } = it;
+  if (row?.group !== undefined && sender.services.followedRows.has(row)) return FOLLOWS_TABLE;
   const { value, headers } = it.content;
   const isDeletion = value === null && topic.keep === 'latest';
   const { quotas } = sender.services;

@@ -2,6 +2,7 @@
 import type { Clock, Logger, Random } from '@odradek/ports';
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { App } from '../../app/rules.ts';
+import type { FollowedDatabase } from '../admission/followed-rows.ts';
 import type { RecheckOptions } from '../rechecks/api.ts';
 import type { MaybePromise } from '../waiting.ts';
 
@@ -89,6 +90,8 @@ export interface BridgePort {
     topic: string,
     change: OutsideChange,
   ): MaybePromise<OutsideChange | string>;
+  /** From now on the server refuses other writes to the rows of this database's tables. It reads `source` at each such write. */
+  protectRows(database: FollowedDatabase): void;
   /** What is written after this resolves is delivered by the new rights. */
   recheck(selection: RecheckOptions): Promise<void>;
   /** Increases whenever this server finds that the log is not what it had read. */

@@ -1,8 +1,8 @@
 /** Divides the changes of a room into chunks, each of which becomes part of one batch, and makes their records. */
-import { crc32cJs, type HeaderInput } from '@odradek/protocol';
-import { utf8Encode } from '@odradek/protocol/core';
+import type { HeaderInput } from '@odradek/protocol';
 import { CHANGED_ROWS_MAX } from '../../mutations/draft.ts';
 import { SOURCE_HEADER, TABLE_HEADER } from '../../records/keys.ts';
+import { tagOfSource } from '../admission/followed-rows.ts';
 import { sourceWriterOf, textHeader } from '../log/log-record.ts';
 import { MORE, recordsOfGroup, type GroupMember } from '../log/writes/record-group.ts';
 import type { NewRecord } from '../log/writes/write.ts';
@@ -25,7 +25,7 @@ export interface Source {
 export function sourceOf(id: string): Source {
   if (!/^[\w-]+$/.test(id))
     throw new RangeError(`${JSON.stringify(id)} cannot be the id of a database`);
-  const tag = (crc32cJs(utf8Encode(id)) >>> 0).toString(36);
+  const tag = tagOfSource(id);
   return { id, writer: sourceWriterOf(id), tag, tableHeader: textHeader(TABLE_HEADER, tag) };
 }
 

@@ -5,6 +5,7 @@ import type { Call as MutationCall } from '../../mutations/call.ts';
 import { splitName, storedKeyOf, tableOfKey } from '../../queries/tables.ts';
 import { admitUpdate } from '../admission/app-writes.ts';
 import { eventKeysOf } from '../admission/event-keys.ts';
+import { FOLLOWS_TABLE } from '../admission/followed-rows.ts';
 import type { Candidate } from '../admission/gate.ts';
 import { CallRunner } from '../admission/mutations/call-runner.ts';
 import { HAS_ORPHANS, tablesBelow, wouldAdopt, type Place } from '../admission/orphans.ts';
@@ -91,6 +92,15 @@ function decisionOfParent(place: Place, key: string, content: Accepted): Decisio
   };
 }
 
+function unlessFollowed({ followedRows }: Services, decision: Decision): Decision {
+  if (!followedRows.mayExist) return decision;
+  return {
+    ...decision,
+    needsPrevious: true,
+    decide: (row, own) => (followedRows.has(row) ? FOLLOWS_TABLE : decision.decide(row, own)),
+  };
+}
+
 function decisionOf(
   services: Services,
   partition: FollowedPartition,
@@ -102,10 +112,14 @@ function decisionOf(
       const ofParent = isRowOfUser
         ? decisionOfParent({ services, room, topic }, rowKey!, change.content)
         : undefined;
-      return ofParent ?? { needsPrevious: false, decide: () => change.content };
+      const decision = ofParent ?? { needsPrevious: false, decide: () => change.content };
+      return partition.hasRows ? unlessFollowed(services, decision) : decision;
     }
     case 'update':
-      return { needsPrevious: true, decide: (row) => admitUpdate(services, change.update, row) };
+      return unlessFollowed(services, {
+        needsPrevious: true,
+        decide: (row) => admitUpdate(services, change.update, row),
+      });
     case 'mark':
       return {
         needsPrevious: false,

@@ -7,6 +7,7 @@ import type { Drafted } from '../../../mutations/draft.ts';
 import { tableOfKey } from '../../../queries/tables.ts';
 import type { GroupMember } from '../../log/writes/record-group.ts';
 import type { Refused } from '../../log/writes/write.ts';
+import { FOLLOWS_TABLE } from '../followed-rows.ts';
 import { isNewer, validate, type Origin } from '../gate.ts';
 import { refused } from '../validate-form.ts';
 import { WRITERS } from '../writers.ts';
@@ -25,12 +26,13 @@ export async function validateRows(
   { changes, removals, tables }: Drafted,
   read: ReadRows,
 ): Promise<ChangedRow[] | Refused> {
-  const { app } = origin.services;
+  const { app, followedRows } = origin.services;
   const { limits } = app;
   const rows: ChangedRow[] = [];
   const views = app.rulesOf(room)?.view;
   let bytes = 0;
   for (const [key, value] of changes) {
+    if (followedRows.mayExist && followedRows.has(await read.get(key))) return FOLLOWS_TABLE;
     const table = tableOfKey(key);
     const { version = 1, value: codec } = tables.get(table)!;
     const headers = withVersion([], version);

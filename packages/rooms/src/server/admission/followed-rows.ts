@@ -1,0 +1,45 @@
+/**
+ * Keeps writers away from rows that follow a table of a database. The database would not learn of such a write, so the room
+ * would differ from the table from then on.
+ *
+ * The record of such a row names its database. That alone does not protect it, because rooms keep their rows when an app
+ * stops using the database. So a bridge tells the server which database it follows.
+ */
+import { crc32cJs } from '@odradek/protocol';
+import { utf8Encode } from '@odradek/protocol/core';
+import type { LogRecord } from '../log/log-record.ts';
+import type { Refused } from '../log/writes/write.ts';
+
+/** What a bridge knows of its database. Until it has reached it, the rows of all databases are protected. */
+export interface FollowedDatabase {
+  readonly source: 'unknown' | 'uninstalled' | { readonly id: string };
+}
+
+export const FOLLOWS_TABLE: Refused = {
+  errorName: 'NotAllowed',
+  reason: 'this row follows a table of a database: change it there, as with db.mutation',
+};
+
+/** How the record of a table's row names its database. */
+export const tagOfSource = (id: string): string => (crc32cJs(utf8Encode(id)) >>> 0).toString(36);
+
+export class FollowedRows {
+  readonly #databases = new Set<FollowedDatabase>();
+
+  /** False on a server that has never had a bridge, where no write has to read its row for `has`. */
+  get mayExist(): boolean {
+    return this.#databases.size > 0;
+  }
+
+  add(database: FollowedDatabase): void {
+    this.#databases.add(database);
+  }
+
+  has(row: LogRecord | undefined): boolean {
+    const tag = row?.group?.table;
+    if (tag === undefined) return false;
+    return [...this.#databases].some(({ source }) =>
+      typeof source === 'string' ? source === 'unknown' : tagOfSource(source.id) === tag,
+    );
+  }
+}
