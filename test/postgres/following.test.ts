@@ -2,7 +2,7 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Logger } from '@odradek/ports';
-import { postgres } from '@odradek/postgres';
+import { postgres, type Postgres } from '@odradek/postgres';
 import { defineApp, mutation, topic } from '@odradek/rooms';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
@@ -54,7 +54,7 @@ async function start() {
       },
     },
   });
-  async function serve(dataDir?: string) {
+  async function serve(dataDir?: string, through = db) {
     const logged: string[] = [];
     const note = (message: string): void => void logged.push(message);
     const logger: Logger = { debug() {}, info() {}, warn: note, error: note, child: () => logger };
@@ -69,7 +69,7 @@ async function start() {
     const site = {
       broker,
       logged,
-      bridge: db.bridge(broker),
+      bridge: through.bridge(broker),
       async rows(room = 'team/1'): Promise<Record<string, unknown>> {
         await site.bridge.caughtUp();
         const rows = await broker.room(room).read(orders);
@@ -85,7 +85,14 @@ async function start() {
     await site.bridge.caughtUp();
     return site;
   }
-  return { pool, db, serve, countOf };
+  const url = server.urlOf(`shop${count}`);
+  /** The database as another process has it. */
+  function elsewhere(): Postgres {
+    const other = poolOf(url);
+    onTestFinished(() => other.end());
+    return postgres(other);
+  }
+  return { pool, db, url, elsewhere, serve, countOf };
 }
 
 const publishing = (value: number): string =>
@@ -409,4 +416,47 @@ it('counts a reconciliation that is due as lag', async () => {
   await blocker.query('commit');
   await bridge.caughtUp();
   expect((await bridge.status()).lagSeconds).toBe(0);
+});
+
+const WITH_PRICE = { ...ALL, value: "jsonb_build_object('status', status || price)" };
+const OPEN = { 1: 'open', 2: 'open', 3: 'open' };
+
+it('shows nothing of the options and audiences of a preview, which waits for production to stop', async () => {
+  const { pool, db, elsewhere, serve } = await start();
+  await db.syncTable('orders', ALL);
+  const ofPreview = elsewhere();
+  await ofPreview.syncTable('orders', ALL);
+  const production = await serve();
+  const preview = await serve(undefined, ofPreview);
+  const view = (await production.broker.connectAs({ id: 'ann' })).room('team/1').rows(orders);
+  const seen = new Set<unknown>();
+  view.subscribe(() => seen.add(view.get('1')?.value.status));
+  await until(() => seen.has('open'));
+
+  await ofPreview.syncTable('orders', { ...WITH_PRICE, name: 'debug', room: "'team/2'" });
+  await ofPreview.syncTable('orders', WITH_PRICE);
+  await pool.query("update orders set status = 'done' where id = 1");
+  expect(await production.rows()).toEqual({ ...OPEN, 1: 'done' });
+  await expect(preview.bridge.caughtUp()).rejects.toThrow('a database of its own');
+  expect(await production.rows('team/2')).toEqual({});
+  expect(seen).not.toContain('open100');
+  expect(seen).not.toContain('done100');
+  expect(production.logged.join()).toContain('has put them back');
+
+  await production.bridge.stop();
+  expect(await preview.rows()).toEqual({ 1: 'done100', 2: 'open100', 3: 'open100' });
+});
+
+it('takes the options of a later server of the same log, and the audience of a migration', async () => {
+  const { pool, db, elsewhere, serve } = await start();
+  await db.syncTable('orders', WITH_PRICE);
+  const earlier = await serve();
+  const ofLater = elsewhere();
+  await ofLater.syncTable('orders', ALL);
+  const later = ofLater.bridge(earlier.broker);
+  await later.caughtUp();
+  expect(await earlier.rows()).toEqual(OPEN);
+  await later.stop();
+  await pool.query(await db.sql.syncTable('orders', { ...ALL, name: 'more', room: "'team/2'" }));
+  expect([await earlier.rows(), await earlier.rows('team/2')]).toEqual([OPEN, OPEN]);
 });

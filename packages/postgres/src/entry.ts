@@ -12,7 +12,14 @@ import { install, installSql } from './schema/install.ts';
 import { uninstall, uninstallSql, type UninstallOptions } from './schema/uninstall.ts';
 import { SyncCalls } from './sync-calls.ts';
 import { checkTableOptions, type TableOptions } from './tables/options.ts';
-import { syncTable, tableSql, unsyncTable } from './tables/sync-table.ts';
+import {
+  audiencesNamed,
+  declareEnded,
+  declareSynced,
+  syncTable,
+  tableSql,
+  unsyncTable,
+} from './tables/sync-table.ts';
 import { upgradeTriggers } from './upgrade/first-triggers.ts';
 
 export type * from './bridge/api.ts';
@@ -28,7 +35,7 @@ export interface Postgres {
   install(): Promise<void>;
   /**
    * Installs, and has the bridges copy and follow a table. While the options stay the same, a further call changes
-   * nothing. Resolves with the number of rows to be copied.
+   * nothing. The bridges of this pool keep to these options, whatever others store. Resolves with the number of rows to be copied.
    */
   syncTable(table: string, options: TableOptions): Promise<number>;
   /** Stops following a table, and has the bridges take its rows out of the rooms. Resolves with whether it was followed. */
@@ -65,13 +72,24 @@ export function postgres(pool: Pool): Postgres {
   const bridges = new Map<StartedBridge, BridgePort>();
   const audiences = new SyncCalls();
   const onCommit = (): void => bridges.forEach((_, it) => it.wake());
-  const prepare = (): Promise<void> => install(pool).then(() => upgradeTriggers(pool));
+  const state = appStateOf(pool);
+  const { declarations } = state;
+  async function prepare(): Promise<void> {
+    await install(pool);
+    if (state.source === 'uninstalled') state.source = 'unknown';
+    await upgradeTriggers(pool);
+  }
   return {
     install: prepare,
     async syncTable(table, options) {
       checkTableOptions(options);
       const count = await audiences.guard(table, options, bridges.size === 0, () =>
-        prepare().then(() => syncTable(pool, table, options)),
+        declarations.during(async () => {
+          await prepare();
+          const rows = await syncTable(pool, table, options);
+          await declareSynced(pool, declarations, table, options);
+          return rows;
+        }),
       );
       audiences.report([...bridges.values()]);
       return count;
@@ -80,12 +98,18 @@ export function postgres(pool: Pool): Postgres {
       checkTableOptions({ ...options, room: '' });
       await prepare();
       audiences.forget(table, options);
-      return unsyncTable(pool, table, options);
+      return declarations.during(async () => {
+        const ended = await audiencesNamed(pool, table, options);
+        const wasFollowed = await unsyncTable(pool, table, options);
+        await declareEnded(pool, declarations, ended);
+        return wasFollowed;
+      });
     },
     async uninstall(options = {}) {
       checkOptions('uninstall', options, UNINSTALL_OPTIONS);
       await uninstall(pool, options);
-      appStateOf(pool).source = 'uninstalled';
+      state.source = 'uninstalled';
+      declarations.clear();
     },
     sql: {
       install: installSql,

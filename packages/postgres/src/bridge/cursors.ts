@@ -7,6 +7,7 @@ import type { Reconciliation } from './api.ts';
 import { bookkeeping, json, texts, type ReservedConnection } from './connection.ts';
 import type { DueTimes } from './due-times.ts';
 import { mayFanOut } from './fan-out.ts';
+import type { OptionsGuard } from './options-guard.ts';
 import { BULK_NOTES, LAST_NOTE, type BulkSigns } from './partial-rounds.ts';
 import type { Progress } from './progress.ts';
 import { watching } from './watch.ts';
@@ -60,12 +61,14 @@ export class CursorsOutdated extends Error {}
 export interface BridgeMemory {
   readonly rulesRead: readonly string[] | undefined;
   readonly dueTimes: DueTimes;
+  readonly guard: OptionsGuard;
 }
 
 export class Cursors {
   readonly sql: ReservedConnection;
   readonly port: BridgePort;
   readonly log: SourceLog;
+  readonly guard: OptionsGuard;
   readonly dueTimes: DueTimes;
   /** Those of the app, and `RECHECKS`. */
   readonly topics: readonly string[];
@@ -89,11 +92,12 @@ export class Cursors {
     port: BridgePort,
     log: SourceLog,
     id: string,
-    { rulesRead, dueTimes }: BridgeMemory,
+    { rulesRead, dueTimes, guard }: BridgeMemory,
   ) {
     this.sql = sql;
     this.port = port;
     this.log = log;
+    this.guard = guard;
     this.dueTimes = dueTimes;
     this.#id = id;
     this.topics = [RECHECKS, ...port.app.topics.keys()];

@@ -227,6 +227,7 @@ export class Reconciler {
     this.#kept = undefined;
     const read = kept ?? (await this.#read(progress, fetch));
     if (read.revision !== progress.revision) return undefined;
+    if (!this.#cursors.guard.admits(topic, read.definitions)) return undefined;
     const options = { topics: [topic], lastPosition: read.position };
     while (!read.isRelayed && (await relay(this.#cursors, this.#tallies, options)).length > 0) {
       if (this.#isDry) continue;

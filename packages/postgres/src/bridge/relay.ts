@@ -1,7 +1,8 @@
 /** Takes the outbox to the rooms, and moves the log's cursors. */
 import type { BridgePort } from '@odradek/rooms/bridges';
 import { literal } from '../pool.ts';
-import { bookkeeping } from './connection.ts';
+import type { StoredDefinition } from '../tables/declarations.ts';
+import { bookkeeping, texts } from './connection.ts';
 import { RECHECKS, type Cursors, type Polled } from './cursors.ts';
 import { Delivery, type Collected, type Tallies } from './delivery.ts';
 
@@ -48,7 +49,7 @@ export async function relay(
   { first = '', topics, lastPosition = Number.MAX_SAFE_INTEGER }: RelayOptions,
 ): Promise<string[]> {
   const { sql, port } = cursors;
-  const [read, polled] = await sql.run<[Read, Polled]>(
+  const [read, definitions, polled] = await sql.run<[Read, StoredDefinition[] | null, Polled]>(
     first + bookkeeping(reading(cursors, topics, lastPosition), cursors.polling),
   );
   await cursors.verified(polled);
@@ -63,7 +64,17 @@ export async function relay(
   if (read.rows.length === 0) return [];
   const isAll = read.isAll && (topics.length > 1 || read.rows.length < ROWS_OF_ONE_TOPIC);
   const taken = wholeTransactionsOf({ ...read, isAll });
-  const changes = taken.filter(({ topic }) => topic !== RECHECKS);
+  const ofTables = new Set(taken.filter((it) => it.isOfTable).map(({ topic }) => topic));
+  const disputed = [...ofTables].filter((topic) => !cursors.guard.admits(topic, definitions));
+  if (disputed.length > 0)
+    await sql.run(
+      bookkeeping(
+        cursors.requesting('the options were disputed', `topic = any(${texts(disputed)})`),
+      ),
+    );
+  const changes = taken.filter(
+    ({ topic, isOfTable }) => topic !== RECHECKS && !(isOfTable && disputed.includes(topic)),
+  );
   const rechecks = taken.filter(({ topic }) => topic === RECHECKS);
   const delivery = await Delivery.of(cursors, changes);
   await recheck(port, rechecks);
@@ -90,7 +101,8 @@ function reading(cursors: Cursors, topics: readonly string[], lastPosition: numb
   )`;
   const last = topics.length === 1 ? `least(${lastPosition}, ${endOfStep})` : lastPosition;
   const { recordBytes } = cursors.port.app.limits;
-  return `select odradek.read(${cursors.argsFor(topics)}, ${last}, ${recordBytes}) as answer`;
+  return `select odradek.read(${cursors.argsFor(topics)}, ${last}, ${recordBytes}) as answer
+    union all select coalesce((${cursors.guard.definitions()})::text, 'null')`;
 }
 
 /** Leaves to the next step what belongs to changes that were not read. */

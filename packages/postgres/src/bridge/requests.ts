@@ -29,6 +29,7 @@ export async function caughtUp(
   while (await renewNoteLimit(sql)) await changes.pause(POLL_MS_MAX);
   while ((await watchTables(sql, port.logger)) === 'blocked') await changes.pause(POLL_MS_MAX);
   while (await isBulkRunning(sql)) await changes.pause(POLL_MS_MAX);
+  await cursors.guard.settle(cursors);
   const [position, first] = await sql.run<[number, Polled]>(
     inTurn('select odradek.collect(false)::text as answer', cursors.polling),
   );
@@ -36,6 +37,7 @@ export async function caughtUp(
   worker.wake();
   const goals = new Map(first.cursors.map(({ topic, goal }) => [topic, goal]));
   for (let pauseMs = 2; ; pauseMs = Math.min(POLL_MS_MAX, pauseMs * 1.3)) {
+    checkOptions(cursors, topics);
     const asked = (await cursors.poll()).cursors.filter(({ topic }) => topics.includes(topic));
     // A restore can lower the goal.
     const due = asked.filter((it) => it.generation < Math.min(it.goal, goals.get(it.topic)!));
@@ -46,6 +48,13 @@ export async function caughtUp(
       return asked;
     }
     await changes.pause(pauseMs);
+  }
+}
+
+function checkOptions({ guard }: Cursors, topics: readonly string[]): void {
+  for (const topic of topics) {
+    const problem = guard.problemOf(topic);
+    if (problem !== undefined) throw new Error(`${topic} does not follow its tables: ${problem}`);
   }
 }
 
@@ -86,6 +95,8 @@ async function compare(
 ): Promise<Reconciliation> {
   const reconciler = new Reconciler(cursors, worker.metrics, true);
   for (let progress: Progress | null = null; ;) {
+    if (cursors.guard.hasNewDisputes) await cursors.guard.settle(cursors);
+    checkOptions(cursors, [topic]);
     const cursor = (await cursors.poll()).cursors.find((it) => it.topic === topic)!;
     const before: Progress = reconciler.resume(cursor, progress);
     ({ progress } = await worker.step(() => reconciler.step(before, false)));

@@ -47,7 +47,7 @@ export class Rotation {
     // The step of a reconciliation includes a full round, which must neither wait for a bulk change nor take one.
     const mayReconcile = (): boolean =>
       situation !== 'bulk' && !isOverdue && !(polled.mayHaveBulk && this.#backlogs.size > 0);
-    const due = cursors.filter(isDue);
+    const due = cursors.filter((it) => isDue(it) && !this.#cursors.guard.isDisputed(it.topic));
 
     // A reconciliation that has read its next step relays the changes of its topic itself.
     const ahead = mayReconcile() ? due.filter((it) => this.#reconciliations.hasRead(it.topic)) : [];

@@ -17,6 +17,7 @@ export async function statusOf(cursors: Cursors): Promise<BridgeStatus> {
   );
   const tables = status.tables.map((it) => ({
     ...it,
+    problem: it.problem ?? cursors.guard.problemOf(it.topic) ?? null,
     topic: joinName(it.topic, tableOfKey(it.name)),
     name: keyInTable(it.name),
   }));

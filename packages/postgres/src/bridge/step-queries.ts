@@ -1,6 +1,7 @@
 /** What the steps of a reconciliation read from Postgres. Each read collects first, in the same snapshot. */
 import type { StoredRow } from '@odradek/rooms/bridges';
 import { literal } from '../pool.ts';
+import { definitionsWhere, type StoredDefinition } from '../tables/declarations.ts';
 import { bookkeeping, inTurn, json, type ReservedConnection } from './connection.ts';
 import { RECHECKS, type Cursors, type Polled } from './cursors.ts';
 import type { Progress } from './progress.ts';
@@ -34,6 +35,7 @@ export interface Snapshot<Row> {
   readonly isRelayed: boolean;
   readonly rows: readonly Row[];
   readonly revision: number;
+  readonly definitions: readonly StoredDefinition[];
   readonly audiences: readonly {
     id: number;
     name: string;
@@ -65,6 +67,7 @@ export interface WalkOptions {
 export const describingStep = (topic: string, count: string): string => `
   'position', setval('odradek.positions', nextval('odradek.positions') + ${count}) - ${count},
   'revision', (select revision from odradek.topics where topic = ${literal(topic)}),
+  'definitions', ${definitionsWhere(`topic = ${literal(topic)}`)},
   'audiences', array(
     select json_build_object('id', id, 'name', name, 'isExclusive', is_exclusive, 'hasProblem', problem is not null)
     from odradek.audiences where topic = ${literal(topic)} order by id

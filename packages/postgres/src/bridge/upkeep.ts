@@ -28,13 +28,14 @@ export class Upkeep {
   }
 
   async run(cursors: Cursors): Promise<void> {
-    const { sql, port } = cursors;
+    const { sql, port, guard } = cursors;
     const snapshot = await sql.snapshot();
     const isPurgeDue = port.clock.monotonicMs() - this.#purgedMs >= PURGE_MS;
-    if (snapshot === this.#calm?.snapshot && !isPurgeDue)
+    if (snapshot === this.#calm?.snapshot && !isPurgeDue && !guard.hasDisputes)
       return this.#metrics.update(this.#calm.status);
     const status = await statusOf(cursors);
     this.#metrics.update(status);
+    await guard.settle(cursors);
     const isLimitDue = await renewNoteLimit(sql);
     if (isPurgeDue) {
       const [hasMore] = await sql.run<[boolean]>(

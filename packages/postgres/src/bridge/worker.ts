@@ -8,6 +8,7 @@ import { upgradeTriggers } from '../upgrade/first-triggers.ts';
 import { ReservedConnection, bookkeeping } from './connection.ts';
 import { Cursors, isDue, type BridgeMemory, type Polled } from './cursors.ts';
 import { DueTimes } from './due-times.ts';
+import { OptionsGuard } from './options-guard.ts';
 import { ReadyTopics } from './ready-topics.ts';
 import { Rotation } from './rotation.ts';
 import { BridgeMetrics } from './status.ts';
@@ -56,7 +57,8 @@ export class Worker {
     this.#changes = changes;
     this.#pollMs = pollMs;
     this.#app = appStateOf(pool);
-    this.#memory = { rulesRead, dueTimes: new DueTimes(port.clock) };
+    const guard = new OptionsGuard(this.#app.declarations, port.logger);
+    this.#memory = { rulesRead, dueTimes: new DueTimes(port.clock), guard };
     port.protectRows(this.#app);
     this.#name = `${port.random.uint32()}-${port.random.uint32()}`;
   }
@@ -93,6 +95,7 @@ export class Worker {
       await this.takeTurn(cursors);
       await sql.run(bookkeeping(cursors.requesting('rejected rows may fit now', 'has_rejects')));
     }
+    await cursors.guard.settle(cursors);
     const ready = new ReadyTopics(this.#port, log, () => this.wake());
     await ready.start();
     this.metrics.setSource(source);
@@ -144,6 +147,7 @@ export class Worker {
     while (!signal.aborted) {
       const wakeups = this.#wakeups;
       this.#ready!.retry();
+      if (cursors.guard.hasNewDisputes) await cursors.guard.settle(cursors);
       const snapshot = isWatching ? undefined : await this.sql.snapshot();
       if (isWatching || snapshot !== idle || cursors.hasLogRestarted) {
         const polled = await cursors.poll(isWatching ? this.#pollMs : 0);

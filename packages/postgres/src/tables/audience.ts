@@ -58,6 +58,10 @@ export async function readAudience(
   return found;
 }
 
+/** Rows that wait in the outbox may show what the new options hide. The reconciliation that follows replaces them. */
+export const droppingRowsOf = (topic: string): string =>
+  `delete from odradek.outbox where topic = ${literal(topic)} and is_of_table`;
+
 /** A block of PL/pgSQL, for who holds `odradek.turn`. What follows the chores is short, because writers wait for it. */
 function storing(audience: Audience, reason: string, chores: typeof allChores): string {
   const {
@@ -92,6 +96,9 @@ begin
   select ${RELATIONS} into made.relations from (select made.*) as audience;
 
   delete from odradek.audiences where id = ${idOfAudience(audience)} returning * into former;
+  if exists (select from unnest('{room,key,value}'::text[]) as it where former.options -> it <> made.options -> it) then
+    ${droppingRowsOf(topic)};
+  end if;
   made.id := case when former.options -> 'identity' = made.options -> 'identity'
     then former.id else nextval('odradek.audiences_id_seq') end;
   insert into odradek.audiences select made.*;

@@ -44,6 +44,8 @@ export interface Analysis extends Subject {
   readonly identity: string;
   readonly premises: string;
   readonly warnings: readonly string[];
+  /** Set by the SQL of `db.sql.syncTable`. A running app accepts a further audience that has it. */
+  readonly isOfMigration?: boolean;
 }
 
 export interface Planned extends Plan {

@@ -1,16 +1,20 @@
 /** Begins, changes and ends the following of a table. All but `tableSql` need the installed schema. */
-import { identifier, type Pool, type Queryable } from '../pool.ts';
+import { identifier, literal, type Pool, type Queryable } from '../pool.ts';
 import { givingWay } from '../schema/giving-way.ts';
 import { whileChanging } from '../schema/install.ts';
 import {
+  droppingRowsOf,
   idOfAudience,
   migrationOf,
   readAudience,
   storeAudience,
   type Audience,
+  type AudienceKey,
   type StoredAudience,
 } from './audience.ts';
 import { qualified, select } from './catalog.ts';
+import { NOW_MS, definitionsWhere, differencesOf, keyOf } from './declarations.ts';
+import type { Declarations, Said, StoredDefinition } from './declarations.ts';
 import { differenceOf, ONLY_INDEXES } from './fingerprint.ts';
 import { plainOf, type PlainOptions, type TableOptions } from './options.ts';
 import {
@@ -156,6 +160,17 @@ export async function syncTable(pool: Pool, table: string, options: TableOptions
   return rehearsed.count;
 }
 
+/** Within `whileChanging`. Resolves with whether it was there. */
+async function deleteAudience(sql: Queryable, key: AudienceKey): Promise<boolean> {
+  const { rows } = await sql.query(
+    `delete from odradek.audiences where id = ${idOfAudience(key)}
+    returning odradek.request_reconciliation(topic, table_name || ': it is no longer followed', true)`,
+  );
+  if (rows.length === 0) return false;
+  await sql.query(droppingRowsOf(key.topic));
+  return true;
+}
+
 /** Resolves with whether there was such an audience. The table may be gone. */
 export async function unsyncTable(
   pool: Pool,
@@ -165,11 +180,7 @@ export async function unsyncTable(
   const { topic, name } = plainOf({ ...options, room: '' });
   const wasThere = await whileChanging(pool, async (sql) => {
     for (const { table_name } of await select<{ table_name: string }>(sql, CANDIDATES, [table])) {
-      const { rows } = await sql.query(
-        `delete from odradek.audiences where id = ${idOfAudience({ table_name, topic, name })}
-        returning odradek.request_reconciliation(topic, table_name || ': it is no longer followed', true)`,
-      );
-      if (rows.length > 0) return true;
+      if (await deleteAudience(sql, { table_name, topic, name })) return true;
     }
     return false;
   });
@@ -182,5 +193,90 @@ export const tableSql = (pool: Pool, table: string, options: TableOptions): Prom
   reading(pool, async (sql) => {
     const request = await requestOf(sql, table, plainOf(options));
     const planned = await plan(sql, request.subject);
-    return migrationOf({ ...planned, ...request }, 'a migration has set the options');
+    const marked = { ...planned.options, isOfMigration: true };
+    return migrationOf(
+      { ...planned, ...request, options: marked },
+      'a migration has set the options',
+    );
   });
+
+async function storedNow(
+  sql: Queryable,
+  topic: string,
+): Promise<Pick<Said, 'atMs'> & { present: StoredDefinition[] }> {
+  const { rows } = await sql.query<{ it: string }>(
+    `select json_build_object('atMs', ${NOW_MS}, 'present', ${definitionsWhere(`topic = ${literal(topic)}`)})::text as it`,
+  );
+  return JSON.parse(rows[0]!.it);
+}
+
+/** Follows `syncTable`. The options are those of the call, because another process may have stored its own since. */
+export const declareSynced = (
+  pool: Pool,
+  declarations: Declarations,
+  table: string,
+  options: TableOptions,
+): Promise<void> =>
+  reading(pool, async (sql) => {
+    const request = await requestOf(sql, table, plainOf(options));
+    const { room, key, value } = request.subject;
+    const { topic, version, is_exclusive: isExclusive } = request;
+    const audience = keyOf((await readAudience(sql, request)) ?? request);
+    const synced = { ...audience, version, isExclusive, room, key, value };
+    declarations.add(topic, { ...(await storedNow(sql, topic)), synced, ended: [] });
+  });
+
+/** The audiences that a call of `unsyncTable` can mean, whether they exist or not. */
+export const audiencesNamed = (
+  pool: Pool,
+  table: string,
+  options: Pick<TableOptions, 'topic' | 'name'>,
+): Promise<AudienceKey[]> =>
+  reading(pool, async (sql) => {
+    const { topic, name } = plainOf({ ...options, room: '' });
+    const named: AudienceKey[] = [];
+    for (const { table_name } of await select<{ table_name: string }>(sql, CANDIDATES, [table])) {
+      const key = { table_name, topic, name };
+      const stored = await readAudience(sql, key);
+      if (stored) return [keyOf(stored)];
+      named.push(key);
+    }
+    return named;
+  });
+
+export async function declareEnded(
+  pool: Pool,
+  declarations: Declarations,
+  ended: readonly AudienceKey[],
+): Promise<void> {
+  const topic = ended[0]?.topic;
+  if (topic === undefined) return;
+  declarations.add(topic, { ...(await reading(pool, (sql) => storedNow(sql, topic))), ended });
+}
+
+/** Makes the audiences of a topic what this process has declared. Resolves with whether it has changed one. */
+export async function restoreDeclaration(
+  pool: Pool,
+  declarations: Declarations,
+  topic: string,
+): Promise<boolean> {
+  // Defining an audience commits, and so gives up the turn. Each pass therefore defines only one.
+  const restoreOne = async (sql: Queryable): Promise<boolean> => {
+    const { present } = await storedNow(sql, topic);
+    const declaration = declarations.isChanging ? undefined : declarations.get(topic);
+    const differences = declaration && differencesOf(declaration, present);
+    if (differences === undefined) return false;
+    for (const key of differences.unwanted) await deleteAudience(sql, key);
+    const [missing] = differences.missing;
+    if (missing === undefined) return true;
+    const table = (await readAudience(sql, missing))?.table_now ?? missing.table_name;
+    const request = { ...(await requestOf(sql, table, missing)), ...keyOf(missing) };
+    const planned = await plan(sql, request.subject);
+    await storeAudience(sql, { ...planned, ...request }, 'the app has other options');
+    return true;
+  };
+  const passesMax = 1 + (declarations.get(topic)?.synced.length ?? 0);
+  let passes = 0;
+  while (passes < passesMax && (await whileChanging(pool, restoreOne))) passes++;
+  return passes > 0;
+}
