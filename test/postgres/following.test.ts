@@ -1,6 +1,8 @@
 /** Tests reconciliation, the cursors of several logs, rechecks, and the limits of what waits in the database. */
+import { execFile } from 'node:child_process';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import type { Logger } from '@odradek/ports';
 import { postgres, type Postgres } from '@odradek/postgres';
 import { defineApp, mutation, topic } from '@odradek/rooms';
@@ -9,7 +11,12 @@ import { z } from 'zod';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { blocksOf } from '../readme/blocks.ts';
 import { freePort } from '../support/free-port.ts';
-import { poolOf, startPostgres, type PostgresServer } from '../support/postgres-server.ts';
+import {
+  poolOf,
+  postgresProgram,
+  startPostgres,
+  type PostgresServer,
+} from '../support/postgres-server.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
 
@@ -25,7 +32,9 @@ const NOTHING = { added: 0, changed: 0, deleted: 0 };
 
 let server: PostgresServer;
 let count = 0;
-beforeAll(async () => void (server = await startPostgres(await freePort())));
+beforeAll(
+  async () => void (server = await startPostgres(await freePort(), false, ['wal_level=logical'])),
+);
 afterAll(() => server[Symbol.asyncDispose]());
 
 async function start() {
@@ -459,4 +468,63 @@ it('takes the options of a later server of the same log, and the audience of a m
   await later.stop();
   await pool.query(await db.sql.syncTable('orders', { ...ALL, name: 'more', room: "'team/2'" }));
   expect([await earlier.rows(), await earlier.rows('team/2')]).toEqual([OPEN, OPEN]);
+});
+
+const run = (program: string, ...args: string[]): Promise<unknown> =>
+  promisify(execFile)(postgresProgram(program), args);
+
+it('lets pg_restore replace the database, and keeps hidden what the dump shows', async () => {
+  const { pool, db, url, serve, countOf } = await start();
+  await using folder = await temporaryFolder();
+  const dump = join(folder.path, 'dump');
+  await db.syncTable('orders', WITH_PRICE);
+  const { rows, bridge, broker } = await serve();
+  await run('pg_dump', '-Fc', '-f', dump, url);
+  await db.syncTable('orders', ALL);
+  await pool.query('delete from orders where id = 1');
+  await rows();
+  const restore = (...args: string[]) =>
+    run('pg_restore', '--exit-on-error', '-d', url, ...args, dump);
+  await pool.query('drop schema odradek cascade; drop table orders, projects, members');
+  await restore('--section=pre-data', '--section=data');
+  await expect(bridge.caughtUp()).rejects.toThrow('being restored');
+  await expect(db.syncTable('orders', ALL)).rejects.toThrow('being restored');
+  expect(await broker.room('team/1').read(orders)).toHaveLength(2);
+  await restore('--section=post-data');
+  const isConnected = async () =>
+    (await countOf("pg_stat_activity where application_name = 'pg_restore'")) > 0;
+  await until(async () => !(await isConnected()));
+  expect(await rows()).toEqual(OPEN);
+  await pool.query('delete from orders where id = 1');
+  await restore('--clean');
+  await until(async () => !(await isConnected()));
+  expect(await rows()).toEqual(OPEN);
+});
+
+it('collects nothing on a logical replica, and completes a schema that has come without data', async () => {
+  const [primary, replica, empty] = [await start(), await start(), await start()];
+  await using folder = await temporaryFolder();
+  const dump = join(folder.path, 'dump');
+  await primary.db.syncTable('orders', ALL);
+  await run('pg_dump', '-Fc', '--schema-only', '-f', dump, primary.url);
+  for (const { url } of [replica, empty])
+    await run('pg_restore', '--clean', '--if-exists', '-d', url, dump);
+
+  await empty.db.syncTable('orders', ALL);
+  const { rows } = await empty.serve();
+  await empty.pool.query("insert into orders (id, status) values (7, 'new')");
+  expect(await rows()).toEqual({ 7: 'new' });
+
+  const { rows: relayed } = await primary.serve();
+  await primary.pool.query('create publication everything for all tables');
+  await primary.pool.query("select pg_create_logical_replication_slot('replica', 'pgoutput')");
+  await replica.pool.query(`create subscription replica connection '${primary.url}'
+    publication everything with (create_slot = false, copy_data = false)`);
+  await primary.pool.query(`insert into orders (id, status) values (7, 'new'); ${publishing(1)}`);
+  await relayed();
+  await primary.pool.query('insert into projects values (2, 2)');
+  await until(async () => (await replica.countOf('projects')) === 1);
+  expect([await replica.countOf('orders'), await replica.countOf('odradek.notes')]).toEqual([1, 0]);
+  await expect(replica.db.install()).rejects.toThrow('logical replica');
+  await replica.pool.query('drop subscription replica');
 });

@@ -1,11 +1,18 @@
 /** How a bridge talks to the database: whole transactions in one message each, which leave nothing behind in the session. */
 import { literal, type Pool, type PoolClient, type Statement } from '../pool.ts';
+import { REFUSE_UNFINISHED_COPY } from '../schema/copies.ts';
+import { NO_TRANSACTION_TIMEOUT } from '../schema/settings.ts';
 
 /** After this the connection counts as dead. If it is not, the transaction still runs to its end. */
 const ANSWER_MS_MAX = 60_000;
 /** Well below `deadlock_timeout`, so that it is never a migration which has to give way. */
 export const TABLE_LOCK_MS = 100;
 const TURN_LOCK_MS = 50_000;
+/** Below `deadlock_timeout` too, so that Postgres never ends a restore that locks the tables of the schema in another order. */
+const OWN_LOCK_MS = 500;
+
+/** It takes a snapshot, so it has to follow the lock. */
+const BEGINNING_TURN = `do ${literal(`begin perform ${NO_TRANSACTION_TIMEOUT}; ${REFUSE_UNFINISHED_COPY} end`)}`;
 
 export const json = (value: unknown): string => literal(JSON.stringify(value));
 export const texts = (all: readonly string[]): string =>
@@ -14,6 +21,7 @@ export const texts = (all: readonly string[]): string =>
 /** A crash that takes it back only repeats work. */
 export const bookkeeping = (...statements: string[]): string =>
   `begin isolation level read committed; set local synchronous_commit = off; set local statement_timeout = ${ANSWER_MS_MAX};
+   set local lock_timeout = ${OWN_LOCK_MS}; select ${NO_TRANSACTION_TIMEOUT};
    ${statements.join(';\n')}; commit;`;
 
 /** The snapshot is taken after the lock, so it has what the last holder did. */
@@ -25,7 +33,7 @@ export const lockingTurn = (
   statements: readonly string[],
 ): string =>
   `begin isolation level repeatable read; set local statement_timeout = 0; set local lock_timeout = ${TURN_LOCK_MS};
-   lock table odradek.turn in ${mode} mode; set local lock_timeout = ${TABLE_LOCK_MS};
+   lock table odradek.turn in ${mode} mode; set local lock_timeout = ${TABLE_LOCK_MS}; ${BEGINNING_TURN};
    ${statements.join(';\n')}; commit;`;
 
 interface AnswerRow {

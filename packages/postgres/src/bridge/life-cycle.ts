@@ -18,10 +18,11 @@ export interface LifeCycle {
   stop(): void;
 }
 
+/** `transaction_timeout` (25P04) can still end the wait for the turn. */
 export const isPassing = (error: unknown): boolean =>
   error instanceof CursorsOutdated ||
   isLockTimeout(error) ||
-  stateOf(Object(error)).startsWith('40');
+  /^(40|25P04)/.test(stateOf(Object(error)));
 
 export function startLifeCycle(worker: Worker, port: BridgePort, onChange: () => void): LifeCycle {
   const { clock, random, logger } = port;

@@ -9,9 +9,10 @@
  */
 import type { Logger } from '@odradek/ports';
 import { literal } from '../pool.ts';
+import { NOT_NOW } from '../schema/copies.ts';
 import { NOW_MS, definitionsWhere, differencesOf, isAmong, keyOf } from '../tables/declarations.ts';
 import type { Declaration, Declarations, StoredDefinition } from '../tables/declarations.ts';
-import { isLasting } from '../tables/session.ts';
+import { isLasting, stateOf } from '../tables/session.ts';
 import { restoreDeclaration } from '../tables/sync-table.ts';
 import { bookkeeping, json, texts } from './connection.ts';
 import type { Cursors } from './cursors.ts';
@@ -141,9 +142,10 @@ export class OptionsGuard {
         );
       this.#disputes.delete(topic);
     } catch (error) {
-      if (!isLasting(error)) throw error;
+      // The other topics go on while `pg_restore` runs.
+      if (!isLasting(error) && stateOf(error) !== NOT_NOW) throw error;
       const problem = `the database has other options than this app, and does not take its own: ${(error as Error).message}`;
-      this.#report(topic, { problem, retryMs: nowMs + RETRY_MS });
+      this.#report(topic, { problem, retryMs: nowMs + (isLasting(error) ? RETRY_MS : 0) });
     }
   }
 

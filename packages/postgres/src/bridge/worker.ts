@@ -3,6 +3,7 @@ import type { AbortSignalLike } from '@odradek/ports';
 import type { BridgePort, Changes } from '@odradek/rooms/bridges';
 import { appStateOf, type AppState } from '../app-state.ts';
 import { inTransaction, literal, type Pool } from '../pool.ts';
+import { REFUSE_UNFINISHED_COPY } from '../schema/copies.ts';
 import { install, sourceOf } from '../schema/install.ts';
 import { upgradeTriggers } from '../upgrade/first-triggers.ts';
 import { ReservedConnection, bookkeeping } from './connection.ts';
@@ -82,6 +83,7 @@ export class Worker {
     }
     await install(sql);
     await upgradeTriggers(sql, this.#port.logger);
+    await sql.run(bookkeeping(`do ${literal(`begin ${REFUSE_UNFINISHED_COPY} end`)}`));
     const source = await inTransaction(sql, sourceOf);
     this.#app.source = { id: source };
     const log = this.#port.logOf(source);

@@ -1,6 +1,7 @@
 /** The functions of the schema `odradek`. */
 
 import { COLLECTOR } from './collector.ts';
+import { RETURN_ON_REPLICA } from './copies.ts';
 import { CURSORS } from './cursors.ts';
 import { EVALUATION } from './evaluation.ts';
 import { GIVING_WAY } from './giving-way.ts';
@@ -23,6 +24,18 @@ create or replace function odradek.publish(
 $$;
 `;
 
+export const NOTE_COMMIT: string = `
+create or replace function odradek.note_commit() returns trigger language plpgsql ${AS_DEFINER} as $$
+begin${RETURN_ON_REPLICA}
+  insert into odradek.notes (sequence, tag) values (nextval('odradek.note_numbers'), 0);
+  return null;
+end $$;
+`;
+
+/** Finds a `note_commit` that also adds notes on a replica. */
+export const EARLIER_NOTE_COMMIT = `select from pg_catalog.pg_proc
+  where pronamespace = to_regnamespace('odradek') and proname = 'note_commit' and prosrc not like '%session_replication_role%'`;
+
 /** Finds a `publish` that knows no tables. Replacing it needs no new format, which earlier servers would refuse. */
 export const EARLIER_PUBLISH = `select from pg_catalog.pg_proc
   where pronamespace = to_regnamespace('odradek') and proname = 'publish' and prosrc like '%values ($1, $2, $3,%'`;
@@ -36,11 +49,7 @@ returns void language sql ${AS_DEFINER} as $$
   values ('', '', json_strip_nulls(json_build_object('user', $1, 'room', $2))::text)
 $$;
 
-create function odradek.note_commit() returns trigger language plpgsql ${AS_DEFINER} as $$
-begin
-  insert into odradek.notes (sequence, tag) values (nextval('odradek.note_numbers'), 0);
-  return null;
-end $$;
+${NOTE_COMMIT}
 revoke all on function odradek.note_commit() from public;
 
 create constraint trigger note_commit after insert on odradek.changes

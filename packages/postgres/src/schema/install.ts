@@ -1,7 +1,19 @@
 /** Creates or upgrades the schema `odradek`, and guards each later change of it. */
-import { inTransaction, type Pool, type Queryable } from '../pool.ts';
+import { inTransaction, literal, type Pool, type Queryable } from '../pool.ts';
 import { AS_FIRST_OWNER, fromFirstSchema } from '../upgrade/first-schema.ts';
-import { EARLIER_PUBLISH, FUNCTIONS, PUBLISH } from './functions.ts';
+import {
+  LACKS_STATE,
+  REFUSE_COPY,
+  REFUSE_UNFINISHED_COPY,
+  REFUSE_DURING_RESTORE,
+} from './copies.ts';
+import {
+  EARLIER_NOTE_COMMIT,
+  EARLIER_PUBLISH,
+  FUNCTIONS,
+  NOTE_COMMIT,
+  PUBLISH,
+} from './functions.ts';
 import {
   COMMIT_AT_ONCE,
   GIVING_UP,
@@ -12,7 +24,8 @@ import {
   READ_COMMITTED,
 } from './locks.ts';
 import { block, executing } from './locks.ts';
-import { FIRST_TABLES, SECOND_TABLES } from './tables.ts';
+import { NO_TRANSACTION_TIMEOUT } from './settings.ts';
+import { FIRST_TABLES, NOTES_MAX, SECOND_TABLES } from './tables.ts';
 
 export const FORMAT = 2;
 /** So that a server which hangs holds no locks for ever. */
@@ -25,7 +38,7 @@ export const IS_INSTALLED =
 
 /** Begins a transaction that changes the schema, whatever the defaults of the pool are. */
 export const DDL_SETTINGS: string = `set transaction isolation level read committed; set local statement_timeout = 0; set local jit = off;
-  set local idle_in_transaction_session_timeout = ${IDLE_MS_MAX}`;
+  set local idle_in_transaction_session_timeout = ${IDLE_MS_MAX}; select ${NO_TRANSACTION_TIMEOUT}`;
 
 const tooNew = (format: string): string =>
   `the schema odradek has format ${format}: use a newer version of Odradek`;
@@ -62,8 +75,26 @@ export function namesOf(
 
 const run = (statements: string): string => `execute $odradek_sql$${statements}$odradek_sql$;`;
 
-const MAY_RENEW_PUBLISH = `exists (${EARLIER_PUBLISH}
+const mayRenew = (earlier: string): string => `exists (${earlier}
   and pg_has_role(proowner, 'usage') and has_schema_privilege(pronamespace, 'create'))`;
+
+const MAY_RENEW_PUBLISH = mayRenew(EARLIER_PUBLISH);
+const MAY_RENEW_NOTE_COMMIT = mayRenew(EARLIER_NOTE_COMMIT);
+
+/**
+ * PL/pgSQL that gives a copy of the schema what an installation would have put there. A former replica has its rows, but its
+ * triggers may have left notes out, as after an overflow.
+ */
+const ADD_STATE = `
+if ${LACKS_STATE} then
+  ${REFUSE_DURING_RESTORE}
+  perform ${INSTALL_LOCK};
+  lock table odradek.turn in exclusive mode;
+  update odradek.collector set overflow = '0' where snapshot is not null;
+  insert into odradek.source (format) select ${FORMAT} where not exists (select from odradek.source);
+  insert into odradek.collector (snapshot) select null where not exists (select from odradek.collector);
+  update odradek.collector set note_limit = setval('odradek.note_limit', nextval('odradek.note_numbers') + ${NOTES_MAX});
+end if;`;
 
 /** One statement that installs the schema, upgrades it, or does nothing if it is current. */
 export const installSql = (): string =>
@@ -71,8 +102,14 @@ export const installSql = (): string =>
 declare
   found_format integer;
 begin
+${REFUSE_COPY}
+${ADD_STATE}
 ${READ_FORMAT}
 if found_format = ${FORMAT} then
+  if ${MAY_RENEW_NOTE_COMMIT} then
+    perform ${INSTALL_LOCK};
+    ${run(NOTE_COMMIT)}
+  end if;
   if ${MAY_RENEW_PUBLISH} then
     perform ${INSTALL_LOCK};
     ${run(PUBLISH)}
@@ -86,6 +123,7 @@ ${READ_FORMAT}
 if found_format is distinct from ${FORMAT} then
   set local lock_timeout = ${PATIENCE_MS};
   if found_format is null then
+    ${REFUSE_DURING_RESTORE}
     -- "if not exists" would need the right to create schemas.
     if not exists (select from pg_namespace where nspname = 'odradek') then create schema odradek; end if;
     ${run(FIRST_TABLES)}
@@ -104,8 +142,10 @@ end;`);
 export async function install(pool: Pool): Promise<void> {
   const isCurrent = await inTransaction(pool, async (sql) => {
     const { rows } = await sql.query(`select where ${IS_INSTALLED}`);
-    if (rows.length === 0 || (await readSource(sql)).format !== FORMAT) return false;
-    return (await sql.query(`select where ${MAY_RENEW_PUBLISH}`)).rows.length === 0;
+    if (rows.length === 0) return false;
+    await sql.query(`do ${literal(`begin ${REFUSE_COPY} end`)}`);
+    const due = `select where ${LACKS_STATE} or ${MAY_RENEW_PUBLISH} or ${MAY_RENEW_NOTE_COMMIT}`;
+    return (await sql.query(due)).rows.length === 0 && (await readSource(sql)).format === FORMAT;
   });
   if (!isCurrent) await runBlock(pool, installSql());
 }
@@ -124,7 +164,8 @@ export const whileChanging = <T>(
     for (let firstMs: number | undefined; ;)
       try {
         await sql.query(`${DDL_SETTINGS}; set local lock_timeout = ${patienceMs};
-          lock table odradek.turn in exclusive mode; set local lock_timeout = ${LOCK_MS}`);
+          lock table odradek.turn in exclusive mode; set local lock_timeout = ${LOCK_MS};
+          do ${literal(`begin ${REFUSE_UNFINISHED_COPY} end`)}`);
         return await work(sql);
       } catch (cause) {
         const { code } = cause as { code?: unknown };
@@ -145,7 +186,7 @@ async function readSource(sql: Queryable): Promise<{ format: number; id: string 
   );
   if (rows.length !== 1)
     throw new RangeError(
-      'odradek.source must have one row: if the schema was copied without its data, drop it with cascade',
+      'odradek.source must have one row: if it was copied in part, drop the schema with cascade',
     );
   const { format, id } = rows[0]!;
   if (Number(format) > FORMAT) throw new RangeError(tooNew(format));

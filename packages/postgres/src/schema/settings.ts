@@ -9,6 +9,13 @@ export const FIXED_SETTINGS: readonly string[] = [
   "bytea_output = 'hex'",
 ];
 
+/**
+ * An expression that lifts `transaction_timeout`, which Postgres has since version 17, for the rest of a transaction.
+ * A round that it ended would be larger at each further attempt.
+ */
+export const NO_TRANSACTION_TIMEOUT = `case when current_setting('transaction_timeout', true) <> '0'
+  then set_config('transaction_timeout', '0', true) end`;
+
 const ALWAYS = ['search_path = pg_catalog, pg_temp', 'jit = off'];
 
 const clauses = (...settings: string[]): string =>

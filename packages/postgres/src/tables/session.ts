@@ -1,11 +1,13 @@
 /** The transactions in which tables are examined. */
 import { inTransaction, literal, type Pool, type Queryable } from '../pool.ts';
-import { FIXED_SETTINGS } from '../schema/settings.ts';
+import { FIXED_SETTINGS, NO_TRANSACTION_TIMEOUT } from '../schema/settings.ts';
 
 /** Postgres overrates queries of its catalogue, and would compile them for longer than they run. */
 export const reading = <T>(pool: Pool, work: (sql: Queryable) => Promise<T>): Promise<T> =>
   inTransaction(pool, async (sql) => {
-    await sql.query('set transaction isolation level read committed; set local jit = off');
+    await sql.query(
+      `set transaction isolation level read committed; set local jit = off; select ${NO_TRANSACTION_TIMEOUT}`,
+    );
     return work(sql);
   });
 

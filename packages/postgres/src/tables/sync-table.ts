@@ -1,5 +1,6 @@
 /** Begins, changes and ends the following of a table. All but `tableSql` need the installed schema. */
 import { identifier, literal, type Pool, type Queryable } from '../pool.ts';
+import { REFUSE_DURING_RESTORE } from '../schema/copies.ts';
 import { givingWay } from '../schema/giving-way.ts';
 import { whileChanging } from '../schema/install.ts';
 import {
@@ -266,6 +267,7 @@ export async function restoreDeclaration(
     const declaration = declarations.isChanging ? undefined : declarations.get(topic);
     const differences = declaration && differencesOf(declaration, present);
     if (differences === undefined) return false;
+    await sql.query(`do ${literal(`begin ${REFUSE_DURING_RESTORE} end`)}`);
     for (const key of differences.unwanted) await deleteAudience(sql, key);
     const [missing] = differences.missing;
     if (missing === undefined) return true;

@@ -3,6 +3,7 @@
  * partitions and other audiences the database has where it runs.
  */
 import { literal, type Pool } from '../pool.ts';
+import { RETURN_ON_REPLICA } from '../schema/copies.ts';
 import { FIXED_SETTINGS } from '../schema/settings.ts';
 import { whileChanging } from '../schema/install.ts';
 import { COMMIT_AT_ONCE, LOCK_MS } from '../schema/locks.ts';
@@ -19,7 +20,7 @@ declare
   noted text;
   other text;
   number bigint;
-begin
+begin${RETURN_ON_REPLICA}
   begin
     if %4$s then
       noted := concat('{', %5$s'}');
@@ -60,9 +61,9 @@ const CHORES = `
 with fields as (
   select distinct tag, key, declared, read, needs_settings from odradek.audiences as audience, ${SOURCES}, ${FIELDS} where ${HAS_FIELD}
 ), routines as (
-  select oid as routine, substr(proname, 6) as suffix, prosrc from ${ROUTINES}
+  select oid as routine, substr(proname, 6) as suffix, prosrc, pg_has_role(proowner, 'usage') as is_own from ${ROUTINES}
 ), tables as materialized (
-  select tag, root, routine, prosrc, format($body$${BODY}$body$, tag, olds, news, same, pieces) as body, needs_settings, lacks_field
+  select tag, root, routine, prosrc, is_own, format($body$${BODY}$body$, tag, olds, news, same, pieces) as body, needs_settings, lacks_field
   from (select distinct tag, ${oidOf('source.name')} as root from odradek.audiences as audience, ${SOURCES}) as it
   left join routines on suffix = tag::text, lateral (
     select string_agg(format('%L, old.%s', key, read), ', ' order by key collate "C") as olds,
@@ -90,6 +91,8 @@ select 1 as step, tag, routine is null or lacks_field is true as is_urgent, form
   revoke all on function odradek.note_%1$s() from public',
   tag, case when needs_settings then ${literal(FIXED_SETTINGS.map((it) => `set ${it}`).join(' '))} end, body
 ) as statement from tables where prosrc is distinct from body
+  -- The body of earlier versions is right, except on a replica. Only its owner can replace it.
+  and (is_own or prosrc is distinct from replace(body, $body$${RETURN_ON_REPLICA}$body$, ''))
 union all
 -- Transactions that have noted too few columns must end before the reconciliation begins.
 select 2, tag, true, case when has_table_privilege(member, 'update, delete, truncate')

@@ -1,6 +1,7 @@
 /** Keeps plans and triggers right while the app's schema changes. */
 import type { Logger } from '@odradek/ports';
-import type { Pool, Queryable } from '../pool.ts';
+import { literal, type Pool, type Queryable } from '../pool.ts';
+import { IS_RESTORE_RUNNING, REFUSE_COPY } from '../schema/copies.ts';
 import { DDL_SETTINGS } from '../schema/install.ts';
 import { readAudience, storeAudience, type AudienceKey, type StoredAudience } from './audience.ts';
 import { select } from './catalog.ts';
@@ -71,10 +72,16 @@ async function renew(sql: Queryable, stored: StoredAudience, reason: string): Pr
   await storeAudience(sql, { ...stored, ...planned }, reason);
 }
 
+/** A trigger that `pg_restore` has dropped, or has yet to create, must stay away: it would make the restore fail. */
+const YIELD_TO_RESTORE = `begin
+  ${REFUSE_COPY}
+  if ${IS_RESTORE_RUNNING} then raise lock_not_available using message = 'pg_restore is running'; end if;
+end`;
+
 /** One attempt, unlike `whileChanging`: a migration may take hours, and the next call comes soon. */
 async function repair(sql: Queryable, key: AudienceKey): Promise<void> {
   await sql.query(`${DDL_SETTINGS}; set local lock_timeout = ${TURN_WAIT_MS}; lock table odradek.turn in exclusive mode;
-    set local lock_timeout = ${TABLE_WAIT_MS}; savepoint repairing`);
+    set local lock_timeout = ${TABLE_WAIT_MS}; do ${literal(YIELD_TO_RESTORE)}; savepoint repairing`);
   const stored = await readAudience(sql, key);
   if (!stored) return;
   const reason =
@@ -116,7 +123,7 @@ async function watch(
     ignoreBusy(error);
     if (++watched.busyCalls === BUSY_CALLS_QUIET)
       logger.warn(
-        'a lock keeps the bridge from adapting to a changed table, whose rooms may be behind',
+        'a lock or pg_restore keeps the bridge from adapting to a changed table, whose rooms may be behind',
         fields,
       );
   }
@@ -149,10 +156,15 @@ export async function watchTables(
     return memory.undone === undefined && !audiences.some((it) => it.has_problem)
       ? 'settled'
       : 'unsettled';
+  const [restore] = await reading(pool, (sql) =>
+    select(sql, `select true as is_running where ${IS_RESTORE_RUNNING}`),
+  );
+  const isBlocked = (): boolean => [...watched.values()].some((it) => it.busyCalls > 0);
+  if (restore !== undefined) return isBlocked() ? 'blocked' : 'unsettled';
   const [statement] = await tidyTriggers(pool);
   if (statement !== undefined && statement !== memory.undone)
     logger.warn('a lock or a lack of rights delays the upkeep of triggers', { statement });
   memory.undone = statement;
   memory.tidied = triggers;
-  return [...watched.values()].some((it) => it.busyCalls > 0) ? 'blocked' : 'unsettled';
+  return isBlocked() ? 'blocked' : 'unsettled';
 }
