@@ -450,3 +450,18 @@ describe('CSV', () => {
     expect(await tasksOf('id,on,at\na,true,01/02/2026', '', 'coerced')).toContain('--date-order');
   });
 });
+
+it('writes nothing if a line would change a row that follows a table of a database', async () => {
+  await using broker = await startBroker({ app, logger: quietLogger('the follower') });
+  const port = broker.bridgePort();
+  port.protectRows({ source: { id: 'shop' } });
+  const value = new TextEncoder().encode('{"title":"synced","hours":1}');
+  const row = { position: 1, transaction: '1', key: 'a', value, version: 1, author: null };
+  await port.logOf('shop').write('one', 'tasks', [{ ...row, isOfTable: true, hasMore: false }]);
+  const stdin = await exported(broker, 'one');
+  const line = 'room import - --app-file @app.mjs';
+  expect(await odradek(broker, line, { stdin })).toMatchObject({ code: 0 });
+  const { err } = await odradek(broker, line, { stdin: stdin.replace('synced', 'changed') });
+  expect(err).toMatch(/follows a table of a database.*nothing was written/s);
+  expect(await exported(broker, 'one')).toBe(stdin);
+});

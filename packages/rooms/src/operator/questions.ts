@@ -7,6 +7,7 @@
  *
  * The question about a user changes nothing and needs no ticket. All servers answer it, and name the others they know.
  */
+import type { FollowedSources } from '../server/admission/followed-rows.ts';
 import type { PublicUser } from '../wire/messages.ts';
 import type { UserOnServer } from './user-report.ts';
 
@@ -96,6 +97,8 @@ export interface Exchanges {
       readonly edits?: readonly (readonly [event: number, edit: number])[];
       /** Older servers do not tell. */
       readonly hasRows?: boolean;
+      /** The databases whose tables the server follows, if it has a bridge. */
+      readonly followed?: FollowedSources;
       readonly hasOlder: boolean;
       /** The answer covers the partition up to here. */
       readonly nextOffset: number;

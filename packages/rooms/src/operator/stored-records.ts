@@ -11,6 +11,7 @@ import { versionOf } from '@odradek/client/versions';
 import type { AbortSignalLike } from '@odradek/ports';
 import { TopicSeals } from '@odradek/protocol/seal';
 import { keyInTable, tableOfKey } from '../queries/tables.ts';
+import { isFollowed, type FollowedSources } from '../server/admission/followed-rows.ts';
 import { withEdit } from '../server/log/change-marks.ts';
 import { LogRecord, type TopicFormat } from '../server/log/log-record.ts';
 import { deadlineIn } from './deadline.ts';
@@ -33,6 +34,8 @@ export interface StoredRecord extends Omit<ReadRecord, 'key' | 'leaderEpoch'> {
   readonly author: string | null;
   /** Of its value. Only the app has the migrations. */
   readonly version: number;
+  /** Set for a row that follows a table of a database, if its place has `followed`. */
+  readonly isFollowed?: true;
   /** The record with the value of an edited event. */
   readonly edit?: { readonly offset: number; readonly timestampMs: number };
 }
@@ -45,6 +48,7 @@ export interface RoomPlace {
   /** The key of an event names no table, whatever it looks like. */
   readonly hasRows: boolean;
   readonly partition: number;
+  readonly followed?: FollowedSources | undefined;
 }
 
 /** Leaves out the records that retention, compaction or erasure has removed meanwhile. */
@@ -142,7 +146,10 @@ const formatOf = ({ topic }: RoomPlace): TopicFormat => ({
   seals: new TopicSeals(topic),
 });
 
-function storedOf({ topic, partition, hasRows }: RoomPlace, record: LogRecord): StoredRecord {
+function storedOf(
+  { topic, partition, hasRows, followed }: RoomPlace,
+  record: LogRecord,
+): StoredRecord {
   const { offset, timestampMs, key, author, value, headers } = record;
   const table = hasRows ? tableOfKey(key) : '';
   return {
@@ -156,5 +163,6 @@ function storedOf({ topic, partition, hasRows }: RoomPlace, record: LogRecord): 
     value,
     headers,
     version: versionOf(record),
+    ...(followed && isFollowed(followed, record) && { isFollowed: true }),
   };
 }

@@ -39,8 +39,8 @@ export class WholeRooms {
     let count = FIRST_READ_RECORDS;
     let hasMissed = false;
     for await (const page of this.#pages(room, name, () => hasMissed)) {
-      const { partition, nextOffset, offsets } = page;
-      const place = { room, topic, table, partition, hasRows: page.hasRows === true };
+      const { partition, nextOffset, offsets, followed } = page;
+      const place = { room, topic, table, partition, hasRows: page.hasRows === true, followed };
       const edits = new Map(page.edits);
       const read = async (at: number[], ofThese: typeof edits): Promise<StoredRecord[]> =>
         at.length === 0 ? [] : readAt(cluster, place, at, ofThese);

@@ -23,6 +23,16 @@ export const FOLLOWS_TABLE: Refused = {
 /** How the record of a table's row names its database. */
 export const tagOfSource = (id: string): string => (crc32cJs(utf8Encode(id)) >>> 0).toString(36);
 
+export type FollowedSources = readonly FollowedDatabase['source'][];
+
+export function isFollowed(sources: FollowedSources, row: LogRecord | undefined): boolean {
+  const tag = row?.group?.table;
+  if (tag === undefined) return false;
+  return sources.some((source) =>
+    typeof source === 'string' ? source === 'unknown' : tagOfSource(source.id) === tag,
+  );
+}
+
 export class FollowedRows {
   readonly #databases = new Set<FollowedDatabase>();
 
@@ -35,11 +45,11 @@ export class FollowedRows {
     this.#databases.add(database);
   }
 
+  get sources(): FollowedSources {
+    return Array.from(this.#databases, ({ source }) => source);
+  }
+
   has(row: LogRecord | undefined): boolean {
-    const tag = row?.group?.table;
-    if (tag === undefined) return false;
-    return [...this.#databases].some(({ source }) =>
-      typeof source === 'string' ? source === 'unknown' : tagOfSource(source.id) === tag,
-    );
+    return row?.group !== undefined && isFollowed(this.sources, row);
   }
 }

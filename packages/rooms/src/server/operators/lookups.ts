@@ -50,7 +50,9 @@ export function lookupsOf(services: Services, listRooms: ListRooms): Lookups {
     }),
     offsets: atRoom(services, 'offsets', async (request) => {
       const partition = await partitionOf(request);
-      return partition.whenSynced(() => lastOffsets(partition, request));
+      const page = await partition.whenSynced(() => lastOffsets(partition, request));
+      const { followedRows } = services;
+      return followedRows.mayExist ? { ...page, followed: followedRows.sources } : page;
     }),
   };
 }

@@ -116,6 +116,13 @@ class Import {
           );
           for (const record of part.records)
             this.#ledger!.find(carriedOf(room, record), originals.get(record.offset));
+          const followed = part.records.find(
+            (it) => it.isFollowed && this.#ledger!.replaces(carriedOf(room, it)),
+          );
+          if (followed !== undefined)
+            throw new Error(
+              `the row ${quoted(followed.key!)} of ${topic} in ${room} follows a table of a database: change it there\nnothing was written`,
+            );
           count += part.records.length;
           this.#progress.update(() => `compared ${plural(count, 'stored record')}, now in ${room}`);
         }

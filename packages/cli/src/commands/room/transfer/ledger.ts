@@ -86,6 +86,11 @@ export class Ledger {
     }
   }
 
+  /** Whether the file would change a row that was passed to `find`. */
+  replaces(row: CarriedRecord): boolean {
+    return this.#slotOf(rowIdOf(row)).bytes.readUInt32LE(FOUND) === DIFFERENT;
+  }
+
   effectOf({ record, number }: Entry): Effect {
     const isRow = !isEvent(this.#app, record);
     const slot = this.#slotOf(isRow ? rowIdOf(record) : eventIdOf(record));
