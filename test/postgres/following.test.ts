@@ -454,6 +454,15 @@ it('shows nothing of the options and audiences of a preview, which waits for pro
 
   await production.bridge.stop();
   expect(await preview.rows()).toEqual({ 1: 'done100', 2: 'open100', 3: 'open100' });
+
+  expect(await preview.rows('team/2')).toHaveProperty('1');
+  await preview.stop();
+  const restarted = elsewhere();
+  await restarted.syncTable('orders', ALL);
+  production.bridge = restarted.bridge(production.broker);
+  onTestFinished(() => production.bridge.stop());
+  expect(await production.rows('team/2')).toEqual({});
+  expect(await production.rows()).toEqual({ ...OPEN, 1: 'done' });
 });
 
 it('takes the options of a later server of the same log, and the audience of a migration', async () => {

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type pg from 'pg';
 import { findInitdb } from '../../../scripts/setup/programs.mjs';
-import type { PostgresServer } from '../../support/postgres-server.ts';
+import { poolOf, postgresProgram, type PostgresServer } from '../../support/postgres-server.ts';
 import type { Steps } from './migrations.ts';
 import type { Site } from './site.ts';
 import type { Writers } from './writers.ts';
@@ -73,6 +73,36 @@ export function faultsOf({ folder, database, admin, site, writers, checkpoint }:
       await deliver();
       await whileDown(() => copy(backup, files));
       writers.forgetEvents();
+    },
+    async 'restore a dump in place'() {
+      const dump = join(folder, 'dump');
+      await run(postgresProgram('pg_dump'), ['-Fc', '-f', dump, database.urlOf('app')]);
+      await deliver();
+      await run(postgresProgram('pg_restore'), [
+        '--clean',
+        '--if-exists',
+        '-d',
+        database.urlOf('app'),
+        dump,
+      ]).catch(({ stderr }: { stderr: string }) => {
+        // With --clean, pg_restore tries to drop the keys of partitions one by one, whether or not a bridge runs.
+        if (
+          !/errors ignored/.test(stderr) ||
+          /error: (?!.*cannot drop inherited constraint)/.test(stderr)
+        )
+          throw new Error(stderr);
+      });
+      writers.forgetEvents();
+    },
+    async 'hold an old snapshot'() {
+      const pool = poolOf(database.urlOf('app'));
+      const report = await pool.connect();
+      await report.query('begin isolation level repeatable read; select 1');
+      await deliver();
+      await site.whileKilled(work);
+      await deliver();
+      report.release(true);
+      await pool.end();
     },
     async 'restore a dump'() {
       const [programs, dump] = [dirname(realpathSync(findInitdb()!)), join(folder, 'dump')];

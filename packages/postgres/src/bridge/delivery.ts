@@ -199,7 +199,7 @@ export class Delivery {
     const { sql, port } = this.#cursors;
     const [wasBehind] = await sql.run<[boolean?]>(
       inTurn(
-        `select 'true' as answer, setval('odradek.positions', ${position}),
+        `select (${position} > extract(epoch from clock_timestamp()) * 100000)::text as answer, setval('odradek.positions', ${position}),
            (select count(odradek.request_reconciliation(topic, 'the log was ahead of Postgres')) from odradek.topics)
          where pg_sequence_last_value('odradek.positions') < ${position}`,
       ),

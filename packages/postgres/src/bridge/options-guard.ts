@@ -10,6 +10,7 @@
 import type { Logger } from '@odradek/ports';
 import { literal } from '../pool.ts';
 import { NOT_NOW } from '../schema/copies.ts';
+import type { AudienceKey } from '../tables/audience.ts';
 import { NOW_MS, definitionsWhere, differencesOf, isAmong, keyOf } from '../tables/declarations.ts';
 import type { Declaration, Declarations, StoredDefinition } from '../tables/declarations.ts';
 import { isLasting, stateOf } from '../tables/session.ts';
@@ -19,6 +20,7 @@ import type { Cursors } from './cursors.ts';
 
 /** A running bridge renews its cursors every minute. */
 const SILENCE = '150 seconds';
+const OTHER_LOGS_MAX = 100;
 const RETRY_MS = 30_000;
 const IS_CLAIMED =
   'an older log of this database runs with other options for it: give this server a database of its own, or stop the other';
@@ -29,12 +31,15 @@ interface Claims {
   readonly topics: Readonly<Record<string, Declaration>>;
 }
 
+interface OtherLog extends Claims {
+  readonly isRunning: boolean;
+}
+
 interface Survey {
   readonly nowMs: number;
   readonly stored: readonly StoredDefinition[];
   readonly own: Claims | null;
-  /** Of the other logs that have a running bridge. */
-  readonly others: readonly Claims[];
+  readonly others: readonly OtherLog[];
 }
 
 interface Dispute {
@@ -110,8 +115,11 @@ export class OptionsGuard {
       survey.stored.filter((it) => it.topic === topic);
     let hasNewClaims = false;
     for (const topic of topics) {
-      const own = declarations.get(topic)!;
       const claim = Object.hasOwn(claims, topic) ? claims[topic] : undefined;
+      const ofJuniors = survey.others
+        .filter((other) => other.sinceMs > sinceMs && Object.hasOwn(other.topics, topic))
+        .flatMap((other) => other.topics[topic]!.synced);
+      const own = withoutPreviews(declarations.get(topic)!, claim, ofJuniors);
       const latest = withMigrations(claim && claim.atMs > own.atMs ? claim : own, storedOf(topic));
       declarations.set(topic, latest);
       claims[topic] = latest;
@@ -121,7 +129,8 @@ export class OptionsGuard {
 
     for (const topic of topics) {
       const stored = storedOf(topic);
-      const isOfSenior = (other: Claims): boolean =>
+      const isOfSenior = (other: OtherLog): boolean =>
+        other.isRunning &&
         other.sinceMs < sinceMs &&
         Object.hasOwn(other.topics, topic) &&
         differencesOf(other.topics[topic]!, stored) === undefined;
@@ -160,6 +169,20 @@ export class OptionsGuard {
   }
 }
 
+/** A server that starts inherits no audience that a later log has added since the last claim of its own log. */
+function withoutPreviews(
+  declaration: Declaration,
+  claim: Declaration | undefined,
+  ofJuniors: readonly AudienceKey[],
+): Declaration {
+  if (claim === undefined) return declaration;
+  const known = [...claim.synced, ...claim.inherited];
+  const inherited = declaration.inherited.filter(
+    (it) => isAmong(known, it) || !isAmong(ofJuniors, it),
+  );
+  return { ...declaration, inherited };
+}
+
 /** The mark of a migration does not outlast a new plan, so such an audience is remembered. */
 function withMigrations(
   declaration: Declaration,
@@ -177,8 +200,9 @@ async function surveyOf({ sql, own, topics }: Cursors): Promise<Survey> {
       'stored', ${definitionsWhere(`topic = any(${texts(topics)})`)},
       'own', (select report from odradek.cursors where ${own} and topic = ''),
       'others', array(
-        select report from odradek.cursors where not (${own}) and topic = '' and report is not null
-          and holder is not null and seen_at > now() - interval ${literal(SILENCE)}
+        select report::jsonb || jsonb_build_object('isRunning', holder is not null and seen_at > now() - interval ${literal(SILENCE)})
+        from odradek.cursors where not (${own}) and topic = '' and report is not null
+        order by seen_at desc limit ${OTHER_LOGS_MAX}
       )
     )::text as answer`),
   );
