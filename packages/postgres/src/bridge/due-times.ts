@@ -1,6 +1,5 @@
 /** Knows since when a reconciliation has been due. The changes that it brings have no note that could tell their age. */
 import type { Clock } from '@odradek/ports';
-import type { Cursor } from './cursors.ts';
 
 /** For each topic. A further request counts as being as old as the last of these. */
 const REQUESTS_MAX = 100;
@@ -26,7 +25,7 @@ export class DueTimes {
     return (nowMs - Math.min(nowMs, ...times)) / 1000;
   }
 
-  update(cursors: readonly Cursor[]): void {
+  update(cursors: readonly { topic: string; generation: number; goal: number }[]): void {
     for (const { topic, generation, goal } of cursors) {
       if (generation >= goal) {
         this.#requests.delete(topic);

@@ -7,7 +7,7 @@
  * So that two apps do not take turns for ever, each log publishes its declarations as *claims*. Among the servers of one log
  * the latest declaration holds, as a deploy needs it. Among logs the one that came first wins, which is production.
  */
-import type { Logger } from '@odradek/ports';
+import type { Clock, Logger } from '@odradek/ports';
 import { literal } from '../pool.ts';
 import { NOT_NOW } from '../schema/copies.ts';
 import type { AudienceKey } from '../tables/audience.ts';
@@ -15,8 +15,7 @@ import { NOW_MS, definitionsWhere, differencesOf, isAmong, keyOf } from '../tabl
 import type { Declaration, Declarations, StoredDefinition } from '../tables/declarations.ts';
 import { isLasting, stateOf } from '../tables/session.ts';
 import { restoreDeclaration } from '../tables/sync-table.ts';
-import { bookkeeping, json, texts } from './connection.ts';
-import type { Cursors } from './cursors.ts';
+import { bookkeeping, json, texts, type ReservedConnection } from './connection.ts';
 
 /** A running bridge renews its cursors every minute. */
 const SILENCE = '150 seconds';
@@ -24,6 +23,15 @@ const OTHER_LOGS_MAX = 100;
 const RETRY_MS = 30_000;
 const IS_CLAIMED =
   'an older log of this database runs with other options for it: give this server a database of its own, or stop the other';
+
+/** What the guard needs of `Cursors`, which holds it. */
+interface OwnCursors {
+  readonly sql: ReservedConnection;
+  readonly port: { readonly clock: Clock };
+  readonly topics: readonly string[];
+  readonly own: string;
+  updating(changes: string, condition: string): string;
+}
 
 /** It is stored as the `report` of a log's cursor of rechecks, which has no other use for that column. */
 interface Claims {
@@ -93,13 +101,13 @@ export class OptionsGuard {
   }
 
   /** Publishes this log's claims, and ends the disputes that can be ended. */
-  settle(cursors: Cursors): Promise<void> {
+  settle(cursors: OwnCursors): Promise<void> {
     const settling = this.#lastSettling.then(() => this.#settle(cursors));
     this.#lastSettling = settling.catch(() => {});
     return settling;
   }
 
-  async #settle(cursors: Cursors): Promise<void> {
+  async #settle(cursors: OwnCursors): Promise<void> {
     const declarations = this.#declarations;
     const before = new Map(declarations.topics.map((topic) => [topic, declarations.get(topic)]));
     if (before.size === 0) return this.#disputes.clear();
@@ -140,7 +148,7 @@ export class OptionsGuard {
     }
   }
 
-  async #restore({ sql, port }: Cursors, topic: string): Promise<void> {
+  async #restore({ sql, port }: OwnCursors, topic: string): Promise<void> {
     const nowMs = port.clock.monotonicMs();
     if (nowMs < (this.#disputes.get(topic)?.retryMs ?? -Infinity)) return;
     try {
@@ -193,7 +201,7 @@ function withMigrations(
   return { ...declaration, inherited: [...declaration.inherited, ...added.map(keyOf)] };
 }
 
-async function surveyOf({ sql, own, topics }: Cursors): Promise<Survey> {
+async function surveyOf({ sql, own, topics }: OwnCursors): Promise<Survey> {
   const [survey] = await sql.run<[Survey]>(
     bookkeeping(`select json_build_object(
       'nowMs', ${NOW_MS},
@@ -210,7 +218,7 @@ async function surveyOf({ sql, own, topics }: Cursors): Promise<Survey> {
 }
 
 /** It does nothing if another server of the log has been faster. The next survey has that server's claims. */
-async function publish(cursors: Cursors, before: Claims | null, claims: Claims): Promise<void> {
+async function publish(cursors: OwnCursors, before: Claims | null, claims: Claims): Promise<void> {
   const isUnchanged = `topic = '' and coalesce(report::jsonb, 'null') = ${json(before)}`;
   await cursors.sql.run(bookkeeping(cursors.updating(`report = ${json(claims)}`, isUnchanged)));
 }

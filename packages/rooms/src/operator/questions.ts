@@ -7,7 +7,7 @@
  *
  * The question about a user changes nothing and needs no ticket. All servers answer it, and name the others they know.
  */
-import type { FollowedSources } from '../server/admission/followed-rows.ts';
+import type { FollowedSources } from '../server/log/followed-rows.ts';
 import type { PublicUser } from '../wire/messages.ts';
 import type { UserOnServer } from './user-report.ts';
 

@@ -11,7 +11,7 @@ import { versionOf } from '@odradek/client/versions';
 import type { AbortSignalLike } from '@odradek/ports';
 import { TopicSeals } from '@odradek/protocol/seal';
 import { keyInTable, tableOfKey } from '../queries/tables.ts';
-import { isFollowed, type FollowedSources } from '../server/admission/followed-rows.ts';
+import { isFollowed, type FollowedSources } from '../server/log/followed-rows.ts';
 import { withEdit } from '../server/log/change-marks.ts';
 import { LogRecord, type TopicFormat } from '../server/log/log-record.ts';
 import { deadlineIn } from './deadline.ts';

@@ -4,7 +4,7 @@ import { storingTopicOf, tablesOf } from '../app/tables.ts';
 import { readViewedSchemas } from './admission/schema-fields.ts';
 import type { RecheckOptions, RoomServerOptions } from './api.ts';
 import { controlTopicOf } from './log/create-topics.ts';
-import { FollowedRows } from './admission/followed-rows.ts';
+import { FollowedRows } from './log/followed-rows.ts';
 import { FormerIndexes } from './log/former-indexes.ts';
 import { LeaderWatch } from './log/leader-watch.ts';
 import { OtherTopics } from './log/other-topics.ts';

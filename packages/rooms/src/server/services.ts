@@ -3,7 +3,7 @@ import type { Clock, Logger, Random } from '@odradek/ports';
 import type { App } from '../app/rules.ts';
 import type { RefusalGuard } from '../refusals/refusal-guard.ts';
 import type { PageLimits } from '../wire/messages.ts';
-import type { FollowedRows } from './admission/followed-rows.ts';
+import type { FollowedRows } from './log/followed-rows.ts';
 import type { FormerIndexes } from './log/former-indexes.ts';
 import type { OtherTopics } from './log/other-topics.ts';
 import type { RoomLogs } from './log/room-logs.ts';

@@ -11,7 +11,7 @@ import { whyRefused, type Asking, type RuleCaller } from '../users/rule-evaluato
 import { andThen, type MaybePromise } from '../waiting.ts';
 import { whyNoParent } from './authorize-child.ts';
 import { decoded, presentValue, uncheckedValue, type Decoded } from './decode.ts';
-import { FOLLOWS_TABLE } from './followed-rows.ts';
+import { FOLLOWS_TABLE } from '../log/followed-rows.ts';
 import {
   checkVersion,
   tableOfWrite,

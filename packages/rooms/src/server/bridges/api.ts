@@ -2,7 +2,7 @@
 import type { Clock, Logger, Random } from '@odradek/ports';
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { App } from '../../app/rules.ts';
-import type { FollowedDatabase } from '../admission/followed-rows.ts';
+import type { FollowedDatabase } from '../log/followed-rows.ts';
 import type { RecheckOptions } from '../rechecks/api.ts';
 import type { MaybePromise } from '../waiting.ts';
 

@@ -2,7 +2,7 @@
 import type { HeaderInput } from '@odradek/protocol';
 import { CHANGED_ROWS_MAX } from '../../mutations/draft.ts';
 import { SOURCE_HEADER, TABLE_HEADER } from '../../records/keys.ts';
-import { tagOfSource } from '../admission/followed-rows.ts';
+import { tagOfSource } from '../log/followed-rows.ts';
 import { sourceWriterOf, textHeader } from '../log/log-record.ts';
 import { MORE, recordsOfGroup, type GroupMember } from '../log/writes/record-group.ts';
 import type { NewRecord } from '../log/writes/write.ts';

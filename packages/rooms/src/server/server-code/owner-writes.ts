@@ -5,7 +5,7 @@ import type { Call as MutationCall } from '../../mutations/call.ts';
 import { splitName, storedKeyOf, tableOfKey } from '../../queries/tables.ts';
 import { admitUpdate } from '../admission/app-writes.ts';
 import { eventKeysOf } from '../admission/event-keys.ts';
-import { FOLLOWS_TABLE } from '../admission/followed-rows.ts';
+import { FOLLOWS_TABLE } from '../log/followed-rows.ts';
 import type { Candidate } from '../admission/gate.ts';
 import { CallRunner } from '../admission/mutations/call-runner.ts';
 import { HAS_ORPHANS, tablesBelow, wouldAdopt, type Place } from '../admission/orphans.ts';

@@ -7,7 +7,7 @@ import type { Drafted } from '../../../mutations/draft.ts';
 import { tableOfKey } from '../../../queries/tables.ts';
 import type { GroupMember } from '../../log/writes/record-group.ts';
 import type { Refused } from '../../log/writes/write.ts';
-import { FOLLOWS_TABLE } from '../followed-rows.ts';
+import { FOLLOWS_TABLE } from '../../log/followed-rows.ts';
 import { isNewer, validate, type Origin } from '../gate.ts';
 import { refused } from '../validate-form.ts';
 import { WRITERS } from '../writers.ts';

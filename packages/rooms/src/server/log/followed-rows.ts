@@ -7,8 +7,8 @@
  */
 import { crc32cJs } from '@odradek/protocol';
 import { utf8Encode } from '@odradek/protocol/core';
-import type { LogRecord } from '../log/log-record.ts';
-import type { Refused } from '../log/writes/write.ts';
+import type { LogRecord } from './log-record.ts';
+import type { Refused } from './writes/write.ts';
 
 /** What a bridge knows of its database. Until it has reached it, the rows of all databases are protected. */
 export interface FollowedDatabase {
