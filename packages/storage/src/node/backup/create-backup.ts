@@ -8,7 +8,7 @@ import { areNested, copyEach, plainIo, syncFolders } from './files.ts';
 import { DATA_FOLDER, verifyFiles, writeManifest } from './manifest.ts';
 import type { Manifest } from './manifest.ts';
 import { openSource } from './source.ts';
-import type { Source } from './source.ts';
+import type { Source } from './source-types.ts';
 
 export interface CreatedBackup extends Pick<Source, 'pausedMs' | 'warning'> {
   readonly manifest: Manifest;
@@ -33,10 +33,11 @@ export async function createBackup(
       throw explained(error, location);
     });
     const createdAt = new Date().toISOString();
-    const files = await copyEach(source.files, async ({ name }, index) => ({
+    const copied = await copyEach(source.files, async ({ name }, index) => ({
       name,
       ...(await source.copy(index, join(unfinished, name))),
     })).finally(() => source.close());
+    const files = (await source.complete?.(unfinished, copied)) ?? copied;
     await syncFolders(
       unfinished,
       files.map(({ name }) => name),
