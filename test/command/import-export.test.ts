@@ -603,6 +603,21 @@ describe('CSV', () => {
   });
 });
 
+it('writes nothing if a line would change a row that follows a table of a database', async () => {
+  await using broker = await startBroker({ app, logger: quietLogger('the follower') });
+  const port = broker.bridgePort();
+  port.protectRows({ source: { id: 'shop' } });
+  const value = new TextEncoder().encode('{"title":"synced","hours":1}');
+  const row = { position: 1, transaction: '1', key: 'a', value, version: 1, author: null };
+  await port.logOf('shop').write('one', 'tasks', [{ ...row, isOfTable: true, hasMore: false }]);
+  const stdin = await exported(broker, 'one');
+  const line = 'room import - --app-file @app.mjs';
+  expect(await odradek(broker, line, { stdin })).toMatchObject({ code: 0 });
+  const { err } = await odradek(broker, line, { stdin: stdin.replace('synced', 'changed') });
+  expect(err).toMatch(/follows a table of a database.*nothing was written/s);
+  expect(await exported(broker, 'one')).toBe(stdin);
+});
+
 /** Returns the new room's rows by key, and the warnings. */
 async function outcomeOf(name: string, content: string, options = '') {
   const room = `sheet${count++}`;

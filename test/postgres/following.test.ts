@@ -1,26 +1,40 @@
 /** Tests reconciliation, the cursors of several logs, rechecks, and the limits of what waits in the database. */
+import { execFile } from 'node:child_process';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import type { Logger } from '@odradek/ports';
-import { postgres } from '@odradek/postgres';
-import { defineApp, topic } from '@odradek/rooms';
+import { postgres, type Postgres } from '@odradek/postgres';
+import { defineApp, mutation, topic } from '@odradek/rooms';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { blocksOf } from '../readme/blocks.ts';
 import { freePort } from '../support/free-port.ts';
-import { poolOf, startPostgres, type PostgresServer } from '../support/postgres-server.ts';
+import {
+  poolOf,
+  postgresProgram,
+  startPostgres,
+  type PostgresServer,
+} from '../support/postgres-server.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
 
 const orders = topic('orders', { keep: 'latest', value: z.looseObject({ status: z.string() }) });
 const news = topic('news', { keep: 'forever' });
+const overwrite = mutation('overwrite', {
+  topic: orders,
+  args: z.string(),
+  run: (tx, key) => tx.set(key, { status: 'mutated' }),
+});
 const ALL = { topic: orders, room: "'team/1'", value: "jsonb_build_object('status', status)" };
 const NOTHING = { added: 0, changed: 0, deleted: 0 };
 
 let server: PostgresServer;
 let count = 0;
-beforeAll(async () => void (server = await startPostgres(await freePort())));
+beforeAll(
+  async () => void (server = await startPostgres(await freePort(), false, ['wal_level=logical'])),
+);
 afterAll(() => server[Symbol.asyncDispose]());
 
 async function start() {
@@ -41,9 +55,15 @@ async function start() {
   const app = defineApp({
     topics: [orders, news],
     authenticate: () => undefined,
-    rooms: { 'team/:id': { read: async () => (await countOf('members')) > 0 } },
+    rooms: {
+      'team/:id': {
+        read: async () => (await countOf('members')) > 0,
+        write: { orders: () => true },
+        mutations: [overwrite],
+      },
+    },
   });
-  async function serve(dataDir?: string) {
+  async function serve(dataDir?: string, through = db) {
     const logged: string[] = [];
     const note = (message: string): void => void logged.push(message);
     const logger: Logger = { debug() {}, info() {}, warn: note, error: note, child: () => logger };
@@ -58,7 +78,7 @@ async function start() {
     const site = {
       broker,
       logged,
-      bridge: db.bridge(broker),
+      bridge: through.bridge(broker),
       async rows(room = 'team/1'): Promise<Record<string, unknown>> {
         await site.bridge.caughtUp();
         const rows = await broker.room(room).read(orders);
@@ -74,7 +94,14 @@ async function start() {
     await site.bridge.caughtUp();
     return site;
   }
-  return { pool, db, serve, countOf };
+  const url = server.urlOf(`shop${count}`);
+  /** The database as another process has it. */
+  function elsewhere(): Postgres {
+    const other = poolOf(url);
+    onTestFinished(() => other.end());
+    return postgres(other);
+  }
+  return { pool, db, url, elsewhere, serve, countOf };
 }
 
 const publishing = (value: number): string =>
@@ -359,4 +386,154 @@ it('warns of a topic that the app lacks, and of a subquery without an index', as
   expect(logged.join()).toMatch(
     /topic that the app lacks.*scans public.orders: no index finds its rows by project_id/,
   );
+});
+
+it('refuses each write to a row of a table that does not go through Postgres, until the uninstall', async () => {
+  const { db, serve } = await start();
+  await db.syncTable('orders', ALL);
+  const { broker, bridge, rows } = await serve();
+  const room = broker.room('team/1');
+  const page = (await broker.connectAs({ id: 'ann' })).room('team/1');
+  const value = { status: 'written' };
+  const writesTo = (key: string): (() => Promise<unknown>)[] => [
+    () => room.publish(orders, { key, value }),
+    () => room.update(orders, key, value),
+    () => room.mutate(overwrite, key),
+    async () => {
+      const outcome = await (await page.publish(orders, { key, value })).settled();
+      if (outcome.state === 'refused') throw new Error(outcome.reason);
+    },
+    () => room.publish(orders, { key, value: null }),
+  ];
+  for (const write of writesTo('1')) await expect(write()).rejects.toThrow('follows a table');
+  for (const write of writesTo('own')) await write();
+  expect(await rows()).toEqual({ 1: 'open', 2: 'open', 3: 'open' });
+  await bridge.stop();
+  await db.uninstall();
+  for (const write of writesTo('1')) await write();
+});
+
+it('counts a reconciliation that is due as lag', async () => {
+  const { pool, db, serve } = await start();
+  await db.syncTable('orders', ALL);
+  const { bridge } = await serve();
+  const blocker = await pool.connect();
+  onTestFinished(() => blocker.release(true));
+  await blocker.query(`begin; lock table odradek.turn`);
+  await pool.query("select odradek.request_reconciliation('orders', 'a test')");
+  await until(async () => (await bridge.status()).lagSeconds > 0);
+  await blocker.query('commit');
+  await bridge.caughtUp();
+  expect((await bridge.status()).lagSeconds).toBe(0);
+});
+
+const WITH_PRICE = { ...ALL, value: "jsonb_build_object('status', status || price)" };
+const OPEN = { 1: 'open', 2: 'open', 3: 'open' };
+
+it('shows nothing of the options and audiences of a preview, which waits for production to stop', async () => {
+  const { pool, db, elsewhere, serve } = await start();
+  await db.syncTable('orders', ALL);
+  const ofPreview = elsewhere();
+  await ofPreview.syncTable('orders', ALL);
+  const production = await serve();
+  const preview = await serve(undefined, ofPreview);
+  const view = (await production.broker.connectAs({ id: 'ann' })).room('team/1').rows(orders);
+  const seen = new Set<unknown>();
+  view.subscribe(() => seen.add(view.get('1')?.value.status));
+  await until(() => seen.has('open'));
+
+  await ofPreview.syncTable('orders', { ...WITH_PRICE, name: 'debug', room: "'team/2'" });
+  await ofPreview.syncTable('orders', WITH_PRICE);
+  await pool.query("update orders set status = 'done' where id = 1");
+  expect(await production.rows()).toEqual({ ...OPEN, 1: 'done' });
+  await expect(preview.bridge.caughtUp()).rejects.toThrow('a database of its own');
+  expect(await production.rows('team/2')).toEqual({});
+  expect(seen).not.toContain('open100');
+  expect(seen).not.toContain('done100');
+  expect(production.logged.join()).toContain('has put them back');
+
+  await production.bridge.stop();
+  expect(await preview.rows()).toEqual({ 1: 'done100', 2: 'open100', 3: 'open100' });
+
+  expect(await preview.rows('team/2')).toHaveProperty('1');
+  await preview.stop();
+  const restarted = elsewhere();
+  await restarted.syncTable('orders', ALL);
+  production.bridge = restarted.bridge(production.broker);
+  onTestFinished(() => production.bridge.stop());
+  expect(await production.rows('team/2')).toEqual({});
+  expect(await production.rows()).toEqual({ ...OPEN, 1: 'done' });
+});
+
+it('takes the options of a later server of the same log, and the audience of a migration', async () => {
+  const { pool, db, elsewhere, serve } = await start();
+  await db.syncTable('orders', WITH_PRICE);
+  const earlier = await serve();
+  const ofLater = elsewhere();
+  await ofLater.syncTable('orders', ALL);
+  const later = ofLater.bridge(earlier.broker);
+  await later.caughtUp();
+  expect(await earlier.rows()).toEqual(OPEN);
+  await later.stop();
+  await pool.query(await db.sql.syncTable('orders', { ...ALL, name: 'more', room: "'team/2'" }));
+  expect([await earlier.rows(), await earlier.rows('team/2')]).toEqual([OPEN, OPEN]);
+});
+
+const run = (program: string, ...args: string[]): Promise<unknown> =>
+  promisify(execFile)(postgresProgram(program), args);
+
+it('lets pg_restore replace the database, and keeps hidden what the dump shows', async () => {
+  const { pool, db, url, serve, countOf } = await start();
+  await using folder = await temporaryFolder();
+  const dump = join(folder.path, 'dump');
+  await db.syncTable('orders', WITH_PRICE);
+  const { rows, bridge, broker } = await serve();
+  await run('pg_dump', '-Fc', '-f', dump, url);
+  await db.syncTable('orders', ALL);
+  await pool.query('delete from orders where id = 1');
+  await rows();
+  const restore = (...args: string[]) =>
+    run('pg_restore', '--exit-on-error', '-d', url, ...args, dump);
+  await pool.query('drop schema odradek cascade; drop table orders, projects, members');
+  await restore('--section=pre-data', '--section=data');
+  await expect(bridge.caughtUp()).rejects.toThrow('being restored');
+  await expect(db.syncTable('orders', ALL)).rejects.toThrow('being restored');
+  expect(await broker.room('team/1').read(orders)).toHaveLength(2);
+  await restore('--section=post-data');
+  const isConnected = async () =>
+    (await countOf("pg_stat_activity where application_name = 'pg_restore'")) > 0;
+  await until(async () => !(await isConnected()));
+  expect(await rows()).toEqual(OPEN);
+  await pool.query('delete from orders where id = 1');
+  await restore('--clean');
+  await until(async () => !(await isConnected()));
+  expect(await rows()).toEqual(OPEN);
+});
+
+it('collects nothing on a logical replica, and completes a schema that has come without data', async () => {
+  const [primary, replica, empty] = [await start(), await start(), await start()];
+  await using folder = await temporaryFolder();
+  const dump = join(folder.path, 'dump');
+  await primary.db.syncTable('orders', ALL);
+  await run('pg_dump', '-Fc', '--schema-only', '-f', dump, primary.url);
+  for (const { url } of [replica, empty])
+    await run('pg_restore', '--clean', '--if-exists', '-d', url, dump);
+
+  await empty.db.syncTable('orders', ALL);
+  const { rows } = await empty.serve();
+  await empty.pool.query("insert into orders (id, status) values (7, 'new')");
+  expect(await rows()).toEqual({ 7: 'new' });
+
+  const { rows: relayed } = await primary.serve();
+  await primary.pool.query('create publication everything for all tables');
+  await primary.pool.query("select pg_create_logical_replication_slot('replica', 'pgoutput')");
+  await replica.pool.query(`create subscription replica connection '${primary.url}'
+    publication everything with (create_slot = false, copy_data = false)`);
+  await primary.pool.query(`insert into orders (id, status) values (7, 'new'); ${publishing(1)}`);
+  await relayed();
+  await primary.pool.query('insert into projects values (2, 2)');
+  await until(async () => (await replica.countOf('projects')) === 1);
+  expect([await replica.countOf('orders'), await replica.countOf('odradek.notes')]).toEqual([1, 0]);
+  await expect(replica.db.install()).rejects.toThrow('logical replica');
+  await replica.pool.query('drop subscription replica');
 });

@@ -17,10 +17,17 @@ export async function statusOf(cursors: Cursors): Promise<BridgeStatus> {
   );
   const tables = status.tables.map((it) => ({
     ...it,
+    problem: it.problem ?? cursors.guard.problemOf(it.topic) ?? null,
     topic: joinName(it.topic, tableOfKey(it.name)),
     name: keyInTable(it.name),
   }));
-  return { ...status, tables, reconciliations: polled.cursors.filter(isDue).map(reportOf) };
+  cursors.dueTimes.update(polled.cursors);
+  return {
+    ...status,
+    lagSeconds: Math.max(status.lagSeconds, cursors.dueTimes.lagSeconds),
+    tables,
+    reconciliations: polled.cursors.filter(isDue).map(reportOf),
+  };
 }
 
 /** Of a cursor that is due. */

@@ -28,13 +28,14 @@ export class Upkeep {
   }
 
   async run(cursors: Cursors): Promise<void> {
-    const { sql, port } = cursors;
+    const { sql, port, guard } = cursors;
     const snapshot = await sql.snapshot();
     const isPurgeDue = port.clock.monotonicMs() - this.#purgedMs >= PURGE_MS;
-    if (snapshot === this.#calm?.snapshot && !isPurgeDue)
+    if (snapshot === this.#calm?.snapshot && !isPurgeDue && !guard.hasDisputes)
       return this.#metrics.update(this.#calm.status);
     const status = await statusOf(cursors);
     this.#metrics.update(status);
+    await guard.settle(cursors);
     const isLimitDue = await renewNoteLimit(sql);
     if (isPurgeDue) {
       const [hasMore] = await sql.run<[boolean]>(
@@ -44,7 +45,7 @@ export class Upkeep {
       if (!hasMore) this.#purgedMs = port.clock.monotonicMs();
     }
     const isSettled = (await watchTables(sql, port.logger)) === 'settled';
-    this.#calm =
-      isSettled && !isLimitDue && status.backlog === 0 ? { snapshot, status } : undefined;
+    const isBehind = status.backlog > 0 || status.reconciliations.length > 0;
+    this.#calm = isSettled && !isLimitDue && !isBehind ? { snapshot, status } : undefined;
   }
 }

@@ -1,11 +1,15 @@
 /** What a bridge does in each state of postgres-bridge.machine.ts. */
 import type { AbortSignalLike } from '@odradek/ports';
 import type { BridgePort, Changes } from '@odradek/rooms/bridges';
+import { appStateOf, type AppState } from '../app-state.ts';
 import { inTransaction, literal, type Pool } from '../pool.ts';
+import { REFUSE_UNFINISHED_COPY } from '../schema/copies.ts';
 import { install, sourceOf } from '../schema/install.ts';
 import { upgradeTriggers } from '../upgrade/first-triggers.ts';
 import { ReservedConnection, bookkeeping } from './connection.ts';
-import { Cursors, isDue, type Polled } from './cursors.ts';
+import { Cursors, isDue, type BridgeMemory, type Polled } from './cursors.ts';
+import { DueTimes } from './due-times.ts';
+import { OptionsGuard } from './options-guard.ts';
 import { ReadyTopics } from './ready-topics.ts';
 import { Rotation } from './rotation.ts';
 import { BridgeMetrics } from './status.ts';
@@ -31,7 +35,8 @@ export class Worker {
   readonly #port: BridgePort;
   readonly #changes: Changes;
   readonly #pollMs: number;
-  readonly #rulesRead: readonly string[] | undefined;
+  readonly #memory: BridgeMemory;
+  readonly #app: AppState;
   readonly #name: string;
   #ready: ReadyTopics | undefined;
   #rotation: Rotation | undefined;
@@ -52,7 +57,10 @@ export class Worker {
     this.#port = port;
     this.#changes = changes;
     this.#pollMs = pollMs;
-    this.#rulesRead = rulesRead;
+    this.#app = appStateOf(pool);
+    const guard = new OptionsGuard(this.#app.declarations, port.logger);
+    this.#memory = { rulesRead, dueTimes: new DueTimes(port.clock), guard };
+    port.protectRows(this.#app);
     this.#name = `${port.random.uint32()}-${port.random.uint32()}`;
   }
 
@@ -68,13 +76,18 @@ export class Worker {
     const [isInstalled] = await sql.run<[boolean]>(
       "select (to_regclass('odradek.source') is not null)::text as answer",
     );
-    if (!isInstalled)
+    if (!isInstalled) {
+      // A schema that has been there may be in the middle of a restore.
+      if (this.#app.source === 'unknown') this.#app.source = 'uninstalled';
       throw new RangeError('the schema odradek is missing: call install() or syncTable()');
+    }
     await install(sql);
     await upgradeTriggers(sql, this.#port.logger);
+    await sql.run(bookkeeping(`do ${literal(`begin ${REFUSE_UNFINISHED_COPY} end`)}`));
     const source = await inTransaction(sql, sourceOf);
+    this.#app.source = { id: source };
     const log = this.#port.logOf(source);
-    const cursors = new Cursors(sql, this.#port, log, await log.id(), this.#rulesRead);
+    const cursors = new Cursors(sql, this.#port, log, await log.id(), this.#memory);
     await cursors.register();
     await cursors.poll();
     if (this.cursors?.hasLogRestarted)
@@ -84,6 +97,7 @@ export class Worker {
       await this.takeTurn(cursors);
       await sql.run(bookkeeping(cursors.requesting('rejected rows may fit now', 'has_rejects')));
     }
+    await cursors.guard.settle(cursors);
     const ready = new ReadyTopics(this.#port, log, () => this.wake());
     await ready.start();
     this.metrics.setSource(source);
@@ -135,6 +149,7 @@ export class Worker {
     while (!signal.aborted) {
       const wakeups = this.#wakeups;
       this.#ready!.retry();
+      if (cursors.guard.hasNewDisputes) await cursors.guard.settle(cursors);
       const snapshot = isWatching ? undefined : await this.sql.snapshot();
       if (isWatching || snapshot !== idle || cursors.hasLogRestarted) {
         const polled = await cursors.poll(isWatching ? this.#pollMs : 0);

@@ -124,6 +124,10 @@ class Import {
             const record = carriedOf(room, stored, part.hasRows ? undefined : stored.offset);
             for (const each of this.#partsOf(record))
               this.#ledger!.find(each, originals.get(stored.offset));
+            if (stored.isFollowed && this.#ledger!.replaces(record))
+              throw new Error(
+                `the row ${quoted(record.key!)} of ${record.topic} in ${room} follows a table of a database: change it there\nnothing was written`,
+              );
           }
           count += part.records.length;
           this.#progress.update(() => `compared ${plural(count, 'stored record')}, now in ${room}`);
