@@ -110,6 +110,8 @@ describe('a cluster refuses', () => {
       filter: (source) => !basename(source).startsWith('~'),
     });
     rmSync(join(directory, 'odradek.pid'));
+    // The copy has no journal, which the broker would complain of first.
+    rmSync(join(directory, 'journal-in-use'), { force: true });
     const output = await startFailure(
       BrokerProcess.spawn({
         dataDirectory: directory,
