@@ -147,6 +147,11 @@ export function checkLaterRow(
           without(fields, Object.keys(fields).filter(isHidden)),
           asked(),
         );
+    const gone = fed ? undefined : asked().find((name) => !Object.hasOwn(fields, name));
+    if (gone !== undefined)
+      throw new MovedField(
+        `a migration of ${topic.name} may have moved ${gone}, which this row lacks: if the field is gone, take it out of the view`,
+      );
     isTested &&= fed !== undefined;
     const shown = fed?.find((name) => !isHidden(name));
     if (shown !== undefined)

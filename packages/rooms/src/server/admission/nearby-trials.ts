@@ -2,7 +2,7 @@
  * Finds out whether the function of a migration moves a hidden field, when it accepts no made-up value for that field.
  * These trials begin with a value that the function does accept, and change it a little.
  */
-import { fieldOf, isPlainObject, isSameValue, type Fields } from '@odradek/client/same-value';
+import { fieldOf, isPlainObject, type Fields } from '@odradek/client/same-value';
 import type { FieldChanges } from '@odradek/client/versions';
 import { differences, resultOf, without } from './migration-trials.ts';
 
@@ -25,9 +25,9 @@ export function fieldsFedBy(
       (neighbour) => resultOf(changes, { ...row, [name]: neighbour }) ?? [],
     );
     if (others.length > 0) return others.flatMap((other) => differences(result, other));
-    // With one accepted value, only a field that the function drops and repeats elsewhere is known to have moved.
+    // With one accepted value, nothing tells where a dropped field has gone, so each changed field may have it.
     if (value === undefined || fieldOf(result, name) !== undefined) return [];
-    return differences(row, result).filter((it) => contains(fieldOf(result, it), value));
+    return differences(row, result).filter((it) => fieldOf(result, it) !== undefined);
   });
   return fed.filter((name) => !unstable.includes(name));
 }
@@ -83,10 +83,4 @@ function textsNear(text: string): string[] {
           text.slice(0, at) + String.fromCharCode(text.charCodeAt(at) + step) + text.slice(at + 1),
       ),
     );
-}
-
-function contains(whole: unknown, value: unknown, depth = 0): boolean {
-  if (isSameValue(whole, value)) return true;
-  if (depth >= DEPTH_MAX || !(Array.isArray(whole) || isPlainObject(whole))) return false;
-  return Object.values(whole).some((part) => contains(part, value, depth + 1));
 }

@@ -737,7 +737,7 @@ describe('an old row whose migration checks a hidden value', () => {
         'the only accepted value',
         'Q',
         (it) => String(it).charCodeAt(0) === 81,
-        (it) => ({ was: it }),
+        (it) => String(it).charCodeAt(0),
       ],
     ])('is hidden if the function moves %s out of such a field', (_, secret, accepts, convert) => {
       const moving: Migration = ({ secret: value, ...rest }) => {
@@ -758,6 +758,11 @@ describe('an old row whose migration checks a hidden value', () => {
       expect(later(converting(check), { note: 'K1' })).toBe('{"name":"a","note":"K1"}');
       const movesOne: Migration = ({ secret, ...rest }) => ({ ...rest, code: check(secret) });
       expect(later(movesOne, { code: 'K1' })).toBeUndefined();
+      const convertsOne: Migration = ({ secret, ...rest }) => ({
+        ...rest,
+        code: CODES.indexOf(check(secret) as string),
+      });
+      expect(later(convertsOne, { code: 1 })).toBeUndefined();
       const movesTwo: Migration = ({ secret, pin, ...rest }) => ({
         ...rest,
         code: check(secret),
