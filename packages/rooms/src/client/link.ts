@@ -9,7 +9,7 @@ import type { Position } from '../records/room-record.ts';
 import type { MemberState, PublicUser } from '../wire/messages.ts';
 import type { ConnectionStatus, Loading, RoomStatus } from './api.ts';
 import type { Failure } from './errors.ts';
-import type { CopiedRecord, StoredWrite } from './storage/format.ts';
+import type { CopiedRecord, CopyHead, StoredWrite } from './storage/format.ts';
 import type { SharedRow } from './storage/row-set-format.ts';
 
 /**
@@ -23,7 +23,12 @@ export interface Kinds {
   status: { want: object; update: RoomStatus };
   events: {
     /** The view begins with `count` events and grows to `keep`. */
-    want: CopyWant & { readonly count: number; readonly keep: number };
+    want: CopyWant & {
+      readonly count: number;
+      readonly keep: number;
+      /** The view has no events to keep, and its `seenOffset` is that of other views in its tab. */
+      readonly isBlank?: boolean;
+    };
     update: CopyUpdate;
   };
   rows: {
@@ -56,9 +61,20 @@ export interface Kinds {
   };
   unread: {
     /** `markedOffset` is Infinity for all that the session knows of. */
-    want: { readonly topic: string; readonly markedOffset?: number };
+    want: {
+      readonly topic: string;
+      readonly markedOffset?: number;
+      /** The last one that the tab has got. An earlier session may not have stored it. */
+      readonly seen?: SeenUnread | undefined;
+    };
     /** The first update after a want with `markedOffset` confirms that the session has taken the marker. */
-    update: { readonly count: number; readonly lastOffset: number; readonly isMarked: boolean };
+    update: {
+      readonly count: number;
+      readonly lastOffset: number;
+      readonly isMarked: boolean;
+      /** A session of an earlier version does not tell. */
+      readonly seen?: SeenUnread | undefined;
+    };
   };
   /** One `follow` on one connection. The room's writes wait for its `live` if `holdsWrites` is set. */
   feed: {
@@ -134,6 +150,9 @@ interface CopyWant {
   /** The session removes it when it has no more use. A session of an earlier version ignores it. */
   seed?: Seed | undefined;
 }
+
+/** The state of an unread count as its session stores it, with the device's time of that change. */
+export type SeenUnread = Required<Pick<CopyHead, 'unread' | 'usedAtMs'>>;
 
 /** The records that came with the page. There is at least one. */
 export interface Seed {

@@ -2,10 +2,11 @@ import type { MaybePromise } from '@odradek/client/maybe-promise';
 import { whenKnown } from '@odradek/client/maybe-promise';
 import { editedBy, targetOf } from '../../records/changes.ts';
 import type { RoomMessage } from '../api.ts';
+import type { CopyChange, CopyUpdate, Want } from '../link.ts';
 import type { CopiedRecord } from '../storage/format.ts';
 import type { Below, Layer, Records } from '../store/overlay.ts';
 import { idOf } from './messages.ts';
-import { View } from './view.ts';
+import { NO_MARKS, View, type Marks } from './view.ts';
 
 /** Above all offsets. */
 const PENDING_PLACE = 2 ** 52;
@@ -36,5 +37,44 @@ export abstract class EventView<V, Snapshot> extends View<V, Snapshot> {
       if (message && write) unstored.ofMessages.set(message, write);
       return message;
     });
+  }
+
+  override update(update: CopyUpdate): void {
+    if (update.change) this.#noteSeen(update.change);
+    super.update(update);
+  }
+
+  /** The session withholds a copy that is behind what any view of these events has shown in this tab. */
+  protected wantOf(count: number, keep: number): Want<'events'> {
+    const { lastOffset } = this.marks;
+    const seen = this.room.shownOffsets.eventsOf(this.lane);
+    return {
+      kind: 'events',
+      ...this.lane,
+      count,
+      keep,
+      seenOffset: Math.max(lastOffset, seen?.seenOffset ?? -1),
+      restoredAt: seen?.restoredAt,
+      isBlank: lastOffset < 0,
+    };
+  }
+
+  /** The outbox may still have a write whose event the tab has shown, and has then seen edited or removed. */
+  protected override confirmedMarks(): Marks {
+    return (this.marks === NO_MARKS && this.room.shownOffsets.eventsOf(this.lane)) || this.marks;
+  }
+
+  #noteSeen({ lastOffset, writer, ownSequence, restoredAt }: CopyChange): void {
+    const { shownOffsets } = this.room;
+    const before = shownOffsets.eventsOf(this.lane) ?? { ...NO_MARKS, seenOffset: -1 };
+    // Only a session can lower the floor, as it does after a restore. Preloaded events may be old, or are being taken back.
+    const isPreloaded = !this.wanted || (this.seed && lastOffset < 0);
+    if (isPreloaded && lastOffset <= before.seenOffset) return;
+    restoredAt ??= before.restoredAt;
+    // The events have gone with their room, which is later than all of them.
+    const isEmptied = lastOffset < 0 && restoredAt === before.restoredAt;
+    const emptiedOffset = before.seenOffset + (before.lastOffset < 0 ? 0 : 1);
+    const seenOffset = isEmptied ? emptiedOffset : lastOffset;
+    shownOffsets.setEvents(this.lane, { lastOffset, writer, ownSequence, seenOffset, restoredAt });
   }
 }

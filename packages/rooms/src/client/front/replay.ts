@@ -33,9 +33,7 @@ export class Replay<V> extends EventView<V, ReplayChange<V>> {
   }
 
   protected want(): Want<'events'> {
-    const place = { room: this.room.name, topic: this.topic.name };
-    const seenOffset = this.marks.lastOffset;
-    return { kind: 'events', ...place, count: Infinity, keep: Infinity, seenOffset };
+    return this.wantOf(Infinity, Infinity);
   }
 
   protected apply({ change }: CopyUpdate): void {

@@ -1,12 +1,16 @@
-import type { Want } from '../link.ts';
+import type { SeenUnread, Want } from '../link.ts';
 import { laneKeyOf, type CopiedRecord } from '../storage/format.ts';
 import type { Lane } from './lanes.ts';
+import type { Marks } from './view.ts';
 
 /** The oldest entry goes first. A router keeps far fewer pages to go back to. */
 const LANES_MAX = 1_000;
 
 /** The latest state of all rows of a topic that a tab has shown. The session withholds a stored copy that is behind it. */
 export type SeenRows = Pick<Want<'rows'>, 'seenOffset' | 'seenAtMs' | 'restoredAt'>;
+
+/** The same for the events of a topic, with the marks of that state. */
+export type SeenEvents = Marks & Pick<Want<'events'>, 'seenOffset' | 'restoredAt'>;
 
 /** What preloaded answers under a view tell about the rows of a topic (preload/claims.ts). */
 export interface Corrections {
@@ -38,6 +42,8 @@ export class ShownOffsets {
   readonly #byLane = new Map<string, number>();
   /** Unlike those offsets, these go down after a restore. */
   readonly #rows = new Map<string, SeenRows>();
+  readonly #events = new Map<string, SeenEvents>();
+  readonly #unread = new Map<string, SeenUnread>();
   readonly #corrections = new Map<string, Corrections>();
 
   get(lane: Lane): number {
@@ -52,6 +58,14 @@ export class ShownOffsets {
     return this.#rows.get(laneKeyOf(lane)) ?? { seenOffset: -1 };
   }
 
+  eventsOf(lane: Lane): SeenEvents | undefined {
+    return this.#events.get(laneKeyOf(lane));
+  }
+
+  unreadOf(lane: Lane): SeenUnread | undefined {
+    return this.#unread.get(laneKeyOf(lane));
+  }
+
   correctionsOf(lane: Lane): Corrections | undefined {
     return this.#corrections.size > 0 ? this.#corrections.get(laneKeyOf(lane)) : undefined;
   }
@@ -62,5 +76,13 @@ export class ShownOffsets {
 
   setRows(lane: Lane, seen: SeenRows): void {
     setLatest(this.#rows, lane, seen);
+  }
+
+  setEvents(lane: Lane, seen: SeenEvents): void {
+    setLatest(this.#events, lane, seen);
+  }
+
+  setUnread(lane: Lane, seen: SeenUnread): void {
+    setLatest(this.#unread, lane, seen);
   }
 }

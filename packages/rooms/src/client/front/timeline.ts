@@ -60,14 +60,7 @@ export class TimelineStore<V> extends EventView<V, TimelineSnapshot<V>> implemen
   }
 
   protected want(): Want<'events'> {
-    return {
-      kind: 'events',
-      room: this.room.name,
-      topic: this.topic.name,
-      count: Math.max(this.#count, this.#ids.length),
-      keep: this.#keep,
-      seenOffset: this.marks.lastOffset,
-    };
+    return this.wantOf(Math.max(this.#count, this.#ids.length), this.#keep);
   }
 
   protected apply({ change, count, fill }: CopyUpdate): void {

@@ -1,10 +1,11 @@
 import type { Unread } from '../api.ts';
+import type { Lane } from './lanes.ts';
 import { LazyStore } from './lazy-store.ts';
 import type { RoomContext } from './lazy-store.ts';
 import type { Wanted } from './wants.ts';
 
 export class UnreadStore extends LazyStore<number> implements Unread {
-  readonly #topic: string;
+  readonly #lane: Lane;
   #count = 0;
   #wanted: Wanted | undefined;
   /** A marker that no session has taken yet. It outlives `leave`, as a pending write does. */
@@ -12,7 +13,7 @@ export class UnreadStore extends LazyStore<number> implements Unread {
 
   constructor(room: RoomContext, topic: string) {
     super(room);
-    this.#topic = topic;
+    this.#lane = { room: room.name, topic };
   }
 
   /** As the handler of a click, it gets an event in place of an offset. */
@@ -42,7 +43,8 @@ export class UnreadStore extends LazyStore<number> implements Unread {
   protected activate(): void {
     this.#wanted = this.room.wants.add<'unread'>({
       want: () => this.#want(),
-      onUpdate: ({ count }) => {
+      onUpdate: ({ count, seen }) => {
+        if (seen) this.room.shownOffsets.setUnread(this.#lane, seen);
         if (count === this.#count) return;
         this.#count = count;
         this.changed();
@@ -56,6 +58,7 @@ export class UnreadStore extends LazyStore<number> implements Unread {
   }
 
   #want() {
-    return { kind: 'unread', room: this.room.name, topic: this.#topic } as const;
+    const seen = this.room.shownOffsets.unreadOf(this.#lane);
+    return { kind: 'unread', ...this.#lane, seen } as const;
   }
 }

@@ -13,7 +13,9 @@ import { contentOf, decodeOrSkip } from './messages.ts';
 import type { AnyTopic } from './messages.ts';
 import type { Wanted } from './wants.ts';
 
-const NO_MARKS = { lastOffset: -1, writer: '', ownSequence: 0 };
+export type Marks = Pick<CopyChange, 'lastOffset' | 'writer' | 'ownSequence'>;
+
+export const NO_MARKS: Marks = { lastOffset: -1, writer: '', ownSequence: 0 };
 /** Listeners hear of so many writes in a row within their calls, and of the rest of a loop once. */
 const TOLD_AT_ONCE_MAX = 16;
 
@@ -27,7 +29,7 @@ export abstract class View<V, Snapshot>
   seed: Seed | undefined;
   store = new RecordStore<V>(this);
   protected readonly topic: AnyTopic;
-  marks: Pick<CopyChange, keyof typeof NO_MARKS> = NO_MARKS;
+  marks: Marks = NO_MARKS;
   protected loading = NOT_READY;
   /** What the app sees. */
   protected shown = { table: new Table<V>(), loading: NOT_READY };
@@ -147,9 +149,14 @@ export abstract class View<V, Snapshot>
     return { ...contentOf(write), offset: -1, timestampMs, author, sequence };
   }
 
+  /** The writes up to these marks are not shown as pending. */
+  protected confirmedMarks(): Marks {
+    return this.marks;
+  }
+
   #writes(): Writes {
     const { mirror, user, patterns } = this.room;
-    const { lastOffset, writer, ownSequence } = this.marks;
+    const { lastOffset, writer, ownSequence } = this.confirmedMarks();
     return {
       lane: mirror.lanes.snapshot(this.lane),
       // A part of the app that is loaded later may bring more mutations.

@@ -386,7 +386,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       this.#awaitsServer = false;
       this.#isAdopted = false;
       this.context.cache.doubted.delete(this.key);
-      if (this.name.kind === 'rows') this.#live = { connection: this.stored.stamp.connection };
+      this.#live = { connection: this.#connection };
       if (answer.hasGaps) this.noteGaps();
       if (answer.isUnchecked) this.context.cache.verified.delete(this.key);
       else this.context.cache.verified.add(this.key);

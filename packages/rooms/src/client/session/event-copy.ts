@@ -31,8 +31,8 @@ export class EventCopy extends Copy<'events'> {
   #isAwaited = false;
 
   override wanted(interest: Interest<'events'>): void {
-    const { seenOffset, seed, count } = interest.want;
-    if (!this.#served.has(interest) && seenOffset >= 0 && !seed && count < Infinity)
+    const { seenOffset, seed, count, isBlank } = interest.want;
+    if (!this.#served.has(interest) && seenOffset >= 0 && !isBlank && !seed && count < Infinity)
       this.#refills.set(interest, count);
     this.#served.add(interest);
     if (this.phase === 'live') this.failure = undefined;

@@ -1,3 +1,4 @@
+import type { SeenUnread } from '../link.ts';
 import { copyKeyOf } from '../storage/format.ts';
 import type { CopyName, UnreadState } from '../storage/format.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
@@ -22,6 +23,10 @@ export class UnreadCount extends Part<'unread'> {
   readonly #name: CopyName;
   readonly #sources: UnreadSources;
   #state: UnreadState;
+  /** The latest state that is stored, or on its way to the storage. */
+  #saved: SeenUnread | undefined;
+  /** Whether this session has changed the state. No tab can then have a later one. */
+  #hasChanged = false;
   #request: OpenRequest | undefined;
   #isAnswered = false;
 
@@ -30,15 +35,20 @@ export class UnreadCount extends Part<'unread'> {
     this.#name = { kind: 'unread', room: room.name, topic };
     this.#sources = sources;
     context.cache.use(copyKeyOf(this.#name));
-    this.#state = context.cache.heads.get(copyKeyOf(this.#name))?.unread ?? UNKNOWN;
+    const { unread, usedAtMs = 0 } = context.cache.heads.get(copyKeyOf(this.#name)) ?? {};
+    this.#state = unread ?? UNKNOWN;
+    this.#saved = unread && { unread, usedAtMs };
     this.restart();
   }
 
   wanted(interest: Interest<'unread'>): void {
-    const { markedOffset } = interest.want;
-    if (markedOffset !== undefined && this.room.denial === undefined) this.#mark(markedOffset);
-    const { count, lastOffset } = this.#state;
-    interest.tell({ count, lastOffset, isMarked: markedOffset !== undefined });
+    const { markedOffset, seen } = interest.want;
+    if (this.room.denial === undefined) {
+      if (seen && !this.#hasChanged && seen.usedAtMs >= (this.#saved?.usedAtMs ?? 0))
+        this.#take(seen.unread, seen.usedAtMs);
+      if (markedOffset !== undefined) this.#mark(markedOffset);
+    }
+    this.#tell(interest, markedOffset !== undefined);
   }
 
   restart(): void {
@@ -124,13 +134,24 @@ export class UnreadCount extends Part<'unread'> {
   }
 
   #set(unread: UnreadState): void {
-    const { cache, clock } = this.context;
+    this.#hasChanged = true;
+    this.#take(unread, this.context.clock.wallTimeMs());
+  }
+
+  #take(unread: UnreadState, usedAtMs: number): void {
+    const { cache } = this.context;
     this.#state = unread;
-    if (unread === UNKNOWN) cache.drop(copyKeyOf(this.#name));
-    else if (unread.markedOffset !== Infinity)
-      cache.save({ ...this.#name, unread, usedAtMs: clock.wallTimeMs() });
-    const { count, lastOffset } = unread;
-    for (const interest of this.interests) interest.tell({ count, lastOffset, isMarked: false });
+    if (unread.markedOffset !== Infinity) {
+      this.#saved = { unread, usedAtMs };
+      if (unread === UNKNOWN) cache.drop(copyKeyOf(this.#name));
+      else cache.save({ ...this.#name, ...this.#saved });
+    }
+    for (const interest of this.interests) this.#tell(interest, false);
     this.#sources.onMarker(unread.markedOffset !== undefined);
+  }
+
+  #tell(interest: Interest<'unread'>, isMarked: boolean): void {
+    const { count, lastOffset } = this.#state;
+    interest.tell({ count, lastOffset, isMarked, seen: this.#saved });
   }
 }

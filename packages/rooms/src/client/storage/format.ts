@@ -201,7 +201,7 @@ export interface CopyHead extends CopyName {
   /** Of the rows. */
   readonly digest?: number | undefined;
   /**
-   * The connection in which a copy of rows was last live, as in `Stamp`. A change that does not touch the copy leaves its position
+   * The connection in which a copy was last live, as in `Stamp`. A change that does not touch a copy of rows leaves its position
    * alone. So it is right up to `until`, or without that as far as the head of its topic has come in that connection.
    */
   readonly live?: { readonly connection: number; readonly until?: number } | undefined;
