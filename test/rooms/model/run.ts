@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import { EVENTS } from './events.ts';
 import { Model, ROOMS, USERS } from './model.ts';
 import { READERS, SHARED_READERS, type Reading } from './readers.ts';
+import { REOPENED, withReopenedTimeline } from './reopening.ts';
 import { LAYOUTS, Site, type SiteOptions } from './site.ts';
 import { settle, type Operation, type Pair, type Step } from './step.ts';
 import {
@@ -26,10 +27,13 @@ const COMPARED_SHARE = 0.3;
 const KILLED_SHARE = 0.15;
 const REMOVED_SHARE = 0.1;
 const TROUBLED_SHARE = 0.3;
+const REOPENED_SHARE = 0.15;
 /** Besides the writers. The other operations need all servers, or stop some themselves. */
 const TROUBLED = ['lost right', 'regained right', 'cancel in a race', 'online', 'reload'];
 /** They outlast a few failed writes of a store. */
 const ERASURES = ['erasure with a decision', 'deletion of the room'];
+/** Besides the writers, they change the events of a room. */
+const REWRITES = [...ERASURES, 'restore'];
 /** Before each attempt to read. A reader may be late, as a handler is after a kill. */
 const WAITS_MS = [200, 2000, 20_000];
 /** They end every run, so that all that waits arrives and is compared. */
@@ -51,6 +55,7 @@ export const ENTRIES: readonly string[] = [
   ...Object.keys(READERS).map((name) => `reader ${name}`),
   'compacted record',
   'lost frame',
+  REOPENED,
 ];
 
 /** What `counts` can have with `isShared` only. */
@@ -183,7 +188,10 @@ async function perform(run: Run, name: string, id: number, seed: number): Promis
   const endFailures = faults && mayFail ? failWrites(run, faults) : undefined;
   const troubles = new SeededRandom(seed, `troubles ${id}`);
   const mayBeTroubled = site.isShared && id > 0 && (name in WRITERS || TROUBLED.includes(name));
+  const mayBeReopened = name in WRITERS || REWRITES.includes(name);
+  const isReopened = mayBeReopened && new SeededRandom(seed, `tab ${id}`).happens(REOPENED_SHARE);
   if (mayBeTroubled && troubles.happens(TROUBLED_SHARE)) await runInTrouble(name, step, troubles);
+  else if (isReopened) await withReopenedTimeline(OPERATIONS[name]!, step);
   else await OPERATIONS[name]!.run(step);
   if (lines.length === at) return endFailures?.();
   run.count(name);
