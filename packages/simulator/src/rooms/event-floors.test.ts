@@ -127,21 +127,24 @@ describe('a timeline whose storage has missed', () => {
     expect(renders(await device.open())).toEqual([]);
   });
 
-  it.each(['open', 'closed'])('a restore does not return to the lost events (%s)', async (state) => {
-    const device = await start();
-    const restore = await backUp(device.world);
-    await device.post('d');
-    let shown = await device.open();
-    device.page.setOffline(true);
-    await restore();
-    device.freeze();
-    await device.reconnect();
-    expect(textOf(shown())).toBe('abc');
-    if (state === 'closed') await device.close(shown);
-    await device.crash();
-    if (state === 'closed') shown = await device.open();
-    expect(textOf(shown())).toBe(state === 'closed' ? '' : 'abc');
-  });
+  it.each(['open', 'closed'])(
+    'a restore does not return to the lost events (%s)',
+    async (state) => {
+      const device = await start();
+      const restore = await backUp(device.world);
+      await device.post('d');
+      let shown = await device.open();
+      device.page.setOffline(true);
+      await restore();
+      device.freeze();
+      await device.reconnect();
+      expect(textOf(shown())).toBe('abc');
+      if (state === 'closed') await device.close(shown);
+      await device.crash();
+      if (state === 'closed') shown = await device.open();
+      expect(textOf(shown())).toBe(state === 'closed' ? '' : 'abc');
+    },
+  );
 });
 
 describe('a timeline that is opened again offline shows the stored events', () => {
