@@ -6,7 +6,8 @@ import type { CopyChange, CopyUpdate, Want } from '../link.ts';
 import type { CopiedRecord } from '../storage/format.ts';
 import type { Below, Layer, Records } from '../store/overlay.ts';
 import { idOf } from './messages.ts';
-import { NO_MARKS, View, type Marks } from './view.ts';
+import type { Marks } from './shown-offsets.ts';
+import { NO_MARKS, View } from './view.ts';
 
 /** Above all offsets. */
 const PENDING_PLACE = 2 ** 52;

@@ -1,10 +1,12 @@
-import type { SeenUnread, Want } from '../link.ts';
+import type { CopyChange, SeenUnread, Want } from '../link.ts';
 import { laneKeyOf, type CopiedRecord } from '../storage/format.ts';
 import type { Lane } from './lanes.ts';
-import type { Marks } from './view.ts';
 
 /** The oldest entry goes first. A router keeps far fewer pages to go back to. */
 const LANES_MAX = 1_000;
+
+/** How far a view has come. */
+export type Marks = Pick<CopyChange, 'lastOffset' | 'writer' | 'ownSequence'>;
 
 /** The latest state of all rows of a topic that a tab has shown. The session withholds a stored copy that is behind it. */
 export type SeenRows = Pick<Want<'rows'>, 'seenOffset' | 'seenAtMs' | 'restoredAt'>;

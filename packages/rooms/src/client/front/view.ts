@@ -1,6 +1,6 @@
 import { orElse, whenKnown, type MaybePromise } from '@odradek/client/maybe-promise';
 import type { Loading, RoomMessage } from '../api.ts';
-import type { CopyChange, CopyUpdate, Seed, Want } from '../link.ts';
+import type { CopyUpdate, Seed, Want } from '../link.ts';
 import type { CopiedRecord, StoredWrite } from '../storage/format.ts';
 import type { Below, Layer, Records } from '../store/overlay.ts';
 import { RecordStore, type RecordKind, type Writes } from '../store/record-store.ts';
@@ -11,9 +11,8 @@ import type { RoomContext } from './lazy-store.ts';
 import { NOT_READY, loadingAfter } from './loading.ts';
 import { contentOf, decodeOrSkip } from './messages.ts';
 import type { AnyTopic } from './messages.ts';
+import type { Marks } from './shown-offsets.ts';
 import type { Wanted } from './wants.ts';
-
-export type Marks = Pick<CopyChange, 'lastOffset' | 'writer' | 'ownSequence'>;
 
 export const NO_MARKS: Marks = { lastOffset: -1, writer: '', ownSequence: 0 };
 /** Listeners hear of so many writes in a row within their calls, and of the rest of a loop once. */
