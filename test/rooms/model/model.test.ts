@@ -44,6 +44,7 @@ async function check(
     only,
     counts,
     print,
+    reopens: true,
     shrinks: only === undefined,
   });
   if (failure !== undefined) expect.unreachable(failure.report);

@@ -70,6 +70,8 @@ export interface RunOptions extends Pick<SiteOptions, 'seed' | 'print'> {
   readonly isShared?: boolean;
   /** With it the stores have faults. Without `newStorage` they are in memory. */
   readonly engine?: { readonly name: string; readonly newStorage?: NewStorage } | undefined;
+  /** Whether some operations have a page that reopens its timeline. That changes the races on which the seeds of known bugs rely. */
+  readonly reopens?: boolean;
   /** Runs only the operations with these numbers. */
   readonly only?: readonly number[] | undefined;
   /** Gets how often each of `ENTRIES` has run. */
@@ -78,6 +80,7 @@ export interface RunOptions extends Pick<SiteOptions, 'seed' | 'print'> {
 
 interface Run extends Pair {
   readonly hasStoreFaults: boolean;
+  readonly reopens: boolean;
   readonly lines: string[];
   readonly ids: number[];
 }
@@ -112,6 +115,7 @@ export async function runSeed(options: RunOptions): Promise<Failure | undefined>
       site,
       count,
       hasStoreFaults: engine !== undefined,
+      reopens: options.reopens ?? false,
       lines: [],
       ids: [],
     };
@@ -188,7 +192,7 @@ async function perform(run: Run, name: string, id: number, seed: number): Promis
   const endFailures = faults && mayFail ? failWrites(run, faults) : undefined;
   const troubles = new SeededRandom(seed, `troubles ${id}`);
   const mayBeTroubled = site.isShared && id > 0 && (name in WRITERS || TROUBLED.includes(name));
-  const mayBeReopened = name in WRITERS || REWRITES.includes(name);
+  const mayBeReopened = run.reopens && (name in WRITERS || REWRITES.includes(name));
   const isReopened = mayBeReopened && new SeededRandom(seed, `tab ${id}`).happens(REOPENED_SHARE);
   if (mayBeTroubled && troubles.happens(TROUBLED_SHARE)) await runInTrouble(name, step, troubles);
   else if (isReopened) await withReopenedTimeline(OPERATIONS[name]!, step);
