@@ -11,6 +11,7 @@ import type { ConnectionStatus, Loading, RoomStatus } from './api.ts';
 import type { Failure } from './errors.ts';
 import type { CopiedRecord, StoredWrite } from './storage/format.ts';
 import type { SharedRow } from './storage/row-set-format.ts';
+import type { Reached } from './undone.ts';
 
 /**
  * A session says this in its status, and one of 0.3.0 or earlier says nothing. It throws at a kind of want that it does not
@@ -141,6 +142,7 @@ export interface Seed {
   readonly records: readonly PreloadedRecord[];
   readonly hasOlder: boolean;
   readonly hasChanges?: boolean | undefined;
+  readonly changedAt?: number | undefined;
   /** When they were read, by the server's clock. A front of an earlier version does not tell. */
   readonly atMs?: number | undefined;
 }
@@ -172,8 +174,10 @@ export interface CopyChange {
   readonly heardOffset?: number | undefined;
   /** Whether a view decides which of these rows the user sees. A session of an earlier version does not tell. */
   readonly hasView?: boolean;
-  /** A view can change the rows without a new offset. This orders such states by the device's clock. */
+  /** A view can change the rows without a new offset. This orders such states, by the server's clock if that is known. */
   readonly viewedAtMs?: number | undefined;
+  /** For a live copy, it has the present time. A session of an earlier version does not tell. */
+  readonly reached?: Reached;
   /** Set if the server was restored. The copies that were last live on a connection with a lower number (`Stamp`) are from before that. */
   readonly restoredAt?: number | undefined;
 }
@@ -189,6 +193,8 @@ export interface SearchedCopy {
   readonly heardOffset: number;
   readonly ownSequence: number;
   readonly completeAtMs: number;
+  /** As in `CopyChange`. */
+  readonly reached?: Reached;
   /** As in `CopyChange`. */
   readonly hasView?: boolean;
 }

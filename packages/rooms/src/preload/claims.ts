@@ -3,7 +3,7 @@
  * row is as good as a preloaded one. A *claim* is what a preloaded answer tells about the rows that the user may see. Every store
  * of the tab corrects its stored rows by it, until the server has sent them.
  *
- * If both have the same offset, only the clocks order them, and the device's may be wrong. So a stored row never adds a field to
+ * If both have the same offset, only their times order them, and those of an earlier release are by the device's clock. So a stored row never adds a field to
  * the preloaded form. It takes fields away if the clocks say that it is the later one.
  */
 import type { RoomContext } from '../client/front/lazy-store.ts';

@@ -17,6 +17,8 @@ export interface Preloaded {
   readonly atMs?: number;
   /** Set if events of the room were edited or removed. A page's copy may lack that, so these records replace it. */
   readonly hasChanges?: boolean;
+  /** The offset of the last such change. */
+  readonly changedAt?: number;
   readonly records: readonly (readonly [
     offset: number,
     timestampMs: number,

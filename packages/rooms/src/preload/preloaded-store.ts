@@ -8,6 +8,7 @@ import type { Beginning } from './first-snapshot.ts';
 import { unescaped } from './format.ts';
 import type { Preloaded } from './format.ts';
 import { isRefuted, isSameVersion, refute } from './refuted.ts';
+import { reachedBy, undoneOffsetOf } from './undoing.ts';
 
 const NOTHING: Beginning = { records: [], hasOlder: false, completeAtMs: undefined };
 
@@ -113,7 +114,8 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
     const { writer = '' } = view.room.mirror;
     const lastOffset = records.at(-1)?.offset ?? -1;
     const ownSequence = records.findLast(({ origin }) => origin?.[0] === writer)?.origin![1] ?? 0;
-    const change = { isFirst: true, records, hasOlder, lastOffset, writer, ownSequence };
+    const reached = reachedBy(this.start.preloaded);
+    const change = { isFirst: true, records, hasOlder, lastOffset, writer, ownSequence, reached };
     view.update({
       change,
       completeAtMs,
@@ -122,9 +124,9 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
       count: 0,
       fill: 'loading',
     });
-    const { user, hasChanges, atMs } = this.start.preloaded;
+    const { user, hasChanges, changedAt, atMs } = this.start.preloaded;
     if (records.length > 0)
-      view.seed = { user: unescaped(user), records, hasOlder, hasChanges, atMs };
+      view.seed = { user: unescaped(user), records, hasOlder, hasChanges, changedAt, atMs };
   }
 }
 
@@ -135,10 +137,11 @@ export function isSuperseded(
 ): boolean {
   const lastOffset = preloaded.records.at(-1)?.[0] ?? -1;
   const views = [...room.mirror.lanes.watchersOf(lane)] as Partial<View<unknown, unknown>>[];
-  return (
+  const isPassed =
     room.shownOffsets.get(lane) > lastOffset ||
-    isRefuted(room, preloaded) ||
-    views.some(({ marks }) => marks !== undefined && marks.lastOffset > lastOffset)
+    views.some(({ marks }) => marks !== undefined && marks.lastOffset > lastOffset);
+  return (
+    isRefuted(room, preloaded) || (isPassed && undoneOffsetOf(room, lane, preloaded) === undefined)
   );
 }
 

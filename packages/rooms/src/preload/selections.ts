@@ -15,6 +15,7 @@ import { STAMPED_MIN } from '../records/room-record.ts';
 import { addClaim, type Claim } from './claims.ts';
 import { unescaped, unpacked, type Preloaded, type PreloadedRecord } from './format.ts';
 import { isRefuted, refute } from './refuted.ts';
+import { reachedBy, undoneOffsetOf } from './undoing.ts';
 
 /** By the room's ordinary store. */
 const stores = /*@__PURE__*/ new WeakMap<object, readonly [Preloaded, LiveStore<unknown>]>();
@@ -38,15 +39,30 @@ export function withBeginning<Snapshot extends Loading>(
   const answer =
     records.length > 0 ? answerOf(store.selection, records, preloaded.atMs) : undefined;
   const { answers } = store.held;
-  const isOutdated = (): boolean =>
+  const { lane } = store.held;
+  let hasUndone = false;
+  /** It also ends the floors from before the restore, which undone answers raise again as long as they last. */
+  const undoes = (): boolean => {
+    const offset = undoneOffsetOf(store.room, lane, preloaded);
+    if (offset === undefined) return false;
+    // Online, a floor at its own offset may stand for a row that the server has taken back since.
+    const mayBePresent = hasUndone && store.room.status().connection === 'online';
+    answers.floors.endAt(mayBePresent ? lastOffset : Math.min(lastOffset, offset - 1));
+    return (hasUndone = true);
+  };
+  const isPassed = (): boolean =>
     store.seenOffset > lastOffset ||
-    isRefuted(store.room, preloaded) ||
-    !!claim?.isContradicted ||
     store.hasRowsAfter(lastOffset) ||
     store.held.hasLaterThan(records, lastOffset) ||
     (!!answer &&
       hasView(records) &&
       answers.floors.ties.contradicts(answer, [...answers.all.values()]));
+  const isOutdated = (): boolean =>
+    isRefuted(store.room, preloaded) ||
+    !!claim?.isContradicted ||
+    (undoes()
+      ? records.some((row) => row.key && answers.floors.rejects(row, lastOffset))
+      : isPassed());
   const give = (): (() => void) =>
     answers.give(foundIn(store.held, answer!, records), hasView(records));
   const getSnapshot = (): Snapshot => {
@@ -55,7 +71,8 @@ export function withBeginning<Snapshot extends Loading>(
     // Under a view, an answer with the same offset has to learn first what the preloaded one knows (ties.ts).
     const awaitsTie = !!answer && hasView(records) && !(isNoted && store.hasBeginning);
     const isLive = store.isLive && !store.isTrailing;
-    const isBetter = isLive || store.seenOffset >= lastOffset + (awaitsTie ? 1 : 0);
+    const isReached = store.seenOffset >= lastOffset + (awaitsTie ? 1 : 0);
+    const isBetter = isLive || (isReached && beginning !== undefined && !undoes());
     const isAnswered = snapshot.isReady && snapshot.completeAtMs !== undefined && isBetter;
     const { state } = room.getSnapshot();
     if (
@@ -72,12 +89,15 @@ export function withBeginning<Snapshot extends Loading>(
   const subscribe = subscribeOf(getSnapshot, (listener) => {
     if (getSnapshot() === beginning && answer) {
       store.seed = { user, records, hasOlder: false, atMs: preloaded.atMs };
+      if (undoes()) answers.all.get(nameOf(lane.topic, store.selection))?.undoBy(store.seed);
+      store.room.shownOffsets.reach(lane, lastOffset, reachedBy(preloaded));
       claim = addClaim(store.held, preloaded, records, false);
       store.beginning ??= {
         user,
         lastOffset,
         hasView: hasView(records),
         isOutdated,
+        undoes,
         give,
       };
       answers.notePreloaded(answer, hasView(records));

@@ -239,6 +239,8 @@ export type FromServer =
       reviews?: boolean;
       takesEarly?: boolean;
       app?: AppIdentity;
+      /** The time by the server's clock. */
+      nowMs?: number;
       /** All topics of the app. */
       topics?: readonly string[];
       /** If the app has mutations: its patterns of rooms in their order, with the topics and tables that have a view. */

@@ -285,6 +285,8 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       await site.flush();
       setOnline(step, false);
       site.restore = undefined;
+      // The device orders preloaded rows and its own only if 5 s lie between them.
+      if (restore) await site.world.wait(6000);
       if (restore) await site.jump(restore, true);
       else await site.backUp();
       const written = restore && (await writeOnServer(step));

@@ -19,6 +19,9 @@ import { Tab, type Beginning } from './tab.ts';
 /** A copy costs 8 KiB besides its rows. */
 export const SMALL_BUDGET_BYTES = 50_000;
 
+const DAY_MS = 86_400_000;
+const CLOCKS_AHEAD_MS = [0, DAY_MS, 0, -DAY_MS];
+
 type Described = ReturnType<typeof appOf>;
 
 export class Site {
@@ -76,8 +79,9 @@ export class Site {
     this.device = new Device(this.world);
     // The server then answers before the device has searched its rows, as with a large storage.
     if (seed % 5 === 0) this.device.transactionMs = 20;
+    const clockAheadMs = (this.device.clockAheadMs = CLOCKS_AHEAD_MS[seed % 4]!);
     const { layout, hasView, mayEvict, copyBytes } = this;
-    this.lines.push(JSON.stringify({ layout, hasView, mayEvict, copyBytes }));
+    this.lines.push(JSON.stringify({ layout, hasView, mayEvict, copyBytes, clockAheadMs }));
   }
 
   get server(): RoomServer {

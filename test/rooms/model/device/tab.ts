@@ -205,15 +205,7 @@ export class Tab {
       site.rendered(name, line, () => {
         const problem = isWhole ? judgeWhole(site.history, seen) : undefined;
         if (problem) return problem;
-        // Offsets repeat after a restore, and preloaded rows do not tell on which side of it they lie.
-        const unordered = isFirst &&
-          site.wasRestored && { floors: new Floors(), inTab: new Floors() };
-        return judgeList(
-          site.history,
-          known,
-          unordered ? { ...viewer, ...unordered } : viewer,
-          seen,
-        );
+        return judgeList(site.history, known, viewer, seen);
       });
     };
     render();

@@ -9,11 +9,12 @@ import type { CopyUpdate, Seed, Want } from '../link.ts';
 import { copyKeyOf } from '../storage/format.ts';
 import type { CopiedRecord, CopyHead, CopyName } from '../storage/format.ts';
 import { OrderedMap } from '../store/ordered-map.ts';
+import { isUndone, reachedOf, type Reached } from '../undone.ts';
 import type { Follow } from './early-requests.ts';
 import type { LendableRows } from './lent-rows.ts';
 import { Part, failureOf, recordsOf } from './part.ts';
 import type { Context, Interest, RoomState } from './part.ts';
-import { winsTie } from './seeds.ts';
+import { endUndoneCopies, reachedBy, winsTie } from './seeds.ts';
 import type { Answer, OpenRequest } from './server-link.ts';
 import type { StoredCopy } from './stored-copy.ts';
 
@@ -57,6 +58,10 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   /** Whether the copy was opened online, and has not been live since. It then shows no rows that a view may hide by now. */
   #awaitsServer: boolean;
   #completeAtMs: number | undefined;
+  /** As in `CopyHead`. */
+  #knownAtMs: number | undefined;
+  /** How far the preloaded records of a view have come. The view keeps them while this copy is undone. */
+  readonly #preloaded = new WeakMap<Interest<K>, Reached>();
   /** Whether the server has left out rows. The copy is then stored as one that has never been complete. */
   #hasGaps = false;
   /** The `completeAtMs` of what each view shows. */
@@ -85,6 +90,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.stored = context.cache.use(this.key);
     this.stored.onSaved = () => this.tell();
     this.stored.isLive = () => this.phase === 'live';
+    this.stored.onUndone = (restoredAt) => this.#undo(restoredAt);
     void this.#open();
   }
 
@@ -115,11 +121,13 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   /** As in `CopyChange`. A state with gaps is later than the last complete one. */
   get #viewedAtMs(): number | undefined {
     if (!this.#hasView) return undefined;
-    return this.#hasGaps ? this.context.clock.wallTimeMs() : this.#completeAtMs;
+    return this.#knownAtMs ?? (this.#hasGaps ? this.context.clock.wallTimeMs() : this.#completeAtMs);
   }
 
   wanted(interest: Interest<K>): void {
     const { restoredAt, seed } = interest.want;
+    if (seed) this.#preloaded.set(interest, reachedBy(seed));
+    if (seed && this.name.kind === 'rows') endUndoneCopies(this.context, this.#lane, seed);
     // An answer that is on its way may be earlier than the preloaded one.
     const isOvertaken = seed && seed.records.at(-1)!.offset > (this.position?.offset ?? -1);
     const isAsking = this.#following && this.phase !== 'live';
@@ -138,10 +146,11 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const { offset, timestampMs } = seed.records.at(-1)!;
     let viewedAtMs = this.#viewedAtMs ?? Infinity;
     // The copy shares its stored rows with those of queries, which may have got them later for other data of the user.
-    for (const { room, topic, position, completeAtMs = 0 } of this.context.cache.heads.values()) {
+    for (const head of this.context.cache.heads.values()) {
+      const { room, topic, position, completeAtMs = 0, knownAtMs = completeAtMs } = head;
       const isOfLane = room === this.#lane.room && topic.split('?')[0] === this.#lane.topic;
       if (isOfLane && position && position.offset >= offset && position.timestampMs !== timestampMs)
-        viewedAtMs = Math.max(viewedAtMs, completeAtMs);
+        viewedAtMs = Math.max(viewedAtMs, knownAtMs);
     }
     return winsTie(seed, this.stored.records, this.position!, viewedAtMs);
   }
@@ -165,6 +174,17 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
         this.restart();
       }
     }
+  }
+
+  #undo(restoredAt: number): void {
+    this.#restoredAt = restoredAt;
+    if (this.phase === 'reading') return;
+    const knownAtMs = this.#knownAtMs;
+    this.#doubted ??= this.stored.records.scan();
+    this.discard();
+    // The tab must not take the empty copy for something later than the preloaded rows.
+    this.#knownAtMs = knownAtMs;
+    this.restart();
   }
 
   restart(): void {
@@ -218,6 +238,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     stored.hasOlder = false;
     stored.mixed = undefined;
     stored.draft = this.position = this.digest = this.#completeAtMs = this.#live = undefined;
+    this.#knownAtMs = this.context.server.timeMs();
     this.phase = 'replacing';
     this.#wasDiscarded = true;
     this.#isAdopted = false;
@@ -235,6 +256,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
         ownSequence,
         digest,
         completeAtMs,
+        knownAtMs: this.#knownAtMs,
         usedAtMs,
         live: this.#live,
         ...this.name,
@@ -293,6 +315,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.position = head?.position;
     this.ownSequence = head?.ownSequence ?? 0;
     this.#completeAtMs = head?.completeAtMs;
+    this.#knownAtMs = head?.knownAtMs;
     this.#live = head?.live;
     this.save();
     this.restart();
@@ -355,7 +378,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const isContinued = overlaps && !seed.hasChanges && want.kind === 'events';
     if (!isContinued) this.discard();
     this.stage(records);
-    this.#complete({});
+    this.#complete({}, seed);
     this.#isAdopted = true;
     this.stored.stamp = { ...this.stored.stamp, connection: 0 };
     if (!isContinued) this.stored.hasOlder = seed.hasOlder;
@@ -412,8 +435,9 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.tell();
   }
 
-  #commit({ ownSequence = 0 }: { readonly ownSequence?: number }): CopiedRecord[] {
+  #commit({ ownSequence = 0 }: { readonly ownSequence?: number }, seed?: Seed): CopiedRecord[] {
     const records = this.commit();
+    this.#knownAtMs = seed ? seed.atMs : this.context.server.timeMs();
     this.ownSequence = Math.max(this.ownSequence, ownSequence);
     if (this.name.kind !== 'rows') return records;
     this.stored.stamp = this.context.cache.stampAt(this.position?.offset ?? -1, this.ownSequence);
@@ -424,8 +448,8 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     return records;
   }
 
-  #complete(answer: { readonly ownSequence?: number }): void {
-    const records = this.#commit(answer);
+  #complete(answer: { readonly ownSequence?: number }, seed?: Seed): void {
+    const records = this.#commit(answer, seed);
     if (this.phase === 'live') this.#completeAtMs = this.context.clock.wallTimeMs();
     this.save();
     this.tell(records);
@@ -497,10 +521,14 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const isUnreachable = failure !== undefined || server.status.connection === 'offline';
     const lastOffset = this.position?.offset ?? -1;
     const isFirstLoad = !!stored.draft && !this.isKnown;
+    const viewedAtMs = this.#knownAtMs ?? this.#completeAtMs!;
     const isEarlier =
       lastOffset === want.seenOffset &&
-      (want.seed ? this.#losesTie(want.seed) : this.#completeAtMs! < want.seenAtMs!);
-    const isBehindView = !isLive && (lastOffset < want.seenOffset || isEarlier);
+      (want.seed ? this.#losesTie(want.seed) : viewedAtMs < want.seenAtMs!);
+    const reached = reachedOf(this.position, isLive ? server.timeMs() : this.#knownAtMs);
+    const preloaded = this.#preloaded.get(interest);
+    const isLost = !!preloaded && isUndone(reached, preloaded);
+    const isBehindView = !isLive && (lastOffset < want.seenOffset || isEarlier || isLost);
     const isTakenBack = failure !== undefined || (isUnreachable && this.#wasDiscarded);
     const isGivenUp = want.seed ? this.room.denial !== undefined : isTakenBack;
     const mayBeDeleted = lastOffset < 0 && (isGivenUp || this.#following !== undefined);
@@ -546,6 +574,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       heardOffset,
       hasView: this.#hasView,
       viewedAtMs: this.#viewedAtMs,
+      reached,
       restoredAt: this.#restoredAt,
     };
     interest.tell({ change: { isFirst: isStale, ...content, ...marks }, ...state });

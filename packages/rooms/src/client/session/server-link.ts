@@ -16,6 +16,7 @@ import { claimEarly, retractionOf } from './early-requests.ts';
 import type { EarlyRequests, Guess } from './early-requests.ts';
 import { LentRows, type LendableRows } from './lent-rows.ts';
 import { Liveness } from './liveness.ts';
+import { serverTimeOf } from './server-time.ts';
 
 export type Welcome = MessageOf<FromServer, 'welcome'>;
 export type Answer = Extract<FromServer, { id: number }>;
@@ -57,6 +58,8 @@ interface Attempt {
   /** What has come before the user and the app were admitted. */
   readonly earlyAnswers: [FromServer, Uint8Array][];
   liveness?: Liveness;
+  helloAtMs?: number;
+  serverTimeMs?: () => number;
   onlineAtMs?: number;
   /** A problem that has not ended the connection. */
   lastError?: string;
@@ -120,6 +123,11 @@ export class ServerLink {
     this.lentRows = new LentRows(options.clock);
     this.#tokenTimer = new Timer(options.clock);
     this.#timer = new Timer(options.clock);
+  }
+
+  /** The time by the server's clock. Undefined without a connection, or if the server is of an earlier release. */
+  timeMs(): number | undefined {
+    return this.#attempt?.serverTimeMs?.();
   }
 
   get status(): Status {
@@ -202,6 +210,7 @@ export class ServerLink {
       await identifying;
       if (attempt !== this.#attempt) return connection.destroy();
       this.#listen(attempt, connection);
+      attempt.helloAtMs = this.#options.clock.monotonicMs();
       const hello = { type: 'hello', version: PROTOCOL_VERSION, writer, token } as const;
       if (this.#isIn('identifying')) this.#send({ ...hello, writer: newWriter(random) });
       else this.#sendWithGuesses({ ...hello, user: attempt.owner, early: [] });
@@ -296,7 +305,8 @@ export class ServerLink {
   }
 
   async #welcomed(attempt: Attempt, welcome: Welcome): Promise<void> {
-    const { admit, onOtherUser } = this.#options;
+    const { admit, onOtherUser, clock } = this.#options;
+    if (welcome.nowMs) attempt.serverTimeMs = serverTimeOf(clock, welcome.nowMs, attempt.helloAtMs!);
     try {
       if (attempt.owner !== undefined && attempt.owner !== welcome.user.id) {
         const stalled = `the data belongs to the user ${JSON.stringify(attempt.owner)}, but another user is signed in (OtherUser)`;

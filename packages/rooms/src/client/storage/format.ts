@@ -198,6 +198,8 @@ export interface CopyHead extends CopyName {
   readonly ownSequence?: number;
   readonly hasOlder?: boolean;
   readonly completeAtMs?: number | undefined;
+  /** When a server has last vouched for the position, by the server's clock. Earlier releases drop it when they move the position. */
+  readonly knownAtMs?: number | undefined;
   /** Of the rows. */
   readonly digest?: number | undefined;
   /**

@@ -31,18 +31,20 @@ export interface PreloadRequest {
   readonly query: QueryOptions | undefined;
 }
 
-type Content = Pick<Preloaded, 'kind' | 'topic' | 'hasOlder' | 'hasChanges' | 'records'>;
+type Content = Pick<Preloaded, 'kind' | 'topic' | 'hasOlder' | 'hasChanges' | 'changedAt' | 'records'>;
 
 export async function preload(services: Services, request: PreloadRequest): Promise<Preloaded> {
   const { room, from, user, last } = request;
   const { partition } = services.logs.of(splitName(from.name)[0], room);
+  // The records have all that was written before this time, however long the reading takes.
+  const atMs = services.clock.wallTimeMs();
   return {
     version: PRELOADED_VERSION,
     user: escaped(user.id),
     room: escaped(room),
     last,
     ...(await partition.despiteDamage(() => contentOf(services, request))),
-    atMs: services.clock.wallTimeMs(),
+    atMs,
   };
 }
 
@@ -133,7 +135,8 @@ async function packEvents(
     }
   }
   const { changedAt } = await partition.ask(({ rooms }) => rooms.get(room));
-  return { kind: 'events', topic, hasOlder, ...(changedAt >= 0 && { hasChanges: true }), records };
+  const changes = changedAt >= 0 && { hasChanges: true, changedAt };
+  return { kind: 'events', topic, hasOlder, ...changes, records };
 }
 
 function originOf({ author, writer, sequence }: LogRecord, user: User): PreloadedRecord['origin'] {

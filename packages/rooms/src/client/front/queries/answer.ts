@@ -67,6 +67,10 @@ export class Answer {
   #isLive = false;
   /** As in `CopyChange`, of the last one that has arrived. */
   #viewedAtMs: number | undefined;
+  /** The server's time at the last change, minus the monotonic time then. Infinity if the session has not told it. */
+  #serverLeadMs = Infinity;
+  /** Preloaded rows, until the session has answered them. */
+  #seed: Seed | undefined;
 
   constructor(
     room: RoomContext,
@@ -79,6 +83,8 @@ export class Answer {
   ) {
     this.#floors = floors;
     this.#room = room;
+    this.#seed = seed;
+    const lane = { room: room.name, topic: topic.name };
     this.known = { selection, loading: NOT_READY, span: [-1, -1] };
     const isWindow = selection.limit > 0 && selection.limit < Infinity;
     let picked: string[] | undefined;
@@ -90,7 +96,7 @@ export class Answer {
         seenOffset: this.arrivedOffset,
         seenAtMs: this.#viewedAtMs,
         restoredAt: floors.restoredAt,
-        seed,
+        seed: this.#seed,
         picks: isWindow ? { keys: keysOf(selection) } : undefined,
         picked,
       }),
@@ -101,8 +107,10 @@ export class Answer {
           picked = undefined;
           return;
         }
-        if (update.change) [seed, this.arrivedOffset] = [undefined, update.change.lastOffset];
-        if (update.change) this.#noteArrival(update.change);
+        if (update.change) {
+          this.#noteArrival(update.change);
+          room.shownOffsets.reach(lane, update.change.lastOffset, update.change.reached);
+        }
         this.#isLive = update.isReady && !update.failure && room.status().connection === 'online';
         this.wasLive ||= this.#isLive;
         this.isAskedAnew ||= !this.#isLive;
@@ -130,6 +138,20 @@ export class Answer {
 
   get viewedAtMs(): number | undefined {
     return this.#viewedAtMs;
+  }
+
+  /** For a live answer: the present time, by the same clock as `viewedAtMs`. */
+  get nowMs(): number {
+    const { clock } = this.#room;
+    const leadMs = this.#serverLeadMs;
+    return leadMs < Infinity ? clock.monotonicMs() + leadMs : clock.wallTimeMs();
+  }
+
+  /** These preloaded rows show that its own are from before a restore. The session has to learn that. */
+  undoBy(seed: Seed): void {
+    this.#seed = seed;
+    this.arrivedOffset = -1;
+    this.#wanted.refresh();
   }
 
   /** As of the last update that has arrived. */
@@ -233,7 +255,10 @@ export class Answer {
     this.#wanted.release();
   }
 
-  #noteArrival({ isFirst, lastOffset, records, viewedAtMs }: CopyChange): void {
+  #noteArrival({ isFirst, lastOffset, records, viewedAtMs, reached }: CopyChange): void {
+    this.#seed = undefined;
+    this.arrivedOffset = lastOffset;
+    this.#serverLeadMs = (reached?.atMs ?? Infinity) - this.#room.clock.monotonicMs();
     this.#viewedAtMs = viewedAtMs;
     this.newestOffset = Math.max(lastOffset, isFirst ? -1 : this.newestOffset);
     for (const { offset } of isFirst ? records : [])

@@ -159,6 +159,13 @@ export class Answers {
     const headOffset = this.#open.head.marks.lastOffset;
     const isEmptied = taken.isRestored || headOffset < headMarks.lastOffset;
     if (isEmptied) this.#emptiedAt = lastOffset;
+    // Without a live answer to outrank them, the rows from before the restore would outrank preloaded ones from after it.
+    const isUndone = taken.isRestored && [...this.all.values()].every((it) => it.rank < Infinity);
+    if (isUndone) {
+      for (const key of this.#merged.keys()) changed.add(key);
+      this.#merged.clear();
+      this.searches.repeat();
+    }
     const isAhead = (offset: number): boolean => this.#open.isLiveBefore(offset);
     const outdated = taken.outdated.concat(this.searches.take(changed, isAhead));
     // A query begins its search when it has seen the news, and awaits rows from then on.
@@ -216,7 +223,7 @@ export class Answers {
       liveRank: this.#liveRank,
       pending: this.#accepted.pendingUpTo(store, ownSequenceOf(all)),
       lastLive(key) {
-        const row = store.confirmed(key);
+        const row = isUndone ? undefined : store.confirmed(key);
         return row && row.offset >= 0 ? { row, rank: lastLiveRank, ownSequence } : undefined;
       },
       // No view can take back a kept row. The device's own writes tell it nothing new.

@@ -220,7 +220,7 @@ export class OpenAnswers {
       );
     if (isProof(known) && answer.hasView) {
       const dated = datedOf(answer);
-      const atMs = rank === Infinity ? this.#room.clock.wallTimeMs() : dated.atMs;
+      const atMs = rank === Infinity ? answer.nowMs : dated.atMs;
       const offset = rank === Infinity ? this.#host.lastOffset() : dated.offset;
       this.#host.floors.ties.add({ ...dated, offset, atMs });
     }

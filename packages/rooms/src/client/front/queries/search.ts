@@ -73,6 +73,18 @@ export function keysOf({ table, fields, ranges }: Selection): string[] | undefin
   return ranges.map(([from]) => storedKeyOf(table, valueOfPart(from) as string));
 }
 
+const hasServerTime = ({ reached }: SearchedCopy): boolean => (reached?.atMs ?? Infinity) < Infinity;
+
+/** As `viewedAtMs` in `CopyChange`. */
+const atMsOf = (copy: SearchedCopy): number =>
+  hasServerTime(copy) ? copy.reached!.atMs : copy.completeAtMs;
+
+/** The tab may show rows of these copies. */
+export function noteCopies(room: RoomContext, topic: AnyTopic, copies: readonly SearchedCopy[]): void {
+  const lane = { room: room.name, topic: topic.name };
+  for (const { offset, reached } of copies) room.shownOffsets.reach(lane, offset, reached);
+}
+
 /** One pass over the stored rows. */
 export class Pass {
   readonly #topic: AnyTopic;
@@ -96,7 +108,9 @@ export class Pass {
     this.#topic = topic;
     this.#selection = selection;
     this.#writer = writer;
-    const byTime = [...copies].sort((one, other) => one.completeAtMs - other.completeAtMs);
+    // Times by two different clocks have no order.
+    const timeOf = copies.every(hasServerTime) ? atMsOf : (it: SearchedCopy) => it.completeAtMs;
+    const byTime = [...copies].sort((one, other) => timeOf(one) - timeOf(other));
     for (const [at, copy] of byTime.entries()) {
       // A view can hide a row without a new offset. The fraction orders such copies, and counts only within this pass.
       const rank = copy.offset + at / (2 * copies.length);
@@ -121,7 +135,7 @@ export class Pass {
       const { selection } = copy;
       rank = Math.max(rank, copyRank);
       until = Math.max(until, copy.heardOffset);
-      atMs = Math.max(atMs, copy.completeAtMs);
+      atMs = Math.max(atMs, atMsOf(copy));
       ownSequence = Math.max(ownSequence, copy.ownSequence);
       if (row === undefined) known.lacksRow = true;
       else if (key === SUMMARY_KEY && selection.limit < Infinity)
@@ -204,7 +218,7 @@ export class Pass {
           copy.offset === offset &&
           !holders?.includes(copy.id) &&
           isWithin(coveredBy(known), placeOf(topic, copy.selection, row))
-            ? copy.completeAtMs
+            ? atMsOf(copy)
             : [],
         );
         return times.length > 0 ? Math.max(...times) : undefined;
@@ -247,6 +261,7 @@ export class Search {
       selection.indexing && nameOf(topic.name, { ...selection, indexing: undefined });
     let pass: Pass | undefined;
     const onUpdate = (update: SearchUpdate): void => {
+      if (update.type === 'begin') noteCopies(room, topic, update.copies);
       if (update.type === 'begin') pass = new Pass(topic, selection, update.writer, update.copies);
       else if (update.type === 'rows') for (const row of update.rows) pass!.add(row);
       else {
@@ -265,7 +280,7 @@ export class Search {
     });
   }
 
-  restart(after: number): void {
+  restart(after = this.#after): void {
     this.#after = after;
     this.isRestarted = true;
     this.wanted.refresh();

@@ -140,6 +140,17 @@ export class Searches {
     return outdated;
   }
 
+  /** The results are from before a restore, so the device is searched again. Preloaded answers count anew. */
+  repeat(): void {
+    for (const search of this.#all.values()) {
+      for (const key of search.found?.rows.keys() ?? []) this.#released.add(key);
+      search.found &&= NOTHING;
+      search.arrived = undefined;
+      search.restart();
+    }
+    for (const given of this.#given.values()) given.isTaken = false;
+  }
+
   /** Of the results of the last `take`. */
   newProofs(): readonly Disprover[] {
     return this.#newProofs;

@@ -36,6 +36,8 @@ export interface Beginning {
   readonly hasView: boolean;
   /** Whether the tab has later rows for the query. */
   isOutdated(): boolean;
+  /** Whether it is from after a restore that has undone the tab's answers, whose offsets then mean nothing. */
+  undoes(): boolean;
   /** Adds its rows to those of the tab, until the result is called. */
   give(): () => void;
 }
@@ -153,11 +155,12 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     if (beginning === undefined) return false;
     const { name } = this.#followed.at(-1)!;
     const { rank, known, isAskedAnew } = held.answers.all.get(name)!;
-    const wasEmptied = !!this.shown.completeAtMs && !known.loading.completeAtMs;
+    const undoes = beginning.undoes();
+    const wasEmptied = !undoes && !!this.shown.completeAtMs && !known.loading.completeAtMs;
     // Its own answer is about to be shown, but may lack a row that the view has revealed since (ties.ts).
     const isTie = beginning.hasView && rank === beginning.lastOffset;
     const isTrailing = rank === Infinity && !isAskedAnew && this.#trails(beginning);
-    const isReached = rank >= beginning.lastOffset && !isTie && !isTrailing;
+    const isReached = rank >= (undoes ? Infinity : beginning.lastOffset) && !isTie && !isTrailing;
     const isOver = isReached || wasEmptied || !!known.loading.error;
     if (isOver || (this.room.user()?.id ?? beginning.user) !== beginning.user) {
       this.#endBeginning();

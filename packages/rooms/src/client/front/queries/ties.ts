@@ -1,7 +1,7 @@
 /**
  * A view can hide or reveal a row without a new offset. So two answers with one offset can differ, which is a *tie*. Only their
- * times order them, and a preloaded answer has the server's clock, while all others have the device's. The clocks decide whether
- * a row is shown. Since they can be wrong, an answer that lacks a preloaded row is not complete in either case.
+ * times order them. These are by the server's clock, but an answer of an earlier release has only the device's. The times decide
+ * whether a row is shown. Since they can be wrong, an answer that lacks a preloaded row is not complete in either case.
  */
 import { isWithin, type Selection } from '../../../queries/selection.ts';
 import { SUMMARY_KEY, nameOf } from '../../../queries/virtual-topic.ts';
@@ -35,13 +35,14 @@ interface Answer {
   readonly known: Known;
   readonly marks: { readonly lastOffset: number };
   readonly rank: number;
+  readonly viewedAtMs: number | undefined;
   readonly rows: ReadonlyMap<string, CopiedRecord>;
 }
 
-export const datedOf = ({ known, marks, rank, rows }: Answer): Dated => ({
+export const datedOf = ({ known, marks, rank, rows, viewedAtMs }: Answer): Dated => ({
   known,
   offset: marks.lastOffset,
-  atMs: rank === Infinity ? Infinity : (known.loading.completeAtMs ?? 0),
+  atMs: rank === Infinity ? Infinity : (viewedAtMs ?? known.loading.completeAtMs ?? 0),
   keys: rows,
 });
 

@@ -1,0 +1,214 @@
+/** Tests that the server's clock orders preloaded records and those of a device where their offsets do not. */
+import type { Store } from '@odradek/rooms/client';
+import { defineApp, preloadedQuery, preloadedRows, preloadedTimeline } from '@odradek/rooms/strict';
+import { query, table, topic, type Preloaded, type Room } from '@odradek/rooms/strict';
+import { describe, expect, it } from 'vitest';
+import { backUp } from '../testing/backups.ts';
+import { ClientPage, watched } from '../testing/client-page.ts';
+import { startBoard } from '../testing/test-board.ts';
+
+interface Job {
+  text: string;
+  price?: number;
+}
+interface Shown {
+  readonly rows?: { values(): Iterable<{ value: Job }> };
+  readonly messages?: readonly { value: Job }[];
+}
+type Open = (room: Room, preloaded?: Preloaded) => Store<Shown>;
+
+const DAY_MS = 86_400_000;
+/** Longer than the margin by which two times must differ. */
+const LATER_MS = 6000;
+const name = 'team';
+const plain = topic<Job>('plain', { keep: 'latest' });
+const viewed = topic<Job>('viewed', { keep: 'latest' });
+const parts = table<Job>(viewed, 'parts', {}) as never as typeof plain;
+const events = topic<Job>('events', { keep: 'forever' });
+
+const textOf = ({ rows, messages }: Shown): string =>
+  Array.from(messages ?? rows!.values(), ({ value }) => value.text + (value.price ? '$' : ''))
+    .sort()
+    .join();
+
+const asQuery = (of: typeof plain): [typeof plain, object, Open] => [
+  of,
+  { query: { limit: 9 } },
+  (room, it) => (it ? preloadedQuery(room, of, it, { limit: 9 }) : query(room, of, { limit: 9 })),
+];
+const asRows = (of: typeof plain): [typeof plain, object, Open] => [
+  of,
+  {},
+  (room, it) => (it ? preloadedRows(room, of, it) : room.rows(of)),
+];
+const KINDS: Record<string, [typeof plain, object, Open]> = {
+  'a query': asQuery(plain),
+  'a query under a view': asQuery(viewed),
+  rows: asRows(plain),
+  'rows under a view': asRows(viewed),
+  'the rows of a table': asRows(parts),
+  'a timeline': [
+    events as never,
+    {},
+    (room, it) => (it ? preloadedTimeline(room, events, it) : room.timeline(events)),
+  ],
+};
+
+async function start(kind: string, clockAheadMs: number) {
+  const [of, options, open] = KINDS[kind]!;
+  const rights = { hides: undefined as string | undefined };
+  const view = (_: unknown, { key }: { key: string }) =>
+    rights.hides === 'field' ? { except: ['price'] } : rights.hides !== 'row' || key !== 'b';
+  const app = defineApp({
+    topics: { plain, viewed, parts, events },
+    authenticate: () => ({ id: 'ann' }),
+    rooms: { [name]: { read: () => true, view: { viewed: view, parts: view } as never } },
+  });
+  const world = await startBoard(app);
+  const server = () => world.servers[0]!.server!.room(name);
+  const page = new ClientPage(world, 'ann');
+  page.clockAheadMs = clockAheadMs;
+  await page.lead();
+  let room = page.front().room(name);
+  async function show(preloaded?: Preloaded) {
+    const shown = watched(open(room, preloaded));
+    shown.all.unshift(shown());
+    await world.wait(1000);
+    return shown;
+  }
+  return {
+    world,
+    page,
+    rights,
+    show,
+    room: () => room,
+    preload: () => world.result(server().preload(of, { user: { id: 'ann' }, ...options })),
+    async write(era: string, keys: string, rest?: object) {
+      for (const key of keys)
+        await world.result(server().publish(of, { key, value: { text: era + key, ...rest } }));
+    },
+    async store() {
+      (await show()).stop();
+      await world.wait(1500);
+    },
+    async reload(isOffline: boolean) {
+      page.crash();
+      page.setOffline(isOffline);
+      await page.lead();
+      room = page.front().room(name);
+    },
+  };
+}
+
+describe.each(Object.keys(KINDS))('%s', (kind) => {
+  /** The device has three writes that the restore loses. */
+  async function restored(state: string, newKeys: string) {
+    const device = await start(kind, DAY_MS);
+    await device.write('', 'ab');
+    const restore = await backUp(device.world);
+    await device.write('lost ', 'acd');
+    await device.reload(false);
+    await (state === 'open' ? device.show() : device.store());
+    device.page.setOffline(true);
+    await restore();
+    await device.write('new ', newKeys);
+    await device.world.wait(LATER_MS);
+    const preloaded = await device.preload();
+    if (state.startsWith('reloaded')) await device.reload(state === 'reloaded');
+    return { ...device, preloaded };
+  }
+
+  it.each([
+    ['reloaded', 'e', 'a,b,new e'],
+    ['reloaded online', 'e', 'a,b,new e'],
+    ['reloaded', 'efg', 'a,b,new e,new f,new g'],
+    ['closed', 'e', 'a,b,new e'],
+    ['closed', 'efg', 'a,b,new e,new f,new g'],
+    ['open', 'e', 'a,b,new e'],
+    ['open', 'efg', 'a,b,new e,new f,new g'],
+  ])('stays as preloaded after a restore (%s, new: %s)', async (state, newKeys, right) => {
+    const { world, page, show, write, preloaded } = await restored(state, newKeys);
+    const shown = await show(preloaded);
+    page.setOffline(false);
+    await world.wait(10_000);
+    expect(new Set(shown.all.map(textOf))).toEqual(new Set([right]));
+    await write('new ', 'h');
+    await world.wait(500);
+    expect(textOf(shown())).toBe(`${right},new h`);
+  });
+
+  it.each(['reloaded', 'closed', 'open'])(
+    'has pending writes on top of what was preloaded after a restore (%s)',
+    async (state) => {
+      const { world, room, show, preloaded } = await restored(state, 'e');
+      const shown = await show(preloaded);
+      void room().publish(KINDS[kind]![0], { key: 'p', value: { text: 'pending' } });
+      await world.wait(1000);
+      expect(textOf(shown())).toBe('a,b,new e,pending');
+      expect(shown.all.map(textOf).join()).not.toContain('lost');
+    },
+  );
+
+  it.each([true, false])('of a cached page gives way (reloaded: %s)', async (isReloaded) => {
+    const device = await start(kind, -DAY_MS);
+    await device.write('', 'a');
+    await device.store();
+    await device.world.wait(LATER_MS);
+    const preloaded = await device.preload();
+    await device.write('', 'b');
+    await device.store();
+    if (isReloaded) await device.reload(true);
+    else device.page.setOffline(true);
+    expect(textOf((await device.show(preloaded))())).toBe('a,b');
+  });
+});
+
+describe.each(['a query under a view', 'rows under a view', 'the rows of a table'])('%s', (kind) => {
+  const cases = ['row', 'field'].flatMap((hides) =>
+    [DAY_MS, -DAY_MS].flatMap((aheadMs) =>
+      ['stored', 'preloaded'].flatMap((later) =>
+        [true, false].map((isReloaded) => ({ hides, aheadMs, later, isReloaded })),
+      ),
+    ),
+  );
+
+  it.each(cases)(
+    'lacks the $hides that the later, $later state hides (clock ahead: $aheadMs ms, reloaded: $isReloaded)',
+    async ({ hides, aheadMs, later, isReloaded }) => {
+      const device = await start(kind, aheadMs);
+      await device.write('', 'ab', { price: 5 });
+      let preloaded = await device.preload();
+      if (later === 'preloaded') await device.store();
+      device.page.setOffline(true);
+      device.rights.hides = hides;
+      await device.world.wait(300);
+      if (later === 'preloaded') preloaded = await device.preload();
+      else {
+        await device.reload(false);
+        await device.store();
+      }
+      if (isReloaded) await device.reload(true);
+      else device.page.setOffline(true);
+      const lists = [await device.show(preloaded), await device.show()];
+      for (const list of lists) expect(textOf(list())).toBe(hides === 'row' ? 'a$' : 'a,b');
+    },
+  );
+
+  it('lacks a hidden row although the clock was put back between two visits', async () => {
+    const device = await start(kind, DAY_MS);
+    await device.write('', 'ab');
+    await device.store();
+    device.rights.hides = 'row';
+    device.page.clockAheadMs = 0;
+    await device.reload(false);
+    const other = () => watched(query(device.room(), KINDS[kind]![0], { limit: 8 }));
+    const first = other();
+    // The page ends before its earlier answer is checked.
+    await device.world.wait(300);
+    expect(textOf(first())).toBe('a');
+    await device.reload(true);
+    const all = watched(query(device.room(), KINDS[kind]![0], { limit: 7 }));
+    await device.world.wait(1000);
+    expect(textOf(all())).toBe('a');
+  });
+});
