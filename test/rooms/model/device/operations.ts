@@ -114,6 +114,20 @@ async function crash({ site, random }: Step, isReload: boolean): Promise<true> {
   return true;
 }
 
+async function preload(step: Step): Promise<Question> {
+  const { room, jobs, world, history, beginnings } = step.site;
+  const question = questionOf(step);
+  const user = { id: 'ann', hiddenGroup: history.hiddenGroup };
+  const preloaded = await world.result(room.preload(jobs, { user, query: question as never }));
+  beginnings.push({ question, preloaded });
+  return question;
+}
+
+function openPreloaded(step: Step): unknown {
+  const { question, preloaded } = step.site.beginnings.shift() ?? {};
+  return question && open(step, () => step.tab.openQuery(question, preloaded));
+}
+
 function setOnline({ site: { device } }: Step, isOnline: boolean): true | undefined {
   if (device.isOnline === isOnline) return undefined;
   device.setOffline(!isOnline);
@@ -194,24 +208,8 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       return [list.question, list.limit];
     },
   ],
-  preload: [
-    2,
-    async (step) => {
-      const { room, jobs, world, history, beginnings } = step.site;
-      const question = questionOf(step);
-      const user = { id: 'ann', hiddenGroup: history.hiddenGroup };
-      const preloaded = await world.result(room.preload(jobs, { user, query: question as never }));
-      beginnings.push({ question, preloaded });
-      return question;
-    },
-  ],
-  'preloaded query': [
-    3,
-    (step) => {
-      const { question, preloaded } = step.site.beginnings.shift() ?? {};
-      return question && open(step, () => step.tab.openQuery(question, preloaded));
-    },
-  ],
+  preload: [2, preload],
+  'preloaded query': [3, openPreloaded],
   offline: [4, (step) => setOnline(step, false)],
   online: [8, (step) => setOnline(step, true)],
   rest: [7, ({ site }) => rest(site).then(() => true)],
@@ -290,8 +288,12 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       if (restore) await site.jump(restore, true);
       else await site.backUp();
       const written = restore && (await writeOnServer(step));
+      // The page gets preloaded rows before it has heard of the restore.
+      const isPreloaded = restore && step.random.happens(0.6);
+      const question = isPreloaded ? (await preload(step)) && openPreloaded(step) : undefined;
+      if (question) await site.world.wait(step.random.pick([0, 30, 1200]));
       setOnline(step, isOnline);
-      return written ? `restore, ${written}` : 'backup';
+      return written ? [`restore, ${written}`, question] : 'backup';
     },
   ],
 };

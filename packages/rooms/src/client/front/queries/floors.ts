@@ -125,11 +125,13 @@ export class Floors {
   /** The server's log ends at this offset. So whatever lies behind it is from before a restore. */
   endAt(offset: number): void {
     const isLost = ({ rank }: { readonly rank: number }): boolean => rank >= offset + 1;
+    const { size } = this.#floors;
     for (const [key, floor] of this.#floors) if (isLost(floor)) this.#floors.delete(key);
     this.#forgottenAt = Math.min(this.#forgottenAt, offset);
     this.#tiedAt = Math.min(this.#tiedAt, offset);
     this.ties.endAt(offset);
-    if (this.#past.some(isLost)) this.#setPast([]);
+    // A past answer would disprove its own rows without their floors.
+    if (this.#floors.size < size || this.#past.some(isLost)) this.#setPast([]);
   }
 
   #set(key: string, offset: number, rank: number): void {
