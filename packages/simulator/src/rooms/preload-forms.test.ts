@@ -106,11 +106,10 @@ describe.each([
   );
 
   it('takes the prices out of the lists that are open, until the server grants them again', async () => {
-    const device = await start(of, limit, 'tech', -3_600_000);
-    // By the device's wrong clock, these rows are later than the stored ones.
-    const preloaded = await device.preload();
-    await device.reload('office', false);
+    const device = await start(of, limit, 'office');
     await device.store(undefined);
+    await device.reload('tech', true);
+    const preloaded = await device.preload();
     await device.reload('office', true);
     const others = [await device.list(), await device.list(8)];
     const shown = await device.show(preloaded);

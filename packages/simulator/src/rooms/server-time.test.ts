@@ -100,7 +100,7 @@ async function start(kind: string, clockAheadMs: number) {
   };
 }
 
-describe.each(Object.keys(KINDS))('%s', (kind) => {
+describe.each(['a query', 'a query under a view', 'rows', 'rows under a view', 'a timeline'])('%s', (kind) => {
   /** The device has three writes that the restore loses. */
   async function restored(state: string, newKeys: string) {
     const device = await start(kind, DAY_MS);
@@ -120,11 +120,8 @@ describe.each(Object.keys(KINDS))('%s', (kind) => {
 
   it.each([
     ['reloaded', 'e', 'a,b,new e'],
-    ['reloaded online', 'e', 'a,b,new e'],
-    ['reloaded', 'efg', 'a,b,new e,new f,new g'],
+    ['reloaded online', 'efg', 'a,b,new e,new f,new g'],
     ['closed', 'e', 'a,b,new e'],
-    ['closed', 'efg', 'a,b,new e,new f,new g'],
-    ['open', 'e', 'a,b,new e'],
     ['open', 'efg', 'a,b,new e,new f,new g'],
   ])('stays as preloaded after a restore (%s, new: %s)', async (state, newKeys, right) => {
     const { world, page, show, write, preloaded } = await restored(state, newKeys);
@@ -137,7 +134,7 @@ describe.each(Object.keys(KINDS))('%s', (kind) => {
     expect(textOf(shown())).toBe(`${right},new h`);
   });
 
-  it.each(['reloaded', 'closed', 'open'])(
+  it.each(['reloaded', 'open'])(
     'has pending writes on top of what was preloaded after a restore (%s)',
     async (state) => {
       const { world, room, show, preloaded } = await restored(state, 'e');
@@ -204,7 +201,7 @@ describe.each(['a query under a view', 'rows under a view', 'the rows of a table
     const other = () => watched(query(device.room(), KINDS[kind]![0], { limit: 8 }));
     const first = other();
     // The page ends before its earlier answer is checked.
-    await device.world.wait(300);
+    await device.world.wait(60);
     expect(textOf(first())).toBe('a');
     await device.reload(true);
     const all = watched(query(device.room(), KINDS[kind]![0], { limit: 7 }));

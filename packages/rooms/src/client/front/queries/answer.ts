@@ -43,6 +43,8 @@ export class Answer {
   /** Of two answers the one with the higher rank is right. It is Infinity while the answer is live. */
   rank = -1;
   wasLive = false;
+  /** Whether its last change has emptied it because of a restore. */
+  isUndone = false;
   /** Whether the session has asked the server since the last preloaded answer to its query. Otherwise it may be behind that. */
   isAskedAnew = false;
   /** As in `CopyChange`. Undefined until the answer has had a state. */
@@ -192,6 +194,7 @@ export class Answer {
       const { change } = update;
       if ((change?.lastOffset ?? -1) > upTo) return false;
       if (this.#floors.noteRestore(change?.restoredAt)) taken.isRestored = true;
+      if (change) this.isUndone = !!change.restoredAt && change.lastOffset < 0;
       if (change && change.lastOffset >= 0) this.hasView = change.hasView ?? true;
       if (this.#isLive || change?.isFirst) {
         for (const [key, row] of this.#withheld) {

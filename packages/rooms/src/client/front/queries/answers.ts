@@ -159,8 +159,11 @@ export class Answers {
     const headOffset = this.#open.head.marks.lastOffset;
     const isEmptied = taken.isRestored || headOffset < headMarks.lastOffset;
     if (isEmptied) this.#emptiedAt = lastOffset;
-    // Without a live answer to outrank them, the rows from before the restore would outrank preloaded ones from after it.
-    const isUndone = taken.isRestored && [...this.all.values()].every((it) => it.rank < Infinity);
+    // The session has emptied its copies. The tab's rows from before the restore would outrank preloaded ones from after it.
+    const isUndone =
+      taken.isRestored &&
+      news.some((it) => it.isUndone) &&
+      [...this.all.values()].every((it) => it.rank < Infinity);
     if (isUndone) {
       for (const key of this.#merged.keys()) changed.add(key);
       this.#merged.clear();
