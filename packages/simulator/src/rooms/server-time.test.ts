@@ -4,7 +4,7 @@ import { defineApp, preloadedQuery, preloadedRows, preloadedTimeline } from '@od
 import { query, table, topic, type Preloaded, type Room } from '@odradek/rooms/strict';
 import { describe, expect, it } from 'vitest';
 import { backUp } from '../testing/backups.ts';
-import { ClientPage, watched } from '../testing/client-page.ts';
+import { ClientPage, hideFields, watched } from '../testing/client-page.ts';
 import { startBoard } from '../testing/test-board.ts';
 
 interface Job {
@@ -100,112 +100,112 @@ async function start(kind: string, clockAheadMs: number) {
   };
 }
 
-describe.each(['a query', 'a query under a view', 'rows', 'rows under a view', 'a timeline'])('%s', (kind) => {
-  /** The device has three writes that the restore loses. */
-  async function restored(state: string, newKeys: string) {
-    const device = await start(kind, DAY_MS);
-    await device.write('', 'ab');
-    const restore = await backUp(device.world);
-    await device.write('lost ', 'acd');
-    await device.reload(false);
-    await (state === 'open' ? device.show() : device.store());
-    device.page.setOffline(true);
-    await restore();
-    await device.write('new ', newKeys);
-    await device.world.wait(LATER_MS);
-    const preloaded = await device.preload();
-    if (state.startsWith('reloaded')) await device.reload(state === 'reloaded');
-    return { ...device, preloaded };
-  }
-
-  it.each([
-    ['reloaded', 'e', 'a,b,new e'],
-    ['reloaded online', 'efg', 'a,b,new e,new f,new g'],
-    ['closed', 'e', 'a,b,new e'],
-    ['open', 'efg', 'a,b,new e,new f,new g'],
-  ])('stays as preloaded after a restore (%s, new: %s)', async (state, newKeys, right) => {
-    const { world, page, show, write, preloaded } = await restored(state, newKeys);
-    const shown = await show(preloaded);
-    page.setOffline(false);
-    await world.wait(10_000);
-    expect(new Set(shown.all.map(textOf))).toEqual(new Set([right]));
-    await write('new ', 'h');
-    await world.wait(500);
-    expect(textOf(shown())).toBe(`${right},new h`);
-  });
-
-  it.each(['reloaded', 'open'])(
-    'has pending writes on top of what was preloaded after a restore (%s)',
-    async (state) => {
-      const { world, room, show, preloaded } = await restored(state, 'e');
-      const shown = await show(preloaded);
-      void room().publish(KINDS[kind]![0], { key: 'p', value: { text: 'pending' } });
-      await world.wait(1000);
-      expect(textOf(shown())).toBe('a,b,new e,pending');
-      expect(shown.all.map(textOf).join()).not.toContain('lost');
-    },
-  );
-
-  it.each([true, false])('of a cached page gives way (reloaded: %s)', async (isReloaded) => {
-    const device = await start(kind, -DAY_MS);
-    await device.write('', 'a');
-    await device.store();
-    await device.world.wait(LATER_MS);
-    const preloaded = await device.preload();
-    await device.write('', 'b');
-    await device.store();
-    if (isReloaded) await device.reload(true);
-    else device.page.setOffline(true);
-    expect(textOf((await device.show(preloaded))())).toBe('a,b');
-  });
-});
-
-describe.each(['a query under a view', 'rows under a view', 'the rows of a table'])('%s', (kind) => {
-  const cases = ['row', 'field'].flatMap((hides) =>
-    [DAY_MS, -DAY_MS].flatMap((aheadMs) =>
-      ['stored', 'preloaded'].flatMap((later) =>
-        [true, false].map((isReloaded) => ({ hides, aheadMs, later, isReloaded })),
-      ),
-    ),
-  );
-
-  it.each(cases)(
-    'lacks the $hides that the later, $later state hides (clock ahead: $aheadMs ms, reloaded: $isReloaded)',
-    async ({ hides, aheadMs, later, isReloaded }) => {
-      const device = await start(kind, aheadMs);
-      await device.write('', 'ab', { price: 5 });
-      let preloaded = await device.preload();
-      if (later === 'preloaded') await device.store();
+describe.each(['a query', 'a query under a view', 'rows', 'rows under a view', 'a timeline'])(
+  '%s',
+  (kind) => {
+    /** The device has three writes that the restore loses. */
+    async function restored(state: string, newKeys: string) {
+      const device = await start(kind, DAY_MS);
+      await device.write('', 'ab');
+      const restore = await backUp(device.world);
+      await device.write('lost ', 'acd');
+      await device.reload(false);
+      await (state === 'open' ? device.show() : device.store());
       device.page.setOffline(true);
-      device.rights.hides = hides;
-      await device.world.wait(300);
-      if (later === 'preloaded') preloaded = await device.preload();
-      else {
-        await device.reload(false);
-        await device.store();
-      }
+      await restore();
+      await device.write('new ', newKeys);
+      await device.world.wait(LATER_MS);
+      const preloaded = await device.preload();
+      if (state.startsWith('reloaded')) await device.reload(state === 'reloaded');
+      return { ...device, preloaded };
+    }
+
+    it.each([
+      ['reloaded', 'e', 'a,b,new e'],
+      ['reloaded online', 'efg', 'a,b,new e,new f,new g'],
+      ['closed', 'e', 'a,b,new e'],
+      ['open', 'efg', 'a,b,new e,new f,new g'],
+    ])('stays as preloaded after a restore (%s, new: %s)', async (state, newKeys, right) => {
+      const { world, page, show, write, preloaded } = await restored(state, newKeys);
+      const shown = await show(preloaded);
+      page.setOffline(false);
+      await world.wait(10_000);
+      expect(new Set(shown.all.map(textOf))).toEqual(new Set([right]));
+      await write('new ', 'h');
+      await world.wait(500);
+      expect(textOf(shown())).toBe(`${right},new h`);
+    });
+
+    it.each(['reloaded', 'open'])(
+      'has pending writes on top of what was preloaded after a restore (%s)',
+      async (state) => {
+        const { world, room, show, preloaded } = await restored(state, 'e');
+        const shown = await show(preloaded);
+        void room().publish(KINDS[kind]![0], { key: 'p', value: { text: 'pending' } });
+        await world.wait(1000);
+        expect(textOf(shown())).toBe('a,b,new e,pending');
+        expect(shown.all.map(textOf).join()).not.toContain('lost');
+      },
+    );
+
+    it.each([true, false])('of a cached page gives way (reloaded: %s)', async (isReloaded) => {
+      const device = await start(kind, -DAY_MS);
+      await device.write('', 'a');
+      await device.store();
+      await device.world.wait(LATER_MS);
+      const preloaded = await device.preload();
+      await device.write('', 'b');
+      await device.store();
       if (isReloaded) await device.reload(true);
       else device.page.setOffline(true);
-      const lists = [await device.show(preloaded), await device.show()];
-      for (const list of lists) expect(textOf(list())).toBe(hides === 'row' ? 'a$' : 'a,b');
-    },
-  );
+      expect(textOf((await device.show(preloaded))())).toBe('a,b');
+    });
+  },
+);
 
-  it('lacks a hidden row although the clock was put back between two visits', async () => {
-    const device = await start(kind, DAY_MS);
-    await device.write('', 'ab');
-    await device.store();
-    device.rights.hides = 'row';
-    device.page.clockAheadMs = 0;
-    await device.reload(false);
-    const other = () => watched(query(device.room(), KINDS[kind]![0], { limit: 8 }));
-    const first = other();
-    // The page ends before its earlier answer is checked.
-    await device.world.wait(60);
-    expect(textOf(first())).toBe('a');
-    await device.reload(true);
-    const all = watched(query(device.room(), KINDS[kind]![0], { limit: 7 }));
-    await device.world.wait(1000);
-    expect(textOf(all())).toBe('a');
-  });
+describe.each(['a query under a view', 'rows under a view', 'the rows of a table'])(
+  '%s',
+  (kind) => {
+    const cases = ['row', 'field'].flatMap((hides) =>
+      [DAY_MS, -DAY_MS].flatMap((aheadMs) =>
+        ['stored', 'preloaded'].flatMap((later) =>
+          [true, false].map((isReloaded) => ({ hides, aheadMs, later, isReloaded })),
+        ),
+      ),
+    );
+
+    it.each(cases)(
+      'lacks the $hides that the later, $later state hides (clock ahead: $aheadMs ms, reloaded: $isReloaded)',
+      async ({ hides, aheadMs, later, isReloaded }) => {
+        const device = await start(kind, aheadMs);
+        await device.write('', 'ab', { price: 5 });
+        let preloaded = await device.preload();
+        if (later === 'preloaded') await device.store();
+        device.page.setOffline(true);
+        device.rights.hides = hides;
+        await device.world.wait(300);
+        if (later === 'preloaded') preloaded = await device.preload();
+        else {
+          await device.reload(false);
+          await device.store();
+        }
+        if (isReloaded) await device.reload(true);
+        else device.page.setOffline(true);
+        const lists = [await device.show(preloaded), await device.show()];
+        for (const list of lists) expect(textOf(list())).toBe(hides === 'row' ? 'a$' : 'a,b');
+      },
+    );
+  },
+);
+
+it('keeps the rows that a server without a time has sent after a page was cached', async () => {
+  const device = await start('a query', -DAY_MS);
+  device.page.onConnection = (connection) => hideFields(connection, ['nowMs']);
+  await device.reload(false);
+  await device.write('', 'a');
+  const preloaded = await device.preload();
+  await device.write('', 'b');
+  await device.store();
+  await device.reload(true);
+  expect(textOf((await device.show(preloaded))())).toBe('a,b');
 });

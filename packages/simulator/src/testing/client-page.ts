@@ -31,7 +31,7 @@ export class ClientPage {
   user: string;
   /** Makes each change of the storage fail with this error. */
   storageError: Error | undefined;
-  /** Added to the wall clock of the next sessions. */
+  /** Added to the wall clock of the next sessions and fronts. */
   clockAheadMs = 0;
   /** The next connections remove these fields from the server's messages, as if it were of an earlier version. */
   hiddenFields: readonly string[] = [];
@@ -71,7 +71,7 @@ export class ClientPage {
     const { clock, random } = this.#start().cluster.host;
     const onError = (error: unknown): void => void this.errors.push(error as Error);
     const front = new this.client.RoomFront({
-      clock,
+      clock: ahead(clock, this.clockAheadMs),
       random,
       storage: this.storage,
       onError,

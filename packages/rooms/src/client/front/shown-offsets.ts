@@ -68,7 +68,11 @@ export class ShownOffsets {
     if (offset < 0 || before.some((it) => passes(it, state))) return;
     const others = before.filter((it) => !passes(state, it));
     for (const it of others.splice(REACHED_MAX - 1))
-      state = { ...state, offset: Math.max(offset, it.offset), atMs: Math.max(state.atMs, it.atMs) };
+      state = {
+        ...state,
+        offset: Math.max(offset, it.offset),
+        atMs: Math.max(state.atMs, it.atMs),
+      };
     setLatest(this.#reached, lane, [...others, state]);
   }
 

@@ -121,7 +121,9 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   /** As in `CopyChange`. A state with gaps is later than the last complete one. */
   get #viewedAtMs(): number | undefined {
     if (!this.#hasView) return undefined;
-    return this.#knownAtMs ?? (this.#hasGaps ? this.context.clock.wallTimeMs() : this.#completeAtMs);
+    return (
+      this.#knownAtMs ?? (this.#hasGaps ? this.context.clock.wallTimeMs() : this.#completeAtMs)
+    );
   }
 
   wanted(interest: Interest<K>): void {

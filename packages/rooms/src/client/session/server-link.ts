@@ -306,7 +306,8 @@ export class ServerLink {
 
   async #welcomed(attempt: Attempt, welcome: Welcome): Promise<void> {
     const { admit, onOtherUser, clock } = this.#options;
-    if (welcome.nowMs) attempt.serverTimeMs = serverTimeOf(clock, welcome.nowMs, attempt.helloAtMs!);
+    if (welcome.nowMs)
+      attempt.serverTimeMs = serverTimeOf(clock, welcome.nowMs, attempt.helloAtMs!);
     try {
       if (attempt.owner !== undefined && attempt.owner !== welcome.user.id) {
         const stalled = `the data belongs to the user ${JSON.stringify(attempt.owner)}, but another user is signed in (OtherUser)`;

@@ -31,7 +31,10 @@ export interface PreloadRequest {
   readonly query: QueryOptions | undefined;
 }
 
-type Content = Pick<Preloaded, 'kind' | 'topic' | 'hasOlder' | 'hasChanges' | 'changedAt' | 'records'>;
+type Content = Pick<
+  Preloaded,
+  'kind' | 'topic' | 'hasOlder' | 'hasChanges' | 'changedAt' | 'records'
+>;
 
 export async function preload(services: Services, request: PreloadRequest): Promise<Preloaded> {
   const { room, from, user, last } = request;

@@ -73,14 +73,19 @@ export function keysOf({ table, fields, ranges }: Selection): string[] | undefin
   return ranges.map(([from]) => storedKeyOf(table, valueOfPart(from) as string));
 }
 
-const hasServerTime = ({ reached }: SearchedCopy): boolean => (reached?.atMs ?? Infinity) < Infinity;
+const hasServerTime = ({ reached }: SearchedCopy): boolean =>
+  (reached?.atMs ?? Infinity) < Infinity;
 
 /** As `viewedAtMs` in `CopyChange`. */
 const atMsOf = (copy: SearchedCopy): number =>
   hasServerTime(copy) ? copy.reached!.atMs : copy.completeAtMs;
 
 /** The tab may show rows of these copies. */
-export function noteCopies(room: RoomContext, topic: AnyTopic, copies: readonly SearchedCopy[]): void {
+export function noteCopies(
+  room: RoomContext,
+  topic: AnyTopic,
+  copies: readonly SearchedCopy[],
+): void {
   const lane = { room: room.name, topic: topic.name };
   for (const { offset, reached } of copies) room.shownOffsets.reach(lane, offset, reached);
 }
