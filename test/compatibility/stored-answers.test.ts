@@ -96,8 +96,8 @@ async function expectWhole({ device, line, broker, shop, heads }: Scene): Promis
   await device.close();
 }
 
-// The second commit is the first with row sets, and the third the first with `live` in the head of a copy.
-const COMMITS = ['2050c415', '208eded3', 'b1072517'];
+// The second commit is the first with row sets, and the next two are the first with `live` and `knownAtMs` in the head of a copy.
+const COMMITS = ['2050c415', '208eded3', 'b1072517', '65983c2b'];
 
 it.each(COMMITS)('the files of a device of %s open whole', async (commit) => {
   const data = await storedData<Record<'server' | 'device', StoredFiles>>(
