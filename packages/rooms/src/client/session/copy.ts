@@ -14,7 +14,8 @@ import type { Follow } from './early-requests.ts';
 import type { LendableRows } from './lent-rows.ts';
 import { Part, failureOf, recordsOf } from './part.ts';
 import type { Context, Interest, RoomState } from './part.ts';
-import { endUndoneCopies, reachedBy, winsTie } from './seeds.ts';
+import { copiesBefore, endUndoneCopies, reportLosses } from './restores.ts';
+import { reachedBy, winsTie } from './seeds.ts';
 import type { Answer, OpenRequest } from './server-link.ts';
 import type { StoredCopy } from './stored-copy.ts';
 
@@ -138,7 +139,8 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const mayAdopt = isViewed || this.name.topic.includes('?');
     if (isAsking && mayAdopt && (isOvertaken || this.#losesTie(seed))) this.restart();
     if (seed || interest.want.seenOffset >= 0) this.#showing.add(interest);
-    if (restoredAt) this.#dropCopiesBefore(restoredAt);
+    if (restoredAt)
+      for (const key of copiesBefore(this.context, this.#lane, restoredAt)) this.#giveUp(key);
     this.stale.add(interest);
     this.#tellOne(interest, []);
   }
@@ -161,20 +163,14 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     return this.context.cache.stampAt(-1, 0).connection;
   }
 
-  /** A tab has seen a restore, but its session may have crashed before the storage has lost the copies from before it. */
-  #dropCopiesBefore(restoredAt: number): void {
+  /** For a copy of its topic from before a restore. Another one that is in use ends when it restarts. */
+  #giveUp(key: string): void {
     const { cache } = this.context;
-    // The numbers begin anew when the storage is cleared.
-    if (restoredAt > this.#connection) return;
-    for (const [key, { room, topic, live }] of cache.heads) {
-      const isOfLane = room === this.#lane.room && topic.split('?')[0] === this.#lane.topic;
-      if (!isOfLane || !live || live.connection >= restoredAt || cache.verified.has(key)) continue;
-      if (cache.spare.has(key) || (key === this.key && this.phase === 'reading')) cache.drop(key);
-      else if (key !== this.key) cache.doubted.add(key);
-      else {
-        this.discard();
-        this.restart();
-      }
+    if (cache.spare.has(key) || (key === this.key && this.phase === 'reading')) cache.drop(key);
+    else if (key !== this.key) cache.doubted.add(key);
+    else {
+      this.discard();
+      this.restart();
     }
   }
 
@@ -477,32 +473,12 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.tell();
   }
 
-  /**
-   * For own records that the outbox does not keep, because they are old or their server was. They count as lost if they
-   * have not come back, and no later record of the old copy has.
-   */
   #reportLosses(): void {
     const doubted = this.#doubted;
-    if (doubted === undefined) return;
     this.#doubted = undefined;
-    const { room, topic } = this.name;
     // A row can leave a query without being lost.
-    if (topic !== this.#lane.topic) return;
-    const now = this.stored.records.scan();
-    const timestamps = new Map(now.map(({ offset, timestampMs }) => [offset, timestampMs]));
-    const intactOffset = doubted
-      .filter(({ offset, timestampMs }) => timestamps.get(offset) === timestampMs)
-      .reduce((highest, { offset }) => Math.max(highest, offset), -1);
-    const lost = new Set(doubted.filter((it) => it.offset > intactOffset).map((it) => it.sequence));
-    for (const { outcome, sequence, ...write } of this.context.outbox.receipts.values())
-      if (write.room === room && write.topic === topic && write.body === undefined)
-        if (outcome?.state === 'sent' && outcome.offset > intactOffset) lost.add(sequence);
-    for (const { sequence } of [...now, { sequence: undefined }]) lost.delete(sequence);
-    for (const sequence of lost)
-      if (this.context.outbox.watches(room, topic, sequence!)) lost.delete(sequence);
-    if (lost.size === 0) return;
-    const reason = `the server may no longer have ${lost.size} of the records that it had accepted from here for ${topic}: it was restored from a backup, or their retention has ended`;
-    this.context.report({ errorName: 'RecordsLost', reason }, room);
+    if (doubted && this.name.topic === this.#lane.topic)
+      reportLosses(this.context, this.#lane, doubted, this.stored.records.scan());
   }
 
   #progress(isStuck?: boolean): CopyUpdate['progress'] {

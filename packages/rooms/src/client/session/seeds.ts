@@ -2,40 +2,13 @@
 import { mayHidePartOf } from '../../records/hidden-fields.ts';
 import type { Position } from '../../records/room-record.ts';
 import type { Seed } from '../link.ts';
-import type { CopyName } from '../storage/format.ts';
 import { isSameRecord } from '../store/same-record.ts';
-import { isClearlyBefore, isUndone, reachedOf, type Reached } from '../undone.ts';
-import type { Context } from './part.ts';
+import { reachedOf, type Reached } from '../undone.ts';
 import type { Records } from './stored-copy.ts';
 
 export function reachedBy({ records, atMs, changedAt = -1 }: Seed): Reached {
   const last = records.at(-1)!;
   return reachedOf(changedAt > last.offset ? { ...last, offset: changedAt } : last, atMs);
-}
-
-/**
- * Ends the copies of a topic if preloaded rows show that the server was restored after them. Only rows that end with a blank
- * record can show that, because the last record of others may have been followed by a deletion.
- */
-export function endUndoneCopies(
-  { cache, outbox }: Context,
-  lane: Omit<CopyName, 'kind'>,
-  seed: Seed,
-): void {
-  if (seed.records.at(-1)!.key !== null) return;
-  const preloaded = reachedBy(seed);
-  const earlier = [...cache.heads].flatMap(([key, { room, topic, position, knownAtMs, live }]) => {
-    const state = reachedOf(position, knownAtMs);
-    const isOfLane = room === lane.room && topic.split('?')[0] === lane.topic;
-    return isOfLane && isClearlyBefore(state, preloaded) ? { key, state, live } : [];
-  });
-  const undone = earlier.filter(({ state }) => isUndone(state, preloaded));
-  if (undone.length === 0 || undone.some(({ key }) => cache.isLive(key))) return;
-  const restoredAt = Math.max(...undone.map(({ live }) => live?.connection ?? 0)) + 1;
-  cache.renewStamps();
-  outbox.onTakenBack(lane);
-  outbox.strip(({ room, topic }) => room === lane.room && topic === lane.topic);
-  for (const { key } of earlier) if (!cache.isLive(key)) cache.undo(key, restoredAt);
 }
 
 /**

@@ -1,0 +1,71 @@
+/** What a restore of the server means for the copies of a topic: which are from before it, and which own records it has lost. */
+import type { Seed } from '../link.ts';
+import type { CopiedRecord, CopyName } from '../storage/format.ts';
+import { isClearlyBefore, isUndone, reachedOf } from '../undone.ts';
+import type { Context } from './part.ts';
+import { reachedBy } from './seeds.ts';
+
+type Lane = Omit<CopyName, 'kind'>;
+
+/**
+ * The keys of the copies from before `restoredAt`, which is as in `CopyChange`. A tab has seen that restore, but its session may
+ * have crashed before the storage has lost them.
+ */
+export function* copiesBefore(
+  { cache }: Context,
+  lane: Lane,
+  restoredAt: number,
+): Iterable<string> {
+  // The numbers begin anew when the storage is cleared.
+  if (restoredAt > cache.stampAt(-1, 0).connection) return;
+  for (const [key, { room, topic, live }] of cache.heads) {
+    const isOfLane = room === lane.room && topic.split('?')[0] === lane.topic;
+    if (isOfLane && live && live.connection < restoredAt && !cache.verified.has(key)) yield key;
+  }
+}
+
+/**
+ * Ends the copies of a topic if preloaded rows show that the server was restored after them. Only rows that end with a blank
+ * record can show that, because the last record of others may have been followed by a deletion.
+ */
+export function endUndoneCopies({ cache, outbox }: Context, lane: Lane, seed: Seed): void {
+  if (seed.records.at(-1)!.key !== null) return;
+  const preloaded = reachedBy(seed);
+  const earlier = [...cache.heads].flatMap(([key, { room, topic, position, knownAtMs, live }]) => {
+    const state = reachedOf(position, knownAtMs);
+    const isOfLane = room === lane.room && topic.split('?')[0] === lane.topic;
+    return isOfLane && isClearlyBefore(state, preloaded) ? { key, state, live } : [];
+  });
+  const undone = earlier.filter(({ state }) => isUndone(state, preloaded));
+  if (undone.length === 0 || undone.some(({ key }) => cache.isLive(key))) return;
+  const restoredAt = Math.max(...undone.map(({ live }) => live?.connection ?? 0)) + 1;
+  cache.renewStamps();
+  outbox.onTakenBack(lane);
+  outbox.strip(({ room, topic }) => room === lane.room && topic === lane.topic);
+  for (const { key } of earlier) if (!cache.isLive(key)) cache.undo(key, restoredAt);
+}
+
+/**
+ * For own records that the outbox does not keep, because they are old or their server was. They count as lost if they
+ * have not come back, and no later record of the old copy has.
+ */
+export function reportLosses(
+  { outbox, report }: Context,
+  { room, topic }: Lane,
+  doubted: readonly CopiedRecord[],
+  now: readonly CopiedRecord[],
+): void {
+  const timestamps = new Map(now.map(({ offset, timestampMs }) => [offset, timestampMs]));
+  const intactOffset = doubted
+    .filter(({ offset, timestampMs }) => timestamps.get(offset) === timestampMs)
+    .reduce((highest, { offset }) => Math.max(highest, offset), -1);
+  const lost = new Set(doubted.filter((it) => it.offset > intactOffset).map((it) => it.sequence));
+  for (const { outcome, sequence, ...write } of outbox.receipts.values())
+    if (write.room === room && write.topic === topic && write.body === undefined)
+      if (outcome?.state === 'sent' && outcome.offset > intactOffset) lost.add(sequence);
+  for (const { sequence } of [...now, { sequence: undefined }]) lost.delete(sequence);
+  for (const sequence of lost) if (outbox.watches(room, topic, sequence!)) lost.delete(sequence);
+  if (lost.size === 0) return;
+  const reason = `the server may no longer have ${lost.size} of the records that it had accepted from here for ${topic}: it was restored from a backup, or their retention has ended`;
+  report({ errorName: 'RecordsLost', reason }, room);
+}
