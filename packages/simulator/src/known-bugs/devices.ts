@@ -7,7 +7,7 @@ const BUGS: readonly RoomEdit[] = [
   {
     name: 'devices.neverComplete',
     what: 'a live answer stays incomplete if its stored copy has lacked a row',
-    seed: 238,
+    seed: 239,
     file: `${CLIENT}/front/queries/answer.ts`,
     find: '!this.#isLive && rank === this.rank &&',
     replace: '(PLANTED || (!this.#isLive && rank === this.rank)) &&',
