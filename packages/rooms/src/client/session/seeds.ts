@@ -1,11 +1,18 @@
-/** Compares a copy of rows under a view with preloaded rows that have the same offset, which is a tie. */
+/** Compares the device's copies with preloaded records, where their offsets do not tell which are later. */
 import { mayHidePartOf } from '../../records/hidden-fields.ts';
 import type { Position } from '../../records/room-record.ts';
 import type { Seed } from '../link.ts';
 import { isSameRecord } from '../store/same-record.ts';
+import { reachedOf, type Reached } from '../undone.ts';
 import type { Records } from './stored-copy.ts';
 
+export function reachedBy({ records, atMs, changedAt = -1 }: Seed): Reached {
+  const last = records.at(-1)!;
+  return reachedOf(changedAt > last.offset ? { ...last, offset: changedAt } : last, atMs);
+}
+
 /**
+ * For a copy under a view and preloaded rows that have the same offset, which is a tie.
  * Whether the two differ, and the preloaded rows are the better ones. The clocks decide that only if those have a row or a field
  * that the copy lacks. Otherwise it is safe to prefer them, whichever is later.
  */
