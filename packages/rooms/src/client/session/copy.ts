@@ -518,8 +518,12 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       this.#hasView &&
       !this.context.cache.verified.has(this.key) &&
       hasRows(this.name.topic);
+    // Another copy has heard of a restore or of the room's deletion, perhaps while this one was being read.
+    const isDoubted =
+      !isLive && !this.#showing.has(interest) && this.context.cache.doubted.has(this.key);
     const isWithheld =
       mayBeHidden ||
+      isDoubted ||
       phase === 'replacing' ||
       isFirstLoad ||
       isRefilling ||
