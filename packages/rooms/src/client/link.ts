@@ -150,6 +150,8 @@ interface CopyWant {
   readonly isHidden?: boolean;
   /** The session removes it when it has no more use. A session of an earlier version ignores it. */
   seed?: Seed | undefined;
+  /** In place of a seed: the view shows a preloaded state without records, which was read at this time by the server's clock. */
+  readonly emptyAtMs?: number | undefined;
 }
 
 /** The state of an unread count as its session stores it, with the device's time of that change. */

@@ -75,6 +75,7 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
   #begin(): void {
     const { view, start } = this;
     this.#hasSkipped = isSuperseded(start.preloaded, view);
+    view.emptyAtMs = undefined;
     if (this.#hasSkipped) return void (view.seed = undefined);
     const wasReplaced = this.#begun === start.preloaded && view.seed === undefined;
     [this.#begun, this.#blank] = [start.preloaded, view.getSnapshot()];
@@ -127,6 +128,7 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
     const { user, hasChanges, changedAt, atMs } = this.start.preloaded;
     if (records.length > 0)
       view.seed = { user: unescaped(user), records, hasOlder, hasChanges, changedAt, atMs };
+    else view.emptyAtMs = completeAtMs;
   }
 }
 

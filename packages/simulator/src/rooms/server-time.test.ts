@@ -136,6 +136,24 @@ describe.each(['a query', 'a query under a view', 'rows', 'rows under a view', '
       expect(textOf(shown())).toBe(`${right},new h`);
     });
 
+    it('stays empty if it was preloaded after the deletion of its room', async () => {
+      const { world, page, write, store, preload, reload, show } = await start(kind, DAY_MS);
+      await write('', 'ab');
+      await store();
+      page.setOffline(true);
+      await world.result(world.servers[0]!.server!.room(name).delete());
+      await world.wait(LATER_MS);
+      const preloaded = await preload();
+      await reload(true);
+      const shown = await show(preloaded);
+      page.setOffline(false);
+      await world.wait(10_000);
+      expect(new Set(shown.all.map(textOf))).toEqual(new Set(['']));
+      await write('new ', 'c');
+      await world.wait(500);
+      expect(textOf(shown())).toBe('new c');
+    });
+
     it.each(['reloaded', 'open'])(
       'has pending writes on top of what was preloaded after a restore (%s)',
       async (state) => {

@@ -26,6 +26,8 @@ export abstract class View<V, Snapshot>
   wanted: Wanted | undefined;
   /** Set while the view has only preloaded records. */
   seed: Seed | undefined;
+  /** As in `Want`. */
+  emptyAtMs: number | undefined;
   store = new RecordStore<V>(this);
   protected readonly topic: AnyTopic;
   marks: Marks = NO_MARKS;
@@ -106,6 +108,7 @@ export abstract class View<V, Snapshot>
       this.room.shownOffsets.reach(this.lane, offset, change.reached);
       this.marks = { lastOffset, writer, ownSequence };
       this.seed = undefined;
+      this.emptyAtMs = undefined;
     }
     this.invalidate();
   }
@@ -121,7 +124,7 @@ export abstract class View<V, Snapshot>
 
   protected follow(onUpdate = (update: CopyUpdate): void => this.update(update)): Wanted {
     return this.room.wants.add<'events' | 'rows'>({
-      want: () => ({ ...this.want(), seed: this.seed }),
+      want: () => ({ ...this.want(), seed: this.seed, emptyAtMs: this.emptyAtMs }),
       onUpdate,
     });
   }

@@ -128,8 +128,9 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   }
 
   wanted(interest: Interest<K>): void {
-    const { restoredAt, seed } = interest.want;
+    const { restoredAt, seed, emptyAtMs } = interest.want;
     if (seed) this.#preloaded.set(interest, reachedBy(seed));
+    else if (emptyAtMs) this.#preloaded.set(interest, reachedOf(undefined, emptyAtMs));
     if (seed && this.name.kind === 'rows') endUndoneCopies(this.context, this.#lane, seed);
     // An answer that is on its way may be earlier than the preloaded one.
     const isOvertaken = seed && seed.records.at(-1)!.offset > (this.position?.offset ?? -1);
