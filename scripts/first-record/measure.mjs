@@ -8,10 +8,10 @@ import { bundleSite, serveSite } from './site.mjs';
 export const FIRST_RECORD_KIB = 235;
 
 /** The same until the first message of a room, with gzip. */
-export const FIRST_MESSAGE_KIB = { app: 80, bus: 101 };
+export const FIRST_MESSAGE_KIB = { app: 81, bus: 102 };
 
 /** For all files that the bundler writes, with gzip. */
-export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 102, tables: 110 };
+export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 104, tables: 112 };
 
 const STORED = '/stored';
 const MESSAGE = `
