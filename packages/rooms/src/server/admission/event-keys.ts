@@ -20,10 +20,10 @@ const KEYS_SEARCHED_MAX = 16;
  * The result takes the name of a table within its topic, and the number of an event within the write, from 0 to 1,295.
  *
  * A key begins with the end of the log. Imported events keep their keys, which may come from a longer log. In a table that
- * has such keys, a new one continues from the last of them.
+ * has such keys, a new one continues from the last of them. So the result throws while the store cannot be read.
  */
 export function eventKeysOf(
-  partition: Pick<FollowedPartition, 'nextOffset' | 'peek'>,
+  partition: Pick<FollowedPartition, 'nextOffset' | 'askNow'>,
   room: string,
   { writer, sequence }: Pick<Write, 'writer' | 'sequence'>,
 ): (table: string, number: number) => string {
@@ -33,7 +33,10 @@ export function eventKeysOf(
   return (table, number) => {
     if (!starts.has(table)) {
       const end = partition.nextOffset;
-      starts.set(table, partition.peek((store) => startIn(store, room, table, end)) ?? end);
+      starts.set(
+        table,
+        partition.askNow((store) => startIn(store, room, table, end)),
+      );
     }
     return sortableNumber(starts.get(table)!) + hash + sortableNumber(number, NUMBER_DIGITS);
   };

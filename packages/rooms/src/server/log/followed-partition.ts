@@ -276,6 +276,17 @@ export class FollowedPartition {
     }
   }
 
+  /** As `ask`, for a caller that cannot wait. */
+  askNow<T>(query: (store: RoomStore) => T): T {
+    if (!this.#life.hasCaughtUp) throw this.client.error(ErrorCode.OFFSET_NOT_AVAILABLE);
+    try {
+      return query(this.#options.store.state);
+    } catch (error) {
+      if (error instanceof DamagedStore) this.#options.store.fail(error);
+      throw error;
+    }
+  }
+
   /** As `ask`, for a shortcut. Undefined after any failure, which `ask` then meets and reports. */
   peek<T>(query: (store: RoomStore) => T): T | undefined {
     try {

@@ -94,10 +94,16 @@ export class CallRunner {
     const params = app.rulesOf(room)?.params ?? {};
     this.#hasAppended = false;
     let eventKeys: ReturnType<typeof eventKeysOf> | undefined;
+    const storeErrors: unknown[] = [];
     const eventKeyOf = (number: number, table: string): string => {
       this.#hasAppended = true;
       eventKeys ??= eventKeysOf(this.#partition, room, calling);
-      return eventKeys(splitName(table)[1], number);
+      try {
+        return eventKeys(splitName(table)[1], number);
+      } catch (error) {
+        storeErrors.push(error);
+        throw error;
+      }
     };
     const context = {
       user,
@@ -123,6 +129,8 @@ export class CallRunner {
         'reason' in it ? this.#withoutHidden(calling, it) : it,
       ),
     );
+    // The call waits for the store, whatever the app's function has made of the error.
+    if (storeErrors.length > 0) throw storeErrors[0];
     if ('reason' in drafted && isOutage(drafted.cause)) {
       warn('a mutation waits for an outage to end', drafted.cause);
       throw new RuleFailed('a mutation has met an outage: the server tries again', {
