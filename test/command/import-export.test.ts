@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createClientHost } from '@odradek/node';
-import { defineApp, mutation, table, topic } from '@odradek/rooms';
+import { defineApp, mutation, sharedIdOf, table, topic } from '@odradek/rooms';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import * as mini from 'zod/mini';
@@ -297,6 +297,25 @@ describe('an export', () => {
     expect((await imported(file.replace('question', 'other'))).err).toMatch(
       /line 2: the room has this event with another value.*\n.*0 added/,
     );
+  });
+
+  it("keeps the shared id that the writer's own page has for an event", async () => {
+    const open = async (broker: EmbeddedBroker) => {
+      const page = (await broker.connectAs({ id: 'cy' })).room('own');
+      const timeline = page.timeline(messages);
+      const ids = () => timeline.getSnapshot().messages.map(sharedIdOf);
+      return { page, ids, [Symbol.dispose]: timeline.subscribe(() => {}) };
+    };
+    using writer = await open(from);
+    void writer.page.publish(messages, { value: 'question' });
+    expect(writer.ids()).toEqual([undefined]);
+    await until(() => writer.ids()[0] !== undefined);
+    await imported(await exported(from, 'own'));
+    for (const broker of [from, to]) {
+      using reader = await open(broker);
+      await until(() => reader.ids().length === 1);
+      expect(reader.ids()).toEqual(writer.ids());
+    }
   });
 
   it('reads the id of an event as commit 3b86c551 has exported and stored it', async () => {

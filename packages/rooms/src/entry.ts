@@ -42,6 +42,7 @@ export { RoomError } from './client/errors.ts';
 export { keepOffline } from './client/front/keep-offline.ts';
 export type * from './client/front/queries/api.ts';
 export { count, query } from './client/front/queries/query.ts';
+export { sharedIdOf } from './client/shared-id.ts';
 export { svelteStore } from './client/svelte-store.ts';
 export { pendingWrites } from './client/front/pending-writes.ts';
 export type {

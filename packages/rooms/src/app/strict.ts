@@ -24,6 +24,7 @@ export type {
 export { keepOffline } from '../client/front/keep-offline.ts';
 export type * from '../client/front/queries/api.ts';
 export { count, query } from '../client/front/queries/query.ts';
+export { sharedIdOf } from '../client/shared-id.ts';
 export { svelteStore } from '../client/svelte-store.ts';
 export { mutation } from '../mutations/mutation.ts';
 export type {

@@ -36,7 +36,10 @@ export type Holding<Kind extends 'events' | 'rows', Of> = Of extends string
 
 /** A record of a room. */
 export interface RoomMessage<V> {
-  /** For React's `key`. It stays the same when a pending message is confirmed. That of a row is its key. */
+  /**
+   * For React's `key`. It stays the same when a pending message is confirmed, so an event has another one in the browser that
+   * has written it. To store a reference to an event, use `sharedIdOf`. The id of a row is its key.
+   */
   readonly id: string;
   /** -1 while the message is pending. The offsets of a room have gaps. */
   readonly offset: number;

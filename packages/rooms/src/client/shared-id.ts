@@ -1,0 +1,12 @@
+import { sharedIdOf as idOfEvent } from '../records/changes.ts';
+import type { RoomMessage } from './api.ts';
+
+/**
+ * The id of an event that is the same on all pages, and after an export and an import. Store it where one
+ * event names another, as a reply does. Undefined until the server has accepted the event.
+ */
+export function sharedIdOf(
+  message: Pick<RoomMessage<unknown>, 'offset' | 'timestampMs' | 'headers'>,
+): string | undefined {
+  return message.offset < 0 ? undefined : idOfEvent(message);
+}
