@@ -3,8 +3,10 @@
  * separate process.
  */
 import { spawn } from 'node:child_process';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { startInProcess } from '../support/in-process-broker.ts';
 import type { InProcessBroker } from '../support/in-process-broker.ts';
 import { kafkaToCompare } from '../support/java.ts';
@@ -196,6 +198,18 @@ describe('odradek cluster', () => {
     expect(await json(['cluster'])).toMatchObject([
       { clusterId: broker.clusterId, controllerId: broker.nodeId, troubled: [], stalled: [] },
     ]);
+  });
+
+  it('tells why a replica is offline', async () => {
+    const own = await startInProcess({});
+    onTestFinished(() => own.dispose());
+    await writeFile(join(own.dataDirectory, 'blocked-0'), 'in place of the folder');
+    const brokers = own.bootstrap;
+    await odradek(['topic', 'create', 'blocked', '-p', '1'], { brokers });
+    await odradek(['produce', 'blocked', '--timeout', '1'], { brokers, input: 'a\n' });
+    expect((await odradek(['cluster'], { brokers })).out).toMatch(
+      /1 replica without progress\n.*\nblocked .*its storage has failed: .*blocked-0/,
+    );
   });
 });
 

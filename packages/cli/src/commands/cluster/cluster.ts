@@ -2,6 +2,7 @@
 import { Admin } from '@odradek/client';
 import type { ClusterInfo, QuorumInfo } from '@odradek/client';
 import {
+  ANSWER_MS_MAX,
   brokerFacts,
   readStalls,
   readVersions,
@@ -13,6 +14,7 @@ import type {
   Feature,
   SingleReplicas,
   StalledReplica,
+  Stalls,
   TroubledPartition,
 } from './facts.ts';
 import type { ClientOptions } from '../../connection/connect-options.ts';
@@ -23,7 +25,7 @@ import { writeJson, writeTable } from '../../output/table.ts';
 import { EXIT_OK } from '../../host/world.ts';
 import type { World } from '../../host/world.ts';
 
-interface ClusterState {
+interface ClusterState extends Stalls {
   readonly info: ClusterInfo;
   readonly brokers: readonly BrokerFacts[];
   readonly topics: number;
@@ -31,7 +33,6 @@ interface ClusterState {
   readonly features: readonly (Feature & { readonly missingOn: readonly number[] })[];
   readonly quorum: QuorumInfo | undefined;
   readonly troubled: readonly TroubledPartition[];
-  readonly stalled: readonly StalledReplica[];
   readonly singleReplicas: SingleReplicas | undefined;
 }
 
@@ -45,7 +46,7 @@ export const cluster = (world: World, { json, ...connect }: ClientOptions): Prom
       admin.listTopics(),
       admin.describeQuorum(),
     ]);
-    const [{ members, features }, stalled] = await Promise.all([
+    const [{ members, features }, stalls] = await Promise.all([
       readVersions(client, info, quorum?.leaderId),
       readStalls(client, info),
     ]);
@@ -60,7 +61,7 @@ export const cluster = (world: World, { json, ...connect }: ClientOptions): Prom
       })),
       quorum,
       troubled: troubledPartitions(topics),
-      stalled,
+      ...stalls,
       singleReplicas: singleReplicas(topics, info.brokers.length),
     };
     if (json) await writeJson(world, [toJson(state)]);
@@ -90,6 +91,7 @@ async function print(
     quorum,
     troubled,
     stalled,
+    silent,
     singleReplicas: single,
   }: ClusterState,
 ): Promise<void> {
@@ -131,9 +133,14 @@ async function print(
   if (single !== undefined)
     await world.stdout.write(`\n${red(single.problem)}\nadd replicas with: ${single.command}\n`);
   if (stalled.length > 0) await printStalled(world, stalled);
+  for (const nodeId of silent) {
+    const problem = `broker ${nodeId} has not answered within ${ANSWER_MS_MAX / 1000} s`;
+    await world.stdout.write(`\n${red(problem)}: the cluster may not have noticed that yet\n`);
+  }
   // Partitions of a single broker cannot be under-replicated, but they can be without a leader.
   if (troubled.length === 0) {
-    if (brokers.length > 1) await world.stdout.write(`\n${green('all replicas are in sync')}\n`);
+    if (brokers.length > 1 && silent.length === 0 && stalled.length === 0)
+      await world.stdout.write(`\n${green('all replicas are in sync')}\n`);
     return;
   }
   await world.stdout.write(

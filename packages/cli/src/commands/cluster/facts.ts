@@ -2,6 +2,7 @@
  * Collects cluster data that the client's `Admin` class does not provide, such as feature versions. Values that a
  * broker does not report are `undefined`.
  */
+import { UnsupportedApi } from '@odradek/client';
 import type { Cluster, ClusterInfo, QuorumInfo, TopicMetadata } from '@odradek/client';
 import {
   apiVersionsRequest,
@@ -63,6 +64,22 @@ const describeClusterApi = {
   maxVersion: 2,
 };
 
+/** A broker that hangs stays in the cluster's list for 9 s, and a request to it would wait far longer. */
+export const ANSWER_MS_MAX = 3_000;
+
+/** Undefined if the broker hangs. */
+function answerInTime(
+  client: Cluster,
+  nodeId: number,
+  wanted: { readonly wantsVersions: true } | { readonly wantsStalls: true },
+): Promise<DescribeClusterResponse | undefined> {
+  const asked = { includeClusterAuthorizedOperations: false, includeFencedBrokers: false };
+  return Promise.race([
+    client.ask(nodeId, describeClusterApi, { ...asked, ...wanted }),
+    new Promise<undefined>((resolve) => setTimeout(resolve, ANSWER_MS_MAX).unref()),
+  ]);
+}
+
 export interface Versions {
   /** Empty for Apache Kafka, for version 0.1.0, and for a user who may not describe the cluster. */
   readonly members: DescribeClusterResponse['memberVersions'];
@@ -76,15 +93,10 @@ export async function readVersions(
   controllerId: number | undefined,
 ): Promise<Versions> {
   const ids = info.brokers.map((it) => it.nodeId);
-  const asked = {
-    includeClusterAuthorizedOperations: false,
-    includeFencedBrokers: false,
-    wantsVersions: true,
-  };
   ids.sort((a, b) => Number(b === controllerId) - Number(a === controllerId));
   for (const id of ids.slice(0, BROKERS_ASKED_MAX)) {
     // A broker that has just stopped is shown without a version, or with the one that another broker reports.
-    const answer = await client.ask(id, describeClusterApi, asked).catch(() => undefined);
+    const answer = await answerInTime(client, id, { wantsVersions: true }).catch(() => undefined);
     if (answer === undefined || answer.memberVersions.length === 0) continue;
     const features = featuresIn(await client.ask(id, apiVersionsApi, SOFTWARE));
     return { members: answer.memberVersions, features };
@@ -100,23 +112,30 @@ export interface StalledReplica {
   readonly reason: string;
 }
 
-/** Apache Kafka and earlier versions report none. Neither does a broker that has just stopped. */
-export async function readStalls(
-  client: Cluster,
-  info: ClusterInfo,
-): Promise<readonly StalledReplica[]> {
-  const asked = {
-    includeClusterAuthorizedOperations: false,
-    includeFencedBrokers: false,
-    wantsStalls: true,
-  };
-  const byBroker = await Promise.all(
+export interface Stalls {
+  /** Apache Kafka and earlier versions report none. */
+  readonly stalled: readonly StalledReplica[];
+  /** The ids of the brokers that the cluster still lists, but that have not answered. */
+  readonly silent: readonly number[];
+}
+
+export async function readStalls(client: Cluster, info: ClusterInfo): Promise<Stalls> {
+  const answers = await Promise.all(
     info.brokers.map(async ({ nodeId }) => {
-      const answer = await client.ask(nodeId, describeClusterApi, asked).catch(() => undefined);
-      return answer?.stalledReplicas.map((it) => ({ nodeId, ...it })) ?? [];
+      const stalled = await answerInTime(client, nodeId, { wantsStalls: true }).then(
+        (answer) => answer?.stalledReplicas,
+        // A cluster without this request has answered, too.
+        (error: unknown) => (error instanceof UnsupportedApi ? [] : undefined),
+      );
+      return { nodeId, stalled };
     }),
   );
-  return byBroker.flat();
+  return {
+    stalled: answers.flatMap(({ nodeId, stalled = [] }) =>
+      stalled.map((it) => ({ nodeId, ...it })),
+    ),
+    silent: answers.flatMap(({ nodeId, stalled }) => (stalled ? [] : nodeId)),
+  };
 }
 
 function featuresIn({

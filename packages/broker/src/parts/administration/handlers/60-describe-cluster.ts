@@ -70,13 +70,18 @@ export const describeCluster = handler({
 const stampOf = ({ image, random }: BrokerServices, { connection }: RequestContext): string =>
   `${(image.stamp ??= `${random.uint32()}-${random.uint32()}`)}-${connection}`;
 
-const stalledReplicas = ({
-  replicas,
-}: BrokerServices): DescribeClusterResponse['stalledReplicas'] =>
-  [...replicas.all()].flatMap(({ topic, partition, replica }) => {
+function stalledReplicas({ replicas }: BrokerServices): DescribeClusterResponse['stalledReplicas'] {
+  const stalled = [...replicas.all()].flatMap(({ topic, partition, replica }) => {
     const { reason } = replica.stall;
-    return reason === undefined ? [] : [{ topic, partition, reason }];
+    return reason === undefined || replica.role === 'offline' ? [] : [{ topic, partition, reason }];
   });
+  const offline = [...replicas.offline()].map(({ topic, partition, reason }) => ({
+    topic,
+    partition,
+    reason: `it is offline, because its storage has failed: ${reason}`,
+  }));
+  return [...stalled, ...offline];
+}
 
 function memberVersions({
   features,
