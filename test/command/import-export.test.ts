@@ -94,11 +94,31 @@ const guarded = topic('guarded', {
   keep: 'latest',
   value: z.object({ name: z.string(), stock: z.number() }).catch({ name: '', stock: 0 }),
 });
+const thread = table(tasks, 'thread', {
+  value: z.object({ text: z.string(), likes: z.number().default(0) }),
+  events: true,
+});
+const loose = topic('loose', {
+  keep: 'latest',
+  value: z.object({
+    notify: z.boolean().default(true),
+    meta: z.json().optional(),
+    extra: z.any().optional(),
+    either: z.union([z.string(), z.array(z.number())]).optional(),
+    text: z.string().optional(),
+  }),
+});
+const words = topic('words', { keep: 'forever', value: z.object({ text: z.string() }) });
 const texts = yjsTopic('texts');
 const log = mutation('log', {
   topic: tasks,
   args: z.number(),
   run: (tx, step) => void tx.append(audit, { step }),
+});
+const reword = mutation('reword', {
+  topic: tasks,
+  args: z.string(),
+  run: (tx, key) => tx.table(thread).update(key, { text: 'edited' }),
 });
 const yes = (): boolean => true;
 const app = defineApp({
@@ -119,6 +139,9 @@ const app = defineApp({
     todos,
     states,
     guarded,
+    thread,
+    loose,
+    words,
     texts,
   },
   authenticate: () => undefined,
@@ -126,7 +149,7 @@ const app = defineApp({
     ':id': {
       read: yes,
       write: { messages: yes, texts: yes },
-      mutations: [log],
+      mutations: [log, reword],
       presence: true,
       edit: { messages: yes },
       remove: { messages: yes },
@@ -162,10 +185,10 @@ async function odradek(
     await world.stdout.write(chunk);
     await onOutput?.(chunk);
   };
-  const words = line
+  const parts = line
     .split(' ')
     .map((word) => (word[0] === '@' ? join(folder.path, word.slice(1)) : word));
-  const code = await run(words, { ...world, stdout: { ...world.stdout, write } });
+  const code = await run(parts, { ...world, stdout: { ...world.stdout, write } });
   return { code, out: world.out(), err: world.err() };
 }
 
@@ -479,6 +502,82 @@ describe('an import', () => {
   });
 });
 
+describe('a table of events', () => {
+  const FIRST = 'id,text\n1,question\n2,answer';
+  const into = async (room: string, content: string, options = '--key-field id') =>
+    (await imported(content, `--room ${room} --topic tasks/thread ${options}`.trim())).err;
+  const textsIn = async (room: string) =>
+    (await to.room(room).read(thread)).map(({ value }) => value!.text);
+  const keyOf = async (room: string, text: string) =>
+    (await to.room(room).read(thread)).find(({ value }) => value!.text === text)!.key!;
+
+  it('gives an event a new key if another has its own, and only once', async () => {
+    const second = 'id,text\n1,unrelated\n3,answer';
+    const line = linesOf([
+      { room: 'clash', topic: 'tasks/thread', key: '2', value: { text: 'x' } },
+    ]);
+    await into('clash', FIRST);
+    expect(await into('clash', second)).toMatch(/line 2: another event.*2 added, 0 replaced/s);
+    expect((await imported(line)).err).toMatch(/line 1: another event.*1 added, 0 replaced/s);
+    expect(await textsIn('clash')).toEqual(['question', 'answer', 'unrelated', 'answer', 'x']);
+
+    await to.room('clash').mutate(reword, await keyOf('clash', 'unrelated'));
+    await to.room('clash').publish(thread, { key: '1', value: null });
+    expect(await into('clash', second)).toMatch(/^imported: 0 added, 0 replaced/);
+    expect((await imported(line)).err).toMatch(/^imported: 0 added, 0 replaced/);
+    expect(await into('clash', FIRST)).toContain('1 added, 0 replaced, 1 unchanged');
+    expect(await keyOf('clash', 'question')).toBe('1');
+  });
+
+  it('tells events with one key apart by their times', async () => {
+    const options = '--key-field id --time-field at';
+    await into('times', 'id,text,at\n1,login,1500000000000', options);
+    expect(await into('times', 'id,text,at\n1,login,1600000000000', options)).toContain('1 added');
+  });
+
+  it.each(['--key-field id', '--ignore id'])('keeps a later edit, with %s', async (options) => {
+    const room = `edits${count++}`;
+    await into(room, FIRST, options);
+    const file = await exported(to, room);
+    await to.room(room).mutate(reword, await keyOf(room, 'answer'));
+    expect(await into(room, FIRST, options)).toContain('0 added, 0 replaced');
+    expect((await imported(file)).err).toContain('0 added, 0 replaced');
+    expect(await textsIn(room)).toEqual(['question', 'edited']);
+  });
+
+  it('knows the events that release 0.3.0 has imported', async () => {
+    const stored = (key: string, text: string) => ({
+      ...{ room: 'old', topic: 'tasks/thread', key },
+      value: { text, likes: 0 },
+    });
+    await imported(linesOf([stored('1', 'question'), stored('0000000000a0myg8vdpl', 'keyless')]));
+    expect(await into('old', 'id,text\n1,question')).toMatch(/^imported: 0 added, 0 replaced/);
+    expect(await into('old', '{"text":"keyless","likes":0}', '')).toContain('0 added');
+  });
+
+  it('says that the keys of a file do not follow the order, and how to get it', async () => {
+    const content = 'id,text\n1,a\n2,b\n10,c';
+    expect(await into('order', content, '--key-field id --dry-run')).toMatch(
+      /line 2: .*order.*leave out --key-field.*also in lines 3, 4/,
+    );
+    expect(await into('order', content, '--ignore id')).toMatch(/^imported/);
+    await to.room('order').publish(thread, { value: { text: 'new' } });
+    const rows = await to.room('order').query(thread);
+    expect(rows.map(({ value }) => value!.text)).toEqual(['a', 'b', 'c', 'new']);
+  });
+
+  it("warns of Firebase's keys only if they are out of order", async () => {
+    const content = '{"-Na":{"text":"a"},\n"-Nc":{"text":"c"},\n"-Nb":{"text":"b"}}';
+    expect(await into('pushed', content, '--rows-at /')).toMatch(/^warning: line 3: .*order/);
+  });
+
+  it("asks what mongoexport's _id is for", async () => {
+    const content = '{"_id":{"$oid":"65f1c2a4b7e8d90012345678"},"text":"a"}';
+    expect(await into('mongo', content, '')).toMatch(/line 1: .*--ignore _id.*--key-field _id/);
+    expect(await into('mongo', content, '--ignore _id')).toMatch(/^imported: 1 added/);
+  });
+});
+
 describe('a schema that converts', () => {
   it.each(['id,state,copies\na,,2', '{"id":"a","copies":"2"}'])(
     'gives %j the stored form that a page would',
@@ -726,6 +825,24 @@ describe('no value changes in silence', () => {
       '--key-field name --time-zone UTC',
       { Ann: { name: 'Ann', tags: ['x', 'y'], at: '2026-03-14T14:05:00.000Z' } },
     ],
+    ['loose', 'id,notify\na,checked\nb,', '', { a: { notify: true }, b: { notify: false } }],
+    [
+      'loose',
+      'id,extra,text\na,checked,checked\nb,,',
+      '',
+      { a: { notify: true, extra: 'checked', text: 'checked' }, b: { notify: true } },
+    ],
+    [
+      'loose',
+      'id,meta,extra,text\na,"{""a"": 1}",[2],[3]\nb,{oops,plain,4',
+      '',
+      {
+        a: { notify: true, meta: { a: 1 }, extra: [2], text: '[3]' },
+        b: { notify: true, meta: '{oops', extra: 'plain', text: '4' },
+      },
+    ],
+    ['loose', '{"id":"a","meta":"[1]"}', '', { a: { notify: true, meta: '[1]' } }],
+    ['contacts', '"id","name"\n"",""\n"a","Ann"', '', { a: { name: 'Ann' } }],
   ])('%s takes %j %s', async (name, content, options, rows) => {
     expect(await outcomeOf(name, content, options)).toEqual({ code: 0, said: '', rows });
   });
@@ -763,9 +880,52 @@ describe('no value changes in silence', () => {
     ['contacts', 'id,name\na,\\N', '', /line 2: name: .*--format postgres/],
     ['contacts', 'id,name\na,Café', '--encoding windows-1252', /line 2: this looks like UTF-8/],
     ['messages', '{"-Nx1aB0123456789abcd":{"text":"hi"}}', '', /line 1: .*--rows-at/],
+    ['loose', 'id,meta\na,5\nb,"""x"""', '', /line 2: meta: "5" stays text.*also in line 3/],
+    ['loose', 'id,either\na,[1]', '', /line 2: either: .*stays text/],
+    ['loose', 'id,notify,text\na,,checked', '', /line 2: notify: .*checkbox/],
+    ['words', 'text\na\n\nb', '', /line 3: .*empty row/],
+    ['words', '"text"\n"a"\n""', '', /line 3: .*empty row/],
+    ['contacts', 'id,name\na,Ann\n"",""', '', /line 3: .*empty row/],
   ])('%s warns of %j %s', async (name, content, options, warning) => {
     const said = expect.stringMatching(warning);
     expect(await outcomeOf(name, content, options)).toMatchObject({ code: 0, said });
+  });
+
+  it('warns of a checkbox whose first tick comes late', async () => {
+    const rows = Array.from({ length: 60 }, (_, at) => `r${at},\n`).join('');
+    const { said } = await outcomeOf('loose', `id,notify\n${rows}z,checked`, '--dry-run');
+    expect(said).toMatch(/line 2: notify: .*checkbox/);
+  });
+
+  it.each([
+    ['text\na\n""\nb\n', ''],
+    ['a\n\nb\n', '--format postgres --columns text'],
+  ])('keeps the empty text in the one column of %j', async (content, options) => {
+    const room = `column${count++}`;
+    await imported(content, `--room ${room} --topic words ${options}`);
+    expect(await valuesOf(room, 'words')).toEqual([{ text: 'a' }, { text: '' }, { text: 'b' }]);
+  });
+
+  it('names the lines of an export that pages would read differently, and stores them', async () => {
+    const at = '2026-01-01T00:00:00.000Z';
+    const lines = [
+      { topic: 'lenient', key: 'a', value: { stock: 'n/a' } },
+      { topic: 'lenient', key: 'b', value: { stock: 0, sizes: [{ mm: 1 }] } },
+      { topic: 'coerced', key: 'a', value: { on: 'false', at: null } },
+      { topic: 'coerced', key: 'b', value: { on: false, at } },
+      { topic: 'books', key: 'a', value: { id: 'a', copies: '1.234' } },
+    ].map((line) => ({ room: 'restored', ...line }));
+    expect((await imported(linesOf(lines))).err.split('\n')).toEqual([
+      "warning: line 1: stock: pages will read 'n/a' as 0",
+      "warning: line 3: on: pages will read 'false' as true",
+      'warning: line 3: at: pages will read null as 1970-01-01T00:00:00.000Z',
+      "warning: line 5: copies: pages will read '1.234' as 1.234",
+      'imported: 5 added, 0 replaced, 0 unchanged, in 1 room',
+      '',
+    ]);
+    expect(recordsIn(await exported(to, 'restored --topic lenient'))).toMatchObject(
+      lines.slice(0, 2),
+    );
   });
 
   const DEEP = '['.repeat(200_000);

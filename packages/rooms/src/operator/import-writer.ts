@@ -25,13 +25,21 @@ const SMALL_BATCH_BYTES = 8 * 1024;
 const LARGE_BATCH_BYTES = 128 * 1024;
 /** The average number of a room's consecutive records from which a run counts as long. */
 const LONG_RUN_RECORDS = 200;
-const KEY_SUFFIX_DIGITS = 9;
+export const KEY_SUFFIX_DIGITS = 9;
 
 /** Whether it is added to its room, as an event of a topic or a table is. A row replaces the one with its key. */
-export function isEvent(app: App, { topic: name, key }: CarriedRecord): boolean {
+export function isEvent(app: App, { topic: name }: CarriedRecord): boolean {
   const topic = topicOrTable(app, name);
   if (topic === undefined) return false;
-  return topic.keep !== 'latest' || (isEventTable(topic) && (key === null || EVENT_KEY.test(key)));
+  return topic.keep !== 'latest' || isEventTable(topic);
+}
+
+/** Whether a server or an import has made this key of a table's event, so that it follows the order of the events. */
+export const isOrderedKey = (key: string): boolean => key < EVENT_KEYS_END && EVENT_KEY.test(key);
+
+export interface ImportedRecord extends CarriedRecord {
+  /** An event of a table needs it if it has no key. It ends the new key, and has `KEY_SUFFIX_DIGITS` digits in base 36. */
+  readonly keySuffix?: string;
 }
 
 interface Partition {
@@ -41,8 +49,6 @@ interface Partition {
 }
 
 export class ImportWriter {
-  /** Keeps the event keys of this import apart from those that another one has made at the same offsets of another log. */
-  readonly #keySuffix: string;
   readonly #smallBatches: Producer;
   readonly #largeBatches: Producer;
   /** By `TOPIC|NUMBER`, and by `TOPIC|ROOM`. */
@@ -52,10 +58,6 @@ export class ImportWriter {
   readonly #lastKeys = new Map<string, number>();
 
   constructor(cluster: Cluster) {
-    this.#keySuffix = sortableNumber(
-      Math.floor(cluster.host.clock.wallTimeMs()),
-      KEY_SUFFIX_DIGITS,
-    );
     const producerOf = (batchBytes: number): Producer =>
       new Producer(cluster, { batchBytes, deliveryTimeoutMs: cluster.retry.timeoutMs });
     this.#smallBatches = producerOf(SMALL_BATCH_BYTES);
@@ -73,8 +75,8 @@ export class ImportWriter {
   }
 
   /** Resolves when all are stored. The records of a room and topic keep their order. One call must end before the next. */
-  async write(records: readonly CarriedRecord[]): Promise<void> {
-    const byTopic = new Map<string, CarriedRecord[]>();
+  async write(records: readonly ImportedRecord[]): Promise<void> {
+    const byTopic = new Map<string, ImportedRecord[]>();
     for (const record of records) {
       const [topic] = splitName(record.topic);
       if (!byTopic.has(topic)) byTopic.set(topic, []);
@@ -87,7 +89,7 @@ export class ImportWriter {
     await Promise.all([this.#smallBatches.close(), this.#largeBatches.close()]);
   }
 
-  #send(topic: string, records: readonly CarriedRecord[]): Promise<unknown> {
+  #send(topic: string, records: readonly ImportedRecord[]): Promise<unknown> {
     const seals = new TopicSeals(topic);
     const runs = records.filter(({ room }, at) => room !== records[at - 1]?.room).length;
     const hasLongRuns = records.length >= runs * LONG_RUN_RECORDS;
@@ -99,7 +101,7 @@ export class ImportWriter {
   }
 
   #noteKey(table: string, room: string, key: string, offset: number): void {
-    if (key >= EVENT_KEYS_END || !EVENT_KEY.test(key)) return;
+    if (!isOrderedKey(key)) return;
     const number = numberInEventKey(key);
     const name = `${table}|${room}`;
     if (number >= offset && number > (this.#lastKeys.get(name) ?? -1))
@@ -107,12 +109,12 @@ export class ImportWriter {
   }
 
   /** As the key that a server would make, it lies behind all events of its table. */
-  #newKey({ topic, room }: CarriedRecord, offset: number): string {
+  #newKey({ topic, room, keySuffix }: ImportedRecord, offset: number): string {
     const last = this.#lastKeys.get(`${topic}|${room}`) ?? -1;
-    return sortableNumber(Math.max(offset, last + 1)) + this.#keySuffix;
+    return sortableNumber(Math.max(offset, last + 1)) + keySuffix!;
   }
 
-  #kafkaRecordOf(record: CarriedRecord, seals: TopicSeals): ProducerRecord {
+  #kafkaRecordOf(record: ImportedRecord, seals: TopicSeals): ProducerRecord {
     const { room, author, value, timestampMs, editedMs, id } = record;
     const [topic, table] = splitName(record.topic);
     const partition = this.#ofRooms.get(`${topic}|${room}`)!;

@@ -14,5 +14,11 @@ export {
   mayDeclareFallback,
   withoutRowFallback,
 } from './import-check.ts';
-export { ImportWriter, isEvent } from './import-writer.ts';
+export {
+  ImportWriter,
+  KEY_SUFFIX_DIGITS,
+  isEvent,
+  isOrderedKey,
+  type ImportedRecord,
+} from './import-writer.ts';
 export { WholeRooms } from './whole-rooms.ts';

@@ -36,6 +36,8 @@ export interface StoredRecord extends Omit<ReadRecord, 'key' | 'leaderEpoch'> {
   readonly version: number;
   /** Set for a row that follows a table of a database, if its place has `followed`. */
   readonly isFollowed?: true;
+  /** Set for a row that a server of rooms has written, and no import or Kafka program, if its place has `tellsOrigin`. */
+  readonly isOfServer?: true;
   /** The record with the value of an edited event. */
   readonly edit?: { readonly offset: number; readonly timestampMs: number };
 }
@@ -49,6 +51,7 @@ export interface RoomPlace {
   readonly hasRows: boolean;
   readonly partition: number;
   readonly followed?: FollowedSources | undefined;
+  readonly tellsOrigin?: boolean;
 }
 
 /** Leaves out the records that retention, compaction or erasure has removed meanwhile. */
@@ -147,10 +150,11 @@ const formatOf = ({ topic }: RoomPlace): TopicFormat => ({
 });
 
 function storedOf(
-  { topic, partition, hasRows, followed }: RoomPlace,
+  { topic, partition, hasRows, followed, tellsOrigin }: RoomPlace,
   record: LogRecord,
 ): StoredRecord {
   const { offset, timestampMs, key, author, value, headers } = record;
+  const isOfServer = record.writer !== undefined || record.group !== undefined;
   const table = hasRows ? tableOfKey(key) : '';
   return {
     topic,
@@ -164,5 +168,6 @@ function storedOf(
     headers,
     version: versionOf(record),
     ...(followed && isFollowed(followed, record) && { isFollowed: true }),
+    ...(tellsOrigin && hasRows && isOfServer && { isOfServer: true }),
   };
 }

@@ -41,7 +41,8 @@ export class WholeRooms {
     let hasMissed = false;
     for await (const page of this.#pages(room, name, () => hasMissed)) {
       const { partition, nextOffset, offsets, followed } = page;
-      const place = { room, topic, table, partition, hasRows: page.hasRows === true, followed };
+      const hasRows = page.hasRows === true;
+      const place = { room, topic, table, partition, hasRows, followed, tellsOrigin: true };
       const edits = new Map(page.edits);
       const read = async (at: number[], ofThese: typeof edits): Promise<StoredRecord[]> =>
         at.length === 0 ? [] : readAt(cluster, place, at, ofThese);
@@ -53,7 +54,6 @@ export class WholeRooms {
         hasMissed ||= records.length < some.length;
         const bytes = records.reduce((sum, { value }) => sum + (value?.length ?? 0), 1);
         if (records.length > 0) count = Math.ceil((READ_BYTES * records.length) / bytes);
-        const { hasRows } = place;
         yield { records, hasRows, partition, nextOffset, originals: () => read(edited, new Map()) };
       } while (start < offsets.length);
     }

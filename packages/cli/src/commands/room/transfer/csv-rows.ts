@@ -20,7 +20,9 @@ export interface Dialect {
   readonly isSpaced: boolean;
 }
 
-/** Leaves out rows whose cells are all empty. Throws an Error that names the line with an open quotation mark. */
+export const isEmptyRow = ({ cells }: CsvRow): boolean => cells.every((cell) => cell.trim() === '');
+
+/** Throws an Error that names the line with an open quotation mark. */
 export async function* csvRowsOf(
   pieces: AsyncIterable<string> | Iterable<string>,
   { delimiter, isSpaced }: Dialect,
@@ -42,7 +44,7 @@ export async function* csvRowsOf(
       const { record: cells, raw } = parsed as { record: string[]; raw: string };
       const hasQuotes = raw.includes('"');
       const row = hasQuotes ? { line, cells, ...quotingOf(raw, cells, isSpaced) } : { line, cells };
-      if (cells.some((cell) => cell.trim() !== '')) rows.push(row);
+      rows.push(row);
       line++;
       if (hasQuotes) for (const cell of cells) line += cell.match(LINE_END)?.length ?? 0;
       waitingLength = 0;

@@ -1,5 +1,5 @@
 /** Finds the delimiter and the header of CSV, which may have a title above it. */
-import { LINE_END, csvRowsOf, type CsvRow } from './csv-rows.ts';
+import { LINE_END, csvRowsOf, isEmptyRow, type CsvRow } from './csv-rows.ts';
 import type { ImportOptions } from './import-options.ts';
 import { piecesOf, type InputText } from './input-text.ts';
 import { copyRowsOf } from './postgres-text.ts';
@@ -16,7 +16,7 @@ export interface CsvTable {
   readonly delimiter: string | undefined;
   /** Whether the file seems to put every cell in quotation marks. Then `""` says no more than an empty cell. */
   readonly quotesAll: boolean;
-  /** The first rows below the header. */
+  /** The first rows below the header, without empty ones. */
   readonly sample: readonly CsvRow[];
   /** With --columns it has the line 0. */
   readonly header: CsvRow;
@@ -44,7 +44,7 @@ export async function csvTableOf(
   const { delimiter, headerLine, columns, format } = options;
   const named = columns === undefined ? undefined : { line: 0, cells: columns.split(',') };
   if (format === 'postgres') {
-    const rows = copyRowsOf(piecesOf(input));
+    const rows = copyRowsOf(piecesOf(input), named?.cells.length);
     const header = named ?? (await rows.next()).value ?? { line: 1, cells: [] };
     return { delimiter: undefined, quotesAll: false, sample: [], header, hasTitle: false, rows };
   }
@@ -104,7 +104,7 @@ async function sampleOf(text: string, delimiter: string, firstLine: number): Pro
       { delimiter, isSpaced: delimiter !== '\t' },
       firstLine,
     ))
-      if (rows.push(row) === SAMPLE_ROWS) break;
+      if (!isEmptyRow(row) && rows.push(row) === SAMPLE_ROWS) break;
   } catch {
     // The sample may end within a cell. A real fault is reported when the whole file is read.
   }

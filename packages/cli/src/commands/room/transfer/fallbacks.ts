@@ -20,7 +20,7 @@ const isContainer = (value: unknown): value is Container =>
     Object.getPrototypeOf(value) === Object.prototype);
 
 /** Adds the places at which `output` says something else than `given`. A field that it lacks is found by `ImportCheck`. */
-export function addChanges(given: unknown, output: unknown, path: Path, changes: Path[]): void {
+function addChanges(given: unknown, output: unknown, path: Path, changes: Path[]): void {
   if (given === output) return;
   const isSameShape = Array.isArray(given)
     ? Array.isArray(output) && given.length === output.length
@@ -64,13 +64,20 @@ export class Fallbacks {
     this.#schema = schema;
   }
 
-  /** False if the place is known to have no fallback. */
-  mayBeAt(path: Path): boolean {
-    return !this.#strict.has(nameOf(path));
+  /** Whether a fallback has replaced a part of this field. Takes a row that the schema accepts, and its output. */
+  async isInField(name: string, row: Container, output: unknown): Promise<boolean> {
+    if (row[name] === undefined) return false;
+    const changes: Path[] = [];
+    // A fallback for the whole row may be null.
+    if (output === null || output === undefined) changes.push([name]);
+    else if (name in Object(output))
+      addChanges(row[name], (output as Container)[name], [name], changes);
+    for (const path of changes)
+      if (!this.#strict.has(nameOf(path)) && (await this.#isAt(path, row, output))) return true;
+    return false;
   }
 
-  /** Takes a row that the schema accepts, its output, and a result of `addChanges`. */
-  async isAt(path: Path, row: unknown, output: unknown): Promise<boolean> {
+  async #isAt(path: Path, row: unknown, output: unknown): Promise<boolean> {
     const ofMisfit = await this.outputWith(row, path, MISFIT);
     if (ofMisfit === undefined) {
       if (this.#strict.size < REMEMBERED_MAX) this.#strict.add(nameOf(path));

@@ -5,7 +5,7 @@ import type { CarriedRecord } from '@odradek/rooms/operator';
 import { UsageError } from '../../../host/world.ts';
 import { isObject } from '../../../records/envelope.ts';
 import { BadLine, quoted } from './bad-line.ts';
-import type { CsvRow } from './csv-rows.ts';
+import { isEmptyRow, type CsvRow } from './csv-rows.ts';
 import { csvTableOf, type CsvTable } from './csv-table.ts';
 import { REPEATED_FIELD, parseWhole } from './exact-json.ts';
 import type { ImportOptions } from './import-options.ts';
@@ -13,6 +13,7 @@ import type { InputText } from './input-text.ts';
 import { jsonItemsOf, type JsonItem } from './json-items.ts';
 import { TOO_LARGE, type JsonLimits } from './json-value-scanner.ts';
 import { PlainValues } from './plain-values.ts';
+import { TICK, type Checkbox } from './readings.ts';
 import { FORMAT, isOfTail, recordOfLine } from './record-line.ts';
 import type { Remarks } from './remarks.ts';
 import { SheetDoubts } from './sheet-doubts.ts';
@@ -208,18 +209,35 @@ async function* ofCsv(
   };
   const used = columns.map((name) => (values.isUsed(name) ? name : ''));
   const doubts = new SheetDoubts(table, used, values.hasSchema, remarks);
-  const checkboxes = new Set(columns.filter((_, at) => mayBeCheckbox(table, at)));
+  const checkboxes = checkboxesIn(table, columns);
   const recordIn = async (row: CsvRow): Promise<CarriedRecord> => {
     doubts.checkText(row);
     const texts = table.quotesAll ? [] : (row.emptyTexts?.map((at) => columns[at]!) ?? []);
-    const [record, value] = await values.recordOfCells(fieldsIn(row.cells), { texts, checkboxes });
+    const onDefaultTrue = (name: string): void => doubts.noteDefaultTrue(name, row.line);
+    const empty = { texts, checkboxes, onDefaultTrue };
+    const [record, value] = await values.recordOfCells(fieldsIn(row.cells), empty);
     doubts.checkValue(row, value);
     return record;
   };
-  for await (const row of rows) yield { line: row.line, read: () => recordIn(row) };
+  for await (const row of rows)
+    if (isRecord(table, row)) yield { line: row.line, read: () => recordIn(row) };
+    else doubts.checkEmptyRow(row);
   doubts.checkColumns();
 }
 
+/** A spreadsheet has empty rows. But COPY writes none, and `""` in a file with one column is empty text. */
+function isRecord({ delimiter, header, quotesAll }: CsvTable, row: CsvRow): boolean {
+  if (delimiter === undefined || !isEmptyRow(row)) return true;
+  return header.cells.length === 1 && row.isAllQuoted === true && !quotesAll;
+}
+
 /** Airtable writes "checked" or nothing. In any other column of booleans, an empty cell is not known to be false. */
-const mayBeCheckbox = ({ sample }: CsvTable, at: number): boolean =>
-  sample.length > 0 && sample.every(({ cells }) => /^(checked)?$/.test(cells[at] ?? ''));
+function checkboxesIn({ sample }: CsvTable, columns: readonly string[]): Map<string, Checkbox> {
+  const checkboxes = new Map<string, Checkbox>();
+  for (const [at, name] of columns.entries()) {
+    const filled = sample.map(({ cells }) => cells[at] ?? '').filter((cell) => cell !== '');
+    if (sample.length > 0 && filled.every((cell) => cell === TICK))
+      checkboxes.set(name, filled.length > 0 ? 'ticked' : 'empty');
+  }
+  return checkboxes;
+}

@@ -10,6 +10,7 @@ import {
   WholeRooms,
   carriedOf,
   type CarriedRecord,
+  type ImportedRecord,
 } from '@odradek/rooms/operator';
 import { importApp } from '../../../host/app-file.ts';
 import { EXIT_OK, UsageError, type World } from '../../../host/world.ts';
@@ -21,6 +22,7 @@ import { asStored } from './as-stored.ts';
 import { BadLine, quoted } from './bad-line.ts';
 import { checkOptions } from './check-options.ts';
 import { checkFormat, isOfDocument, partsOfDocument } from './documents.ts';
+import { ExportDoubts } from './export-doubts.ts';
 import { fileRecordsOf, type Place } from './file-records.ts';
 import type { ImportOptions } from './import-options.ts';
 import { inputTextOf } from './input-text.ts';
@@ -28,6 +30,7 @@ import { Ledger } from './ledger.ts';
 import { lineOf } from './record-line.ts';
 import { Remarks } from './remarks.ts';
 import { Spool, type Entry } from './spool.ts';
+import { KeyOrder, isOfTable, withNewKey } from './table-events.ts';
 
 const BAD_LINES_SHOWN_MAX = 20;
 const PROBLEM_LENGTH_MAX = 400;
@@ -74,6 +77,7 @@ class Import {
   readonly #writer: ImportWriter;
   readonly #spool = new Spool();
   readonly #remarks = new Remarks();
+  readonly #keyOrder: KeyOrder;
   #ledger: Ledger | undefined;
   /** The rooms of each topic, without its tables. */
   readonly #rooms = new Map<string, Set<string>>();
@@ -87,6 +91,7 @@ class Import {
     this.#options = options;
     this.#progress = new Progress(world);
     this.#writer = new ImportWriter(cluster);
+    this.#keyOrder = new KeyOrder(app, options, this.#remarks);
   }
 
   /** Rejects unless all lines are good. */
@@ -123,7 +128,7 @@ class Import {
           for (const stored of part.records) {
             const record = carriedOf(room, stored, part.hasRows ? undefined : stored.offset);
             for (const each of this.#partsOf(record))
-              this.#ledger!.find(each, originals.get(stored.offset));
+              this.#ledger!.find(each, originals.get(stored.offset), stored.isOfServer === true);
             if (stored.isFollowed && this.#ledger!.replaces(record))
               throw new Error(
                 `the row ${quoted(record.key!)} of ${record.topic} in ${room} follows a table of a database: change it there\nnothing was written`,
@@ -185,6 +190,7 @@ class Import {
     const remarks = this.#remarks;
     const input = await inputTextOf(chunks, this.#options.encoding, remarks);
     const isNew = this.#options.topic !== undefined;
+    const doubts = isNew ? undefined : new ExportDoubts(this.#app, remarks);
     for await (const each of fileRecordsOf(input, this.#app, this.#options, { notes, remarks })) {
       remarks.line = each.line;
       try {
@@ -193,6 +199,7 @@ class Import {
         const record = isNew && problem === undefined ? await asStored(this.#app, given) : given;
         if (record !== given) problem = check.problemOfSize(record, isNew);
         if (problem !== undefined) throw new BadLine(problem);
+        await doubts?.check(record);
         if (isOfDocument(this.#app, record)) {
           checkFormat(this.#app, record);
           notes.add(
@@ -236,7 +243,7 @@ class Import {
   }
 
   /** Counts the entry. Undefined if it need not be written. */
-  #toWrite(entry: Entry): CarriedRecord | undefined {
+  #toWrite(entry: Entry): ImportedRecord | undefined {
     const { record, line } = entry;
     const effect = this.#ledger!.effectOf(entry);
     switch (effect) {
@@ -259,7 +266,11 @@ class Import {
           line,
         );
         this.#effects.added++;
-        return { ...record, id: spareIdOf(record) };
+        return isOfTable(record) ? withNewKey(record) : { ...record, id: spareIdOf(record) };
+      case 'added':
+        this.#effects.added++;
+        this.#keyOrder.check(entry);
+        return isOfTable(record) && record.key === null ? withNewKey(record) : record;
       default:
         this.#effects[effect]++;
         return effect === 'unchanged' ? undefined : record;

@@ -10,6 +10,7 @@ import { identityOf } from './as-stored.ts';
 import { isOfDocument } from './documents.ts';
 import { ScratchFile } from './scratch-file.ts';
 import type { Entry, Spool } from './spool.ts';
+import { hasForeignKey, isOfTable, keySuffixIn, keySuffixOf } from './table-events.ts';
 
 /** A hash table on disk, at most two thirds full. These are the places of a slot's fields. */
 const ID_BYTES = 16;
@@ -18,6 +19,7 @@ const [CONTENT, NUMBER, LINE] = [16, 28, 32];
 /** Of an event's content: how many equal events the room has. Of a row or an id: what the room has under it, if anything. */
 const FOUND = 36;
 const SLOT_BYTES = 40;
+const HALF_BYTES = (NUMBER - CONTENT) / 2;
 const [SAME, DIFFERENT, EDITED] = [1, 2, 3];
 
 /**
@@ -56,22 +58,51 @@ function contentOf({ author, timestampMs, version, headers, value }: CarriedReco
   return digestOf([author, timestampMs, version, texts], value).subarray(0, NUMBER - CONTENT);
 }
 
-/** An event of a table may have got another key from an earlier import. */
+/** An event of a table may have got another ordered key from an earlier import. */
 function eventIdOf(event: CarriedRecord): Buffer {
   const { room, topic, key, author, timestampMs } = event;
-  const fields = [room, topic, topic.includes('/') ? null : key, author, timestampMs];
+  const fields = [
+    room,
+    topic,
+    isOfTable(event) && !hasForeignKey(event) ? null : key,
+    author,
+    timestampMs,
+  ];
   return digestOf(fields, identityOf(event));
 }
 
 /** The id of a table's event is its key. */
-const ownIdOf = ({ topic, key, id }: CarriedRecord): string | undefined =>
-  topic.includes('/') ? (key ?? undefined) : id;
+const ownIdOf = (event: CarriedRecord): string | undefined =>
+  isOfTable(event) ? (event.key ?? undefined) : event.id;
 
 const slotIdOf = ({ room, topic }: CarriedRecord, id: string): Buffer =>
   digestOf([room, topic, id]);
 
-const eventContentOf = (event: CarriedRecord): Buffer =>
-  digestOf([event.key, event.author], identityOf(event)).subarray(0, NUMBER - CONTENT);
+const suffixIdOf = ({ room, topic }: CarriedRecord, suffix: string): Buffer =>
+  digestOf([room, topic, 'suffix', suffix]);
+
+/** Whether an import may have given it a key that ends with `keySuffixOf`. */
+const mayHaveGotKey = (event: CarriedRecord): boolean =>
+  isOfTable(event) && (event.key === null || hasForeignKey(event));
+
+/** Two digests, of which one must match: release 0.3.0 has stored events with foreign keys without the header of `identityOf`. */
+function eventContentOf(event: CarriedRecord): Buffer {
+  // Unlike an id or an ordered key, a foreign key says nothing about the time.
+  const fields = [event.key, event.author, hasForeignKey(event) ? event.timestampMs : null];
+  const identity = identityOf(event);
+  const first = digestOf(fields, identity);
+  const second = identity === event.value ? first : digestOf(fields, event.value);
+  return Buffer.concat([first.subarray(0, HALF_BYTES), second.subarray(0, HALF_BYTES)]);
+}
+
+const hasEqualHalf = (a: Buffer, b: Buffer): boolean =>
+  [0, HALF_BYTES].some((at) => a.compare(b, at, at + HALF_BYTES, at, at + HALF_BYTES) === 0);
+
+/** A line without a time is equal to an event with any. */
+const withAnyTime = (events: readonly CarriedRecord[]): CarriedRecord[] => [
+  ...events,
+  ...events.map((it) => ({ ...it, timestampMs: undefined })),
+];
 
 /**
  * Call `expect` for all entries, then `find` for what their rooms have, and then `effectOf` once for each entry.
@@ -85,13 +116,14 @@ export class Ledger {
   readonly #slots: number;
   readonly #file = new ScratchFile();
   #contentsOfIds: 'none' | 'put off' | 'entered' = 'none';
+  #hasEnteredSuffixes = false;
   #hasCountedContent = false;
 
   constructor(app: App, spool: Spool) {
     this.#app = app;
     this.#spool = spool;
-    // An event with an id can take two slots, and most entries take one.
-    this.#slots = 3 * spool.count + 1;
+    // An event of a table can take three slots, and most entries take one.
+    this.#slots = 5 * spool.count + 1;
   }
 
   expect(entry: Entry): Earlier | undefined {
@@ -103,21 +135,17 @@ export class Ledger {
     return this.#enter(slotIdOf(record, id), entry, eventContentOf(record));
   }
 
-  /** `original` is an edited event as it was first written, perhaps by an import of this file. */
-  find(record: CarriedRecord, original?: CarriedRecord): void {
+  /**
+   * `original` is an edited event of a topic as it was first written, perhaps by an import of this file. A table has no
+   * originals, and `isOfServer` says that no import has written this version.
+   */
+  find(record: CarriedRecord, original: CarriedRecord | undefined, isOfServer: boolean): void {
     if (!isEvent(this.#app, record)) return this.#findRow(record);
     const versions = original === undefined ? [record] : [original, record];
-    if (this.#contentsOfIds !== 'none' && this.#findById(record, versions)) return;
+    if (this.#contentsOfIds !== 'none' && this.#findById(record, versions, isOfServer)) return;
+    if (this.#findBySuffix(record)) return;
     if (this.#contentsOfIds === 'put off') this.#enterContents();
-    for (const each of [
-      ...versions,
-      ...versions.map((it) => ({ ...it, timestampMs: undefined })),
-    ]) {
-      const slot = this.#slotOf(eventIdOf(each));
-      if (!slot.isUsed) continue;
-      this.#hasCountedContent = true;
-      return this.#note(slot, slot.bytes.readUInt32LE(FOUND) + 1);
-    }
+    for (const each of withAnyTime(versions)) if (this.#count(eventIdOf(each))) return;
   }
 
   /** Whether the file would change a row that was passed to `find`. */
@@ -134,7 +162,7 @@ export class Ledger {
     const found = bytes.readUInt32LE(FOUND);
     if (found === SAME) return 'unchanged';
     if (found === 0) return !isRow && this.#takeEqual(record) ? 'unchanged' : 'added';
-    if (isRow || record.id === undefined) return 'replaced';
+    if (isRow) return 'replaced';
     if (this.#takeEqual(record)) return 'unchanged';
     return found === EDITED || record.editedMs !== undefined ? 'kept' : 'renamed';
   }
@@ -169,19 +197,58 @@ export class Ledger {
   }
 
   /** Whether the file has this event under its id. */
-  #findById(event: CarriedRecord, versions: readonly CarriedRecord[]): boolean {
+  #findById(
+    event: CarriedRecord,
+    versions: readonly CarriedRecord[],
+    isOfServer: boolean,
+  ): boolean {
     const slot = this.#slotOf(slotIdOf(event, ownIdOf(event)!));
     if (!slot.isUsed) return false;
     const expected = slot.bytes.subarray(CONTENT, NUMBER);
-    const isSame = versions.some((it) => eventContentOf(it).equals(expected));
-    this.#note(slot, isSame ? SAME : event.editedMs === undefined ? DIFFERENT : EDITED);
+    const isSame = withAnyTime(versions).some((it) => hasEqualHalf(eventContentOf(it), expected));
+    // No two events have one ordered key, and a server writes under a foreign key only to edit.
+    const isEdited = isOfTable(event)
+      ? isOfServer || !hasForeignKey(event)
+      : event.editedMs !== undefined;
+    this.#note(slot, isSame ? SAME : isEdited ? EDITED : DIFFERENT);
     return isSame;
+  }
+
+  /** Whether an earlier import has made this event's key for a line of the file. */
+  #findBySuffix(event: CarriedRecord): boolean {
+    const suffix = keySuffixIn(event);
+    if (suffix === undefined) return false;
+    if (!this.#hasEnteredSuffixes) this.#enterSuffixes();
+    return this.#count(suffixIdOf(event, suffix));
+  }
+
+  #enterSuffixes(): void {
+    this.#hasEnteredSuffixes = true;
+    for (const group of this.#spool.groups())
+      for (const entry of group)
+        if (isEvent(this.#app, entry.record) && mayHaveGotKey(entry.record))
+          this.#enter(suffixIdOf(entry.record, keySuffixOf(entry.record)), entry);
+  }
+
+  /** Counts a stored event, if the file has an equal one. */
+  #count(id: Buffer): boolean {
+    const slot = this.#slotOf(id);
+    if (!slot.isUsed) return false;
+    this.#hasCountedContent = true;
+    this.#note(slot, slot.bytes.readUInt32LE(FOUND) + 1);
+    return true;
   }
 
   /** Whether the room has an equal event that no earlier entry has taken. */
   #takeEqual(event: CarriedRecord): boolean {
     if (!this.#hasCountedContent) return false;
-    const slot = this.#slotOf(eventIdOf(event));
+    const mayHaveSuffix = this.#hasEnteredSuffixes && mayHaveGotKey(event);
+    if (mayHaveSuffix && this.#take(suffixIdOf(event, keySuffixOf(event)))) return true;
+    return this.#take(eventIdOf(event));
+  }
+
+  #take(id: Buffer): boolean {
+    const slot = this.#slotOf(id);
     const count = slot.bytes.readUInt32LE(FOUND);
     if (count > 0) this.#note(slot, count - 1);
     return count > 0;

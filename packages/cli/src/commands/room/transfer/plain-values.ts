@@ -3,7 +3,7 @@ import type { StandardSchema } from '@odradek/client';
 import { ExactNumber, stringifyExactly } from '@odradek/client/filter';
 import { messageOf } from '@odradek/ports/errors';
 import { utf8Encode } from '@odradek/protocol';
-import type { AnyTopic } from '@odradek/rooms/app';
+import { isEventTable, type AnyTopic } from '@odradek/rooms/app';
 import { fieldsOfSchema, withoutRowFallback, type CarriedRecord } from '@odradek/rooms/operator';
 import { isObject } from '../../../records/envelope.ts';
 import { BadLine, quoted, wholeCharacters } from './bad-line.ts';
@@ -18,6 +18,8 @@ import { TypedCells, type EmptyCells } from './typed-cells.ts';
 
 const USUAL_KEYS = ['id', 'key'];
 const MONGO_KEY = '_id';
+const MONGO_KEY_OF_EVENT =
+  '_id: a table of events is sorted by its keys. Pass --ignore _id or --rename _id=FIELD for new keys in the order of the events, or --key-field _id for keys that replies can name, with new events sorted in front of them';
 
 type Fields = ReadonlyMap<string, unknown>;
 type Row = Record<string, unknown>;
@@ -33,7 +35,7 @@ const loosely = (name: string): string =>
 const isRow = (json: unknown): json is Row => isObject(json) && !(json instanceof ExactNumber);
 
 /** The schema of an object whose one field `value` has the given schema. */
-const asField = (schema: StandardSchema): StandardSchema => ({
+export const asField = (schema: StandardSchema): StandardSchema => ({
   '~standard': {
     version: 1,
     vendor: 'odradek',
@@ -235,6 +237,8 @@ export class PlainValues {
       (this.#needsKey ||
         (this.#declared?.includes(MONGO_KEY) === false && !this.#isIgnored(MONGO_KEY)));
     const key = this.#keys.find(has) ?? (takesMongoKey && has(MONGO_KEY) ? MONGO_KEY : undefined);
+    if (key === MONGO_KEY && takesMongoKey && isEventTable(this.#topic))
+      throw new BadLine(MONGO_KEY_OF_EVENT);
     if (key !== undefined || this.#keys.length === 0) return key;
     const advice = this.#needsKey ? ': name the field with the key in --key-field' : '';
     throw new BadLine(`there is no field ${this.#keys.map(quoted).join(' or ')}${advice}`);

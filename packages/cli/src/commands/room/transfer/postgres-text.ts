@@ -14,25 +14,36 @@ const ESCAPES: Readonly<Record<string, string>> = {
   v: '\v',
 };
 
-/** Null becomes an empty cell, and empty text is marked as such. Throws an Error that names the line. */
+/**
+ * Null becomes an empty cell, and empty text is marked as such. Without `columnCount`, the first row has the number of columns.
+ * Throws an Error that names the line.
+ */
 export async function* copyRowsOf(
   pieces: AsyncIterable<string>,
+  columnCount: number | undefined,
 ): AsyncGenerator<CsvRow, void, undefined> {
   let line = 0;
   let rest = '';
+  let width = columnCount;
   for await (const piece of pieces) {
     const lines = piece.split('\n');
     lines[0] = rest + lines[0];
     rest = lines.pop()!;
-    for (const text of lines) yield* rowsIn(text, ++line);
+    for (const text of lines) {
+      const rows = rowsIn(text, ++line, width);
+      width ??= rows[0]?.cells.length;
+      yield* rows;
+    }
     if (rest.length > ROW_LENGTH_MAX) throw new Error(`line ${line + 1}: the row is too long`);
   }
-  if (rest !== '') yield* rowsIn(rest, line + 1);
+  if (rest !== '') yield* rowsIn(rest, line + 1, width);
 }
 
-function rowsIn(text: string, line: number): CsvRow[] {
+function rowsIn(text: string, line: number, width: number | undefined): CsvRow[] {
   const written = text.replace(/\r$/, '').split('\t');
-  if (written.length === 1 && (written[0] === '' || written[0] === END_OF_DATA)) return [];
+  // In a table with one column, an empty line is empty text.
+  const isBlank = written[0] === '' && width !== 1;
+  if (written.length === 1 && (isBlank || written[0] === END_OF_DATA)) return [];
   const unescape = (escape: string, letter: string): string => {
     if (Object.hasOwn(ESCAPES, letter)) return ESCAPES[letter]!;
     throw new Error(`line ${line}: COPY does not write ${escape}. Is this its text format?`);

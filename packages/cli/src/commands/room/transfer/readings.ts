@@ -41,13 +41,19 @@ const EMPTY_READINGS = {
   text: ['', undefined, null],
 } as const;
 
+export const TICK = 'checked';
+
+/** What a column has in its first rows: "checked" and empty cells, as Airtable writes a checkbox, or only empty cells. */
+export type Checkbox = 'ticked' | 'empty';
+
 /** Undefined leaves the field out. An empty checkbox is false, and an empty list of choices has no items. */
 export function* readingsOfEmpty(
   first: keyof typeof EMPTY_READINGS,
-  mayBeCheckbox: boolean,
+  checkbox: Checkbox | undefined,
 ): Generator<unknown> {
+  if (checkbox === 'ticked') yield new Guess(false);
   yield* EMPTY_READINGS[first];
-  if (mayBeCheckbox) yield new Guess(false);
+  if (checkbox === 'empty') yield new Guess(false);
   yield new Guess([], true);
 }
 
@@ -80,7 +86,12 @@ export function* readingsOf(
   if (items !== undefined) yield new Guess(items, /[;|\n]|, /.test(text));
 }
 
-function jsonIn(text: string, field: string, { limits, remarks }: ReadingContext): unknown[] {
+/** Has the value that the text spells, or nothing if it is no JSON. Throws `BadLine`. */
+export function jsonIn(
+  text: string,
+  field: string,
+  { limits, remarks }: ReadingContext,
+): unknown[] {
   const { depth, values, fields } = shapeOf(utf8Encode(text));
   if (depth > limits.depth) throw new BadLine(limits.tooDeep);
   if (values > limits.values) throw new BadLine(TOO_LARGE);

@@ -2,6 +2,7 @@
 import { quoted } from './bad-line.ts';
 import { LINE_END, type CsvRow } from './csv-rows.ts';
 import type { CsvTable } from './csv-table.ts';
+import { TICK } from './readings.ts';
 import type { Remarks } from './remarks.ts';
 
 const SUM_WORDS = '(grand |sub-?)?total[es]?|sum|summe|gesamt(summe|ergebnis)?|totaal|suma|celkem';
@@ -26,9 +27,10 @@ interface Column {
   readonly at: number;
   readonly name: string;
   digits: Digits | undefined;
-  /** The first lines in which an empty cell has become empty text, and false. */
+  /** The first lines in which an empty cell has become empty text, false, and true by the schema's default. */
   emptyAsText?: number;
   emptyAsFalse?: number;
+  emptyAsTrue?: number;
   ticks: 'none' | 'only' | 'among other words';
 }
 
@@ -78,7 +80,7 @@ export class SheetDoubts {
       const cell = cells[column.at]!;
       const typed = value[column.name];
       if (cell !== '') {
-        const isTick = cell === 'checked' && column.ticks !== 'among other words';
+        const isTick = cell === TICK && column.ticks !== 'among other words';
         column.ticks = isTick ? 'only' : 'among other words';
         if (column.digits !== undefined) countDigits(column, cell, typed, line);
       } else if (typed === false) column.emptyAsFalse ??= line;
@@ -87,9 +89,27 @@ export class SheetDoubts {
     }
   }
 
+  noteDefaultTrue(name: string, line: number): void {
+    const column = this.#columns.find((it) => it.name === name);
+    if (column !== undefined) column.emptyAsTrue ??= line;
+  }
+
+  /** Call it for a row that is left out because its cells are empty. A database may have meant it as a record. */
+  checkEmptyRow({ line, emptyTexts = [] }: CsvRow): void {
+    const { header, quotesAll } = this.#table;
+    if (header.cells.length === 1 || (emptyTexts.length > 0 && !quotesAll))
+      this.#remarks.add('skipped', '', 'the empty row is left out', line);
+  }
+
   /** Call it after the last row. */
   checkColumns(): void {
-    for (const { name, digits, emptyAsText, emptyAsFalse, ticks } of this.#columns) {
+    const hasCheckboxes = this.#columns.some(({ ticks }) => ticks === 'only');
+    for (const { name, digits, emptyAsText, emptyAsFalse, emptyAsTrue, ticks } of this.#columns) {
+      if (emptyAsTrue !== undefined && hasCheckboxes && ticks !== 'among other words') {
+        const text =
+          'the schema fills an empty cell with true, here and in later lines. If it is a checkbox that is not checked, write false';
+        this.#remarks.add('true', name, text, emptyAsTrue);
+      }
       if (emptyAsText !== undefined && this.#marksEmptyText) {
         const text = 'null becomes empty text, here and in later lines';
         this.#remarks.add('null', name, text, emptyAsText);

@@ -6,12 +6,22 @@ import { inspect, isDeepStrictEqual } from 'node:util';
 import type { StandardSchema } from '@odradek/client';
 import { mayDeclareFallback } from '@odradek/rooms/operator';
 import { BadLine, quoted } from './bad-line.ts';
-import { Fallbacks, addChanges } from './fallbacks.ts';
+import { Fallbacks } from './fallbacks.ts';
+import { JsonCells } from './json-cells.ts';
 import { isMisread, lossIn } from './misread.ts';
-import { Guess, readingsOf, readingsOfEmpty, type ReadingContext } from './readings.ts';
+import {
+  Guess,
+  TICK,
+  readingsOf,
+  readingsOfEmpty,
+  type Checkbox,
+  type ReadingContext,
+} from './readings.ts';
 
 /** What validation libraries say of a wrong type. Any other complaint is nearer to the cause. */
 const WRONG_TYPE = /expected \w+, received|invalid type|must be an? \w+ \(was/i;
+
+const MAY_BE_JSON = /^(\s*[[{]|[-\d"]|true$|false$|null$)/;
 
 type Row = Record<string, unknown>;
 
@@ -19,7 +29,9 @@ type Row = Record<string, unknown>;
 export interface EmptyCells {
   /** Those of this row that are written as empty text, unlike null. */
   readonly texts: readonly string[];
-  readonly checkboxes: ReadonlySet<string>;
+  readonly checkboxes: ReadonlyMap<string, Checkbox>;
+  /** Is told of an empty cell that the schema fills with true. */
+  onDefaultTrue(name: string): void;
 }
 
 interface Cell {
@@ -33,13 +45,15 @@ interface Cell {
   replaced?: { readonly value: unknown; isTaken: boolean };
 }
 
-const shown = (value: unknown): string => inspect(value, { breakLength: Infinity }).slice(0, 100);
+export const shown = (value: unknown): string =>
+  inspect(value, { breakLength: Infinity }).slice(0, 100);
 
 /** The methods throw `BadLine`, which names the field. */
 export class TypedCells {
   readonly #schema: StandardSchema;
   readonly #context: ReadingContext;
   readonly #fallbacks: Fallbacks;
+  readonly #jsonCells: JsonCells;
   readonly #allowsFallbacks: boolean;
   /** The fields whose default has been examined, and whether it takes the place of a possible null. */
   readonly #defaults = new Map<string, boolean>();
@@ -48,21 +62,28 @@ export class TypedCells {
     this.#schema = schema;
     this.#context = context;
     this.#fallbacks = new Fallbacks(schema);
+    this.#jsonCells = new JsonCells(this.#fallbacks, context);
     // A conversion such as `(text) => text === 'done'` looks like a fallback, and deserves only a warning.
     this.#allowsFallbacks = context.conventions.allowFallbacks ?? !mayDeclareFallback(schema);
   }
 
-  ofCells(texts: ReadonlyMap<string, string>, empty: EmptyCells): Promise<Row> {
+  async ofCells(texts: ReadonlyMap<string, string>, empty: EmptyCells): Promise<Row> {
     const usual = this.#context.conventions.empty ?? 'missing';
     const cells = new Map<string, Cell>();
     for (const [name, text] of texts) {
       const readings =
         text === ''
-          ? readingsOfEmpty(empty.texts.includes(name) ? 'text' : usual, empty.checkboxes.has(name))
+          ? readingsOfEmpty(empty.texts.includes(name) ? 'text' : usual, empty.checkboxes.get(name))
           : readingsOf(text, name, this.#context);
       cells.set(name, cellOf(text, readings));
     }
-    return this.#accepted(cells);
+    const row = await this.#accepted(cells, empty);
+    for (const [name, text] of texts)
+      if (row[name] === text && MAY_BE_JSON.test(text))
+        row[name] = await this.#jsonCells.valueIn(row, name, text).catch((cause: unknown) => {
+          throw withField(name, cause);
+        });
+    return row;
   }
 
   /**
@@ -88,14 +109,13 @@ export class TypedCells {
     for (const [name, given] of Object.entries(fields)) {
       if (given === output[name]) continue;
       if (this.#isMisread(name, given, output)) return 'changed';
-      for (const path of this.#suspects(name, given, result.value))
-        if (await this.#fallbacks.isAt(path, fields, result.value)) return 'changed';
+      if (await this.#fallbacks.isInField(name, fields, result.value)) return 'changed';
       if (typeof given === 'string') this.#remarkOnLoss(name, given, output[name]);
     }
     return 'accepted';
   }
 
-  async #accepted(cells: ReadonlyMap<string, Cell>): Promise<Row> {
+  async #accepted(cells: ReadonlyMap<string, Cell>, empty?: EmptyCells): Promise<Row> {
     for (;;) {
       const value = Object.fromEntries(
         [...cells].flatMap(([name, it]) => (it.value === undefined ? [] : [[name, it.value]])),
@@ -109,7 +129,10 @@ export class TypedCells {
         const output = Object(result.value) as Row;
         for (const [name, cell] of cells)
           if (cell.value !== undefined) this.#remarkOn(name, cell, output[name]);
-          else if (output[name] !== undefined) await this.#remarkOnDefault(name, value, output);
+          else if (output[name] !== undefined) {
+            if (output[name] === true) empty?.onDefaultTrue(name);
+            await this.#remarkOnDefault(name, value, output);
+          }
         return value;
       }
       for (const [name, complaint] of complaints) this.#advance(name, cells.get(name)!, complaint);
@@ -126,17 +149,19 @@ export class TypedCells {
     const complaints = new Map<string, string>();
     for (const [name, cell] of cells) {
       const result = output[name];
+      if (cell.text === '' && cell.guess?.value === false && (await this.#keepsTick(name, value))) {
+        complaints.set(name, 'the field is no checkbox');
+        continue;
+      }
       if (cell.value === result || cell.replaced?.isTaken) continue;
       const isOfOtherType = cell.guess && name in output && typeOf(cell.value) !== typeOf(result);
       if (isOfOtherType || this.#isMisread(name, cell.value, output))
         complaints.set(name, `the schema would misread it as ${shown(result)}`);
-      for (const path of cell.guess && isOfOtherType ? [] : this.#suspects(name, cell.value, whole))
-        if (await this.#fallbacks.isAt(path, value, whole)) {
-          cell.replaced ??= { value: cell.value, isTaken: false };
-          const advice = 'mend it, or pass --allow-fallbacks';
-          complaints.set(name, `the schema would replace it with ${shown(result)}: ${advice}`);
-          break;
-        }
+      if (!isOfOtherType && (await this.#fallbacks.isInField(name, value, whole))) {
+        cell.replaced ??= { value: cell.value, isTaken: false };
+        const advice = 'mend it, or pass --allow-fallbacks';
+        complaints.set(name, `the schema would replace it with ${shown(result)}: ${advice}`);
+      }
     }
     return complaints;
   }
@@ -145,24 +170,17 @@ export class TypedCells {
     return inField(name, () => isMisread(given, output[name], this.#context.conventions));
   }
 
-  /** The places in a field at which a fallback may have replaced something. */
-  #suspects(name: string, given: unknown, output: unknown): (readonly string[])[] {
-    const changes: (readonly string[])[] = [];
-    if (given === undefined) return changes;
-    // A fallback for the whole row may be null.
-    if (output === null || output === undefined) changes.push([name]);
-    else if (name in Object(output)) addChanges(given, (output as Row)[name], [name], changes);
-    return changes.filter((path) => this.#fallbacks.mayBeAt(path));
+  /** Whether "checked" stays text in this field. Its empty cells are not false then. */
+  async #keepsTick(name: string, row: Row): Promise<boolean> {
+    return (await this.#fallbacks.outputWith(row, [name], TICK))?.value === TICK;
   }
 
   #advance(name: string, cell: Cell, complaint: string): void {
     const isNearer = WRONG_TYPE.test(cell.complaint ?? '') && !WRONG_TYPE.test(complaint);
     if (cell.complaint === undefined || (isNearer && !cell.guess)) cell.complaint = complaint;
     const next = inField(name, () => cell.readings.next());
-    if (!next.done) {
-      cell.guess = next.value instanceof Guess ? next.value : undefined;
-      cell.value = cell.guess ? cell.guess.value : next.value;
-    } else if (this.#allowsFallbacks && cell.replaced?.isTaken === false) {
+    if (!next.done) Object.assign(cell, partsOf(next.value));
+    else if (this.#allowsFallbacks && cell.replaced?.isTaken === false) {
       cell.guess = undefined;
       cell.value = cell.replaced.value;
       cell.replaced.isTaken = true;
@@ -206,8 +224,13 @@ export class TypedCells {
 const cellOf = (text: string, readings: Iterator<unknown>): Cell => ({
   text,
   readings,
-  value: readings.next().value,
+  ...partsOf(readings.next().value),
 });
+
+const partsOf = (reading: unknown): Pick<Cell, 'value' | 'guess'> =>
+  reading instanceof Guess
+    ? { value: reading.value, guess: reading }
+    : { value: reading, guess: undefined };
 
 const described = ({ text }: Cell): string => (text.trim() === '' ? 'an empty cell' : quoted(text));
 
@@ -218,9 +241,12 @@ function inField<T>(name: string, read: () => T): T {
   try {
     return read();
   } catch (cause) {
-    throw cause instanceof BadLine ? new BadLine(`${name}: ${cause.message}`, { cause }) : cause;
+    throw withField(name, cause);
   }
 }
+
+const withField = (name: string, cause: unknown): unknown =>
+  cause instanceof BadLine ? new BadLine(`${name}: ${cause.message}`, { cause }) : cause;
 
 type Issues = NonNullable<Awaited<ReturnType<StandardSchema['~standard']['validate']>>['issues']>;
 
