@@ -555,6 +555,14 @@ describe('a table of events', () => {
     expect(await into('old', '{"text":"keyless","likes":0}', '')).toContain('0 added');
   });
 
+  it('knows an edited event by the key that commit d90f59c8 has given it', async () => {
+    const key = '000000000053o290i6a0';
+    await imported(
+      linesOf([{ room: 'digest', topic: 'tasks/thread', key, value: { text: 'edited' } }]),
+    );
+    expect(await into('digest', '{"text":"first","likes":0}', '')).toContain('0 added');
+  });
+
   it('says that the keys of a file do not follow the order, and how to get it', async () => {
     const content = 'id,text\n1,a\n2,b\n10,c';
     expect(await into('order', content, '--key-field id --dry-run')).toMatch(
