@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-storage|folder-address|gaps|handler-ids|hidden-default|identities|indexes|jms|journal|kept-writes|last-cancel|long-index|made-at|mutations|own-app|page-build|postgres|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|running-notes|servers|sqlite-blocks|stored-answers|streams|taking-back|unfinished|unsent-defaults|users|versions CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-storage|folder-address|gaps|handler-ids|hidden-default|identities|indexes|jms|journal|kept-writes|last-cancel|long-index|made-at|mutations|own-app|page-build|postgres|postgres-bridge|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|running-notes|servers|sqlite-blocks|stored-answers|streams|taking-back|unfinished|unsent-defaults|users|versions CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -924,6 +924,16 @@ const MAKERS = {
       process.exit();
     `);
     return { database: await dumpIn(folder), server: await takeFiles(join(folder, 'data')) };
+  },
+
+  /** `odradek/postgres` alone. It imports the rooms of whoever runs it. */
+  async 'postgres-bridge'() {
+    const code = await bundled(checkout, {
+      entryPoints: ['packages/postgres/src/entry.ts'],
+      packages: 'external',
+      minify: true,
+    });
+    return { 'postgres.mjs': Buffer.from(code).toString('base64') };
   },
 
   async 'handler-ids'() {

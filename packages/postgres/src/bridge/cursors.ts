@@ -2,10 +2,13 @@
 import { WorkSlices } from '@odradek/ports';
 import { Changes, type BridgePort, type SourceLog, type Witness } from '@odradek/rooms/bridges';
 import { literal } from '../pool.ts';
+import { REFUSE_COPY } from '../schema/copies.ts';
+import { changingCursors, cursorOf, cursorsOfLog, cursorsOfTopic } from '../schema/newest.ts';
 import { LOCALLY_ON_OWN_TABLES } from '../schema/settings.ts';
+import { NOW_MS } from '../tables/declarations.ts';
 import type { Reconciliation } from './api.ts';
 import { bookkeeping, json, texts, type ReservedConnection } from './connection.ts';
-import type { DueTimes } from './due-times.ts';
+import { dueTimesOf, type DueTimes } from './due-times.ts';
 import { mayFanOut } from './fan-out.ts';
 import type { OptionsGuard } from './options-guard.ts';
 import { BULK_NOTES, LAST_NOTE, type BulkSigns } from './partial-rounds.ts';
@@ -54,13 +57,17 @@ export interface Surveyed extends Polled, BulkSigns {
 
 export const isDue = ({ generation, goal }: Cursor): boolean => generation < goal;
 
+export function storedDueTimes({ cursors }: Polled): DueTimes {
+  const progress: object | null | undefined = cursors.find((it) => it.topic === RECHECKS)?.progress;
+  return (progress as { dueTimes?: DueTimes } | null | undefined)?.dueTimes ?? [];
+}
+
 /** The bridge has to register again. */
 export class CursorsOutdated extends Error {}
 
 /** What a bridge keeps from one registration to the next. */
 export interface BridgeMemory {
   readonly rulesRead: readonly string[] | undefined;
-  readonly dueTimes: DueTimes;
   readonly guard: OptionsGuard;
 }
 
@@ -69,7 +76,6 @@ export class Cursors {
   readonly port: BridgePort;
   readonly log: SourceLog;
   readonly guard: OptionsGuard;
-  readonly dueTimes: DueTimes;
   /** Those of the app, and `RECHECKS`. */
   readonly topics: readonly string[];
   /** `RECHECKS`, and the topics whose earlier changes a recheck waits for. */
@@ -79,6 +85,8 @@ export class Cursors {
   /** The log and its topics, as the arguments of a function and as a condition. */
   readonly args: string;
   readonly own: string;
+  /** A subquery for the log's cursors. */
+  readonly rows: string;
   readonly polling: string;
   readonly #id: string;
   readonly #restarts: number;
@@ -92,13 +100,12 @@ export class Cursors {
     port: BridgePort,
     log: SourceLog,
     id: string,
-    { rulesRead, dueTimes, guard }: BridgeMemory,
+    { rulesRead, guard }: BridgeMemory,
   ) {
     this.sql = sql;
     this.port = port;
     this.log = log;
     this.guard = guard;
-    this.dueTimes = dueTimes;
     this.#id = id;
     this.topics = [RECHECKS, ...port.app.topics.keys()];
     this.orderedWithRechecks = rulesRead ? [RECHECKS, ...rulesRead] : this.topics;
@@ -107,6 +114,7 @@ export class Cursors {
     this.slices = new WorkSlices(port.clock);
     this.args = this.argsFor(this.topics);
     this.own = `log = ${literal(id)} and topic = any(${texts(this.topics)})`;
+    this.rows = cursorsOfLog(literal(id), texts(this.topics));
     this.polling = `select odradek.poll(${this.args}) as answer`;
   }
 
@@ -124,12 +132,13 @@ export class Cursors {
   async register(): Promise<void> {
     const lost = await this.sql.run<string[]>(
       bookkeeping(
-        `select to_json(topic)::text as answer from odradek.cursors where ${this.own} and keeps = 'nothing' and topic <> ''`,
+        `select to_json(topic)::text as answer from ${this.rows} as it where keeps = 'nothing' and topic <> ''`,
         this.requesting('the log was away for long', "keeps <> 'all'"),
         this.updating("keeps = 'all', seen_at = now()"),
         `insert into odradek.cursors (log, topic, position, reason)
-         select ${literal(this.#id)}, name, coalesce((select max(position) from odradek.cursors where topic = name), 0), 'the log is new'
-         from unnest(${texts(this.topics.toSorted())}) as name on conflict do nothing`,
+         select ${literal(this.#id)}, name, coalesce((select max(position) from ${cursorsOfTopic('name')} as it), 0), 'the log is new'
+         from unnest(${texts(this.topics.toSorted())}) as name
+         where not exists ${cursorOf(literal(this.#id), 'name')} on conflict do nothing`,
       ),
     );
     if (lost.length > 0)
@@ -139,16 +148,34 @@ export class Cursors {
       );
   }
 
-  /** Locks the rows in the order of their topics, as all statements do that change several. */
+  /** Statements for `bookkeeping`. */
   updating(changes: string, condition = 'true'): string {
-    return `update odradek.cursors set ${changes} where (log, topic) in (
-      select log, topic from odradek.cursors where ${this.own} and ${condition} order by topic for update)`;
+    return changingCursors(`update odradek.cursors set ${changes}`, this.rows, condition);
   }
 
-  /** Tells the partial rounds of all logs what this log's rules read. The cursor of rechecks has no other use for `progress`. */
+  /** Tells the partial rounds of all logs what this log's rules read. The cursor of rechecks needs no `progress` for itself. */
   declaringRules(): string {
-    const progress = this.#rulesRead ? json({ rulesRead: this.#rulesRead }) : 'null';
-    return this.updating(`progress = ${progress}`, `topic = ${literal(RECHECKS)}`);
+    return this.updating(
+      `progress = coalesce(progress - 'rulesRead', '{}') || ${json({ rulesRead: this.#rulesRead })}`,
+      `topic = ${literal(RECHECKS)}`,
+    );
+  }
+
+  /** It writes only if a reconciliation has become due or has ended, and no other bridge has been faster. */
+  async storeDueTimes(polled: Polled): Promise<void> {
+    const stored = storedDueTimes(polled);
+    if (json(dueTimesOf(stored, polled.cursors, 0)) === json(stored)) return;
+    const [nowMs] = await this.sql.run<[number]>(`select ${NOW_MS}::text as answer`);
+    const dueTimes = dueTimesOf(stored, polled.cursors, nowMs);
+    await this.sql.run(
+      bookkeeping(
+        `do ${literal(`begin ${REFUSE_COPY} end`)}`,
+        this.updating(
+          `progress = coalesce(progress, '{}') || ${json({ dueTimes })}`,
+          `topic = ${literal(RECHECKS)} and coalesce(progress -> 'dueTimes', '[]') = ${json(stored)}`,
+        ),
+      ),
+    );
   }
 
   requesting(reason: string, condition?: string): string {
@@ -165,9 +192,12 @@ export class Cursors {
 
   /** For the other logs, when this one has found changes that no trigger has noted. */
   alerting(topic: string): string {
-    return `update odradek.cursors set requests = requests + 1, reason = ${literal(ALERTED)}
-      where topic = ${literal(topic)} and log <> ${literal(this.#id)}
-      and generation >= requests + (select generation from odradek.topics where topic = ${literal(topic)})`;
+    return changingCursors(
+      `update odradek.cursors set requests = requests + 1, reason = ${literal(ALERTED)}`,
+      cursorsOfTopic(literal(topic)),
+      `log <> ${literal(this.#id)}
+       and generation >= requests + (select generation from odradek.topics where topic = ${literal(topic)})`,
+    );
   }
 
   /** Waits up to `waitMs` for something to collect. */
@@ -193,8 +223,8 @@ export class Cursors {
   async verified(polled: Polled): Promise<Polled> {
     if (polled.cursors.length < this.topics.length)
       throw new CursorsOutdated('the database has no cursor for this log');
-    this.dueTimes.update(polled.cursors);
     await this.#checkLog();
+    await this.storeDueTimes(polled);
     for (const { topic, witnesses } of polled.cursors)
       for (const witness of Object.values(witnesses))
         if (this.#verified.get(`${topic}/${witness.partition}`) !== witness.position)
@@ -240,7 +270,7 @@ export class Cursors {
       await this.sql.run(
         bookkeeping(
           `insert into odradek.cursors (log, topic, position, reason) select ${literal(id)}, topic, position, 'the log may have been restored'
-           from odradek.cursors where ${this.own} order by topic on conflict do nothing`,
+           from ${this.rows} as it where not exists ${cursorOf(literal(id), 'it.topic')} order by topic on conflict do nothing`,
         ),
       );
       if (this.port.clock.wallTimeMs() - position / 100 < WITNESS_MS)

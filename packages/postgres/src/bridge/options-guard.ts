@@ -9,6 +9,7 @@
  */
 import type { Clock, Logger } from '@odradek/ports';
 import { literal } from '../pool.ts';
+import { cursorsOfTopic } from '../schema/newest.ts';
 import { NOT_NOW } from '../schema/copies.ts';
 import type { AudienceKey } from '../tables/audience.ts';
 import { NOW_MS, definitionsWhere, differencesOf, isAmong, keyOf } from '../tables/declarations.ts';
@@ -206,10 +207,10 @@ async function surveyOf({ sql, own, topics }: OwnCursors): Promise<Survey> {
     bookkeeping(`select json_build_object(
       'nowMs', ${NOW_MS},
       'stored', ${definitionsWhere(`topic = any(${texts(topics)})`)},
-      'own', (select report from odradek.cursors where ${own} and topic = ''),
+      'own', (select report from ${cursorsOfTopic("''")} as it where ${own}),
       'others', array(
         select report::jsonb || jsonb_build_object('isRunning', holder is not null and seen_at > now() - interval ${literal(SILENCE)})
-        from odradek.cursors where not (${own}) and topic = '' and report is not null
+        from ${cursorsOfTopic("''")} as it where not (${own}) and report is not null
         order by seen_at desc limit ${OTHER_LOGS_MAX}
       )
     )::text as answer`),

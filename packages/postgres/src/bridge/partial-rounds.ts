@@ -10,6 +10,12 @@
 import type { BridgePort } from '@odradek/rooms/bridges';
 import { literal } from '../pool.ts';
 import { intoOutbox } from '../schema/collector.ts';
+import {
+  COLLECTOR_ROW,
+  CURSOR_OF_EACH_TOPIC,
+  NEW_CHANGES,
+  cursorsOfTopic,
+} from '../schema/newest.ts';
 import { LOCALLY_ON_OWN_TABLES } from '../schema/settings.ts';
 import { TABLE_LOCK_MS, bookkeeping, inTurn, lockingTurn, texts } from './connection.ts';
 import type { ReservedConnection } from './connection.ts';
@@ -31,16 +37,16 @@ const IS_BULK_RUNNING = `exists (
     and database = (select oid from pg_database where datname = current_database())
 )`;
 
-const HAS_RECHECK = "exists (select from odradek.changes where topic = '')";
+const HAS_RECHECK = `exists (select from ${NEW_CHANGES} as it where topic = '')`;
 
 /**
  * A condition on the result of `surveying`. A restart of Postgres concerns all topics. And a recheck must not enter the outbox
  * before earlier changes that a rule may read. All logs share the outbox, so that is each topic which one of them has not ruled out.
  */
 const NEEDS_FULL_ROUND = `(
-  (select incarnation is distinct from odradek.incarnation() from odradek.collector)
+  (select incarnation is distinct from odradek.incarnation() from ${COLLECTOR_ROW} as it)
   or ${HAS_RECHECK} and exists (
-    select from waiting join odradek.cursors on cursors.topic = '' and keeps = 'all'
+    select from waiting join ${cursorsOfTopic("''")} as cursors on keeps = 'all'
     where (waiting.topic in (select topic from bulk) or waiting.topic not in (select topic from wanted))
       and (waiting.topic = '' or (progress -> 'rulesRead' ? waiting.topic) is not false)
   )
@@ -65,7 +71,8 @@ const surveying = (busy: readonly string[]): string => `
   ), waiting as (
     select topic, count from readers
     union all
-    select topic, count(*) from odradek.changes where topic in (select topic collate "default" from odradek.cursors) group by topic
+    select topic, count(*) from ${NEW_CHANGES} as it
+    where topic in (select topic collate "default" from ${CURSOR_OF_EACH_TOPIC} as it) group by topic
   ), wanted as (
     select topic from waiting where topic <> all(${texts(busy)})
     union

@@ -94,10 +94,10 @@ export async function relay(
 
 function reading(cursors: Cursors, topics: readonly string[], lastPosition: number): string {
   const endOfStep = `(
-    select it.position from odradek.cursors, lateral (
+    select it.position from ${cursors.rows} as cursors, lateral (
       select position from odradek.outbox where topic = cursors.topic and position > cursors.position
       order by position offset ${ROWS_OF_ONE_TOPIC - 1} limit 1
-    ) as it where ${cursors.own} and topic = ${literal(topics[0]!)}
+    ) as it where topic = ${literal(topics[0]!)}
   )`;
   const last = topics.length === 1 ? `least(${lastPosition}, ${endOfStep})` : lastPosition;
   const { recordBytes } = cursors.port.app.limits;

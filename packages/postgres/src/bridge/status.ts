@@ -2,18 +2,24 @@
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import { counter, gauge } from '@odradek/ports/metrics';
 import { joinName, keyInTable, tableOfKey, type BridgePort } from '@odradek/rooms/bridges';
+import { NOW_MS } from '../tables/declarations.ts';
 import type { BridgeStatus, Reconciliation } from './api.ts';
 import { bookkeeping } from './connection.ts';
-import { isDue, type Cursor, type Cursors, type Polled } from './cursors.ts';
+import { isDue, storedDueTimes, type Cursor, type Cursors, type Polled } from './cursors.ts';
 import type { Tallies } from './delivery.ts';
+import { lagSecondsOf } from './due-times.ts';
 import { emptyReport } from './progress.ts';
 
 /** An older status means that the database does not answer, which counts as lag. */
 const FRESH_MS = 5000;
 
 export async function statusOf(cursors: Cursors): Promise<BridgeStatus> {
-  const [status, polled] = await cursors.sql.run<[BridgeStatus, Polled]>(
-    bookkeeping(`select odradek.status(${cursors.args}) as answer`, cursors.polling),
+  const [status, polled, nowMs] = await cursors.sql.run<[BridgeStatus, Polled, number]>(
+    bookkeeping(
+      `select odradek.status(${cursors.args}) as answer`,
+      cursors.polling,
+      `select ${NOW_MS}::text as answer`,
+    ),
   );
   const tables = status.tables.map((it) => ({
     ...it,
@@ -21,10 +27,11 @@ export async function statusOf(cursors: Cursors): Promise<BridgeStatus> {
     topic: joinName(it.topic, tableOfKey(it.name)),
     name: keyInTable(it.name),
   }));
-  cursors.dueTimes.update(polled.cursors);
+  await cursors.storeDueTimes(polled);
+  const dueSeconds = lagSecondsOf(storedDueTimes(polled), polled.cursors, nowMs);
   return {
     ...status,
-    lagSeconds: Math.max(status.lagSeconds, cursors.dueTimes.lagSeconds),
+    lagSeconds: Math.max(status.lagSeconds, dueSeconds),
     tables,
     reconciliations: polled.cursors.filter(isDue).map(reportOf),
   };

@@ -1,6 +1,9 @@
 /** What each bridge does now and then, beside relaying. */
-import { IS_LIMIT_DUE } from '../schema/upkeep.ts';
+import { literal } from '../pool.ts';
+import { install } from '../schema/install.ts';
+import { IS_LIMIT_DUE, PURGED } from '../schema/upkeep.ts';
 import { watchTables } from '../tables/watch.ts';
+import { IS_EARLIER_SECOND } from '../upgrade/second-schema.ts';
 import type { BridgeStatus } from './api.ts';
 import { bookkeeping, inTurn, type ReservedConnection } from './connection.ts';
 import type { Cursors } from './cursors.ts';
@@ -20,6 +23,9 @@ export async function renewNoteLimit(sql: ReservedConnection): Promise<boolean> 
 export class Upkeep {
   readonly #metrics: BridgeMetrics;
   #purgedMs = -Infinity;
+  /** The value of `PURGED`. */
+  #purged = '';
+  #hasWarned = false;
   /** Set if there is nothing to do until the snapshot changes. */
   #calm: { readonly snapshot: string; readonly status: BridgeStatus } | undefined;
 
@@ -37,15 +43,39 @@ export class Upkeep {
     this.#metrics.update(status);
     await guard.settle(cursors);
     const isLimitDue = await renewNoteLimit(sql);
-    if (isPurgeDue) {
-      const [hasMore] = await sql.run<[boolean]>(
-        bookkeeping(cursors.updating('seen_at = now()')) +
-          bookkeeping('select odradek.purge()::text as answer'),
-      );
-      if (!hasMore) this.#purgedMs = port.clock.monotonicMs();
+    if (isPurgeDue && !(await this.#purge(cursors))) {
+      this.#purgedMs = port.clock.monotonicMs();
+      await this.#renewSchema(cursors);
     }
     const isSettled = (await watchTables(sql, port.logger)) === 'settled';
     const isBehind = status.backlog > 0 || status.reconciliations.length > 0;
     this.#calm = isSettled && !isLimitDue && !isBehind ? { snapshot, status } : undefined;
+  }
+
+  /** Resolves with whether there is more to do. */
+  async #purge(cursors: Cursors): Promise<boolean> {
+    const [hasMore, purged] = await cursors.sql.run<[boolean, string]>(
+      bookkeeping(cursors.updating('seen_at = now()')) +
+        bookkeeping(
+          `set local ${PURGED} = ${literal(this.#purged)}`,
+          'select odradek.purge()::text as answer',
+          `select to_json(current_setting('${PURGED}'))::text as answer`,
+        ),
+    );
+    this.#purged = purged;
+    return hasMore;
+  }
+
+  /** A lock may have kept `install` from this when the bridge registered. */
+  async #renewSchema({ sql, port }: Cursors): Promise<void> {
+    const isEarlier = async (): Promise<boolean> =>
+      (await sql.run<[boolean]>(`select ${IS_EARLIER_SECOND}::text as answer`))[0];
+    if (!(await isEarlier())) return;
+    await install(sql);
+    if (this.#hasWarned || !(await isEarlier())) return;
+    this.#hasWarned = true;
+    port.logger.warn(
+      'a lock or a lack of rights delays an upgrade of the schema odradek, without which an old snapshot slows the bridge: call install() as its owner',
+    );
   }
 }

@@ -8,7 +8,6 @@ import { install, sourceOf } from '../schema/install.ts';
 import { upgradeTriggers } from '../upgrade/first-triggers.ts';
 import { ReservedConnection, bookkeeping } from './connection.ts';
 import { Cursors, isDue, type BridgeMemory, type Polled } from './cursors.ts';
-import { DueTimes } from './due-times.ts';
 import { OptionsGuard } from './options-guard.ts';
 import { ReadyTopics } from './ready-topics.ts';
 import { Rotation } from './rotation.ts';
@@ -59,7 +58,7 @@ export class Worker {
     this.#pollMs = pollMs;
     this.#app = appStateOf(pool);
     const guard = new OptionsGuard(this.#app.declarations, port.logger);
-    this.#memory = { rulesRead, dueTimes: new DueTimes(port.clock), guard };
+    this.#memory = { rulesRead, guard };
     port.protectRows(this.#app);
     this.#name = `${port.random.uint32()}-${port.random.uint32()}`;
   }

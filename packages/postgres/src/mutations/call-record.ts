@@ -1,6 +1,7 @@
 /** The statements around a mutation's function. Its verdict commits with its changes, so a repeated call finds that. */
 import type { OutsideCall, OutsideFunction } from '@odradek/rooms/bridges';
 import { literal, type Queryable } from '../pool.ts';
+import { cursorsOfTopic } from '../schema/newest.ts';
 import type { Isolation } from './options.ts';
 
 type Call = OutsideCall<unknown>;
@@ -113,7 +114,7 @@ export async function earlierAnswer(sql: Queryable, call: Call): Promise<Answer>
     `select verdict, (select id::text from odradek.source) as source, coalesce(
        (select '[]' from odradek.changes where id = calls.change),
        (select to_json(array(
-          select log from odradek.cursors where topic = outbox.topic and position >= outbox.position
+          select log from ${cursorsOfTopic('outbox.topic')} as it where position >= outbox.position
         ))::text from odradek.outbox where change = calls.change limit 1)
      ) as passed from odradek.calls where id = ${literal(idOf(call))}`,
     ['commit'],

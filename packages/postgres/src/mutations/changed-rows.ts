@@ -1,6 +1,7 @@
 /** Reads changes that no bridge has brought to the rooms yet. Tables are named `TOPIC/TABLE`, or by their topic. */
 import type { RowChange } from '@odradek/rooms/bridges';
 import { literal, type Queryable } from '../pool.ts';
+import { NEW_CHANGES, cursorOf } from '../schema/newest.ts';
 import { select } from '../tables/catalog.ts';
 import { SOURCES } from '../tables/fingerprint.ts';
 
@@ -95,10 +96,10 @@ export async function waitingFor(
     sql,
     `select room, topic, key, value, version from (
        select 1 as stage, it.position, room, it.topic, key, value, version
-       from unnest($3::text[]) as asked (topic) left join odradek.cursors on cursors.topic = asked.topic and log = $1
+       from unnest($3::text[]) as asked (topic) left join lateral ${cursorOf('$1', 'asked.topic')} as cursors on true
        join odradek.outbox as it on it.topic = asked.topic and it.position > coalesce(cursors.position, -1) where ${isWanted}
        union all
-       select 2, id, room, topic, key, value, version from odradek.changes as it where ${isWanted}
+       select 2, id, room, topic, key, value, version from ${NEW_CHANGES} as it where ${isWanted}
        limit ${WAITING_MAX + 1}
      ) as it order by stage, position`,
     [log, rooms, [...new Set(tables.map((it) => it.split('/')[0]))]],
@@ -140,8 +141,8 @@ const unreconciled = (sql: Queryable, log: string, tables: readonly string[]): P
     sql,
     `select id as audience, table_name as table, true as "isDirect", null as ids from (${audiencesOf(tables)}) as it
      where problem is not null or not exists (
-       select from odradek.cursors join odradek.topics using (topic)
-       where log = $1 and topic = it.topic and keeps = 'all' and cursors.generation >= topics.generation + requests
+       select from ${cursorOf('$1', 'it.topic')} as cursors join odradek.topics using (topic)
+       where keeps = 'all' and cursors.generation >= topics.generation + requests
      )`,
     [log],
   );

@@ -1,4 +1,5 @@
 /** The functions that turn what has committed since the last snapshot into the outbox. */
+import { COLLECTOR_ROW, cursorsOfTopic, updatingCollector } from './newest.ts';
 import { ON_OWN_TABLES } from './settings.ts';
 
 const NOTES_AT_ONCE = 20_000;
@@ -7,14 +8,15 @@ const IDS_AT_ONCE = 2000;
 const ROUND_MAX = '30 seconds';
 
 const NEW_NOTES = `
-create function odradek.incarnation() returns text language sql stable
+create or replace function odradek.incarnation() returns text language sql stable
 return concat_ws(' ', extract(epoch from pg_postmaster_start_time()), current_database(), 'odradek.notes'::regclass::oid);
 
 -- Those that have ended since the last snapshot. To leave out the open ones spares reading their notes again and again.
-create function odradek.new_transactions() returns table (low xid8, high xid8) language plpgsql stable rows 3 as $$
+create or replace function odradek.new_transactions() returns table (low xid8, high xid8) language plpgsql stable rows 3
+set enable_seqscan = off as $$
 declare
   present pg_snapshot := pg_current_snapshot();
-  last pg_snapshot := (select snapshot from odradek.collector where incarnation = odradek.incarnation());
+  last pg_snapshot := (select snapshot from ${COLLECTOR_ROW} as it where incarnation = odradek.incarnation());
   running xid8;
 begin
   return query select it, it from pg_snapshot_xip(last) as it where pg_visible_in_snapshot(it, present);
@@ -30,7 +32,7 @@ begin
   return next;
 end $$;
 
-create function odradek.new_notes() returns setof odradek.notes language sql stable as $$
+create or replace function odradek.new_notes() returns setof odradek.notes language sql stable as $$
   select it.* from odradek.new_transactions(),
   lateral (select * from odradek.notes where transaction between low and high offset 0) as it
 $$;
@@ -38,7 +40,7 @@ $$;
 
 const CHANGED_ROWS = `
 -- Each comes with the last note that has led to it.
-create function odradek.changed_rows(source odradek.audiences, tags integer[], skips_locked boolean) returns table (
+create or replace function odradek.changed_rows(source odradek.audiences, tags integer[], skips_locked boolean) returns table (
   room text, key text, value text, version integer, problem text, transaction xid8, sequence bigint
 ) language plpgsql ${ON_OWN_TABLES} as $$
 #variable_conflict use_column
@@ -124,7 +126,10 @@ export const intoOutbox = (position: string, isChosen = 'true'): string => `
     select *, lead(transaction) over lane is not null
       and (lead(transaction) over lane = transaction or bool_or(id is null) over lane) as has_more
     from collected
-    where id is not null or topic = any(array(select topic from odradek.cursors where keeps = 'all'))
+    where id is not null or topic = any(array(
+      select name from (select distinct topic from of_tables) as changed (name)
+      where (select true from ${cursorsOfTopic('changed.name')} as it where keeps = 'all' limit 1)
+    ))
     window lane as (
       partition by room, topic order by turn, sequence, id, key rows between unbounded preceding and unbounded following
     )
@@ -134,7 +139,7 @@ export const intoOutbox = (position: string, isChosen = 'true'): string => `
 
 const COLLECT = `
 -- Needs repeatable read, and the lock on odradek.turn. Returns a position that is behind the whole outbox.
-create function odradek.collect(skips_locked boolean) returns bigint language plpgsql ${ON_OWN_TABLES} as $$
+create or replace function odradek.collect(skips_locked boolean) returns bigint language plpgsql ${ON_OWN_TABLES} as $$
 declare
   tags integer[];
   oldest timestamptz;
@@ -144,7 +149,7 @@ declare
 begin
   -- A crash must not take back positions that a log has.
   if current_setting('synchronous_commit') = 'off' then set local synchronous_commit = on; end if;
-  if (select incarnation <> odradek.incarnation() from odradek.collector) then
+  if (select incarnation <> odradek.incarnation() from ${COLLECTOR_ROW} as it) then
     perform odradek.request_reconciliation(topic, 'Postgres was restarted or restored') from odradek.topics;
   end if;
   -- With the clock, positions also increase after a restore.
@@ -160,7 +165,7 @@ begin
     end loop;
   end if;
 
-  update odradek.collector set snapshot = pg_current_snapshot(), incarnation = odradek.incarnation();
+  ${updatingCollector('snapshot = pg_current_snapshot(), incarnation = odradek.incarnation()')};
   return setval('odradek.positions', first + added);
 exception when configuration_limit_exceeded or disk_full then
   -- Each later round would be larger still, whereas a reconciliation works in steps.

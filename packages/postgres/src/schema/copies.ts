@@ -2,6 +2,7 @@
  * Recognises a schema `odradek` that has come from another database: by a restore, as a dump without data, or by logical
  * replication. Nothing may write to it while it is being restored or replicated, because that would collide with what arrives.
  */
+import { COLLECTOR_ROW } from './newest.ts';
 
 /** The SQLSTATE of these refusals: `cannot_connect_now`. */
 export const NOT_NOW = '57P03';
@@ -34,7 +35,7 @@ export const REFUSE_DURING_RESTORE: string = `if ${IS_RESTORE_RUNNING} then ${RE
 
 /** PL/pgSQL for a schema of the current format. A parallel restore may complete this schema before the tables of the app. */
 export const REFUSE_UNFINISHED_COPY: string = `${REFUSE_COPY}
-if (select incarnation = odradek.incarnation() from odradek.collector) is not true then ${REFUSE_DURING_RESTORE} end if;`;
+if (select incarnation = odradek.incarnation() from ${COLLECTOR_ROW} as it) is not true then ${REFUSE_DURING_RESTORE} end if;`;
 
 /** Neither a dump without data nor a subscription brings the values of sequences. */
 export const LACKS_STATE = `exists (

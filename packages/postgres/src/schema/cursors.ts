@@ -1,19 +1,46 @@
 /** The functions with which a log reads the outbox. `$1` is the log, and `$2` has the topics of the server. */
+import { COLLECTOR_ROW, cursorOf, cursorsOfLog, cursorsOfTopic } from './newest.ts';
 import { ON_OWN_TABLES } from './settings.ts';
 
 const ROWS_MAX = 4000;
 const BYTES_MAX = 8 * 1024 * 1024;
 const COUNTED_MAX = 100_000;
 export const DELETED_MAX = 20_000;
+/** The first key of an advisory lock. The second is the hash of a log. */
+const LOG_LOCKS = 0x6f64726c;
+
+const ASKED = cursorsOfLog('$1', 'array(select distinct unnest($2))');
+
+/** Gives the positions up to which no log waits for a topic's rows of tables, and for any of its changes. */
+export const passedIn = (topic: string): string => `
+  select coalesce(min(position) filter (where keeps = 'all'), pg_sequence_last_value('odradek.positions')),
+    coalesce(min(position) filter (where keeps <> 'nothing'), max(position))
+  from ${cursorsOfTopic(topic)} as it`;
+
+/**
+ * A unique index on the log and the topic would visit each version of the row at each update. So a trigger skips the insert
+ * of a second cursor. Its function has a name from format 1, which is why earlier versions can uninstall it.
+ */
+export const ONE_CURSOR_EACH: string = `
+create or replace function odradek.take_position() returns trigger language plpgsql ${ON_OWN_TABLES} as $$
+begin
+  perform pg_advisory_xact_lock(${LOG_LOCKS}, hashtext(new.log));
+  perform from ${cursorOf('new.log', 'new.topic')} as it;
+  return case when not found then new end;
+end $$;
+
+create trigger take_position before insert on odradek.cursors for each row execute function odradek.take_position();
+alter table odradek.cursors enable always trigger take_position;
+`;
 
 export const CURSORS: string = `
 -- 'note' and 'change' name the first of each that waits, so that others can tell whether the holder gets on.
-create function odradek.poll(text, text[]) returns text language plpgsql stable ${ON_OWN_TABLES} as $$
+create or replace function odradek.poll(text, text[]) returns text language plpgsql stable ${ON_OWN_TABLES} as $$
 begin
   return json_build_object(
     'note', coalesce(
       (select sequence from odradek.new_notes() limit 1),
-      (select 0 from odradek.collector where incarnation is distinct from odradek.incarnation())
+      (select 0 from ${COLLECTOR_ROW} as it where incarnation is distinct from odradek.incarnation())
     ),
     'cursors', array(
       select json_build_object(
@@ -21,13 +48,13 @@ begin
         'generation', it.generation, 'goal', coalesce(topics.generation + requests, 0), 'revision', revision, 'report', report,
         'change', (select position from odradek.outbox where topic = it.topic and position > it.position order by 1 limit 1)
       )
-      from odradek.cursors as it left join odradek.topics on topics.topic = it.topic
-      where log = $1 and it.topic = any($2) and keeps = 'all' order by it.topic
+      from ${ASKED} as it left join odradek.topics on topics.topic = it.topic
+      where keeps = 'all' order by it.topic
     )
   );
 end $$;
 
-create function odradek.status(text, text[]) returns text language plpgsql stable ${ON_OWN_TABLES} as $$
+create or replace function odradek.status(text, text[]) returns text language plpgsql stable ${ON_OWN_TABLES} as $$
 begin
   return (
     select json_build_object(
@@ -38,17 +65,16 @@ begin
       )
     )
     from (
-      select it.noted_at from odradek.cursors, lateral (
+      select it.noted_at from ${ASKED} as cursors, lateral (
         select noted_at from odradek.outbox where topic = cursors.topic and position > cursors.position order by position limit ${COUNTED_MAX}
       ) as it
-      where log = $1 and topic = any($2)
       union all select noted_at from odradek.new_notes() limit ${COUNTED_MAX}
     ) as waiting
   );
 end $$;
 
 -- One text costs the server less than many rows. bridge/relay.ts has its form.
-create function odradek.read(text, text[], last bigint, value_bytes integer)
+create or replace function odradek.read(text, text[], last bigint, value_bytes integer)
 returns text language plpgsql stable ${ON_OWN_TABLES} as $$
 begin
   return (
@@ -61,27 +87,25 @@ begin
     )
     from (
       select *, sum(least(bytes, value_bytes)) over (order by position rows unbounded preceding) as total from (
-        select it.*, coalesce(octet_length(value), 0) as bytes from odradek.cursors, lateral (
+        select it.*, coalesce(octet_length(value), 0) as bytes from ${ASKED} as cursors, lateral (
           select * from odradek.outbox where topic = cursors.topic and position > cursors.position and position <= last
           order by position limit ${ROWS_MAX}
         ) as it
-        where log = $1 and cursors.topic = any($2) order by it.position limit ${ROWS_MAX}
+        order by it.position limit ${ROWS_MAX}
       ) as it
     ) as it
   );
 end $$;
 
 -- Deletes what no log waits for. What was published stays until some log has it.
-create function odradek.trim(topic text, after bigint) returns bigint language plpgsql ${ON_OWN_TABLES} as $$
+create or replace function odradek.trim(topic text, after bigint) returns bigint language plpgsql ${ON_OWN_TABLES} as $$
 #variable_conflict use_column
 declare
   of_tables bigint;
   of_all bigint;
   deleted bigint;
 begin
-  select coalesce(min(position) filter (where keeps = 'all'), pg_sequence_last_value('odradek.positions')),
-    coalesce(min(position) filter (where keeps <> 'nothing'), max(position))
-  into of_tables, of_all from odradek.cursors where topic = $1;
+  ${passedIn('$1')} into of_tables, of_all;
   delete from odradek.outbox where ctid = any(array(
     select ctid from odradek.outbox
     where topic = $1 and position > after and position <= of_tables and (is_of_table or position <= of_all)
@@ -91,14 +115,15 @@ begin
   return deleted;
 end $$;
 
-create function odradek.advance(log text, topic text, reached bigint, written jsonb)
+create or replace function odradek.advance(log text, topic text, reached bigint, written jsonb)
 returns void language plpgsql ${ON_OWN_TABLES} as $$
 #variable_conflict use_column
 declare
-  before bigint := (select position from odradek.cursors where log = $1 and topic = $2);
+  before bigint;
 begin
+  select position into before from ${cursorOf('$1', '$2', 'for update')} as it;
   update odradek.cursors set position = greatest(position, reached), witnesses = witnesses || written, seen_at = now()
-  where log = $1 and topic = $2;
+  where ctid = (select tuple from ${cursorOf('$1', '$2')} as it);
   if reached > before then perform odradek.trim($2, before); end if;
 end $$;
 `;

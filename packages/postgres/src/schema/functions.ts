@@ -2,7 +2,7 @@
 
 import { COLLECTOR } from './collector.ts';
 import { RETURN_ON_REPLICA } from './copies.ts';
-import { CURSORS } from './cursors.ts';
+import { CURSORS, ONE_CURSOR_EACH } from './cursors.ts';
 import { EVALUATION } from './evaluation.ts';
 import { GIVING_WAY } from './giving-way.ts';
 import { RECONCILIATION } from './reconciliation.ts';
@@ -70,4 +70,12 @@ $$;
 `;
 
 export const FUNCTIONS: string =
-  OF_WRITERS + SHARED + GIVING_WAY + EVALUATION + COLLECTOR + RECONCILIATION + CURSORS + UPKEEP;
+  OF_WRITERS +
+  SHARED +
+  GIVING_WAY +
+  EVALUATION +
+  COLLECTOR +
+  RECONCILIATION +
+  CURSORS +
+  ONE_CURSOR_EACH +
+  UPKEEP;

@@ -8,6 +8,11 @@ const OF_QUEUE = `with (
 /** Beyond so many waiting notes the triggers add none, and the tables are reconciled instead. */
 export const NOTES_MAX = 10_000_000;
 
+/** `newest.ts` explains these two. */
+export const COLLECTOR_INDEX =
+  'create index collector_newest on odradek.collector (pg_snapshot_xmax(snapshot::pg_snapshot))';
+export const CURSORS_KEY = 'primary key (topic, log, seen_at)';
+
 /** These have been there since format 1. */
 export const FIRST_TABLES: string = `
 create table odradek.source (format integer not null, id uuid not null default gen_random_uuid());
@@ -73,13 +78,15 @@ select setval('odradek.note_limit', ${NOTES_MAX});
 create table odradek.turn ();
 
 create table odradek.collector (
-  snapshot pg_snapshot,
+  -- A pg_snapshot. That type has no equality, which a logical replica needs to find this row.
+  snapshot text,
   -- Changes with each restore. Ids of transactions mean nothing across one.
   incarnation text,
   note_limit bigint not null default ${NOTES_MAX},
   -- Transactions up to this one may have left notes out.
   overflow xid8
 ) ${OF_QUEUE};
+${COLLECTOR_INDEX};
 insert into odradek.collector default values;
 
 -- One call of syncTable. tables/plan.ts explains the statements.
@@ -167,6 +174,6 @@ create table odradek.cursors (
   progress jsonb,
   -- Of the last one that has ended.
   report json,
-  primary key (log, topic)
+  ${CURSORS_KEY}
 ) ${OF_QUEUE};
 `;

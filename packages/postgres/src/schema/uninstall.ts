@@ -13,7 +13,7 @@ export interface UninstallOptions {
 
 const FUNCTIONS = `
   select oid from pg_proc where pronamespace = to_regnamespace('odradek')
-  and (proname = any('{${namesOf('function')},take_position}') or proname ~ '${FIRST_FUNCTION}|^note_\\d+$')`;
+  and (proname = any('{${namesOf('function')}}') or proname ~ '${FIRST_FUNCTION}|^note_\\d+$')`;
 
 const RELATIONS = `
   select oid from pg_class where relnamespace = to_regnamespace('odradek')

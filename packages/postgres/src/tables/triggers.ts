@@ -56,7 +56,14 @@ export const HAS_FIELD: string = `exists (
 
 export const ROUTINES = `pg_proc where proname ~ '^note_[0-9]+$' and pronamespace = 'odradek'::regnamespace`;
 
-/** The statements that are due, in their order. Without one that `is_urgent`, changes would be missed. */
+/** Whether this role could replace a function that has the body of an earlier version. */
+export const HAS_EARLIER_BODY: string = `exists (
+  select from ${ROUTINES} and pg_has_role(proowner, 'usage') and strpos(prosrc, 'session_replication_role') = 0)`;
+
+/**
+ * The statements that are due, in their order. Without one that `is_urgent`, changes would be missed. One that `is_renewal`
+ * only replaces the body of an earlier version.
+ */
 const CHORES = `
 with fields as (
   select distinct tag, key, declared, read, needs_settings from odradek.audiences as audience, ${SOURCES}, ${FIELDS} where ${HAS_FIELD}
@@ -90,34 +97,35 @@ select 1 as step, tag, routine is null or lacks_field is true as is_urgent, form
   security definer set search_path = pg_catalog, pg_temp %2$s as %3$L;
   revoke all on function odradek.note_%1$s() from public',
   tag, case when needs_settings then ${literal(FIXED_SETTINGS.map((it) => `set ${it}`).join(' '))} end, body
-) as statement from tables where prosrc is distinct from body
-  -- The body of earlier versions is right, except on a replica. Only its owner can replace it.
-  and (is_own or prosrc is distinct from replace(body, $body$${RETURN_ON_REPLICA}$body$, ''))
+) as statement, is_earlier as is_renewal
+-- The body of earlier versions is right, except on a replica. Only its owner can replace it.
+from tables, coalesce(prosrc = replace(body, $body$${RETURN_ON_REPLICA}$body$, ''), false) as is_earlier
+where prosrc is distinct from body and (is_own or not is_earlier)
 union all
 -- Transactions that have noted too few columns must end before the reconciliation begins.
 select 2, tag, true, case when has_table_privilege(member, 'update, delete, truncate')
   then format('lock table %s in share mode', member)
   else format('create or replace trigger %I after insert or update or delete on %s for each row execute function odradek.note_%s()', tgname, member, tag)
-end from tables join present using (routine) where lacks_field and is_row and not is_clone
+end, false from tables join present using (routine) where lacks_field and is_row and not is_clone
 union all
 select 3, tag, is_row or is_root, concat(
   case when tgname is null then format('create trigger %I after %s on %s for each %s execute function odradek.note_%s();',
     name, case when is_row then 'insert or update or delete' else 'truncate' end, member,
     case when is_row then 'row' else 'statement' end, tag) end,
   case when is_ours then format('alter table %s enable always trigger %I', member, name) end
-) from wanted left join present using (member, routine, is_row, is_clone), coalesce(tgname, case when is_row then (
+), false from wanted left join present using (member, routine, is_row, is_clone), coalesce(tgname, case when is_row then (
   -- The table that had this name before may become a partition, which fails if its trigger has the same name.
   select format('!odradek_%s_rows_%s', tag, coalesce(max(substring(other.tgname from '_rows_([0-9]+)$')::integer), 0) + 1)
   from present as other where other.routine = wanted.routine
 ) else format('!odradek_%s_truncate', tag) end) as name
 where tgname is null and not is_clone or tgenabled = 'O' and is_ours
 union all
-select 4, null, false, format('drop trigger %I on %s', tgname, member)
+select 4, null, false, format('drop trigger %I on %s', tgname, member), false
 from present left join wanted using (member, routine, is_row, is_clone)
 where tag is null and not is_clone and (routine in (select routine from tables)
   or (select pg_has_role(relowner, 'usage') from pg_class where oid = member))
 union all
-select 5, null, false, format('drop function odradek.note_%s() cascade', suffix)
+select 5, null, false, format('drop function odradek.note_%s() cascade', suffix), false
 from routines where not exists (select from tables where tables.routine = routines.routine)
 order by 1, 4`;
 
@@ -143,8 +151,8 @@ export const urgentChores = (tags: readonly string[]): string =>
 export const allChores = (tags: readonly string[]): string =>
   choresBlock(`tag is null or tag in (${tags.join(', ')})`, 'execute chore.statement;');
 
-const SOME_MINOR_CHORES = choresBlock(
-  'not is_urgent',
+const someChores = (condition: string): string => choresBlock(
+  condition,
   `begin
     execute chore.statement;
   exception when lock_not_available or insufficient_privilege then null;
@@ -156,18 +164,19 @@ const SOME_MINOR_CHORES = choresBlock(
  * Removes what is unused and gives partitions their triggers for truncate, in short transactions. Resolves with the
  * statements that a lock or a lack of rights has prevented.
  */
-export async function tidyTriggers(pool: Pool): Promise<string[]> {
+export async function tidyTriggers(pool: Pool, mayRenew = true): Promise<string[]> {
+  const isMinor = `not is_urgent and (${mayRenew} or not is_renewal)`;
   for (let before = Infinity; ;) {
     const due = await reading(pool, (sql) =>
       select<{ statement: string }>(
         sql,
-        `select statement from (${CHORES}) as chores where not is_urgent`,
+        `select statement from (${CHORES}) as chores where ${isMinor}`,
       ),
     );
     if (due.length === 0 || due.length >= before) return due.map((it) => it.statement);
     before = due.length;
     await whileChanging(pool, (sql) =>
-      sql.query(`do ${dollarQuoted(`begin ${SOME_MINOR_CHORES} end`)}; ${COMMIT_AT_ONCE}`),
+      sql.query(`do ${dollarQuoted(`begin ${someChores(isMinor)} end`)}; ${COMMIT_AT_ONCE}`),
     );
   }
 }

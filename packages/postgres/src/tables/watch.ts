@@ -5,16 +5,19 @@ import { IS_RESTORE_RUNNING, REFUSE_COPY } from '../schema/copies.ts';
 import { DDL_SETTINGS } from '../schema/install.ts';
 import { readAudience, storeAudience, type AudienceKey, type StoredAudience } from './audience.ts';
 import { select } from './catalog.ts';
+import { NOW_MS } from './declarations.ts';
 import { differenceOf, digestOf, FINGERPRINT, TABLE } from './fingerprint.ts';
 import { plan } from './planner.ts';
 import { ignoreBusy, isLasting, reading, useSettings } from './session.ts';
-import { interruptVacuum, ROUTINES, tidyTriggers } from './triggers.ts';
+import { HAS_EARLIER_BODY, interruptVacuum, ROUTINES, tidyTriggers } from './triggers.ts';
 
 /** Pauses are counted in calls of `watchTables`. */
 const PAUSE_MAX = 32;
 const BUSY_CALLS_QUIET = 5;
 const TURN_WAIT_MS = 1000;
 const TABLE_WAIT_MS = 10;
+/** A bridge of an earlier version puts its own body of a trigger back at once, so the next attempt waits for this long. */
+const RENEWAL_MS = 600_000;
 
 /** Doubles the pause between attempts, and forgets it after a long calm. */
 class Backoff {
@@ -42,6 +45,8 @@ interface Memory {
   audiences: Map<number, Watched>;
   readonly tidying: Backoff;
   tidied?: string;
+  /** The database's time at which this process last replaced the body of an earlier version. */
+  renewedMs?: number;
   undone?: string | undefined;
 }
 
@@ -60,7 +65,7 @@ const GLANCE = `select array(select to_json(it) from (
 ) as it) as audiences, concat(
   ${digestOf('id, fingerprint from odradek.audiences')},
   ${digestOf(`oid, xmin, array(select objid from pg_depend where refclassid = pg_proc.tableoid and refobjid = pg_proc.oid order by 1) from ${ROUTINES}`)}
-) as triggers`;
+) as triggers, ${HAS_EARLIER_BODY} as has_earlier_body, ${NOW_MS} as now_ms`;
 
 const memories = new WeakMap<Pool, Memory>();
 
@@ -138,9 +143,9 @@ export async function watchTables(
   const memory: Memory = memories.get(pool) ?? { audiences: new Map(), tidying: new Backoff() };
   memories.set(pool, memory);
   const [seen] = await reading(pool, (sql) =>
-    select<{ audiences: Glance[]; triggers: string }>(sql, GLANCE),
+    select<{ audiences: Glance[]; triggers: string; has_earlier_body: boolean; now_ms: number }>(sql, GLANCE),
   );
-  const { audiences, triggers } = seen!;
+  const { audiences, triggers, has_earlier_body, now_ms } = seen!;
   const watched = new Map(
     audiences.map(({ id }) => [
       id,
@@ -148,8 +153,9 @@ export async function watchTables(
     ]),
   );
   memory.audiences = watched;
+  const isRenewalDue = has_earlier_body && now_ms - (memory.renewedMs ?? -Infinity) >= RENEWAL_MS;
   let needsTidying =
-    memory.tidying.isDue(memory.undone !== undefined) || triggers !== memory.tidied;
+    memory.tidying.isDue(memory.undone !== undefined) || triggers !== memory.tidied || isRenewalDue;
   for (const audience of audiences)
     if (await watch(pool, audience, watched.get(audience.id)!, logger)) needsTidying = true;
   if (!needsTidying)
@@ -161,7 +167,8 @@ export async function watchTables(
   );
   const isBlocked = (): boolean => [...watched.values()].some((it) => it.busyCalls > 0);
   if (restore !== undefined) return isBlocked() ? 'blocked' : 'unsettled';
-  const [statement] = await tidyTriggers(pool);
+  const [statement] = await tidyTriggers(pool, isRenewalDue);
+  if (isRenewalDue) memory.renewedMs = now_ms;
   if (statement !== undefined && statement !== memory.undone)
     logger.warn('a lock or a lack of rights delays the upkeep of triggers', { statement });
   memory.undone = statement;
