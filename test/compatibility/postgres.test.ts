@@ -18,6 +18,7 @@ import { freePort } from '../support/free-port.ts';
 import { poolOf, startPostgres, type PostgresServer } from '../support/postgres-server.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
+import { SHAPE } from './postgres-shape.ts';
 import { ITEMS, LABELS, LABELS_TABLE, STOCK_PATH, add, shopApp } from './postgres-shop.ts';
 import { storedData, unpack, type StoredFiles } from './stored-data.ts';
 
@@ -110,14 +111,6 @@ async function open(name?: string) {
   }
   return { pool, db, serve };
 }
-
-const SHAPE = `
-select concat_ws(' ', relname, relowner::regrole, relreplident, reloptions, pg_get_indexdef(oid), array(
-  select (attname, atttypid, attnotnull, atthasdef) from pg_attribute where attrelid = oid and attnum > 0 and not attisdropped order by attnum
-), array(select (tgname, tgenabled) from pg_trigger where tgrelid = pg_class.oid))
-from pg_class where relnamespace = 'odradek'::regnamespace
-union select concat(pg_get_functiondef(oid), proowner, proacl) from pg_proc
-where pronamespace = 'odradek'::regnamespace and proname !~ '^sync_' order by 1`;
 
 it.each(STORED)('a bridge goes on from %s, and loses and repeats nothing', async (name) => {
   const { pool, db, serve } = await open(name);

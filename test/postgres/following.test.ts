@@ -427,6 +427,40 @@ it('counts a reconciliation that is due as lag', async () => {
   expect((await bridge.status()).lagSeconds).toBe(0);
 });
 
+it('counts that lag from the request, also after another bridge has taken over', async () => {
+  const { pool, db, serve, elsewhere } = await start();
+  await db.syncTable('orders', ALL);
+  const { bridge, broker } = await serve();
+  const blocker = await pool.connect();
+  onTestFinished(() => blocker.release(true));
+  await blocker.query(`begin; lock table odradek.turn`);
+  await pool.query("select odradek.request_reconciliation('orders', 'a test')");
+  await until(async () => (await bridge.status()).lagSeconds > 1);
+  const before = (await bridge.status()).lagSeconds;
+  await bridge.stop();
+  await pool.query("select odradek.request_reconciliation('orders', 'a new plan', true)");
+  await using next = elsewhere().bridge(broker);
+  expect((await next.status()).lagSeconds).toBeGreaterThan(before);
+  await blocker.query('commit');
+  await next.caughtUp();
+  expect((await next.status()).lagSeconds).toBe(0);
+});
+
+it('collects a change that takes longer than transaction_timeout', async ({ skip }) => {
+  const { pool, db, url, serve, countOf } = await start();
+  const hasSetting = (await countOf("pg_settings where name = 'transaction_timeout'")) > 0;
+  skip(!hasSetting, 'it needs Postgres 17 or later');
+  await pool.query(`create function slowly(text) returns text language sql stable
+    as $$ select $1 from pg_sleep(case $1 when 'slow' then 1.1 else 0 end) $$`);
+  await db.syncTable('orders', { ...ALL, value: "jsonb_build_object('status', slowly(status))" });
+  const limited = poolOf(`${url}?options=-ctransaction_timeout%3D1s`);
+  onTestFinished(() => limited.end());
+  const { rows } = await serve(undefined, postgres(limited));
+  await pool.query("update orders set status = 'slow' where id = 1");
+  expect(await rows()).toEqual({ 1: 'slow', 2: 'open', 3: 'open' });
+  await expect(limited.query("select slowly('slow')")).rejects.toThrow('transaction timeout');
+});
+
 const WITH_PRICE = { ...ALL, value: "jsonb_build_object('status', status || price)" };
 const OPEN = { 1: 'open', 2: 'open', 3: 'open' };
 
@@ -508,6 +542,31 @@ it('lets pg_restore replace the database, and keeps hidden what the dump shows',
   await restore('--clean');
   await until(async () => !(await isConnected()));
   expect(await rows()).toEqual(OPEN);
+});
+
+it('lets a logical replica follow the rows that each round updates', async () => {
+  const [primary, replica] = [await start(), await start()];
+  await using folder = await temporaryFolder();
+  const dump = join(folder.path, 'dump');
+  await primary.db.syncTable('orders', ALL);
+  const { bridge, broker } = await primary.serve();
+  await bridge.stop();
+  await primary.pool.query('create publication everything for all tables');
+  await primary.pool.query("select pg_create_logical_replication_slot('copy', 'pgoutput')");
+  await run('pg_dump', '-Fc', '-f', dump, primary.url);
+  await run('pg_restore', '--clean', '--if-exists', '-d', replica.url, dump);
+  await replica.pool.query(`create subscription copy connection '${primary.url}'
+    publication everything with (create_slot = false, copy_data = false, disable_on_error)`);
+  await using next = primary.db.bridge(broker);
+  await primary.pool.query("update orders set status = 'done'");
+  await next.caughtUp();
+  await primary.pool.query('insert into projects values (2, 2)');
+  const stopped = "pg_subscription where subname = 'copy' and not subenabled";
+  await until(
+    async () => (await replica.countOf(stopped)) + (await replica.countOf('projects')) > 1,
+  );
+  expect(await replica.countOf(stopped)).toBe(0);
+  await replica.pool.query('drop subscription copy');
 });
 
 it('collects nothing on a logical replica, and completes a schema that has come without data', async () => {

@@ -99,8 +99,11 @@ export function faultsOf({ folder, database, admin, site, writers, checkpoint }:
       const report = await pool.connect();
       await report.query('begin isolation level repeatable read; select 1');
       await deliver();
+      // The statistics that autovacuum would gather meanwhile change the plans of the bridges.
+      await pool.query('vacuum analyze odradek.cursors, odradek.collector, odradek.outbox');
       await site.whileKilled(work);
       await deliver();
+      await report.query('commit');
       report.release(true);
       await pool.end();
     },

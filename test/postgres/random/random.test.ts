@@ -17,6 +17,9 @@ import { Writers } from './writers.ts';
 
 const { seeds, rounds, report } = campaign('postgres-tables', 2);
 
+/** Each run includes these, however few rounds it has. */
+const ROUTINE_FAULTS = ['hold an old snapshot', 'restore a dump in place'];
+
 /** Gives each step once before it repeats any. */
 function* shuffled(random: SeededRandom, steps: Steps): Generator<[string, Steps[string]], never> {
   for (;;)
@@ -85,7 +88,8 @@ it.each(seeds)('every room comes to equal its query, with seed %i', async (seed)
   const migrations = migrationsOf({ pool, random, layout, statements, writers }).map((steps) =>
     shuffled(random, steps),
   );
-  const faults = shuffled(random, faultsOf({ folder, database, admin, site, writers, checkpoint }));
+  const allFaults = faultsOf({ folder, database, admin, site, writers, checkpoint });
+  const faults = shuffled(random, allFaults);
   await checkpoint();
   await plainDml();
   for (let round = 0; round < rounds; round++) {
@@ -100,6 +104,8 @@ it.each(seeds)('every room comes to equal its query, with seed %i', async (seed)
     await checkpoint();
     await plainDml();
   }
+  for (const name of ROUTINE_FAULTS)
+    if (!done.includes(name)) await perform([name, allFaults[name]!]).then(checkpoint);
   report({
     statements: writers.count,
     migrations: migrations.length * rounds,

@@ -1,7 +1,7 @@
 /** How a bridge talks to the database: whole transactions in one message each, which leave nothing behind in the session. */
 import { literal, type Pool, type PoolClient, type Statement } from '../pool.ts';
 import { REFUSE_UNFINISHED_COPY } from '../schema/copies.ts';
-import { NO_TRANSACTION_TIMEOUT } from '../schema/settings.ts';
+import { NO_BITMAP_SCANS, NO_TRANSACTION_TIMEOUT } from '../schema/settings.ts';
 
 /** After this the connection counts as dead. If it is not, the transaction still runs to its end. */
 const ANSWER_MS_MAX = 60_000;
@@ -21,7 +21,7 @@ export const texts = (all: readonly string[]): string =>
 /** A crash that takes it back only repeats work. */
 export const bookkeeping = (...statements: string[]): string =>
   `begin isolation level read committed; set local synchronous_commit = off; set local statement_timeout = ${ANSWER_MS_MAX};
-   set local lock_timeout = ${OWN_LOCK_MS}; select ${NO_TRANSACTION_TIMEOUT};
+   set local lock_timeout = ${OWN_LOCK_MS}; select ${NO_TRANSACTION_TIMEOUT}, ${NO_BITMAP_SCANS};
    ${statements.join(';\n')}; commit;`;
 
 /** The snapshot is taken after the lock, so it has what the last holder did. */

@@ -16,7 +16,7 @@ import {
   NEW_CHANGES,
   cursorsOfTopic,
 } from '../schema/newest.ts';
-import { LOCALLY_ON_OWN_TABLES } from '../schema/settings.ts';
+import { LOCALLY_ON_OWN_TABLES, NO_BITMAP_SCANS } from '../schema/settings.ts';
 import { TABLE_LOCK_MS, bookkeeping, inTurn, lockingTurn, texts } from './connection.ts';
 import type { ReservedConnection } from './connection.ts';
 import { FANNED_OUT, findingFanOuts, mayFanOut } from './fan-out.ts';
@@ -118,6 +118,7 @@ function partialRound(isForBulk: boolean, busy: readonly string[], skipsLocked: 
   const mode = isForBulk ? 'row exclusive' : 'row share';
   return lockingTurn(mode, [
     LOCALLY_ON_OWN_TABLES,
+    `select ${NO_BITMAP_SCANS}`,
     findingFanOuts(BULK_NOTES),
     `do ${literal(block)}`,
   ]);

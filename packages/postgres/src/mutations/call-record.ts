@@ -2,6 +2,7 @@
 import type { OutsideCall, OutsideFunction } from '@odradek/rooms/bridges';
 import { literal, type Queryable } from '../pool.ts';
 import { cursorsOfTopic } from '../schema/newest.ts';
+import { NO_BITMAP_SCANS } from '../schema/settings.ts';
 import type { Isolation } from './options.ts';
 
 type Call = OutsideCall<unknown>;
@@ -108,7 +109,7 @@ export async function earlierAnswer(sql: Queryable, call: Call): Promise<Answer>
     [
       'rollback',
       'begin isolation level read committed',
-      `select ${atMost('statement_timeout', call.timeoutMs)}`,
+      `select ${atMost('statement_timeout', call.timeoutMs)}, ${NO_BITMAP_SCANS}`,
     ],
     // `passed` lists the logs that have passed the call's end. It is null once that is kept for none.
     `select verdict, (select id::text from odradek.source) as source, coalesce(

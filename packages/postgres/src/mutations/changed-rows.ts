@@ -2,6 +2,7 @@
 import type { RowChange } from '@odradek/rooms/bridges';
 import { literal, type Queryable } from '../pool.ts';
 import { NEW_CHANGES, cursorOf } from '../schema/newest.ts';
+import { NO_BITMAP_SCANS } from '../schema/settings.ts';
 import { select } from '../tables/catalog.ts';
 import { SOURCES } from '../tables/fingerprint.ts';
 
@@ -91,6 +92,7 @@ export async function waitingFor(
   tables: readonly string[],
   rooms: readonly string[],
 ): Promise<PlacedChange[]> {
+  await sql.query(`select ${NO_BITMAP_SCANS}`);
   const isWanted = `room = any($2) and key is not null and ${isIn('it.topic', 'key', tables)}`;
   const changes = await select<PlacedChange>(
     sql,

@@ -1,6 +1,6 @@
 /** The functions that turn what has committed since the last snapshot into the outbox. */
 import { COLLECTOR_ROW, cursorsOfTopic, updatingCollector } from './newest.ts';
-import { ON_OWN_TABLES } from './settings.ts';
+import { ON_NEWEST_ROWS, ON_OWN_TABLES } from './settings.ts';
 
 const NOTES_AT_ONCE = 20_000;
 const IDS_AT_ONCE = 2000;
@@ -12,8 +12,7 @@ create or replace function odradek.incarnation() returns text language sql stabl
 return concat_ws(' ', extract(epoch from pg_postmaster_start_time()), current_database(), 'odradek.notes'::regclass::oid);
 
 -- Those that have ended since the last snapshot. To leave out the open ones spares reading their notes again and again.
-create or replace function odradek.new_transactions() returns table (low xid8, high xid8) language plpgsql stable rows 3
-set enable_seqscan = off as $$
+create or replace function odradek.new_transactions() returns table (low xid8, high xid8) language plpgsql stable rows 3 as $$
 declare
   present pg_snapshot := pg_current_snapshot();
   last pg_snapshot := (select snapshot from ${COLLECTOR_ROW} as it where incarnation = odradek.incarnation());
@@ -139,7 +138,7 @@ export const intoOutbox = (position: string, isChosen = 'true'): string => `
 
 const COLLECT = `
 -- Needs repeatable read, and the lock on odradek.turn. Returns a position that is behind the whole outbox.
-create or replace function odradek.collect(skips_locked boolean) returns bigint language plpgsql ${ON_OWN_TABLES} as $$
+create or replace function odradek.collect(skips_locked boolean) returns bigint language plpgsql ${ON_NEWEST_ROWS} as $$
 declare
   tags integer[];
   oldest timestamptz;

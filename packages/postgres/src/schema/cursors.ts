@@ -1,6 +1,6 @@
 /** The functions with which a log reads the outbox. `$1` is the log, and `$2` has the topics of the server. */
 import { COLLECTOR_ROW, cursorOf, cursorsOfLog, cursorsOfTopic } from './newest.ts';
-import { ON_OWN_TABLES } from './settings.ts';
+import { ON_NEWEST_ROWS } from './settings.ts';
 
 const ROWS_MAX = 4000;
 const BYTES_MAX = 8 * 1024 * 1024;
@@ -22,7 +22,7 @@ export const passedIn = (topic: string): string => `
  * of a second cursor. Its function has a name from format 1, which is why earlier versions can uninstall it.
  */
 export const ONE_CURSOR_EACH: string = `
-create or replace function odradek.take_position() returns trigger language plpgsql ${ON_OWN_TABLES} as $$
+create or replace function odradek.take_position() returns trigger language plpgsql ${ON_NEWEST_ROWS} as $$
 begin
   perform pg_advisory_xact_lock(${LOG_LOCKS}, hashtext(new.log));
   perform from ${cursorOf('new.log', 'new.topic')} as it;
@@ -35,7 +35,7 @@ alter table odradek.cursors enable always trigger take_position;
 
 export const CURSORS: string = `
 -- 'note' and 'change' name the first of each that waits, so that others can tell whether the holder gets on.
-create or replace function odradek.poll(text, text[]) returns text language plpgsql stable ${ON_OWN_TABLES} as $$
+create or replace function odradek.poll(text, text[]) returns text language plpgsql stable ${ON_NEWEST_ROWS} as $$
 begin
   return json_build_object(
     'note', coalesce(
@@ -54,7 +54,7 @@ begin
   );
 end $$;
 
-create or replace function odradek.status(text, text[]) returns text language plpgsql stable ${ON_OWN_TABLES} as $$
+create or replace function odradek.status(text, text[]) returns text language plpgsql stable ${ON_NEWEST_ROWS} as $$
 begin
   return (
     select json_build_object(
@@ -75,7 +75,7 @@ end $$;
 
 -- One text costs the server less than many rows. bridge/relay.ts has its form.
 create or replace function odradek.read(text, text[], last bigint, value_bytes integer)
-returns text language plpgsql stable ${ON_OWN_TABLES} as $$
+returns text language plpgsql stable ${ON_NEWEST_ROWS} as $$
 begin
   return (
     select json_build_object(
@@ -98,7 +98,7 @@ begin
 end $$;
 
 -- Deletes what no log waits for. What was published stays until some log has it.
-create or replace function odradek.trim(topic text, after bigint) returns bigint language plpgsql ${ON_OWN_TABLES} as $$
+create or replace function odradek.trim(topic text, after bigint) returns bigint language plpgsql ${ON_NEWEST_ROWS} as $$
 #variable_conflict use_column
 declare
   of_tables bigint;
@@ -116,13 +116,13 @@ begin
 end $$;
 
 create or replace function odradek.advance(log text, topic text, reached bigint, written jsonb)
-returns void language plpgsql ${ON_OWN_TABLES} as $$
+returns void language plpgsql ${ON_NEWEST_ROWS} as $$
 #variable_conflict use_column
 declare
   before bigint;
 begin
   select position into before from ${cursorOf('$1', '$2', 'for update')} as it;
-  update odradek.cursors set position = greatest(position, reached), witnesses = witnesses || written, seen_at = now()
+  update odradek.cursors set position = greatest(position, reached), witnesses = witnesses || written, seen_at = clock_timestamp()
   where ctid = (select tuple from ${cursorOf('$1', '$2')} as it);
   if reached > before then perform odradek.trim($2, before); end if;
 end $$;

@@ -31,10 +31,18 @@ export const LOCALLY_ON_OWN_TABLES: string = [...ALWAYS, ...FOR_QUEUES]
   .map((it) => `set local ${it}`)
   .join('; ');
 
+/** For functions that use the queries of `newest.ts`. A bitmap scan would fetch all versions of a row, and then sort them. */
+export const ON_NEWEST_ROWS: string = clauses(...FOR_QUEUES, 'enable_bitmapscan = off');
+
+/** An expression that does the latter for the rest of a transaction, unless the schema is from before `ON_APP_TABLES` undid it. */
+export const NO_BITMAP_SCANS = `case when to_regclass('odradek.collector_newest') is not null
+  then set_config('enable_bitmapscan', 'off', true) end`;
+
 /** With `row_security` off, a policy that would hide rows is an error. */
 export const ON_APP_TABLES: string = clauses(
   ...FIXED_SETTINGS,
   'row_security = off',
   'enable_seqscan = on',
   'plan_cache_mode = auto',
+  'enable_bitmapscan = on',
 );

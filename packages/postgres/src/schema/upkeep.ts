@@ -2,7 +2,7 @@
 import { DELETED_MAX, passedIn } from './cursors.ts';
 import { ALL_CURSORS, COLLECTOR_ROW, CURSOR_OF_EACH_TOPIC } from './newest.ts';
 import { changingCursors, updatingCollector } from './newest.ts';
-import { ON_OWN_TABLES } from './settings.ts';
+import { ON_NEWEST_ROWS } from './settings.ts';
 import { NOTES_MAX } from './tables.ts';
 
 /** Longer than browsers keep accepted writes. */
@@ -44,7 +44,7 @@ const KEEPING_LESS = changingCursors(
 export const UPKEEP: string = `
 -- Needs the lock on odradek.turn. After an overflow it takes three calls: to raise the limit, to get an id above that of
 -- each transaction that has met the old one, and to reconcile when those have ended.
-create or replace function odradek.renew_note_limit() returns void language plpgsql ${ON_OWN_TABLES} as $$
+create or replace function odradek.renew_note_limit() returns void language plpgsql ${ON_NEWEST_ROWS} as $$
 declare
   state record;
   raised bigint := setval('odradek.note_limit', nextval('odradek.note_numbers') + ${NOTES_MAX});
@@ -62,7 +62,7 @@ begin
 end $$;
 
 -- Returns whether there is more to do.
-create or replace function odradek.purge() returns boolean language plpgsql ${ON_OWN_TABLES} as $$
+create or replace function odradek.purge() returns boolean language plpgsql ${ON_NEWEST_ROWS} as $$
 declare
   before jsonb := nullif(current_setting('${PURGED}', true), '');
   passed jsonb := '{}';

@@ -151,14 +151,15 @@ export const urgentChores = (tags: readonly string[]): string =>
 export const allChores = (tags: readonly string[]): string =>
   choresBlock(`tag is null or tag in (${tags.join(', ')})`, 'execute chore.statement;');
 
-const someChores = (condition: string): string => choresBlock(
-  condition,
-  `begin
+const someChores = (condition: string): string =>
+  choresBlock(
+    condition,
+    `begin
     execute chore.statement;
   exception when lock_not_available or insufficient_privilege then null;
   end;
   exit when clock_timestamp() > deadline;`,
-);
+  );
 
 /**
  * Removes what is unused and gives partitions their triggers for truncate, in short transactions. Resolves with the

@@ -143,7 +143,10 @@ export async function watchTables(
   const memory: Memory = memories.get(pool) ?? { audiences: new Map(), tidying: new Backoff() };
   memories.set(pool, memory);
   const [seen] = await reading(pool, (sql) =>
-    select<{ audiences: Glance[]; triggers: string; has_earlier_body: boolean; now_ms: number }>(sql, GLANCE),
+    select<{ audiences: Glance[]; triggers: string; has_earlier_body: boolean; now_ms: number }>(
+      sql,
+      GLANCE,
+    ),
   );
   const { audiences, triggers, has_earlier_body, now_ms } = seen!;
   const watched = new Map(

@@ -15,6 +15,8 @@ const ATTEMPTS = 5;
 /** Only bridges queue behind these locks, and they wait longer than this for two of them. */
 const WAIT_MS = 200;
 
+const READING_APP_TABLES = ['find', 'list', 'evaluate'];
+
 const EARLIER_COLLECTOR = `pg_catalog.pg_class join pg_catalog.pg_attribute on attrelid = pg_class.oid
   where relnamespace = to_regnamespace('odradek') and relname = 'collector'
   and attname = 'snapshot' and atttypid = 'pg_catalog.pg_snapshot'::regtype`;
@@ -39,6 +41,7 @@ for attempt in 1..${ATTEMPTS} loop
         alter table odradek.collector alter snapshot type text;
         ${COLLECTOR_INDEX};
         alter table odradek.cursors drop constraint cursors_pkey, add ${CURSORS_KEY};
+        ${READING_APP_TABLES.map((it) => `alter function odradek.${it} set enable_bitmapscan = on;`).join(' ')}
         ${COLLECTOR + CURSORS + ONE_CURSOR_EACH + UPKEEP}
       $odradek_sql$;
     end if;
