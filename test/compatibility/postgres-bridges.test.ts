@@ -85,7 +85,7 @@ async function start() {
       return { stop: () => bridge.stop(), expectAll };
     };
   }
-  const isUpgraded = async () => (await column(`select not ${IS_EARLIER_SECOND}`))[0];
+  const isUpgraded = async () => (await column(`select not ${IS_EARLIER_SECOND}`))[0] === true;
   return {
     url: server.urlOf(name),
     pool,

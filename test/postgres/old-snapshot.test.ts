@@ -1,5 +1,5 @@
 /** Counts the blocks that Postgres reads for bridges while an old snapshot keeps each version of each row. */
-import { postgres, type PostgresBridge } from '@odradek/postgres';
+import { postgres } from '@odradek/postgres';
 import { defineApp, mutation, topic } from '@odradek/rooms';
 import pg from 'pg';
 import { expect, it, onTestFinished } from 'vitest';
@@ -12,7 +12,7 @@ import { poolOf, startPostgres } from '../support/postgres-server.ts';
 
 const items = topic('items', { keep: 'latest', partitions: 1 });
 const news = topic('news', { keep: 'forever', partitions: 1 });
-const add = mutation('add', { topic: items, args: 'json', run: () => 0 });
+const add = mutation('add', { topic: items, args: 'json', run() {} });
 const CHANGE =
   "insert into items default values; select odradek.publish('shop', 'news', null, '1')";
 
@@ -58,7 +58,7 @@ it('reads no more blocks for a statement of a bridge after many rounds beside an
   const start = () => startBroker({ app, port: 0, logger: quietLogger('shop') });
   await using production = await start();
   await using preview = await start();
-  await using first: PostgresBridge = db.bridge(production);
+  await using first = db.bridge(production);
   await using second = db.bridge(preview);
 
   async function blocksPerStatement(): Promise<{ id: string; query: string; blocks: number }[]> {
