@@ -1,6 +1,8 @@
 /** The statements around a mutation's function. Its verdict commits with its changes, so a repeated call finds that. */
 import type { OutsideCall, OutsideFunction } from '@odradek/rooms/bridges';
 import { literal, type Queryable } from '../pool.ts';
+import { cursorsOfTopic } from '../schema/newest.ts';
+import { NO_BITMAP_SCANS } from '../schema/settings.ts';
 import type { Isolation } from './options.ts';
 
 type Call = OutsideCall<unknown>;
@@ -107,13 +109,13 @@ export async function earlierAnswer(sql: Queryable, call: Call): Promise<Answer>
     [
       'rollback',
       'begin isolation level read committed',
-      `select ${atMost('statement_timeout', call.timeoutMs)}`,
+      `select ${atMost('statement_timeout', call.timeoutMs)}, ${NO_BITMAP_SCANS}`,
     ],
     // `passed` lists the logs that have passed the call's end. It is null once that is kept for none.
     `select verdict, (select id::text from odradek.source) as source, coalesce(
        (select '[]' from odradek.changes where id = calls.change),
        (select to_json(array(
-          select log from odradek.cursors where topic = outbox.topic and position >= outbox.position
+          select log from ${cursorsOfTopic('outbox.topic')} as it where position >= outbox.position
         ))::text from odradek.outbox where change = calls.change limit 1)
      ) as passed from odradek.calls where id = ${literal(idOf(call))}`,
     ['commit'],
