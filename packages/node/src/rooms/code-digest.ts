@@ -22,9 +22,14 @@ const UNREADABLE = ['ENOENT', 'ENOTDIR', 'EISDIR', 'EACCES', 'EPERM'];
  *
  * @param args - those of the process, without Node itself. The code files among them lead to the project, as in
  * `node server.js` and `odradek up --app app.js`. Without any, `workingFolder` does.
+ * @param onCode - gets the text of each file with code
  * @throws Error if the project is too large or has no code
  */
-export async function codeDigest(args: readonly string[], workingFolder: string): Promise<string> {
+export async function codeDigest(
+  args: readonly string[],
+  workingFolder: string,
+  onCode: (text: string) => void = () => {},
+): Promise<string> {
   const hash = createHash('sha256');
   let bytes = 0;
   async function add(root: string, path: string): Promise<Buffer | undefined> {
@@ -39,7 +44,9 @@ export async function codeDigest(args: readonly string[], workingFolder: string)
     for (const path of await codeFilesIn(root)) {
       const content = await add(root, path);
       if (!CODE.test(path)) continue;
-      for (const [, json] of content?.toString('latin1').matchAll(PATH_OF_JSON) ?? [])
+      const text = content?.toString('latin1') ?? '';
+      onCode(text);
+      for (const [, json] of text.matchAll(PATH_OF_JSON))
         await add(root, resolve(dirname(path), json!));
     }
   if (bytes === 0) throw new Error('no file with the code of the app was found');

@@ -19,14 +19,17 @@ import { isWildcard, readCertificates } from '../broker-listeners.ts';
 import { listenPort } from '../entrances/listen-port.ts';
 import { BrokerConfigError } from '../running-broker.ts';
 import { codeDigest } from './code-digest.ts';
+import { NamedVariables } from './named-variables.ts';
 
 const ADVERTISED = 'odradek.rooms.peers.advertised.address';
 const SECRET = 'odradek.rooms.peers.secret';
 const RELEASE = 'odradek.rooms.peers.release';
 const CONNECTIONS_MAX = 2048;
 
+type Build = Pick<PeerOptions, 'build' | 'variables'>;
+
 /** The process keeps the code that it has loaded, whatever happens to the files later. */
-let ownDigest: Promise<string> | undefined;
+let ownBuild: Promise<Build> | undefined;
 
 export interface PeerPort {
   readonly options: PeerOptions;
@@ -53,7 +56,7 @@ export async function openPeerPort(
       `odradek.rooms.peers.port needs ${SECRET}, with at least ${PEER_SECRET_LENGTH_MIN} characters: give all servers the same result of \`openssl rand -hex 32\``,
     );
   const advertised = advertisedIn(config, listener.host);
-  const build = config[RELEASE] || (await unnamedBuild(logger));
+  const build = config[RELEASE] ? { build: config[RELEASE] } : await unnamedBuild(logger);
   const certificates = await readCertificates(
     { ...parsed, listeners: [listener] },
     listener,
@@ -82,7 +85,7 @@ export async function openPeerPort(
       address: formatListener({ name: listener.protocol, host: advertised.host, port }),
       // Servers with and without TLS cannot reach each other. With different secrets they do not try.
       secret: `${listener.protocol} ${secret}`,
-      build,
+      ...build,
       standbys: config['odradek.rooms.peers.standbys'],
       dial: dialWith(tls),
       afterTurn: (work) => void setImmediate(work),
@@ -95,15 +98,22 @@ export async function openPeerPort(
 }
 
 /** A server that cannot tell its build must not take another's for the same. */
-async function unnamedBuild(logger: Logger): Promise<string> {
+async function unnamedBuild(logger: Logger): Promise<Build> {
   try {
-    return await (ownDigest ??= codeDigest(process.argv.slice(1), process.cwd()));
+    return await (ownBuild ??= readBuild());
   } catch (error) {
     logger.warn(
       `this server shares its rooms with no other, because it cannot tell which release of the app it runs: set ${RELEASE} (${messageOf(error)})`,
     );
-    return randomUUID();
+    return { build: randomUUID() };
   }
+}
+
+async function readBuild(): Promise<Build> {
+  const variables = new NamedVariables(process.env);
+  const args = process.argv.slice(1);
+  const build = await codeDigest(args, process.cwd(), (text) => variables.search(text));
+  return { build, variables: variables.found };
 }
 
 /** Port 0 stands for the one that is listened on. */

@@ -256,6 +256,7 @@ export class MemoryLogs {
         partitionsOf: (topic: string) => [logOf(topic)],
         allPartitionsOf: (topic: string) => [{ topic, partition: 0 }],
         partitionCountOf: () => 1,
+        whenLeftStoresAreGone: async () => {},
         isInPartition: (room: string) => room !== 'elsewhere',
         hasRows: (topic: string) => this.partition(topic).hasRows,
         changeState: (room: string, key: string, next: (text?: string) => unknown) =>

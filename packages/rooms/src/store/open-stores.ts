@@ -1,4 +1,5 @@
 import { WorkSlices, assertFileName, type Clock, type Logger, type Random } from '@odradek/ports';
+import { DiskWork, type DiskDelays } from './disk-work.ts';
 import type { Engine, Table } from './engine/port.ts';
 import { PartitionStore, type StoreContent } from './partition-store.ts';
 import type { IndexFiles } from './upgrade/index-files.ts';
@@ -43,6 +44,9 @@ export interface Stores {
   keepOnly(names: readonly string[]): Promise<void>;
   /** Why one of the stores cannot be opened or written. Undefined if the last attempt of each has succeeded. */
   diskError(): unknown;
+  diskDelays(): DiskDelays;
+  /** Why the last `keepOnly` has left stores behind. Undefined if it has not. */
+  removalError(): unknown;
   /** Writes to a table of its own, which the next `keepOnly` removes. Rejects if the disk does not take that. */
   tryWrite(): Promise<void>;
   close(): Promise<void>;
@@ -52,17 +56,19 @@ export function openStores(options: StoresOptions): Stores {
   const { engine, clock, random, logger, memoryBytes = MEMORY_BYTES } = options;
   if (!(memoryBytes > 0)) throw new RangeError(`memoryBytes is ${memoryBytes}: use more than 0`);
   const writeBehind = new WriteBehind(clock, logger, memoryBytes);
-  const parts = { clock, logger, random, writeBehind, slices: new WorkSlices(clock) };
+  const disk = new DiskWork(clock);
+  const parts = { clock, disk, logger, random, writeBehind, slices: new WorkSlices(clock) };
   const stores = new Map<string, PartitionStore>();
   const old =
     options.oldIndexes && new OldIndexes(options.oldIndexes, logger, engine.isVolatile === true);
   let closed: Promise<void> | undefined;
+  let removalError: unknown;
   let trialTable: Table | undefined;
   /** A trial and a removal take turns, because no table may be removed while it is being written. Never rejects. */
   let turn: Promise<unknown> = Promise.resolve();
 
   function inTurn(work: () => Promise<void>): Promise<void> {
-    const done = turn.then(work);
+    const done = turn.then(() => disk.note(work()));
     turn = done.catch(() => {});
     return done;
   }
@@ -111,11 +117,15 @@ export function openStores(options: StoresOptions): Stores {
           return engine.keepOnly(names);
         });
         await old?.keepOnly(names);
+        removalError = undefined;
       } catch (error) {
+        removalError = error;
         logger.warn('unused stores of rooms stay until the next start', { error });
       }
     },
     diskError: () => [...stores.values()].find((it) => it.diskError !== undefined)?.diskError,
+    diskDelays: () => disk.delays,
+    removalError: () => removalError,
     tryWrite: () => inTurn(tryWrite),
     close: () => (closed ??= close()),
   };

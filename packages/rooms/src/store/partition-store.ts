@@ -1,5 +1,6 @@
 /** Keeps the state of one partition in its table: how far it has come, when it is tidied, and how it begins anew. */
 import type { Clock, Logger, Random, WorkSlices } from '@odradek/ports';
+import type { DiskWork } from './disk-work.ts';
 import { DamagedStore, type Table } from './engine/port.ts';
 import type { IndexedTable } from './state/index-entries.ts';
 import { Hashes, type HashKey } from './state/keyed-hash.ts';
@@ -25,6 +26,7 @@ const EXPIRY_RECORDS_MIN = 10_000;
 
 export interface StoreParts {
   readonly clock: Clock;
+  readonly disk: DiskWork;
   readonly logger: Logger;
   readonly random: Random;
   readonly slices: WorkSlices;
@@ -141,6 +143,11 @@ export class PartitionStore implements Buffered {
     return this.isRetired ? 0 : this.#table.bufferedBytes + this.state.eventQueue.bytes;
   }
 
+  /** Whether its files may have rows that were erased. */
+  get needsErasure(): boolean {
+    return this.isRetired || this.#header.needsErasure;
+  }
+
   get isUrgent(): boolean {
     return this.#erasure !== undefined && !this.#header.hasGarbage && !this.isRetired;
   }
@@ -254,7 +261,7 @@ export class PartitionStore implements Buffered {
   }
 
   write(hasTime?: () => boolean): Promise<void> {
-    return this.#inTurn(() => this.#write(hasTime));
+    return this.#inTurn(() => this.#write(hasTime), true);
   }
 
   /** Writes nothing more. */
@@ -294,8 +301,8 @@ export class PartitionStore implements Buffered {
     }
   }
 
-  #inTurn(change: () => Promise<void>): Promise<void> {
-    const changed = this.#changing.then(change);
+  #inTurn(change: () => Promise<void>, isWrite = false): Promise<void> {
+    const changed = this.#changing.then(() => this.#parts.disk.note(change(), isWrite));
     this.#changing = changed.then(
       () => (this.diskError = undefined),
       (error: unknown) => {

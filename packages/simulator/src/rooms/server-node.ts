@@ -30,6 +30,7 @@ export interface SharingOptions {
   readonly standbys?: number;
   readonly secret?: string;
   readonly build?: string;
+  readonly variables?: Readonly<Record<string, string>>;
   readonly linkBytesMax?: number;
 }
 

@@ -121,14 +121,18 @@ describe('the readiness of a server', () => {
   }
 
   /** The records make each server try to write its stores. */
-  async function fillDisks(world: RoomsWorld, nodes: readonly ServerNode[]): Promise<void> {
-    for (const { store } of nodes) store.isFull = true;
+  async function fillBuffers(world: RoomsWorld): Promise<void> {
     for (let round = 0; round < 30; round++)
       for (const name of ROOMS)
         world.servers[0]!.server!.room(name)
           .publish(notes, { value: round })
           .catch((error: unknown) => world.violate(String(error)));
     await world.wait(1000);
+  }
+
+  function fillDisks(world: RoomsWorld, nodes: readonly ServerNode[]): Promise<void> {
+    for (const { store } of nodes) store.isFull = true;
+    return fillBuffers(world);
   }
 
   /** Only the first server is ever unready, and the others take all shares until `mend` is called. */
@@ -201,6 +205,31 @@ describe('the readiness of a server', () => {
     await expectFirstUnwell(world, /cannot write its store \(the simulated disk is full/, () => {
       broken.store.isFull = false;
     });
+  });
+
+  it('ends for one whose disk hangs, until it answers again', async () => {
+    const world = await startWorld(1);
+    const [broken, healthy] = world.servers as [ServerNode, ServerNode];
+    const mend = broken.store.hang();
+    await fillBuffers(world);
+    await world.wait(35_000);
+    for (const problems of await probe(world, world.servers, 15))
+      expect(problems).toEqual([expect.stringMatching(/cannot write its store.*disk/), '', '']);
+    expect(figureOf(broken, 'shares')).toBe(0);
+    await writeToAll(world, healthy);
+    mend();
+    await settle(world, world.servers, 2);
+    expect((await probe(world, world.servers, 1)).flat().join('')).toBe('');
+  });
+
+  it('is not ended by a write that takes a minute on a disk that answers', async () => {
+    const world = await startWorld(1);
+    const mend = world.servers[0]!.store.hang((name) => name.startsWith('notes'));
+    const maps = figureOf(world.servers[0]!, 'rebalances_total');
+    await fillBuffers(world);
+    await world.wait(60_000);
+    mend();
+    expect(figureOf(world.servers[0]!, 'rebalances_total')).toBe(maps);
   });
 
   it('leaves the shares where they are while all disks are full', async () => {
@@ -342,6 +371,23 @@ describe('the group of the servers', () => {
         Array.from({ length: 4 }, () => expect.stringContaining('odradek.rooms.peers.secret')),
       );
     }
+  });
+
+  it('is split by a variable of the environment, which the warning names', async () => {
+    const world = worldOf();
+    for (const [at, ADMINS] of ['annabel', 'annabel', 'roberta'].entries())
+      world.servers[at]!.sharing = {
+        variables: { ADMINS, SAME: '1', ...(at === 2 && { NEW: '' }) },
+      };
+    await world.start();
+    await settle(world, world.servers.slice(0, 2), 2);
+    await world.wait(10_000);
+    expect(world.servers.map((it) => figureOf(it, 'servers_apart'))).toEqual([1, 1, 2]);
+    const lines = world.trace.sources.flatMap((it) => world.trace.lastLines(it));
+    expect(lines.map(({ text }) => text).filter((it) => it.includes('another group'))).toEqual(
+      Array.from({ length: 4 }, () => expect.stringMatching(/environment.* ADMINS, NEW:/)),
+    );
+    expect(JSON.stringify(lines)).not.toMatch(/annabel|roberta/);
   });
 
   it('fails the start of a server that it refuses', async () => {

@@ -30,6 +30,7 @@ export class VirtualStore {
   /** The open tables whose files were removed. */
   readonly #missing = new Set<Table>();
   readonly #onDamage = new WeakMap<Table, () => void>();
+  #hang: { readonly affects: (name: string) => boolean; readonly held: (() => void)[] } | undefined;
   readonly #scheduler: Scheduler;
   readonly #random: SeededRandom;
   readonly #newStorage: NewStorage;
@@ -46,6 +47,16 @@ export class VirtualStore {
   /** The next process finds nothing. */
   lose(): void {
     this.#openEngine = this.#newStorage();
+  }
+
+  /** The changes of these tables neither fail nor end until the result is called. The removal of tables has the name ''. */
+  hang(affects: (name: string) => boolean = () => true): () => void {
+    const held: (() => void)[] = [];
+    this.#hang = { affects, held };
+    return () => {
+      this.#hang = undefined;
+      for (const begin of held.splice(0)) begin();
+    };
   }
 
   /** Removes the files of the open tables under the running process. It notices when it next uses one. */
@@ -67,23 +78,23 @@ export class VirtualStore {
     return {
       open: async (name, onDamage) => {
         await this.beforeOpen(name);
-        return this.#paced(process, async () => {
+        return this.#paced(process, name, async () => {
           const table = await (await engine()).open(name);
           this.tables.set(name, table);
           this.#onDamage.set(table, () =>
             this.#scheduler.after(0, process, 'store', () => onDamage?.(missingFile())),
           );
           this.onOpen(name, table);
-          return this.#tableIn(process, table);
+          return this.#tableIn(process, name, table);
         });
       },
       keepOnly: (names) =>
-        this.#paced(process, async () => {
+        this.#paced(process, '', async () => {
           for (const name of this.tables.keys())
             if (!names.includes(name)) this.tables.delete(name);
           await (await engine()).keepOnly(names);
         }),
-      close: () => this.#paced(process, () => this.close()),
+      close: () => this.#paced(process, '', () => this.close()),
     };
   }
 
@@ -95,7 +106,7 @@ export class VirtualStore {
     this.tables.clear();
   }
 
-  #tableIn(process: Process, table: Table): Table {
+  #tableIn(process: Process, name: string, table: Table): Table {
     const present = (): Table => {
       if (this.#missing.has(table)) throw missingFile();
       return table;
@@ -104,15 +115,15 @@ export class VirtualStore {
       get: (key) => present().get(key),
       scan: (scan) => present().scan(scan),
       write: (puts) =>
-        this.#paced(process, async () => {
+        this.#paced(process, name, async () => {
           if (this.isFull) return present().write(failingAfter(puts));
           if (this.failingWrites === 0) return present().write(puts);
           this.failingWrites--;
           return present().write(failingAfter(puts));
         }),
-      erase: () => this.#paced(process, async () => present().erase()),
+      erase: () => this.#paced(process, name, async () => present().erase()),
       clear: () =>
-        this.#paced(process, () => {
+        this.#paced(process, name, () => {
           this.#missing.delete(table);
           return table.clear();
         }),
@@ -120,16 +131,19 @@ export class VirtualStore {
   }
 
   /** A process that has ended gets no events, so it changes nothing. */
-  #paced<T>(process: Process, change: () => Promise<T>): Promise<T> {
+  #paced<T>(process: Process, name: string, change: () => Promise<T>): Promise<T> {
     const later = (run: () => void): void =>
       void this.#scheduler.after(this.#random.between(...DELAY_MS), process, 'store', run);
-    return new Promise((resolve) =>
-      later(() => {
-        const changed = change();
-        this.#scheduler.holdUntil(changed);
-        later(() => resolve(changed));
-      }),
-    );
+    return new Promise((resolve) => {
+      const begin = (): void =>
+        later(() => {
+          const changed = change();
+          this.#scheduler.holdUntil(changed);
+          later(() => resolve(changed));
+        });
+      if (this.#hang?.affects(name)) this.#hang.held.push(begin);
+      else begin();
+    });
   }
 }
 

@@ -48,7 +48,7 @@ async function start() {
       return work();
     },
   };
-  const eraseStores = async (): Promise<unknown> => logs.steps.push('all stores');
+  const eraseStores = async (): Promise<void> => void logs.steps.push('all stores');
   const eraser = authorEraser(logs.services(), eraseStores, unfinished as never);
   const cards = logs.partition('cards');
   return {
@@ -395,8 +395,10 @@ describe('the stores of peers', () => {
       serve: (_: string, procedure: typeof serve) => (serve = procedure),
       servers: () => ['peer'],
       call: (_: string, request: object) => serve(request),
+      rollCall: { serve() {}, async ask() {} },
     };
-    return { logs, cards, eraseStores: storeEraser(logs.services({ calls })) };
+    const shares = { unlessDiskHangs: (work: Promise<void>) => work };
+    return { logs, cards, eraseStores: storeEraser(logs.services({ calls, shares })) };
   }
 
   it.each([
@@ -414,7 +416,7 @@ describe('the stores of peers', () => {
     vi.spyOn(cards, 'whenErased').mockRejectedValue(new Error('the disk is full'));
     await expect(eraseStores({})).rejects.toThrow('the disk is full');
     cards.changes.close();
-    await expect(eraseStores({})).resolves.toEqual([]);
+    await expect(eraseStores({})).resolves.toBeUndefined();
   });
 
   it('are not waited for by a server without peers', async () => {

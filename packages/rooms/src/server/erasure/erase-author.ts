@@ -164,7 +164,7 @@ async function eraseEverywhere(
   const changed = plans.filter(({ keys }) => keys.size > 0);
   await inSteps(changed, (it) => parts.whenErased({ topic: it.topic, partition: it.partition }));
   if (errors > 0) await services.logs.state.partition.whenErased();
-  await parts.eraseStores({});
+  await parts.eraseStores({ except: spared });
   return remaining;
 }
 

@@ -1,23 +1,66 @@
-/** A partition also has stores on its standbys, its former owners and its visitors. */
-import { atAll, type Call, type InRoom } from '../peers/calls/api.ts';
+/**
+ * Makes an erasure wait for the stores. With peers, a partition also has stores on its standbys, its former owners, its
+ * visitors, and the servers of other groups.
+ */
+import { ClientClosed, OutcomeUnknown } from '@odradek/client';
+import { messageOf } from '@odradek/ports/errors';
+import type { FollowedPartition } from '../log/followed-partition.ts';
+import { atAll, type Call } from '../peers/calls/api.ts';
 import type { Services } from '../services.ts';
+import type { ErasedScope } from './api.ts';
 import { inSteps } from './steps.ts';
 
-/** Resolves when no server of the map has erased rows in its files: of one room, or of any. */
-export type EraseStores = Call<Partial<InRoom>, unknown>;
+/** Resolves when the erased rows have left the files of this server, and with peers those of all others that run. */
+export type EraseStores = Call<ErasedScope, void>;
 
 export function storeEraser(services: Services): EraseStores {
-  const { logs, calls, otherTopics } = services;
-  if (calls === undefined) return () => Promise.resolve();
-  return atAll(services, 'erase stores', async ({ room }) => {
-    const topics = await otherTopics.followAll();
-    const all = [logs.state, ...topics.flatMap((topic) => logs.partitionsOf(topic))];
-    await inSteps(all, async ({ partition }) => {
-      if (room === undefined || logs.isInPartition(room, partition.client))
-        await partition.whenErased().catch((error: unknown) => {
-          // The store of a partition that was left is deleted.
-          if (!partition.changes.isClosed) throw error;
-        });
-    });
+  const { calls, shares, serverId } = services;
+  // The erasure has waited for the stores that it has changed. But a repeated one finds nothing left to change.
+  if (calls === undefined || shares === undefined)
+    return (scope) => eraseOwn(services, scope, whenErasedIfDue);
+
+  const eraseHere = async (scope: ErasedScope): Promise<void> => {
+    const erased = eraseOwn(services, scope, (it) =>
+      scope.isOfEvent ? whenErasedIfDue(it) : it.whenErased(),
+    );
+    try {
+      await shares.unlessDiskHangs(erased);
+    } catch (cause) {
+      // The server stops, and so is no longer waited for.
+      if (cause instanceof ClientClosed) throw cause;
+      throw new OutcomeUnknown(
+        `the erased data may still be in the store of the room server ${shares.address} (${messageOf(cause)})`,
+        { cause },
+      );
+    }
+  };
+  calls.rollCall.serve(eraseHere);
+  const eraseLinked = atAll(services, 'erase stores', async (scope: ErasedScope) => {
+    await eraseHere(scope);
+    return serverId;
   });
+  return async (scope) => calls.rollCall.ask(scope, await eraseLinked(scope));
+}
+
+async function eraseOwn(
+  { logs, otherTopics }: Services,
+  { room, except = [], isOfEvent }: ErasedScope,
+  erase: (partition: FollowedPartition) => Promise<void>,
+): Promise<void> {
+  const topics = isOfEvent ? [] : await otherTopics.followAll();
+  const own = topics.flatMap((topic) => (except.includes(topic) ? [] : logs.partitionsOf(topic)));
+  await inSteps([logs.state, ...own], async ({ partition }) => {
+    if (room === undefined || logs.isInPartition(room, partition.client))
+      await erase(partition).catch((error: unknown) => {
+        // The store of a partition that was left is deleted.
+        if (!partition.changes.isClosed) throw error;
+      });
+  });
+  if (!isOfEvent) await logs.whenLeftStoresAreGone();
+}
+
+async function whenErasedIfDue(partition: FollowedPartition): Promise<void> {
+  if (!partition.hasRows) return;
+  await partition.sync();
+  if (partition.needsErasure) await partition.whenErased();
 }

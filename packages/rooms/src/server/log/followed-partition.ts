@@ -285,6 +285,11 @@ export class FollowedPartition {
     }
   }
 
+  /** Whether the files of the store may still have rows of an erasure that it has read. */
+  get needsErasure(): boolean {
+    return this.#options.store.needsErasure;
+  }
+
   /** Resolves when no file of the store has a row that was deleted or replaced so far. It outlasts a few failed writes. */
   async whenErased(): Promise<void> {
     if (!this.hasRows) return;

@@ -116,6 +116,14 @@ export class RoomLogs {
     });
   }
 
+  /** Resolves when the stores of the partitions that were left so far are deleted. Rejects if the disk refuses that. */
+  async whenLeftStoresAreGone(): Promise<void> {
+    const { stores } = this.#options;
+    await this.#turn;
+    if (stores.removalError() !== undefined) await this.#inTurn(() => this.#removeUnusedStores());
+    if (stores.removalError() !== undefined) throw stores.removalError();
+  }
+
   /** Resolves when everything that was acknowledged before the call has reached the listeners. */
   async sync(): Promise<void> {
     await Promise.all(this.all().map(({ partition }) => partition.sync()));

@@ -58,6 +58,9 @@ export function roomOwner(
   const { app, logs } = services;
   const logOf = (request: InTopic): RoomLog => logs.of(ownTopic(app, request).name, request.room);
   const remove = atRoom(services, 'delete', ({ room }) => deleteRoom(services, unfinished, room));
+  const erase = atRoom(services, 'erase event', (request: NamedEvent) =>
+    eraseEvent(services, unfinished, logOf(request), request.room, request),
+  );
   return {
     write: ownerWrites(services),
     get: atRoom(services, 'get', (request) => {
@@ -82,9 +85,11 @@ export function roomOwner(
       const event = await partition.whenSynced(() => findEvent(partition, request.room, request));
       return event && { content: changeMark(event, request.content), eventOffset: event.offset };
     }),
-    erase: atRoom(services, 'erase event', (request) =>
-      eraseEvent(services, unfinished, logOf(request), request.room, request),
-    ),
+    async erase(request) {
+      const result = await erase(request);
+      if (result.isFound) await eraseStores({ room: request.room, isOfEvent: true });
+      return result;
+    },
     finish: atRoom(services, 'finish erasure', async (erasure) => {
       const { otherTopics } = services;
       if (erasure.type === 'room') {
@@ -98,7 +103,7 @@ export function roomOwner(
     }),
     async delete(request) {
       const result = await remove(request);
-      await eraseStores(request);
+      await eraseStores({ room: request.room });
       return result;
     },
   };

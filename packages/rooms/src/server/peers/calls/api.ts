@@ -1,5 +1,6 @@
 /** Functions that run on the server that has their room or partition. Without peers they are called directly. */
 import type { Owner, Shares } from '../shares/api.ts';
+import type { ErasedScope } from '../../erasure/api.ts';
 import type { Place } from '../../log/log-port.ts';
 
 export interface InRoom {
@@ -30,7 +31,15 @@ export type Procedure<Request, Answer> = (request: Request, attempt?: Attempt) =
 
 export type Call<Request, Answer> = (request: Request) => Promise<Answer>;
 
+/** Reaches the servers with peers that no link reaches, for the sake of an erasure. */
+export interface RollCall {
+  serve(erase: (scope: ErasedScope) => Promise<void>): void;
+  /** Resolves when all of them but `doneIds` have erased their stores, or have ended. Otherwise rejects with `OutcomeUnknown`. */
+  ask(scope: ErasedScope, doneIds: readonly string[]): Promise<void>;
+}
+
 export interface Calls {
+  readonly rollCall: RollCall;
   serve(name: string, procedure: Procedure<never, unknown>): void;
   call(name: string, request: object, route: Route): Promise<unknown>;
   /** This one and its peers. */

@@ -12,6 +12,8 @@ export interface PeerOptions {
   readonly secret: string;
   /** Names the code of the app, such as by its commit. Servers share rooms only if this and their apps' definitions are equal. */
   readonly build: string;
+  /** The variables of the environment on which the app's rules may depend. They must be equal, too. No value leaves the server. */
+  readonly variables?: Readonly<Record<string, string>> | undefined;
   readonly dial: (address: string) => Promise<Connection>;
   /** How many servers follow a share besides its owner. Default: 1. */
   readonly standbys?: number | undefined;
@@ -25,6 +27,8 @@ export type Owner = Peer | 'self';
 
 /** When the server is `ready`, there is a map. */
 export interface Shares {
+  /** Where the other servers reach this one. */
+  readonly address: string;
   /** Undefined until the first map. An owner may still be catching up: see `whenHeld`. */
   ownerOf(room: string): Owner | undefined;
   /** Exactly one of the servers that follow the partition. */
@@ -45,6 +49,8 @@ export interface Shares {
   onCutOff(listener: () => void): void;
   /** Holds the room during `work`. For a foreign room that reads whole partitions, so it is the last resort. */
   visit<T>(room: string, work: () => Promise<T>): Promise<T>;
+  /** Ends as `work` does, but rejects if the server finds meanwhile that its disk hangs. */
+  unlessDiskHangs(work: Promise<void>): Promise<void>;
   /** Takes the channels that peers open for `name`. They may come before the server is `ready`. */
   serve(name: string, service: Service): void;
 }

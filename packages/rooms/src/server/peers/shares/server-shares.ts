@@ -1,8 +1,6 @@
 /** Joins the group of the servers, acts on each map, and answers who has a room. */
-import { bytesToHex } from '@noble/hashes/utils.js';
 import type { Cluster } from '@odradek/client';
 import type { MetricFamily } from '@odradek/ports/metric-types';
-import { utf8Encode } from '@odradek/protocol/utf8';
 import { partitionOfRoom } from '../../../records/partition.ts';
 import type { App } from '../../../app/rules.ts';
 import type { Stores } from '../../../store/open-stores.ts';
@@ -21,23 +19,15 @@ import {
   type Service,
   type Shares,
 } from './api.ts';
+import { marksOf } from './group-marks.ts';
 import { Holdings } from './holdings.ts';
 import { OtherGroups, type OtherGroupsParts } from './other-groups.ts';
 import { reachOf, unreachableIn } from './reach.ts';
-import { releaseOf } from './release.ts';
 import { ServerGroup } from './server-group.ts';
 import { NO_ROLES, rolesIn, type Claim, type MappedServer, type ShareMap } from './share-map.ts';
 import { shareMetrics } from './share-metrics.ts';
 import { StoreWatch } from './store-watch.ts';
 
-/**
- * Of everything that peers tell each other, and of what an owner can be trusted to do with it. An owner of version 1 lets
- * fields through a view that the schema lacks, and places rows in an index by their stored values. A server of version 2 does not
- * say whom it reaches.
- */
-const PROTOCOL_VERSION = 3;
-const GROUP_SUFFIX_BYTES = 6;
-const RELEASE_MARK_LENGTH = 12;
 const STANDBYS_DEFAULT = 1;
 /** The server that asks may have got the new map first. */
 const NEWER_MAP_MS = 1000;
@@ -100,6 +90,10 @@ export class ServerShares implements Shares {
     this.links = new Links({ ...options, ...parts, clock, random });
   }
 
+  get address(): string {
+    return this.#options.address;
+  }
+
   /** Why the server is not in its group. */
   get failure(): string | undefined {
     return this.#group?.failure;
@@ -111,13 +105,10 @@ export class ServerShares implements Shares {
     if (this.#isLeaving) throw new NotOwner('all rooms');
     const { cluster, logs, warnings, logger } = this.#parts;
     const key = (this.links.key = new PeerKey(this.#options.secret, logs.secret));
-    const release = releaseOf(this.#parts.app, this.#options.build);
-    // Servers that could not work together form separate groups. So each of these can change in a rolling deploy.
-    const signature = key.sign('group', utf8Encode(`${PROTOCOL_VERSION} ${shareCount} ${release}`));
-    const suffix = bytesToHex(signature.subarray(0, GROUP_SUFFIX_BYTES));
+    const marks = marksOf(key, shareCount, this.#parts.app, this.#options);
+    const [suffix, , , releaseMark] = marks.group;
     const groupId = `${topic}.${suffix}`;
-    const releaseMark = release.slice(0, RELEASE_MARK_LENGTH);
-    this.#otherGroups.own = [suffix, PROTOCOL_VERSION, shareCount, releaseMark];
+    this.#otherGroups.own = marks;
     logger.info('the room server joins its peers', {
       server: this.#parts.serverId,
       group: groupId,
@@ -207,6 +198,18 @@ export class ServerShares implements Shares {
     } finally {
       endNeed();
     }
+  }
+
+  async unlessDiskHangs(work: Promise<void>): Promise<void> {
+    let hasEnded = false;
+    const end = (): void => {
+      hasEnded = true;
+      this.#changes.notify();
+    };
+    void work.then(end, end);
+    while (!(await this.#changes.until(() => hasEnded, LOOK_MS)))
+      if (this.#storeWatch.isHanging) throw new Error(this.#storeWatch.problem);
+    return work;
   }
 
   serve(name: string, service: Service): void {
