@@ -124,7 +124,17 @@ export interface Database {
   unindex(topic: TopicName, erasure: HandledErasure): void;
 }
 
-export function appOf(version: Version, database: Database, isShared: boolean): App {
+/** Only the other release admits the first of these users, and only the usual one the second. */
+export const NEWCOMER = 'newcomer';
+export const VETERAN = 'veteran';
+
+/** The other release also hides the prices of tasks, and has closed both topics to the writes of pages. */
+export function appOf(
+  version: Version,
+  database: Database,
+  isShared: boolean,
+  isOtherRelease = false,
+): App {
   const topics = topicsOf(version, SERVER_SCHEMA, isShared);
   const write = (_: unknown, { value }: { readonly value: Value | null }): boolean => {
     if (value?.text === POISON + MARK) throw new TypeError('a slip in a rule');
@@ -142,13 +152,19 @@ export function appOf(version: Version, database: Database, isShared: boolean): 
     authenticate: (_, { token }) => (token === undefined ? undefined : { id: token }),
     rooms: {
       ':name': {
-        read: ({ id }, { name }) => database.hasRight(id, name),
+        read: ({ id }, { name }) =>
+          id !== (isOtherRelease ? VETERAN : NEWCOMER) && database.hasRight(id, name),
         write: { messages: write, tasks: write },
         edit: { messages: () => true },
         remove: { messages: () => true },
         mutations: [mutationOf(topics, version)],
         streams: true,
         presence: true,
+        ...(isOtherRelease && {
+          write: {},
+          mutations: [],
+          view: { tasks: () => ({ except: ['price'] }) },
+        }),
       },
     },
     handlers: { messages: handlerOf('messages'), tasks: handlerOf('tasks') },

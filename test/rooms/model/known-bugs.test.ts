@@ -18,15 +18,21 @@ describe('the comparison with the model of a room', () => {
   it.each(ROOM_BUGS)(
     'finds $name',
     { timeout: SEARCH_MS },
-    async ({ name, seed: first, needsStoreFaults }) => {
+    async ({ name, seed: first, needsStoreFaults, isShared = false }) => {
       const engine = needsStoreFaults && { name: 'memory' };
       vi.stubGlobal('plantedBug', name);
       for (let seed = first; seed < first + SEEDS_MAX; seed++) {
-        const failure = await runSeed({ seed, engine, shrinks: false });
+        const failure = await runSeed({ seed, engine, isShared, shrinks: false });
         if (failure === undefined) continue;
         if (seed > first) process.stdout.write(`To save time, give ${name} the seed ${seed}.\n`);
         vi.unstubAllGlobals();
-        const withoutBug = await runSeed({ seed, engine, shrinks: false, only: failure.steps });
+        const withoutBug = await runSeed({
+          seed,
+          engine,
+          isShared,
+          shrinks: false,
+          only: failure.steps,
+        });
         return expect(withoutBug?.report).toBeUndefined();
       }
       expect.unreachable(`none of ${SEEDS_MAX} seeds finds it`);

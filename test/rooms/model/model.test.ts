@@ -16,7 +16,7 @@ const FIRST_COVERING = 1120;
 /** A short run with each fault of the stores. */
 const WITH_ALL_FAULTS = 35_829;
 /** Two short runs with all troubles of servers that share the partitions. */
-const FIRST_SHARED = 3;
+const FIRST_SHARED = 100_176;
 const COVERING_MAX = 200;
 
 /** The turns of a campaign have consecutive seeds, and must not share their rounds. */

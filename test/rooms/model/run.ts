@@ -4,6 +4,7 @@ import { SeededRandom, type NewStorage } from '@odradek/simulator/testing/rooms'
 import fc from 'fast-check';
 import { EVENTS } from './events.ts';
 import { Model, ROOMS, USERS } from './model.ts';
+import { misjudged } from './other-release.ts';
 import { READERS, SHARED_READERS, type Reading } from './readers.ts';
 import { REOPENED, withReopenedTimeline } from './reopening.ts';
 import { LAYOUTS, Site, type SiteOptions } from './site.ts';
@@ -15,7 +16,7 @@ import {
   killAServer,
   removeFiles,
 } from './store-faults.ts';
-import { SHARED_LAYOUTS, TROUBLES, beginTrouble } from './troubles.ts';
+import { OTHER_RELEASE, SHARED_LAYOUTS, TROUBLES, beginTrouble } from './troubles.ts';
 import { CHANGES, FLAWS, WRITERS, writeWith } from './writers.ts';
 
 const OPERATIONS_MAX = 70;
@@ -211,15 +212,19 @@ async function perform(run: Run, name: string, id: number, seed: number): Promis
 }
 
 async function runInTrouble(name: string, step: Step, random: SeededRandom): Promise<void> {
-  const { site, say, count } = step;
+  const { model, site, say, count } = step;
   const pages = Array.from(site.browsers.values(), ({ page }) => page);
   site.index.mayRepeat = true;
-  const trouble = await beginTrouble(site.world, pages, random);
+  const trouble = await beginTrouble(site.world, pages, random, {
+    otherRelease: () => site.appOf(model.version, true),
+  });
   site.serverIndex = trouble.spared;
   site.isInTrouble = true;
   say(`(while ${trouble.machine} ${trouble.name})`);
   await OPERATIONS[name]!.run(step);
   await settle(step);
+  const wrong = trouble.name === OTHER_RELEASE ? await misjudged(site, trouble.machine) : [];
+  if (wrong.length > 0) throw new Difference(wrong.join('\n'));
   await trouble.end();
   site.isInTrouble = false;
   site.index.mayRepeat = false;

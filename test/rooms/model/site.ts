@@ -73,7 +73,7 @@ export class Site {
 
   constructor(options: SiteOptions) {
     this.#options = options;
-    this.app = this.#appOf(options.version);
+    this.app = this.appOf(options.version);
     this.world = this.newCluster();
     this.bus = this.clientOf(this.world);
     this.browsers = new Map([...USERS, GUEST].map((user) => [user, new Browser(this.world, user)]));
@@ -170,7 +170,7 @@ export class Site {
 
   async deploy(version: Version): Promise<void> {
     const { world } = this;
-    this.app = this.#appOf(version);
+    this.app = this.appOf(version);
     await this.closeServers();
     if (world.gateways.length === 0) await stopBroker(world);
     for (const node of world.servers) node.app = this.app;
@@ -205,7 +205,7 @@ export class Site {
     this.bus = this.clientOf(this.world);
   }
 
-  #appOf(version: Version): App {
+  appOf(version: Version, isOtherRelease = false): App {
     return appOf(
       version,
       {
@@ -214,6 +214,7 @@ export class Site {
         unindex: (...call) => this.index.erase(...call),
       },
       this.isShared,
+      isOtherRelease,
     );
   }
 }

@@ -8,6 +8,8 @@ export interface RoomBug extends Pick<KnownBug, 'name' | 'what' | 'edits'> {
   /** The search begins with this seed, whose first few operations have found the bug. */
   readonly seed: number;
   readonly needsStoreFaults?: true;
+  /** Whether it needs servers that share the partitions. */
+  readonly isShared?: true;
 }
 
 const ROOMS = 'packages/rooms/src';
@@ -196,6 +198,15 @@ const BUGS: readonly RoomEdit[] = [
     find: 'if (waiters !== undefined) this.#erasure = undefined;',
     replace:
       'if (waiters) { this.#erasure = undefined; if (PLANTED) return waiters.forEach((it) => it.resolve()); }',
+  },
+  {
+    name: 'rooms.releasesShareRooms',
+    what: 'servers with different releases of the app form one group',
+    seed: 5333,
+    isShared: true,
+    file: `${ROOMS}/server/peers/shares/group-marks.ts`,
+    find: 'releaseOf(app, build);',
+    replace: "PLANTED ? 'any' : releaseOf(app, build);",
   },
 ];
 

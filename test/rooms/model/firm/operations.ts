@@ -194,7 +194,7 @@ async function inTrouble(step: Step, name: string): Promise<unknown> {
     site.world,
     site.devices.map(({ page }) => page),
     random,
-    name,
+    { name },
   );
   site.serverIndex = trouble.spared;
   const isWrite = random.happens(0.5) || device === site.devices[0];
