@@ -297,8 +297,8 @@ export const CAMPAIGNS = [
   {
     name: 'rooms-with-peers',
     what: 'the simulated tests of rooms, with peers for each server whose test does not rule that out',
-    test: 'packages/simulator/src/rooms/',
-    project: 'unit',
+    test: ['packages/simulator/src/rooms/', 'test/rooms/live-queries/', 'test/rooms/plain-rows'],
+    project: ['unit', 'system'],
     variables: { TEST_PEERS: '1' },
   },
   {
