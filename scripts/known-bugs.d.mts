@@ -10,6 +10,7 @@ export const ROOM_BUGS: readonly {
   readonly name: string;
   readonly seed: number;
   readonly needsStoreFaults?: true;
+  readonly isShared?: true;
 }[];
 /** `Modules` is a tuple of the modules' types, in the order of `paths`. */
 export function loadWithKnownBugs<Modules extends readonly object[]>(

@@ -53,12 +53,3 @@ export interface AuthorErasure {
     readonly action: 'erase' | 'keep' | 'replace' | 'unclear';
   })[];
 }
-
-/** The stores that may have erased rows. That of the state topic always may. */
-export interface ErasedScope {
-  /** Without it, those of all rooms. */
-  readonly room?: string;
-  readonly except?: readonly string[];
-  /** No store has the value of an event, but a handler's error in the state topic may quote it. */
-  readonly isOfEvent?: boolean;
-}

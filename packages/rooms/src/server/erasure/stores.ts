@@ -5,9 +5,8 @@
 import { ClientClosed, OutcomeUnknown } from '@odradek/client';
 import { messageOf } from '@odradek/ports/errors';
 import type { FollowedPartition } from '../log/followed-partition.ts';
-import { atAll, type Call } from '../peers/calls/api.ts';
+import { atAll, type Call, type ErasedScope } from '../peers/calls/api.ts';
 import type { Services } from '../services.ts';
-import type { ErasedScope } from './api.ts';
 import { inSteps } from './steps.ts';
 
 /** Resolves when the erased rows have left the files of this server, and with peers those of all others that run. */

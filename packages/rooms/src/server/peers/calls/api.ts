@@ -1,6 +1,5 @@
 /** Functions that run on the server that has their room or partition. Without peers they are called directly. */
 import type { Owner, Shares } from '../shares/api.ts';
-import type { ErasedScope } from '../../erasure/api.ts';
 import type { Place } from '../../log/log-port.ts';
 
 export interface InRoom {
@@ -30,6 +29,15 @@ export interface Attempt {
 export type Procedure<Request, Answer> = (request: Request, attempt?: Attempt) => Promise<Answer>;
 
 export type Call<Request, Answer> = (request: Request) => Promise<Answer>;
+
+/** The stores that may have erased rows. That of the state topic always may. */
+export interface ErasedScope {
+  /** Without it, those of all rooms. */
+  readonly room?: string;
+  readonly except?: readonly string[];
+  /** No store has the value of an event, but a handler's error in the state topic may quote it. */
+  readonly isOfEvent?: boolean;
+}
 
 /** Reaches the servers with peers that no link reaches, for the sake of an erasure. */
 export interface RollCall {

@@ -6,10 +6,9 @@
 import { ClientClosed, OutcomeUnknown } from '@odradek/client';
 import type { Clock } from '@odradek/ports';
 import { messageOf } from '@odradek/ports/errors';
-import type { ErasedScope } from '../../erasure/api.ts';
 import type { ControlChannel, Sender } from '../../log/control-channel.ts';
 import { Changes } from '../../waiting.ts';
-import type { RollCall } from './api.ts';
+import type { ErasedScope, RollCall } from './api.ts';
 import { PATIENCE_MS } from './errand.ts';
 
 const ROUND_MS = 1000;
