@@ -606,7 +606,7 @@ describe('CSV', () => {
 it('writes nothing if a line would change a row that follows a table of a database', async () => {
   await using broker = await startBroker({ app, logger: quietLogger('the follower') });
   const port = broker.bridgePort();
-  port.protectRows({ source: { id: 'shop' } });
+  await port.protectRows({ source: { id: 'shop' } });
   const value = new TextEncoder().encode('{"title":"synced","hours":1}');
   const row = { position: 1, transaction: '1', key: 'a', value, version: 1, author: null };
   await port.logOf('shop').write('one', 'tasks', [{ ...row, isOfTable: true, hasMore: false }]);

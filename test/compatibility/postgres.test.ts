@@ -137,6 +137,9 @@ it.each(STORED)('a bridge goes on from %s, and loses and repeats nothing', async
   expect(await newsUpTo('added 1000')).toEqual([...NEWS, 'added 1000']);
   expect(await rowsOf('items')).toEqual({ ...ROWS, sum: 1111 });
   expect(await rowsOf('labels')).toEqual({ '\\1': 'NEW) as key, (', '\\2': 'SALE) as key, (' });
+  const overwriting = room.publish('items', { key: 'kept', value: { n: 7 } });
+  await expect(overwriting).rejects.toThrow('follows a table');
+  await room.publish('items', { key: 'published', value: { n: 7 } });
   expect([await sourceOf(pool)]).toEqual(source);
   // The log has the writes that the stored cursors name, so it keeps its id.
   if (logs !== undefined) expect(await column(LOGS)).toEqual(logs);

@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { Logger } from '@odradek/ports';
 import { postgres, type Postgres } from '@odradek/postgres';
@@ -9,7 +10,9 @@ import { defineApp, mutation, topic } from '@odradek/rooms';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
+import { UNCLAIMED_MS } from '../../packages/postgres/src/bridge/accepted-options.ts';
 import { blocksOf } from '../readme/blocks.ts';
+import { quietLogger } from '../support/broker-logs.ts';
 import { freePort } from '../support/free-port.ts';
 import {
   poolOf,
@@ -75,10 +78,24 @@ async function start() {
       logger,
       ...(dataDir && { dataDir }),
     });
+    const port = broker.bridgePort();
+    let skippedMs = 0;
+    const clock = Object.create(port.clock, {
+      monotonicMs: { value: () => port.clock.monotonicMs() + skippedMs },
+    });
     const site = {
       broker,
       logged,
-      bridge: through.bridge(broker),
+      bridge: through.bridge({ bridgePort: () => ({ ...port, clock }) }),
+      /** Resolves when the bridge has caught up, for which it waits for no claim. */
+      async skipWaits(): Promise<void> {
+        const timer = setInterval(() => (skippedMs += UNCLAIMED_MS), 100);
+        onTestFinished(() => clearInterval(timer));
+        const hasCaughtUp = () =>
+          Promise.race([site.bridge.caughtUp().then(() => true), sleep(150, false)]);
+        await until(hasCaughtUp);
+        clearInterval(timer);
+      },
       async rows(room = 'team/1'): Promise<Record<string, unknown>> {
         await site.bridge.caughtUp();
         const rows = await broker.room(room).read(orders);
@@ -101,7 +118,7 @@ async function start() {
     onTestFinished(() => other.end());
     return postgres(other);
   }
-  return { pool, db, url, elsewhere, serve, countOf };
+  return { app, pool, db, url, elsewhere, serve, countOf };
 }
 
 const publishing = (value: number): string =>
@@ -413,6 +430,25 @@ it('refuses each write to a row of a table that does not go through Postgres, un
   for (const write of writesTo('1')) await write();
 });
 
+it('refuses such writes before the bridge has started, and takes them once it finds no schema', async () => {
+  const { db, elsewhere, serve, app } = await start();
+  await using folder = await temporaryFolder();
+  await db.syncTable('orders', ALL);
+  await (await serve(folder.path)).stop();
+  await using broker = await startBroker({
+    app,
+    port: 0,
+    dataDir: folder.path,
+    logger: quietLogger('shop'),
+  });
+  const write = () => broker.room('team/1').publish(orders, { key: '1', value: { status: 'own' } });
+  await expect(write()).rejects.toThrow('follows a table');
+  await elsewhere().uninstall();
+  await using bridge = elsewhere().bridge(broker);
+  await expect(bridge.caughtUp()).rejects.toThrow('is missing');
+  await write();
+});
+
 it('counts a reconciliation that is due as lag', async () => {
   const { pool, db, serve } = await start();
   await db.syncTable('orders', ALL);
@@ -481,6 +517,89 @@ it('takes the options of a later server of the same log, and the audience of a m
 
 const run = (program: string, ...args: string[]): Promise<unknown> =>
   promisify(execFile)(postgresProgram(program), args);
+
+const PRICED = { 1: 'open100', 2: 'open100', 3: 'open100' };
+
+it('shows nothing of a preview in a topic that only a migration has set up', async () => {
+  const { pool, db, elsewhere, serve } = await start();
+  await db.install();
+  await pool.query(await db.sql.syncTable('orders', ALL));
+  const production = await serve();
+  const ofPreview = elsewhere();
+  await ofPreview.syncTable('orders', WITH_PRICE);
+  await ofPreview.syncTable('orders', { ...WITH_PRICE, name: 'debug', room: "'team/2'" });
+  await until(async () => (await production.bridge.status()).reconciliations.length > 0);
+  await serve(undefined, ofPreview).catch(() => {});
+  expect([await production.rows(), await production.rows('team/2')]).toEqual([OPEN, {}]);
+  expect(await production.broker.room('team/1').read(orders)).toMatchObject(
+    [0, 1, 2].map((offset) => ({ offset })),
+  );
+  expect(production.logged.join()).toContain('has put them back');
+});
+
+it('follows a migration and a script, and lets no preview undo them', async () => {
+  const { pool, db, elsewhere, serve } = await start();
+  const ofPreview = elsewhere();
+  await ofPreview.syncTable('orders', WITH_PRICE);
+  const production = await serve();
+  const preview = await serve(undefined, ofPreview);
+  const client = await pool.connect();
+  const warnings: unknown[] = [];
+  client.on('notice', ({ message }) => warnings.push(message));
+  await client.query(await db.sql.syncTable('orders', ALL)).finally(() => client.release(true));
+  expect(warnings.join()).toContain('a running server has called syncTable for public.orders');
+  await expect(preview.bridge.caughtUp()).rejects.toThrow('a database of its own');
+  expect(await production.rows()).toEqual(OPEN);
+  await preview.stop();
+
+  const script = elsewhere();
+  await script.syncTable('orders', WITH_PRICE);
+  await production.skipWaits();
+  expect(await production.rows()).toEqual(PRICED);
+  await script.unsyncTable('orders', ALL);
+  await production.skipWaits();
+  expect(await production.rows()).toEqual({});
+  expect(production.logged.join()).toContain('a program without a bridge');
+});
+
+it('follows a script in all but the audiences that the server has declared', async () => {
+  const { db, elsewhere, serve } = await start();
+  await db.syncTable('orders', ALL);
+  const { rows, skipWaits } = await serve();
+  const script = elsewhere();
+  await script.syncTable('orders', WITH_PRICE);
+  await script.syncTable('orders', { ...WITH_PRICE, name: 'more', room: "'team/2'" });
+  await skipWaits();
+  expect([await rows(), await rows('team/2')]).toEqual([OPEN, PRICED]);
+});
+
+it.each(['a restore', 'an earlier version'])(
+  'keeps hidden what a migration has hidden, after %s while the server was stopped',
+  async (cause) => {
+    const { pool, db, url, serve } = await start();
+    await using folder = await temporaryFolder();
+    const [dump, dataDir] = [join(folder.path, 'dump'), join(folder.path, 'rooms')];
+    await db.install();
+    const earlier = await db.sql.syncTable('orders', WITH_PRICE);
+    await pool.query(earlier);
+    const first = await serve(dataDir);
+    if (cause === 'a restore') await run('pg_dump', '-Fc', '-f', dump, url);
+    await pool.query(await db.sql.syncTable('orders', ALL));
+    expect(await first.rows()).toEqual(OPEN);
+    await first.stop();
+    if (cause === 'a restore') await run('pg_restore', '--clean', '-d', url, dump);
+    else
+      await pool.query(
+        `${earlier}; update odradek.audiences set options = options - 'setAtMs' - 'isOfMigration'`,
+      );
+    const { rows, logged, stop } = await serve(dataDir);
+    expect(await rows()).toEqual(OPEN);
+    expect(logged.join()).toContain('has put them back');
+    await pool.query(earlier);
+    expect(await rows()).toEqual(PRICED);
+    await stop();
+  },
+);
 
 it('lets pg_restore replace the database, and keeps hidden what the dump shows', async () => {
   const { pool, db, url, serve, countOf } = await start();

@@ -76,7 +76,7 @@ export function postgres(pool: Pool): Postgres {
   const { declarations } = state;
   async function prepare(): Promise<void> {
     await install(pool);
-    if (state.source === 'uninstalled') state.source = 'unknown';
+    if (state.source === 'uninstalled') await state.setSource('unknown');
     await upgradeTriggers(pool);
   }
   return {
@@ -87,8 +87,8 @@ export function postgres(pool: Pool): Postgres {
         declarations.during(async () => {
           await prepare();
           const rows = await syncTable(pool, table, options);
-          await declareSynced(pool, declarations, table, options);
-          return rows;
+          await declareSynced(pool, declarations, table, options, rows !== undefined);
+          return rows ?? 0;
         }),
       );
       audiences.report([...bridges.values()]);
@@ -99,8 +99,9 @@ export function postgres(pool: Pool): Postgres {
       await prepare();
       audiences.forget(table, options);
       return declarations.during(async () => {
-        const ended = await audiencesNamed(pool, table, options);
+        const named = await audiencesNamed(pool, table, options);
         const wasFollowed = await unsyncTable(pool, table, options);
+        const ended = named.map((it) => ({ ...it, wasRemoved: wasFollowed }));
         await declareEnded(pool, declarations, ended);
         return wasFollowed;
       });
@@ -108,8 +109,8 @@ export function postgres(pool: Pool): Postgres {
     async uninstall(options = {}) {
       checkOptions('uninstall', options, UNINSTALL_OPTIONS);
       await uninstall(pool, options);
-      state.source = 'uninstalled';
       declarations.clear();
+      await state.setSource('uninstalled');
     },
     sql: {
       install: installSql,

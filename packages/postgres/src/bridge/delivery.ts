@@ -86,12 +86,15 @@ export class Delivery {
     await this.#forEachLane(async (lane) => {
       const changes = lastOfEachKey(lane.changes, (key) => occupied.push([lane.room, key]));
       const effects = await this.#cursors.log.effectsOf(lane.room, lane.topic, changes);
-      lane.changes = changes.filter(({ key }, at) => {
+      lane.changes = [];
+      for (const [at, change] of changes.entries()) {
         const effect = effects[at]!;
-        counts[effect]++;
-        if (effect !== 'added') occupied.push([lane.room, key!]);
-        return effect !== 'none';
-      });
+        const isUnmarked = typeof effect === 'object';
+        counts[isUnmarked ? 'none' : effect]++;
+        if (effect !== 'added') occupied.push([lane.room, change.key!]);
+        if (isUnmarked) lane.changes.push({ ...change, author: effect.author });
+        else if (effect !== 'none') lane.changes.push(change);
+      }
       lane.isNew = effects.every((effect) => effect === 'added');
       if (lane.changes.length === 0) this.#lanes.delete(nameOf(lane));
     });

@@ -1,65 +1,66 @@
 /**
- * Keeps the rooms to the options that the running app has declared (tables/declarations.ts).
+ * Keeps the rooms to the options that the running app has declared (tables/declarations.ts), and for all other audiences to
+ * those that the log has accepted (accepted-options.ts).
  *
- * Each read of rows also returns the options of its snapshot. Where they differ from the declaration, the topic is *disputed*:
- * its rows are not written, and the bridge stores its own options again, which starts a reconciliation.
+ * Each read of rows also returns the options of its snapshot. Where they differ, the topic is *disputed*, and its rows are not
+ * written. The bridge then accepts the change, or stores the wanted options again. Either starts a reconciliation.
  *
- * So that two apps do not take turns for ever, each log publishes its declarations as *claims*. Among the servers of one log
- * the latest declaration holds, as a deploy needs it. Among logs the one that came first wins, which is production.
+ * So that two apps do not take turns for ever, each log publishes what it wants (claims.ts). Among the servers of one log
+ * the latest declaration holds, as a deploy needs it. Among logs the senior one wins.
  */
 import type { Clock, Logger } from '@odradek/ports';
-import { literal } from '../pool.ts';
+import type { SourceLog } from '@odradek/rooms/bridges';
 import { NOT_NOW } from '../schema/copies.ts';
 import type { AudienceKey } from '../tables/audience.ts';
-import { NOW_MS, definitionsWhere, differencesOf, isAmong, keyOf } from '../tables/declarations.ts';
-import type { Declaration, Declarations, StoredDefinition } from '../tables/declarations.ts';
+import { differencesOf, isAmong, isSameAudience, showsSame } from '../tables/declarations.ts';
+import { textOf, withDeclared } from '../tables/declarations.ts';
+import type { Declaration, Declarations, Definition } from '../tables/declarations.ts';
+import type { StoredDefinition } from '../tables/declarations.ts';
 import { isLasting, stateOf } from '../tables/session.ts';
-import { restoreDeclaration } from '../tables/sync-table.ts';
-import { bookkeeping, json, texts, type ReservedConnection } from './connection.ts';
+import { restoreAudiences } from '../tables/sync-table.ts';
+import { UNCLAIMED_MS, accepting, judgeChange, judgeRemoval } from './accepted-options.ts';
+import { readMemory, writeMemory, type Case, type Memory } from './accepted-options.ts';
+import { entryOf, publish, seniorsOf, surveyOf } from './claims.ts';
+import type { Claims, OwnRows, Survey } from './claims.ts';
 
-/** A running bridge renews its cursors every minute. */
-const SILENCE = '150 seconds';
-const OTHER_LOGS_MAX = 100;
 const RETRY_MS = 30_000;
+/** A senior log has judged a change after this time. */
+const SENIOR_MS = 3 * UNCLAIMED_MS;
 const IS_CLAIMED =
   'an older log of this database runs with other options for it: give this server a database of its own, or stop the other';
 
 /** What the guard needs of `Cursors`, which holds it. */
-interface OwnCursors {
-  readonly sql: ReservedConnection;
+interface OwnCursors extends OwnRows {
   readonly port: { readonly clock: Clock };
-  readonly topics: readonly string[];
-  readonly own: string;
-  updating(changes: string, condition: string): string;
-}
-
-/** It is stored as the `report` of a log's cursor of rechecks, which has no other use for that column. */
-interface Claims {
-  readonly sinceMs: number;
-  readonly topics: Readonly<Record<string, Declaration>>;
-}
-
-interface OtherLog extends Claims {
-  readonly isRunning: boolean;
-}
-
-interface Survey {
-  readonly nowMs: number;
-  readonly stored: readonly StoredDefinition[];
-  readonly own: Claims | null;
-  readonly others: readonly OtherLog[];
+  readonly log: SourceLog;
 }
 
 interface Dispute {
   /** Why it cannot be ended now. */
-  problem?: string;
-  retryMs?: number;
+  readonly problem?: string;
+  readonly retryMs?: number;
+  /** Set while it waits for another log to claim or to judge a change. `options` is a text of all that the database had then. */
+  readonly wait?: { readonly options: string; readonly sinceMs: number };
 }
+
+/** What a log makes of the stored audiences of a topic. */
+interface Judgement {
+  readonly wanted: readonly Definition[];
+  /** The changes among these that no log has claimed. A removal has no time. */
+  readonly unclaimed: readonly (AudienceKey & Pick<Definition, 'setAtMs'>)[];
+}
+
+const storedOf = ({ stored }: Survey, topic: string): StoredDefinition[] =>
+  stored.filter((it) => it.topic === topic);
 
 export class OptionsGuard {
   readonly #declarations: Declarations;
   readonly #logger: Logger;
   readonly #disputes = new Map<string, Dispute>();
+  /** What this bridge has last read of the log's memory, by topic. */
+  readonly #memories = new Map<string, Memory>();
+  /** The log of that memory. Each registration has another, perhaps for another database. */
+  #log: SourceLog | undefined;
   #lastSettling: Promise<unknown> = Promise.resolve();
 
   constructor(declarations: Declarations, logger: Logger) {
@@ -67,18 +68,9 @@ export class OptionsGuard {
     this.#logger = logger;
   }
 
-  /** An expression for the definitions that `admits` needs. It has to be in the statement that reads the rows. */
-  definitions(): string {
-    const { topics, isChanging } = this.#declarations;
-    return topics.length > 0 || isChanging ? definitionsWhere('true') : 'null::json';
-  }
-
-  /** Whether the rooms may get the rows of tables that were read together with `stored`. Null stands for no declarations. */
-  admits(topic: string, stored: readonly StoredDefinition[] | null): boolean {
-    const declaration = this.#declarations.get(topic);
-    if (declaration === undefined) return true;
-    const ofTopic = stored?.filter((it) => it.topic === topic);
-    if (ofTopic !== undefined && differencesOf(declaration, ofTopic) === undefined) return true;
+  /** Whether the rooms may get the rows of tables that were read together with `stored`. */
+  admits(topic: string, stored: readonly StoredDefinition[]): boolean {
+    if (this.#isWanted(topic, stored)) return true;
     if (!this.#disputes.has(topic)) this.#disputes.set(topic, {});
     return false;
   }
@@ -89,7 +81,7 @@ export class OptionsGuard {
 
   /** Whether `settle` has yet to look at a dispute. */
   get hasNewDisputes(): boolean {
-    return [...this.#disputes.values()].some(({ problem }) => problem === undefined);
+    return [...this.#disputes.values()].some(({ problem, wait }) => !problem && !wait);
   }
 
   isDisputed(topic: string): boolean {
@@ -102,67 +94,222 @@ export class OptionsGuard {
 
   /** Publishes this log's claims, and ends the disputes that can be ended. */
   settle(cursors: OwnCursors): Promise<void> {
-    const settling = this.#lastSettling.then(() => this.#settle(cursors));
+    const settling = this.#lastSettling.then(async () => {
+      // After a change, all is surveyed anew. What is left after these passes waits for the next call.
+      for (let pass = 0; pass < 4; pass++) if (await this.#settle(cursors)) return;
+    });
     this.#lastSettling = settling.catch(() => {});
     return settling;
   }
 
-  async #settle(cursors: OwnCursors): Promise<void> {
-    const declarations = this.#declarations;
-    const before = new Map(declarations.topics.map((topic) => [topic, declarations.get(topic)]));
-    if (before.size === 0) return this.#disputes.clear();
-    const survey = await surveyOf(cursors);
-    const sinceMs = survey.own?.sinceMs ?? survey.nowMs;
-    const topics = cursors.topics.filter((topic) => before.has(topic));
-    const isOutdated = (topic: string): boolean =>
-      declarations.isChanging || declarations.get(topic) !== before.get(topic);
-    if (topics.some(isOutdated)) return;
-
-    const claims = { ...survey.own?.topics };
-    const storedOf = (topic: string): StoredDefinition[] =>
-      survey.stored.filter((it) => it.topic === topic);
-    let hasNewClaims = false;
-    for (const topic of topics) {
-      const claim = Object.hasOwn(claims, topic) ? claims[topic] : undefined;
-      const ofJuniors = survey.others
-        .filter((other) => other.sinceMs > sinceMs && Object.hasOwn(other.topics, topic))
-        .flatMap((other) => other.topics[topic]!.synced);
-      const own = withoutPreviews(declarations.get(topic)!, claim, ofJuniors);
-      const latest = withMigrations(claim && claim.atMs > own.atMs ? claim : own, storedOf(topic));
-      declarations.set(topic, latest);
-      claims[topic] = latest;
-      if (claim?.atMs !== latest.atMs) hasNewClaims = true;
-    }
-    if (hasNewClaims) await publish(cursors, survey.own, { sinceMs, topics: claims });
-
-    for (const topic of topics) {
-      const stored = storedOf(topic);
-      const isOfSenior = (other: OtherLog): boolean =>
-        other.isRunning &&
-        other.sinceMs < sinceMs &&
-        Object.hasOwn(other.topics, topic) &&
-        differencesOf(other.topics[topic]!, stored) === undefined;
-      if (this.admits(topic, stored)) this.#disputes.delete(topic);
-      else if (survey.others.some(isOfSenior)) this.#report(topic, { problem: IS_CLAIMED });
-      else await this.#restore(cursors, topic);
-    }
+  #isWanted(topic: string, stored: readonly StoredDefinition[]): boolean {
+    const memory = this.#memories.get(topic);
+    if (memory === undefined) return false;
+    const wanted = withDeclared(memory.definitions, this.#declarations.get(topic));
+    const ofTopic = stored.filter((it) => it.topic === topic);
+    return differencesOf(wanted, ofTopic) === undefined;
   }
 
-  async #restore({ sql, port }: OwnCursors, topic: string): Promise<void> {
+  /** Resolves with false if the survey has become out of date. */
+  async #settle(cursors: OwnCursors): Promise<boolean> {
+    const declarations = this.#declarations;
+    const topics = cursors.topics.filter((topic) => topic !== '');
+    if (cursors.log !== this.#log) this.#memories.clear();
+    this.#log = cursors.log;
+    const before = topics.map((topic) => declarations.get(topic));
+    const survey = await surveyOf(cursors);
+    if (declarations.isChanging) return true;
+    if (topics.some((topic, at) => declarations.get(topic) !== before[at])) return false;
+
+    const claims = this.#claimsWithDeclarations(survey, topics);
+    const open = topics.filter((topic) => !this.#isSettled(survey, topic));
+    for (const topic of topics) if (!open.includes(topic)) this.#disputes.delete(topic);
+    if (await this.#learnsOfLater(cursors.log, survey, open)) return false;
+
+    const accepted = new Map<string, Memory>();
+    const refused = new Map<string, readonly Definition[]>();
+    for (const topic of open) {
+      const stored = storedOf(survey, topic);
+      const memory = this.#memories.get(topic);
+      // A log takes what it finds when it first follows a topic.
+      const { wanted, unclaimed } = memory
+        ? this.#judge({ topic, memory, survey, sinceMs: claims.sinceMs })
+        : { wanted: withDeclared(stored, declarations.get(topic)), unclaimed: [] };
+      if (differencesOf(wanted, stored)) refused.set(topic, wanted);
+      else if (this.#isSettled(survey, topic)) this.#disputes.delete(topic);
+      else if (!this.#waitsForClaim(cursors, survey, topic, unclaimed))
+        accepted.set(topic, accepting(memory, wanted));
+    }
+    if (!(await this.#accept(cursors, survey, claims, accepted))) return false;
+
+    let hasRestored = false;
+    for (const [topic, wanted] of refused) {
+      if (!this.#disputes.has(topic)) this.#disputes.set(topic, {});
+      if (this.#yieldsToSenior(cursors, survey, topic, claims.sinceMs)) continue;
+      if (await this.#restore(cursors, survey, topic, wanted)) hasRestored = true;
+    }
+    return !hasRestored;
+  }
+
+  /** Whether the stored options, the log's memory, its claims and the declarations agree. */
+  #isSettled(survey: Survey, topic: string): boolean {
+    const stored = storedOf(survey, topic);
+    const memory = this.#memories.get(topic);
+    return (
+      this.#isWanted(topic, stored) &&
+      differencesOf(memory!.definitions, stored) === undefined &&
+      memory!.revision === entryOf(survey.own?.accepted, topic)?.revision
+    );
+  }
+
+  /** Reads the log's memory. Resolves with true if another server may have changed that since the survey. */
+  async #learnsOfLater(log: SourceLog, survey: Survey, topics: string[]): Promise<boolean> {
+    const memories = await Promise.all(topics.map((topic) => readMemory(log, topic)));
+    let isLater = false;
+    for (const [at, topic] of topics.entries()) {
+      const memory = memories[at];
+      if (memory === undefined) continue;
+      const published = entryOf(survey.own?.accepted, topic)?.revision ?? 0;
+      isLater ||= memory.revision > Math.max(published, this.#memories.get(topic)?.revision ?? 0);
+      this.#memories.set(topic, memory);
+    }
+    return isLater;
+  }
+
+  /** A senior that has yet to judge a change may accept it, as it does a migration. So this log must not undo it. */
+  #yieldsToSenior({ port }: OwnCursors, survey: Survey, topic: string, sinceMs: number): boolean {
+    const seniors = seniorsOf(survey, sinceMs, topic).filter(
+      (other) => entryOf(other.accepted, topic) ?? entryOf(other.topics, topic),
+    );
+    if (seniors.length === 0) return false;
+    const isClaimed = seniors.some((other) => wants(other, topic, survey));
+    if (
+      isClaimed ||
+      this.problemOf(topic) === IS_CLAIMED ||
+      this.#wait(port.clock, survey, topic) > SENIOR_MS
+    )
+      this.#report(topic, { problem: IS_CLAIMED });
+    return true;
+  }
+
+  /** Returns for how long the dispute has waited for another log, with the options that the database has now. */
+  #wait(clock: Clock, survey: Survey, topic: string): number {
+    const nowMs = clock.monotonicMs();
+    const options = storedOf(survey, topic).map(textOf).sort().join();
+    const earlier = this.#disputes.get(topic)?.wait;
+    const wait = earlier?.options === options ? earlier : { options, sinceMs: nowMs };
+    this.#disputes.set(topic, { wait });
+    return nowMs - wait.sinceMs;
+  }
+
+  /** Also makes this process take over the declarations of a later server of its log. */
+  #claimsWithDeclarations(survey: Survey, topics: readonly string[]): Claims {
+    const claims = survey.own ?? { sinceMs: survey.nowMs, topics: {} };
+    const changed: [string, Declaration][] = [];
+    for (const topic of topics) {
+      const own = this.#declarations.get(topic);
+      const claim = entryOf(claims.topics, topic);
+      if (own === undefined || own.atMs === claim?.atMs) continue;
+      const isOvertaken = claim !== undefined && claim.atMs > own.atMs;
+      const latest = isOvertaken ? claim : withEarlierCalls(own, claim, storedOf(survey, topic));
+      this.#declarations.set(topic, latest);
+      if (!isOvertaken) changed.push([topic, latest]);
+    }
+    if (changed.length === 0) return claims;
+    return { ...claims, topics: { ...claims.topics, ...Object.fromEntries(changed) } };
+  }
+
+  #judge(it: Case): Judgement {
+    const { topic, memory, survey } = it;
+    const stored = storedOf(survey, topic);
+    const declaration = this.#declarations.get(topic);
+    const named = [...(declaration?.synced ?? []), ...(declaration?.ended ?? [])];
+    const kept: Definition[] = [];
+    const unclaimed: Judgement['unclaimed'][number][] = [];
+    for (const one of stored.filter((each) => !isAmong(named, each))) {
+      const earlier = memory.definitions.find((each) => isSameAudience(each, one));
+      const verdict = earlier && showsSame(earlier, one) ? 'counts' : judgeChange(it, one);
+      if (verdict === 'unclaimed') unclaimed.push(one);
+      if (verdict !== 'refused') kept.push(one);
+      else if (earlier) kept.push(earlier);
+    }
+    for (const one of memory.definitions.filter((each) => !isAmong([...named, ...stored], each))) {
+      const verdict = judgeRemoval(it, one, stored);
+      if (verdict === 'unclaimed') unclaimed.push({ ...one, setAtMs: null });
+      if (verdict === 'refused') kept.push(one);
+    }
+    return { wanted: withDeclared(kept, declaration), unclaimed };
+  }
+
+  /** Warns when the wait is over. */
+  #waitsForClaim(
+    { port }: OwnCursors,
+    survey: Survey,
+    topic: string,
+    changes: Judgement['unclaimed'],
+  ): boolean {
+    if (changes.length === 0) return false;
+    const isRecent = changes.some((it) => survey.nowMs - (it.setAtMs ?? Infinity) < UNCLAIMED_MS);
+    if (isRecent && this.#wait(port.clock, survey, topic) < UNCLAIMED_MS) return true;
+    this.#logger.warn(
+      'a program without a bridge has changed the options of a table, or has ended an audience: the rooms follow that',
+      { topic, tables: changes.map((it) => it.table_name).join() },
+    );
+    return false;
+  }
+
+  /** Resolves with false if another server has published other claims meanwhile. */
+  async #accept(
+    cursors: OwnCursors,
+    survey: Survey,
+    claims: Claims,
+    memories: ReadonlyMap<string, Memory>,
+  ): Promise<boolean> {
+    if (claims === survey.own && memories.size === 0) return true;
+    const entries = Array.from(memories, ([topic, { revision, definitions }]) => [
+      topic,
+      { revision, definitions },
+    ]);
+    const accepted = { ...claims.accepted, ...Object.fromEntries(entries) };
+    if (!(await publish(cursors, survey.own, { ...claims, accepted }))) return false;
+    await Promise.all(Array.from(memories, ([topic, it]) => writeMemory(cursors.log, topic, it)));
+    for (const [topic, memory] of memories) {
+      this.#memories.set(topic, memory);
+      this.#disputes.delete(topic);
+    }
+    return true;
+  }
+
+  /** Resolves with whether it has had its turn. */
+  async #restore(
+    { sql, port }: OwnCursors,
+    survey: Survey,
+    topic: string,
+    wanted: readonly Definition[],
+  ): Promise<boolean> {
     const nowMs = port.clock.monotonicMs();
-    if (nowMs < (this.#disputes.get(topic)?.retryMs ?? -Infinity)) return;
+    if (nowMs < (this.#disputes.get(topic)?.retryMs ?? -Infinity)) return false;
+    const declarations = this.#declarations;
+    const declaration = declarations.get(topic);
+    const judged = [...wanted, ...storedOf(survey, topic)];
+    const isCurrent = (present: readonly Definition[]): boolean =>
+      !declarations.isChanging &&
+      declarations.get(topic) === declaration &&
+      present.every((one) => judged.some((it) => showsSame(it, one)));
     try {
-      if (await restoreDeclaration(sql, this.#declarations, topic))
+      if (await restoreAudiences(sql, topic, wanted, isCurrent))
         this.#logger.warn(
           'the database had other options for a table than this app, as after a preview or a restore: the bridge has put them back',
           { topic },
         );
-      this.#disputes.delete(topic);
+      this.#disputes.set(topic, {});
+      return true;
     } catch (error) {
       // The other topics go on while `pg_restore` runs.
       if (!isLasting(error) && stateOf(error) !== NOT_NOW) throw error;
       const problem = `the database has other options than this app, and does not take its own: ${(error as Error).message}`;
       this.#report(topic, { problem, retryMs: nowMs + (isLasting(error) ? RETRY_MS : 0) });
+      return false;
     }
   }
 
@@ -177,48 +324,28 @@ export class OptionsGuard {
   }
 }
 
-/** A server that starts inherits no audience that a later log has added since the last claim of its own log. */
-function withoutPreviews(
-  declaration: Declaration,
-  claim: Declaration | undefined,
-  ofJuniors: readonly AudienceKey[],
-): Declaration {
-  if (claim === undefined) return declaration;
-  const known = [...claim.synced, ...claim.inherited];
-  const inherited = declaration.inherited.filter(
-    (it) => isAmong(known, it) || !isAmong(ofJuniors, it),
-  );
-  return { ...declaration, inherited };
+/** Whether a log agrees with what the database has for a topic. */
+function wants(log: Claims, topic: string, survey: Survey): boolean {
+  const stored = storedOf(survey, topic);
+  const accepted = entryOf(log.accepted, topic)?.definitions;
+  const declaration = entryOf(log.topics, topic);
+  const candidates = accepted
+    ? [accepted, withDeclared(accepted, declaration)]
+    : [withDeclared(stored, declaration)];
+  return candidates.some((wanted) => differencesOf(wanted, stored) === undefined);
 }
 
-/** The mark of a migration does not outlast a new plan, so such an audience is remembered. */
-function withMigrations(
-  declaration: Declaration,
+/** A call that has found its options stored already keeps the time of the log's call that has stored them. */
+function withEarlierCalls(
+  own: Declaration,
+  claim: Declaration | undefined,
   stored: readonly StoredDefinition[],
 ): Declaration {
-  const added = stored.filter((it) => it.isOfMigration && !isAmong(declaration.inherited, it));
-  if (added.length === 0) return declaration;
-  return { ...declaration, inherited: [...declaration.inherited, ...added.map(keyOf)] };
-}
-
-async function surveyOf({ sql, own, topics }: OwnCursors): Promise<Survey> {
-  const [survey] = await sql.run<[Survey]>(
-    bookkeeping(`select json_build_object(
-      'nowMs', ${NOW_MS},
-      'stored', ${definitionsWhere(`topic = any(${texts(topics)})`)},
-      'own', (select report from odradek.cursors where ${own} and topic = ''),
-      'others', array(
-        select report::jsonb || jsonb_build_object('isRunning', holder is not null and seen_at > now() - interval ${literal(SILENCE)})
-        from odradek.cursors where not (${own}) and topic = '' and report is not null
-        order by seen_at desc limit ${OTHER_LOGS_MAX}
-      )
-    )::text as answer`),
+  const inForce = (claim?.synced ?? []).filter((said) =>
+    stored.some((it) => showsSame(it, said) && it.setAtMs === said.setAtMs),
   );
-  return survey;
-}
-
-/** It does nothing if another server of the log has been faster. The next survey has that server's claims. */
-async function publish(cursors: OwnCursors, before: Claims | null, claims: Claims): Promise<void> {
-  const isUnchanged = `topic = '' and coalesce(report::jsonb, 'null') = ${json(before)}`;
-  await cursors.sql.run(bookkeeping(cursors.updating(`report = ${json(claims)}`, isUnchanged)));
+  return {
+    ...own,
+    synced: own.synced.map((it) => inForce.find((said) => showsSame(said, it)) ?? it),
+  };
 }

@@ -1,7 +1,6 @@
 /** Takes the outbox to the rooms, and moves the log's cursors. */
-import type { BridgePort } from '@odradek/rooms/bridges';
 import { literal } from '../pool.ts';
-import type { StoredDefinition } from '../tables/declarations.ts';
+import { definitionsWhere, type StoredDefinition } from '../tables/declarations.ts';
 import { bookkeeping, texts } from './connection.ts';
 import { RECHECKS, type Cursors, type Polled } from './cursors.ts';
 import { Delivery, type Collected, type Tallies } from './delivery.ts';
@@ -37,6 +36,23 @@ interface RelayOptions {
   readonly lastPosition?: number;
 }
 
+/** What one read has taken from the outbox. */
+interface Step {
+  readonly taken: readonly Collected[];
+  /** False if more changes of its topics may wait. */
+  readonly isAll: boolean;
+  readonly definitions: readonly StoredDefinition[];
+  /** All topics of the log that have changes. */
+  readonly waiting: readonly string[];
+}
+
+/** What a step has left of the round of its last recheck. */
+interface RestOfRound {
+  /** The position of its last change that a rule may read. */
+  readonly end: number | null;
+  readonly hasRechecks: boolean;
+}
+
 /**
  * Takes one step. Resolves with the topics of which more changes may wait.
  *
@@ -48,24 +64,48 @@ export async function relay(
   tallies: Tallies,
   { first = '', topics, lastPosition = Number.MAX_SAFE_INTEGER }: RelayOptions,
 ): Promise<string[]> {
-  const { sql, port } = cursors;
-  const [read, definitions, polled] = await sql.run<[Read, StoredDefinition[] | null, Polled]>(
+  const step = await readStep(cursors, topics, lastPosition, first);
+  if (step.waiting.includes(RECHECKS)) {
+    const missing = cursors.orderedWithRechecks.filter((topic) => !topics.includes(topic));
+    if (missing.length > 0)
+      return relay(cursors, tallies, { topics: [...topics, ...missing], lastPosition });
+  }
+  if (step.taken.length === 0) return [];
+  const rechecks = step.taken.filter(({ topic }) => topic === RECHECKS);
+  if (rechecks.length > 0) await writeWithRechecks(cursors, tallies, step, rechecks);
+  else await write(cursors, tallies, step);
+  return step.isAll ? [] : step.waiting.filter((topic) => topics.includes(topic));
+}
+
+async function readStep(
+  cursors: Cursors,
+  topics: readonly string[],
+  lastPosition: number,
+  first = '',
+): Promise<Step> {
+  const [read, definitions, polled] = await cursors.sql.run<[Read, StoredDefinition[], Polled]>(
     first + bookkeeping(reading(cursors, topics, lastPosition), cursors.polling),
   );
   await cursors.verified(polled);
   const waiting = polled.cursors
     .filter(({ change }) => change !== null && change <= lastPosition)
     .map(({ topic }) => topic);
-  if (waiting.includes(RECHECKS)) {
-    const missing = cursors.orderedWithRechecks.filter((topic) => !topics.includes(topic));
-    if (missing.length > 0)
-      return relay(cursors, tallies, { topics: [...topics, ...missing], lastPosition });
-  }
-  if (read.rows.length === 0) return [];
   const isAll = read.isAll && (topics.length > 1 || read.rows.length < ROWS_OF_ONE_TOPIC);
-  const taken = wholeTransactionsOf({ ...read, isAll });
+  return { taken: wholeTransactionsOf({ ...read, isAll }), isAll, definitions, waiting };
+}
+
+/** Moves the cursors too, except that of the rechecks. */
+async function write(
+  cursors: Cursors,
+  tallies: Tallies,
+  { taken, definitions }: Step,
+): Promise<void> {
+  const { sql, guard } = cursors;
+  const reached = new Map<string, number>();
+  for (const { topic, position } of taken) if (topic !== RECHECKS) reached.set(topic, position);
+  if (reached.size === 0) return;
   const ofTables = new Set(taken.filter((it) => it.isOfTable).map(({ topic }) => topic));
-  const disputed = [...ofTables].filter((topic) => !cursors.guard.admits(topic, definitions));
+  const disputed = [...ofTables].filter((topic) => !guard.admits(topic, definitions));
   if (disputed.length > 0)
     await sql.run(
       bookkeeping(
@@ -75,22 +115,63 @@ export async function relay(
   const changes = taken.filter(
     ({ topic, isOfTable }) => topic !== RECHECKS && !(isOfTable && disputed.includes(topic)),
   );
-  const rechecks = taken.filter(({ topic }) => topic === RECHECKS);
   const delivery = await Delivery.of(cursors, changes);
-  await recheck(port, rechecks);
   await delivery.write(tallies);
-  // A rule may read the rows that have just been written.
-  if (changes.length > 0) await recheck(port, rechecks);
-  const reached = new Map<string, number>();
-  for (const { topic, position } of taken) reached.set(topic, position);
   const advancing = [...reached.keys()]
     .sort()
     .map((topic) =>
       cursors.advancing(topic, reached.get(topic)!, delivery.witnesses.get(topic) ?? []),
     );
   await sql.run(bookkeeping(...advancing));
-  return isAll ? [] : waiting.filter((topic) => topics.includes(topic));
 }
+
+/**
+ * A recheck comes first in its round, and any change of that round may be the one that ends the right. So the selected pages
+ * are held until the rooms have all changes of the round that a rule may read, also those that did not fit into the step.
+ */
+async function writeWithRechecks(
+  cursors: Cursors,
+  tallies: Tallies,
+  step: Step,
+  rechecks: readonly Collected[],
+): Promise<void> {
+  const { sql, port, log } = cursors;
+  const { position } = rechecks.at(-1)!;
+  const readByRules = cursors.orderedWithRechecks.filter((topic) => topic !== RECHECKS);
+  const [{ end, hasRechecks }] = step.isAll
+    ? [{ end: null, hasRechecks: false }]
+    : await sql.run<[RestOfRound]>(bookkeeping(restOfRound(readByRules, position)));
+  const selections = hasRechecks ? [{}] : selectionsOf(rechecks);
+  const recheck = (): Promise<unknown> => Promise.all(selections.map((it) => port.recheck(it)));
+  const writeAll = async (): Promise<void> => {
+    await recheck();
+    await write(cursors, tallies, step);
+    if (end === null) return;
+    for (;;) {
+      const next = await readStep(cursors, readByRules, end);
+      if (next.taken.length === 0) return;
+      await write(cursors, tallies, next);
+    }
+  };
+  const written = new Set(step.taken.map(({ topic }) => topic));
+  written.delete(RECHECKS);
+  const needsHold = end !== null || readByRules.some((topic) => written.has(topic));
+  // No page is held while a store is being built.
+  if (needsHold) await Promise.all(Array.from(written, (topic) => log.sync(topic)));
+  await log.whileHolding(position, needsHold ? selections : [], writeAll);
+  // This is for the servers of earlier versions, which know no holds, and for a topic that `rulesRead` has left out.
+  if (written.size > 0 || end !== null) await recheck();
+  await sql.run(bookkeeping(cursors.advancing(RECHECKS, position, [])));
+}
+
+/** Gives a `RestOfRound`. The changes of one round have the same `noted_at`. */
+const restOfRound = (topics: readonly string[], recheck: number): string => `
+  select json_build_object(
+    'end', max(position) filter (where topic <> ${literal(RECHECKS)}),
+    'hasRechecks', coalesce(bool_or(topic = ${literal(RECHECKS)}), false)
+  )::text as answer
+  from odradek.outbox where topic = any(${texts([RECHECKS, ...topics])}) and position > ${recheck}
+  and noted_at = (select noted_at from odradek.outbox where topic = ${literal(RECHECKS)} and position = ${recheck})`;
 
 function reading(cursors: Cursors, topics: readonly string[], lastPosition: number): string {
   const endOfStep = `(
@@ -102,7 +183,7 @@ function reading(cursors: Cursors, topics: readonly string[], lastPosition: numb
   const last = topics.length === 1 ? `least(${lastPosition}, ${endOfStep})` : lastPosition;
   const { recordBytes } = cursors.port.app.limits;
   return `select odradek.read(${cursors.argsFor(topics)}, ${last}, ${recordBytes}) as answer
-    union all select coalesce((${cursors.guard.definitions()})::text, 'null')`;
+    union all select (${definitionsWhere('true')})::text`;
 }
 
 /** Leaves to the next step what belongs to changes that were not read. */
@@ -148,10 +229,9 @@ function collectedOf(row: Read['rows'][number]): Collected {
   return call ? { ...it, call } : it;
 }
 
-async function recheck(port: BridgePort, rechecks: readonly Collected[]): Promise<void> {
+function selectionsOf(rechecks: readonly Collected[]): ReturnType<typeof selectionOf>[] {
   const distinct = new Set(rechecks.map(({ value }) => value));
-  const selections = distinct.size > RECHECKS_MAX ? [{}] : Array.from(distinct, selectionOf);
-  await Promise.all(selections.map((it) => port.recheck(it)));
+  return distinct.size > RECHECKS_MAX ? [{}] : Array.from(distinct, selectionOf);
 }
 
 /** What cannot be understood selects everybody. */

@@ -60,7 +60,7 @@ export class Worker {
     this.#app = appStateOf(pool);
     const guard = new OptionsGuard(this.#app.declarations, port.logger);
     this.#memory = { rulesRead, dueTimes: new DueTimes(port.clock), guard };
-    port.protectRows(this.#app);
+    this.#app.addServer(port);
     this.#name = `${port.random.uint32()}-${port.random.uint32()}`;
   }
 
@@ -78,14 +78,15 @@ export class Worker {
     );
     if (!isInstalled) {
       // A schema that has been there may be in the middle of a restore.
-      if (this.#app.source === 'unknown') this.#app.source = 'uninstalled';
+      if (typeof this.#app.source === 'string')
+        await this.#app.setSource('uninstalled', [this.#port]);
       throw new RangeError('the schema odradek is missing: call install() or syncTable()');
     }
     await install(sql);
     await upgradeTriggers(sql, this.#port.logger);
     await sql.run(bookkeeping(`do ${literal(`begin ${REFUSE_UNFINISHED_COPY} end`)}`));
     const source = await inTransaction(sql, sourceOf);
-    this.#app.source = { id: source };
+    await this.#app.setSource({ id: source }, [this.#port]);
     const log = this.#port.logOf(source);
     const cursors = new Cursors(sql, this.#port, log, await log.id(), this.#memory);
     await cursors.register();

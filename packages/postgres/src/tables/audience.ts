@@ -3,6 +3,7 @@ import { literal, type Queryable } from '../pool.ts';
 import { COMMIT_AT_ONCE, retrying } from '../schema/locks.ts';
 import { FIRST_FUNCTION } from '../upgrade/first-schema.ts';
 import { oidOf, qualified, select } from './catalog.ts';
+import { NOTING_CALL } from './calls.ts';
 import {
   FINGERPRINT,
   IS_ROW_TRIGGER,
@@ -63,7 +64,12 @@ export const droppingRowsOf = (topic: string): string =>
   `delete from odradek.outbox where topic = ${literal(topic)} and is_of_table`;
 
 /** A block of PL/pgSQL, for who holds `odradek.turn`. What follows the chores is short, because writers wait for it. */
-function storing(audience: Audience, reason: string, chores: typeof allChores): string {
+function storing(
+  audience: Audience,
+  reason: string,
+  chores: typeof allChores,
+  isOfCall: boolean,
+): string {
   const {
     table_name,
     topic,
@@ -90,6 +96,7 @@ begin
   made.search_path := ${literal(search_path)};
   made.relation := ${literal(options.table)}::regclass;
   made.options := ${dollarQuoted(JSON.stringify(options))};
+  ${isOfCall ? NOTING_CALL : ''}
   made.finders := ${dollarQuoted(JSON.stringify(finders))};
   made.lister := ${dollarQuoted(lister)};
   made.evaluator := ${dollarQuoted(evaluator)};
@@ -138,9 +145,9 @@ export async function storeAudience(
   sql: Queryable,
   audience: Audience,
   reason: string,
-  last = '',
+  { last = '', isOfCall = false } = {},
 ): Promise<void> {
-  const body = `begin ${storing(audience, reason, urgentChores)} end`;
+  const body = `begin ${storing(audience, reason, urgentChores, isOfCall)} end`;
   await sql.query(`do ${dollarQuoted(body)}; ${last}; ${COMMIT_AT_ONCE}`).catch((error: Error) => {
     if (stateOf(error) === NOT_PERMITTED)
       error.message += `. If the triggers for ${audience.table_name} have to change, apply db.sql.syncTable(…) as its owner`;
@@ -161,6 +168,6 @@ if exists (
 ) then
   raise 'the table has a trigger of format 1, which would go on by its old options: call install() once';
 end if;
-${retrying(`lock table odradek.turn in exclusive mode;\n${storing(audience, reason, allChores)}`)}
+${retrying(`lock table odradek.turn in exclusive mode;\n${storing(audience, reason, allChores, true)}`)}
 perform set_config('lock_timeout', timeout, true), set_config('jit', jit, true);
 end`)};\n`;

@@ -2,7 +2,6 @@
  * What an app has said about its tables. The database stores one set of options for all who use it, so a preview, an earlier
  * version or a restore can change them. A *declaration* is what this process expects to find there for one topic.
  */
-import { tableOfKey } from '@odradek/rooms/bridges';
 import type { AudienceKey } from './audience.ts';
 
 /** The options that decide what an audience shows. */
@@ -12,10 +11,18 @@ export interface Definition extends AudienceKey {
   readonly room: string;
   readonly key: string;
   readonly value: string;
+  /** When the call or migration that has set it ran, by the clock of the database. It also identifies that call. Earlier versions store none. */
+  readonly setAtMs?: number | null | undefined;
+  readonly searchPath?: string | undefined;
 }
 
 export interface StoredDefinition extends Definition {
   readonly isOfMigration: boolean;
+}
+
+export interface EndedAudience extends AudienceKey {
+  /** False if the call has not found it. */
+  readonly wasRemoved?: boolean;
 }
 
 export interface Declaration {
@@ -24,12 +31,10 @@ export interface Declaration {
   /** From `syncTable`. */
   readonly synced: readonly Definition[];
   /** From `unsyncTable`. */
-  readonly ended: readonly AudienceKey[];
-  /** Audiences that the app has not named, but has found when it started, or that a migration has added. */
-  readonly inherited: readonly AudienceKey[];
+  readonly ended: readonly EndedAudience[];
 }
 
-/** What has to change in the database for a declaration to hold. */
+/** What has to change in the database for it to have the wanted audiences. */
 export interface Differences {
   readonly missing: readonly Definition[];
   readonly unwanted: readonly AudienceKey[];
@@ -39,11 +44,10 @@ export interface Differences {
 export const definitionsWhere = (condition: string): string => `to_json(array(
   select json_build_object(
     'table_name', table_name, 'topic', topic, 'name', name, 'version', version, 'isExclusive', is_exclusive,
-    'room', options -> 'room', 'key', options -> 'key', 'value', options -> 'value', 'isOfMigration', options ? 'isOfMigration'
+    'room', options -> 'room', 'key', options -> 'key', 'value', options -> 'value', 'isOfMigration', options ? 'isOfMigration',
+    'setAtMs', options -> 'setAtMs', 'searchPath', search_path
   ) from odradek.audiences where ${condition}
 ))`;
-
-export const NOW_MS = '(1000 * extract(epoch from clock_timestamp()))::float8';
 
 export const keyOf = ({ table_name, topic, name }: AudienceKey): AudienceKey => ({
   table_name,
@@ -57,30 +61,39 @@ export const isSameAudience = (a: AudienceKey, b: AudienceKey): boolean =>
 export const isAmong = (all: readonly AudienceKey[], audience: AudienceKey): boolean =>
   all.some((it) => isSameAudience(it, audience));
 
-const showsSame = (a: Definition, b: Definition): boolean =>
-  isSameAudience(a, b) &&
-  (['version', 'isExclusive', 'room', 'key', 'value'] as const).every((it) => a[it] === b[it]);
+const SHOWING = ['version', 'isExclusive', 'room', 'key', 'value'] as const;
 
-/** `stored` has the audiences of the declaration's topic. Undefined if the declaration holds. */
+export const showsSame = (a: Definition, b: Definition): boolean =>
+  isSameAudience(a, b) && SHOWING.every((it) => a[it] === b[it]);
+
+/** Equal for definitions that show the same. */
+export const textOf = (definition: Definition): string =>
+  JSON.stringify([keyOf(definition), ...SHOWING.map((it) => definition[it])]);
+
+/** Both lists are of one topic. Undefined if they agree. */
 export function differencesOf(
-  { synced, ended, inherited }: Declaration,
-  stored: readonly StoredDefinition[],
+  wanted: readonly Definition[],
+  stored: readonly Definition[],
 ): Differences | undefined {
-  const missing = synced.filter((wanted) => !stored.some((it) => showsSame(it, wanted)));
-  // Another table of the same topic may be the business of another part of the app.
-  const isStranger = (it: StoredDefinition): boolean =>
-    !it.isOfMigration &&
-    !isAmong([...synced, ...inherited], it) &&
-    synced.some(({ name }) => tableOfKey(name) === tableOfKey(it.name));
-  const unwanted = stored.filter((it) => isAmong(ended, it) || isStranger(it));
+  const missing = wanted.filter((one) => !stored.some((it) => showsSame(it, one)));
+  const unwanted = stored.filter((it) => !isAmong(wanted, it));
   return missing.length > 0 || unwanted.length > 0 ? { missing, unwanted } : undefined;
+}
+
+/** The declared audiences, and those of `others` that the declaration does not name. */
+export function withDeclared(
+  others: readonly Definition[],
+  declaration: Declaration | undefined,
+): Definition[] {
+  const { synced = [], ended = [] } = declaration ?? {};
+  return [...synced, ...others.filter((it) => !isAmong(synced, it) && !isAmong(ended, it))];
 }
 
 /** What one call of `syncTable` or `unsyncTable` has said. */
 export interface Said {
   readonly atMs: number;
   readonly synced?: Definition;
-  readonly ended: readonly AudienceKey[];
+  readonly ended: readonly EndedAudience[];
   /** The audiences of the topic after the call. */
   readonly present: readonly AudienceKey[];
 }
@@ -120,7 +133,7 @@ export class Declarations {
   }
 
   add(topic: string, { atMs, synced, ended, present }: Said): void {
-    const before = this.get(topic) ?? { synced: [], ended: [], inherited: present.map(keyOf) };
+    const before = this.get(topic) ?? { synced: [], ended: [] };
     const named = synced ? [synced, ...ended] : ended;
     const isUnnamed = (it: AudienceKey): boolean => !isAmong(named, it);
     // An audience takes the new name of its table when a call uses that name.
@@ -133,7 +146,6 @@ export class Declarations {
         ...(synced ? [synced] : []),
       ],
       ended: [...before.ended.filter(isUnnamed), ...ended],
-      inherited: before.inherited.filter(isUnnamed),
     });
   }
 }

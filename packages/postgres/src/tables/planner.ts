@@ -44,8 +44,10 @@ export interface Analysis extends Subject {
   readonly identity: string;
   readonly premises: string;
   readonly warnings: readonly string[];
-  /** Set by the SQL of `db.sql.syncTable`. A running app accepts a further audience that has it. */
+  /** Set by the SQL of `db.sql.syncTable`. A bridge accepts such a change without waiting. */
   readonly isOfMigration?: boolean;
+  /** As in `Definition`. A new plan keeps it. */
+  readonly setAtMs?: number | null | undefined;
 }
 
 export interface Planned extends Plan {

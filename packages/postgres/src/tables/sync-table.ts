@@ -13,9 +13,11 @@ import {
   type AudienceKey,
   type StoredAudience,
 } from './audience.ts';
+import { NOW_MS } from './calls.ts';
 import { qualified, select } from './catalog.ts';
-import { NOW_MS, definitionsWhere, differencesOf, keyOf } from './declarations.ts';
-import type { Declarations, Said, StoredDefinition } from './declarations.ts';
+import { definitionsWhere, differencesOf, keyOf, showsSame } from './declarations.ts';
+import type { Declarations, Definition, EndedAudience, Said } from './declarations.ts';
+import type { StoredDefinition } from './declarations.ts';
 import { differenceOf, ONLY_INDEXES } from './fingerprint.ts';
 import { plainOf, type PlainOptions, type TableOptions } from './options.ts';
 import {
@@ -96,7 +98,9 @@ export async function defineAudience(
   const reason = reasonFor(request, stored, copies);
   if (reason === undefined) return false;
   const planned = await plan(sql, request.subject, stored);
-  await storeAudience(sql, { ...planned, ...request }, reason, last);
+  // A plan that was kept has the marks of an earlier call.
+  const { isOfMigration: _, ...options } = planned.options;
+  await storeAudience(sql, { ...planned, ...request, options }, reason, { last, isOfCall: true });
   return true;
 }
 
@@ -147,16 +151,20 @@ async function persisting<T>(work: () => Promise<T>): Promise<T> {
     }
 }
 
-/** Resolves with the number of rows that are in a room, or with 0 if there was nothing to do. */
-export async function syncTable(pool: Pool, table: string, options: TableOptions): Promise<number> {
+/** Resolves with the number of rows that are in a room, or with undefined if there was nothing to do. */
+export async function syncTable(
+  pool: Pool,
+  table: string,
+  options: TableOptions,
+): Promise<number | undefined> {
   const [plain, copies] = [plainOf(options), Boolean(options.copy)];
   const rehearsed = await persisting(() =>
     reading(pool, (sql) => rehearse(sql, table, plain, copies)),
   );
-  if (!rehearsed) return 0;
+  if (!rehearsed) return undefined;
   await interruptVacuum(pool, rehearsed.tables);
   if (!(await whileChanging(pool, (sql) => defineAudience(sql, table, plain, { copies }))))
-    return 0;
+    return undefined;
   await tidyTriggers(pool);
   return rehearsed.count;
 }
@@ -217,14 +225,18 @@ export const declareSynced = (
   declarations: Declarations,
   table: string,
   options: TableOptions,
+  hasStored: boolean,
 ): Promise<void> =>
   reading(pool, async (sql) => {
     const request = await requestOf(sql, table, plainOf(options));
     const { room, key, value } = request.subject;
     const { topic, version, is_exclusive: isExclusive } = request;
     const audience = keyOf((await readAudience(sql, request)) ?? request);
-    const synced = { ...audience, version, isExclusive, room, key, value };
-    declarations.add(topic, { ...(await storedNow(sql, topic)), synced, ended: [] });
+    const said = { ...audience, version, isExclusive, room, key, value };
+    const { atMs, present } = await storedNow(sql, topic);
+    const own = hasStored ? present.find((it) => showsSame(it, said)) : undefined;
+    const synced = { ...said, setAtMs: own?.setAtMs ?? atMs, searchPath: request.search_path };
+    declarations.add(topic, { atMs, present, synced, ended: [] });
   });
 
 /** The audiences that a call of `unsyncTable` can mean, whether they exist or not. */
@@ -248,37 +260,41 @@ export const audiencesNamed = (
 export async function declareEnded(
   pool: Pool,
   declarations: Declarations,
-  ended: readonly AudienceKey[],
+  ended: readonly EndedAudience[],
 ): Promise<void> {
   const topic = ended[0]?.topic;
   if (topic === undefined) return;
   declarations.add(topic, { ...(await reading(pool, (sql) => storedNow(sql, topic))), ended });
 }
 
-/** Makes the audiences of a topic what this process has declared. Resolves with whether it has changed one. */
-export async function restoreDeclaration(
+/**
+ * Makes the audiences of a topic the wanted ones, for as long as `isCurrent` holds for what the database has. Resolves with
+ * whether it has changed one.
+ */
+export async function restoreAudiences(
   pool: Pool,
-  declarations: Declarations,
   topic: string,
+  wanted: readonly Definition[],
+  isCurrent: (present: readonly StoredDefinition[]) => boolean,
 ): Promise<boolean> {
   // Defining an audience commits, and so gives up the turn. Each pass therefore defines only one.
   const restoreOne = async (sql: Queryable): Promise<boolean> => {
     const { present } = await storedNow(sql, topic);
-    const declaration = declarations.isChanging ? undefined : declarations.get(topic);
-    const differences = declaration && differencesOf(declaration, present);
+    const differences = isCurrent(present) ? differencesOf(wanted, present) : undefined;
     if (differences === undefined) return false;
     await sql.query(`do ${literal(`begin ${REFUSE_DURING_RESTORE} end`)}`);
     for (const key of differences.unwanted) await deleteAudience(sql, key);
     const [missing] = differences.missing;
     if (missing === undefined) return true;
+    if (missing.searchPath !== undefined) await useSettings(sql, missing.searchPath);
     const table = (await readAudience(sql, missing))?.table_now ?? missing.table_name;
     const request = { ...(await requestOf(sql, table, missing)), ...keyOf(missing) };
     const planned = await plan(sql, request.subject);
-    await storeAudience(sql, { ...planned, ...request }, 'the app has other options');
+    const options = { ...planned.options, setAtMs: missing.setAtMs };
+    await storeAudience(sql, { ...planned, ...request, options }, 'the app has other options');
     return true;
   };
-  const passesMax = 1 + (declarations.get(topic)?.synced.length ?? 0);
   let passes = 0;
-  while (passes < passesMax && (await whileChanging(pool, restoreOne))) passes++;
+  while (passes <= wanted.length && (await whileChanging(pool, restoreOne))) passes++;
   return passes > 0;
 }

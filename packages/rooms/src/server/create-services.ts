@@ -4,7 +4,7 @@ import { storingTopicOf, tablesOf } from '../app/tables.ts';
 import { readViewedSchemas } from './admission/schema-fields.ts';
 import type { RecheckOptions, RoomServerOptions } from './api.ts';
 import { controlTopicOf } from './log/create-topics.ts';
-import { FollowedRows } from './log/followed-rows.ts';
+import { FollowedRows } from './log/followed-databases.ts';
 import { FormerIndexes } from './log/former-indexes.ts';
 import { LeaderWatch } from './log/leader-watch.ts';
 import { OtherTopics } from './log/other-topics.ts';
@@ -17,6 +17,7 @@ import type { Services } from './services.ts';
 import type { ServerShares } from './peers/shares/server-shares.ts';
 import { ControlChannel } from './log/control-channel.ts';
 import { Presence } from './presence/presence.ts';
+import { Holds } from './rechecks/holds.ts';
 import { LeasedRechecks, localRechecks } from './rechecks/rechecks.ts';
 import { RightOfWay } from './log/writes/right-of-way.ts';
 import { RareWarnings } from './rare-warnings.ts';
@@ -62,6 +63,11 @@ export function createServices(
   };
   const control = new PartitionClient(brokers, controlTopicOf(app.name), 0);
   const channel = new ControlChannel(serverId, control, warnings);
+  const holds = new Holds({
+    ...{ clock, warnings, recheck },
+    logs: () => logs,
+    channel: isAlone ? undefined : channel,
+  });
   const rechecks = isAlone ? localRechecks(recheck) : new LeasedRechecks(channel, clock, recheck);
   const isSharing = options.peers !== undefined;
   const presence = new Presence(channel, { clock, warnings, rechecks, isSharing });
@@ -91,9 +97,9 @@ export function createServices(
   const quotas = hasQuotas(app) ? new Quotas({ app, logs, shares, calls }, clock) : undefined;
   const services: Services = {
     ...common,
-    ...{ presence, rechecks, quotas, whyClosed },
+    ...{ presence, rechecks, holds, quotas, whyClosed },
     handledTopics: new Set(app.handlers?.map(({ topic }) => storingTopicOf(topic).name)),
-    followedRows: new FollowedRows(),
+    followedRows: new FollowedRows({ logs, clock, warnings }),
     formerIndexes: new FormerIndexes(described, {
       logs,
       clock,

@@ -4,6 +4,7 @@ import { limitsOf } from '../app/limits.ts';
 import { RefusalGuard } from '../refusals/refusal-guard.ts';
 import { Counters } from './monitoring/counters.ts';
 import { RuleCalls } from './users/rule-calls.ts';
+import type { RuleHolds } from './users/rule-evaluator.ts';
 
 /** Lets chains of promises run that wait for nothing else. */
 export async function settle(): Promise<void> {
@@ -25,6 +26,7 @@ export interface FakeServices {
   readonly clock: ManualClock;
   readonly random: ReturnType<typeof seededRandom>;
   readonly ruleCalls: RuleCalls;
+  readonly holds: RuleHolds;
   readonly refusalGuard: RefusalGuard;
   readonly warnings: { warn(message: string, fields: object): void };
   /** The warnings so far, each with its fields. */
@@ -43,6 +45,7 @@ export function fakeServices(appFields: object = {}): FakeServices {
     clock,
     random: seededRandom(1),
     ruleCalls: new RuleCalls(app.limits, clock, new Counters([], clock)),
+    holds: { covers: () => false, whenFree: () => Promise.resolve(true) },
     refusalGuard: new RefusalGuard({ clock }),
     warnings: { warn: (message, fields) => void warned.push({ message, ...fields }) },
     warned,

@@ -74,9 +74,11 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     const own = topics.filter(({ name }) => app.topics.has(name));
     await logs.open(state, own);
     services.formerIndexes.open();
+    await services.followedRows.open();
     if (shares) await shares.open(topics.find(({ name }) => name === sharesTopicOf(app.name))!);
     await handlers.open();
     await channel.changes.until(() => channel.confirmed.number >= first);
+    if (services.followedRows.mayExist) await services.holds.open();
     desk.isReady = true;
     services.calls?.open();
   });
@@ -109,6 +111,8 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     shares?.close();
     channel.close();
     presence.close();
+    services.holds.close();
+    services.followedRows.close();
     serverWriter.close();
     const stopped = logs.close();
     cluster.close();

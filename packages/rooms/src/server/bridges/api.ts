@@ -55,6 +55,11 @@ export interface StoredRow {
 /** What a change would do to its row. */
 export type Effect = 'added' | 'changed' | 'deleted' | 'none';
 
+/** A row that has its value already, but whose record does not name this database, as in format 1. Only such a record protects it. */
+export interface UnmarkedRow {
+  readonly author: string | null;
+}
+
 /** The log, as one database writes to it. Each method waits until the server serves, and has built the store that it needs. */
 export interface SourceLog {
   /** All servers of this log agree on it. It is made when it is first asked for, and again if it is `outdated`. */
@@ -64,6 +69,18 @@ export interface SourceLog {
    * passes all changes of the room and topic in order.
    */
   write(room: string, topic: string, changes: readonly OutsideChange[]): Promise<WriteResult>;
+  /**
+   * Runs `work`, which has to begin with a `recheck` of each selection. From then until it has succeeded, no server asks the read
+   * rules of these users and rooms, so they get nothing. After a failure that lasts until the work is repeated, or for a minute.
+   * `position` is that of the last of these rechecks. Without selections, it only ends what a failure has left.
+   */
+  whileHolding(
+    position: number,
+    selections: readonly RecheckOptions[],
+    work: () => Promise<void>,
+  ): Promise<void>;
+  /** Replaces a text that the log keeps for this database by what `next` makes of it. Undefined leaves it as it is. */
+  changeNote(name: string, next: (stored: string | undefined) => string | undefined): Promise<void>;
   /** Whether the log still has a write. It does not wait for a store that is being built. */
   hasWritten(topic: string, witness: Witness): Promise<boolean>;
   /** Resolves when this server has read all that any server has written to the topic. The methods below do not wait for that. */
@@ -71,7 +88,11 @@ export interface SourceLog {
   /** The last position of a room, or -1. */
   positionOf(room: string, topic: string): Promise<number>;
   /** Compares the value and the version of each change with its row. */
-  effectsOf(room: string, topic: string, changes: readonly OutsideChange[]): Promise<Effect[]>;
+  effectsOf(
+    room: string,
+    topic: string,
+    changes: readonly OutsideChange[],
+  ): Promise<(Effect | UnmarkedRow)[]>;
   /** All rows of a topic, up to `count` at a time. One that changes meanwhile may be left out, or come in an earlier state. */
   rows(topic: string, count: number): AsyncGenerator<readonly StoredRow[], void>;
 }
@@ -90,8 +111,11 @@ export interface BridgePort {
     topic: string,
     change: OutsideChange,
   ): MaybePromise<OutsideChange | string>;
-  /** From now on the server refuses other writes to the rows of this database's tables. It reads `source` at each such write. */
-  protectRows(database: FollowedDatabase): void;
+  /**
+   * From now on all servers of the log refuse other writes to the rows of this database's tables. Call it again when `source` has
+   * changed. It resolves when the log has that.
+   */
+  protectRows(database: FollowedDatabase): Promise<void>;
   /** What is written after this resolves is delivered by the new rights. */
   recheck(selection: RecheckOptions): Promise<void>;
   /** Increases whenever this server finds that the log is not what it had read. */

@@ -30,7 +30,7 @@ export function bridgesOf(services: Services, host: Host): Bridges {
       // `sourceOf` throws for an invalid id.
       logOf: (source) => logOf(sourceOf(source).id),
       validate: (room, topic, change) => validateChange(services, room, topic, change),
-      protectRows: (database) => services.followedRows.add(database),
+      protectRows: (database) => services.followedRows.follow(database, serving),
       mayHaveReaders: () => host.hasReaders() || presence.hasPeers,
       addMetrics(read) {
         readers.add(read);

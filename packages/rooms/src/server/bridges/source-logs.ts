@@ -8,7 +8,7 @@ import { routed, type Call, type InPartition } from '../peers/calls/api.ts';
 import type { InTopic } from '../peers/calls/same-topic.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { Services } from '../services.ts';
-import type { BridgePort, OutsideChange, StoredRow, Witness } from './api.ts';
+import type { BridgePort, OutsideChange, SourceLog, StoredRow, Witness } from './api.ts';
 import { ChangeWriter } from './change-writer.ts';
 import { sourceOf } from './chunks.ts';
 import { effectsOf, rowsOf } from './stored-rows.ts';
@@ -17,6 +17,8 @@ import { logIdOf } from '../log/log-id.ts';
 
 /** How often an idle bridge asks the owners. */
 const WATCH_MS = 10_000;
+/** A room of the state topic that no page can name. */
+const NOTES = '\u0000source notes';
 
 interface OfSource {
   readonly source: string;
@@ -111,8 +113,8 @@ export function sourceLogs(
   });
   const effects = readings.call(
     'bridge effects',
-    ({ room, changes }: InPartition & WithChanges, it) =>
-      whenRead(it, () => effectsOf(it, room, changes)),
+    (request: InPartition & WithChanges & Partial<OfSource>, it) =>
+      whenRead(it, () => effectsOf(it, request.room, request.changes, tagOf(services, request))),
   );
   const someRows = readings.call('bridge rows', rowsOfSomeRooms);
   const placeOf = async (room: string, topic: string): Promise<InPartition & InTopic> => {
@@ -145,6 +147,7 @@ export function sourceLogs(
       },
       write: async (room, topic, changes) =>
         write({ ...(await placeOf(room, topic)), source, changes: changes.map(declaredFields) }),
+      ...stateOf(services, ready, source),
       hasWritten: async (topic, witness) =>
         (await position({ ...(await placeOf(witness.room, topic)), source, witness })) >=
         witness.position,
@@ -154,7 +157,7 @@ export function sourceLogs(
       },
       positionOf: async (room, topic) => position({ ...(await placeOf(room, topic)), source }),
       effectsOf: async (room, topic, changes) =>
-        effects({ ...(await placeOf(room, topic)), changes: changes.map(declaredFields) }),
+        effects({ ...(await placeOf(room, topic)), source, changes: changes.map(declaredFields) }),
       async *rows(topic, count) {
         await ready;
         for (const place of logs.allPartitionsOf(topic)) {
@@ -180,6 +183,30 @@ export function sourceLogs(
         }
       },
     }),
+  };
+}
+
+/**
+ * What the rows of a comparison should be marked with. Bridges of earlier versions name no source. And a handler would take the
+ * new record of an unmarked row for a change.
+ */
+const tagOf = (
+  { handledTopics }: Services,
+  { source, topic }: InTopic & Partial<OfSource>,
+): string | undefined =>
+  source === undefined || handledTopics.has(topic) ? undefined : sourceOf(source).tag;
+
+/** What a source keeps in the state topic, which each server follows itself. */
+function stateOf(
+  { holds, logs }: Services,
+  ready: Promise<void>,
+  source: string,
+): Pick<SourceLog, 'whileHolding' | 'changeNote'> {
+  return {
+    whileHolding: (position, selections, work) =>
+      ready.then(() => holds.during({ source, position, selections }, work)),
+    changeNote: (name, next) =>
+      ready.then(() => logs.changeState(NOTES, `${source}/${name}`, next)),
   };
 }
 

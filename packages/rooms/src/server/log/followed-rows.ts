@@ -3,7 +3,7 @@
  * would differ from the table from then on.
  *
  * The record of such a row names its database. That alone does not protect it, because rooms keep their rows when an app
- * stops using the database. So a bridge tells the server which database it follows.
+ * stops using the database. So a bridge tells the servers which database the log follows (followed-databases.ts).
  */
 import { crc32cJs } from '@odradek/protocol';
 import { utf8Encode } from '@odradek/protocol/core';
@@ -31,25 +31,4 @@ export function isFollowed(sources: FollowedSources, row: LogRecord | undefined)
   return sources.some((source) =>
     typeof source === 'string' ? source === 'unknown' : tagOfSource(source.id) === tag,
   );
-}
-
-export class FollowedRows {
-  readonly #databases = new Set<FollowedDatabase>();
-
-  /** False on a server that has never had a bridge, where no write has to read its row for `has`. */
-  get mayExist(): boolean {
-    return this.#databases.size > 0;
-  }
-
-  add(database: FollowedDatabase): void {
-    this.#databases.add(database);
-  }
-
-  get sources(): FollowedSources {
-    return Array.from(this.#databases, ({ source }) => source);
-  }
-
-  has(row: LogRecord | undefined): boolean {
-    return row?.group !== undefined && isFollowed(this.sources, row);
-  }
 }

@@ -19,12 +19,20 @@ type Found = { readonly user: User } | undefined;
 const isRefusedUser = (found: Found): boolean =>
   found?.user?.id === undefined && reasonIn(found?.user) !== undefined;
 
+/** Tells whose read rules have to wait for a bridge (rechecks/holds.ts). */
+export interface RuleHolds {
+  covers(userId: string, room: string): boolean;
+  /** Resolves with false after `timeoutMs`. */
+  whenFree(userId: string, room: string, timeoutMs: number): Promise<boolean>;
+}
+
 interface RuleServices {
   readonly app: App;
   readonly explainUnmatched?: ((room: string) => string | undefined) | undefined;
   readonly clock: Clock;
   readonly warnings: RareWarnings;
   readonly ruleCalls: RuleCalls;
+  readonly holds: RuleHolds;
   readonly refusalGuard: RefusalGuard;
 }
 
@@ -79,16 +87,31 @@ export function whyUnreadable(
   if (rules === undefined) return caller.services.explainUnmatched?.(room) ?? MAY_NOT_READ;
   const { read: rule, params: subject } = rules;
   return andThen(asking.user(), caller, (_, user) =>
-    whyRefused(caller, {
-      kind: 'read',
-      rule,
-      about: room,
-      user,
-      subject,
-      room,
-      usualReason: MAY_NOT_READ,
-    }),
+    caller.services.holds.covers(user.id, room)
+      ? afterHold(caller, asking, user.id, room)
+      : whyRefused(caller, {
+          kind: 'read',
+          rule,
+          about: room,
+          user,
+          subject,
+          room,
+          usualReason: MAY_NOT_READ,
+        }),
   );
+}
+
+/** It waits only as long as for a rule, because a write that waits can have the turn that the bridge needs. */
+async function afterHold(
+  caller: RuleCaller,
+  asking: Asking,
+  userId: string,
+  room: string,
+): Promise<string | undefined> {
+  const { app, holds } = caller.services;
+  if (!(await holds.whenFree(userId, room, app.limits.ruleTimeoutMs)))
+    throw new RuleFailed('the read rule waits for changes from a database');
+  return whyUnreadable(caller, asking, room);
 }
 
 /** Calls `identify`, which calls `authenticate`. If that has called `refuse(…)`, nobody is signed in. Fails as `RuleCalls.call` does. */

@@ -1,0 +1,85 @@
+/**
+ * What each log tells the others about the options that it wants. Its *claims* are stored as the `report` of its cursor of
+ * rechecks, which has no other use for that column.
+ */
+import { IS_RUNNING, NOW_MS } from '../tables/calls.ts';
+import { definitionsWhere } from '../tables/declarations.ts';
+import type { Declaration, Definition, StoredDefinition } from '../tables/declarations.ts';
+import { bookkeeping, json, texts, type ReservedConnection } from './connection.ts';
+
+const OTHER_LOGS_MAX = 100;
+
+/** What the claims need of `Cursors`. */
+export interface OwnRows {
+  readonly sql: ReservedConnection;
+  readonly topics: readonly string[];
+  readonly own: string;
+  updating(changes: string, condition: string): string;
+}
+
+/** The audiences of a topic that a log's rooms show. */
+export interface Accepted {
+  /** Counts the changes. */
+  readonly revision: number;
+  readonly definitions: readonly Definition[];
+}
+
+export interface Claims {
+  /** When the log first had claims. The lowest is that of the *senior* log, which is production. */
+  readonly sinceMs: number;
+  /** The latest declarations of its servers. */
+  readonly topics: Readonly<Record<string, Declaration>>;
+  /** Earlier versions lack this. */
+  readonly accepted?: Readonly<Record<string, Accepted>>;
+}
+
+export interface OtherLog extends Claims {
+  /** The topics that a running bridge of it follows. */
+  readonly running: readonly string[];
+}
+
+export interface Survey {
+  readonly nowMs: number;
+  readonly stored: readonly StoredDefinition[];
+  readonly own: Claims | null;
+  readonly others: readonly OtherLog[];
+}
+
+/** A topic can have the name of a property of all objects. */
+export const entryOf = <T>(
+  byTopic: Readonly<Record<string, T>> | undefined,
+  topic: string,
+): T | undefined => (byTopic && Object.hasOwn(byTopic, topic) ? byTopic[topic] : undefined);
+
+/** The logs that came before `sinceMs`, and follow the topic now. */
+export const seniorsOf = ({ others }: Survey, sinceMs: number, topic: string): OtherLog[] =>
+  others.filter((other) => other.sinceMs < sinceMs && other.running.includes(topic));
+
+export async function surveyOf({ sql, own, topics }: OwnRows): Promise<Survey> {
+  const [survey] = await sql.run<[Survey]>(
+    bookkeeping(`select json_build_object(
+      'nowMs', ${NOW_MS},
+      'stored', ${definitionsWhere(`topic = any(${texts(topics)})`)},
+      'own', (select report from odradek.cursors where ${own} and topic = ''),
+      'others', array(
+        select report::jsonb || jsonb_build_object(
+          'running', array(select topic from odradek.cursors where log = other.log and ${IS_RUNNING})
+        )
+        from odradek.cursors as other where not (${own}) and topic = '' and report is not null
+        order by seen_at desc limit ${OTHER_LOGS_MAX}
+      )
+    )::text as answer`),
+  );
+  return survey;
+}
+
+/** Resolves with false if another server of the log has been faster. The next survey has that server's claims. */
+export async function publish(
+  rows: OwnRows,
+  before: Claims | null,
+  claims: Claims,
+): Promise<boolean> {
+  const isUnchanged = `topic = '' and coalesce(report::jsonb, 'null') = ${json(before)}`;
+  const updating = rows.updating(`report = ${json(claims)}`, isUnchanged);
+  return (await rows.sql.run(bookkeeping(`${updating} returning 'true' as answer`))).length > 0;
+}

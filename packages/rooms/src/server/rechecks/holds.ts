@@ -1,0 +1,179 @@
+/**
+ * Keeps read rules from being asked while a bridge writes changes that they may read.
+ *
+ * One transaction can remove a member and write what that member must not get. The two reach different partitions in any
+ * order, so a rule that is asked in between would still grant the right. A *hold* names the users and rooms whose read rules
+ * wait, and a page gets nothing of a room while its rule is being asked.
+ *
+ * Running servers learn of a hold from the control topic. It is also a row of the state topic, for those that start meanwhile.
+ */
+import { ClientClosed } from '@odradek/client';
+import type { Clock, TimerHandle } from '@odradek/ports';
+import { utf8Decode } from '@odradek/protocol/core';
+import type { ControlChannel } from '../log/control-channel.ts';
+import type { RoomLogs } from '../log/room-logs.ts';
+import { readRows } from '../log/room-rows.ts';
+import type { RareWarnings } from '../rare-warnings.ts';
+import { Changes } from '../waiting.ts';
+import type { RecheckOptions } from './api.ts';
+
+/** A room of the state topic that no page can name. Its rows are the holds, by source. */
+const ROOM = '\u0000holds';
+/** A hold ends if no bridge has renewed it for this long. */
+const HOLD_SILENCE_MS_MAX = 60_000;
+const RENEWAL_MS = 15_000;
+
+/** A database has one at a time. A later one includes the selections of an earlier one that has not ended. */
+export interface Hold {
+  readonly source: string;
+  /** That of its last recheck in the database. */
+  readonly position: number;
+  readonly selections: readonly RecheckOptions[];
+}
+
+/** Without selections, it ends the source's hold up to this position. */
+type Notice = Omit<Hold, 'selections'> & Partial<Hold>;
+
+export interface HoldsParts {
+  readonly clock: Clock;
+  readonly warnings: RareWarnings;
+  readonly logs: () => RoomLogs;
+  /** Undefined for the only server of an app. */
+  readonly channel: ControlChannel | undefined;
+  readonly recheck: (selection: RecheckOptions) => void;
+}
+
+const selects = ({ user, room }: RecheckOptions, userId: string, name: string): boolean =>
+  (user ?? userId) === userId && (room ?? name) === name;
+
+const positionIn = (stored: string): number => (JSON.parse(stored) as Hold).position;
+
+export class Holds {
+  readonly #parts: HoldsParts;
+  readonly #changes: Changes;
+  /** By source. */
+  readonly #holds = new Map<string, Hold & { readonly expiry: TimerHandle }>();
+  /** The last notice of each source that has not been sent. */
+  readonly #unsent = new Map<string, Notice>();
+
+  /** It has to join the channel before the rechecks do, so that a hold is in force when the recheck beside it arrives. */
+  constructor(parts: HoldsParts) {
+    this.#parts = parts;
+    this.#changes = new Changes(parts.clock);
+    parts.channel?.add<{ holds?: readonly Notice[] }>({
+      collect: (charactersMax) => {
+        const holds = [...this.#unsent.values()];
+        if (holds.length === 0) return {};
+        this.#unsent.clear();
+        if (JSON.stringify(holds).length <= charactersMax) return { holds };
+        return { holds: holds.map((it) => (it.selections ? { ...it, selections: [{}] } : it)) };
+      },
+      takeBack: ({ holds = [] }) => {
+        for (const it of holds) if (!this.#unsent.has(it.source)) this.#unsent.set(it.source, it);
+      },
+      receive: ({ holds = [] }) => holds.forEach((it) => this.#receive(it)),
+    });
+  }
+
+  /** Takes up the holds that have begun before this server read the control topic. */
+  async open(): Promise<void> {
+    const { partition } = this.#parts.logs().state;
+    for (const { value } of await partition.whenSynced(() => readRows(partition, ROOM)))
+      this.#receive(JSON.parse(utf8Decode(value!)) as Hold);
+  }
+
+  close(): void {
+    this.#changes.close();
+    for (const { expiry } of this.#holds.values()) this.#parts.clock.clearTimeout(expiry);
+  }
+
+  covers(userId: string, room: string): boolean {
+    if (this.#holds.size === 0) return false;
+    return [...this.#holds.values()].some(({ selections }) =>
+      selections.some((it) => selects(it, userId, room)),
+    );
+  }
+
+  whenFree(userId: string, room: string, timeoutMs: number): Promise<boolean> {
+    return this.#changes.until(() => !this.covers(userId, room), timeoutMs);
+  }
+
+  /** As `SourceLog.whileHolding`. */
+  async during(hold: Hold, work: () => Promise<void>): Promise<void> {
+    const { source, position, selections } = hold;
+    if (selections.length > 0) await this.#whileRenewing(hold, work);
+    else {
+      await work();
+      if (!this.#holds.has(source)) return;
+    }
+    await this.#removeRow(hold);
+    this.#send({ source, position });
+  }
+
+  async #whileRenewing(hold: Hold, work: () => Promise<void>): Promise<void> {
+    const { source, position } = hold;
+    const { clock, logs } = this.#parts;
+    await logs().changeState(ROOM, source, (stored) =>
+      stored !== undefined && positionIn(stored) > position ? undefined : JSON.stringify(hold),
+    );
+    let renewal: TimerHandle | undefined;
+    const renew = (): void => {
+      if (this.#changes.isClosed) return;
+      this.#send(hold);
+      renewal = clock.setTimeout(renew, RENEWAL_MS);
+    };
+    try {
+      renew();
+      await work();
+    } finally {
+      if (renewal !== undefined) clock.clearTimeout(renewal);
+    }
+  }
+
+  #send(notice: Notice): void {
+    const { channel } = this.#parts;
+    if (channel === undefined) return this.#receive(notice);
+    if ((this.#unsent.get(notice.source)?.position ?? -1) > notice.position) return;
+    this.#unsent.set(notice.source, notice);
+    channel.send();
+  }
+
+  #receive({ source, position, selections }: Notice): void {
+    const { clock, recheck } = this.#parts;
+    const earlier = this.#holds.get(source);
+    if (this.#changes.isClosed || (earlier !== undefined && earlier.position > position)) return;
+    if (earlier !== undefined) clock.clearTimeout(earlier.expiry);
+    if (selections === undefined) this.#holds.delete(source);
+    else {
+      const hold = { source, position, selections };
+      const expiry = clock.setTimeout(() => this.#expire(hold), HOLD_SILENCE_MS_MAX);
+      this.#holds.set(source, { ...hold, expiry });
+      if (earlier?.position === position) return;
+    }
+    // `authenticate` is not held, so its answers of the meantime must not count.
+    for (const selection of earlier?.selections ?? []) recheck(selection);
+    this.#changes.notify();
+  }
+
+  #expire({ source, position }: Hold): void {
+    const { warnings } = this.#parts;
+    warnings.warn('a bridge has stopped within a recheck: the rules judge by what has arrived', {
+      source,
+    });
+    this.#receive({ source, position });
+    this.#removeRow({ source, position }).catch((error: unknown) => {
+      if (!(error instanceof ClientClosed))
+        warnings.warn('a hold cannot be removed, so pages wait for it at the next start', {
+          error,
+        });
+    });
+  }
+
+  #removeRow({ source, position }: Notice): Promise<void> {
+    return this.#parts
+      .logs()
+      .changeState(ROOM, source, (stored) =>
+        stored !== undefined && positionIn(stored) <= position ? null : undefined,
+      );
+  }
+}

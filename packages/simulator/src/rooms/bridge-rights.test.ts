@@ -1,0 +1,129 @@
+/** Tests what all servers of a log do for the bridge of one: they hold pages, and protect the rows of tables. */
+import { topic } from '@odradek/client';
+import { utf8Encode } from '@odradek/protocol/core';
+import { defineApp } from '@odradek/rooms/app';
+import type { FollowedDatabase } from '@odradek/rooms/bridges';
+import { describe, expect, it } from 'vitest';
+import { hostJobs } from '../testing/host-jobs.ts';
+import { WirePage } from '../testing/wire-page.ts';
+import { RoomsWorld } from './rooms-world.ts';
+
+const ROOM = 'team/1';
+const MINUTE_MS = 60_000;
+const members = topic<string, number>('members', { keep: 'latest' });
+const news = topic<string, number>('news', { keep: 'forever' });
+
+async function start(sharesPartitions: boolean, reader: 'rule' | 'authenticate' = 'rule') {
+  const isMember = async (id: string): Promise<boolean> =>
+    (await world.servers[2]!.server!.room('users').get(members, id)) !== undefined;
+  const app = defineApp({
+    topics: [members, news],
+    authenticate: async (_, { token }) => ({
+      id: token!,
+      isMember: reader === 'authenticate' && (await isMember(token!)),
+    }),
+    rooms: {
+      'team/:id': { read: (user) => (reader === 'rule' ? isMember(user.id) : user.isMember) },
+    },
+  });
+  const world: RoomsWorld = new RoomsWorld({
+    ...{ seed: 1, app, jobs: hostJobs(), brokers: 1 },
+    ...{ servers: 3, sharesPartitions },
+  });
+  await world.start();
+  const port = world.servers[0]!.server!.bridgePort();
+  const log = port.logOf('db');
+  const database: { source: FollowedDatabase['source'] } = { source: { id: 'db' } };
+  await world.result(port.protectRows(database));
+  let position = 0;
+  async function write(room: string, name: string, key: string | null, n: number | null) {
+    const value = n === null ? null : utf8Encode(String(n));
+    const change = { position: ++position, transaction: String(position), key, value };
+    const notes = { version: 1, author: null, isOfTable: key !== null, hasMore: false };
+    await log.write(room, name, [{ ...change, ...notes }]);
+  }
+  for (const id of ['ann', 'bob']) await world.result(write('users', 'members', id, 1));
+
+  /** The page is at a server without a bridge. */
+  async function open(user: string) {
+    const page = await WirePage.open(world, user, { server: 1 });
+    page.send({ type: 'join', room: ROOM });
+    const id = page.request({ type: 'follow', room: ROOM, topic: 'news' });
+    await world.wait(1000);
+    const state = (): string =>
+      page.all('denied').length > 0
+        ? `denied after ${page.values(id).length}`
+        : `has ${page.values(id).length}`;
+    return { page, state };
+  }
+  /** Writes an event while both users are held, and then runs `rest`. */
+  const holding = (rest: () => Promise<unknown>): Promise<void> =>
+    log.whileHolding(1, [{ user: 'ann' }, { user: 'bob', room: ROOM }], async () => {
+      await Promise.all([port.recheck({ user: 'ann' }), port.recheck({ user: 'bob', room: ROOM })]);
+      await world.scheduler.sleep(1000);
+      await write(ROOM, 'news', null, 7);
+      await rest();
+    });
+  async function restartSecond(): Promise<void> {
+    const node = world.servers[1]!;
+    await world.result(node.stop());
+    node.start();
+    await world.until(() => node.isReady);
+  }
+  const removeAnn = (): Promise<void> => write('users', 'members', 'ann', null);
+  function overwrite(): Promise<string> {
+    const room = world.servers[1]!.server!.room('users');
+    const writing = room.publish(members, { key: 'ann', value: 2 });
+    return world.result(writing.then(() => 'written', String));
+  }
+  return { world, port, database, overwrite, open, holding, removeAnn, restartSecond };
+}
+
+describe.each([false, true])('with peers: %s', (hasPeers) => {
+  it.each(['rule', 'authenticate'] as const)(
+    'a hold lasts as long as its work, and then the %s reads the new rows',
+    async (reader) => {
+      const { world, open, holding, removeAnn } = await start(hasPeers, reader);
+      const pages = [await open('ann'), await open('bob')];
+      const work = holding(() => world.scheduler.sleep(1.5 * MINUTE_MS).then(removeAnn));
+      await world.wait(1.4 * MINUTE_MS);
+      expect(pages.map((it) => it.state())).toEqual(['has 0', 'has 0']);
+      await world.result(work);
+      await world.wait(1000);
+      expect(pages.map((it) => it.state())).toEqual(['denied after 0', 'has 1']);
+    },
+  );
+
+  it('a server that starts takes up the hold of a failed step, which ends after a minute', async () => {
+    const { world, open, holding, restartSecond } = await start(hasPeers);
+    await world.result(holding(() => Promise.reject(new Error('failed'))).catch(() => {}));
+    await restartSecond();
+    const bob = await open('bob');
+    expect(bob.state()).toBe('has 0');
+    await world.wait(MINUTE_MS);
+    expect(bob.state()).toBe('has 1');
+    await restartSecond();
+    expect((await open('bob')).state()).toBe('has 1');
+  });
+
+  it('each server refuses a write to the row of a table, until an uninstall', async () => {
+    const { world, port, database, overwrite, restartSecond } = await start(hasPeers);
+    expect(await overwrite()).toContain('follows a table');
+    await restartSecond();
+    expect(await overwrite()).toContain('follows a table');
+    database.source = 'uninstalled';
+    await world.result(port.protectRows(database));
+    await world.wait(100);
+    expect(await overwrite()).toBe('written');
+  });
+});
+
+it('protects the rows of tables until no server has had a bridge for five minutes', async () => {
+  const { world, overwrite } = await start(false);
+  await world.wait(3 * MINUTE_MS);
+  await world.result(world.servers[0]!.stop());
+  await world.wait(3.5 * MINUTE_MS);
+  expect(await overwrite()).toContain('follows a table');
+  await world.wait(2.6 * MINUTE_MS);
+  expect(await overwrite()).toBe('written');
+});
