@@ -81,6 +81,11 @@ export async function fillShop(folder: string): Promise<void> {
     select odradek.publish('shop', 'news', null, '"waiting"', author => 'ann')`);
   call(100).catch(() => {});
   await until(async () => (await count('odradek.calls')) === 3);
+  // A step with a recheck has failed, in a version that holds pages.
+  const log = broker.bridgePort().logOf?.((await pool.query('table odradek.source')).rows[0].id);
+  await log
+    ?.whileHolding?.(1, [{ user: 'held' }], () => Promise.reject(new Error()))
+    .catch(() => {});
   const flags = ['--inserts', '--no-owner', '--file', `${folder}/dump.sql`];
   execFileSync('pg_dump', [...flags, server.urlOf()]);
   await broker.stop();

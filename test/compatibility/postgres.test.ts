@@ -22,6 +22,7 @@ import { ITEMS, LABELS, LABELS_TABLE, STOCK_PATH, add, shopApp } from './postgre
 import { storedData, unpack, type StoredFiles } from './stored-data.ts';
 
 const FIRST = 'postgres-c8019ccf';
+const REMEMBERING = 'postgres-6028db5d';
 const STORED = readdirSync(new URL('.', import.meta.url)).flatMap(
   (name) => /^postgres-\w+(?=\.json\.br$)/.exec(name) ?? [],
 );
@@ -106,7 +107,7 @@ async function open(name?: string) {
       await until(async () => (await read()).includes(last));
       return read();
     };
-    return { room, rowsOf, newsUpTo };
+    return { broker, bridge, room, rowsOf, newsUpTo };
   }
   return { pool, db, serve };
 }
@@ -147,6 +148,41 @@ it.each(STORED)('a bridge goes on from %s, and loses and repeats nothing', async
   expect(await column("select proname from pg_proc where proname ~ '^sync_'")).toEqual([]);
   expect(await db.syncTable('items', ITEMS)).toBe(0);
   expect(await postgres(connect('owner', STOCK_PATH)).syncTable(LABELS_TABLE, LABELS)).toBe(0);
+});
+
+it.each(['postgres-6c7b300d', REMEMBERING])(
+  'a new log yields to the claims of %s',
+  async (name) => {
+    const { pool, db } = await open(name);
+    await pool.query("update odradek.cursors set holder = 'production', seen_at = now()");
+    await db.syncTable('items', ITEMS);
+    await pool.query('create table earlier as table odradek.audiences');
+    await db.syncTable('items', { ...ITEMS, value: "'{}'::jsonb" });
+    // As the bridge of the stored log would do.
+    await pool.query('delete from odradek.audiences; insert into odradek.audiences table earlier');
+    await using broker = await startBroker({
+      app: shopApp(db),
+      port: 0,
+      logger: quietLogger('new'),
+    });
+    await using bridge = db.bridge(broker);
+    await expect(bridge.caughtUp()).rejects.toThrow('a database of its own');
+  },
+);
+
+it(`keeps to the options and the hold that the log of ${REMEMBERING} remembers`, async () => {
+  const { pool, db, serve } = await open(REMEMBERING);
+  const older = "options || jsonb_build_object('setAtMs', 1)";
+  await pool.query(await db.sql.syncTable('items', { ...ITEMS, room: "'elsewhere'" }));
+  await pool.query(`update odradek.audiences set options = ${older} where topic = 'items'`);
+  const { broker, bridge, rowsOf } = await serve();
+  const held = (await broker.connectAs({ id: 'held' })).room('shop').rows('items');
+  held.subscribe(() => {});
+  await bridge.caughtUp();
+  expect(await rowsOf('items')).toEqual(ROWS);
+  expect(held.getSnapshot().isReady).toBe(false);
+  await pool.query('select odradek.recheck()');
+  await until(() => held.getSnapshot().isReady);
 });
 
 describe('the upgrade of format 1', () => {

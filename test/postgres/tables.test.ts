@@ -89,7 +89,11 @@ describe('syncTable', () => {
     await pool.query('vacuum (freeze, analyze) t, pg_trigger');
     await takeReason();
     const commit = await holding('lock table t, odradek.turn');
-    expect([await sync('t'), await watch(), await takeReason()]).toEqual([0, 'settled', undefined]);
+    expect([await sync('t'), await watch(), await takeReason()]).toEqual([
+      undefined,
+      'settled',
+      undefined,
+    ]);
     await commit();
     expect([await unsyncTable(pool, 't', OPTIONS), await unsyncTable(pool, 't', OPTIONS)]).toEqual([
       true,
@@ -132,7 +136,10 @@ describe('syncTable', () => {
     const plain = poolOf(server.urlOf().replace('test@', 'plain@'));
     onTestFinished(() => plain.end());
     await takeReason();
-    expect([await syncTable(plain, 't', OPTIONS), await takeReason()]).toEqual([0, undefined]);
+    expect([await syncTable(plain, 't', OPTIONS), await takeReason()]).toEqual([
+      undefined,
+      undefined,
+    ]);
     await pool.query('alter table t add more int');
     await watch(plain);
     expect(await takeReason()).toContain('columns');
