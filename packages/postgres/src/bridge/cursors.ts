@@ -5,7 +5,7 @@ import { literal } from '../pool.ts';
 import { REFUSE_COPY } from '../schema/copies.ts';
 import { changingCursors, cursorOf, cursorsOfLog, cursorsOfTopic } from '../schema/newest.ts';
 import { LOCALLY_ON_OWN_TABLES } from '../schema/settings.ts';
-import { NOW_MS } from '../tables/declarations.ts';
+import { NOW_MS } from '../tables/calls.ts';
 import type { Reconciliation } from './api.ts';
 import { bookkeeping, json, texts, type ReservedConnection } from './connection.ts';
 import { dueTimesOf, type DueTimes } from './due-times.ts';

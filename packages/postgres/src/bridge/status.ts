@@ -2,7 +2,7 @@
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import { counter, gauge } from '@odradek/ports/metrics';
 import { joinName, keyInTable, tableOfKey, type BridgePort } from '@odradek/rooms/bridges';
-import { NOW_MS } from '../tables/declarations.ts';
+import { NOW_MS } from '../tables/calls.ts';
 import type { BridgeStatus, Reconciliation } from './api.ts';
 import { bookkeeping } from './connection.ts';
 import { isDue, storedDueTimes, type Cursor, type Cursors, type Polled } from './cursors.ts';

@@ -5,7 +5,7 @@ import { IS_RESTORE_RUNNING, REFUSE_COPY } from '../schema/copies.ts';
 import { DDL_SETTINGS } from '../schema/install.ts';
 import { readAudience, storeAudience, type AudienceKey, type StoredAudience } from './audience.ts';
 import { select } from './catalog.ts';
-import { NOW_MS } from './declarations.ts';
+import { NOW_MS } from './calls.ts';
 import { differenceOf, digestOf, FINGERPRINT, TABLE } from './fingerprint.ts';
 import { plan } from './planner.ts';
 import { ignoreBusy, isLasting, reading, useSettings } from './session.ts';

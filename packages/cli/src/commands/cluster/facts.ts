@@ -76,7 +76,9 @@ function answerInTime(
   const asked = { includeClusterAuthorizedOperations: false, includeFencedBrokers: false };
   return Promise.race([
     client.ask(nodeId, describeClusterApi, { ...asked, ...wanted }),
-    new Promise<undefined>((resolve) => setTimeout(resolve, ANSWER_MS_MAX).unref()),
+    new Promise<undefined>((resolve) =>
+      setTimeout(() => resolve(undefined), ANSWER_MS_MAX).unref(),
+    ),
   ]);
 }
 
