@@ -587,7 +587,11 @@ it('follows a migration and a script, and lets no preview undo them', async () =
   await preview.stop();
 
   const script = elsewhere();
+  // It could be the earlier version of the app, with a bridge that starts late.
   await script.syncTable('orders', WITH_PRICE);
+  await production.skipWaits();
+  expect(await production.rows()).toEqual(OPEN);
+  await script.syncTable('orders', { ...WITH_PRICE, key: 'id::text' });
   await production.skipWaits();
   expect(await production.rows()).toEqual(PRICED);
   await script.unsyncTable('orders', ALL);

@@ -95,7 +95,7 @@ async function start(into = members, room = 'team') {
     await until(() => ann.isDenied() || ann.secrets().length > 0);
     expect(ann.secrets()).toEqual([]);
   }
-  return { pool, bob, startBridge, expectOnlyBobToKnow };
+  return { pool, ann, bob, startBridge, expectOnlyBobToKnow };
 }
 
 it.each([
@@ -117,6 +117,17 @@ it('asks the rules when the rooms have a round that is larger than a step', asyn
   await pool.query(`${REMOVAL}; ${SECRETS}; ${filling}`);
   startBridge();
   await expectOnlyBobToKnow();
+});
+
+it('asks the rules again when a reconciliation has brought a removal', async () => {
+  const { pool, ann, bob, startBridge } = await start();
+  await pool.query(`begin; alter table members disable trigger user; ${REMOVAL};
+    commit; alter table members enable trigger user`);
+  const bridge = startBridge();
+  await bridge.caughtUp();
+  await bridge.reconcile();
+  await until(() => ann.isDenied());
+  expect(bob.isDenied()).toBe(false);
 });
 
 it('keeps a removed member waiting while a step that has failed halfway is repeated', async () => {

@@ -2,8 +2,8 @@
  * Decides whether a change of an audience counts for a log whose running process has not declared that audience.
  *
  * The log remembers the options that it has accepted, because a restore of the database takes back all that is stored there.
- * A change by a migration, a script or a server of this log counts. One by a later log, or a return to older options that no
- * new call has asked for, does not.
+ * A change by a migration, a script or a server of this log counts. One by a later log, or a return to older options by
+ * anything but a migration or a server of this log, does not.
  */
 import { crc32cJs } from '@odradek/protocol';
 import { utf8Encode } from '@odradek/protocol/utf8';
@@ -21,7 +21,7 @@ const FORMER_MAX = 50;
 export interface Memory extends Accepted {
   /** The latest `setAtMs` that it has ever accepted. */
   readonly latestMs: number;
-  /** Digests of the definitions that were replaced. They expose a return to them by a version that stores no time. */
+  /** Digests of the definitions that were replaced. Only a migration or a server of this log can return to them. */
   readonly former: readonly number[];
 }
 
@@ -81,8 +81,10 @@ export function judgeChange(it: Case, stored: StoredDefinition): Verdict {
     (entryOf(claims.accepted, topic)?.definitions ?? []).some((one) => showsSame(one, stored));
   if (seniors.some((other) => hasSetIt(other) || showsIt(other))) return 'counts';
   if (survey.others.some((other) => other.sinceMs > sinceMs && hasSetIt(other))) return 'refused';
-  const isOlder = stored.setAtMs === null ? memory.former.includes(digestOf(stored)) : !isNew;
-  if (isOlder) return 'refused';
+  if (stored.setAtMs !== null && !isNew) return 'refused';
+  if (isNew && stored.isOfMigration) return 'counts';
+  // It may be an older version of the app, whose bridge has yet to start.
+  if (memory.former.includes(digestOf(stored))) return 'refused';
   return stored.isOfMigration ? 'counts' : 'unclaimed';
 }
 

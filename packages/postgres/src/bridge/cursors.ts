@@ -225,6 +225,8 @@ export class Cursors {
       throw new CursorsOutdated('the database has no cursor for this log');
     await this.#checkLog();
     await this.storeDueTimes(polled);
+    if (polled.cursors.some(({ topic, change }) => topic === RECHECKS && change === null))
+      await this.log.endSilentHold();
     for (const { topic, witnesses } of polled.cursors)
       for (const witness of Object.values(witnesses))
         if (this.#verified.get(`${topic}/${witness.partition}`) !== witness.position)

@@ -97,7 +97,17 @@ export class Reconciler {
   }
 
   /** A step that has to be repeated resolves with the same progress. */
-  step(progress: Progress, skipsLocked: boolean): Promise<Step> {
+  async step(progress: Progress, skipsLocked: boolean): Promise<Step> {
+    const step = await this.#step(progress, skipsLocked);
+    const { topic, phase, changed, deleted } = step.progress.report;
+    const { port, orderedWithRechecks } = this.#cursors;
+    // The recheck that came with such a change has seen the rows as they were before.
+    const hasCorrected = phase === 'done' && !this.#isDry && changed + deleted > 0;
+    if (hasCorrected && orderedWithRechecks.includes(topic)) await port.recheck({});
+    return step;
+  }
+
+  #step(progress: Progress, skipsLocked: boolean): Promise<Step> {
     if (this.#kept?.step !== nameOf(progress)) this.#kept = undefined;
     if (progress.report.phase !== 'tables') return this.#sweepRooms(progress, skipsLocked);
     return progress.audience === 0 && !this.#isDry

@@ -66,6 +66,7 @@ export function createServices(
   const holds = new Holds({
     ...{ clock, warnings, recheck },
     logs: () => logs,
+    isFollowed: (source) => services.followedRows.mayFollow(source),
     channel: isAlone ? undefined : channel,
   });
   const rechecks = isAlone ? localRechecks(recheck) : new LeasedRechecks(channel, clock, recheck);

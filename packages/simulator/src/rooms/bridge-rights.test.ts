@@ -94,12 +94,16 @@ describe.each([false, true])('with peers: %s', (hasPeers) => {
     },
   );
 
-  it('a server that starts takes up the hold of a failed step, which ends after a minute', async () => {
-    const { world, open, holding, restartSecond } = await start(hasPeers);
+  it('a server that starts takes up the hold of a failed step, which only a bridge ends', async () => {
+    const { world, port, open, holding, restartSecond } = await start(hasPeers);
     await world.result(holding(() => Promise.reject(new Error('failed'))).catch(() => {}));
     await restartSecond();
     const bob = await open('bob');
     expect(bob.state()).toBe('has 0');
+    await world.result(port.logOf('db').endSilentHold());
+    await world.wait(2.5 * MINUTE_MS);
+    expect(bob.state()).toBe('has 0');
+    await world.result(port.logOf('db').endSilentHold());
     await world.wait(MINUTE_MS);
     expect(bob.state()).toBe('has 1');
     await restartSecond();
@@ -116,6 +120,17 @@ describe.each([false, true])('with peers: %s', (hasPeers) => {
     await world.wait(100);
     expect(await overwrite()).toBe('written');
   });
+});
+
+it('ends the hold of a failed step when no server has a bridge any more', async () => {
+  const { world, open, holding } = await start(false);
+  await world.result(holding(() => Promise.reject(new Error('failed'))).catch(() => {}));
+  await world.result(world.servers[0]!.stop());
+  const bob = await open('bob');
+  await world.wait(4 * MINUTE_MS);
+  expect(bob.state()).toBe('has 0');
+  await world.wait(4 * MINUTE_MS);
+  expect(bob.state()).toBe('has 1');
 });
 
 it('protects the rows of tables until no server has had a bridge for five minutes', async () => {

@@ -71,7 +71,7 @@ export interface SourceLog {
   write(room: string, topic: string, changes: readonly OutsideChange[]): Promise<WriteResult>;
   /**
    * Runs `work`, which has to begin with a `recheck` of each selection. From then until it has succeeded, no server asks the read
-   * rules of these users and rooms, so they get nothing. After a failure that lasts until the work is repeated, or for a minute.
+   * rules of these users and rooms, so they get nothing. After a failure that lasts until the work is repeated, or no server has a bridge.
    * `position` is that of the last of these rechecks. Without selections, it only ends what a failure has left.
    */
   whileHolding(
@@ -79,6 +79,8 @@ export interface SourceLog {
     selections: readonly RecheckOptions[],
     work: () => Promise<void>,
   ): Promise<void>;
+  /** Call it while no recheck waits. It ends a hold that nobody has renewed for a minute, as when a restore has taken its recheck. */
+  endSilentHold(): Promise<void>;
   /** Replaces a text that the log keeps for this database by what `next` makes of it. Undefined leaves it as it is. */
   changeNote(name: string, next: (stored: string | undefined) => string | undefined): Promise<void>;
   /** Whether the log still has a write. It does not wait for a store that is being built. */

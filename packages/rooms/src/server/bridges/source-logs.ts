@@ -201,10 +201,11 @@ function stateOf(
   { holds, logs }: Services,
   ready: Promise<void>,
   source: string,
-): Pick<SourceLog, 'whileHolding' | 'changeNote'> {
+): Pick<SourceLog, 'whileHolding' | 'endSilentHold' | 'changeNote'> {
   return {
     whileHolding: (position, selections, work) =>
       ready.then(() => holds.during({ source, position, selections }, work)),
+    endSilentHold: () => holds.endSilent(source),
     changeNote: (name, next) =>
       ready.then(() => logs.changeState(NOTES, `${source}/${name}`, next)),
   };

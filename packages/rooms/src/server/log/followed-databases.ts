@@ -51,6 +51,10 @@ export class FollowedRows {
     return [...own, ...Array.from(this.#notes.keys(), (id) => ({ id }))];
   }
 
+  mayFollow(id: string): boolean {
+    return this.sources.some((it) => (typeof it === 'string' ? it === 'unknown' : it.id === id));
+  }
+
   has(row: LogRecord | undefined): boolean {
     return row?.group !== undefined && isFollowed(this.sources, row);
   }

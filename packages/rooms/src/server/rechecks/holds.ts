@@ -19,7 +19,7 @@ import type { RecheckOptions } from './api.ts';
 
 /** A room of the state topic that no page can name. Its rows are the holds, by source. */
 const ROOM = '\u0000holds';
-/** A hold ends if no bridge has renewed it for this long. */
+/** A hold is *silent* if no bridge has renewed it for this long. */
 const HOLD_SILENCE_MS_MAX = 60_000;
 const RENEWAL_MS = 15_000;
 
@@ -34,6 +34,11 @@ export interface Hold {
 /** Without selections, it ends the source's hold up to this position. */
 type Notice = Omit<Hold, 'selections'> & Partial<Hold>;
 
+interface OpenHold extends Hold {
+  silence: TimerHandle;
+  isSilent: boolean;
+}
+
 export interface HoldsParts {
   readonly clock: Clock;
   readonly warnings: RareWarnings;
@@ -41,6 +46,8 @@ export interface HoldsParts {
   /** Undefined for the only server of an app. */
   readonly channel: ControlChannel | undefined;
   readonly recheck: (selection: RecheckOptions) => void;
+  /** Whether a server of the log has had a bridge for this source lately. */
+  readonly isFollowed: (source: string) => boolean;
 }
 
 const selects = ({ user, room }: RecheckOptions, userId: string, name: string): boolean =>
@@ -52,7 +59,7 @@ export class Holds {
   readonly #parts: HoldsParts;
   readonly #changes: Changes;
   /** By source. */
-  readonly #holds = new Map<string, Hold & { readonly expiry: TimerHandle }>();
+  readonly #holds = new Map<string, OpenHold>();
   /** The last notice of each source that has not been sent. */
   readonly #unsent = new Map<string, Notice>();
 
@@ -84,7 +91,7 @@ export class Holds {
 
   close(): void {
     this.#changes.close();
-    for (const { expiry } of this.#holds.values()) this.#parts.clock.clearTimeout(expiry);
+    for (const { silence } of this.#holds.values()) this.#parts.clock.clearTimeout(silence);
   }
 
   covers(userId: string, room: string): boolean {
@@ -100,14 +107,19 @@ export class Holds {
 
   /** As `SourceLog.whileHolding`. */
   async during(hold: Hold, work: () => Promise<void>): Promise<void> {
-    const { source, position, selections } = hold;
+    const { source, selections } = hold;
     if (selections.length > 0) await this.#whileRenewing(hold, work);
     else {
       await work();
       if (!this.#holds.has(source)) return;
     }
-    await this.#removeRow(hold);
-    this.#send({ source, position });
+    await this.#end(hold);
+  }
+
+  /** As `SourceLog.endSilentHold`. */
+  async endSilent(source: string): Promise<void> {
+    const hold = this.#holds.get(source);
+    if (hold?.isSilent) await this.#end(hold);
   }
 
   async #whileRenewing(hold: Hold, work: () => Promise<void>): Promise<void> {
@@ -142,12 +154,11 @@ export class Holds {
     const { clock, recheck } = this.#parts;
     const earlier = this.#holds.get(source);
     if (this.#changes.isClosed || (earlier !== undefined && earlier.position > position)) return;
-    if (earlier !== undefined) clock.clearTimeout(earlier.expiry);
+    if (earlier !== undefined) clock.clearTimeout(earlier.silence);
     if (selections === undefined) this.#holds.delete(source);
     else {
-      const hold = { source, position, selections };
-      const expiry = clock.setTimeout(() => this.#expire(hold), HOLD_SILENCE_MS_MAX);
-      this.#holds.set(source, { ...hold, expiry });
+      const silence = clock.setTimeout(() => void this.#onSilence(source), HOLD_SILENCE_MS_MAX);
+      this.#holds.set(source, { source, position, selections, silence, isSilent: false });
       if (earlier?.position === position) return;
     }
     // `authenticate` is not held, so its answers of the meantime must not count.
@@ -155,18 +166,30 @@ export class Holds {
     this.#changes.notify();
   }
 
-  #expire({ source, position }: Hold): void {
-    const { warnings } = this.#parts;
-    warnings.warn('a bridge has stopped within a recheck: the rules judge by what has arrived', {
-      source,
-    });
-    this.#receive({ source, position });
-    this.#removeRow({ source, position }).catch((error: unknown) => {
+  /** The rooms may have a secret without the removal of its reader, so only a bridge or the end of all bridges ends the hold. */
+  async #onSilence(source: string): Promise<void> {
+    const { clock, logs, warnings, isFollowed } = this.#parts;
+    const hold = this.#holds.get(source)!;
+    hold.isSilent = true;
+    hold.silence = clock.setTimeout(() => void this.#onSilence(source), HOLD_SILENCE_MS_MAX);
+    try {
+      if (!isFollowed(source)) return await this.#end(hold);
+      // This server may have missed the notice of its end.
+      const { partition } = logs().state;
+      if ((await partition.whenSynced(() => partition.row(ROOM, source))) === undefined)
+        return this.#receive({ source, position: hold.position });
+      warnings.warn('a bridge has stopped within a recheck: the selected pages wait for one', {
+        source,
+      });
+    } catch (error) {
       if (!(error instanceof ClientClosed))
-        warnings.warn('a hold cannot be removed, so pages wait for it at the next start', {
-          error,
-        });
-    });
+        warnings.warn('the selected pages of a recheck still wait for a bridge', { source, error });
+    }
+  }
+
+  async #end({ source, position }: Notice): Promise<void> {
+    await this.#removeRow({ source, position });
+    this.#send({ source, position });
   }
 
   #removeRow({ source, position }: Notice): Promise<void> {
