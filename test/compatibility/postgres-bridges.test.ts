@@ -177,21 +177,28 @@ it('works without the upgrade while rights or locks prevent it, and then gives w
   expect(upgraded).toEqual(await column(SHAPE));
 });
 
-it('upgrades again after a dump of the earlier version has been restored in place', async () => {
-  const { url, pool, write, startLog, isUpgraded } = await start();
-  await using folder = await temporaryFolder();
-  const dump = join(folder.path, 'dump');
-  const run = (program: string, ...args: string[]) =>
-    promisify(execFile)(postgresProgram(program), args);
-  await run('pg_dump', '-Fc', '-f', dump, url);
-  const production = await startLog();
-  await (await production(postgres(pool))).stop();
-  expect(await isUpgraded()).toBe(true);
-  // The manual has this statement.
-  await pool.query('drop function odradek.take_position cascade');
-  await run('pg_restore', '--clean', '--single-transaction', '-d', url, dump);
-  await until(() => postgres(pool).install().then(isUpgraded));
-  const bridge = await production(postgres(pool));
-  await write();
-  await bridge.expectAll();
-});
+it.each([true, false])(
+  'upgrades again after a restore of the earlier version (prepared: %s)',
+  async (isPrepared) => {
+    const { url, pool, write, startLog, isUpgraded } = await start();
+    await using folder = await temporaryFolder();
+    const dump = join(folder.path, 'dump');
+    const run = (program: string, ...args: string[]) =>
+      promisify(execFile)(postgresProgram(program), args);
+    await run('pg_dump', '-Fc', '-f', dump, url);
+    const production = await startLog();
+    const bridge = await production(postgres(pool));
+    expect(await isUpgraded()).toBe(true);
+    if (isPrepared) {
+      // The manual has this statement.
+      await pool.query('drop function odradek.take_position cascade');
+      await run('pg_restore', '--clean', '--single-transaction', '-d', url, dump);
+    } else
+      await expect(run('pg_restore', '--clean', '-d', url, dump)).rejects.toThrow(
+        /cannot drop schema odradek.*errors ignored on restore: 2/s,
+      );
+    await write();
+    await bridge.expectAll();
+    await until(() => postgres(pool).install().then(isUpgraded));
+  },
+);
