@@ -91,15 +91,20 @@ async function leaksOf(server: Server, app: string): Promise<string[]> {
 }
 
 /** Runs `odradek room import` in the app's folder, and returns its messages. */
-function importNothing(app: string, template: string): string {
+async function importNothing(app: string, template: string): Promise<string> {
   const isTracker = template === 'tracker';
   const file = isTracker ? 'server/app.ts' : 'app.js';
-  return spawnSync(process.execPath, [COMMAND, 'room', 'import', '-', '--app-file', file], {
-    cwd: app,
-    env: { ...environment(), DATA_DIR: 'data', NODE_OPTIONS: isTracker ? '--import=tsx' : '' },
-    input: '{"odradek":"rooms","format":1}\n{"odradek":"end"}\n',
-    encoding: 'utf8',
-  }).stderr;
+  // A synchronous run would keep this process from noticing that the server closes an idle connection.
+  const { stderr } = await run(
+    process.execPath,
+    [COMMAND, 'room', 'import', '-', '--app-file', file],
+    {
+      cwd: app,
+      env: { ...environment(), DATA_DIR: 'data', NODE_OPTIONS: isTracker ? '--import=tsx' : '' },
+      input: '{"odradek":"rooms","format":1}\n{"odradek":"end"}\n',
+    },
+  );
+  return stderr;
 }
 
 describe.each(Object.keys(TEMPLATES).filter((name) => name !== 'edge'))('%s', (template) => {
@@ -112,7 +117,7 @@ describe.each(Object.keys(TEMPLATES).filter((name) => name !== 'edge'))('%s', (t
     expect(readFileSync(join(app, '.dockerignore'), 'utf8').split('\n')).toContain('.env');
     expect(await server.text('/')).toBe('the built page');
     expect(await leaksOf(server, app)).toEqual([]);
-    expect(importNothing(app, template)).toContain('imported: 0 added');
+    expect(await importNothing(app, template)).toContain('imported: 0 added');
     rmSync(join(app, 'dist'), { recursive: true });
     expect(await server.text('/')).toContain('npm run build');
     expect(await server.terminate()).toBe(0);

@@ -482,19 +482,20 @@ it('counts that lag from the request, also after another bridge has taken over',
   expect((await next.status()).lagSeconds).toBe(0);
 });
 
-it('collects a change that takes longer than transaction_timeout', async ({ skip }) => {
+it('collects a change that takes longer than the timeout of its role', async () => {
   const { pool, db, url, serve, countOf } = await start();
   const hasSetting = (await countOf("pg_settings where name = 'transaction_timeout'")) > 0;
-  skip(!hasSetting, 'it needs Postgres 17 or later');
+  // Postgres has had the first since version 17.
+  const limit = hasSetting ? 'transaction' : 'statement';
   await pool.query(`create function slowly(text) returns text language sql stable
     as $$ select $1 from pg_sleep(case $1 when 'slow' then 1.1 else 0 end) $$`);
   await db.syncTable('orders', { ...ALL, value: "jsonb_build_object('status', slowly(status))" });
-  const limited = poolOf(`${url}?options=-ctransaction_timeout%3D1s`);
+  const limited = poolOf(`${url}?options=-c${limit}_timeout%3D1s`);
   onTestFinished(() => limited.end());
   const { rows } = await serve(undefined, postgres(limited));
   await pool.query("update orders set status = 'slow' where id = 1");
   expect(await rows()).toEqual({ 1: 'slow', 2: 'open', 3: 'open' });
-  await expect(limited.query("select slowly('slow')")).rejects.toThrow('transaction timeout');
+  await expect(limited.query("select slowly('slow')")).rejects.toThrow(`${limit} timeout`);
 });
 
 const WITH_PRICE = { ...ALL, value: "jsonb_build_object('status', status || price)" };

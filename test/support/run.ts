@@ -14,6 +14,7 @@ export const run = (
     readonly input?: Buffer | string;
     readonly timeoutMs?: number;
     readonly env?: NodeJS.ProcessEnv;
+    readonly cwd?: string;
   } = {},
 ): Promise<Finished> =>
   new Promise((resolve, reject) => {
@@ -21,6 +22,7 @@ export const run = (
       stdio: ['pipe', 'pipe', 'pipe'],
       timeout: options.timeoutMs ?? 60_000,
       env: options.env ?? process.env,
+      cwd: options.cwd,
     });
     const stdout: Buffer[] = [];
     const stderr: Buffer[] = [];
