@@ -19,15 +19,17 @@ export interface LeaderDialOptions {
   readonly clock: Clock;
 }
 
-/** How long the election of a leader and its first answer may take. */
+/** How long the election of a leader may take, and then its answer. */
 const LEADER_WAIT_MS = 10_000;
-const ANSWER_MS = 1_000;
 
 interface Waiting {
   readonly epoch: number;
   readonly accepted: () => void;
   readonly failed: (error: TransportError) => void;
 }
+
+const aborted = (signal: AbortSignalLike): TransportError =>
+  new TransportError('Connecting was aborted.', { cause: signal.reason });
 
 export class LeaderDial {
   readonly #names: TabNames;
@@ -99,15 +101,19 @@ export class LeaderDial {
       this.#waiting.set(id, { epoch, accepted: resolve, failed: reject }),
     );
     const request = { epoch, to: `${host}:${port}`, connection: id, presence: this.#presence };
+    const abort = (): void => this.#waiting.get(id)?.failed(aborted(signal!));
+    signal?.addEventListener('abort', abort);
     try {
       this.#control.postMessage({ type: 'connect', ...request } satisfies ControlMessage);
-      await within(ANSWER_MS, accepted, () => {
+      // A busy leader answers late. One that has ended falls silent or is replaced, which ends this wait sooner.
+      await within(LEADER_WAIT_MS, accepted, () => {
         throw new TransportError('The leading tab did not answer.');
       });
     } catch (error) {
       connection.destroy();
       throw error;
     } finally {
+      signal?.removeEventListener('abort', abort);
       this.#waiting.delete(id);
     }
     return this.#open.add(connection, epoch);
@@ -178,8 +184,7 @@ export class LeaderDial {
     await within(LEADER_WAIT_MS, found, () => {});
     unsubscribe();
     signal?.removeEventListener('abort', settle);
-    if (signal?.aborted)
-      throw new TransportError('Connecting was aborted.', { cause: signal.reason });
+    if (signal?.aborted) throw aborted(signal);
     if (this.#epoch !== undefined) return this.#epoch;
     throw new TransportError(`No tab leads: no leader has reported within ${LEADER_WAIT_MS} ms.`);
   }
