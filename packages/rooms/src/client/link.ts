@@ -144,6 +144,8 @@ interface CopyWant {
   readonly seenOffset: number;
   /** The `viewedAtMs` of that state. A session of an earlier version ignores it. */
   readonly seenAtMs?: number | undefined;
+  /** A copy with a higher `liveAt` is later than that state, even if a restore or a deletion has given it a lower offset. */
+  readonly seenLiveAt?: number | undefined;
   /** The latest one that the view has got in a `CopyChange`. An earlier session may not have stored what follows from it. */
   readonly restoredAt?: number | undefined;
   /** The front needs no records. A session of an earlier version sends them anyway. */
@@ -199,6 +201,8 @@ export interface CopyChange {
   readonly viewedAtMs?: number | undefined;
   /** For a live copy, it has the present time. A session of an earlier version does not tell. */
   readonly reached?: Reached;
+  /** The number of the connection (`Stamp`) on which the copy was last live. A session of an earlier version does not tell. */
+  readonly liveAt?: number | undefined;
   /** Set if the server was restored. The copies that were last live on a connection with a lower number (`Stamp`) are from before that. */
   readonly restoredAt?: number | undefined;
 }

@@ -1,6 +1,7 @@
 /**
  * Offsets go down only when the server is restored, or a topic is deleted and created again. So a state of the device is *undone*
  * if preloaded records were read clearly later, and yet have not come as far. All times here are by the server's clock.
+ * That is only a guess, because the clock of a server may be wrong. So it may withhold records, but must not delete any.
  */
 import { STAMPED_MIN, STAMPS, type Position } from '../records/room-record.ts';
 

@@ -89,13 +89,13 @@ export function withBeginning<Snapshot extends Loading>(
   const subscribe = subscribeOf(getSnapshot, (listener) => {
     if (getSnapshot() === beginning && answer) {
       store.seed = { user, records, hasOlder: false, atMs: preloaded.atMs };
-      if (undoes()) answers.all.get(nameOf(lane.topic, store.selection))?.undoBy(store.seed);
       store.room.shownOffsets.reach(lane, lastOffset, reachedBy(preloaded));
       claim = addClaim(store.held, preloaded, records, false);
       store.beginning ??= {
         user,
         lastOffset,
         hasView: hasView(records),
+        reached: reachedBy(preloaded),
         isOutdated,
         undoes,
         give,

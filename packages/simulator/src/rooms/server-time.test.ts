@@ -5,6 +5,7 @@ import { query, table, topic, type Preloaded, type Room } from '@odradek/rooms/s
 import { describe, expect, it } from 'vitest';
 import { backUp } from '../testing/backups.ts';
 import { ClientPage, hideFields, watched } from '../testing/client-page.ts';
+import { storedRecords } from '../testing/stored-rows.ts';
 import { startBoard } from '../testing/test-board.ts';
 
 interface Job {
@@ -62,7 +63,7 @@ async function start(kind: string, clockAheadMs: number) {
   const app = defineApp({
     topics: { plain, viewed, parts, events },
     authenticate: () => ({ id: 'ann' }),
-    rooms: { [name]: { read: () => true, view: { viewed: view, parts: view } as never } },
+    rooms: { [name]: { read: () => true, write: { plain: () => true, viewed: () => true, events: () => true }, view: { viewed: view, parts: view } as never } },
   });
   const world = await startBoard(app);
   const server = () => world.servers[0]!.server!.room(name);
@@ -165,6 +166,60 @@ describe.each(['a query', 'a query under a view', 'rows', 'rows under a view', '
         expect(shown.all.map(textOf).join()).not.toContain('lost');
       },
     );
+
+    /** The preloaded records are earlier than the device's, but their server's clock is a minute ahead. */
+    async function misdated() {
+      const device = await start(kind, 0);
+      await device.write('', 'a');
+      const cached = await device.preload();
+      await device.write('', 'b');
+      await device.store();
+      return { ...device, preloaded: { ...cached, atMs: cached.atMs + 60_000 } };
+    }
+
+    it.each([false, true])('loses nothing to a wrong clock (writes: %s)', async (writes) => {
+      const { world, page, room, show, reload, preloaded } = await misdated();
+      await reload(true);
+      const stored = await storedRecords(page.storage);
+      await show(preloaded);
+      if (writes) void room().publish(KINDS[kind]![0], { key: 'p', value: { text: 'p' } });
+      await world.wait(3000);
+      expect(await storedRecords(page.storage)).toEqual(stored);
+      await reload(true);
+      expect(textOf((await show())())).toBe(writes ? 'a,b,p' : 'a,b');
+    });
+
+    it('leaves the other stores alone if a clock is wrong, and follows the server', async () => {
+      const { world, page, room, show, reload, preloaded } = await misdated();
+      await reload(true);
+      const [of, , open] = KINDS[kind]!;
+      const others = [watched(open(page.front().room(name)))];
+      if (kind !== 'a timeline') others.push(watched(query(room(), of, { limit: 8 }) as never));
+      await world.wait(1000);
+      const shown = await show(preloaded);
+      expect(others.map((it) => textOf(it()))).toEqual(others.map(() => 'a,b'));
+      void room().publish(of, { key: 'p', value: { text: 'p' } });
+      await world.wait(1000);
+      expect(textOf(others[0]!())).toBe('a,b,p');
+      page.setOffline(false);
+      await world.wait(10_000);
+      for (const it of [shown, ...others]) expect(textOf(it())).toBe('a,b,p');
+    });
+
+    it('keeps what was preloaded after a restore through a crash of the leading tab', async () => {
+      const { world, page, room, show, preloaded } = await restored('open', 'e');
+      const shown = await show(preloaded);
+      void room().publish(KINDS[kind]![0], { key: 'p', value: { text: 'pending' } });
+      await world.wait(1000);
+      page.crash();
+      await page.lead();
+      await world.wait(1000);
+      expect(textOf(shown())).toBe('a,b,new e,pending');
+      page.setOffline(false);
+      await world.wait(10_000);
+      expect(textOf(shown())).toBe('a,b,new e,pending');
+      expect(shown.all.map(textOf).join()).not.toContain('lost');
+    });
 
     it.each([true, false])('of a cached page gives way (reloaded: %s)', async (isReloaded) => {
       const device = await start(kind, -DAY_MS);

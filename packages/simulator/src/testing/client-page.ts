@@ -47,6 +47,7 @@ export class ClientPage {
   /** Gets each new connection before the session does. */
   onConnection: (connection: Connection) => void = () => {};
   readonly #fronts: RoomFront[] = [];
+  readonly #frozen = new Set<RoomFront>();
   readonly #connections: Connection[] = [];
   #process: Process | undefined;
   #unlinks: (() => void)[] = [];
@@ -97,8 +98,18 @@ export class ClientPage {
       this.client.RoomSession.open({ clock, random, storage, credentials, dial, ...options }),
     );
     [this.#process, this.session] = [process, session];
-    for (const front of this.#fronts) this.#link(front, session);
+    for (const front of this.#fronts) if (!this.#frozen.has(front)) this.#link(front, session);
     return session;
+  }
+
+  /** The front with this index does not notice the next session until the result is called. */
+  freezeFront(index: number): () => void {
+    const front = this.#fronts[index]!;
+    this.#frozen.add(front);
+    return () => {
+      this.#frozen.delete(front);
+      this.#link(front, this.session!);
+    };
   }
 
   /** Ends the session's tab, which stores nothing more. */

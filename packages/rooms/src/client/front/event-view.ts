@@ -6,7 +6,7 @@ import type { CopyChange, CopyUpdate, Want } from '../link.ts';
 import type { CopiedRecord } from '../storage/format.ts';
 import type { Below, Layer, Records } from '../store/overlay.ts';
 import { idOf } from './messages.ts';
-import type { Marks } from './shown-offsets.ts';
+import { seenLiveAtOf, type Marks } from './shown-offsets.ts';
 import { NO_MARKS, View } from './view.ts';
 
 /** Above all offsets. */
@@ -55,6 +55,7 @@ export abstract class EventView<V, Snapshot> extends View<V, Snapshot> {
       count,
       keep,
       seenOffset: Math.max(lastOffset, seen?.seenOffset ?? -1),
+      seenLiveAt: seen?.seenLiveAt,
       restoredAt: seen?.restoredAt,
       isBlank: lastOffset < 0,
     };
@@ -65,17 +66,19 @@ export abstract class EventView<V, Snapshot> extends View<V, Snapshot> {
     return (this.marks === NO_MARKS && this.room.shownOffsets.eventsOf(this.lane)) || this.marks;
   }
 
-  #noteSeen({ lastOffset, writer, ownSequence, restoredAt }: CopyChange): void {
+  #noteSeen(change: CopyChange): void {
+    const { lastOffset, writer, ownSequence } = change;
     const { shownOffsets } = this.room;
     const before = shownOffsets.eventsOf(this.lane) ?? { ...NO_MARKS, seenOffset: -1 };
     // Only a session can lower the floor, as it does after a restore. Preloaded events may be old, or are being taken back.
     const isPreloaded = !this.wanted || (this.seed && lastOffset < 0);
     if (isPreloaded && lastOffset <= before.seenOffset) return;
-    restoredAt ??= before.restoredAt;
+    const restoredAt = change.restoredAt ?? before.restoredAt;
     // The events have gone with their room, which is later than all of them.
     const isEmptied = lastOffset < 0 && restoredAt === before.restoredAt;
     const emptiedOffset = before.seenOffset + (before.lastOffset < 0 ? 0 : 1);
     const seenOffset = isEmptied ? emptiedOffset : lastOffset;
-    shownOffsets.setEvents(this.lane, { lastOffset, writer, ownSequence, seenOffset, restoredAt });
+    const seen = { seenOffset, seenLiveAt: seenLiveAtOf(change), restoredAt };
+    shownOffsets.setEvents(this.lane, { lastOffset, writer, ownSequence, ...seen });
   }
 }

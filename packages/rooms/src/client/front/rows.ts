@@ -18,7 +18,7 @@ import {
   type Predictor,
 } from './messages.ts';
 import { lazyRowsOf, rowsSnapshotOf } from './row-map.ts';
-import type { SeenRows } from './shown-offsets.ts';
+import { seenLiveAtOf, type SeenRows } from './shown-offsets.ts';
 import { strippedWrites } from './stripped-writes.ts';
 import { View } from './view.ts';
 import type { Wanted } from './wants.ts';
@@ -256,7 +256,8 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     return this.#seen ?? this.room.shownOffsets.rowsOf(this.lane);
   }
 
-  #noteSeen({ lastOffset, viewedAtMs, restoredAt }: CopyChange): void {
+  #noteSeen(change: CopyChange): void {
+    const { lastOffset, viewedAtMs, liveAt, restoredAt } = change;
     const before = this.#lastSeen();
     const isEmptied = lastOffset < 0 && this.marks.lastOffset >= 0;
     // Preloaded rows that are taken back may have been those of another user.
@@ -267,8 +268,12 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     // After a restore, the server's offset is right although it is lower.
     const isPresent = !this.#isBehind && lastOffset >= 0;
     const seenAtMs = this.#isChecked ? undefined : viewedAtMs;
-    const later = isPresent || seenOffset >= before.seenOffset ? { seenOffset, seenAtMs } : before;
-    this.#seen = { ...later, restoredAt: restoredAt ?? before.restoredAt };
+    const isLater = isPresent || (lastOffset >= 0 && liveAt! > before.seenLiveAt!);
+    const later = isLater || seenOffset >= before.seenOffset ? { seenOffset, seenAtMs } : before;
+    // After an empty state, the floor stays above the rows that have gone.
+    const isNoted = !this.#isChecked && (later !== before || lastOffset < 0);
+    const seenLiveAt = isNoted ? seenLiveAtOf(change) : before.seenLiveAt;
+    this.#seen = { ...later, seenLiveAt, restoredAt: restoredAt ?? before.restoredAt };
     this.#wasLive ||= isPresent;
   }
 
@@ -281,7 +286,7 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
       }
       this.#setLacksRow(true);
       const seen = this.#lastSeen();
-      this.#seen = { ...seen, seenOffset: Math.max(seen.seenOffset, offset) };
+      this.#seen = { ...seen, seenOffset: Math.max(seen.seenOffset, offset), seenLiveAt: undefined };
     }
   }
 

@@ -10,10 +10,14 @@ const LANES_MAX = 1_000;
 export type Marks = Pick<CopyChange, 'lastOffset' | 'writer' | 'ownSequence'>;
 
 /** The latest state of all rows of a topic that a tab has shown. The session withholds a stored copy that is behind it. */
-export type SeenRows = Pick<Want<'rows'>, 'seenOffset' | 'seenAtMs' | 'restoredAt'>;
+export type SeenRows = Pick<Want<'rows'>, 'seenOffset' | 'seenAtMs' | 'seenLiveAt' | 'restoredAt'>;
 
 /** The same for the events of a topic, with the marks of that state. */
-export type SeenEvents = Marks & Pick<Want<'events'>, 'seenOffset' | 'restoredAt'>;
+export type SeenEvents = Marks & Pick<Want<'events'>, 'seenOffset' | 'seenLiveAt' | 'restoredAt'>;
+
+/** A deletion gives the connection a new number. So no copy with the number of an empty state is earlier than that state. */
+export const seenLiveAtOf = ({ liveAt, lastOffset }: CopyChange): number | undefined =>
+  liveAt && liveAt - Number(lastOffset < 0);
 
 /** What preloaded answers under a view tell about the rows of a topic (preload/claims.ts). */
 export interface Corrections {

@@ -281,17 +281,6 @@ export class Cache {
     this.#tellWatchers();
   }
 
-  /** Whether a copy is in use and has caught up on this connection. */
-  isLive(key: string): boolean {
-    return !!this.#open.get(key)?.isLive();
-  }
-
-  /** Ends a copy from before a restore, even if it is in use. */
-  undo(key: string, restoredAt: number): void {
-    if (!this.spare.has(key)) this.#open.get(key)?.onUndone?.(restoredAt);
-    this.drop(key);
-  }
-
   /**
    * The quota is full. For a write all spare copies go, or else those in use. For a copy the older spare ones go, or else
    * that copy. Returns whether anything goes.

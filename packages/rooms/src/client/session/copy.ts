@@ -14,7 +14,7 @@ import type { Follow } from './early-requests.ts';
 import type { LendableRows } from './lent-rows.ts';
 import { Part, failureOf, recordsOf } from './part.ts';
 import type { Context, Interest, RoomState } from './part.ts';
-import { copiesBefore, endUndoneCopies, reportLosses } from './restores.ts';
+import { copiesBefore, reportLosses } from './restores.ts';
 import { reachedBy, winsTie } from './seeds.ts';
 import type { Answer, OpenRequest } from './server-link.ts';
 import type { StoredCopy } from './stored-copy.ts';
@@ -69,8 +69,11 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   readonly #shownAtMs = new WeakMap<Interest<K>, number | undefined>();
   #following: OpenRequest | undefined;
   #live: CopyHead['live'];
-  /** Whether this session has discarded records. A copy that it has never had is no reason to empty a view. */
-  #wasDiscarded = false;
+  /**
+   * The connection on which the records that this session has discarded were last live, or -1 if there are none. A copy that
+   * it has never had is no reason to empty a view, and neither is one from before a restore that the view has seen.
+   */
+  #discardedAt = -1;
   /** What the copy had before the server reported a change of its log. */
   #doubted: readonly CopiedRecord[] | undefined;
   /** The number of the connection (`Stamp`) when it has last asked the server. */
@@ -91,7 +94,6 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.stored = context.cache.use(this.key);
     this.stored.onSaved = () => this.tell();
     this.stored.isLive = () => this.phase === 'live';
-    this.stored.onUndone = (restoredAt) => this.#undo(restoredAt);
     void this.#open();
   }
 
@@ -131,7 +133,6 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const { restoredAt, seed, emptyAtMs } = interest.want;
     if (seed) this.#preloaded.set(interest, reachedBy(seed));
     else if (emptyAtMs) this.#preloaded.set(interest, reachedOf(undefined, emptyAtMs));
-    if (seed && this.name.kind === 'rows') endUndoneCopies(this.context, this.#lane, seed);
     // An answer that is on its way may be earlier than the preloaded one.
     const isOvertaken = seed && seed.records.at(-1)!.offset > (this.position?.offset ?? -1);
     const isAsking = this.#following && this.phase !== 'live';
@@ -173,17 +174,6 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       this.discard();
       this.restart();
     }
-  }
-
-  #undo(restoredAt: number): void {
-    this.#restoredAt = restoredAt;
-    if (this.phase === 'reading') return;
-    const knownAtMs = this.#knownAtMs;
-    this.#doubted ??= this.stored.records.scan();
-    this.discard();
-    // The tab must not take the empty copy for something later than the preloaded rows.
-    this.#knownAtMs = knownAtMs;
-    this.restart();
   }
 
   restart(): void {
@@ -236,10 +226,10 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     stored.records = new OrderedMap();
     stored.hasOlder = false;
     stored.mixed = undefined;
+    this.#discardedAt = this.#live?.connection ?? Infinity;
     stored.draft = this.position = this.digest = this.#completeAtMs = this.#live = undefined;
     this.#knownAtMs = this.context.server.timeMs();
     this.phase = 'replacing';
-    this.#wasDiscarded = true;
     this.#isAdopted = false;
     for (const interest of this.interests) this.stale.add(interest);
   }
@@ -307,9 +297,9 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     await this.readOrDrop();
     if (this.phase !== 'reading') return;
     const head = this.context.cache.heads.get(this.key);
-    const wasDiscarded = this.#wasDiscarded;
+    const discardedAt = this.#discardedAt;
     if (head === undefined) this.discard();
-    this.#wasDiscarded = wasDiscarded;
+    this.#discardedAt = discardedAt;
     this.phase = 'behind';
     this.position = head?.position;
     this.ownSequence = head?.ownSequence ?? 0;
@@ -507,8 +497,12 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const reached = reachedOf(this.position, isLive ? server.timeMs() : this.#knownAtMs);
     const preloaded = this.#preloaded.get(interest);
     const isLost = !!preloaded && isUndone(reached, preloaded);
-    const isBehindView = !isLive && (lastOffset < want.seenOffset || isEarlier || isLost);
-    const isTakenBack = failure !== undefined || (isUnreachable && this.#wasDiscarded);
+    const liveAt = this.#live?.connection;
+    const isLater = !want.seed && liveAt! > want.seenLiveAt!;
+    const isLower = lastOffset < want.seenOffset && !isLater;
+    const isBehindView = !isLive && (isLower || isEarlier || isLost);
+    const wasDiscarded = this.#discardedAt >= (want.restoredAt ?? 0);
+    const isTakenBack = failure !== undefined || (isUnreachable && wasDiscarded);
     const isGivenUp = want.seed ? this.room.denial !== undefined : isTakenBack;
     const mayBeDeleted = lastOffset < 0 && (isGivenUp || this.#following !== undefined);
     const mayBeHidden =
@@ -558,6 +552,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       hasView: this.#hasView,
       viewedAtMs: this.#viewedAtMs,
       reached,
+      liveAt,
       restoredAt: this.#restoredAt,
     };
     interest.tell({ change: { isFirst: isStale, ...content, ...marks }, ...state });

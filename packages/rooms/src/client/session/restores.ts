@@ -1,9 +1,6 @@
 /** What a restore of the server means for the copies of a topic: which are from before it, and which own records it has lost. */
-import type { Seed } from '../link.ts';
 import type { CopiedRecord, CopyName } from '../storage/format.ts';
-import { isClearlyBefore, isUndone, reachedOf } from '../undone.ts';
 import type { Context } from './part.ts';
-import { reachedBy } from './seeds.ts';
 
 type Lane = Omit<CopyName, 'kind'>;
 
@@ -22,27 +19,6 @@ export function* copiesBefore(
     const isOfLane = room === lane.room && topic.split('?')[0] === lane.topic;
     if (isOfLane && live && live.connection < restoredAt && !cache.verified.has(key)) yield key;
   }
-}
-
-/**
- * Ends the copies of a topic if preloaded rows show that the server was restored after them. Only rows that end with a blank
- * record can show that, because the last record of others may have been followed by a deletion.
- */
-export function endUndoneCopies({ cache, outbox }: Context, lane: Lane, seed: Seed): void {
-  if (seed.records.at(-1)!.key !== null) return;
-  const preloaded = reachedBy(seed);
-  const earlier = [...cache.heads].flatMap(([key, { room, topic, position, knownAtMs, live }]) => {
-    const state = reachedOf(position, knownAtMs);
-    const isOfLane = room === lane.room && topic.split('?')[0] === lane.topic;
-    return isOfLane && isClearlyBefore(state, preloaded) ? { key, state, live } : [];
-  });
-  const undone = earlier.filter(({ state }) => isUndone(state, preloaded));
-  if (undone.length === 0 || undone.some(({ key }) => cache.isLive(key))) return;
-  const restoredAt = Math.max(...undone.map(({ live }) => live?.connection ?? 0)) + 1;
-  cache.renewStamps();
-  outbox.onTakenBack(lane);
-  outbox.strip(({ room, topic }) => room === lane.room && topic === lane.topic);
-  for (const { key } of earlier) if (!cache.isLive(key)) cache.undo(key, restoredAt);
 }
 
 /**

@@ -79,8 +79,6 @@ export class StoredCopy implements OpenCopy {
   /** Whether the storage has a state that was complete. */
   isSaved: boolean;
   onSaved: (() => void) | undefined;
-  /** Preloaded records have shown that it is from before a restore. The number is as `restoredAt` in `CopyChange`. */
-  onUndone: ((restoredAt: number) => void) | undefined;
   /** Of the last change of `records`. */
   stamp = NO_STAMP;
   isLive: () => boolean = () => false;

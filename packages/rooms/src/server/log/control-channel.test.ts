@@ -79,6 +79,15 @@ async function start() {
 const message = (server: string, number: number): string => JSON.stringify({ server, number });
 
 describe('a message', () => {
+  it("causes a warning if it shows that another server's clock is ahead", async () => {
+    const { log, clock, warned } = await start();
+    await log.put('server', message('other', 1), clock.wallTimeMs() + 2000);
+    await log.put('operator', 'question', clock.wallTimeMs() + 9000);
+    expect(warned).toEqual([]);
+    await log.put('server', message('other', 2), clock.wallTimeMs() + 2001);
+    expect(warned).toMatchObject([{ server: 'other', aheadMs: 2001 }]);
+  });
+
   it('is sent only when it is wanted, and the next one when it has been read back', async () => {
     const { channel, log, clock, wait } = await start();
     await wait(30);

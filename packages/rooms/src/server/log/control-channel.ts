@@ -19,6 +19,8 @@ const FETCH_WAIT_MS = 10_000;
 const READ_BACK_MS = 5000;
 const RETRY_MS_MAX = 1000;
 const FAILURES_BEFORE_WARNING = 5;
+/** Pages allow for 5 s between the clocks of two servers (client/undone.ts). */
+const CLOCK_LEAD_MS_MAX = 2000;
 /** A character can take three bytes, and a message has three such parts. */
 const PART_CHARACTERS_MAX = 96 * 1024;
 
@@ -195,8 +197,8 @@ export class ControlChannel {
     for (const fetched = new Fetched(data.records ?? new Uint8Array(0), null); !fetched.isRead;) {
       const { records, nextOffset } = fetched.read(cluster.host, topic, 0, this.#nextOffset!);
       this.#nextOffset = nextOffset;
-      for (const { key, value } of records)
-        if (key !== null && value !== null) this.#receive(utf8Decode(key), value);
+      for (const { key, value, timestampMs } of records)
+        if (key !== null && value !== null) this.#receive(utf8Decode(key), value, timestampMs);
     }
     for (const batch of batchesIn(data.records ?? new Uint8Array(0)))
       this.#lastBatch = new MarkOfBatch(batch);
@@ -210,12 +212,22 @@ export class ControlChannel {
     return lastBatch !== undefined && isInLog(this.#client, { ...NOTHING_READ, lastBatch });
   }
 
-  #receive(key: string, value: Uint8Array): void {
+  /** A message that seems old may just have been slow. So of two servers, the one whose clock is behind warns. */
+  #compareClocks({ server }: Sender, sentMs: number): void {
+    const aheadMs = sentMs - this.#client.cluster.host.clock.wallTimeMs();
+    if (aheadMs <= CLOCK_LEAD_MS_MAX || server === this.serverId) return;
+    const message =
+      "another server's clock is ahead of this one's, so pages may show outdated preloaded records: synchronise the clocks";
+    this.#warnings.warn(message, { server, aheadMs });
+  }
+
+  #receive(key: string, value: Uint8Array, sentMs: number): void {
     if (key !== KEY) return this.#listeners.get(key)?.(value);
     try {
       const message = JSON.parse(utf8Decode(value)) as Sender;
       if (typeof message.server !== 'string' || typeof message.number !== 'number')
         throw new TypeError('it names no server');
+      this.#compareClocks(message, sentMs);
       for (const participant of this.#participants) participant.receive?.(message);
       if (message.server === this.serverId && message.number === this.#sent.number)
         this.confirmed = this.#sent;

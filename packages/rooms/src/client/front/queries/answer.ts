@@ -1,11 +1,13 @@
 import { serdes } from '@odradek/client/serdes';
 import type { Selection } from '../../../queries/selection.ts';
-import { SUMMARY_KEY, type Summary } from '../../../queries/virtual-topic.ts';
+import { SUMMARY_KEY, headOf, type Summary } from '../../../queries/virtual-topic.ts';
 import type { CopyChange, CopyUpdate, Seed } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
+import { isClearlyBefore, type Reached } from '../../undone.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import { NOT_READY, loadingAfter } from '../loading.ts';
 import type { AnyTopic } from '../messages.ts';
+import { NO_MARKS } from '../view.ts';
 import type { Wanted } from '../wants.ts';
 import type { Known } from './coverage.ts';
 import type { Floors } from './floors.ts';
@@ -29,7 +31,7 @@ export interface Taken {
   readonly takenBack: CopiedRecord[];
   /** The stored versions that have turned out to be outdated. */
   readonly outdated: CopiedRecord[];
-  /** Whether the server has turned out to be restored. */
+  /** Whether the server has turned out to be restored, or seems to be. */
   isRestored: boolean;
 }
 
@@ -43,8 +45,6 @@ export class Answer {
   /** Of two answers the one with the higher rank is right. It is Infinity while the answer is live. */
   rank = -1;
   wasLive = false;
-  /** Whether its last change has emptied it because of a restore. */
-  isUndone = false;
   /** Whether the session has asked the server since the last preloaded answer to its query. Otherwise it may be behind that. */
   isAskedAnew = false;
   /** As in `CopyChange`. Undefined until the answer has had a state. */
@@ -73,6 +73,10 @@ export class Answer {
   #serverLeadMs = Infinity;
   /** Preloaded rows, until the session has answered them. */
   #seed: Seed | undefined;
+  /** As in `CopyChange`, of the last one that has arrived. */
+  #reached: Reached | undefined;
+  /** Set while it is empty in place of the session's copy, which is clearly earlier than this preloaded state. */
+  #asideFor: Reached | undefined;
 
   constructor(
     room: RoomContext,
@@ -109,11 +113,16 @@ export class Answer {
           picked = undefined;
           return;
         }
+        this.#isLive = update.isReady && !update.failure && room.status().connection === 'online';
+        if (update.change && this.#withholds(update.change)) {
+          this.#isLive = false;
+          update = { ...update, change: undefined };
+        }
         if (update.change) {
+          if (name === headOf(topic.name)) floors.noteState('head', update.change);
           this.#noteArrival(update.change);
           room.shownOffsets.reach(lane, update.change.lastOffset, update.change.reached);
         }
-        this.#isLive = update.isReady && !update.failure && room.status().connection === 'online';
         this.wasLive ||= this.#isLive;
         this.isAskedAnew ||= !this.#isLive;
         if (this.#isLive || update.change?.isFirst) this.#endCheck();
@@ -149,11 +158,27 @@ export class Answer {
     return leadMs < Infinity ? clock.monotonicMs() + leadMs : clock.wallTimeMs();
   }
 
-  /** These preloaded rows show that its own are from before a restore. The session has to learn that. */
-  undoBy(seed: Seed): void {
-    this.#seed = seed;
-    this.arrivedOffset = -1;
-    this.#wanted.refresh();
+  /** Lets go of its rows if they are clearly earlier than this preloaded state. The session keeps them. */
+  setAside(preloaded: Reached): void {
+    if (!this.#reached || !isClearlyBefore(this.#reached, preloaded)) return;
+    const change = { ...NO_MARKS, isFirst: true, records: [], hasOlder: false };
+    this.#asideFor = preloaded;
+    this.#endCheck();
+    this.#noteArrival(change);
+    this.latest = { ...this.latest!, change, completeAtMs: undefined };
+    this.#arrived.splice(0, Infinity, this.latest);
+  }
+
+  /** Whether a change must be ignored because of `Floors.undoneBy`. */
+  #withholds({ isFirst, reached }: CopyChange): boolean {
+    const preloaded = this.#asideFor ?? (isFirst ? this.#floors.undoneBy : undefined);
+    if (preloaded === undefined) return false;
+    const isEarlier = !this.#isLive && !!reached && isClearlyBefore(reached, preloaded);
+    const isWithheld = isEarlier || !isFirst;
+    // The session has sent only what has changed, and now sends all rows.
+    if (!isEarlier && !isFirst) this.#wanted.refresh();
+    this.#asideFor = isWithheld ? preloaded : undefined;
+    return isWithheld;
   }
 
   /** As of the last update that has arrived. */
@@ -194,7 +219,6 @@ export class Answer {
       const { change } = update;
       if ((change?.lastOffset ?? -1) > upTo) return false;
       if (this.#floors.noteRestore(change?.restoredAt)) taken.isRestored = true;
-      if (change) this.isUndone = !!change.restoredAt && change.lastOffset < 0;
       if (change && change.lastOffset >= 0) this.hasView = change.hasView ?? true;
       if (this.#isLive || change?.isFirst) {
         for (const [key, row] of this.#withheld) {
@@ -260,6 +284,7 @@ export class Answer {
 
   #noteArrival({ isFirst, lastOffset, records, viewedAtMs, reached }: CopyChange): void {
     this.#seed = undefined;
+    this.#reached = reached;
     this.arrivedOffset = lastOffset;
     this.#serverLeadMs = (reached?.atMs ?? Infinity) - this.#room.clock.monotonicMs();
     this.#viewedAtMs = viewedAtMs;

@@ -5,6 +5,7 @@ import type { Seed } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import type { RecordStore } from '../../store/record-store.ts';
 import { isSameRecord } from '../../store/same-record.ts';
+import type { Reached } from '../../undone.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Corrections } from '../shown-offsets.ts';
@@ -53,6 +54,8 @@ export class Answers {
   /** The `rows` of the sources that it had then. */
   readonly #suspects = new WeakSet<object>();
   #isDirty = true;
+  /** Whether `setAside` was called since the last `merge`. */
+  #isUndone = false;
 
   constructor(room: RoomContext, topic: AnyTopic, onChange: () => void) {
     this.#room = room;
@@ -134,6 +137,21 @@ export class Answers {
     return this.searches.give(found);
   }
 
+  /**
+   * A preloaded answer seems to be from after a restore, and the tab's rows would outrank its own. So the tab does without the
+   * earlier ones until the server has answered. Returns false if that is so already.
+   */
+  setAside(preloaded: Reached): boolean {
+    const answers = [...this.all.values()];
+    if (this.floors.undoneBy || answers.some((it) => it.isLive)) return false;
+    this.floors.undoneBy = preloaded;
+    this.floors.endAt(-2);
+    this.#isUndone = true;
+    for (const answer of answers) answer.setAside(preloaded);
+    this.onChange();
+    return true;
+  }
+
   /** The store has let go of its rows. */
   clear(): void {
     this.#noteUnlessAhead();
@@ -150,7 +168,9 @@ export class Answers {
     if (!this.#isDirty && stripped.length === 0 && !this.#accepted.hasWork(store)) return;
     this.#isDirty = false;
     this.#noteUnlessAhead();
-    const taken: Taken = { changed: new Set(), takenBack: [], outdated: [], isRestored: false };
+    const isUndone = this.#isUndone;
+    this.#isUndone = false;
+    const taken: Taken = { changed: new Set(), takenBack: [], outdated: [], isRestored: isUndone };
     const { changed } = taken;
     const { floors } = this;
     const { lastOffset = -1, ownSequence = 0 } = this.marks ?? {};
@@ -159,11 +179,6 @@ export class Answers {
     const headOffset = this.#open.head.marks.lastOffset;
     const isEmptied = taken.isRestored || headOffset < headMarks.lastOffset;
     if (isEmptied) this.#emptiedAt = lastOffset;
-    // The session has emptied its copies. The tab's rows from before the restore would outrank preloaded ones from after it.
-    const isUndone =
-      taken.isRestored &&
-      news.some((it) => it.isUndone) &&
-      [...this.all.values()].every((it) => it.rank < Infinity);
     if (isUndone) {
       for (const key of this.#merged.keys()) changed.add(key);
       this.#merged.clear();
@@ -191,8 +206,10 @@ export class Answers {
     };
     const late = answers.filter((it) => it.rank < Infinity && it.known.loading.completeAtMs);
     if (live.length > 0) for (const it of late) it.known = { ...it.known, isLate: true };
-    if (this.#open.head.rank === Infinity && headRank < Infinity)
+    if (this.#open.head.rank === Infinity && headRank < Infinity) {
       floors.endAt(this.marks.lastOffset);
+      floors.undoneBy = undefined;
+    }
     const replaced = this.#accepted.keep(store, late, changed, lastOffset);
     const isServed = ({ key }: RowVersion): boolean =>
       answers.some(({ rank, rows }) => rank === Infinity && rows.has(key!));

@@ -22,6 +22,7 @@ export const checkAndFloorRows: RowsCheck = (room, topic, deliver) => {
     const { isFirst, lastOffset } = change;
     const isLive = update.isReady && !update.failure && room.status().connection === 'online';
     const isRestored = floors.noteRestore(change.restoredAt);
+    floors.noteState('rows', change);
     if (isRestored || isFirst) completeAt = -1;
     if (isLive && completeAt < 0) floors.endAt(lastOffset);
     const left = isFirst && !isRestored ? new Map(shown) : undefined;

@@ -4,8 +4,10 @@
  * still show. Each row that does not come straight from the server must pass it. Floors outlive their stores and their room, and
  * have no values of rows.
  */
+import type { CopyChange } from '../../link.ts';
 import { laneKeyOf, type CopiedRecord } from '../../storage/format.ts';
 import type { RoomContext } from '../lazy-store.ts';
+import type { Reached } from '../../undone.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Known } from './coverage.ts';
 import { Proofs, type Ranked } from './proofs.ts';
@@ -29,6 +31,8 @@ interface Floor {
 export class Floors {
   /** As in `CopyChange`. */
   restoredAt: number | undefined;
+  /** A preloaded state that seems to follow a restore. The tab ignores the copies from clearly before it (`Answers.setAside`). */
+  undoneBy: Reached | undefined;
   /** By sequence number, the keys that calls were last predicted to write. A prediction ends with its store, or with its rows. */
   readonly predicted = new Map<number, readonly string[]>();
   readonly ties: Ties;
@@ -45,6 +49,8 @@ export class Floors {
   #proofs: Proofs | undefined;
   /** The highest offset at which a preloaded answer has won a tie. The rows that the tab shows after it win against it. */
   #tiedAt = -Infinity;
+  /** The latest states that `noteState` has got. */
+  readonly #states: Partial<Record<'head' | 'rows', { liveAt: number; lastOffset: number }>> = {};
 
   constructor(topic: AnyTopic) {
     this.#topic = topic;
@@ -120,6 +126,17 @@ export class Floors {
     this.restoredAt = restoredAt;
     this.endAt(-2);
     return true;
+  }
+
+  /** A copy that was live on a later connection, and yet has a lower offset, shows a restore of which only other tabs have heard. */
+  noteState(copy: 'head' | 'rows', { liveAt, lastOffset }: CopyChange): void {
+    const before = this.#states[copy];
+    if (liveAt === undefined || (before && liveAt < before.liveAt)) return;
+    if (before && lastOffset < before.lastOffset) {
+      if (liveAt === before.liveAt) return;
+      this.endAt(lastOffset);
+    }
+    this.#states[copy] = { liveAt, lastOffset };
   }
 
   /** The server's log ends at this offset. So whatever lies behind it is from before a restore. */

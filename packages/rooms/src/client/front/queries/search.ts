@@ -9,10 +9,12 @@ import type { SearchUpdate, SearchedCopy } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import type { SharedRow } from '../../storage/row-set-format.ts';
 import { isSameRecord } from '../../store/same-record.ts';
+import { isClearlyBefore } from '../../undone.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Wanted } from '../wants.ts';
 import { coveredBy, coveredPartOf, rangesUpTo, type Known, type Span } from './coverage.ts';
+import { floorsOf } from './floors.ts';
 import { Proofs, hasPlace, placeOf, type Disprover } from './proofs.ts';
 import type { PreloadedAnswer } from './ties.ts';
 
@@ -266,9 +268,14 @@ export class Search {
       selection.indexing && nameOf(topic.name, { ...selection, indexing: undefined });
     let pass: Pass | undefined;
     const onUpdate = (update: SearchUpdate): void => {
-      if (update.type === 'begin') noteCopies(room, topic, update.copies);
-      if (update.type === 'begin') pass = new Pass(topic, selection, update.writer, update.copies);
-      else if (update.type === 'rows') for (const row of update.rows) pass!.add(row);
+      if (update.type === 'begin') {
+        noteCopies(room, topic, update.copies);
+        const { undoneBy } = floorsOf(room, topic);
+        const copies = update.copies.filter(
+          ({ reached }) => !(undoneBy && reached && isClearlyBefore(reached, undoneBy)),
+        );
+        pass = new Pass(topic, selection, update.writer, copies);
+      } else if (update.type === 'rows') for (const row of update.rows) pass!.add(row);
       else {
         this.arrived = pass!.end(update, earlierName);
         pass = undefined;

@@ -6,6 +6,7 @@ import { RoomError } from '../../errors.ts';
 import type { Seed } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import { Timer } from '../../timer.ts';
+import type { Reached } from '../../undone.ts';
 import type { Lane } from '../lanes.ts';
 import { LazyStore } from '../lazy-store.ts';
 import { NOT_READY } from '../loading.ts';
@@ -34,6 +35,7 @@ export interface Beginning {
   readonly user: string;
   readonly lastOffset: number;
   readonly hasView: boolean;
+  readonly reached: Reached;
   /** Whether the tab has later rows for the query. */
   isOutdated(): boolean;
   /** Whether it is from after a restore that has undone the tab's answers, whose offsets then mean nothing. */
@@ -168,8 +170,13 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     }
     if (isTrailing) return true;
     this.#trailing.clear();
+    // Only now does the tab have to choose between its own rows and these, because the guess may be wrong.
+    if (undoes && this.isBeyondPreload && held.answers.setAside(beginning.reached)) {
+      this.#given?.end();
+      this.#given = { end: beginning.give(), known: held.answers.known };
+    }
     // A device that has come further may know that they have changed, and other lists must not show them then.
-    const isLatest = held.answers.marks.lastOffset <= beginning.lastOffset;
+    const isLatest = !undoes && held.answers.marks.lastOffset <= beginning.lastOffset;
     // The answers that are on their way may have earlier versions.
     const isAhead = held.answers.awaits(beginning.lastOffset);
     const isDue = isTie || (isRead && !isAhead && (isLatest || this.isBeyondPreload));
