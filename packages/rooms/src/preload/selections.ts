@@ -50,6 +50,12 @@ export function withBeginning<Snapshot extends Loading>(
     answers.floors.endAt(mayBePresent ? lastOffset : Math.min(lastOffset, offset - 1));
     return (hasUndone = true);
   };
+  let isAside = false;
+  const setAside = (): boolean => {
+    if (isAside || !hasUndone) return false;
+    isAside = answers.setAside(reachedBy(preloaded));
+    return isAside;
+  };
   const isPassed = (): boolean =>
     store.seenOffset > lastOffset ||
     store.hasRowsAfter(lastOffset) ||
@@ -95,9 +101,9 @@ export function withBeginning<Snapshot extends Loading>(
         user,
         lastOffset,
         hasView: hasView(records),
-        reached: reachedBy(preloaded),
         isOutdated,
         undoes,
+        setAside,
         give,
       };
       answers.notePreloaded(answer, hasView(records));

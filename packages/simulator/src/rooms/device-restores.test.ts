@@ -1,7 +1,9 @@
 /** Tests what a tab shows offline after a restore of the server, or after the deletion of a room. */
 import type { Store } from '@odradek/rooms/client';
 import { query, type Room } from '@odradek/rooms';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { checkAndFloorRows } from '../../../rooms/src/client/front/queries/floored-rows.ts';
+import { withRowsCheck } from '../../../rooms/src/client/front/rows.ts';
 import { backUp } from '../testing/backups.ts';
 import { ClientPage, watched } from '../testing/client-page.ts';
 import { cards, notes, startBoard } from '../testing/test-board.ts';
@@ -16,6 +18,11 @@ const name = 'team/1';
 const KINDS: Record<string, (room: Room) => Store<Shown>> = {
   'a timeline': (room) => room.timeline(notes),
   rows: (room) => room.rows(cards),
+  'rows without the code of queries': (room) => {
+    withRowsCheck(undefined as never, undefined);
+    onTestFinished(() => withRowsCheck(checkAndFloorRows, undefined));
+    return room.rows(cards);
+  },
   'a query': (room) => query(room, cards, { limit: 9 }),
 };
 
@@ -122,18 +129,18 @@ describe.each(Object.keys(KINDS))('%s', (kind) => {
   });
 });
 
-  it('withholds an empty copy of a timeline that has missed the next event', async () => {
-    const device = await start('a timeline');
-    const { page } = device;
-    const before = await device.open();
-    await device.deleteRoom();
-    page.storageError = new Error('the disk is busy');
-    await device.write(3);
-    await device.close(before);
-    page.crash();
-    page.storageError = undefined;
-    page.setOffline(true);
-    await page.lead();
-    const shown = (await device.open())();
-    expect(shown.completeAtMs).toBeUndefined();
-  });
+it('withholds an empty copy of a timeline that has missed the next event', async () => {
+  const device = await start('a timeline');
+  const { page } = device;
+  const before = await device.open();
+  await device.deleteRoom();
+  page.storageError = new Error('the disk is busy');
+  await device.write(3);
+  await device.close(before);
+  page.crash();
+  page.storageError = undefined;
+  page.setOffline(true);
+  await page.lead();
+  const shown = (await device.open())();
+  expect(shown.completeAtMs).toBeUndefined();
+});

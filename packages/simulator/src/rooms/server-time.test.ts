@@ -63,7 +63,13 @@ async function start(kind: string, clockAheadMs: number) {
   const app = defineApp({
     topics: { plain, viewed, parts, events },
     authenticate: () => ({ id: 'ann' }),
-    rooms: { [name]: { read: () => true, write: { plain: () => true, viewed: () => true, events: () => true }, view: { viewed: view, parts: view } as never } },
+    rooms: {
+      [name]: {
+        read: () => true,
+        write: { plain: () => true, viewed: () => true, events: () => true },
+        view: { viewed: view, parts: view } as never,
+      },
+    },
   });
   const world = await startBoard(app);
   const server = () => world.servers[0]!.server!.room(name);

@@ -286,7 +286,11 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
       }
       this.#setLacksRow(true);
       const seen = this.#lastSeen();
-      this.#seen = { ...seen, seenOffset: Math.max(seen.seenOffset, offset), seenLiveAt: undefined };
+      this.#seen = {
+        ...seen,
+        seenOffset: Math.max(seen.seenOffset, offset),
+        seenLiveAt: undefined,
+      };
     }
   }
 

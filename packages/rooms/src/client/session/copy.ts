@@ -1,4 +1,4 @@
-/** Keeps the local copy of one topic in one room up to date, and tells the views of all fronts about it. */
+/** Keeps the local copy of one topic in one room up to date, and has copy-views.ts tell the views of all fronts about it. */
 import { messageOf } from '@odradek/client/client-errors';
 import { hasRows } from '../../queries/virtual-topic.ts';
 import { targetOf } from '../../records/changes.ts';
@@ -9,13 +9,14 @@ import type { CopyUpdate, Seed, Want } from '../link.ts';
 import { copyKeyOf } from '../storage/format.ts';
 import type { CopiedRecord, CopyHead, CopyName } from '../storage/format.ts';
 import { OrderedMap } from '../store/ordered-map.ts';
-import { isUndone, reachedOf, type Reached } from '../undone.ts';
+import { reachedOf } from '../undone.ts';
+import { CopyViews, type CopyState, type ViewState } from './copy-views.ts';
 import type { Follow } from './early-requests.ts';
 import type { LendableRows } from './lent-rows.ts';
 import { Part, failureOf, recordsOf } from './part.ts';
 import type { Context, Interest, RoomState } from './part.ts';
 import { copiesBefore, reportLosses } from './restores.ts';
-import { reachedBy, winsTie } from './seeds.ts';
+import { winsTie } from './seeds.ts';
 import type { Answer, OpenRequest } from './server-link.ts';
 import type { StoredCopy } from './stored-copy.ts';
 
@@ -28,14 +29,6 @@ export type CopyKind = 'events' | 'rows';
  * - live: the copy has caught up on this connection.
  */
 type Phase = 'reading' | 'behind' | 'replacing' | 'live' | 'closed';
-
-export interface ViewState {
-  readonly count: number;
-  readonly isFilled: boolean;
-  /** The view shows more than the copy has so far, and keeps that. */
-  readonly isRefilling?: boolean;
-  readonly first: () => { records: CopiedRecord[]; hasOlder: boolean };
-}
 
 /** A load of more records has a progress, and so has a first load that was cut. */
 const SHORT_LOAD = 500;
@@ -52,8 +45,9 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   /** As `Rows.deletedAt`. */
   protected deletedAt = -1;
   protected failure: Failure | undefined;
-  /** The views that need all their records again. */
-  protected readonly stale = new WeakSet<Interest<K>>();
+  readonly #views: CopyViews<K>;
+  /** As in `CopyViews`. */
+  protected readonly stale: WeakSet<Interest<K>>;
   /** Of the writes that reach it. The copy of a query has the name of a virtual topic. */
   readonly #lane: Omit<CopyName, 'kind'>;
   /** Whether the copy was opened online, and has not been live since. It then shows no rows that a view may hide by now. */
@@ -61,18 +55,11 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   #completeAtMs: number | undefined;
   /** As in `CopyHead`. */
   #knownAtMs: number | undefined;
-  /** How far the preloaded records of a view have come. The view keeps them while this copy is undone. */
-  readonly #preloaded = new WeakMap<Interest<K>, Reached>();
   /** Whether the server has left out rows. The copy is then stored as one that has never been complete. */
   #hasGaps = false;
-  /** The `completeAtMs` of what each view shows. */
-  readonly #shownAtMs = new WeakMap<Interest<K>, number | undefined>();
   #following: OpenRequest | undefined;
   #live: CopyHead['live'];
-  /**
-   * The connection on which the records that this session has discarded were last live, or -1 if there are none. A copy that
-   * it has never had is no reason to empty a view, and neither is one from before a restore that the view has seen.
-   */
+  /** As in `CopyState`. */
   #discardedAt = -1;
   /** What the copy had before the server reported a change of its log. */
   #doubted: readonly CopiedRecord[] | undefined;
@@ -80,10 +67,8 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   #askedAt = 0;
   /** As in `CopyChange`. */
   #restoredAt: number | undefined;
-  /** Whether it has preloaded records, which the server has yet to confirm. */
+  /** As in `CopyState`. */
   #isAdopted = false;
-  /** The views that have got records from it, or have brought preloaded ones. */
-  readonly #showing = new WeakSet<Interest<K>>();
 
   constructor(context: Context, room: RoomState, name: CopyName) {
     super(context, room);
@@ -94,6 +79,12 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.stored = context.cache.use(this.key);
     this.stored.onSaved = () => this.tell();
     this.stored.isLive = () => this.phase === 'live';
+    this.#views = new CopyViews(context.server, room, {
+      stored: this.stored,
+      losesTie: (seed) => this.#losesTie(seed),
+      progress: (isStuck) => this.#progress(isStuck),
+    });
+    this.stale = this.#views.stale;
     void this.#open();
   }
 
@@ -130,9 +121,8 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   }
 
   wanted(interest: Interest<K>): void {
-    const { restoredAt, seed, emptyAtMs } = interest.want;
-    if (seed) this.#preloaded.set(interest, reachedBy(seed));
-    else if (emptyAtMs) this.#preloaded.set(interest, reachedOf(undefined, emptyAtMs));
+    const { restoredAt, seed } = interest.want;
+    this.#views.notePreloaded(interest);
     // An answer that is on its way may be earlier than the preloaded one.
     const isOvertaken = seed && seed.records.at(-1)!.offset > (this.position?.offset ?? -1);
     const isAsking = this.#following && this.phase !== 'live';
@@ -140,7 +130,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const isViewed = seed && seed.records.at(-1)!.timestampMs >= STAMPED_MIN;
     const mayAdopt = isViewed || this.name.topic.includes('?');
     if (isAsking && mayAdopt && (isOvertaken || this.#losesTie(seed))) this.restart();
-    if (seed || interest.want.seenOffset >= 0) this.#showing.add(interest);
+    if (seed || interest.want.seenOffset >= 0) this.#views.showing.add(interest);
     if (restoredAt)
       for (const key of copiesBefore(this.context, this.#lane, restoredAt)) this.#giveUp(key);
     this.stale.add(interest);
@@ -261,7 +251,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.phase = 'behind';
     this.tell();
     return [...this.interests].every(
-      (it) => it.want.isHidden || !this.#showing.has(it) || !this.stale.has(it),
+      (it) => it.want.isHidden || !this.#views.showing.has(it) || !this.stale.has(it),
     );
   }
 
@@ -411,7 +401,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       this.#reportLosses();
       this.context.onLive();
       // A long timeline that was sent anew still lacks its older events.
-      for (const interest of this.interests) this.#shownAtMs.delete(interest);
+      for (const interest of this.interests) this.#views.shownAtMs.delete(interest);
       this.tell(records);
     }
   }
@@ -479,82 +469,41 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   }
 
   #tellOne(interest: Interest<K>, records: readonly CopiedRecord[]): void {
-    const { phase, stored, deletedAt } = this;
-    const { want } = interest;
-    const { count, isFilled, isRefilling, first } = this.viewOf(interest);
-    const isStale = this.stale.has(interest);
-    if (phase === 'reading' || (isStale && !isFilled && stored.floor > 0)) return;
-    const { server, outbox } = this.context;
-    const failure = this.room.denial ?? this.failure;
+    const { phase, stored, context } = this;
+    const view = this.viewOf(interest);
+    if (phase === 'reading' || (this.stale.has(interest) && !view.isFilled && stored.floor > 0))
+      return;
     const isLive = phase === 'live';
-    const isUnreachable = failure !== undefined || server.status.connection === 'offline';
-    const lastOffset = this.position?.offset ?? -1;
-    const isFirstLoad = !!stored.draft && !this.isKnown;
-    const viewedAtMs = this.#knownAtMs ?? this.#completeAtMs!;
-    const isEarlier =
-      lastOffset === want.seenOffset &&
-      (want.seed ? this.#losesTie(want.seed) : viewedAtMs < want.seenAtMs!);
-    const reached = reachedOf(this.position, isLive ? server.timeMs() : this.#knownAtMs);
-    const preloaded = this.#preloaded.get(interest);
-    const isLost = !!preloaded && isUndone(reached, preloaded);
-    const liveAt = this.#live?.connection;
-    const isLater = !want.seed && liveAt! > want.seenLiveAt!;
-    const isLower = lastOffset < want.seenOffset && !isLater;
-    const isBehindView = !isLive && (isLower || isEarlier || isLost);
-    const wasDiscarded = this.#discardedAt >= (want.restoredAt ?? 0);
-    const isTakenBack = failure !== undefined || (isUnreachable && wasDiscarded);
-    const isGivenUp = want.seed ? this.room.denial !== undefined : isTakenBack;
-    const mayBeDeleted = lastOffset < 0 && (isGivenUp || this.#following !== undefined);
-    const mayBeHidden =
-      this.#awaitsServer &&
-      isStale &&
-      !isUnreachable &&
-      !(this.#isAdopted && this.#showing.has(interest)) &&
-      this.#hasView &&
-      !this.context.cache.verified.has(this.key) &&
-      hasRows(this.name.topic);
-    // Another copy has heard of a restore or of the room's deletion, perhaps while this one was being read.
-    const isDoubted =
-      !isLive && !this.#showing.has(interest) && this.context.cache.doubted.has(this.key);
-    const isWithheld =
-      mayBeHidden ||
-      isDoubted ||
-      phase === 'replacing' ||
-      isFirstLoad ||
-      isRefilling ||
-      (isStale && isBehindView && !mayBeDeleted);
-    const isReady = isFirstLoad ? !!failure : isUnreachable || (isLive && isFilled);
-    const fill = isFilled && !isWithheld ? 'filled' : isUnreachable ? 'unreachable' : 'loading';
-    let completeAtMs = this.#shownAtMs.get(interest);
-    if (completeAtMs === undefined ? isFilled : !isLive && !isWithheld)
-      this.#shownAtMs.set(interest, (completeAtMs = this.#completeAtMs));
-    // A copy that is kept for offline use is of no use in memory.
-    if (want.isHidden && (!stored.isSaved || stored.mixed?.lacksRow)) completeAtMs = undefined;
-    const progress = this.#progress(isFirstLoad && isUnreachable);
-    const state = { isReady, failure, count, fill, completeAtMs, progress } as const;
-    if (isWithheld || want.isHidden) return interest.tell(state);
-    this.stale.delete(interest);
-    this.#showing.add(interest);
-    // A query gets the stored rows while it still shows better preloaded ones. The next `follow` has to begin with those.
-    const isOvertaken = this.#hasView && (want.seed?.records.at(-1)!.offset ?? -1) > lastOffset;
-    if (this.#following || !(isOvertaken || this.#losesTie(want.seed))) want.seed = undefined;
-    const content = isStale ? first() : { records, hasOlder: false };
-    const ownSequence = Math.max(this.ownSequence, stored.mixed?.ownSequence ?? 0);
-    const lacksRow = stored.mixed?.lacksRow;
-    const heardOffset = isLive || !this.#live ? undefined : this.#heardOffset();
-    const marks = {
-      lastOffset,
-      writer: outbox.writer,
-      ownSequence,
-      deletedAt,
-      lacksRow,
-      heardOffset,
-      hasView: this.#hasView,
-      viewedAtMs: this.#viewedAtMs,
-      reached,
-      liveAt,
-      restoredAt: this.#restoredAt,
+    const state: CopyState = {
+      isLive,
+      isReplacing: phase === 'replacing',
+      isFirstLoad: !!stored.draft && !this.isKnown,
+      isAsking: this.#following !== undefined,
+      isAdopted: this.#isAdopted,
+      isUnverified:
+        this.#awaitsServer &&
+        this.#hasView &&
+        !context.cache.verified.has(this.key) &&
+        hasRows(this.name.topic),
+      isDoubted: !isLive && context.cache.doubted.has(this.key),
+      failure: this.failure,
+      completeAtMs: this.#completeAtMs,
+      knownAtMs: this.#knownAtMs,
+      discardedAt: this.#discardedAt,
+      marks: {
+        lastOffset: this.position?.offset ?? -1,
+        writer: context.outbox.writer,
+        ownSequence: Math.max(this.ownSequence, stored.mixed?.ownSequence ?? 0),
+        deletedAt: this.deletedAt,
+        lacksRow: stored.mixed?.lacksRow,
+        heardOffset: isLive || !this.#live ? undefined : this.#heardOffset(),
+        hasView: this.#hasView,
+        viewedAtMs: this.#viewedAtMs,
+        reached: reachedOf(this.position, isLive ? context.server.timeMs() : this.#knownAtMs),
+        liveAt: this.#live?.connection,
+        restoredAt: this.#restoredAt,
+      },
     };
-    interest.tell({ change: { isFirst: isStale, ...content, ...marks }, ...state });
+    this.#views.tell(interest, state, view, records);
   }
 }

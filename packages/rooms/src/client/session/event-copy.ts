@@ -3,7 +3,7 @@ import { PAGE_RECORDS_MAX } from '../../wire/messages.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import type { CopiedRecord } from '../storage/format.ts';
 import { Copy } from './copy.ts';
-import type { ViewState } from './copy.ts';
+import type { ViewState } from './copy-views.ts';
 import { failureOf, recordsOf } from './part.ts';
 import type { Interest } from './part.ts';
 import type { Answer, OpenRequest } from './server-link.ts';

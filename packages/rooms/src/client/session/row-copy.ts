@@ -2,7 +2,7 @@ import { EMPTY_DIGEST, digestTimeOf, toggleRow } from '../../records/digest.ts';
 import { LISTED_ROWS_MAX, type FromServer, type MessageOf } from '../../wire/messages.ts';
 import type { CopiedRecord } from '../storage/format.ts';
 import { Copy } from './copy.ts';
-import type { ViewState } from './copy.ts';
+import type { ViewState } from './copy-views.ts';
 import type { Follow } from './early-requests.ts';
 import type { LendableRows } from './lent-rows.ts';
 import type { Answer, Welcome } from './server-link.ts';

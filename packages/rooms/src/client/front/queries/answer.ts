@@ -160,7 +160,7 @@ export class Answer {
 
   /** Lets go of its rows if they are clearly earlier than this preloaded state. The session keeps them. */
   setAside(preloaded: Reached): void {
-    if (!this.#reached || !isClearlyBefore(this.#reached, preloaded)) return;
+    if (this.#isLive || !this.#reached || !isClearlyBefore(this.#reached, preloaded)) return;
     const change = { ...NO_MARKS, isFirst: true, records: [], hasOlder: false };
     this.#asideFor = preloaded;
     this.#endCheck();

@@ -139,11 +139,15 @@ export class Answers {
 
   /**
    * A preloaded answer seems to be from after a restore, and the tab's rows would outrank its own. So the tab does without the
-   * earlier ones until the server has answered. Returns false if that is so already.
+   * earlier ones until the server has answered. Returns false if that is so already, or if a live answer has
+   * passed the preloaded one without telling of a restore.
    */
   setAside(preloaded: Reached): boolean {
     const answers = [...this.all.values()];
-    if (this.floors.undoneBy || answers.some((it) => it.isLive)) return false;
+    const isRefuted =
+      !this.floors.restoredAt &&
+      answers.some((it) => it.isLive && it.arrivedOffset > preloaded.offset);
+    if (this.floors.undoneBy || isRefuted) return false;
     this.floors.undoneBy = preloaded;
     this.floors.endAt(-2);
     this.#isUndone = true;

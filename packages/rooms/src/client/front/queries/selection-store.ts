@@ -6,7 +6,6 @@ import { RoomError } from '../../errors.ts';
 import type { Seed } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import { Timer } from '../../timer.ts';
-import type { Reached } from '../../undone.ts';
 import type { Lane } from '../lanes.ts';
 import { LazyStore } from '../lazy-store.ts';
 import { NOT_READY } from '../loading.ts';
@@ -35,11 +34,12 @@ export interface Beginning {
   readonly user: string;
   readonly lastOffset: number;
   readonly hasView: boolean;
-  readonly reached: Reached;
   /** Whether the tab has later rows for the query. */
   isOutdated(): boolean;
   /** Whether it is from after a restore that has undone the tab's answers, whose offsets then mean nothing. */
   undoes(): boolean;
+  /** If it has ever seemed to be so, the tab sets those answers aside, once. Returns whether it has done that now. */
+  setAside(): boolean;
   /** Adds its rows to those of the tab, until the result is called. */
   give(): () => void;
 }
@@ -170,18 +170,18 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     }
     if (isTrailing) return true;
     this.#trailing.clear();
-    // Only now does the tab have to choose between its own rows and these, because the guess may be wrong.
-    if (undoes && this.isBeyondPreload && held.answers.setAside(beginning.reached)) {
-      this.#given?.end();
-      this.#given = { end: beginning.give(), known: held.answers.known };
-    }
     // A device that has come further may know that they have changed, and other lists must not show them then.
     const isLatest = !undoes && held.answers.marks.lastOffset <= beginning.lastOffset;
     // The answers that are on their way may have earlier versions.
     const isAhead = held.answers.awaits(beginning.lastOffset);
     const isDue = isTie || (isRead && !isAhead && (isLatest || this.isBeyondPreload));
-    if (!this.#given && (isDue || beginning.isOutdated()))
+    const mayJoin = isDue || (!this.#given && beginning.isOutdated());
+    // The guess may be wrong, so the tab keeps its own rows until it has to choose between them and these.
+    const isSetAside = (mayJoin || (undoes && this.isBeyondPreload)) && beginning.setAside();
+    if (isSetAside || (mayJoin && !this.#given)) {
+      this.#given?.end();
       this.#given = { end: beginning.give(), known: held.answers.known };
+    }
     return this.#given?.known === held.known;
   }
 

@@ -1,0 +1,131 @@
+/** Decides what each view hears of a copy. It withholds the records from a view that shows better ones, or must not show these. */
+import type { Failure } from '../errors.ts';
+import type { CopyChange, CopyUpdate, Seed } from '../link.ts';
+import type { CopiedRecord } from '../storage/format.ts';
+import { isUndone, reachedOf, type Reached } from '../undone.ts';
+import type { Interest, RoomState } from './part.ts';
+import { reachedBy } from './seeds.ts';
+import type { ServerLink } from './server-link.ts';
+import type { StoredCopy } from './stored-copy.ts';
+
+/** What a copy has for one view. */
+export interface ViewState {
+  readonly count: number;
+  readonly isFilled: boolean;
+  /** The view shows more than the copy has so far, and keeps that. */
+  readonly isRefilling?: boolean;
+  readonly first: () => { records: CopiedRecord[]; hasOlder: boolean };
+}
+
+/** What holds for all views of a copy that has been read. */
+export interface CopyState {
+  readonly isLive: boolean;
+  readonly isReplacing: boolean;
+  readonly isFirstLoad: boolean;
+  /** Whether it has a `follow` open. */
+  readonly isAsking: boolean;
+  /** Whether it has preloaded records, which the server has yet to confirm. */
+  readonly isAdopted: boolean;
+  /** Whether the app's view may hide some of its rows by now, and the server is about to tell. */
+  readonly isUnverified: boolean;
+  /** Another copy has heard of a restore or of the room's deletion, perhaps while this one was being read. */
+  readonly isDoubted: boolean;
+  readonly failure: Failure | undefined;
+  readonly completeAtMs: number | undefined;
+  /** As in `CopyHead`. */
+  readonly knownAtMs: number | undefined;
+  /** The connection on which the records that this session has discarded were last live, or -1 if it has discarded none. */
+  readonly discardedAt: number;
+  readonly marks: Omit<CopyChange, 'isFirst' | 'records' | 'hasOlder'>;
+}
+
+interface ViewedCopy {
+  readonly stored: StoredCopy;
+  losesTie(seed: Seed | undefined): boolean;
+  progress(isStuck: boolean): CopyUpdate['progress'];
+}
+
+export class CopyViews<K extends 'events' | 'rows'> {
+  /** The views that need all their records again. */
+  readonly stale = new WeakSet<Interest<K>>();
+  /** The views that have got records from the copy, or have brought some. */
+  readonly showing = new WeakSet<Interest<K>>();
+  /** The `completeAtMs` of what each view shows. */
+  readonly shownAtMs = new WeakMap<Interest<K>, number | undefined>();
+  /** How far the preloaded records of a view have come. The view keeps them while the copy is undone. */
+  readonly #preloaded = new WeakMap<Interest<K>, Reached>();
+  readonly #server: ServerLink;
+  readonly #room: RoomState;
+  readonly #copy: ViewedCopy;
+
+  constructor(server: ServerLink, room: RoomState, copy: ViewedCopy) {
+    this.#server = server;
+    this.#room = room;
+    this.#copy = copy;
+  }
+
+  notePreloaded(interest: Interest<K>): void {
+    const { seed, emptyAtMs } = interest.want;
+    if (seed) this.#preloaded.set(interest, reachedBy(seed));
+    else if (emptyAtMs) this.#preloaded.set(interest, reachedOf(undefined, emptyAtMs));
+  }
+
+  /** `records` are for a view that is not stale. */
+  tell(
+    interest: Interest<K>,
+    copy: CopyState,
+    { count, isFilled, isRefilling, first }: ViewState,
+    records: readonly CopiedRecord[],
+  ): void {
+    const { want } = interest;
+    const { isLive, isFirstLoad, isAsking, marks } = copy;
+    const { denial } = this.#room;
+    const isStale = this.stale.has(interest);
+    const isShowing = this.showing.has(interest);
+    const failure = denial ?? copy.failure;
+    const isUnreachable = failure !== undefined || this.#server.status.connection === 'offline';
+    // A copy that the session has never had is no reason to empty a view. Neither is one from before a restore that the view has seen.
+    const wasDiscarded = copy.discardedAt >= (want.restoredAt ?? 0);
+    const isTakenBack = failure !== undefined || (isUnreachable && wasDiscarded);
+    const isGivenUp = want.seed ? denial !== undefined : isTakenBack;
+    const mayBeDeleted = marks.lastOffset < 0 && (isGivenUp || isAsking);
+    const mayBeHidden =
+      copy.isUnverified && isStale && !isUnreachable && !(copy.isAdopted && isShowing);
+    const isWithheld =
+      mayBeHidden ||
+      (copy.isDoubted && !isShowing) ||
+      copy.isReplacing ||
+      isFirstLoad ||
+      isRefilling ||
+      (isStale && !isLive && !mayBeDeleted && this.#isBehind(interest, copy));
+    const isReady = isFirstLoad ? !!failure : isUnreachable || (isLive && isFilled);
+    const fill = isFilled && !isWithheld ? 'filled' : isUnreachable ? 'unreachable' : 'loading';
+    let completeAtMs = this.shownAtMs.get(interest);
+    if (completeAtMs === undefined ? isFilled : !isLive && !isWithheld)
+      this.shownAtMs.set(interest, (completeAtMs = copy.completeAtMs));
+    // A copy that is kept for offline use is of no use in memory.
+    if (want.isHidden && (!this.#copy.stored.isSaved || marks.lacksRow)) completeAtMs = undefined;
+    const progress = this.#copy.progress(isFirstLoad && isUnreachable);
+    const state = { isReady, failure, count, fill, completeAtMs, progress } as const;
+    if (isWithheld || want.isHidden) return interest.tell(state);
+    this.stale.delete(interest);
+    this.showing.add(interest);
+    // A query gets the stored rows while it still shows better preloaded ones. The next `follow` has to begin with those.
+    const seedOffset = want.seed?.records.at(-1)!.offset ?? -1;
+    const isOvertaken = marks.hasView && seedOffset > marks.lastOffset;
+    if (isAsking || !(isOvertaken || this.#copy.losesTie(want.seed))) want.seed = undefined;
+    const content = isStale ? first() : { records, hasOlder: false };
+    interest.tell({ change: { isFirst: isStale, ...content, ...marks }, ...state });
+  }
+
+  /** Whether the copy is earlier than what the view or its tab has shown. */
+  #isBehind(interest: Interest<K>, { marks, knownAtMs, completeAtMs }: CopyState): boolean {
+    const { seed, seenOffset, seenAtMs, seenLiveAt } = interest.want;
+    const { lastOffset, liveAt, reached } = marks;
+    const preloaded = this.#preloaded.get(interest);
+    if (preloaded && isUndone(reached!, preloaded)) return true;
+    if (lastOffset < seenOffset) return !!seed || !(liveAt! > seenLiveAt!);
+    if (lastOffset > seenOffset) return false;
+    return seed ? this.#copy.losesTie(seed) : (knownAtMs ?? completeAtMs!) < seenAtMs!;
+  }
+}
