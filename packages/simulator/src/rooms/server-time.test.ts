@@ -180,7 +180,7 @@ describe.each(['a query', 'a query under a view', 'rows', 'rows under a view', '
       const cached = await device.preload();
       await device.write('', 'b');
       await device.store();
-      return { ...device, preloaded: { ...cached, atMs: cached.atMs + 60_000 } };
+      return { ...device, preloaded: { ...cached, atMs: cached.atMs! + 60_000 } };
     }
 
     it.each([false, true])('loses nothing to a wrong clock (writes: %s)', async (writes) => {

@@ -170,10 +170,12 @@ export class Answer {
   }
 
   /** Whether a change must be ignored because of `Floors.undoneBy`. */
-  #withholds({ isFirst, reached }: CopyChange): boolean {
+  #withholds({ isFirst, lastOffset, reached }: CopyChange): boolean {
     const preloaded = this.#asideFor ?? (isFirst ? this.#floors.undoneBy : undefined);
     if (preloaded === undefined) return false;
-    const isEarlier = !this.#isLive && !!reached && isClearlyBefore(reached, preloaded);
+    // An empty copy may take rows back, whatever its time.
+    const isEarlier =
+      !this.#isLive && lastOffset >= 0 && !!reached && isClearlyBefore(reached, preloaded);
     const isWithheld = isEarlier || !isFirst;
     // The session has sent only what has changed, and now sends all rows.
     if (!isEarlier && !isFirst) this.#wanted.refresh();

@@ -2,11 +2,11 @@
 import type { Store } from '@odradek/rooms/client';
 import { query, type Room } from '@odradek/rooms';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { checkAndFloorRows } from '../../../rooms/src/client/front/queries/floored-rows.ts';
-import { withRowsCheck } from '../../../rooms/src/client/front/rows.ts';
-import { backUp } from '../testing/backups.ts';
-import { ClientPage, watched } from '../testing/client-page.ts';
-import { cards, notes, startBoard } from '../testing/test-board.ts';
+import { checkAndFloorRows } from '../../packages/rooms/src/client/front/queries/floored-rows.ts';
+import { withRowsCheck } from '../../packages/rooms/src/client/front/rows.ts';
+import { backUp } from '../../packages/simulator/src/testing/backups.ts';
+import { ClientPage, watched } from '../../packages/simulator/src/testing/client-page.ts';
+import { cards, notes, startBoard } from '../../packages/simulator/src/testing/test-board.ts';
 
 interface Shown {
   readonly completeAtMs?: number | undefined;
