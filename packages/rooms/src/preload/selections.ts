@@ -50,6 +50,12 @@ export function withBeginning<Snapshot extends Loading>(
     answers.floors.endAt(mayBePresent ? lastOffset : Math.min(lastOffset, offset - 1));
     return (hasUndone = true);
   };
+  let isAside = false;
+  const setAside = (): boolean => {
+    if (isAside || !hasUndone) return false;
+    isAside = answers.setAside(reachedBy(preloaded));
+    return isAside;
+  };
   const isPassed = (): boolean =>
     store.seenOffset > lastOffset ||
     store.hasRowsAfter(lastOffset) ||
@@ -89,7 +95,6 @@ export function withBeginning<Snapshot extends Loading>(
   const subscribe = subscribeOf(getSnapshot, (listener) => {
     if (getSnapshot() === beginning && answer) {
       store.seed = { user, records, hasOlder: false, atMs: preloaded.atMs };
-      if (undoes()) answers.all.get(nameOf(lane.topic, store.selection))?.undoBy(store.seed);
       store.room.shownOffsets.reach(lane, lastOffset, reachedBy(preloaded));
       claim = addClaim(store.held, preloaded, records, false);
       store.beginning ??= {
@@ -98,6 +103,7 @@ export function withBeginning<Snapshot extends Loading>(
         hasView: hasView(records),
         isOutdated,
         undoes,
+        setAside,
         give,
       };
       answers.notePreloaded(answer, hasView(records));

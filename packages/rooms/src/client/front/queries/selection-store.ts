@@ -38,6 +38,8 @@ export interface Beginning {
   isOutdated(): boolean;
   /** Whether it is from after a restore that has undone the tab's answers, whose offsets then mean nothing. */
   undoes(): boolean;
+  /** If it has ever seemed to be so, the tab sets those answers aside, once. Returns whether it has done that now. */
+  setAside(): boolean;
   /** Adds its rows to those of the tab, until the result is called. */
   give(): () => void;
 }
@@ -169,12 +171,17 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     if (isTrailing) return true;
     this.#trailing.clear();
     // A device that has come further may know that they have changed, and other lists must not show them then.
-    const isLatest = held.answers.marks.lastOffset <= beginning.lastOffset;
+    const isLatest = !undoes && held.answers.marks.lastOffset <= beginning.lastOffset;
     // The answers that are on their way may have earlier versions.
     const isAhead = held.answers.awaits(beginning.lastOffset);
     const isDue = isTie || (isRead && !isAhead && (isLatest || this.isBeyondPreload));
-    if (!this.#given && (isDue || beginning.isOutdated()))
+    const mayJoin = isDue || (!this.#given && beginning.isOutdated());
+    // The guess may be wrong, so the tab keeps its own rows until it has to choose between them and these.
+    const isSetAside = (mayJoin || (undoes && this.isBeyondPreload)) && beginning.setAside();
+    if (isSetAside || (mayJoin && !this.#given)) {
+      this.#given?.end();
       this.#given = { end: beginning.give(), known: held.answers.known };
+    }
     return this.#given?.known === held.known;
   }
 
