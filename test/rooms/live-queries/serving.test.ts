@@ -254,9 +254,7 @@ describe('a view', () => {
   it.each(['a recheck', 'a token', 'the interval'])(
     'is evaluated again after %s',
     async (cause) => {
-      // With peers, a recheck tells the page twice that rows may be hidden.
-      const layout = cause === 'a recheck' ? { sharesPartitions: false } : {};
-      const desk = await start(cause === 'the interval' ? { recheckIntervalMs: 5000 } : {}, layout);
+      const desk = await start(cause === 'the interval' ? { recheckIntervalMs: 5000 } : {});
       const page = await StrictPage.open(desk, 'ann', ...ALL);
       const again = async (token: string): ReturnType<StrictPage['expectRight']> => {
         if (cause === 'a token') page.wire.send({ type: 'token', token });

@@ -60,8 +60,6 @@ async function start(event: Event, limit: Limit) {
         },
       },
     }),
-    // The pace of `throttle` is made for a socket that the reader itself writes to.
-    limit === 'link' ? { sharesPartitions: false } : {},
   );
   const server = world.servers[0]!.server!;
   const room = server.room(ROOM);

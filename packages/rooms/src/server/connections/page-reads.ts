@@ -34,7 +34,7 @@ export class PageReads implements ReadOwner {
   }
 
   get hiddenNotice(): HiddenNotice {
-    return (this.#hiddenNotice ??= new HiddenNotice(this.#page));
+    return (this.#hiddenNotice ??= this.#page.sharedNotice?.() ?? new HiddenNotice(this.#page));
   }
 
   get isBusy(): boolean {

@@ -48,6 +48,10 @@ export class Entrance implements ServedRooms, Routing, RouteUser {
     return this.#hiddenNotice?.doubt;
   }
 
+  get hiddenNotice(): HiddenNotice {
+    return (this.#hiddenNotice ??= new HiddenNotice(this.page));
+  }
+
   /** As `describe`, this has only what is served here. */
   get writes(): ServedRooms['writes'] {
     return this.routes.localRooms?.writes;
@@ -96,11 +100,13 @@ export class Entrance implements ServedRooms, Routing, RouteUser {
     this.routes.localRooms?.recheck(room);
   }
 
-  /** The page may have stored copies of rooms whose owners do not know it. */
+  /**
+   * The page may have stored copies of rooms whose owners do not know it. Other owners tell the page, too, because they may
+   * read the recheck only after they have answered the checks that this notice causes.
+   */
   doubtViews(room: string | undefined): void {
     this.routes.localRooms?.doubtViews(room);
-    if (mayHide(this.page.services.app, room))
-      (this.#hiddenNotice ??= new HiddenNotice(this.page)).onDoubt(room);
+    if (mayHide(this.page.services.app, room)) this.hiddenNotice.onDoubt(room);
   }
 
   onToken(): void {

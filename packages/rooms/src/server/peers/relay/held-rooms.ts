@@ -18,7 +18,7 @@ export const delayOf = (room: string, sequence?: number): FromServer => ({
 });
 
 /** `onLost` is called when the server does not have one of the rooms, or not any more. */
-type Holder = Omit<LineUser, 'onFrames'>;
+type Holder = Omit<LineUser, 'hiddenNotice' | 'onFrames'>;
 
 interface Waiting {
   readonly message: RoomMessage;

@@ -3,11 +3,13 @@
  * the page ends with it, and its user hears nothing after `close`.
  */
 import type { PageConnection } from '../../connections/page-connection.ts';
-import type { Doubt } from '../../readers/queries/hidden-notice.ts';
+import type { Doubt, HiddenNotice } from '../../readers/queries/hidden-notice.ts';
 
 export interface LineUser {
   readonly page: PageConnection;
   readonly doubt: Doubt | undefined;
+  /** That of the entrance. It is created when it is first read. */
+  readonly hiddenNotice: HiddenNotice;
   /** Gets whole frames, and may keep them. */
   onFrames(frames: Uint8Array): void;
   onLost(cause?: Error): void;

@@ -26,6 +26,7 @@ export class LocalLine {
       memberId,
       publicUser,
       output,
+      sharedNotice: () => user.hiddenNotice,
       user: (): MaybePromise<User> => page.user(),
     };
     this.#user = user;
@@ -50,6 +51,8 @@ export class LocalLine {
     if (this.#isClosed) return true;
     const { page } = this.#user;
     this.#user.onFrames(frames);
+    // Only a write shows whether the socket is full. The readers must know that before they send more.
+    page.output.flush();
     if (page.output.isBlocked && !this.#output.isBlocked)
       afterDrain(page, () => {
         this.#output.isBlocked = false;

@@ -18,7 +18,7 @@ const RETRY_MS_MAX = 2000;
 const STABLE_MS = 20_000;
 const NO_BODY = /* @__PURE__ */ new Uint8Array(0);
 
-export interface RouteUser extends Pick<LineUser, 'page' | 'doubt'> {
+export interface RouteUser extends Pick<LineUser, 'page' | 'doubt' | 'hiddenNotice'> {
   readonly outputs: Outputs;
   onRecords(id: number): void;
   onAnswer(message: FromServer): void;
@@ -51,6 +51,10 @@ export class Route implements LineUser, FrameObserver {
 
   get doubt(): LineUser['doubt'] {
     return this.#user.doubt;
+  }
+
+  get hiddenNotice(): LineUser['hiddenNotice'] {
+    return this.#user.hiddenNotice;
   }
 
   get localRooms(): HeldRooms | undefined {
