@@ -3,6 +3,7 @@ import { slipsOfIndexes } from '../app/check-indexes.ts';
 import { storingTopicOf, tablesOf } from '../app/tables.ts';
 import { readViewedSchemas } from './admission/schema-fields.ts';
 import type { RecheckOptions, RoomServerOptions } from './api.ts';
+import { StoreWaits } from './erasure/store-waits.ts';
 import { controlTopicOf } from './log/create-topics.ts';
 import { FollowedRows } from './log/followed-databases.ts';
 import { FormerIndexes } from './log/former-indexes.ts';
@@ -110,6 +111,7 @@ export function createServices(
     }),
     shares,
     calls,
+    storeWaits: new StoreWaits({ stores, clock, warnings, shares }),
     counters,
     refusals: new Refusals(counters, clock, logger),
     explainUnmatched: options.explainUnmatched,

@@ -112,6 +112,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     channel.close();
     presence.close();
     services.holds.close();
+    services.storeWaits.close();
     services.followedRows.close();
     serverWriter.close();
     const stopped = logs.close();

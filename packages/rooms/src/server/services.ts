@@ -3,6 +3,7 @@ import type { Clock, Logger, Random } from '@odradek/ports';
 import type { App } from '../app/rules.ts';
 import type { RefusalGuard } from '../refusals/refusal-guard.ts';
 import type { PageLimits } from '../wire/messages.ts';
+import type { StoreWaits } from './erasure/store-waits.ts';
 import type { FollowedRows } from './log/followed-databases.ts';
 import type { FormerIndexes } from './log/former-indexes.ts';
 import type { OtherTopics } from './log/other-topics.ts';
@@ -41,6 +42,7 @@ export interface Services {
   readonly shares?: Shares | undefined;
   /** Set together with `shares`. */
   readonly calls?: Calls | undefined;
+  readonly storeWaits: StoreWaits;
   readonly otherTopics: OtherTopics;
   readonly formerIndexes: FormerIndexes;
   readonly followedRows: FollowedRows;

@@ -1,4 +1,4 @@
-/** Tests for which servers' stores an erasure waits, if the servers have peers. */
+/** Tests for which servers' stores an erasure waits, and for how long. */
 import { topic } from '@odradek/client';
 import { utf8Decode } from '@odradek/protocol/core';
 import { defineApp } from '@odradek/rooms/app';
@@ -120,6 +120,24 @@ describe.each(Object.keys(ERASURES))('%s', (name) => {
     await expect(world.result(erase())).rejects.toThrow('disk is full');
     await expect(world.result(erase())).rejects.toThrow('disk is full');
   });
+
+  it.each([false, true])(
+    'rejects while the disk of the only server hangs, also when it is repeated (peers: %s)',
+    async (sharesPartitions) => {
+      const started = await start({ servers: 1, sharesPartitions });
+      const { world, own } = started;
+      const erase = await ERASURES[name]!(started);
+      const mend = own.store.hang();
+      for (let call = 0; call < 2; call++)
+        await expect(world.result(erase())).rejects.toMatchObject({
+          name: 'OutcomeUnknown',
+          message: expect.stringMatching(/may still be in the store .*disk has not answered/),
+        });
+      mend();
+      await world.result(erase());
+      expect(hasSecret(own)).toBe(false);
+    },
+  );
 });
 
 describe('an erasure', () => {

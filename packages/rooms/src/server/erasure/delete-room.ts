@@ -55,7 +55,8 @@ export async function finishDeletion(
   const mayHaveResults = topics.some((topic) => services.logs.of(topic, room).partition.hasRows);
   if (errors > 0 || mayHaveResults) erased.push(await erasesRows(services.cluster));
   // The stores come last, so that one that cannot be written leaves nothing in the log.
-  await Promise.all(all.map(({ partition }) => partition.whenErased()));
+  const stores = all.map(({ partition }) => partition.whenErased());
+  await services.storeWaits.unlessDiskHangs(Promise.all(stores));
   return { isErased: erased.every(Boolean) };
 }
 

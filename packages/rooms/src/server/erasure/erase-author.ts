@@ -72,12 +72,14 @@ export function authorEraser(
   eraseStores: EraseStores,
   unfinished: UnfinishedErasures,
 ): AuthorEraser {
-  const { logs } = services;
+  const { logs, storeWaits } = services;
   const parts: Parts = {
     services,
     eraseStores,
     erase: atPartition(services, 'erase author', (it) => erasePartition(services, it)),
-    whenErased: atPartition(services, 'erase store', (it) => logs.logAt(it).partition.whenErased()),
+    whenErased: atPartition(services, 'erase store', (it) =>
+      storeWaits.unlessDiskHangs(logs.logAt(it).partition.whenErased()),
+    ),
     writeAt: atPartition(services, 'write at', async (it) => {
       const [record] = await logs.logAt(it).partition.readAll([it.offset]);
       return record && { owner: ownerOf(record), key: record.key };
@@ -163,7 +165,8 @@ async function eraseEverywhere(
   // The stores come last, so that one that cannot be written leaves nothing in the log.
   const changed = plans.filter(({ keys }) => keys.size > 0);
   await inSteps(changed, (it) => parts.whenErased({ topic: it.topic, partition: it.partition }));
-  if (errors > 0) await services.logs.state.partition.whenErased();
+  if (errors > 0)
+    await services.storeWaits.unlessDiskHangs(services.logs.state.partition.whenErased());
   await parts.eraseStores({ except: spared });
   return remaining;
 }

@@ -67,7 +67,7 @@ async function eraseFound(
   if (errors > 0) {
     const state = services.logs.state.partition;
     requests.push(await requestErasure(cluster, state.client.topic));
-    await state.whenErased();
+    await services.storeWaits.unlessDiskHangs(state.whenErased());
   }
   return { isFound: true, isErased: canErase && requests.every(Boolean) };
 }

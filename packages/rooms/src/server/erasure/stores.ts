@@ -2,36 +2,33 @@
  * Makes an erasure wait for the stores. With peers, a partition also has stores on its standbys, its former owners, its
  * visitors, and the servers of other groups.
  */
-import { ClientClosed, OutcomeUnknown } from '@odradek/client';
+import { ClientClosed } from '@odradek/client';
 import { messageOf } from '@odradek/ports/errors';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { atAll, type Call, type ErasedScope } from '../peers/calls/api.ts';
 import type { Services } from '../services.ts';
 import { inSteps } from './steps.ts';
+import { mayStillBeStored } from './store-waits.ts';
 
 /** Resolves when the erased rows have left the files of this server, and with peers those of all others that run. */
 export type EraseStores = Call<ErasedScope, void>;
 
 export function storeEraser(services: Services): EraseStores {
-  const { calls, shares, serverId } = services;
+  const { calls, shares, serverId, storeWaits } = services;
   // The erasure has waited for the stores that it has changed. But a repeated one finds nothing left to change.
   if (calls === undefined || shares === undefined)
-    return (scope) => eraseOwn(services, scope, whenErasedIfDue);
+    return (scope) => storeWaits.unlessDiskHangs(eraseOwn(services, scope, whenErasedIfDue));
 
   const eraseHere = async (scope: ErasedScope): Promise<void> => {
     const erased = eraseOwn(services, scope, (it) =>
       scope.isOfEvent ? whenErasedIfDue(it) : it.whenErased(),
     );
-    try {
-      await shares.unlessDiskHangs(erased);
-    } catch (cause) {
+    const explained = erased.catch((cause: unknown) => {
       // The server stops, and so is no longer waited for.
       if (cause instanceof ClientClosed) throw cause;
-      throw new OutcomeUnknown(
-        `the erased data may still be in the store of the room server ${shares.address} (${messageOf(cause)})`,
-        { cause },
-      );
-    }
+      throw mayStillBeStored(shares.address, messageOf(cause), { cause });
+    });
+    await storeWaits.unlessDiskHangs(explained);
   };
   calls.rollCall.serve(eraseHere);
   const eraseLinked = atAll(services, 'erase stores', async (scope: ErasedScope) => {

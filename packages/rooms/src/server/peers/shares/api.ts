@@ -29,6 +29,8 @@ export type Owner = Peer | 'self';
 export interface Shares {
   /** Where the other servers reach this one. */
   readonly address: string;
+  /** Says what is wrong while the server finds that its disk hangs. */
+  readonly diskHang: string | undefined;
   /** Undefined until the first map. An owner may still be catching up: see `whenHeld`. */
   ownerOf(room: string): Owner | undefined;
   /** Exactly one of the servers that follow the partition. */
@@ -49,8 +51,6 @@ export interface Shares {
   onCutOff(listener: () => void): void;
   /** Holds the room during `work`. For a foreign room that reads whole partitions, so it is the last resort. */
   visit<T>(room: string, work: () => Promise<T>): Promise<T>;
-  /** Ends as `work` does, but rejects if the server finds meanwhile that its disk hangs. */
-  unlessDiskHangs(work: Promise<void>): Promise<void>;
   /** Takes the channels that peers open for `name`. They may come before the server is `ready`. */
   serve(name: string, service: Service): void;
 }

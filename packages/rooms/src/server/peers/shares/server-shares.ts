@@ -9,6 +9,7 @@ import { Links } from '../link/links.ts';
 import { PeerKey } from '../link/peer-key.ts';
 import { RoomsConfigError, type TopicFacts } from '../../log/create-topics.ts';
 import type { RoomLogs } from '../../log/room-logs.ts';
+import { StoreWatch } from '../../log/store-watch.ts';
 import type { RareWarnings } from '../../rare-warnings.ts';
 import { Changes } from '../../waiting.ts';
 import {
@@ -26,7 +27,6 @@ import { reachOf, unreachableIn } from './reach.ts';
 import { ServerGroup } from './server-group.ts';
 import { NO_ROLES, rolesIn, type Claim, type MappedServer, type ShareMap } from './share-map.ts';
 import { shareMetrics } from './share-metrics.ts';
-import { StoreWatch } from './store-watch.ts';
 
 const STANDBYS_DEFAULT = 1;
 /** The server that asks may have got the new map first. */
@@ -92,6 +92,10 @@ export class ServerShares implements Shares {
 
   get address(): string {
     return this.#options.address;
+  }
+
+  get diskHang(): string | undefined {
+    return this.#storeWatch.isHanging ? this.#storeWatch.problem : undefined;
   }
 
   /** Why the server is not in its group. */
@@ -198,18 +202,6 @@ export class ServerShares implements Shares {
     } finally {
       endNeed();
     }
-  }
-
-  async unlessDiskHangs(work: Promise<void>): Promise<void> {
-    let hasEnded = false;
-    const end = (): void => {
-      hasEnded = true;
-      this.#changes.notify();
-    };
-    void work.then(end, end);
-    while (!(await this.#changes.until(() => hasEnded, LOOK_MS)))
-      if (this.#storeWatch.isHanging) throw new Error(this.#storeWatch.problem);
-    return work;
   }
 
   serve(name: string, service: Service): void {

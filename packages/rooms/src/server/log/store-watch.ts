@@ -1,10 +1,10 @@
 /**
- * Judges whether a server can write its stores. A server that cannot loses its shares, and deletes their stores. That may
+ * Judges whether a server can write its stores. A server with peers that cannot loses its shares, and deletes their stores. That may
  * free just enough space for the same failure to come again, so the pause before the next try doubles with each relapse.
  */
 import { backoffMs, type Clock } from '@odradek/ports';
 import { messageOf } from '@odradek/ports/errors';
-import type { Stores } from '../../../store/open-stores.ts';
+import type { Stores } from '../../store/open-stores.ts';
 
 /** A store repeats a failed write three times within this time. */
 const LASTING_MS = 5000;
@@ -25,7 +25,7 @@ type State =
   | { readonly name: 'unwell'; readonly problem: string; readonly probeAtMs: number }
   | { readonly name: 'probing'; readonly problem: string };
 
-type Disk = Pick<Stores, 'diskError' | 'diskDelays' | 'tryWrite'>;
+export type Disk = Pick<Stores, 'diskError' | 'diskDelays' | 'tryWrite'>;
 
 export class StoreWatch {
   readonly #stores: Disk;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { DiskWork } from '../../../store/disk-work.ts';
-import { fakeServices } from '../../fake-services.testing.ts';
+import { DiskWork } from '../../store/disk-work.ts';
+import { fakeServices } from '../fake-services.testing.ts';
 import { StoreWatch } from './store-watch.ts';
 
 /** The disk answers trial writes at once, but one piece of work lasts until `end` is called. */

@@ -1,0 +1,79 @@
+/** Lets erasures wait for the stores of this server, but not for ever. A disk that hangs reports no error. */
+import { OutcomeUnknown } from '@odradek/client';
+import type { Clock } from '@odradek/ports';
+import { StoreWatch, type Disk } from '../log/store-watch.ts';
+import type { Shares } from '../peers/shares/api.ts';
+import type { RareWarnings } from '../rare-warnings.ts';
+import { Changes } from '../waiting.ts';
+
+const LOOK_MS = 1000;
+const WARN_AFTER_MS = 60_000;
+
+export interface StoreWaitsParts {
+  readonly stores: Disk;
+  readonly clock: Clock;
+  readonly warnings: Pick<RareWarnings, 'warn'>;
+  readonly shares: Pick<Shares, 'address' | 'diskHang'> | undefined;
+}
+
+export class StoreWaits {
+  readonly #parts: StoreWaitsParts;
+  readonly #changes: Changes;
+  #count = 0;
+  /** A server with peers watches its disk all the time. Any other does so only while an erasure waits. */
+  #watch: StoreWatch | undefined;
+
+  constructor(parts: StoreWaitsParts) {
+    this.#parts = parts;
+    this.#changes = new Changes(parts.clock);
+  }
+
+  /** Ends as `erased` does, but rejects with `OutcomeUnknown` if the disk turns out to hang. The stores go on trying. */
+  async unlessDiskHangs(erased: Promise<unknown>): Promise<void> {
+    const { clock, warnings, shares } = this.#parts;
+    let warnAtMs = clock.monotonicMs() + WARN_AFTER_MS;
+    let hasEnded = false;
+    const end = (): void => {
+      hasEnded = true;
+      this.#changes.notify();
+    };
+    void erased.then(end, end);
+    this.#count++;
+    try {
+      while (!(await this.#changes.until(() => hasEnded, LOOK_MS))) {
+        const reason = shares ? shares.diskHang : this.#look();
+        if (reason !== undefined) {
+          warnings.warn('an erasure cannot reach the store, because the disk hangs', { reason });
+          throw mayStillBeStored(shares?.address, reason);
+        }
+        if (clock.monotonicMs() < warnAtMs) continue;
+        warnAtMs = Infinity;
+        warnings.warn('an erasure has waited a minute for the store, and goes on waiting', {});
+      }
+    } finally {
+      if (--this.#count === 0) this.#watch = undefined;
+    }
+    await erased;
+  }
+
+  close(): void {
+    this.#changes.close();
+  }
+
+  #look(): string | undefined {
+    this.#watch ??= new StoreWatch(this.#parts.stores, this.#parts.clock);
+    this.#watch.look();
+    return this.#watch.isHanging ? this.#watch.problem : undefined;
+  }
+}
+
+/** @param address - undefined for a server without peers */
+export function mayStillBeStored(
+  address: string | undefined,
+  reason: string,
+  options?: ErrorOptions,
+): OutcomeUnknown {
+  const server = address === undefined ? 'this room server' : `the room server ${address}`;
+  const message = `the erased data may still be in the store of ${server} (${reason})`;
+  return new OutcomeUnknown(message, options);
+}
