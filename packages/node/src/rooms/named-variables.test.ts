@@ -3,7 +3,7 @@ import { NamedVariables } from './named-variables.ts';
 
 function foundIn(code: string, names: readonly string[]): string[] {
   const variables = new NamedVariables(Object.fromEntries(names.map((name) => [name, '1'])));
-  variables.search(code);
+  variables.search(code, 'app.js');
   return Object.keys(variables.found);
 }
 
@@ -16,9 +16,27 @@ it.each([
   expect(foundIn(code, ['ADMIN', 'ADMINS', 'OTHER', 'A(B', '_'])).toEqual(['ADMINS']);
 });
 
-it('finds a name in small letters only behind `env`', () => {
-  const code = 'const name = process.env.flag ?? env["mode"]';
-  expect(foundIn(code, ['name', 'flag', 'mode'])).toEqual(['flag', 'mode']);
+it.each([
+  'process.env[`ROLE_${name}`]',
+  "read('ROLE_' + name)",
+  "Object.keys(process.env).filter((it) => it.startsWith('ROLE_'))",
+  'names.filter((it) => /^ROLE_\\w+/.test(it))',
+  'process.env[`${kind}_EDITORS`]',
+  "process.env[kind + '_EDITORS']",
+])('finds the variable whose name is put together in %s', (code) => {
+  const names = ['ROLE_EDITORS', 'ROLES', 'MY_ROLE_X', 'EDITORS', 'ROLE_PORT', 'POD_EDITORS'];
+  expect(foundIn(code, names)).toEqual(['ROLE_EDITORS']);
+});
+
+it('takes neither a part of a whole name, nor an end in a file that computes no name', () => {
+  const names = ['ROLE_READERS', 'OTHER_EDITORS'];
+  expect(foundIn('process.env[name] ?? ROLE_EDITORS', names)).toEqual([]);
+  expect(foundIn("process.env.A + '_EDITORS'", names)).toEqual([]);
+});
+
+it('finds a name in small letters only where it is taken from `env`', () => {
+  const code = 'const name = process.env.flag ?? env["mode"]; const { tier } = process.env';
+  expect(foundIn(code, ['name', 'flag', 'mode', 'tier'])).toEqual(['flag', 'mode', 'tier']);
   expect(foundIn(code, [])).toEqual([]);
 });
 

@@ -1,5 +1,4 @@
 /** The port on which a room server meets the app's other servers, and the way to theirs. */
-import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers';
 import {
   configOfListener,
@@ -10,7 +9,6 @@ import {
 } from '@odradek/broker';
 import { roomPeersListenerOf } from '@odradek/broker/entrances';
 import { TransportError, type Clock, type Connection, type Logger } from '@odradek/ports';
-import { messageOf } from '@odradek/ports/errors';
 import { PEER_SECRET_LENGTH_MIN, type PeerOptions } from '@odradek/rooms/server';
 import { createTcpDial } from '@odradek/transport/tcp';
 import type { ServerTls } from '@odradek/transport/tls';
@@ -18,18 +16,14 @@ import { isLoopback } from '@odradek/transport/websocket';
 import { isWildcard, readCertificates } from '../broker-listeners.ts';
 import { listenPort } from '../entrances/listen-port.ts';
 import { BrokerConfigError } from '../running-broker.ts';
-import { codeDigest } from './code-digest.ts';
-import { NamedVariables } from './named-variables.ts';
+import { RELEASE, readProject, unnamedBuild, type Project } from './app-build.ts';
 
 const ADVERTISED = 'odradek.rooms.peers.advertised.address';
 const SECRET = 'odradek.rooms.peers.secret';
-const RELEASE = 'odradek.rooms.peers.release';
 const CONNECTIONS_MAX = 2048;
 
-type Build = Pick<PeerOptions, 'build' | 'variables'>;
-
 /** The process keeps the code that it has loaded, whatever happens to the files later. */
-let ownBuild: Promise<Build> | undefined;
+let project: Promise<Project> | undefined;
 
 export interface PeerPort {
   readonly options: PeerOptions;
@@ -56,7 +50,9 @@ export async function openPeerPort(
       `odradek.rooms.peers.port needs ${SECRET}, with at least ${PEER_SECRET_LENGTH_MIN} characters: give all servers the same result of \`openssl rand -hex 32\``,
     );
   const advertised = advertisedIn(config, listener.host);
-  const build = config[RELEASE] ? { build: config[RELEASE] } : await unnamedBuild(logger);
+  const build = config[RELEASE]
+    ? { build: config[RELEASE] }
+    : await unnamedBuild(ownProject(), logger);
   const certificates = await readCertificates(
     { ...parsed, listeners: [listener] },
     listener,
@@ -97,23 +93,8 @@ export async function openPeerPort(
   };
 }
 
-/** A server that cannot tell its build must not take another's for the same. */
-async function unnamedBuild(logger: Logger): Promise<Build> {
-  try {
-    return await (ownBuild ??= readBuild());
-  } catch (error) {
-    logger.warn(
-      `this server shares its rooms with no other, because it cannot tell which release of the app it runs: set ${RELEASE} (${messageOf(error)})`,
-    );
-    return { build: randomUUID() };
-  }
-}
-
-async function readBuild(): Promise<Build> {
-  const variables = new NamedVariables(process.env);
-  const args = process.argv.slice(1);
-  const build = await codeDigest(args, process.cwd(), (text) => variables.search(text));
-  return { build, variables: variables.found };
+function ownProject(): Promise<Project> {
+  return (project ??= readProject(process.argv.slice(1), process.cwd(), process.env));
 }
 
 /** Port 0 stands for the one that is listened on. */

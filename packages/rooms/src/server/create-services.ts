@@ -3,7 +3,7 @@ import { slipsOfIndexes } from '../app/check-indexes.ts';
 import { storingTopicOf, tablesOf } from '../app/tables.ts';
 import { readViewedSchemas } from './admission/schema-fields.ts';
 import type { RecheckOptions, RoomServerOptions } from './api.ts';
-import { StoreWaits } from './erasure/store-waits.ts';
+import { StoreWaits } from './log/store-waits.ts';
 import { controlTopicOf } from './log/create-topics.ts';
 import { FollowedRows } from './log/followed-databases.ts';
 import { FormerIndexes } from './log/former-indexes.ts';

@@ -111,9 +111,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     shares?.close();
     channel.close();
     presence.close();
-    services.holds.close();
-    services.storeWaits.close();
-    services.followedRows.close();
+    for (const part of [services.holds, services.storeWaits, services.followedRows]) part.close();
     serverWriter.close();
     const stopped = logs.close();
     cluster.close();

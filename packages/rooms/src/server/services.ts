@@ -3,7 +3,7 @@ import type { Clock, Logger, Random } from '@odradek/ports';
 import type { App } from '../app/rules.ts';
 import type { RefusalGuard } from '../refusals/refusal-guard.ts';
 import type { PageLimits } from '../wire/messages.ts';
-import type { StoreWaits } from './erasure/store-waits.ts';
+import type { StoreWaits } from './log/store-waits.ts';
 import type { FollowedRows } from './log/followed-databases.ts';
 import type { FormerIndexes } from './log/former-indexes.ts';
 import type { OtherTopics } from './log/other-topics.ts';

@@ -5,10 +5,10 @@
 import { ClientClosed } from '@odradek/client';
 import { messageOf } from '@odradek/ports/errors';
 import type { FollowedPartition } from '../log/followed-partition.ts';
+import { mayStillBeStored } from '../log/store-waits.ts';
 import { atAll, type Call, type ErasedScope } from '../peers/calls/api.ts';
 import type { Services } from '../services.ts';
 import { inSteps } from './steps.ts';
-import { mayStillBeStored } from './store-waits.ts';
 
 /** Resolves when the erased rows have left the files of this server, and with peers those of all others that run. */
 export type EraseStores = Call<ErasedScope, void>;

@@ -1,10 +1,9 @@
 /** Lets erasures wait for the stores of this server, but not for ever. A disk that hangs reports no error. */
 import { OutcomeUnknown } from '@odradek/client';
 import type { Clock } from '@odradek/ports';
-import { StoreWatch, type Disk } from '../log/store-watch.ts';
-import type { Shares } from '../peers/shares/api.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
 import { Changes } from '../waiting.ts';
+import { StoreWatch, type Disk } from './store-watch.ts';
 
 const LOOK_MS = 1000;
 const WARN_AFTER_MS = 60_000;
@@ -13,7 +12,8 @@ export interface StoreWaitsParts {
   readonly stores: Disk;
   readonly clock: Clock;
   readonly warnings: Pick<RareWarnings, 'warn'>;
-  readonly shares: Pick<Shares, 'address' | 'diskHang'> | undefined;
+  /** Undefined for a server without peers. */
+  readonly shares: { readonly address: string; readonly diskHang: string | undefined } | undefined;
 }
 
 export class StoreWaits {
