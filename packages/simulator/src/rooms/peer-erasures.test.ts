@@ -141,6 +141,31 @@ describe.each(Object.keys(ERASURES))('%s', (name) => {
 });
 
 describe('an erasure', () => {
+  it('warns while the disk keeps a server without peers from opening its stores', async () => {
+    const { world, own, writeRows } = await start({ servers: 1, sharesPartitions: false });
+    await writeRows();
+    own.kill();
+    const mend = own.store.hang();
+    own.start();
+    await world.until(() => own.server !== undefined);
+    const room = own.server!.room(ROOMS[0]!);
+    const event = { offset: 0, timestampMs: 0 };
+    const calls: Promise<unknown>[] = [];
+    for (const erase of [
+      () => own.server!.eraseAuthor('ann'),
+      () => room.delete(),
+      () => room.erase(events, event),
+    ]) {
+      calls.push(erase());
+      await world.wait(65_000);
+      const logged = JSON.stringify(world.trace.lastLines(own.machine, 500));
+      expect(logged.match(/an erasure is not done/g)).toHaveLength(calls.length);
+    }
+    mend();
+    await world.result(Promise.all(calls));
+    expect(hasSecret(own)).toBe(false);
+  });
+
   it('waits for the store of a server that is cut off from its peers', async () => {
     const started = await start();
     const { world, server, other } = started;

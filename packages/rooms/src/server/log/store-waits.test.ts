@@ -18,14 +18,22 @@ function start() {
   async function waitSeconds(seconds: number): Promise<void> {
     for (let second = 0; second < seconds; second++) await wait(1000);
   }
-  return { waits, outcome: outcomeOf(waits.unlessDiskHangs(write)), end, waitSeconds, warned };
+  return {
+    waits,
+    outcome: outcomeOf(waits.warnIfLate(waits.unlessDiskHangs(write))),
+    end,
+    waitSeconds,
+    warned,
+  };
 }
 
 it('outlasts a long write to a disk that answers, and warns once', async () => {
   const { outcome, end, waitSeconds, warned } = start();
   await waitSeconds(200);
   expect(outcome.state).toBe('pending');
-  expect(warned).toEqual([{ message: expect.stringContaining('goes on waiting') }]);
+  expect(warned).toEqual([
+    expect.objectContaining({ message: expect.stringContaining('goes on') }),
+  ]);
   end();
   await waitSeconds(1);
   expect(outcome.state).toBe('resolved');

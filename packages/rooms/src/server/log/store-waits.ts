@@ -30,25 +30,15 @@ export class StoreWaits {
 
   /** Ends as `erased` does, but rejects with `OutcomeUnknown` if the disk turns out to hang. The stores go on trying. */
   async unlessDiskHangs(erased: Promise<unknown>): Promise<void> {
-    const { clock, warnings, shares } = this.#parts;
-    let warnAtMs = clock.monotonicMs() + WARN_AFTER_MS;
-    let hasEnded = false;
-    const end = (): void => {
-      hasEnded = true;
-      this.#changes.notify();
-    };
-    void erased.then(end, end);
+    const { warnings, shares } = this.#parts;
+    const hasEnded = this.#endOf(erased);
     this.#count++;
     try {
-      while (!(await this.#changes.until(() => hasEnded, LOOK_MS))) {
+      while (!(await this.#changes.until(hasEnded, LOOK_MS))) {
         const reason = shares ? shares.diskHang : this.#look();
-        if (reason !== undefined) {
-          warnings.warn('an erasure cannot reach the store, because the disk hangs', { reason });
-          throw mayStillBeStored(shares?.address, reason);
-        }
-        if (clock.monotonicMs() < warnAtMs) continue;
-        warnAtMs = Infinity;
-        warnings.warn('an erasure has waited a minute for the store, and goes on waiting', {});
+        if (reason === undefined) continue;
+        warnings.warn('an erasure cannot reach the store, because the disk hangs', { reason });
+        throw mayStillBeStored(shares?.address, reason);
       }
     } finally {
       if (--this.#count === 0) this.#watch = undefined;
@@ -56,8 +46,32 @@ export class StoreWaits {
     await erased;
   }
 
+  /** Ends as the whole `erasure` does. That has no limit while a store is being opened, which may convert it. */
+  async warnIfLate<T>(erasure: Promise<T>): Promise<T> {
+    const { stores, warnings } = this.#parts;
+    // It rejects when the server stops, and the erasure then has its own result.
+    const isInTime = await this.#changes
+      .until(this.#endOf(erasure), WARN_AFTER_MS)
+      .catch(() => true);
+    if (!isInTime)
+      warnings.warn('an erasure is not done after a minute, and goes on', {
+        diskSilentMs: Math.round(stores.diskDelays().silentMs),
+      });
+    return erasure;
+  }
+
   close(): void {
     this.#changes.close();
+  }
+
+  #endOf(work: Promise<unknown>): () => boolean {
+    let hasEnded = false;
+    const end = (): void => {
+      hasEnded = true;
+      this.#changes.notify();
+    };
+    void work.then(end, end);
+    return () => hasEnded;
   }
 
   #look(): string | undefined {

@@ -55,10 +55,9 @@ export function serverCodeOf(
         return listRooms(name, after, count);
       }),
     eraseAuthor: (author, chosen = {}) =>
-      tracer.run({ method: 'eraseAuthor' }, async () => {
-        await ready;
-        return authors.erase(author, chosen);
-      }),
+      tracer.run({ method: 'eraseAuthor' }, () =>
+        services.storeWaits.warnIfLate(ready.then(() => authors.erase(author, chosen))),
+      ),
     recheck: (selection = {}) =>
       tracer.run({ method: 'recheck', room: selection?.room }, () => recheck(selection, false)),
     failures(handler) {

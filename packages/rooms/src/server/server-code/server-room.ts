@@ -365,7 +365,8 @@ export class TrustedRoom implements ServerRoom {
     of: Topic<never, never, unknown, unknown> | string,
     event: { readonly offset: number },
   ): Promise<{ readonly isFound: boolean; readonly isErased: boolean }> {
-    return this.#parts.owner.erase(await this.#named(topicOf(this.#services, of), event));
+    const named = this.#named(topicOf(this.#services, of), event);
+    return this.#services.storeWaits.warnIfLate(named.then((it) => this.#parts.owner.erase(it)));
   }
 
   async #change(
@@ -412,7 +413,9 @@ export class TrustedRoom implements ServerRoom {
   }
 
   async delete(): Promise<{ readonly isErased: boolean }> {
-    await this.#parts.ready;
-    return this.#parts.owner.delete({ room: this.name });
+    const { ready, owner } = this.#parts;
+    return this.#services.storeWaits.warnIfLate(
+      ready.then(() => owner.delete({ room: this.name })),
+    );
   }
 }
