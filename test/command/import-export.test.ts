@@ -109,6 +109,19 @@ const loose = topic('loose', {
   }),
 });
 const words = topic('words', { keep: 'forever', value: z.object({ text: z.string() }) });
+const stocks = topic('stocks', {
+  keep: 'latest',
+  value: z.object({ count: z.number().catch(7), limit: z.number().nullable().catch(9) }),
+});
+const tidied = topic('tidied', {
+  keep: 'latest',
+  value: z.object({
+    mail: z.string().trim().toLowerCase().optional(),
+    whole: z.number().transform(Math.round).optional(),
+    parts: z.array(z.object({ unit: z.string().default('mm') })).optional(),
+    note: z.string().nullable().default(null),
+  }),
+});
 const texts = yjsTopic('texts');
 const log = mutation('log', {
   topic: tasks,
@@ -142,6 +155,8 @@ const app = defineApp({
     thread,
     loose,
     words,
+    stocks,
+    tidied,
     texts,
   },
   authenticate: () => undefined,
@@ -523,8 +538,13 @@ describe('an import', () => {
 
 describe('a table of events', () => {
   const FIRST = 'id,text\n1,question\n2,answer';
-  const into = async (room: string, content: string, options = '--key-field id') =>
-    (await imported(content, `--room ${room} --topic tasks/thread ${options}`.trim())).err;
+  const into = async (room: string, content: string, options = '--key-field id') => {
+    const { err } = await imported(
+      content,
+      `--room ${room} --topic tasks/thread ${options}`.trim(),
+    );
+    return err.replace(/^.* likes: the file has no such field.*\n/m, '');
+  };
   const textsIn = async (room: string) =>
     (await to.room(room).read(thread)).map(({ value }) => value!.text);
   const keyOf = async (room: string, text: string) =>
@@ -572,6 +592,45 @@ describe('a table of events', () => {
     await imported(linesOf([stored('1', 'question'), stored('0000000000a0myg8vdpl', 'keyless')]));
     expect(await into('old', 'id,text\n1,question')).toMatch(/^imported: 0 added, 0 replaced/);
     expect(await into('old', '{"text":"keyless","likes":0}', '')).toContain('0 added');
+  });
+
+  /** Fills a room as release 0.3.0 did from a file without keys, and edits the last event. */
+  async function editedSinceRelease(...given: string[]): Promise<string> {
+    const room = `release${count++}`;
+    const lines = given.map((text, at) => ({
+      ...{ room, topic: 'tasks/thread', key: `0000000000${at}000000000` },
+      value: { text, likes: 0 },
+    }));
+    await imported(linesOf(lines));
+    await to.room(room).mutate(reword, lines.at(-1)!.key);
+    return room;
+  }
+
+  it('asks before it doubles an edited event that release 0.3.0 has imported', async () => {
+    const room = await editedSinceRelease('a', 'b');
+    const file = 'text,likes\na,0\nb,0';
+    expect(await into(room, file, '')).toMatch(/^line 3: .*--maybe-edited skip.*nothing was/s);
+    expect(await into(room, file, '--maybe-edited skip')).toContain('0 added');
+    expect(await into(room, 'text,likes\nc,0\na,0\nb,0', '')).toMatch(/^line 2: .*\nline 4: /);
+    const rest = 'text,likes\nc,0\na,0';
+    expect(await into(room, rest, '--maybe-edited add')).toMatch(/^imported: 1 added/);
+    expect(await into(room, rest, '')).toMatch(/^imported: 0 added/);
+    expect(await textsIn(room)).toEqual(['a', 'edited', 'c']);
+    expect(await into(await editedSinceRelease('a'), 'text,likes\na,0', '')).toMatch(/^line 2: /);
+  });
+
+  it('adds another file beside the edited events of release 0.3.0, with a warning', async () => {
+    const room = await editedSinceRelease('a', 'b');
+    expect(await into(room, 'text,likes\nc,0', '')).toMatch(/^warning: line 2: .*1 added/s);
+  });
+
+  it('asks about an edited event of an export, whose key release 0.3.0 has lowered', async () => {
+    const line = (key: string): string =>
+      linesOf([{ room: 'lowered', topic: 'tasks/thread', key, value: { text: 'a', likes: 0 } }]);
+    await imported(line('000000000010myg8vdpl'));
+    await to.room('lowered').mutate(reword, '000000000010myg8vdpl');
+    expect((await imported(line('000000000zz0myg8vdpl'))).err).toMatch(/^line 1: .*--maybe/s);
+    expect((await imported(line('000000000zz0aaaaaaaa'))).err).toMatch(/^imported: 1 added/);
   });
 
   it('knows an edited event by the key that commit d90f59c8 has given it', async () => {
@@ -759,12 +818,7 @@ describe('no value changes in silence', () => {
 
   it.each<[string, string, string, object]>([
     ['lenient', 'id,stock,active,seen\na,5,true,7', '', { a: { stock: 5, active: true, seen: 7 } }],
-    [
-      'lenient',
-      'id,stock,active,tags\na,0,f,x y',
-      '',
-      { a: { stock: 0, active: false, tags: 'x+y' } },
-    ],
+    ['lenient', 'id,stock,active,tags\na,0,f,x', '', { a: { stock: 0, active: false, tags: 'x' } }],
     ['guarded', 'id,name,stock\na,tap,5', '', { a: { name: 'tap', stock: 5 } }],
     [
       'tasks/labels',
@@ -855,20 +909,23 @@ describe('no value changes in silence', () => {
     ['loose', 'id,notify\na,checked\nb,', '', { a: { notify: true }, b: { notify: false } }],
     [
       'loose',
-      'id,extra,text\na,checked,checked\nb,,',
+      'id,notify,extra,text\na,t,checked,checked\nb,t,,',
       '',
       { a: { notify: true, extra: 'checked', text: 'checked' }, b: { notify: true } },
     ],
     [
       'loose',
-      'id,meta,extra,text\na,"{""a"": 1}",[2],[3]\nb,{oops,plain,4',
+      'id,notify,meta,extra,text\na,t,"{""a"": 1}",[2],[3]\nb,t,{oops,plain,4',
       '',
       {
         a: { notify: true, meta: { a: 1 }, extra: [2], text: '[3]' },
         b: { notify: true, meta: '{oops', extra: 'plain', text: '4' },
       },
     ],
-    ['loose', '{"id":"a","meta":"[1]"}', '', { a: { notify: true, meta: '[1]' } }],
+    ['loose', 'id,notify,extra,text\na,,,', '--empty false', { a: { notify: false } }],
+    ['loose', 'id,notify\na,', '--empty missing', { a: { notify: true } }],
+    ['tidied', 'id,mail,whole,note\na,ann,2,', '', { a: { mail: 'ann', whole: 2, note: null } }],
+    ['loose', '{"id":"a","notify":true,"meta":"[1]"}', '', { a: { notify: true, meta: '[1]' } }],
     ['contacts', '"id","name"\n"",""\n"a","Ann"', '', { a: { name: 'Ann' } }],
   ])('%s takes %j %s', async (name, content, options, rows) => {
     expect(await outcomeOf(name, content, options)).toEqual({ code: 0, said: '', rows });
@@ -910,6 +967,17 @@ describe('no value changes in silence', () => {
     ['loose', 'id,meta\na,5\nb,"""x"""', '', /line 2: meta: "5" stays text.*also in line 3/],
     ['loose', 'id,either\na,[1]', '', /line 2: either: .*stays text/],
     ['loose', 'id,notify,text\na,,checked', '', /line 2: notify: .*checkbox/],
+    ['loose', 'id,notify\na,\nb,', '', /line 2: notify: .*--empty false.*also in line 3/],
+    ['loose', '{"id":"a"}', '', /line 1: notify: .*no such field.* true/],
+    ['loose', 'id,text\na,x', '', /line 2: notify: .*no such field.* true/],
+    ['stocks', 'id,count,limit\na,,1', '', /line 2: count: .*empty cell with 7.*write the value/],
+    ['stocks', 'id,count,limit\na,,1', '--empty missing', /line 2: count: .*empty cell with 7/],
+    ['stocks', 'id,count,limit\na,,', '--empty null', /^[^\n]*line 2: count: .* 7.*\n$/],
+    ['stocks', 'id,count,limit\na,1,', '', /line 2: limit: .* 9.*--empty null/],
+    ['lenient', 'id,tags\na,x y', '', /line 2: tags: .*changes 'x y' to 'x\+y'/],
+    ['tidied', 'id,mail\na,Ann', '', /line 2: mail: .*changes 'Ann' to 'ann'/],
+    ['tidied', '{"id":"a","whole":2.5}', '', /line 1: whole: .*changes 2.5 to 3/],
+    ['tidied', '{"id":"a","parts":[{"unit":"m"},{}]}', '', /line 1: parts: 1.unit: .*'mm'/],
     ['words', 'text\na\n\nb', '', /line 3: .*empty row/],
     ['words', '"text"\n"a"\n""', '', /line 3: .*empty row/],
     ['contacts', 'id,name\na,Ann\n"",""', '', /line 3: .*empty row/],

@@ -138,9 +138,14 @@ const withImportOptions = (command: Command): Command =>
     .option('--percent <as>', 'CSV: fraction or number, for 50%', oneOf(['fraction', 'number']))
     .option(
       '--empty <as>',
-      'CSV: missing, null or text, for an empty cell',
-      oneOf(['missing', 'null', 'text']),
+      'CSV: missing, null, text or false, for an empty cell',
+      oneOf(['missing', 'null', 'text', 'false']),
     )
     .option('--allow-fallbacks', "let a schema's fallback replace a value that does not fit")
+    .option(
+      '--maybe-edited <action>',
+      'skip or add, for a line that may be an edited event which release 0.3.0 has imported',
+      oneOf(['skip', 'add']),
+    )
     .option('--date-order <order>', 'dmy or mdy, for 01/02/2026', oneOf(['dmy', 'mdy']))
     .option('--time-zone <zone>', 'for times without one, such as UTC or Europe/Prague');

@@ -1,3 +1,5 @@
+import { inspect } from 'node:util';
+
 /** One line of a file cannot be imported. The lines behind it can still be checked. */
 export class BadLine extends Error {
   override readonly name = 'BadLine';
@@ -14,3 +16,7 @@ export function wholeCharacters(field: string, text: string): string {
   if (/\p{Cs}/u.test(text)) throw new BadLine(`${field}: ${quoted(text)} has half a character`);
   return text;
 }
+
+/** A value in a message. */
+export const shown = (value: unknown): string =>
+  inspect(value, { breakLength: Infinity }).slice(0, 100);

@@ -7,12 +7,11 @@ import { utf8Decode } from '@odradek/protocol';
 import { topicOrTable, type App } from '@odradek/rooms/app';
 import type { CarriedRecord } from '@odradek/rooms/operator';
 import { isObject } from '../../../records/envelope.ts';
-import { BadLine } from './bad-line.ts';
+import { BadLine, shown } from './bad-line.ts';
 import { Fallbacks } from './fallbacks.ts';
 import { isMisread } from './misread.ts';
 import { asField } from './plain-values.ts';
 import type { Remarks } from './remarks.ts';
-import { shown } from './typed-cells.ts';
 
 type Row = Readonly<Record<string, unknown>>;
 

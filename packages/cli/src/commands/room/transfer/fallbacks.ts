@@ -13,7 +13,7 @@ const REMEMBERED_MAX = 1000;
 type Path = readonly string[];
 type Container = Readonly<Record<string, unknown>>;
 
-const isContainer = (value: unknown): value is Container =>
+export const isContainer = (value: unknown): value is Container =>
   Array.isArray(value) ||
   (typeof value === 'object' &&
     value !== null &&
@@ -35,8 +35,8 @@ function addChanges(given: unknown, output: unknown, path: Path, changes: Path[]
       addChanges(part, after[name], [...path, name], changes);
 }
 
-function meansTheSame(given: unknown, output: unknown): boolean {
-  if (typeof given === 'object') return false;
+export function meansTheSame(given: unknown, output: unknown): boolean {
+  if (typeof given === 'object' || given === undefined) return false;
   if (output instanceof Date) return new Date(given as string).getTime() === output.getTime();
   const text = String(given).trim().toLowerCase();
   if (typeof output === 'number') return text !== '' && Number(text) === output;
@@ -75,6 +75,12 @@ export class Fallbacks {
     for (const path of changes)
       if (!this.#strict.has(nameOf(path)) && (await this.#isAt(path, row, output))) return true;
     return false;
+  }
+
+  /** Whether the schema makes something of any value in this field. */
+  async coversField(name: string, row: Container): Promise<boolean> {
+    const ofMisfit = await this.outputWith(row, [name], MISFIT);
+    return ofMisfit !== undefined && ofMisfit.value !== MISFIT;
   }
 
   async #isAt(path: Path, row: unknown, output: unknown): Promise<boolean> {

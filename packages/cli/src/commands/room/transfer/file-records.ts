@@ -213,8 +213,7 @@ async function* ofCsv(
   const recordIn = async (row: CsvRow): Promise<CarriedRecord> => {
     doubts.checkText(row);
     const texts = table.quotesAll ? [] : (row.emptyTexts?.map((at) => columns[at]!) ?? []);
-    const onDefaultTrue = (name: string): void => doubts.noteDefaultTrue(name, row.line);
-    const empty = { texts, checkboxes, onDefaultTrue };
+    const empty = { texts, checkboxes };
     const [record, value] = await values.recordOfCells(fieldsIn(row.cells), empty);
     doubts.checkValue(row, value);
     return record;
@@ -222,7 +221,7 @@ async function* ofCsv(
   for await (const row of rows)
     if (isRecord(table, row)) yield { line: row.line, read: () => recordIn(row) };
     else doubts.checkEmptyRow(row);
-  doubts.checkColumns();
+  doubts.checkColumns(options.empty === 'false');
 }
 
 /** A spreadsheet has empty rows. But COPY writes none, and `""` in a file with one column is empty text. */

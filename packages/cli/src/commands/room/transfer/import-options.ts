@@ -6,13 +6,14 @@ export interface Conventions {
   readonly dateOrder?: 'dmy' | 'mdy';
   readonly timeZone?: string;
   readonly percent?: 'fraction' | 'number';
-  readonly empty?: 'missing' | 'null' | 'text';
+  readonly empty?: 'missing' | 'null' | 'text' | 'false';
   readonly allowFallbacks?: boolean;
 }
 
 export interface ImportOptions extends AppOptions, Conventions {
   readonly appFile: string;
   readonly dryRun?: boolean;
+  readonly maybeEdited?: 'skip' | 'add';
   readonly room?: string;
   readonly topic?: string;
   readonly keyField?: string;

@@ -26,7 +26,7 @@ import { ExportDoubts } from './export-doubts.ts';
 import { fileRecordsOf, type Place } from './file-records.ts';
 import type { ImportOptions } from './import-options.ts';
 import { inputTextOf } from './input-text.ts';
-import { Ledger } from './ledger.ts';
+import { Ledger, type Effect } from './ledger.ts';
 import { lineOf } from './record-line.ts';
 import { Remarks } from './remarks.ts';
 import { Spool, type Entry } from './spool.ts';
@@ -35,6 +35,8 @@ import { KeyOrder, isOfTable, withNewKey } from './table-events.ts';
 const BAD_LINES_SHOWN_MAX = 20;
 const PROBLEM_LENGTH_MAX = 400;
 const PREVIEW_ON_TERMINAL = 10;
+const MAYBE_EDITED =
+  'this may be an event that release 0.3.0 has imported, and that was edited since';
 /** Of rooms times topics. Their names are in memory. */
 const PLACES_MAX = 1_000_000;
 
@@ -60,6 +62,7 @@ export async function importRooms(
     try {
       await run.check(file === '-' ? world.stdin : createReadStream(file), check);
       await run.compare(rooms);
+      await run.checkDoubts();
       await run.write();
     } finally {
       await Promise.all([run.close(), rooms.close()]);
@@ -107,10 +110,7 @@ class Import {
       for (const note of [...notes, ...check.warnings, ...this.#remarks.take()])
         await this.#say(note);
     }
-    const shown =
-      this.#badCount > BAD_LINES_SHOWN_MAX ? `, the first ${BAD_LINES_SHOWN_MAX} are above` : '';
-    if (this.#badCount > 0)
-      throw new Error(`${plural(this.#badCount, 'bad line')}${shown}: nothing was written`);
+    this.#throwIfRefused();
     for (const { name, topic } of this.#app.handlers ?? [])
       if (this.#rooms.has(storingTopicOf(topic).name))
         await this.#say(`the handler ${name} is called for what is written to ${topic.name}`);
@@ -137,6 +137,19 @@ class Import {
           count += part.records.length;
           this.#progress.update(() => `compared ${plural(count, 'stored record')}, now in ${room}`);
         }
+  }
+
+  /** Rejects if only the user can tell whether a line would double an event. */
+  async checkDoubts(): Promise<void> {
+    if (!this.#ledger!.mayHaveDoubts || this.#options.maybeEdited !== undefined) return;
+    for (const group of this.#spool.groups())
+      for (const entry of group)
+        if (this.#ledger!.effectOf(entry) === 'doubtful') await this.#refuse(entry, MAYBE_EDITED);
+    if (this.#badCount > 0)
+      await this.#say(
+        'if these lines were imported before, pass --maybe-edited skip. If they are new, pass --maybe-edited add. If only some are new, delete the others from the file, and pass --maybe-edited add',
+      );
+    this.#throwIfRefused();
   }
 
   /** One group at a time, so that an interruption leaves the beginning of each room's records, without a gap. */
@@ -245,7 +258,7 @@ class Import {
   /** Counts the entry. Undefined if it need not be written. */
   #toWrite(entry: Entry): ImportedRecord | undefined {
     const { record, line } = entry;
-    const effect = this.#ledger!.effectOf(entry);
+    const effect = this.#settledEffectOf(entry);
     switch (effect) {
       case 'superseded':
         return undefined;
@@ -275,6 +288,24 @@ class Import {
         this.#effects[effect]++;
         return effect === 'unchanged' ? undefined : record;
     }
+  }
+
+  #settledEffectOf(entry: Entry): Exclude<Effect, 'doubtful' | 'probably new'> {
+    const effect = this.#ledger!.effectOf(entry);
+    if (effect !== 'doubtful' && effect !== 'probably new') return effect;
+    const { maybeEdited } = this.#options;
+    if (maybeEdited === undefined) {
+      const text = `${MAYBE_EDITED}. It is added, because the file has none of the other events from then. If it is a double, delete it and pass --maybe-edited skip in future`;
+      this.#remarks.add(effect, '', text, entry.line);
+    }
+    return maybeEdited === 'skip' ? 'kept' : 'added';
+  }
+
+  #throwIfRefused(): void {
+    const shown =
+      this.#badCount > BAD_LINES_SHOWN_MAX ? `, the first ${BAD_LINES_SHOWN_MAX} are above` : '';
+    if (this.#badCount > 0)
+      throw new Error(`${plural(this.#badCount, 'bad line')}${shown}: nothing was written`);
   }
 
   #addPlace(room: string, topic: string): void {

@@ -8,6 +8,7 @@ import type { App } from '@odradek/rooms/app';
 import { isEvent, type CarriedRecord } from '@odradek/rooms/operator';
 import { identityOf } from './as-stored.ts';
 import { isOfDocument } from './documents.ts';
+import { EarlierImports, earlierSuffixOf } from './earlier-imports.ts';
 import { ScratchFile } from './scratch-file.ts';
 import type { Entry, Spool } from './spool.ts';
 import { hasForeignKey, isOfTable, keySuffixIn, keySuffixOf } from './table-events.ts';
@@ -26,8 +27,20 @@ const [SAME, DIFFERENT, EDITED] = [1, 2, 3];
  * - superseded: a later line has the same key or id.
  * - kept: the room has the event with another value, because one of the two was edited.
  * - renamed: the event is added, but another event of the room has its id.
+ * - doubtful: the room lacks the event, unless it is one that release 0.3.0 has imported and that was edited since.
+ * - probably new: as doubtful, but that release seems to have imported another file.
  */
-export type Effect = 'added' | 'replaced' | 'unchanged' | 'superseded' | 'kept' | 'renamed';
+const EFFECTS = [
+  'added',
+  'replaced',
+  'unchanged',
+  'superseded',
+  'kept',
+  'renamed',
+  'doubtful',
+  'probably new',
+] as const;
+export type Effect = (typeof EFFECTS)[number];
 
 /** An earlier entry with the same key or id. */
 export interface Earlier {
@@ -81,6 +94,12 @@ const slotIdOf = ({ room, topic }: CarriedRecord, id: string): Buffer =>
 const suffixIdOf = ({ room, topic }: CarriedRecord, suffix: string): Buffer =>
   digestOf([room, topic, 'suffix', suffix]);
 
+/** Undefined unless release 0.3.0 would have given the event another key. */
+function earlierIdOf(event: CarriedRecord): Buffer | undefined {
+  const suffix = earlierSuffixOf(event);
+  return suffix === undefined ? undefined : digestOf([event.room, event.topic, 'earlier', suffix]);
+}
+
 /** Whether an import may have given it a key that ends with `keySuffixOf`. */
 const mayHaveGotKey = (event: CarriedRecord): boolean =>
   isOfTable(event) && (event.key === null || hasForeignKey(event));
@@ -105,7 +124,7 @@ const withAnyTime = (events: readonly CarriedRecord[]): CarriedRecord[] => [
 ];
 
 /**
- * Call `expect` for all entries, then `find` for what their rooms have, and then `effectOf` once for each entry.
+ * Call `expect` for all entries, then `find` for what their rooms have, and then `effectOf` for each entry, in their order.
  *
  * Most imports go into empty rooms, or find their events by id. So the contents of events with an id are entered only when a
  * room turns out to have an event that the file does not name.
@@ -118,12 +137,23 @@ export class Ledger {
   #contentsOfIds: 'none' | 'put off' | 'entered' = 'none';
   #hasEnteredSuffixes = false;
   #hasCountedContent = false;
+  #hasEnteredEarlierIds = false;
+  #mayHaveDoubts = false;
+  readonly #earlierImports = new EarlierImports();
+  /** By the number of an entry: its place in `EFFECTS`, from 1 on. A stored event explains only one entry. */
+  readonly #effects: Uint8Array;
 
   constructor(app: App, spool: Spool) {
     this.#app = app;
     this.#spool = spool;
     // An event of a table can take three slots, and most entries take one.
     this.#slots = 5 * spool.count + 1;
+    this.#effects = new Uint8Array(spool.count + 1);
+  }
+
+  /** Whether an entry may be doubtful. Ask after the last `find`. */
+  get mayHaveDoubts(): boolean {
+    return this.#mayHaveDoubts;
   }
 
   expect(entry: Entry): Earlier | undefined {
@@ -142,10 +172,9 @@ export class Ledger {
   find(record: CarriedRecord, original: CarriedRecord | undefined, isOfServer: boolean): void {
     if (!isEvent(this.#app, record)) return this.#findRow(record);
     const versions = original === undefined ? [record] : [original, record];
-    if (this.#contentsOfIds !== 'none' && this.#findById(record, versions, isOfServer)) return;
-    if (this.#findBySuffix(record)) return;
-    if (this.#contentsOfIds === 'put off') this.#enterContents();
-    for (const each of withAnyTime(versions)) if (this.#count(eventIdOf(each))) return;
+    const isInFile = this.#findEvent(record, versions, isOfServer);
+    if (!isOfServer) this.#earlierImports.noteUnedited(record, isInFile);
+    else if (!isInFile) this.#findByEarlierId(record);
   }
 
   /** Whether the file would change a row that was passed to `find`. */
@@ -153,7 +182,25 @@ export class Ledger {
     return this.#slotOf(rowIdOf(row)).bytes.readUInt32LE(FOUND) === DIFFERENT;
   }
 
-  effectOf({ record, number }: Entry): Effect {
+  effectOf(entry: Entry): Effect {
+    this.#effects[entry.number] ||= EFFECTS.indexOf(this.#takeEffect(entry)) + 1;
+    return EFFECTS[this.#effects[entry.number]! - 1]!;
+  }
+
+  close(): void {
+    this.#file.close();
+  }
+
+  #takeEffect(entry: Entry): Effect {
+    const effect = this.#takeCertainEffect(entry);
+    if (effect !== 'added' || !this.#mayHaveDoubts) return effect;
+    const id = isEvent(this.#app, entry.record) ? earlierIdOf(entry.record) : undefined;
+    // Any of the lines that the room lacks could be the edited event, so none of them takes it from the others.
+    if (id === undefined || this.#slotOf(id).bytes.readUInt32LE(FOUND) === 0) return effect;
+    return this.#earlierImports.wereOfOtherFile(entry.record) ? 'probably new' : 'doubtful';
+  }
+
+  #takeCertainEffect({ record, number }: Entry): Effect {
     const isRow = !isEvent(this.#app, record);
     const id = isRow ? undefined : ownIdOf(record);
     if (!isRow && id === undefined) return this.#takeEqual(record) ? 'unchanged' : 'added';
@@ -165,10 +212,6 @@ export class Ledger {
     if (isRow) return 'replaced';
     if (this.#takeEqual(record)) return 'unchanged';
     return found === EDITED || record.editedMs !== undefined ? 'kept' : 'renamed';
-  }
-
-  close(): void {
-    this.#file.close();
   }
 
   #enter(id: Buffer, { number, line }: Entry, content?: Buffer): Earlier | undefined {
@@ -196,22 +239,48 @@ export class Ledger {
           this.#enter(eventIdOf(entry.record), entry);
   }
 
-  /** Whether the file has this event under its id. */
-  #findById(
+  /** Whether the file has this event, perhaps with another value. */
+  #findEvent(
     event: CarriedRecord,
     versions: readonly CarriedRecord[],
     isOfServer: boolean,
   ): boolean {
+    const byId = this.#contentsOfIds === 'none' ? 0 : this.#findById(event, versions, isOfServer);
+    if (byId === SAME || this.#findBySuffix(event)) return true;
+    if (this.#contentsOfIds === 'put off') this.#enterContents();
+    return withAnyTime(versions).some((it) => this.#count(eventIdOf(it))) || byId === EDITED;
+  }
+
+  /** For an event that a server has written and the file does not explain. */
+  #findByEarlierId(event: CarriedRecord): void {
+    const id = earlierIdOf(event);
+    if (id === undefined) return;
+    if (!this.#hasEnteredEarlierIds) this.#enterEarlierIds();
+    if (this.#count(id)) this.#mayHaveDoubts = true;
+  }
+
+  #enterEarlierIds(): void {
+    this.#hasEnteredEarlierIds = true;
+    for (const group of this.#spool.groups())
+      for (const entry of group) {
+        const id = isEvent(this.#app, entry.record) ? earlierIdOf(entry.record) : undefined;
+        if (id !== undefined) this.#enter(id, entry);
+      }
+  }
+
+  /** Notes and returns how the event compares with the one that the file has under its id, or 0 if it has none. */
+  #findById(event: CarriedRecord, versions: readonly CarriedRecord[], isOfServer: boolean): number {
     const slot = this.#slotOf(slotIdOf(event, ownIdOf(event)!));
-    if (!slot.isUsed) return false;
+    if (!slot.isUsed) return 0;
     const expected = slot.bytes.subarray(CONTENT, NUMBER);
     const isSame = withAnyTime(versions).some((it) => hasEqualHalf(eventContentOf(it), expected));
     // No two events have one ordered key, and a server writes under a foreign key only to edit.
     const isEdited = isOfTable(event)
       ? isOfServer || !hasForeignKey(event)
       : event.editedMs !== undefined;
-    this.#note(slot, isSame ? SAME : isEdited ? EDITED : DIFFERENT);
-    return isSame;
+    const found = isSame ? SAME : isEdited ? EDITED : DIFFERENT;
+    this.#note(slot, found);
+    return found;
   }
 
   /** Whether an earlier import has made this event's key for a line of the file. */

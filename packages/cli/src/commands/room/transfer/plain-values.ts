@@ -5,6 +5,7 @@ import { messageOf } from '@odradek/ports/errors';
 import { utf8Encode } from '@odradek/protocol';
 import { isEventTable, type AnyTopic } from '@odradek/rooms/app';
 import { fieldsOfSchema, withoutRowFallback, type CarriedRecord } from '@odradek/rooms/operator';
+import { UsageError } from '../../../host/world.ts';
 import { isObject } from '../../../records/envelope.ts';
 import { BadLine, quoted, wholeCharacters } from './bad-line.ts';
 import { dateIn } from './dates.ts';
@@ -79,6 +80,10 @@ export class PlainValues {
     this.#unmet = new Set([...this.#renamed.keys(), ...(options.ignore ?? [])]);
     this.#remarks = context.remarks;
     const { schema } = topic.value;
+    if (schema === undefined && options.empty === 'false')
+      throw new UsageError(
+        `--empty false is for fields of booleans, and ${topic.name} has no schema`,
+      );
     this.#typedCells = schema && new TypedCells(withoutRowFallback(schema), context);
     this.#typed = schema && new TypedCells(schema, context);
     this.#typedOther = schema && new TypedCells(asField(schema), context);
@@ -177,7 +182,8 @@ export class PlainValues {
 
   /** Without a schema, all cells stay text. */
   #textsOf(cells: ReadonlyMap<string, string>, empty: EmptyCells): Row {
-    const usual = { missing: undefined, null: null, text: '' }[this.#options.empty ?? 'missing'];
+    const meanings = { missing: undefined, null: null, text: '', false: undefined };
+    const usual = meanings[this.#options.empty ?? 'missing'];
     const entries = [...cells].map(([name, text]) => [
       name,
       text !== '' || empty.texts.includes(name) ? text : usual,
@@ -208,7 +214,7 @@ export class PlainValues {
     const plain = unwrapped(value);
     if (plain === value || !isRow(plain)) return value;
     if (this.#typed !== undefined)
-      return (await this.#typed.verdictOn(this.#forReaders(value))) === 'accepted' ? value : plain;
+      return (await this.#typed.takesAsItIs(this.#forReaders(value))) ? value : plain;
     const key = this.#keyAmong((name) => all.has(name));
     return key !== undefined && isRow(all.get(key)) ? plain : value;
   }

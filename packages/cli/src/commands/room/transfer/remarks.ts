@@ -18,11 +18,12 @@ export class Remarks {
   #firstLeftOut: number | undefined;
 
   /** Remarks of one kind about one field become one message, with the text of the first and the lines of the others. */
-  add(kind: string, field: string, text: string, line: number = this.line): void {
+  add(kind: string, field: string, text: string | (() => string), line: number = this.line): void {
     const name = `${kind} ${field}`;
     const remark = this.#byKind.get(name);
     if (remark === undefined) {
-      const whole = (field === '' ? text : `${field}: ${text}`).slice(0, TEXT_LENGTH_MAX);
+      const own = typeof text === 'string' ? text : text();
+      const whole = (field === '' ? own : `${field}: ${own}`).slice(0, TEXT_LENGTH_MAX);
       if (this.#byKind.size === KINDS_MAX) this.#firstLeftOut ??= line;
       else this.#byKind.set(name, { text: whole, lines: [line], lastLine: line, count: 1 });
     } else if (remark.lastLine !== line) {

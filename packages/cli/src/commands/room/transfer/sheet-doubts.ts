@@ -27,10 +27,9 @@ interface Column {
   readonly at: number;
   readonly name: string;
   digits: Digits | undefined;
-  /** The first lines in which an empty cell has become empty text, false, and true by the schema's default. */
+  /** The first lines in which an empty cell has become empty text, and false. */
   emptyAsText?: number;
   emptyAsFalse?: number;
-  emptyAsTrue?: number;
   ticks: 'none' | 'only' | 'among other words';
 }
 
@@ -89,11 +88,6 @@ export class SheetDoubts {
     }
   }
 
-  noteDefaultTrue(name: string, line: number): void {
-    const column = this.#columns.find((it) => it.name === name);
-    if (column !== undefined) column.emptyAsTrue ??= line;
-  }
-
   /** Call it for a row that is left out because its cells are empty. A database may have meant it as a record. */
   checkEmptyRow({ line, emptyTexts = [] }: CsvRow): void {
     const { header, quotesAll } = this.#table;
@@ -101,20 +95,14 @@ export class SheetDoubts {
       this.#remarks.add('skipped', '', 'the empty row is left out', line);
   }
 
-  /** Call it after the last row. */
-  checkColumns(): void {
-    const hasCheckboxes = this.#columns.some(({ ticks }) => ticks === 'only');
-    for (const { name, digits, emptyAsText, emptyAsFalse, emptyAsTrue, ticks } of this.#columns) {
-      if (emptyAsTrue !== undefined && hasCheckboxes && ticks !== 'among other words') {
-        const text =
-          'the schema fills an empty cell with true, here and in later lines. If it is a checkbox that is not checked, write false';
-        this.#remarks.add('true', name, text, emptyAsTrue);
-      }
+  /** Call it after the last row. `isEmptyFalse` says that the user has asked for false in empty cells. */
+  checkColumns(isEmptyFalse: boolean): void {
+    for (const { name, digits, emptyAsText, emptyAsFalse, ticks } of this.#columns) {
       if (emptyAsText !== undefined && this.#marksEmptyText) {
         const text = 'null becomes empty text, here and in later lines';
         this.#remarks.add('null', name, text, emptyAsText);
       }
-      if (emptyAsFalse !== undefined && ticks !== 'only') {
+      if (emptyAsFalse !== undefined && ticks !== 'only' && !isEmptyFalse) {
         const text = 'an empty cell is read as false, here and in later lines';
         this.#remarks.add('false', name, text, emptyAsFalse);
       }

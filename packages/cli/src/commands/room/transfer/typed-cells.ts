@@ -2,10 +2,9 @@
  * Gives the cells of a row the types that a schema accepts. Standard Schema cannot be asked for a field's type. So each
  * cell begins as text, and one that the schema refuses, misreads or replaces is tried with its next reading.
  */
-import { inspect, isDeepStrictEqual } from 'node:util';
 import type { StandardSchema } from '@odradek/client';
 import { mayDeclareFallback } from '@odradek/rooms/operator';
-import { BadLine, quoted } from './bad-line.ts';
+import { BadLine, quoted, shown } from './bad-line.ts';
 import { Fallbacks } from './fallbacks.ts';
 import { JsonCells } from './json-cells.ts';
 import { isMisread, lossIn } from './misread.ts';
@@ -17,6 +16,7 @@ import {
   type Checkbox,
   type ReadingContext,
 } from './readings.ts';
+import { SchemaChanges } from './schema-changes.ts';
 
 /** What validation libraries say of a wrong type. Any other complaint is nearer to the cause. */
 const WRONG_TYPE = /expected \w+, received|invalid type|must be an? \w+ \(was/i;
@@ -30,8 +30,6 @@ export interface EmptyCells {
   /** Those of this row that are written as empty text, unlike null. */
   readonly texts: readonly string[];
   readonly checkboxes: ReadonlyMap<string, Checkbox>;
-  /** Is told of an empty cell that the schema fills with true. */
-  onDefaultTrue(name: string): void;
 }
 
 interface Cell {
@@ -45,9 +43,6 @@ interface Cell {
   replaced?: { readonly value: unknown; isTaken: boolean };
 }
 
-export const shown = (value: unknown): string =>
-  inspect(value, { breakLength: Infinity }).slice(0, 100);
-
 /** The methods throw `BadLine`, which names the field. */
 export class TypedCells {
   readonly #schema: StandardSchema;
@@ -55,29 +50,31 @@ export class TypedCells {
   readonly #fallbacks: Fallbacks;
   readonly #jsonCells: JsonCells;
   readonly #allowsFallbacks: boolean;
-  /** The fields whose default has been examined, and whether it takes the place of a possible null. */
-  readonly #defaults = new Map<string, boolean>();
+  readonly #changes: SchemaChanges;
 
   constructor(schema: StandardSchema, context: ReadingContext) {
     this.#schema = schema;
     this.#context = context;
     this.#fallbacks = new Fallbacks(schema);
     this.#jsonCells = new JsonCells(this.#fallbacks, context);
+    this.#changes = new SchemaChanges(this.#fallbacks, context);
     // A conversion such as `(text) => text === 'done'` looks like a fallback, and deserves only a warning.
     this.#allowsFallbacks = context.conventions.allowFallbacks ?? !mayDeclareFallback(schema);
   }
 
   async ofCells(texts: ReadonlyMap<string, string>, empty: EmptyCells): Promise<Row> {
-    const usual = this.#context.conventions.empty ?? 'missing';
+    const { empty: meaning = 'missing' } = this.#context.conventions;
+    const usual = meaning === 'false' ? 'missing' : meaning;
     const cells = new Map<string, Cell>();
     for (const [name, text] of texts) {
+      const checkbox = meaning === 'false' ? 'ticked' : empty.checkboxes.get(name);
       const readings =
         text === ''
-          ? readingsOfEmpty(empty.texts.includes(name) ? 'text' : usual, empty.checkboxes.get(name))
+          ? readingsOfEmpty(empty.texts.includes(name) ? 'text' : usual, checkbox)
           : readingsOf(text, name, this.#context);
       cells.set(name, cellOf(text, readings));
     }
-    const row = await this.#accepted(cells, empty);
+    const row = await this.#accepted(cells);
     for (const [name, text] of texts)
       if (row[name] === text && MAY_BE_JSON.test(text))
         row[name] = await this.#jsonCells.valueIn(row, name, text).catch((cause: unknown) => {
@@ -91,7 +88,12 @@ export class TypedCells {
    * reading. An object that the schema refuses is returned as it is.
    */
   async ofFields(fields: Row): Promise<Row> {
-    if ((await this.verdictOn(fields)) !== 'changed') return fields;
+    const result = await this.#schema['~standard'].validate(fields);
+    if (result.issues !== undefined) return fields;
+    if (!(await this.#wouldChange(fields, result.value))) {
+      this.#changes.checkRow(fields, result.value);
+      return fields;
+    }
     const cells = Object.entries(fields).map(([name, it]): [string, Cell] => [
       name,
       typeof it === 'string' && it.trim() !== ''
@@ -101,21 +103,24 @@ export class TypedCells {
     return this.#accepted(new Map(cells));
   }
 
-  /** 'changed' means that the schema accepts the object, but would misread or replace a part of it. */
-  async verdictOn(fields: Row): Promise<'accepted' | 'refused' | 'changed'> {
+  /** Whether the schema accepts the object, and would neither misread nor replace a part of it. */
+  async takesAsItIs(fields: Row): Promise<boolean> {
     const result = await this.#schema['~standard'].validate(fields);
-    if (result.issues !== undefined) return 'refused';
-    const output = Object(result.value) as Row;
-    for (const [name, given] of Object.entries(fields)) {
-      if (given === output[name]) continue;
-      if (this.#isMisread(name, given, output)) return 'changed';
-      if (await this.#fallbacks.isInField(name, fields, result.value)) return 'changed';
-      if (typeof given === 'string') this.#remarkOnLoss(name, given, output[name]);
-    }
-    return 'accepted';
+    return result.issues === undefined && !(await this.#wouldChange(fields, result.value));
   }
 
-  async #accepted(cells: ReadonlyMap<string, Cell>, empty?: EmptyCells): Promise<Row> {
+  async #wouldChange(fields: Row, whole: unknown): Promise<boolean> {
+    const output = Object(whole) as Row;
+    for (const [name, given] of Object.entries(fields)) {
+      if (given === output[name]) continue;
+      if (this.#isMisread(name, given, output)) return true;
+      if (await this.#fallbacks.isInField(name, fields, whole)) return true;
+      if (typeof given === 'string') this.#remarkOnLoss(name, given, output[name]);
+    }
+    return false;
+  }
+
+  async #accepted(cells: ReadonlyMap<string, Cell>): Promise<Row> {
     for (;;) {
       const value = Object.fromEntries(
         [...cells].flatMap(([name, it]) => (it.value === undefined ? [] : [[name, it.value]])),
@@ -126,13 +131,7 @@ export class TypedCells {
           ? await this.#changesIn(cells, value, result.value)
           : complaintsIn(result.issues, cells);
       if (result.issues === undefined && complaints.size === 0) {
-        const output = Object(result.value) as Row;
-        for (const [name, cell] of cells)
-          if (cell.value !== undefined) this.#remarkOn(name, cell, output[name]);
-          else if (output[name] !== undefined) {
-            if (output[name] === true) empty?.onDefaultTrue(name);
-            await this.#remarkOnDefault(name, value, output);
-          }
+        await this.#remarkOnRow(cells, value, result.value);
         return value;
       }
       for (const [name, complaint] of complaints) this.#advance(name, cells.get(name)!, complaint);
@@ -187,6 +186,17 @@ export class TypedCells {
     } else throw new BadLine(`${name}: ${described(cell)} does not fit: ${cell.complaint}`);
   }
 
+  async #remarkOnRow(cells: ReadonlyMap<string, Cell>, value: Row, whole: unknown): Promise<void> {
+    const output = Object(whole) as Row;
+    const settled: string[] = [];
+    for (const [name, cell] of cells) {
+      if (cell.value === undefined) await this.#changes.checkEmptyCell(name, value, output[name]);
+      else this.#remarkOn(name, cell, output[name]);
+      if (cell.value === undefined || cell.replaced?.isTaken) settled.push(name);
+    }
+    this.#changes.checkRow(value, whole, settled);
+  }
+
   #remarkOn(name: string, cell: Cell, output: unknown): void {
     const { remarks } = this.#context;
     if (cell.replaced?.isTaken)
@@ -199,25 +209,6 @@ export class TypedCells {
   #remarkOnLoss(name: string, text: string, output: unknown): void {
     const loss = lossIn(text, output);
     if (loss !== undefined) this.#context.remarks.add(loss, name, `${quoted(text)} ${loss}`);
-  }
-
-  /** A default is what an empty cell means, unless the field also takes null, or anything at all. */
-  async #remarkOnDefault(name: string, value: Row, output: Row): Promise<void> {
-    const { conventions, remarks } = this.#context;
-    if (conventions.empty !== undefined || output[name] === null) return;
-    if (!this.#defaults.has(name)) {
-      const ofNull = await this.#fallbacks.outputWith(value, [name], null);
-      const isDoubtful =
-        ofNull !== undefined &&
-        (ofNull.value === null || isDeepStrictEqual(ofNull.value, output[name]));
-      this.#defaults.set(name, isDoubtful);
-    }
-    if (this.#defaults.get(name))
-      remarks.add(
-        'default',
-        name,
-        `the schema fills an empty cell with ${shown(output[name])}. Say what it means with --empty missing, null or text`,
-      );
   }
 }
 
