@@ -122,6 +122,12 @@ const tidied = topic('tidied', {
     note: z.string().nullable().default(null),
   }),
 });
+const pruned = topic('pruned', {
+  keep: 'latest',
+  value: z
+    .object({ name: z.string(), draft: z.string().optional() })
+    .transform(({ name }) => ({ name })),
+});
 const texts = yjsTopic('texts');
 const log = mutation('log', {
   topic: tasks,
@@ -157,6 +163,7 @@ const app = defineApp({
     words,
     stocks,
     tidied,
+    pruned,
     texts,
   },
   authenticate: () => undefined,
@@ -481,6 +488,13 @@ describe('an import', () => {
     stop();
   });
 
+  it('knows the events whose empty text release 0.3.0 has left out', async () => {
+    const options = '--room former --topic messages';
+    await imported(linesOf([{ text: 'a' }, { text: 'b' }]), options);
+    const { err } = await imported('text,note\na,""\nb, \nc,""', options);
+    expect(err).toMatch(/line 2: .*another value.*also in line 3.*1 added/s);
+  });
+
   it('names each bad line and its field, and writes nothing', async () => {
     const good = { id: 'a', title: 'Milk', hours: 1 };
     const lines = [
@@ -599,7 +613,7 @@ describe('a table of events', () => {
     const room = `release${count++}`;
     const lines = given.map((text, at) => ({
       ...{ room, topic: 'tasks/thread', key: `0000000000${at}000000000` },
-      value: { text, likes: 0 },
+      value: { likes: 0, text },
     }));
     await imported(linesOf(lines));
     await to.room(room).mutate(reword, lines.at(-1)!.key);
@@ -978,6 +992,7 @@ describe('no value changes in silence', () => {
     ['tidied', 'id,mail\na,Ann', '', /line 2: mail: .*changes 'Ann' to 'ann'/],
     ['tidied', '{"id":"a","whole":2.5}', '', /line 1: whole: .*changes 2.5 to 3/],
     ['tidied', '{"id":"a","parts":[{"unit":"m"},{}]}', '', /line 1: parts: 1.unit: .*'mm'/],
+    ['pruned', 'id,name,draft\na,Ann,x', '--ignore id', /line 2: draft: .*leaves out 'x'/],
     ['words', 'text\na\n\nb', '', /line 3: .*empty row/],
     ['words', '"text"\n"a"\n""', '', /line 3: .*empty row/],
     ['contacts', 'id,name\na,Ann\n"",""', '', /line 3: .*empty row/],

@@ -6,13 +6,19 @@ import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import { topicOrTable, type App } from '@odradek/rooms/app';
 import { isEvent, type CarriedRecord } from '@odradek/rooms/operator';
 import { BadLine } from './bad-line.ts';
+import type { Remarks } from './remarks.ts';
+import { remarkOnDropped } from './schema-changes.ts';
 
 /** A default may be random. So an event that the schema has changed gets a digest of what the file had, for a repeated import. */
 const SOURCE_HEADER = 'imported-from';
 const DIGEST_LENGTH = 22;
 
 /** For a record that has passed the check. Throws `BadLine`. */
-export async function asStored(app: App, record: CarriedRecord): Promise<CarriedRecord> {
+export async function asStored(
+  app: App,
+  record: CarriedRecord,
+  remarks?: Remarks,
+): Promise<CarriedRecord> {
   const codec = topicOrTable(app, record.topic)!.value;
   const given = record.value;
   if (given === null || codec.schema === undefined || codec.format?.serde !== 'json') return record;
@@ -23,7 +29,9 @@ export async function asStored(app: App, record: CarriedRecord): Promise<Carried
   } catch (cause) {
     throw new BadLine(messageOf(cause), { cause });
   }
-  if (isDeepStrictEqual(parsed(value), parsed(given))) return record;
+  const [before, after] = [parsed(given), parsed(value)];
+  if (isDeepStrictEqual(after, before)) return record;
+  if (remarks !== undefined) remarkOnDropped(before, after, remarks);
   if (!isEvent(app, record)) return { ...record, value };
   const digest = createHash('sha256').update(given).digest('base64url').slice(0, DIGEST_LENGTH);
   return { ...record, value, headers: [{ key: SOURCE_HEADER, value: utf8Encode(digest) }] };

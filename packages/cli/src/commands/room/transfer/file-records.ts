@@ -15,7 +15,7 @@ import { TOO_LARGE, type JsonLimits } from './json-value-scanner.ts';
 import { PlainValues } from './plain-values.ts';
 import { TICK, type Checkbox } from './readings.ts';
 import { FORMAT, isOfTail, recordOfLine } from './record-line.ts';
-import type { Remarks } from './remarks.ts';
+import { Remarks } from './remarks.ts';
 import { SheetDoubts } from './sheet-doubts.ts';
 
 /** A title such as "[Draft] Tasks" is none. JSON behind a comment is, so that the message is about that line. */
@@ -50,6 +50,8 @@ export interface FileRecord extends Place {
   readonly isSuspect?: boolean;
   /** Throws `BadLine`. */
   read(): CarriedRecord | Promise<CarriedRecord>;
+  /** As release 0.3.0 did, which took `""` and a cell of spaces for an empty cell. Set only for a row with one of them. */
+  readonly readAsFormerly?: (() => Promise<CarriedRecord>) | undefined;
 }
 
 /** What the user should know of the reading: about the whole file, and about its lines. */
@@ -78,9 +80,9 @@ export function fileRecordsOf(
   const needsKey = topic.keep === 'latest' && !isEventTable(topic);
   const context = { conventions: options, limits, remarks: findings.remarks };
   const values = new PlainValues(topic, needsKey, options, context);
-  return format === 'json'
-    ? ofJson(input, values, options, limits)
-    : ofCsv(input, values, options, findings);
+  if (format === 'json') return ofJson(input, values, options, limits);
+  const quiet = new PlainValues(topic, needsKey, options, { ...context, remarks: new Remarks() });
+  return ofCsv(input, values, quiet, options, findings);
 }
 
 /** These protect the memory and the stack. `ImportCheck` then applies the app's exact limits. */
@@ -169,9 +171,11 @@ async function* ofJson(
   values.checkOptionsUsed();
 }
 
+/** `quiet` is like `values`, but nobody hears its remarks. */
 async function* ofCsv(
   input: InputText,
   values: PlainValues,
+  quiet: PlainValues,
   options: ImportOptions,
   { notes, remarks }: Findings,
 ): AsyncGenerator<FileRecord, void, undefined> {
@@ -186,6 +190,7 @@ async function* ofCsv(
   let columns: readonly string[];
   try {
     columns = values.columnsOf(header.cells);
+    quiet.columnsOf(header.cells);
   } catch (cause) {
     if (header.line > 0 && !header.cells.some(isKnown)) notes.add(NO_HEADER_ADVICE);
     const place = header.line === 0 ? '--columns' : `line ${header.line}, the header`;
@@ -218,11 +223,25 @@ async function* ofCsv(
     doubts.checkValue(row, value);
     return record;
   };
-  for await (const row of rows)
-    if (isRecord(table, row)) yield { line: row.line, read: () => recordIn(row) };
-    else doubts.checkEmptyRow(row);
+  const formerRecordIn = async ({ cells }: CsvRow): Promise<CarriedRecord> => {
+    const fields = fieldsIn(cells.map((cell) => (isSpaces(cell) ? '' : cell)));
+    const [record] = await quiet.recordOfCells(fields, { texts: [], checkboxes });
+    return record;
+  };
+  for await (const row of rows) {
+    if (!isRecord(table, row)) {
+      doubts.checkEmptyRow(row);
+      continue;
+    }
+    const hasEmptyText = !table.quotesAll && (row.emptyTexts?.length ?? 0) > 0;
+    const readAsFormerly =
+      hasEmptyText || row.cells.some(isSpaces) ? () => formerRecordIn(row) : undefined;
+    yield { line: row.line, read: () => recordIn(row), readAsFormerly };
+  }
   doubts.checkColumns(options.empty === 'false');
 }
+
+const isSpaces = (cell: string): boolean => cell !== '' && cell.trim() === '';
 
 /** A spreadsheet has empty rows. But COPY writes none, and `""` in a file with one column is empty text. */
 function isRecord({ delimiter, header, quotesAll }: CsvTable, row: CsvRow): boolean {

@@ -9,6 +9,7 @@ import {
   ImportWriter,
   WholeRooms,
   carriedOf,
+  isEvent,
   type CarriedRecord,
   type ImportedRecord,
 } from '@odradek/rooms/operator';
@@ -23,7 +24,7 @@ import { BadLine, quoted } from './bad-line.ts';
 import { checkOptions } from './check-options.ts';
 import { checkFormat, isOfDocument, partsOfDocument } from './documents.ts';
 import { ExportDoubts } from './export-doubts.ts';
-import { fileRecordsOf, type Place } from './file-records.ts';
+import { fileRecordsOf, type FileRecord, type Place } from './file-records.ts';
 import type { ImportOptions } from './import-options.ts';
 import { inputTextOf } from './input-text.ts';
 import { Ledger, type Effect } from './ledger.ts';
@@ -209,7 +210,8 @@ class Import {
       try {
         const given = await each.read();
         let problem = await check.problemOf(given, isNew);
-        const record = isNew && problem === undefined ? await asStored(this.#app, given) : given;
+        const record =
+          isNew && problem === undefined ? await asStored(this.#app, given, remarks) : given;
         if (record !== given) problem = check.problemOfSize(record, isNew);
         if (problem !== undefined) throw new BadLine(problem);
         await doubts?.check(record);
@@ -219,7 +221,8 @@ class Import {
             `the Yjs document in ${record.topic} is merged: later edits and deletions stay`,
           );
         }
-        for (const part of this.#partsOf(record)) this.#spool.add(each, part);
+        const formerly = isEvent(this.#app, record) ? await this.#formerEventOf(each) : undefined;
+        for (const part of this.#partsOf(record)) this.#spool.add(each, part, formerly);
         if (each.isSuspect) remarks.add('advice', '', `it becomes one record: ${each.advice}`);
       } catch (error) {
         if (!(error instanceof BadLine)) throw error;
@@ -229,6 +232,16 @@ class Import {
       this.#progress.update(() => `checked ${this.#spool.count + this.#badCount} records`);
     }
     if (this.#spool.count + this.#badCount === 0) notes.add('the file has no records');
+  }
+
+  /** Undefined if release 0.3.0 has read the line in the same way, or has refused it. */
+  async #formerEventOf({ readAsFormerly }: FileRecord): Promise<CarriedRecord | undefined> {
+    try {
+      return readAsFormerly && (await asStored(this.#app, await readAsFormerly()));
+    } catch (error) {
+      if (error instanceof BadLine) return undefined;
+      throw error;
+    }
   }
 
   async #index(): Promise<void> {

@@ -25,7 +25,7 @@ const [SAME, DIFFERENT, EDITED] = [1, 2, 3];
 
 /**
  * - superseded: a later line has the same key or id.
- * - kept: the room has the event with another value, because one of the two was edited.
+ * - kept: the room has the event with another value, because one of the two was edited, or release 0.3.0 read the line differently.
  * - renamed: the event is added, but another event of the room has its id.
  * - doubtful: the room lacks the event, unless it is one that release 0.3.0 has imported and that was edited since.
  * - probably new: as doubtful, but that release seems to have imported another file.
@@ -146,8 +146,8 @@ export class Ledger {
   constructor(app: App, spool: Spool) {
     this.#app = app;
     this.#spool = spool;
-    // An event of a table can take three slots, and most entries take one.
-    this.#slots = 5 * spool.count + 1;
+    // An event of a table can take four slots, and most entries take one.
+    this.#slots = 6 * spool.count + 1;
     this.#effects = new Uint8Array(spool.count + 1);
   }
 
@@ -159,6 +159,7 @@ export class Ledger {
   expect(entry: Entry): Earlier | undefined {
     const { record } = entry;
     if (!isEvent(this.#app, record)) return this.#enter(rowIdOf(record), entry, contentOf(record));
+    if (entry.formerly !== undefined) this.#enter(eventIdOf(entry.formerly), entry);
     const id = ownIdOf(record);
     if (id === undefined) return void this.#enter(eventIdOf(record), entry);
     this.#contentsOfIds = 'put off';
@@ -193,6 +194,8 @@ export class Ledger {
 
   #takeEffect(entry: Entry): Effect {
     const effect = this.#takeCertainEffect(entry);
+    const isLacking = effect === 'added' || effect === 'renamed';
+    if (isLacking && entry.formerly && this.#take(eventIdOf(entry.formerly))) return 'kept';
     if (effect !== 'added' || !this.#mayHaveDoubts) return effect;
     const id = isEvent(this.#app, entry.record) ? earlierIdOf(entry.record) : undefined;
     // Any of the lines that the room lacks could be the edited event, so none of them takes it from the others.

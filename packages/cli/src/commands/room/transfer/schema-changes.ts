@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { shown } from './bad-line.ts';
 import { isContainer, meansTheSame, type Fallbacks } from './fallbacks.ts';
 import type { ReadingContext } from './readings.ts';
+import type { Remarks } from './remarks.ts';
 
 type Row = Readonly<Record<string, unknown>>;
 
@@ -33,11 +34,35 @@ const isOfOneShape = (a: unknown, b: unknown): boolean =>
 const ownPart = (row: Row, name: string): unknown =>
   Object.hasOwn(row, name) ? row[name] : undefined;
 
+const placeOf = (path: readonly string[]): string =>
+  path.length === 0 ? '' : `${path.join('.')}: `;
+
 function textOf({ path, given, output }: Change): string {
-  const place = path.length === 0 ? '' : `${path.join('.')}: `;
+  const place = placeOf(path);
   return given === undefined
     ? `${place}the file has no such field, so the schema gives it ${shown(output)}`
     : `${place}the schema changes ${shown(given)} to ${shown(output)}`;
+}
+
+/** Takes a value of the file that has passed the check, and what is stored. A conversion may have dropped a declared field. */
+export function remarkOnDropped(
+  given: unknown,
+  stored: unknown,
+  remarks: Remarks,
+  path: readonly string[] = [],
+): void {
+  if (!isContainer(given) || !isContainer(stored) || !isOfOneShape(given, stored)) return;
+  for (const [name, part] of Object.entries(given)) {
+    if (part === null || part === stored[name]) continue;
+    const inner = [...path, name];
+    if (Object.hasOwn(stored, name)) remarkOnDropped(part, stored[name], remarks, inner);
+    else
+      remarks.add(
+        'dropped',
+        inner[0]!,
+        () => `${placeOf(inner.slice(1))}the schema leaves out ${shown(part)}`,
+      );
+  }
 }
 
 export class SchemaChanges {

@@ -12,6 +12,8 @@ export interface Entry extends Place {
   /** Among all entries, from 1 on. */
   readonly number: number;
   readonly record: CarriedRecord;
+  /** The event as release 0.3.0 has read its line, if that may differ. */
+  readonly formerly?: CarriedRecord;
 }
 
 export class Spool {
@@ -21,8 +23,9 @@ export class Spool {
   #group: Entry[] = [];
   #groupBytes = 0;
 
-  add({ line, item }: Place, record: CarriedRecord): void {
-    this.#group.push({ line, item, number: ++this.count, record });
+  add({ line, item }: Place, record: CarriedRecord, formerly?: CarriedRecord): void {
+    this.#group.push({ line, item, number: ++this.count, record, ...(formerly && { formerly }) });
+    this.#groupBytes += formerly?.value?.length ?? 0;
     for (const { value } of [record, ...record.headers]) this.#groupBytes += value?.length ?? 0;
     if (this.#group.length >= GROUP_RECORDS_MAX || this.#groupBytes >= GROUP_BYTES_MAX)
       this.#flush();
