@@ -1,4 +1,5 @@
 /** Pages on servers that share the partitions. */
+import { topic } from '@odradek/client';
 import { defineApp, type LimitOptions } from '@odradek/rooms/app';
 import { describe, expect, it } from 'vitest';
 import { messages, numbers, startTestWorld } from '../testing/test-app.ts';
@@ -104,6 +105,29 @@ describe('rights', () => {
     page.onFrame = () => {};
     await world.until(() => page.isClosed);
     expect(page.all('bye')).toMatchObject([{ errorName: 'Unauthenticated' }]);
+  });
+
+  it.each([
+    ['dies', true],
+    ['leaves', true],
+    ['dies', false],
+  ])('over stored copies are checked if an owner %s (views: %s)', async (how, hasView) => {
+    const notes = topic('notes', { keep: 'latest', partitions: 2 });
+    const app = defineApp({
+      topics: [notes],
+      authenticate: () => ({ id: 'ann' }),
+      rooms: { 'team/:id': { read: () => true, ...(hasView && { view: { notes: () => true } }) } },
+    });
+    const { world } = await startTestWorld({ app, servers: 2, sharesPartitions: true });
+    await world.wait(20_000);
+    const page = await WirePage.open(world, 'ann');
+    for (const room of ROOMS) page.send({ type: 'join', room });
+    await world.wait(10_000);
+    expect([page.all('joined').length, page.all('hidden')]).toEqual([ROOMS.length, []]);
+    if (how === 'dies') world.servers[1]!.kill();
+    else void world.servers[1]!.stop();
+    await world.wait(30_000);
+    expect([page.all('hidden').length > 0, page.isClosed]).toEqual([hasView, false]);
   });
 
   it.each([0, 1])('end with a recheck while server %i is frozen', async (frozen) => {

@@ -4,7 +4,7 @@ import type { FromServer } from '../../../wire/messages.ts';
 import type { Outputs } from '../../connections/output.ts';
 import type { PageConnection } from '../../connections/page-connection.ts';
 import type { Bye } from '../../connections/page-login.ts';
-import type { RoomMessage } from '../../connections/page-rooms.ts';
+import { mayHide, type RoomMessage } from '../../connections/page-rooms.ts';
 import type { Owner } from '../shares/api.ts';
 import { retryPauseMs } from '../../waiting.ts';
 import { NOTICE_AFTER_MS, type HeldRooms } from './held-rooms.ts';
@@ -116,7 +116,7 @@ export class Route implements LineUser, FrameObserver {
   onLost(cause?: Error): void {
     const { clock, random } = this.page.services;
     const nowMs = clock.monotonicMs();
-    this.close();
+    this.cutOff();
     if (this.#trouble === undefined || nowMs - this.#trouble.lastMs > STABLE_MS)
       this.#trouble = { firstMs: nowMs, lastMs: nowMs, failures: 0 };
     this.#trouble.lastMs = nowMs;
@@ -124,6 +124,13 @@ export class Route implements LineUser, FrameObserver {
     this.#timer = clock.setTimeout(() => this.#connectAgain(), pauseMs);
     if (nowMs - this.#trouble.firstMs >= NOTICE_AFTER_MS) this.#tellLate(cause?.message);
     this.#user.onLost(this);
+  }
+
+  /** Closes the line to an owner that may not have said all. A `hidden` that it was holding back would be lost with it. */
+  cutOff(): void {
+    const isRemote = this.isOpen && this.owner !== 'self';
+    if (isRemote && mayHide(this.page.services.app, undefined)) this.hiddenNotice.request();
+    this.close();
   }
 
   close(): void {

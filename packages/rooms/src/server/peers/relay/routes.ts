@@ -54,7 +54,10 @@ export class Routes {
   followMap(): ReadonlySet<RoutedRoom> {
     const rooms = this.rooms();
     for (const { name, route } of rooms)
-      if (route.owner !== this.#ownerOf(name)) this.remove(route);
+      if (route.owner !== this.#ownerOf(name)) {
+        route.cutOff();
+        this.remove(route);
+      }
     const moved = new Set(rooms.filter(({ route }) => !this.#routes.includes(route)));
     for (const room of moved) room.route = this.#enter(room.name);
     return moved;
