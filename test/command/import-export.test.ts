@@ -495,6 +495,14 @@ describe('an import', () => {
     expect(err).toMatch(/line 2: .*another value.*also in line 3.*1 added/s);
   });
 
+  it('warns of an event without an id that may be a changed line of an earlier import', async () => {
+    const options = '--room mended --topic words';
+    expect((await imported('text\na\nb', options)).err).toMatch(/^imported: 2 added/);
+    expect((await imported('text\na\nb\nc', options)).err).toMatch(/^imported: 1 added/);
+    const { err } = await imported('text\na\nB\nc', options);
+    expect(err).toMatch(/^warning: line 3: the event has no id.*1 added/s);
+  });
+
   it('names each bad line and its field, and writes nothing', async () => {
     const good = { id: 'a', title: 'Milk', hours: 1 };
     const lines = [

@@ -14,7 +14,7 @@ export function earlierSuffixOf(event: CarriedRecord): string | undefined {
   return isOrderedKey(event.key) ? event.key.slice(-KEY_SUFFIX_DIGITS) : undefined;
 }
 
-const placeOf = ({ topic, room }: CarriedRecord): string => `${topic}|${room}`;
+export const placeOf = ({ topic, room }: CarriedRecord): string => `${topic}|${room}`;
 
 /** Tells from the unedited events of a table whether release 0.3.0 has filled it from another file. */
 export class EarlierImports {

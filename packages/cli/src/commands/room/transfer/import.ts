@@ -38,6 +38,8 @@ const PROBLEM_LENGTH_MAX = 400;
 const PREVIEW_ON_TERMINAL = 10;
 const MAYBE_EDITED =
   'this may be an event that release 0.3.0 has imported, and that was edited since';
+const MAYBE_CHANGED =
+  'the event has no id, and its room has events that the file lacks. If one of them was imported from this line with another value, delete it';
 /** Of rooms times topics. Their names are in memory. */
 const PLACES_MAX = 1_000_000;
 
@@ -305,8 +307,10 @@ class Import {
 
   #settledEffectOf(entry: Entry): Exclude<Effect, 'doubtful' | 'probably new'> {
     const effect = this.#ledger!.effectOf(entry);
-    if (effect !== 'doubtful' && effect !== 'probably new') return effect;
     const { maybeEdited } = this.#options;
+    if (effect === 'added' && this.#ledger!.mayBeChangedEvent(entry.record))
+      this.#remarks.add('maybe changed', '', MAYBE_CHANGED, entry.line);
+    if (effect !== 'doubtful' && effect !== 'probably new') return effect;
     if (maybeEdited === undefined) {
       const text = `${MAYBE_EDITED}. It is added, because the file has none of the other events from then. If it is a double, delete it and pass --maybe-edited skip in future`;
       this.#remarks.add(effect, '', text, entry.line);

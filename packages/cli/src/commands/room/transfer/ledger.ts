@@ -8,7 +8,7 @@ import type { App } from '@odradek/rooms/app';
 import { isEvent, type CarriedRecord } from '@odradek/rooms/operator';
 import { identityOf } from './as-stored.ts';
 import { isOfDocument } from './documents.ts';
-import { EarlierImports, earlierSuffixOf } from './earlier-imports.ts';
+import { EarlierImports, earlierSuffixOf, placeOf } from './earlier-imports.ts';
 import { ScratchFile } from './scratch-file.ts';
 import type { Entry, Spool } from './spool.ts';
 import { hasForeignKey, isOfTable, keySuffixIn, keySuffixOf } from './table-events.ts';
@@ -140,6 +140,8 @@ export class Ledger {
   #hasEnteredEarlierIds = false;
   #mayHaveDoubts = false;
   readonly #earlierImports = new EarlierImports();
+  /** The topics in rooms, as `placeOf` names them, with an event that the file does not have. */
+  readonly #withOtherEvents = new Set<string>();
   /** By the number of an entry: its place in `EFFECTS`, from 1 on. A stored event explains only one entry. */
   readonly #effects: Uint8Array;
 
@@ -174,8 +176,15 @@ export class Ledger {
     if (!isEvent(this.#app, record)) return this.#findRow(record);
     const versions = original === undefined ? [record] : [original, record];
     const isInFile = this.#findEvent(record, versions, isOfServer);
+    if (!isInFile) this.#withOtherEvents.add(placeOf(record));
     if (!isOfServer) this.#earlierImports.noteUnedited(record, isInFile);
     else if (!isInFile) this.#findByEarlierId(record);
+  }
+
+  /** Whether an added event has no id, and so may be another form of an event in its room. Ask after the last `find`. */
+  mayBeChangedEvent(record: CarriedRecord): boolean {
+    if (!isEvent(this.#app, record) || ownIdOf(record) !== undefined) return false;
+    return this.#withOtherEvents.has(placeOf(record));
   }
 
   /** Whether the file would change a row that was passed to `find`. */
