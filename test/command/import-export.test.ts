@@ -744,6 +744,27 @@ it('writes nothing if a line would change a row that follows a table of a databa
   expect(await exported(broker, 'one')).toBe(stdin);
 });
 
+it('refuses the same for a row that a bridge has adopted in a topic with a handler', async () => {
+  const handlers = { tasks: { topic: 'tasks', handle() {} } };
+  const handling = defineApp({
+    topics: [tasks],
+    authenticate: () => undefined,
+    rooms: { one: { read: () => true } },
+    handlers,
+  });
+  await using broker = await startBroker({ app: handling, logger: quietLogger('the follower') });
+  const port = broker.bridgePort();
+  await port.protectRows({ source: { id: 'shop' } });
+  const value = new TextEncoder().encode('{"title":"synced","hours":1}');
+  const row = { position: 1, transaction: '1', key: 'a', value, version: 1, author: null };
+  const log = port.logOf('shop');
+  await log.write('one', 'tasks', [{ ...row, isOfTable: false, hasMore: false }]);
+  await log.effectsOf('one', 'tasks', [{ ...row, isOfTable: true, hasMore: false }]);
+  const stdin = (await exported(broker, 'one')).replace('synced', 'changed');
+  const { err } = await odradek(broker, 'room import - --app-file @app.mjs', { stdin });
+  expect(err).toContain('follows a table');
+});
+
 /** Returns the new room's rows by key, and the warnings. */
 async function outcomeOf(name: string, content: string, options = '') {
   const room = `sheet${count++}`;

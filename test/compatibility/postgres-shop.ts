@@ -23,7 +23,7 @@ export const LABELS: TableOptions = {
 };
 export const STOCK_PATH = '?options=-csearch_path%3Dstock';
 
-export function shopApp(db: Postgres): App {
+export function shopApp(db: Postgres, onItem?: (key: string | null) => void): App {
   const inSql = db.mutation(add, async (tx, n) => {
     await tx.query("select odradek.publish('shop', 'news', null, $1)", [`"added ${String(n)}"`]);
     const text = "update items set n = n + $1 where id = 'sum' returning n";
@@ -33,6 +33,9 @@ export function shopApp(db: Postgres): App {
     topics: [items!, labels!, topic('news', { keep: 'forever', partitions: 1 })],
     authenticate: () => undefined,
     rooms: { shop: { read: () => true, mutations: [inSql] } },
+    ...(onItem && {
+      handlers: { items: { topic: 'items', handle: ({ key }) => onItem(key) } },
+    }),
   });
 }
 

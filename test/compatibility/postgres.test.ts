@@ -81,16 +81,17 @@ async function open(name?: string) {
   );
   const db = postgres(pool);
 
-  async function serve(of = db) {
+  async function serve(of = db, onItem?: (key: string | null) => void) {
     const folder = await temporaryFolder();
     await unpack(stored?.server ?? {}, folder.path);
     const logger = quietLogger('shop');
-    const broker = await startBroker({
-      app: shopApp(of),
+    const options = {
+      app: shopApp(of, onItem),
       port: 0,
       logger,
       ...(stored && { dataDir: folder.path }),
-    });
+    };
+    const broker = await startBroker(options);
     const bridge = of.bridge(broker);
     onTestFinished(async () => {
       for (const each of [bridge, broker, folder]) await each[Symbol.asyncDispose]();
@@ -108,7 +109,7 @@ async function open(name?: string) {
       await until(async () => (await read()).includes(last));
       return read();
     };
-    return { broker, bridge, room, rowsOf, newsUpTo };
+    return { broker, bridge, room, rowsOf, newsUpTo, options };
   }
   return { pool, db, serve };
 }
@@ -179,6 +180,38 @@ it(`keeps to the options and the hold that the log of ${REMEMBERING} remembers`,
 });
 
 describe('the upgrade of format 1', () => {
+  it('protects the rows of a topic with a handler, which gets no call for them', async () => {
+    const { db, serve } = await open(FIRST);
+    const handled: unknown[] = [];
+    const { broker, bridge, room, options } = await serve(db, (key) => void handled.push(key));
+    await bridge.caughtUp();
+    const kept = { key: 'kept', value: { n: 7 } };
+    await expect(room.publish('items', kept)).rejects.toThrow('follows a table');
+    for (const key of Object.keys(OTHER_ROWS)) await room.publish('items', { ...kept, key });
+    await until(() => handled.includes('of the server'));
+    expect(handled).not.toContain('kept');
+    await bridge.stop();
+    await broker.stop();
+    await using restarted = await startBroker(options);
+    await expect(restarted.room('shop').publish('items', kept)).rejects.toThrow('follows a table');
+  });
+
+  it('reconciles once more if release 0.3.0 has made the upgrade', async () => {
+    const { db, serve } = await open(FIRST);
+    const { broker, bridge } = await serve();
+    await bridge.caughtUp();
+    await bridge.stop();
+    const requests = async () =>
+      Number(await column("select requests from odradek.cursors where topic = 'labels'"));
+    const before = await requests();
+    await admin.query("update odradek.cursors set report = null where topic = ''");
+    for (let start = 0; start < 2; start++) {
+      await using next = db.bridge(broker);
+      await next.caughtUp();
+      expect(await requests()).toBe(before + 1);
+    }
+  });
+
   it('lets writers pass while it waits, and keeps what they commit', async () => {
     const { pool, db } = await open(FIRST);
     await admin.query(`set local session_replication_role = replica; ${publish('never relayed')}`);

@@ -135,6 +135,12 @@ export class Cursors {
         `select to_json(topic)::text as answer from ${this.rows} as it where keeps = 'nothing' and topic <> ''`,
         this.requesting('the log was away for long', "keeps <> 'all'"),
         this.updating("keeps = 'all', seen_at = now()"),
+        // A log without claims comes from release 0.3.0, whose reconciliations have left such rows open to other writes.
+        this.requesting(
+          'rows of format 1 have to be protected',
+          `topic <> '' and generation > 0 and exists (select from odradek.adopted)
+           and exists (select from ${cursorOf(literal(this.#id), "''")} as it where it.report is null)`,
+        ),
         `insert into odradek.cursors (log, topic, position, reason)
          select ${literal(this.#id)}, name, coalesce((select max(position) from ${cursorsOfTopic('name')} as it), 0), 'the log is new'
          from unnest(${texts(this.topics.toSorted())}) as name

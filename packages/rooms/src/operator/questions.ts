@@ -7,6 +7,7 @@
  *
  * The question about a user changes nothing and needs no ticket. All servers answer it, and name the others they know.
  */
+import type { Adoption } from '../server/log/adopted-rows.ts';
 import type { FollowedSources } from '../server/log/followed-rows.ts';
 import type { PublicUser } from '../wire/messages.ts';
 import type { UserOnServer } from './user-report.ts';
@@ -99,6 +100,8 @@ export interface Exchanges {
       readonly hasRows?: boolean;
       /** The databases whose tables the server follows, if it has a bridge. */
       readonly followed?: FollowedSources;
+      /** The rows among these that follow a table, although their records do not say so. */
+      readonly adopted?: readonly Adoption[];
       readonly hasOlder: boolean;
       /** The answer covers the partition up to here. */
       readonly nextOffset: number;

@@ -11,6 +11,7 @@ import { versionOf } from '@odradek/client/versions';
 import type { AbortSignalLike } from '@odradek/ports';
 import { TopicSeals } from '@odradek/protocol/seal';
 import { keyInTable, tableOfKey } from '../queries/tables.ts';
+import type { Adoption } from '../server/log/adopted-rows.ts';
 import { isFollowed, type FollowedSources } from '../server/log/followed-rows.ts';
 import { withEdit } from '../server/log/change-marks.ts';
 import { LogRecord, type TopicFormat } from '../server/log/log-record.ts';
@@ -51,6 +52,7 @@ export interface RoomPlace {
   readonly hasRows: boolean;
   readonly partition: number;
   readonly followed?: FollowedSources | undefined;
+  readonly adopted?: readonly Adoption[] | undefined;
   readonly tellsOrigin?: boolean;
 }
 
@@ -150,7 +152,7 @@ const formatOf = ({ topic }: RoomPlace): TopicFormat => ({
 });
 
 function storedOf(
-  { topic, partition, hasRows, followed, tellsOrigin }: RoomPlace,
+  { topic, partition, hasRows, followed, adopted, tellsOrigin }: RoomPlace,
   record: LogRecord,
 ): StoredRecord {
   const { offset, timestampMs, key, author, value, headers } = record;
@@ -167,7 +169,7 @@ function storedOf(
     value,
     headers,
     version: versionOf(record),
-    ...(followed && isFollowed(followed, record) && { isFollowed: true }),
+    ...(followed && isFollowed(followed, record, adopted) && { isFollowed: true }),
     ...(tellsOrigin && hasRows && isOfServer && { isOfServer: true }),
   };
 }

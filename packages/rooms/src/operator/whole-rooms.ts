@@ -40,9 +40,18 @@ export class WholeRooms {
     let count = FIRST_READ_RECORDS;
     let hasMissed = false;
     for await (const page of this.#pages(room, name, () => hasMissed)) {
-      const { partition, nextOffset, offsets, followed } = page;
+      const { partition, nextOffset, offsets, followed, adopted } = page;
       const hasRows = page.hasRows === true;
-      const place = { room, topic, table, partition, hasRows, followed, tellsOrigin: true };
+      const place = {
+        room,
+        topic,
+        table,
+        partition,
+        hasRows,
+        followed,
+        adopted,
+        tellsOrigin: true,
+      };
       const edits = new Map(page.edits);
       const read = async (at: number[], ofThese: typeof edits): Promise<StoredRecord[]> =>
         at.length === 0 ? [] : readAt(cluster, place, at, ofThese);

@@ -254,7 +254,8 @@ async function asNewParent(it: Authorization): Promise<Accepted | Refused> {
 
 function allowed(it: Authorization): Verdict {
   const { sender, topic, row } = it;
-  if (row?.group !== undefined && sender.services.followedRows.has(row)) return FOLLOWS_TABLE;
+  if (row !== undefined && sender.services.followedRows.has(it.write.topic, row))
+    return FOLLOWS_TABLE;
   const { value, headers } = it.content;
   const isDeletion = value === null && topic.keep === 'latest';
   const { quotas } = sender.services;

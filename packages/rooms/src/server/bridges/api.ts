@@ -55,7 +55,7 @@ export interface StoredRow {
 /** What a change would do to its row. */
 export type Effect = 'added' | 'changed' | 'deleted' | 'none';
 
-/** A row that has its value already, but whose record does not name this database, as in format 1. Only such a record protects it. */
+/** A row that has its value already, but whose record does not name this database, as in format 1. It has to be written again. */
 export interface UnmarkedRow {
   readonly author: string | null;
 }
@@ -89,7 +89,7 @@ export interface SourceLog {
   sync(topic: string): Promise<void>;
   /** The last position of a room, or -1. */
   positionOf(room: string, topic: string): Promise<number>;
-  /** Compares the value and the version of each change with its row. */
+  /** Compares the value and the version of each change with its row. In a topic with a handler, it protects the unmarked rows itself. */
   effectsOf(
     room: string,
     topic: string,

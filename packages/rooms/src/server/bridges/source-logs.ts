@@ -6,9 +6,11 @@
 import { partitionOfRoom } from '../../records/partition.ts';
 import { routed, type Call, type InPartition } from '../peers/calls/api.ts';
 import type { InTopic } from '../peers/calls/same-topic.ts';
+import type { Adoption } from '../log/adopted-rows.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { Services } from '../services.ts';
-import type { BridgePort, OutsideChange, SourceLog, StoredRow, Witness } from './api.ts';
+import type { BridgePort, Effect, OutsideChange, SourceLog } from './api.ts';
+import type { StoredRow, UnmarkedRow, Witness } from './api.ts';
 import { ChangeWriter } from './change-writer.ts';
 import { sourceOf } from './chunks.ts';
 import { effectsOf, rowsOf } from './stored-rows.ts';
@@ -114,7 +116,7 @@ export function sourceLogs(
   const effects = readings.call(
     'bridge effects',
     (request: InPartition & WithChanges & Partial<OfSource>, it) =>
-      whenRead(it, () => effectsOf(it, request.room, request.changes, tagOf(services, request))),
+      whenRead(it, () => compare(services, it, request)),
   );
   const someRows = readings.call('bridge rows', rowsOfSomeRooms);
   const placeOf = async (room: string, topic: string): Promise<InPartition & InTopic> => {
@@ -186,15 +188,25 @@ export function sourceLogs(
   };
 }
 
-/**
- * What the rows of a comparison should be marked with. Bridges of earlier versions name no source. And a handler would take the
- * new record of an unmarked row for a change.
- */
-const tagOf = (
-  { handledTopics }: Services,
-  { source, topic }: InTopic & Partial<OfSource>,
-): string | undefined =>
-  source === undefined || handledTopics.has(topic) ? undefined : sourceOf(source).tag;
+/** A row that lacks the tag of its source is written again. Where a handler would take that for a change, it is adopted instead. */
+async function compare(
+  { handledTopics, followedRows }: Services,
+  partition: FollowedPartition,
+  { source, room, topic, changes }: WithChanges & Partial<OfSource>,
+): Promise<(Effect | UnmarkedRow)[]> {
+  // Bridges of earlier versions name no source.
+  const tag = source === undefined ? undefined : sourceOf(source).tag;
+  const effects = await effectsOf(partition, room, changes, tag);
+  if (!handledTopics.has(topic))
+    return effects.map((it) => (typeof it === 'string' ? it : { author: it.author }));
+  await followedRows.adopted.add(
+    partition.client,
+    effects.flatMap((it): Adoption[] =>
+      typeof it === 'string' ? [] : [[it.offset, tag!, it.timestampMs]],
+    ),
+  );
+  return effects.map((it) => (typeof it === 'string' ? it : 'none'));
+}
 
 /** What a source keeps in the state topic, which each server follows itself. */
 function stateOf(

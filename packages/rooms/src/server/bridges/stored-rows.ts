@@ -3,7 +3,7 @@ import { versionOf } from '@odradek/client/versions';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { RoomRecord } from '../../records/room-record.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
-import type { Effect, OutsideChange, StoredRow, UnmarkedRow } from './api.ts';
+import type { Effect, OutsideChange, StoredRow } from './api.ts';
 import { LogRecord } from '../log/log-record.ts';
 import type { Source } from './chunks.ts';
 import { rowsIn } from '../log/room-rows.ts';
@@ -35,14 +35,14 @@ export async function* rowsOf(
   if (rows.length > 0) yield rows;
 }
 
-/** With the `tag` of a source, it also finds the rows that lack it. */
+/** With the `tag` of a source, it gives the record of a row that has its value but lacks the tag. */
 export async function effectsOf(
   partition: FollowedPartition,
   room: string,
   changes: readonly OutsideChange[],
   tag: string | undefined,
-): Promise<(Effect | UnmarkedRow)[]> {
-  const effects: (Effect | UnmarkedRow)[] = [];
+): Promise<(Effect | LogRecord)[]> {
+  const effects: (Effect | LogRecord)[] = [];
   for (let at = 0; at < changes.length; at += LOOKUPS_PER_STEP) {
     const some = changes.slice(at, at + LOOKUPS_PER_STEP);
     effects.push(
@@ -59,15 +59,15 @@ function effectOf(
   room: string,
   change: OutsideChange,
   tag: string | undefined,
-): Effect | UnmarkedRow {
+): Effect | LogRecord {
   if (change.call || change.isVoid) return 'none';
   const row = change.key === null ? undefined : rows.get(room, change.key);
   if (row === undefined) return change.value === null ? 'none' : 'added';
   if (change.value === null) return 'deleted';
   if (!isSame(row.record, change)) return 'changed';
   if (tag === undefined || !change.isOfTable) return 'none';
-  const { group, author } = new LogRecord({ room, row });
-  return group?.table === tag ? 'none' : { author };
+  const record = new LogRecord({ room, row });
+  return record.group?.table === tag ? 'none' : record;
 }
 
 const isSame = (row: RoomRecord, { value, version }: OutsideChange): boolean =>

@@ -7,8 +7,10 @@
  */
 import { ClientClosed } from '@odradek/client';
 import type { Clock } from '@odradek/ports';
+import { partitionOfRoom } from '../../records/partition.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
 import { Changes } from '../waiting.ts';
+import { AdoptedRows } from './adopted-rows.ts';
 import { isFollowed, type FollowedDatabase, type FollowedSources } from './followed-rows.ts';
 import type { LogRecord } from './log-record.ts';
 import type { RoomLogs } from './room-logs.ts';
@@ -28,6 +30,7 @@ export interface FollowedRowsParts {
 type Source = FollowedDatabase['source'];
 
 export class FollowedRows {
+  readonly adopted: AdoptedRows;
   readonly #parts: FollowedRowsParts;
   readonly #changes: Changes;
   /** Those of this server's bridges, each with the source that the log has been told. */
@@ -37,6 +40,7 @@ export class FollowedRows {
   #isWatching = false;
 
   constructor(parts: FollowedRowsParts) {
+    this.adopted = new AdoptedRows(parts.logs);
     this.#parts = parts;
     this.#changes = new Changes(parts.clock);
   }
@@ -55,12 +59,17 @@ export class FollowedRows {
     return this.sources.some((it) => (typeof it === 'string' ? it === 'unknown' : it.id === id));
   }
 
-  has(row: LogRecord | undefined): boolean {
-    return row?.group !== undefined && isFollowed(this.sources, row);
+  /** `topic` is the name of the topic that stores the row. */
+  has(topic: string, row: LogRecord | undefined): boolean {
+    if (row === undefined) return false;
+    if (this.adopted.isEmpty) return row.group !== undefined && isFollowed(this.sources, row);
+    const partition = partitionOfRoom(row.room, this.#parts.logs.partitionCountOf(topic));
+    return isFollowed(this.sources, row, this.adopted.at({ topic, partition }, row.offset));
   }
 
   /** To be called when the state topic has been read. */
   async open(): Promise<void> {
+    await this.adopted.open();
     const { partition } = this.#parts.logs.state;
     partition.listen(ROOM, { onRecord: (record) => this.#see(record) });
     if (partition.peek(({ rooms }) => rooms.get(ROOM).rows) === 0) return;

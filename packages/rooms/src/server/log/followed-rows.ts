@@ -2,11 +2,13 @@
  * Keeps writers away from rows that follow a table of a database. The database would not learn of such a write, so the room
  * would differ from the table from then on.
  *
- * The record of such a row names its database. That alone does not protect it, because rooms keep their rows when an app
- * stops using the database. So a bridge tells the servers which database the log follows (followed-databases.ts).
+ * The record of such a row names its database, or else a list does (adopted-rows.ts). That alone does not protect it,
+ * because rooms keep their rows when an app stops using the database. So a bridge tells the servers which database the log
+ * follows (followed-databases.ts).
  */
 import { crc32cJs } from '@odradek/protocol';
 import { utf8Encode } from '@odradek/protocol/core';
+import type { Adoption } from './adopted-rows.ts';
 import type { LogRecord } from './log-record.ts';
 import type { Refused } from './writes/write.ts';
 
@@ -25,10 +27,17 @@ export const tagOfSource = (id: string): string => (crc32cJs(utf8Encode(id)) >>>
 
 export type FollowedSources = readonly FollowedDatabase['source'][];
 
-export function isFollowed(sources: FollowedSources, row: LogRecord | undefined): boolean {
-  const tag = row?.group?.table;
-  if (tag === undefined) return false;
-  return sources.some((source) =>
-    typeof source === 'string' ? source === 'unknown' : tagOfSource(source.id) === tag,
+export function isFollowed(
+  sources: FollowedSources,
+  row: LogRecord,
+  adoptions: readonly Adoption[] = [],
+): boolean {
+  const follows = (tag: string): boolean =>
+    sources.some((source) =>
+      typeof source === 'string' ? source === 'unknown' : tagOfSource(source.id) === tag,
+    );
+  if (row.group?.table !== undefined && follows(row.group.table)) return true;
+  return adoptions.some(
+    ([offset, tag, untilMs]) => offset === row.offset && row.timestampMs <= untilMs && follows(tag),
   );
 }

@@ -52,7 +52,9 @@ export function lookupsOf(services: Services, listRooms: ListRooms): Lookups {
       const partition = await partitionOf(request);
       const page = await partition.whenSynced(() => lastOffsets(partition, request));
       const { followedRows } = services;
-      return followedRows.mayExist ? { ...page, followed: followedRows.sources } : page;
+      if (!followedRows.mayExist) return page;
+      const adopted = page.offsets.flatMap((it) => followedRows.adopted.at(partition.client, it));
+      return { ...page, followed: followedRows.sources, ...(adopted.length > 0 && { adopted }) };
     }),
   };
 }

@@ -92,12 +92,13 @@ function decisionOfParent(place: Place, key: string, content: Accepted): Decisio
   };
 }
 
-function unlessFollowed({ followedRows }: Services, decision: Decision): Decision {
+function unlessFollowed({ followedRows }: Services, topic: string, decision: Decision): Decision {
   if (!followedRows.mayExist) return decision;
   return {
     ...decision,
     needsPrevious: true,
-    decide: (row, own) => (followedRows.has(row) ? FOLLOWS_TABLE : decision.decide(row, own)),
+    decide: (row, own) =>
+      followedRows.has(topic, row) ? FOLLOWS_TABLE : decision.decide(row, own),
   };
 }
 
@@ -113,10 +114,10 @@ function decisionOf(
         ? decisionOfParent({ services, room, topic }, rowKey!, change.content)
         : undefined;
       const decision = ofParent ?? { needsPrevious: false, decide: () => change.content };
-      return partition.hasRows ? unlessFollowed(services, decision) : decision;
+      return partition.hasRows ? unlessFollowed(services, topic, decision) : decision;
     }
     case 'update':
-      return unlessFollowed(services, {
+      return unlessFollowed(services, topic, {
         needsPrevious: true,
         decide: (row) => admitUpdate(services, change.update, row),
       });

@@ -32,7 +32,7 @@ export async function validateRows(
   const views = app.rulesOf(room)?.view;
   let bytes = 0;
   for (const [key, value] of changes) {
-    if (followedRows.mayExist && followedRows.has(await read.get(key))) return FOLLOWS_TABLE;
+    if (followedRows.mayExist && followedRows.has(topic, await read.get(key))) return FOLLOWS_TABLE;
     const table = tableOfKey(key);
     const { version = 1, value: codec } = tables.get(table)!;
     const headers = withVersion([], version);
