@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import type { Logger } from '@odradek/ports';
 import { postgres, type Postgres } from '@odradek/postgres';
 import { defineApp, mutation, topic } from '@odradek/rooms';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { UNCLAIMED_MS } from '../../packages/postgres/src/bridge/accepted-options.ts';
@@ -118,7 +118,19 @@ async function start() {
     onTestFinished(() => other.end());
     return postgres(other);
   }
-  return { app, pool, db, url, elsewhere, serve, countOf };
+  const printing = vi.spyOn(console, 'error').mockImplementation(() => {});
+  const exitListeners = process.listeners('exit');
+  /** What the calls since the last time have printed, if their process ends now. */
+  function printedByExit(): string {
+    for (const listener of process.listeners('exit'))
+      if (!exitListeners.includes(listener) && listener.name === 'report') listener(0);
+    return printing.mock.calls.splice(0).join('\n');
+  }
+  onTestFinished(() => {
+    printedByExit();
+    printing.mockRestore();
+  });
+  return { app, pool, db, url, elsewhere, serve, countOf, printedByExit };
 }
 
 const publishing = (value: number): string =>
@@ -537,13 +549,14 @@ it('shows nothing of the options and audiences of a preview, which waits for pro
 });
 
 it('takes the options of a later server of the same log, and the audience of a migration', async () => {
-  const { pool, db, elsewhere, serve } = await start();
+  const { pool, db, elsewhere, serve, printedByExit } = await start();
   await db.syncTable('orders', WITH_PRICE);
   const earlier = await serve();
   const ofLater = elsewhere();
   await ofLater.syncTable('orders', ALL);
   const later = ofLater.bridge(earlier.broker);
   await later.caughtUp();
+  expect(printedByExit()).toBe('');
   expect(await earlier.rows()).toEqual(OPEN);
   await later.stop();
   await pool.query(await db.sql.syncTable('orders', { ...ALL, name: 'more', room: "'team/2'" }));
@@ -554,6 +567,9 @@ const run = (program: string, ...args: string[]): Promise<unknown> =>
   promisify(execFile)(postgresProgram(program), args);
 
 const PRICED = { 1: 'open100', 2: 'open100', 3: 'open100' };
+const ROW = 'to_jsonb(orders.*)';
+const WITH_TECHNICIAN = { ...ALL, value: "jsonb_build_object('status', status || technician)" };
+const OF_TOM = { 1: 'opentom', 2: 'opentom', 3: 'opentom' };
 
 it('shows nothing of a preview in a topic that only a migration has set up', async () => {
   const { pool, db, elsewhere, serve } = await start();
@@ -573,7 +589,7 @@ it('shows nothing of a preview in a topic that only a migration has set up', asy
 });
 
 it('follows a migration and a script, and lets no preview undo them', async () => {
-  const { pool, db, elsewhere, serve } = await start();
+  const { pool, db, elsewhere, serve, printedByExit } = await start();
   const ofPreview = elsewhere();
   await ofPreview.syncTable('orders', WITH_PRICE);
   const production = await serve();
@@ -589,25 +605,80 @@ it('follows a migration and a script, and lets no preview undo them', async () =
 
   const script = elsewhere();
   // It could be the earlier version of the app, with a bridge that starts late.
-  await script.syncTable('orders', WITH_PRICE);
+  for (const options of [WITH_PRICE, { ...WITH_PRICE, key: 'id::text' }, { ...ALL, value: ROW }]) {
+    await script.syncTable('orders', options);
+    expect(printedByExit()).toMatch(
+      /syncTable for public.orders in orders does not hold.*migration/,
+    );
+    await production.skipWaits();
+    expect(await production.rows()).toEqual(OPEN);
+    expect(await production.broker.room('team/1').get(orders, '1')).not.toHaveProperty(
+      'value.price',
+    );
+  }
+  await script.syncTable('orders', WITH_TECHNICIAN);
   await production.skipWaits();
-  expect(await production.rows()).toEqual(OPEN);
-  await script.syncTable('orders', { ...WITH_PRICE, key: 'id::text' });
-  await production.skipWaits();
-  expect(await production.rows()).toEqual(PRICED);
+  expect(await production.rows()).toEqual(OF_TOM);
   await script.unsyncTable('orders', ALL);
   await production.skipWaits();
   expect(await production.rows()).toEqual({});
   expect(production.logged.join()).toContain('a program without a bridge');
+  expect(printedByExit()).toBe('');
+});
+
+it('takes back what had counted as a script when a preview claims it', async () => {
+  const { pool, db, elsewhere, serve } = await start();
+  await db.install();
+  for (const options of [ALL, { ...ALL, name: 'ended', room: "'team/3'" }])
+    await pool.query(await db.sql.syncTable('orders', options));
+  const { rows, skipWaits } = await serve();
+  const all = async () => [await rows(), await rows('team/2'), await rows('team/3')];
+  const ofPreview = elsewhere();
+  await ofPreview.syncTable('orders', WITH_PRICE);
+  await ofPreview.syncTable('orders', { ...ALL, name: 'debug', room: "'team/2'" });
+  await ofPreview.unsyncTable('orders', { topic: orders, name: 'ended' });
+  await skipWaits();
+  expect(await all()).toEqual([PRICED, OPEN, {}]);
+  await serve(undefined, ofPreview).catch(() => {});
+  expect(await all()).toEqual([OPEN, {}, OPEN]);
+});
+
+it('follows no script that shows more while a bridge of another log makes no claims', async () => {
+  const { pool, db, elsewhere, serve, printedByExit } = await start();
+  await db.install();
+  const withNumber = { ...ALL, value: "jsonb_build_object('status', status, 'number', id)" };
+  await pool.query(await db.sql.syncTable('orders', withNumber));
+  const { rows, skipWaits, logged, broker } = await serve();
+  await pool.query(`insert into odradek.cursors (log, topic, position, holder)
+    select 'of 0.3.0', unnest('{"",orders}'::text[]), 0, 'its bridge'`);
+  const script = elsewhere();
+  await script.syncTable('orders', WITH_PRICE);
+  expect(printedByExit()).toContain('stop that bridge');
+  await skipWaits();
+  expect(await rows()).toEqual(OPEN);
+  expect(logged.join()).toMatch(/has put them back.*db.sql.syncTable/);
+  await script.syncTable('orders', ALL);
+  await skipWaits();
+  expect((await broker.room('team/1').read(orders))[0]!.value).toEqual({ status: 'open' });
+  await pool.query("update odradek.cursors set holder = null where log = 'of 0.3.0'");
+  await script.syncTable('orders', WITH_PRICE);
+  await skipWaits();
+  expect([await rows(), printedByExit()]).toEqual([PRICED, '']);
 });
 
 it('follows a script in all but the audiences that the server has declared', async () => {
-  const { db, elsewhere, serve } = await start();
+  const { db, elsewhere, serve, printedByExit } = await start();
   await db.syncTable('orders', ALL);
   const { rows, skipWaits } = await serve();
   const script = elsewhere();
+  await script.syncTable('orders', ALL);
+  expect(printedByExit()).toBe('');
+  await script.unsyncTable('orders', ALL);
+  expect(printedByExit()).toMatch(/unsyncTable for public.orders.*deploy that call/);
   await script.syncTable('orders', WITH_PRICE);
+  expect(printedByExit()).toContain('the servers have made another call');
   await script.syncTable('orders', { ...WITH_PRICE, name: 'more', room: "'team/2'" });
+  expect(printedByExit()).toBe('');
   await skipWaits();
   expect([await rows(), await rows('team/2')]).toEqual([OPEN, PRICED]);
 });

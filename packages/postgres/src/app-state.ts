@@ -2,9 +2,11 @@
 import type { BridgePort, FollowedDatabase } from '@odradek/rooms/bridges';
 import type { Pool } from './pool.ts';
 import { Declarations } from './tables/declarations.ts';
+import { UnheardCalls } from './unheard-calls.ts';
 
 export class AppState implements FollowedDatabase {
   readonly declarations: Declarations = new Declarations();
+  readonly unheardCalls: UnheardCalls = new UnheardCalls();
   #source: FollowedDatabase['source'] = 'unknown';
   /** The servers that have had a bridge. They go on protecting the rows when it stops. */
   readonly #ports = new Set<BridgePort>();
@@ -13,9 +15,14 @@ export class AppState implements FollowedDatabase {
     return this.#source;
   }
 
+  get hasServer(): boolean {
+    return this.#ports.size > 0;
+  }
+
   /** The server protects the rows at once. Its log is told by `setSource`. */
   addServer(port: BridgePort): void {
     this.#ports.add(port);
+    this.unheardCalls.clear();
     // The bridge's registration meets the same error, and reports it.
     this.#tell(port).catch(() => {});
   }

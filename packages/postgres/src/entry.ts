@@ -5,12 +5,15 @@ import type { BridgePort } from '@odradek/rooms/bridges';
 import { appStateOf } from './app-state.ts';
 import type { Bridge, BridgeOptions } from './bridge/api.ts';
 import { startBridge, type StartedBridge } from './bridge/bridge.ts';
+import { objectionTo } from './bridge/objections.ts';
 import type { SqlMutationOptions } from './mutations/options.ts';
 import { outsideFunctionOf, type SqlFunction } from './mutations/sql-mutation.ts';
 import type { Pool } from './pool.ts';
 import { install, installSql } from './schema/install.ts';
 import { uninstall, uninstallSql, type UninstallOptions } from './schema/uninstall.ts';
 import { SyncCalls } from './sync-calls.ts';
+import type { AudienceKey } from './tables/audience.ts';
+import type { Definition } from './tables/declarations.ts';
 import { checkTableOptions, type TableOptions } from './tables/options.ts';
 import {
   audiencesNamed,
@@ -79,6 +82,11 @@ export function postgres(pool: Pool): Postgres {
     if (state.source === 'uninstalled') await state.setSource('unknown');
     await upgradeTriggers(pool);
   }
+  async function foresee(call: string, audience: AudienceKey, wanted?: Definition): Promise<void> {
+    if (state.hasServer) return;
+    const objection = await objectionTo(pool, audience, wanted);
+    if (!state.hasServer) state.unheardCalls.note(call, audience, objection);
+  }
   return {
     install: prepare,
     async syncTable(table, options) {
@@ -87,7 +95,14 @@ export function postgres(pool: Pool): Postgres {
         declarations.during(async () => {
           await prepare();
           const rows = await syncTable(pool, table, options);
-          await declareSynced(pool, declarations, table, options, rows !== undefined);
+          const synced = await declareSynced(
+            pool,
+            declarations,
+            table,
+            options,
+            rows !== undefined,
+          );
+          await foresee('syncTable', synced, synced);
           return rows ?? 0;
         }),
       );
@@ -103,6 +118,7 @@ export function postgres(pool: Pool): Postgres {
         const wasFollowed = await unsyncTable(pool, table, options);
         const ended = named.map((it) => ({ ...it, wasRemoved: wasFollowed }));
         await declareEnded(pool, declarations, ended);
+        for (const audience of named) await foresee('unsyncTable', audience);
         return wasFollowed;
       });
     },
@@ -110,6 +126,7 @@ export function postgres(pool: Pool): Postgres {
       checkOptions('uninstall', options, UNINSTALL_OPTIONS);
       await uninstall(pool, options);
       declarations.clear();
+      state.unheardCalls.clear();
       await state.setSource('uninstalled');
     },
     sql: {

@@ -5,8 +5,11 @@
 import { cursorsOfLog, cursorsOfTopic } from '../schema/newest.ts';
 import { IS_RUNNING, NOW_MS } from '../tables/calls.ts';
 import { definitionsWhere } from '../tables/declarations.ts';
-import type { Declaration, Definition, StoredDefinition } from '../tables/declarations.ts';
+import type { Declaration, StoredDefinition } from '../tables/declarations.ts';
+import { TABLE } from '../tables/fingerprint.ts';
+import type { Shape } from '../tables/parts.ts';
 import { bookkeeping, json, texts, type ReservedConnection } from './connection.ts';
+import type { Shapes, Shown } from './history.ts';
 
 const OTHER_LOGS_MAX = 100;
 
@@ -19,10 +22,9 @@ export interface OwnRows {
 }
 
 /** The audiences of a topic that a log's rooms show. */
-export interface Accepted {
+export interface Accepted extends Shown {
   /** Counts the changes. */
   readonly revision: number;
-  readonly definitions: readonly Definition[];
 }
 
 export interface Claims {
@@ -44,6 +46,9 @@ export interface Survey {
   readonly stored: readonly StoredDefinition[];
   readonly own: Claims | null;
   readonly others: readonly OtherLog[];
+  /** The topics that a running bridge of another log follows without making claims, as those of release 0.3.0 do. */
+  readonly followedInSilence: readonly string[];
+  readonly shapes: readonly [table: string, Shape][];
 }
 
 /** A topic can have the name of a property of all objects. */
@@ -56,21 +61,35 @@ export const entryOf = <T>(
 export const seniorsOf = ({ others }: Survey, sinceMs: number, topic: string): OtherLog[] =>
   others.filter((other) => other.sinceMs < sinceMs && other.running.includes(topic));
 
+export const shapesOf = (survey: Survey): Shapes => new Map(survey.shapes);
+
+/** A query for a `Survey`. The condition `own` selects the cursors of the log that asks. */
+export function surveying(own: string, topics: readonly string[]): string {
+  const otherLogs = `${cursorsOfTopic("''")} as other`;
+  const running = `select topic from ${cursorsOfLog('other.log', texts(topics))} as it where ${IS_RUNNING}`;
+  return `select json_build_object(
+    'nowMs', ${NOW_MS},
+    'stored', ${definitionsWhere(`topic = any(${texts(topics)})`)},
+    'own', (select report from ${cursorsOfTopic("''")} as it where ${own}),
+    'others', array(
+      select report::jsonb || jsonb_build_object('running', array(${running}))
+      from ${otherLogs} where not (${own}) and report is not null
+      order by seen_at desc limit ${OTHER_LOGS_MAX}
+    ),
+    'followedInSilence', array(
+      select distinct unnest(array(${running})) from ${otherLogs} where not (${own}) and report is null
+    ),
+    'shapes', array(
+      select json_build_array(table_name, json_build_object('name', relname, 'columns', array(
+        select attname from pg_attribute where attrelid = pg_class.oid and attnum > 0 and not attisdropped
+      )))
+      from odradek.audiences as audience join pg_class on pg_class.oid = ${TABLE} where topic = any(${texts(topics)})
+    )
+  )::text as answer`;
+}
+
 export async function surveyOf({ sql, own, topics }: OwnRows): Promise<Survey> {
-  const [survey] = await sql.run<[Survey]>(
-    bookkeeping(`select json_build_object(
-      'nowMs', ${NOW_MS},
-      'stored', ${definitionsWhere(`topic = any(${texts(topics)})`)},
-      'own', (select report from ${cursorsOfTopic("''")} as it where ${own}),
-      'others', array(
-        select report::jsonb || jsonb_build_object(
-          'running', array(select topic from ${cursorsOfLog('other.log', texts(topics))} as it where ${IS_RUNNING})
-        )
-        from ${cursorsOfTopic("''")} as other where not (${own}) and report is not null
-        order by seen_at desc limit ${OTHER_LOGS_MAX}
-      )
-    )::text as answer`),
-  );
+  const [survey] = await sql.run<[Survey]>(bookkeeping(surveying(own, topics)));
   return survey;
 }
 

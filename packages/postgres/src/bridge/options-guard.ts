@@ -18,7 +18,8 @@ import type { Declaration, Declarations, Definition } from '../tables/declaratio
 import type { StoredDefinition } from '../tables/declarations.ts';
 import { isLasting, stateOf } from '../tables/session.ts';
 import { restoreAudiences } from '../tables/sync-table.ts';
-import { UNCLAIMED_MS, accepting, judgeChange, judgeRemoval } from './accepted-options.ts';
+import { UNCLAIMED_MS, WAY_THROUGH, acceptedOf, accepting } from './accepted-options.ts';
+import { judgeChange, judgeRemoval, withoutLateClaims } from './accepted-options.ts';
 import { readMemory, writeMemory, type Case, type Memory } from './accepted-options.ts';
 import { entryOf, publish, seniorsOf, surveyOf } from './claims.ts';
 import type { Claims, OwnRows, Survey } from './claims.ts';
@@ -48,6 +49,8 @@ interface Judgement {
   readonly wanted: readonly Definition[];
   /** The changes among these that no log has claimed. A removal has no time. */
   readonly unclaimed: readonly (AudienceKey & Pick<Definition, 'setAtMs'>)[];
+  /** Why the other changes do not count, unless a declaration is the reason. */
+  readonly reasons: readonly string[];
 }
 
 const storedOf = ({ stored }: Survey, topic: string): StoredDefinition[] =>
@@ -122,33 +125,52 @@ export class OptionsGuard {
     if (topics.some((topic, at) => declarations.get(topic) !== before[at])) return false;
 
     const claims = this.#claimsWithDeclarations(survey, topics);
-    const open = topics.filter((topic) => !this.#isSettled(survey, topic));
+    const takenBack = this.#takenBack(survey, topics, claims.sinceMs);
+    const open = topics.filter((topic) => takenBack.has(topic) || !this.#isSettled(survey, topic));
     for (const topic of topics) if (!open.includes(topic)) this.#disputes.delete(topic);
     if (await this.#learnsOfLater(cursors.log, survey, open)) return false;
+    if (takenBack.size > 0) {
+      // The next pass finds other options in the database than in the memory, and refuses them.
+      await this.#accept(cursors, survey, claims, takenBack);
+      return false;
+    }
 
     const accepted = new Map<string, Memory>();
-    const refused = new Map<string, readonly Definition[]>();
+    const refused = new Map<string, Judgement>();
     for (const topic of open) {
       const stored = storedOf(survey, topic);
       const memory = this.#memories.get(topic);
       // A log takes what it finds when it first follows a topic.
-      const { wanted, unclaimed } = memory
+      const judgement = memory
         ? this.#judge({ topic, memory, survey, sinceMs: claims.sinceMs })
-        : { wanted: withDeclared(stored, declarations.get(topic)), unclaimed: [] };
-      if (differencesOf(wanted, stored)) refused.set(topic, wanted);
+        : { wanted: withDeclared(stored, declarations.get(topic)), unclaimed: [], reasons: [] };
+      const { wanted, unclaimed } = judgement;
+      if (differencesOf(wanted, stored)) refused.set(topic, judgement);
       else if (this.#isSettled(survey, topic)) this.#disputes.delete(topic);
       else if (!this.#waitsForClaim(cursors, survey, topic, unclaimed))
-        accepted.set(topic, accepting(memory, wanted));
+        accepted.set(topic, accepting(memory, wanted, survey, unclaimed));
     }
     if (!(await this.#accept(cursors, survey, claims, accepted))) return false;
 
     let hasRestored = false;
-    for (const [topic, wanted] of refused) {
+    for (const [topic, judgement] of refused) {
       if (!this.#disputes.has(topic)) this.#disputes.set(topic, {});
       if (this.#yieldsToSenior(cursors, survey, topic, claims.sinceMs)) continue;
-      if (await this.#restore(cursors, survey, topic, wanted)) hasRestored = true;
+      if (await this.#restore(cursors, survey, topic, judgement)) hasRestored = true;
     }
     return !hasRestored;
+  }
+
+  /** The new memories of the topics in which a preview has claimed what had counted as the change of a script. */
+  #takenBack(survey: Survey, topics: readonly string[], sinceMs: number): Map<string, Memory> {
+    const memories = new Map<string, Memory>();
+    for (const topic of topics) {
+      const memory = this.#memories.get(topic);
+      if (memory === undefined || !this.#isSettled(survey, topic)) continue;
+      const definitions = withoutLateClaims({ topic, memory, survey, sinceMs });
+      if (definitions) memories.set(topic, accepting(memory, definitions, survey));
+    }
+    return memories;
   }
 
   /** Whether the stored options, the log's memory, its claims and the declarations agree. */
@@ -226,19 +248,23 @@ export class OptionsGuard {
     const named = [...(declaration?.synced ?? []), ...(declaration?.ended ?? [])];
     const kept: Definition[] = [];
     const unclaimed: Judgement['unclaimed'][number][] = [];
+    const reasons: string[] = [];
     for (const one of stored.filter((each) => !isAmong(named, each))) {
       const earlier = memory.definitions.find((each) => isSameAudience(each, one));
       const verdict = earlier && showsSame(earlier, one) ? 'counts' : judgeChange(it, one);
       if (verdict === 'unclaimed') unclaimed.push(one);
-      if (verdict !== 'refused') kept.push(one);
-      else if (earlier) kept.push(earlier);
+      if (typeof verdict === 'object') reasons.push(verdict.refused);
+      const shown = typeof verdict === 'object' ? earlier : one;
+      if (shown) kept.push(shown);
     }
     for (const one of memory.definitions.filter((each) => !isAmong([...named, ...stored], each))) {
       const verdict = judgeRemoval(it, one, stored);
       if (verdict === 'unclaimed') unclaimed.push({ ...one, setAtMs: null });
-      if (verdict === 'refused') kept.push(one);
+      if (typeof verdict !== 'object') continue;
+      reasons.push(verdict.refused);
+      kept.push(one);
     }
-    return { wanted: withDeclared(kept, declaration), unclaimed };
+    return { wanted: withDeclared(kept, declaration), unclaimed, reasons };
   }
 
   /** Warns when the wait is over. */
@@ -266,10 +292,7 @@ export class OptionsGuard {
     memories: ReadonlyMap<string, Memory>,
   ): Promise<boolean> {
     if (claims === survey.own && memories.size === 0) return true;
-    const entries = Array.from(memories, ([topic, { revision, definitions }]) => [
-      topic,
-      { revision, definitions },
-    ]);
+    const entries = Array.from(memories, ([topic, memory]) => [topic, acceptedOf(memory)]);
     const accepted = { ...claims.accepted, ...Object.fromEntries(entries) };
     if (!(await publish(cursors, survey.own, { ...claims, accepted }))) return false;
     await Promise.all(Array.from(memories, ([topic, it]) => writeMemory(cursors.log, topic, it)));
@@ -285,7 +308,7 @@ export class OptionsGuard {
     { sql, port }: OwnCursors,
     survey: Survey,
     topic: string,
-    wanted: readonly Definition[],
+    { wanted, reasons }: Judgement,
   ): Promise<boolean> {
     const nowMs = port.clock.monotonicMs();
     if (nowMs < (this.#disputes.get(topic)?.retryMs ?? -Infinity)) return false;
@@ -299,8 +322,11 @@ export class OptionsGuard {
     try {
       if (await restoreAudiences(sql, topic, wanted, isCurrent))
         this.#logger.warn(
-          'the database had other options for a table than this app, as after a preview or a restore: the bridge has put them back',
-          { topic },
+          `the database had other options for a table than this app, as after a preview or a restore: the bridge has put them back. ${WAY_THROUGH}`,
+          {
+            topic,
+            reason: [...new Set(reasons)].join('; ') || 'a server has declared the audience',
+          },
         );
       this.#disputes.set(topic, {});
       return true;

@@ -226,7 +226,7 @@ export const declareSynced = (
   table: string,
   options: TableOptions,
   hasStored: boolean,
-): Promise<void> =>
+): Promise<Definition> =>
   reading(pool, async (sql) => {
     const request = await requestOf(sql, table, plainOf(options));
     const { room, key, value } = request.subject;
@@ -237,6 +237,7 @@ export const declareSynced = (
     const own = hasStored ? present.find((it) => showsSame(it, said)) : undefined;
     const synced = { ...said, setAtMs: own?.setAtMs ?? atMs, searchPath: request.search_path };
     declarations.add(topic, { atMs, present, synced, ended: [] });
+    return synced;
   });
 
 /** The audiences that a call of `unsyncTable` can mean, whether they exist or not. */

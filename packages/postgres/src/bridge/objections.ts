@@ -1,0 +1,37 @@
+/** Foresees, from the claims of all logs, whether a bridge will undo a call of a program that starts no bridge itself. */
+import type { Pool } from '../pool.ts';
+import type { AudienceKey } from '../tables/audience.ts';
+import { isAmong, isSameAudience, showsSame, type Definition } from '../tables/declarations.ts';
+import { reading } from '../tables/session.ts';
+import { whyUnclaimedFails } from './accepted-options.ts';
+import { entryOf, surveying, type Survey } from './claims.ts';
+
+const IS_DECLARED =
+  'the servers have made another call for this audience, and keep to it while they make it';
+
+/** `wanted` is undefined for an audience that was ended. Resolves with the reason, or with undefined if the call will hold. */
+export async function objectionTo(
+  pool: Pool,
+  audience: AudienceKey,
+  wanted: Definition | undefined,
+): Promise<string | undefined> {
+  const { topic } = audience;
+  const { rows } = await reading(pool, (sql) =>
+    sql.query<{ answer: string }>(surveying('false', [topic])),
+  );
+  const survey = JSON.parse(rows[0]!.answer) as Survey;
+  const logs = survey.others
+    .filter((it) => entryOf(it.accepted, topic))
+    .toSorted((a, b) => a.sinceMs - b.sinceMs);
+  const running = logs.find((it) => it.running.includes(topic));
+  const { synced = [], ended = [] } = entryOf(running?.topics, topic) ?? {};
+  const declared = synced.find((it) => isSameAudience(it, audience));
+  if (declared) return wanted && showsSame(declared, wanted) ? undefined : IS_DECLARED;
+  if (wanted === undefined) return undefined;
+  if (isAmong(ended, audience)) return IS_DECLARED;
+  // A log that is stopped judges the change when it starts again.
+  const shown = entryOf((running ?? logs[0])?.accepted, topic);
+  if (shown === undefined || shown.definitions.some((it) => showsSame(it, wanted)))
+    return undefined;
+  return whyUnclaimedFails(shown, wanted, survey);
+}
