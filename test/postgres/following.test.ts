@@ -554,7 +554,7 @@ it('takes the options of a later server of the same log, and the audience of a m
   const earlier = await serve();
   const ofLater = elsewhere();
   await ofLater.syncTable('orders', ALL);
-  const later = ofLater.bridge(earlier.broker);
+  await using later = ofLater.bridge(earlier.broker);
   await later.caughtUp();
   expect(printedByExit()).toBe('');
   expect(await earlier.rows()).toEqual(OPEN);
@@ -567,6 +567,8 @@ const run = (program: string, ...args: string[]): Promise<unknown> =>
   promisify(execFile)(postgresProgram(program), args);
 
 const PRICED = { 1: 'open100', 2: 'open100', 3: 'open100' };
+const AS_OF_EARLIER_RELEASE =
+  "update odradek.audiences set options = options - 'setAtMs' - 'isOfMigration'";
 const ROW = 'to_jsonb(orders.*)';
 const WITH_TECHNICIAN = { ...ALL, value: "jsonb_build_object('status', status || technician)" };
 const OF_TOM = { 1: 'opentom', 2: 'opentom', 3: 'opentom' };
@@ -660,6 +662,11 @@ it('follows no script that shows more while a bridge of another log makes no cla
   await script.syncTable('orders', ALL);
   await skipWaits();
   expect((await broker.room('team/1').read(orders))[0]!.value).toEqual({ status: 'open' });
+  // A log that has gone back to that release keeps its claims.
+  await pool.query(`update odradek.cursors set report = '{"sinceMs": 9e15, "topics": {}}' where log = 'of 0.3.0' and topic = '';
+    ${await db.sql.syncTable('orders', WITH_PRICE)}; ${AS_OF_EARLIER_RELEASE}`);
+  await skipWaits();
+  expect(await rows()).toEqual(OPEN);
   await pool.query("update odradek.cursors set holder = null where log = 'of 0.3.0'");
   await script.syncTable('orders', WITH_PRICE);
   await skipWaits();
@@ -698,10 +705,7 @@ it.each(['a restore', 'an earlier version'])(
     expect(await first.rows()).toEqual(OPEN);
     await first.stop();
     if (cause === 'a restore') await run('pg_restore', '--clean', '-d', url, dump);
-    else
-      await pool.query(
-        `${earlier}; update odradek.audiences set options = options - 'setAtMs' - 'isOfMigration'`,
-      );
+    else await pool.query(`${earlier}; ${AS_OF_EARLIER_RELEASE}`);
     const { rows, logged, stop } = await serve(dataDir);
     expect(await rows()).toEqual(OPEN);
     expect(logged.join()).toContain('has put them back');
@@ -710,6 +714,19 @@ it.each(['a restore', 'an earlier version'])(
     await stop();
   },
 );
+
+it('undoes a restore that has options which the log has never had, and lacks an audience', async () => {
+  const { pool, db, serve } = await start();
+  await db.install();
+  for (const options of [ALL, { ...ALL, name: 'more', room: "'team/2'" }])
+    await pool.query(await db.sql.syncTable('orders', options));
+  const { rows, skipWaits } = await serve();
+  await pool.query(`${await db.sql.syncTable('orders', WITH_PRICE)}; ${AS_OF_EARLIER_RELEASE};
+    delete from odradek.audiences where name = 'more';
+    update odradek.cursors set report = jsonb_set(report::jsonb, '{accepted,orders,revision}', '0') where topic = ''`);
+  await skipWaits();
+  expect([await rows(), await rows('team/2')]).toEqual([OPEN, OPEN]);
+});
 
 it('lets pg_restore replace the database, and keeps hidden what the dump shows', async () => {
   const { pool, db, url, serve, countOf } = await start();
