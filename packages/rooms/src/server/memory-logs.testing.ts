@@ -247,6 +247,7 @@ export class MemoryLogs {
       cluster: this.cluster,
       logger: { info: log, warn: log, error: log },
       handledTopics: new Set(),
+      followedRows: { mayExist: false, has: () => false },
       otherTopics: { followAll: async () => [...this.#partitions.keys()].slice(1) },
       logs: {
         state: logOf('state'),
