@@ -34,7 +34,9 @@ export function shopApp(db: Postgres, onItem?: (key: string | null) => void): Ap
     authenticate: () => undefined,
     rooms: { shop: { read: () => true, mutations: [inSql] } },
     ...(onItem && {
-      handlers: { items: { topic: 'items', handle: ({ key }) => onItem(key) } },
+      handlers: {
+        items: { topic: 'items', handle: (it: { key: string | null }) => onItem(it.key) },
+      },
     }),
   });
 }
