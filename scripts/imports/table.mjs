@@ -41,6 +41,7 @@ export const PACKAGES = {
       'http',
       'amqp',
       'zookeeper',
+      'postgres',
       'rooms',
       'web/rooms-options',
       'web/sign-out',

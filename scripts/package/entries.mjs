@@ -13,7 +13,7 @@ export const NODE_ENTRIES = {
   'kafkajs-page-bundle': 'packages/web/src/kafkajs/page-bundle.ts',
   'kafkajs-socket': 'packages/node/src/kafkajs-socket.ts',
   outbox: 'packages/client/src/outbox/index.ts',
-  postgres: 'packages/postgres/src/entry.ts',
+  postgres: 'packages/node/src/entries/postgres.ts',
   react: 'packages/react/src/entry.ts',
   rooms: 'packages/rooms/src/entry.ts',
   state: 'packages/state/src/index.ts',

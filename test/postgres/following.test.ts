@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { Logger } from '@odradek/ports';
-import { postgres, type Postgres } from '@odradek/postgres';
 import { defineApp, mutation, topic } from '@odradek/rooms';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
+import { postgres, type Postgres } from '../../packages/node/src/entries/postgres.ts';
 import { UNCLAIMED_MS } from '../../packages/postgres/src/bridge/accepted-options.ts';
 import { blocksOf } from '../readme/blocks.ts';
 import { quietLogger } from '../support/broker-logs.ts';
@@ -688,6 +688,35 @@ it('follows a script in all but the audiences that the server has declared', asy
   expect(printedByExit()).toBe('');
   await skipWaits();
   expect([await rows(), await rows('team/2')]).toEqual([OPEN, PRICED]);
+});
+
+it("resolves a script's call that it cannot foresee, and says so", async () => {
+  const { pool, db, url, printedByExit } = await start();
+  await db.syncTable('orders', ALL);
+  // These are the grants of the manual. The database has never had a bridge.
+  await pool.query(`create role script login; grant select on orders to script;
+    grant usage on schema odradek to script;
+    grant select, insert, update, delete on all tables in schema odradek to script;
+    grant usage, select, update on all sequences in schema odradek to script`);
+  const ofScript = poolOf(url.replace('test@', 'script@'));
+  onTestFinished(() => ofScript.end());
+  const script = postgres(ofScript);
+  const absent = { topic: orders, name: 'absent' };
+  expect(await script.syncTable('orders', ALL)).toBe(0);
+  expect(await script.syncTable('orders', WITH_PRICE)).toBe(3);
+  expect(await script.unsyncTable('orders', absent)).toBe(false);
+  expect(printedByExit()).toBe('');
+
+  const holder = await pool.connect();
+  await holder.query('begin; lock table odradek.cursors');
+  expect(await script.syncTable('orders', WITH_PRICE).finally(() => holder.release(true))).toBe(0);
+  expect(printedByExit()).toMatch(/syncTable for public.orders.*not be foreseen.*lock timeout/);
+
+  await pool.query('revoke all on odradek.cursors from script');
+  expect(await script.unsyncTable('orders', absent)).toBe(false);
+  expect(printedByExit()).toMatch(/unsyncTable for public.orders.*not be foreseen.*denied/);
+  await pool.query('grant select on odradek.cursors to script');
+  expect([await script.unsyncTable('orders', ALL), printedByExit()]).toEqual([true, '']);
 });
 
 it.each(['a restore', 'an earlier version'])(

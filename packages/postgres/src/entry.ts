@@ -1,16 +1,17 @@
-/** The module `odradek/postgres`. */
+/** The module `odradek/postgres`, without its host. The package `node` adds that. */
 import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import type { Caller, Mutation } from '@odradek/rooms';
 import type { BridgePort } from '@odradek/rooms/bridges';
 import { appStateOf } from './app-state.ts';
 import type { Bridge, BridgeOptions } from './bridge/api.ts';
 import { startBridge, type StartedBridge } from './bridge/bridge.ts';
-import { objectionTo } from './bridge/objections.ts';
+import { warningOf } from './bridge/objections.ts';
 import type { SqlMutationOptions } from './mutations/options.ts';
 import { outsideFunctionOf, type SqlFunction } from './mutations/sql-mutation.ts';
 import type { Pool } from './pool.ts';
 import { install, installSql } from './schema/install.ts';
 import { uninstall, uninstallSql, type UninstallOptions } from './schema/uninstall.ts';
+import type { ScriptHost } from './script-host.ts';
 import { SyncCalls } from './sync-calls.ts';
 import type { AudienceKey } from './tables/audience.ts';
 import type { Definition } from './tables/declarations.ts';
@@ -65,11 +66,11 @@ const UNINSTALL_OPTIONS: OptionTable<UninstallOptions> = { discard: 'truthy', '*
 const MUTATION_OPTIONS: OptionTable<SqlMutationOptions> = { isolation: 'any', '*': 'refused' };
 
 /**
- * Uses a `Pool` of the package `pg`, for Postgres 14 or later.
+ * The published entry always passes a `host`. Without one, a script is not told that the servers will undo its call.
  *
  * @throws TypeError when `pool` is none
  */
-export function postgres(pool: Pool): Postgres {
+export function postgres(pool: Pool, host?: ScriptHost): Postgres {
   if (typeof pool?.connect !== 'function' || !('totalCount' in pool))
     throw new TypeError('pass a Pool of the package pg');
   const bridges = new Map<StartedBridge, BridgePort>();
@@ -83,9 +84,9 @@ export function postgres(pool: Pool): Postgres {
     await upgradeTriggers(pool);
   }
   async function foresee(call: string, audience: AudienceKey, wanted?: Definition): Promise<void> {
-    if (state.hasServer) return;
-    const objection = await objectionTo(pool, audience, wanted);
-    if (!state.hasServer) state.unheardCalls.note(call, audience, objection);
+    if (host === undefined || state.hasServer) return;
+    const warning = await warningOf(pool, audience, wanted);
+    if (!state.hasServer) state.unheardCalls.note(host, call, audience, warning);
   }
   return {
     install: prepare,

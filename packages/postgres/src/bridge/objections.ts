@@ -3,22 +3,41 @@ import type { Pool } from '../pool.ts';
 import type { AudienceKey } from '../tables/audience.ts';
 import { isAmong, isSameAudience, showsSame, type Definition } from '../tables/declarations.ts';
 import { reading } from '../tables/session.ts';
-import { whyUnclaimedFails } from './accepted-options.ts';
+import { WAY_THROUGH, whyUnclaimedFails } from './accepted-options.ts';
 import { entryOf, surveying, type Survey } from './claims.ts';
 
+const LOCK_MS_MAX = 500;
 const IS_DECLARED =
   'the servers have made another call for this audience, and keep to it while they make it';
 
-/** `wanted` is undefined for an audience that was ended. Resolves with the reason, or with undefined if the call will hold. */
-export async function objectionTo(
+/**
+ * Resolves with the end of a sentence about the call, or with undefined if it will hold. `wanted` is undefined for an audience
+ * that was ended. It never rejects, because the call has committed.
+ */
+export async function warningOf(
+  pool: Pool,
+  audience: AudienceKey,
+  wanted: Definition | undefined,
+): Promise<string | undefined> {
+  try {
+    const objection = await objectionTo(pool, audience, wanted);
+    if (objection === undefined) return undefined;
+    return `does not hold unless this process is a server of the app and starts a bridge with the same pool: ${objection}. ${WAY_THROUGH}`;
+  } catch (error) {
+    return `is stored, but it could not be foreseen whether the servers will undo it: ${(error as Error).message}. They log a warning if they do`;
+  }
+}
+
+async function objectionTo(
   pool: Pool,
   audience: AudienceKey,
   wanted: Definition | undefined,
 ): Promise<string | undefined> {
   const { topic } = audience;
-  const { rows } = await reading(pool, (sql) =>
-    sql.query<{ answer: string }>(surveying('false', [topic])),
-  );
+  const { rows } = await reading(pool, async (sql) => {
+    await sql.query(`set local lock_timeout = ${LOCK_MS_MAX}`);
+    return sql.query<{ answer: string }>(surveying('false', [topic]));
+  });
   const survey = JSON.parse(rows[0]!.answer) as Survey;
   const logs = survey.others
     .filter((it) => entryOf(it.accepted, topic))
