@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-storage|folder-address|gaps|handler-ids|hidden-default|identities|indexes|jms|journal|kept-writes|last-cancel|long-index|made-at|mutations|own-app|page-build|peer-talk|postgres|postgres-bridge|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|running-notes|servers|sqlite-blocks|stored-answers|streams|taking-back|unfinished|unsent-defaults|users|versions CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-storage|folder-address|gaps|handler-ids|hidden-default|identities|indexes|jms|journal|kept-writes|last-cancel|long-index|made-at|mutations|own-app|page-build|peer-talk|postgres|postgres-bridge|postgres-staff|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|running-notes|servers|sqlite-blocks|stored-answers|streams|taking-back|unfinished|unsent-defaults|users|versions CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -10,7 +10,7 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { brotliCompressSync } from 'node:zlib';
+import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
 import { clientDataMakers } from './client-data/make.mjs';
 import { bundled, commandOf, fillBrowser, startBroker, takeFiles } from './earlier-version.mjs';
 import { makeIndexes } from './indexes/make.mjs';
@@ -923,6 +923,27 @@ const MAKERS = {
     await runProgram(`
       import { fillShop } from './.cache/maker/shop.ts';
       await fillShop('${folder}');
+      process.exit();
+    `);
+    return { database: await dumpIn(folder), server: await takeFiles(join(folder, 'data')) };
+  },
+
+  /** It goes on from the shop of format 1. postgres-staff.ts says what it adds. */
+  async 'postgres-staff'() {
+    const folder = await mkdtemp(join(tmpdir(), 'postgres-'));
+    const first = await readFile(new URL('postgres-c8019ccf.json.br', import.meta.url));
+    const { database, server } = JSON.parse(brotliDecompressSync(first));
+    await writeFile(join(folder, 'dump.sql'), database);
+    for (const [name, bytes] of Object.entries(server)) {
+      const path = join(folder, 'data', name);
+      await mkdir(dirname(path), { recursive: true });
+      await writeFile(path, bytes, 'base64');
+    }
+    for (const name of ['postgres-shop.ts', 'postgres-staff.ts'])
+      await cp(new URL(name, import.meta.url), join(checkout, '.cache/maker', name));
+    await runProgram(`
+      import { addStaff } from './.cache/maker/postgres-staff.ts';
+      await addStaff('${folder}');
       process.exit();
     `);
     return { database: await dumpIn(folder), server: await takeFiles(join(folder, 'data')) };

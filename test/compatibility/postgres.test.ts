@@ -11,6 +11,7 @@ import {
   whileChanging,
 } from '../../packages/postgres/src/schema/install.ts';
 import { uninstall } from '../../packages/postgres/src/schema/uninstall.ts';
+import { definitionsWhere } from '../../packages/postgres/src/tables/declarations.ts';
 import { watchTables } from '../../packages/postgres/src/tables/watch.ts';
 import { adoptionOf, bodyOf } from '../../packages/postgres/src/upgrade/first-function.ts';
 import { quietLogger } from '../support/broker-logs.ts';
@@ -20,10 +21,13 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
 import { SHAPE } from './postgres-shape.ts';
 import { ITEMS, LABELS, LABELS_TABLE, STOCK_PATH, add, shopApp } from './postgres-shop.ts';
+import { staffIn } from './postgres-staff.ts';
 import { storedData, unpack, type StoredFiles } from './stored-data.ts';
 
 const FIRST = 'postgres-c8019ccf';
 const REMEMBERING = 'postgres-6028db5d';
+/** That commit writes the adopted rows with the same code as 0b829f9b, its parent. */
+const HIDING = 'postgres-staff-e4b52d24';
 const STORED = readdirSync(new URL('.', import.meta.url)).flatMap(
   (name) => /^postgres-\w+(?=\.json\.br$)/.exec(name) ?? [],
 );
@@ -111,7 +115,20 @@ async function open(name?: string) {
     };
     return { broker, bridge, room, rowsOf, newsUpTo, options };
   }
-  return { pool, db, serve };
+
+  /** Only the log can tell this server which rows follow a table. */
+  async function serveWithoutBridge() {
+    const folder = await temporaryFolder();
+    await unpack(stored!.server, folder.path);
+    const app = shopApp(db, () => {});
+    const logger = quietLogger('shop');
+    const broker = await startBroker({ app, port: 0, logger, dataDir: folder.path });
+    onTestFinished(async () => {
+      for (const each of [broker, folder]) await each[Symbol.asyncDispose]();
+    });
+    return broker.room('shop');
+  }
+  return { pool, db, serve, serveWithoutBridge };
 }
 
 it.each(STORED)('a bridge goes on from %s, and loses and repeats nothing', async (name) => {
@@ -177,6 +194,69 @@ it(`keeps to the options and the hold that the log of ${REMEMBERING} remembers`,
   expect(held.getSnapshot().isReady).toBe(false);
   await pool.query('select odradek.recheck()');
   await until(() => held.getSnapshot().isReady);
+});
+
+it.each([REMEMBERING, HIDING])(
+  'the log of %s protects the rows of tables by itself',
+  async (name) => {
+    const room = await (await open(name)).serveWithoutBridge();
+    const value = { n: 7 };
+    await expect(room.publish('items', { key: 'kept', value })).rejects.toThrow('follows a table');
+    for (const key of Object.keys(OTHER_ROWS)) await room.publish('items', { key, value });
+  },
+);
+
+describe(`what ${HIDING} remembers of options`, () => {
+  const WIDER = [
+    staffIn('names', "'salary', salary, 'name', name, 'id', id"),
+    staffIn('phones', "'phone', left(phone, 7)"),
+  ];
+
+  async function openStaff() {
+    const { pool, serve } = await open(HIDING);
+    await watchTables(pool, quietLogger('shop'));
+    const { broker, bridge } = await serve();
+    const valuesIn = async (room: string) => {
+      await bridge.caughtUp();
+      return (await broker.room(room).read('labels')).map(({ value }) => value);
+    };
+    return { pool, valuesIn };
+  }
+
+  it('tells a script, from the claims alone, that it brings back what was hidden', async () => {
+    await open(HIDING);
+    const warnings: string[] = [];
+    const script = postgres(connect('owner'), {
+      atExitOrAfter(_, callback) {
+        callback();
+        return () => {};
+      },
+      warn: (message) => void warnings.push(message),
+    });
+    for (const options of WIDER) await script.syncTable('staff', options);
+    expect(warnings).toEqual([
+      expect.stringMatching(/has taken out `[^`]*salary/),
+      expect.stringMatching(/may have hidden something with `[^`]*left/),
+    ]);
+  });
+
+  it('keeps a script from showing a hidden column, and from lifting a limit', async () => {
+    const { valuesIn } = await openStaff();
+    const script = postgres(connect('owner'));
+    for (const options of WIDER) await script.syncTable('staff', options);
+    expect(await valuesIn('names')).toEqual([{ name: 'ann' }]);
+    expect(await valuesIn('phones')).toEqual([{ phone: '555' }]);
+  });
+
+  it('takes back a provisional change when a later log claims it', async () => {
+    const { pool, valuesIn } = await openStaff();
+    expect(await valuesIn('debug')).toEqual([{ name: 'ann' }]);
+    await pool.query(`insert into odradek.cursors (log, topic, position, report)
+      select 'preview', '', 0, json_build_object('sinceMs', 9e15, 'topics', json_build_object(
+        'labels', json_build_object('synced', ${definitionsWhere("name = 'debug'")})
+      ))`);
+    await until(async () => (await valuesIn('debug')).length === 0);
+  });
 });
 
 describe('the upgrade of format 1', () => {
