@@ -184,6 +184,8 @@ export class StoredCopy implements OpenCopy {
   async #readShared({ set, holder }: Share): Promise<Records> {
     const stored: Records = new OrderedMap();
     let lacksRow = false;
+    let hasNewer = false;
+    let hasLaterConnection = false;
     let ownSequence = 0;
     stored.set(SUMMARY_KEY, holder.stored?.state.summary);
     await set.read(holder, (rows) => {
@@ -193,11 +195,16 @@ export class StoredCopy implements OpenCopy {
         if (!isHeld && !this.#isAddedLater(shared, holder)) continue;
         stored.set(key, row);
         if (row === undefined || !isHeld) this.differing.add(key);
+        hasLaterConnection ||= shared.connection > this.stamp.connection;
         if (row === undefined) lacksRow = true;
-        else if (row.offset > this.stamp.offset)
+        else if (row.offset > this.stamp.offset) {
+          hasNewer = true;
           ownSequence = Math.max(ownSequence, shared.ownSequence);
+        }
       }
     });
+    // A version from after a restore can have a low offset, so the tab cannot tell that it has replaced the copy's own.
+    if (holder.stored?.isMixed && hasLaterConnection && !hasNewer) lacksRow = true;
     if (this.floor) this.mixed = { lacksRow, ownSequence };
     return stored;
   }
