@@ -52,7 +52,7 @@ export function withBeginning<Snapshot extends Loading>(
   };
   let isAside = false;
   const setAside = (): boolean => {
-    if (isAside || !hasUndone) return false;
+    if (isAside || !hasUndone || mayBeUnchanged(store, records)) return false;
     isAside = answers.setAside(reachedBy(preloaded));
     return isAside;
   };
@@ -70,7 +70,10 @@ export function withBeginning<Snapshot extends Loading>(
       ? records.some((row) => row.key && answers.floors.rejects(row, lastOffset))
       : isPassed());
   const give = (): (() => void) =>
-    answers.give(foundIn(store.held, answer!, records), hasView(records));
+    answers.give(
+      { ...foundIn(store.held, answer!, records), reached: reachedBy(preloaded) },
+      hasView(records),
+    );
   const getSnapshot = (): Snapshot => {
     const snapshot = store.getSnapshot();
     const showsMore = snapshot.isReady && store.isBeyondPreload && store.hasBeginning;
@@ -120,6 +123,30 @@ export function withBeginning<Snapshot extends Loading>(
   const result = { getSnapshot, subscribe };
   stores.set(store, [preloaded, result]);
   return result;
+}
+
+/**
+ * Without a view, an answer has the time of its reading and not that of its last record. So with one offset, only other rows tell a
+ * restore from a room in which nothing has happened.
+ */
+function mayBeUnchanged(
+  { room, held, selection }: SelectionStore<unknown, Loading>,
+  records: readonly PreloadedRecord[],
+): boolean {
+  const { offset } = records.at(-1)!;
+  if (hasView(records) || room.shownOffsets.reachedIn(held.lane).some((it) => it.offset > offset))
+    return false;
+  const own = held.answers.all.get(nameOf(held.described.name, selection));
+  const rows = records.filter(({ key, value }) => key && key !== SUMMARY_KEY && value);
+  return [...held.answers.all.values()].every(
+    (answer) =>
+      answer.arrivedOffset < offset ||
+      answer.rows.size === 0 ||
+      rows.every((row) => {
+        const stored = answer.rows.get(row.key!);
+        return stored ? isSameRecord(row, stored) : answer !== own;
+      }),
+  );
 }
 
 /** Whether the server has answered the store's query with other rows than these. */

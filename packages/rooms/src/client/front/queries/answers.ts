@@ -134,7 +134,9 @@ export class Answers {
   /** Adds the rows of a preloaded answer, until the result is called. */
   give(found: Found, hasView: boolean): () => void {
     this.#hadView = hasView;
-    return this.searches.give(found);
+    const end = this.searches.give(found);
+    if (this.floors.undoneBy) this.searches.setAside(this.floors.undoneBy);
+    return end;
   }
 
   /**
@@ -151,7 +153,7 @@ export class Answers {
     this.floors.undoneBy = preloaded;
     this.floors.endAt(-2);
     this.#isUndone = true;
-    for (const answer of answers) answer.setAside(preloaded);
+    for (const source of [...answers, this.searches]) source.setAside(preloaded);
     this.onChange();
     return true;
   }

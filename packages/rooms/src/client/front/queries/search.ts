@@ -9,7 +9,7 @@ import type { SearchUpdate, SearchedCopy } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import type { SharedRow } from '../../storage/row-set-format.ts';
 import { isSameRecord } from '../../store/same-record.ts';
-import { isClearlyBefore } from '../../undone.ts';
+import { isClearlyBefore, type Reached } from '../../undone.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Wanted } from '../wants.ts';
@@ -54,6 +54,8 @@ export interface Found {
   readonly outdated: readonly CopiedRecord[];
   /** What a release that knew no `indexing` has stored as the answer to the same query. */
   readonly earlier: Known | undefined;
+  /** Set if this is a preloaded answer. */
+  readonly reached?: Reached;
   /** Set if this is a preloaded answer under a view. */
   readonly preloaded?: PreloadedAnswer | undefined;
   /** The time of the latest stored answer with this offset that lacks the row although it covers its place (ties.ts). */
