@@ -70,10 +70,7 @@ export function withBeginning<Snapshot extends Loading>(
       ? records.some((row) => row.key && answers.floors.rejects(row, lastOffset))
       : isPassed());
   const give = (): (() => void) =>
-    answers.give(
-      { ...foundIn(store.held, answer!, records), reached: reachedBy(preloaded) },
-      hasView(records),
-    );
+    answers.give(foundIn(store.held, answer!, records, reachedBy(preloaded)), hasView(records));
   const getSnapshot = (): Snapshot => {
     const snapshot = store.getSnapshot();
     const showsMore = snapshot.isReady && store.isBeyondPreload && store.hasBeginning;
@@ -186,6 +183,7 @@ function foundIn(
   held: HeldRows,
   answer: PreloadedAnswer,
   records: readonly PreloadedRecord[],
+  reached: Found['reached'],
 ): Found {
   const { known, offset: rank, atMs } = answer;
   const { writer = '' } = held.room.mirror;
@@ -199,6 +197,7 @@ function foundIn(
     marks: { lastOffset: rank, writer, ownSequence },
     outdated: [],
     earlier: undefined,
+    reached,
     preloaded: hasView(records) ? answer : undefined,
   };
 }

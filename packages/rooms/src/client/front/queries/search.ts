@@ -55,7 +55,7 @@ export interface Found {
   /** What a release that knew no `indexing` has stored as the answer to the same query. */
   readonly earlier: Known | undefined;
   /** Set if this is a preloaded answer. */
-  readonly reached?: Reached;
+  readonly reached?: Reached | undefined;
   /** Set if this is a preloaded answer under a view. */
   readonly preloaded?: PreloadedAnswer | undefined;
   /** The time of the latest stored answer with this offset that lacks the row although it covers its place (ties.ts). */
