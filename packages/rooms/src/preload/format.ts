@@ -17,7 +17,7 @@ export interface Preloaded {
   readonly atMs?: number;
   /** Set if events of the room were edited or removed. A page's copy may lack that, so these records replace it. */
   readonly hasChanges?: boolean;
-  /** The offset of the last such change. */
+  /** The offset of the last such change, or of the deletion that has left the room empty. */
   readonly changedAt?: number;
   readonly records: readonly (readonly [
     offset: number,
@@ -54,6 +54,10 @@ const textOf = (bytes: Uint8Array | null): string | null =>
 
 const bytesOf = (text: string | null): Uint8Array | null =>
   text === null ? null : Uint8Array.from(unescaped(text), (character) => character.charCodeAt(0));
+
+/** The records contain the effects of all writes up to this offset. */
+export const offsetOf = ({ records, changedAt = -1 }: Preloaded): number =>
+  Math.max(records.at(-1)?.[0] ?? -1, changedAt);
 
 export const packed = (
   { offset, timestampMs, author, key, value, headers }: RoomRecord,

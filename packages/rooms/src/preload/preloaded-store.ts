@@ -5,10 +5,9 @@ import type { View } from '../client/front/view.ts';
 import { isSameRecord } from '../client/store/same-record.ts';
 import { addClaim } from './claims.ts';
 import type { Beginning } from './first-snapshot.ts';
-import { unescaped } from './format.ts';
+import { offsetOf, unescaped } from './format.ts';
 import type { Preloaded } from './format.ts';
 import { isRefuted, isSameVersion, refute } from './refuted.ts';
-import { reachedBy, undoneOffsetOf } from './undoing.ts';
 
 const NOTHING: Beginning = { records: [], hasOlder: false, completeAtMs: undefined };
 
@@ -75,7 +74,7 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
   #begin(): void {
     const { view, start } = this;
     this.#hasSkipped = isSuperseded(start.preloaded, view);
-    view.emptyAtMs = undefined;
+    view.emptySeed = undefined;
     if (this.#hasSkipped) return void (view.seed = undefined);
     const wasReplaced = this.#begun === start.preloaded && view.seed === undefined;
     [this.#begun, this.#blank] = [start.preloaded, view.getSnapshot()];
@@ -115,8 +114,7 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
     const { writer = '' } = view.room.mirror;
     const lastOffset = records.at(-1)?.offset ?? -1;
     const ownSequence = records.findLast(({ origin }) => origin?.[0] === writer)?.origin![1] ?? 0;
-    const reached = reachedBy(this.start.preloaded);
-    const change = { isFirst: true, records, hasOlder, lastOffset, writer, ownSequence, reached };
+    const change = { isFirst: true, records, hasOlder, lastOffset, writer, ownSequence };
     view.update({
       change,
       completeAtMs,
@@ -128,7 +126,7 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
     const { user, hasChanges, changedAt, atMs } = this.start.preloaded;
     if (records.length > 0)
       view.seed = { user: unescaped(user), records, hasOlder, hasChanges, changedAt, atMs };
-    else view.emptyAtMs = completeAtMs;
+    else view.emptySeed = { changedAt, atMs };
   }
 }
 
@@ -137,14 +135,12 @@ export function isSuperseded(
   preloaded: Preloaded,
   { room, lane }: View<unknown, unknown>,
 ): boolean {
-  const lastOffset = preloaded.records.at(-1)?.[0] ?? -1;
+  const lastOffset = offsetOf(preloaded);
   const views = [...room.mirror.lanes.watchersOf(lane)] as Partial<View<unknown, unknown>>[];
   const isPassed =
     room.shownOffsets.get(lane) > lastOffset ||
     views.some(({ marks }) => marks !== undefined && marks.lastOffset > lastOffset);
-  return (
-    isRefuted(room, preloaded) || (isPassed && undoneOffsetOf(room, lane, preloaded) === undefined)
-  );
+  return isPassed || isRefuted(room, preloaded);
 }
 
 export function isOfOtherUser({ user }: Preloaded, view: View<unknown, unknown>): boolean {

@@ -13,9 +13,8 @@ import type { Selection } from '../queries/selection.ts';
 import { SUMMARY_KEY, nameOf, type Summary } from '../queries/virtual-topic.ts';
 import { STAMPED_MIN } from '../records/room-record.ts';
 import { addClaim, type Claim } from './claims.ts';
-import { unescaped, unpacked, type Preloaded, type PreloadedRecord } from './format.ts';
+import { offsetOf, unescaped, unpacked, type Preloaded, type PreloadedRecord } from './format.ts';
 import { isRefuted, refute } from './refuted.ts';
-import { reachedBy, undoneOffsetOf } from './undoing.ts';
 
 /** By the room's ordinary store. */
 const stores = /*@__PURE__*/ new WeakMap<object, readonly [Preloaded, LiveStore<unknown>]>();
@@ -32,30 +31,12 @@ export function withBeginning<Snapshot extends Loading>(
     return known[1] as LiveStore<Snapshot>;
   const user = unescaped(preloaded.user);
   const records = preloaded.records.map(unpacked);
-  const lastOffset = records.at(-1)?.offset ?? -1;
+  const lastOffset = offsetOf(preloaded);
   let beginning = first();
   let isNoted = false;
   let claim: Claim | undefined;
-  const answer =
-    records.length > 0 ? answerOf(store.selection, records, preloaded.atMs) : undefined;
+  const answer = records.length > 0 ? answerOf(store.selection, records, preloaded) : undefined;
   const { answers } = store.held;
-  const { lane } = store.held;
-  let hasUndone = false;
-  /** It also ends the floors from before the restore, which undone answers raise again as long as they last. */
-  const undoes = (): boolean => {
-    const offset = undoneOffsetOf(store.room, lane, preloaded);
-    if (offset === undefined) return false;
-    // Online, a floor at its own offset may stand for a row that the server has taken back since.
-    const mayBePresent = hasUndone && store.room.status().connection === 'online';
-    answers.floors.endAt(mayBePresent ? lastOffset : Math.min(lastOffset, offset - 1));
-    return (hasUndone = true);
-  };
-  let isAside = false;
-  const setAside = (): boolean => {
-    if (isAside || !hasUndone || mayBeUnchanged(store, records)) return false;
-    isAside = answers.setAside(reachedBy(preloaded));
-    return isAside;
-  };
   const isPassed = (): boolean =>
     store.seenOffset > lastOffset ||
     store.hasRowsAfter(lastOffset) ||
@@ -64,13 +45,9 @@ export function withBeginning<Snapshot extends Loading>(
       hasView(records) &&
       answers.floors.ties.contradicts(answer, [...answers.all.values()]));
   const isOutdated = (): boolean =>
-    isRefuted(store.room, preloaded) ||
-    !!claim?.isContradicted ||
-    (undoes()
-      ? records.some((row) => row.key && answers.floors.rejects(row, lastOffset))
-      : isPassed());
+    isRefuted(store.room, preloaded) || !!claim?.isContradicted || isPassed();
   const give = (): (() => void) =>
-    answers.give(foundIn(store.held, answer!, records, reachedBy(preloaded)), hasView(records));
+    answers.give(foundIn(store.held, answer!, records), hasView(records));
   const getSnapshot = (): Snapshot => {
     const snapshot = store.getSnapshot();
     const showsMore = snapshot.isReady && store.isBeyondPreload && store.hasBeginning;
@@ -78,13 +55,13 @@ export function withBeginning<Snapshot extends Loading>(
     const awaitsTie = !!answer && hasView(records) && !(isNoted && store.hasBeginning);
     const isLive = store.isLive && !store.isTrailing;
     const isReached = store.seenOffset >= lastOffset + (awaitsTie ? 1 : 0);
-    const isBetter = isLive || (isReached && beginning !== undefined && !undoes());
+    const isBetter = isLive || (isReached && beginning !== undefined);
     const isAnswered = snapshot.isReady && snapshot.completeAtMs !== undefined && isBetter;
     const { state } = room.getSnapshot();
+    const isPast = isAnswered || (beginning !== undefined && store.hasBeginning && isOutdated());
     if (
-      isAnswered ||
+      (isPast && beginning !== undefined && !(isNoted && mayBeUndone(store, preloaded))) ||
       showsMore ||
-      (beginning !== undefined && store.hasBeginning && isOutdated()) ||
       snapshot.error ||
       state === 'left' ||
       (store.room.user()?.id ?? user) !== user
@@ -95,15 +72,12 @@ export function withBeginning<Snapshot extends Loading>(
   const subscribe = subscribeOf(getSnapshot, (listener) => {
     if (getSnapshot() === beginning && answer) {
       store.seed = { user, records, hasOlder: false, atMs: preloaded.atMs };
-      store.room.shownOffsets.reach(lane, lastOffset, reachedBy(preloaded));
       claim = addClaim(store.held, preloaded, records, false);
       store.beginning ??= {
         user,
         lastOffset,
         hasView: hasView(records),
         isOutdated,
-        undoes,
-        setAside,
         give,
       };
       answers.notePreloaded(answer, hasView(records));
@@ -122,28 +96,21 @@ export function withBeginning<Snapshot extends Loading>(
   return result;
 }
 
-/**
- * Without a view, an answer has the time of its reading and not that of its last record. So with one offset, only other rows tell a
- * restore from a room in which nothing has happened.
- */
-function mayBeUnchanged(
-  { room, held, selection }: SelectionStore<unknown, Loading>,
-  records: readonly PreloadedRecord[],
+/** As in client/session/copy-views.ts, for all sources of the tab that have come further than the preloaded answer. */
+function mayBeUndone(
+  { room, held, isLive }: SelectionStore<unknown, Loading>,
+  preloaded: Preloaded,
 ): boolean {
-  const { offset } = records.at(-1)!;
-  if (hasView(records) || room.shownOffsets.reachedIn(held.lane).some((it) => it.offset > offset))
-    return false;
-  const own = held.answers.all.get(nameOf(held.described.name, selection));
-  const rows = records.filter(({ key, value }) => key && key !== SUMMARY_KEY && value);
-  return [...held.answers.all.values()].every(
-    (answer) =>
-      answer.arrivedOffset < offset ||
-      answer.rows.size === 0 ||
-      rows.every((row) => {
-        const stored = answer.rows.get(row.key!);
-        return stored ? isSameRecord(row, stored) : answer !== own;
-      }),
-  );
+  if (isLive || room.status().connection === 'offline') return false;
+  const offset = offsetOf(preloaded);
+  const { all, searches } = held.answers;
+  const answers = [...all.values()].filter((it) => it.arrivedOffset > offset);
+  const rows = searches.found.flatMap((it) => [...it.rows.values()]);
+  const times = [
+    ...answers.map((it) => (it.isLive ? Infinity : (it.knownAtMs ?? Infinity))),
+    ...rows.flatMap((it) => (it.rank > offset ? it.atMs : [])),
+  ];
+  return times.length > 0 && times.every((it) => it < (preloaded.atMs ?? 0));
 }
 
 /** Whether the server has answered the store's query with other rows than these. */
@@ -166,9 +133,10 @@ const hasView = (records: readonly PreloadedRecord[]): boolean =>
 function answerOf(
   selection: Selection,
   records: readonly PreloadedRecord[],
-  atMs = 0,
+  preloaded: Preloaded,
 ): PreloadedAnswer {
-  const { offset } = records.at(-1)!;
+  const { atMs = 0 } = preloaded;
+  const offset = offsetOf(preloaded);
   const summary = records.find(({ key }) => key === SUMMARY_KEY)?.value;
   const { last } = summary ? (serdes.json.deserialize(summary) as Summary) : {};
   const loading = { isReady: true, error: undefined, completeAtMs: atMs };
@@ -183,7 +151,6 @@ function foundIn(
   held: HeldRows,
   answer: PreloadedAnswer,
   records: readonly PreloadedRecord[],
-  reached: Found['reached'],
 ): Found {
   const { known, offset: rank, atMs } = answer;
   const { writer = '' } = held.room.mirror;
@@ -197,7 +164,6 @@ function foundIn(
     marks: { lastOffset: rank, writer, ownSequence },
     outdated: [],
     earlier: undefined,
-    reached,
     preloaded: hasView(records) ? answer : undefined,
   };
 }

@@ -1,4 +1,4 @@
-/** Tests that the server's clock orders preloaded records and those of a device where their offsets do not. */
+/** Tests how a page orders preloaded records and its own after a restore, a deletion or a change of a view, also with wrong clocks. */
 import type { Store } from '@odradek/rooms/client';
 import { defineApp, preloadedQuery, preloadedRows, preloadedTimeline } from '@odradek/rooms/strict';
 import { query, table, topic, type Preloaded, type Room } from '@odradek/rooms/strict';
@@ -13,14 +13,15 @@ interface Job {
   price?: number;
 }
 interface Shown {
+  readonly isComplete?: boolean;
+  readonly completeAtMs?: number;
   readonly rows?: { values(): Iterable<{ value: Job }> };
   readonly messages?: readonly { value: Job }[];
 }
 type Open = (room: Room, preloaded?: Preloaded) => Store<Shown>;
 
 const DAY_MS = 86_400_000;
-/** Longer than the margin by which two times must differ. */
-const LATER_MS = 6000;
+const LATER_MS = 1000;
 const name = 'team';
 const plain = topic<Job>('plain', { keep: 'latest' });
 const viewed = topic<Job>('viewed', { keep: 'latest' });
@@ -127,49 +128,50 @@ describe.each(['a query', 'a query under a view', 'rows', 'rows under a view', '
       return { ...device, preloaded };
     }
 
-    it.each([
-      ['reloaded', 'e', 'a,b,new e'],
-      ['reloaded online', 'efg', 'a,b,new e,new f,new g'],
-      ['closed', 'e', 'a,b,new e'],
-      ['open', 'efg', 'a,b,new e,new f,new g'],
-    ])('stays as preloaded after a restore (%s, new: %s)', async (state, newKeys, right) => {
-      const { world, page, show, write, preloaded } = await restored(state, newKeys);
+    it('stays as preloaded after a restore, while it connects', async () => {
+      const { world, show, write, preloaded } = await restored('reloaded online', 'e');
       const shown = await show(preloaded);
-      page.setOffline(false);
       await world.wait(10_000);
-      expect(new Set(shown.all.map(textOf))).toEqual(new Set([right]));
+      expect(new Set(shown.all.map(textOf))).toEqual(new Set(['a,b,new e']));
       await write('new ', 'h');
       await world.wait(500);
-      expect(textOf(shown())).toBe(`${right},new h`);
+      expect(textOf(shown())).toBe('a,b,new e,new h');
     });
 
-    it('stays empty if it was preloaded after the deletion of its room', async () => {
-      const { world, page, write, store, preload, reload, show } = await start(kind, DAY_MS);
-      await write('', 'ab');
-      await store();
-      page.setOffline(true);
-      await world.result(world.servers[0]!.server!.room(name).delete());
-      await world.wait(LATER_MS);
-      const preloaded = await preload();
-      await reload(true);
+    it.each([
+      ['closed', 'e', 'a,b,new e'],
+      ['open', 'e', 'a,b,new e'],
+      ['reloaded', 'e', 'a,b,new e'],
+      ['reloaded', 'efg', 'a,b,new e,new f,new g'],
+    ])('calls no mix of the states around a restore complete (%s, new: %s)', async (state, newKeys, right) => {
+      const { world, page, show, preloaded } = await restored(state, newKeys);
       const shown = await show(preloaded);
       page.setOffline(false);
       await world.wait(10_000);
-      expect(new Set(shown.all.map(textOf))).toEqual(new Set(['']));
-      await write('new ', 'c');
-      await world.wait(500);
-      expect(textOf(shown())).toBe('new c');
+      const lost = kind === 'a timeline' ? 'a,b,lost a,lost c,lost d' : 'b,lost a,lost c,lost d';
+      const whole = shown.all.filter((it) => it.isComplete ?? it.completeAtMs !== undefined);
+      for (const it of whole) expect([right, lost]).toContain(textOf(it));
+      expect(textOf(shown())).toBe(right);
     });
 
-    it.each(['reloaded', 'open'])(
-      'has pending writes on top of what was preloaded after a restore (%s)',
-      async (state) => {
-        const { world, room, show, preloaded } = await restored(state, 'e');
-        const shown = await show(preloaded);
-        void room().publish(KINDS[kind]![0], { key: 'p', value: { text: 'pending' } });
-        await world.wait(1000);
-        expect(textOf(shown())).toBe('a,b,new e,pending');
-        expect(shown.all.map(textOf).join()).not.toContain('lost');
+    it.each([0, -DAY_MS])(
+      'stays empty if it was preloaded after the deletion of its room (clock: %s)',
+      async (aheadMs) => {
+        const { world, page, write, store, preload, reload, show } = await start(kind, DAY_MS);
+        await write('', 'ab');
+        await store();
+        page.setOffline(true);
+        await world.result(world.servers[0]!.server!.room(name).delete());
+        await world.wait(LATER_MS);
+        const preloaded = await preload();
+        await reload(true);
+        const shown = await show({ ...preloaded, atMs: preloaded.atMs! + aheadMs });
+        page.setOffline(false);
+        await world.wait(10_000);
+        expect(new Set(shown.all.map(textOf))).toEqual(new Set(['']));
+        await write('new ', 'c');
+        await world.wait(500);
+        expect(textOf(shown())).toBe('new c');
       },
     );
 
@@ -187,12 +189,18 @@ describe.each(['a query', 'a query under a view', 'rows', 'rows under a view', '
       const { world, page, room, show, reload, preloaded } = await misdated();
       await reload(true);
       const stored = await storedRecords(page.storage);
-      await show(preloaded);
+      const shown = await show(preloaded);
       if (writes) void room().publish(KINDS[kind]![0], { key: 'p', value: { text: 'p' } });
       await world.wait(3000);
+      expect(textOf(shown())).toBe(writes ? 'a,b,p' : 'a,b');
       expect(await storedRecords(page.storage)).toEqual(stored);
       await reload(true);
       expect(textOf((await show())())).toBe(writes ? 'a,b,p' : 'a,b');
+    });
+
+    it('does not go back to what a server with a wrong clock has preloaded', async () => {
+      const { show, preloaded } = await misdated();
+      expect((await show(preloaded)).all.map(textOf)).not.toContain('a');
     });
 
     it('leaves the other stores alone if a clock is wrong, and follows the server', async () => {
@@ -206,25 +214,10 @@ describe.each(['a query', 'a query under a view', 'rows', 'rows under a view', '
       expect(others.map((it) => textOf(it()))).toEqual(others.map(() => 'a,b'));
       void room().publish(of, { key: 'p', value: { text: 'p' } });
       await world.wait(1000);
-      expect(textOf(others[0]!())).toBe('a,b,p');
+      for (const it of [shown, ...others]) expect(textOf(it())).toBe('a,b,p');
       page.setOffline(false);
       await world.wait(10_000);
       for (const it of [shown, ...others]) expect(textOf(it())).toBe('a,b,p');
-    });
-
-    it('keeps what was preloaded after a restore through a crash of the leading tab', async () => {
-      const { world, page, room, show, preloaded } = await restored('open', 'e');
-      const shown = await show(preloaded);
-      void room().publish(KINDS[kind]![0], { key: 'p', value: { text: 'pending' } });
-      await world.wait(1000);
-      page.crash();
-      await page.lead();
-      await world.wait(1000);
-      expect(textOf(shown())).toBe('a,b,new e,pending');
-      page.setOffline(false);
-      await world.wait(10_000);
-      expect(textOf(shown())).toBe('a,b,new e,pending');
-      expect(shown.all.map(textOf).join()).not.toContain('lost');
     });
 
     it.each([true, false])('of a cached page gives way (reloaded: %s)', async (isReloaded) => {

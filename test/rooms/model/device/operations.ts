@@ -283,7 +283,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       await site.flush();
       setOnline(step, false);
       site.restore = undefined;
-      // The device orders preloaded rows and its own only if 5 s lie between them.
+      // The times of records from before and after a restore differ.
       if (restore) await site.world.wait(6000);
       if (restore) await site.jump(restore, true);
       else await site.backUp();

@@ -27,7 +27,7 @@ export abstract class View<V, Snapshot>
   /** Set while the view has only preloaded records. */
   seed: Seed | undefined;
   /** As in `Want`. */
-  emptyAtMs: number | undefined;
+  emptySeed: Want<'rows'>['emptySeed'];
   store = new RecordStore<V>(this);
   protected readonly topic: AnyTopic;
   marks: Marks = NO_MARKS;
@@ -103,12 +103,11 @@ export abstract class View<V, Snapshot>
     if (change !== undefined) {
       const { lastOffset, writer, ownSequence } = change;
       // The records have gone with their room, which is later than all of them.
-      const offset = lastOffset < this.marks.lastOffset ? this.marks.lastOffset + 1 : lastOffset;
-      if (offset > lastOffset) this.room.shownOffsets.raise(this.lane, offset);
-      this.room.shownOffsets.reach(this.lane, offset, change.reached);
+      if (lastOffset < this.marks.lastOffset)
+        this.room.shownOffsets.raise(this.lane, this.marks.lastOffset + 1);
       this.marks = { lastOffset, writer, ownSequence };
       this.seed = undefined;
-      this.emptyAtMs = undefined;
+      this.emptySeed = undefined;
     }
     this.invalidate();
   }
@@ -124,7 +123,7 @@ export abstract class View<V, Snapshot>
 
   protected follow(onUpdate = (update: CopyUpdate): void => this.update(update)): Wanted {
     return this.room.wants.add<'events' | 'rows'>({
-      want: () => ({ ...this.want(), seed: this.seed, emptyAtMs: this.emptyAtMs }),
+      want: () => ({ ...this.want(), seed: this.seed, emptySeed: this.emptySeed }),
       onUpdate,
     });
   }

@@ -2,9 +2,7 @@
 import type { Failure } from '../errors.ts';
 import type { CopyChange, CopyUpdate, Seed } from '../link.ts';
 import type { CopiedRecord } from '../storage/format.ts';
-import { isUndone, reachedOf, type Reached } from '../undone.ts';
 import type { Interest, RoomState } from './part.ts';
-import { reachedBy } from './seeds.ts';
 import type { ServerLink } from './server-link.ts';
 import type { StoredCopy } from './stored-copy.ts';
 
@@ -32,8 +30,6 @@ export interface CopyState {
   readonly isDoubted: boolean;
   readonly failure: Failure | undefined;
   readonly completeAtMs: number | undefined;
-  /** As in `CopyHead`. */
-  readonly knownAtMs: number | undefined;
   /** The connection on which the records that this session has discarded were last live, or -1 if it has discarded none. */
   readonly discardedAt: number;
   readonly marks: Omit<CopyChange, 'isFirst' | 'records' | 'hasOlder'>;
@@ -52,8 +48,8 @@ export class CopyViews<K extends 'events' | 'rows'> {
   readonly showing = new WeakSet<Interest<K>>();
   /** The `completeAtMs` of what each view shows. */
   readonly shownAtMs = new WeakMap<Interest<K>, number | undefined>();
-  /** How far the preloaded records of a view have come. The view keeps them while the copy is undone. */
-  readonly #preloaded = new WeakMap<Interest<K>, Reached>();
+  /** How far the preloaded records of a view have come, and when they were read. It outlasts the seed. */
+  readonly #preloaded = new WeakMap<Interest<K>, { offset: number; atMs: number }>();
   readonly #server: ServerLink;
   readonly #room: RoomState;
   readonly #copy: ViewedCopy;
@@ -65,9 +61,10 @@ export class CopyViews<K extends 'events' | 'rows'> {
   }
 
   notePreloaded(interest: Interest<K>): void {
-    const { seed, emptyAtMs } = interest.want;
-    if (seed) this.#preloaded.set(interest, reachedBy(seed));
-    else if (emptyAtMs) this.#preloaded.set(interest, reachedOf(undefined, emptyAtMs));
+    const { seed, emptySeed } = interest.want;
+    const { atMs = 0, changedAt = -1 } = seed ?? emptySeed ?? {};
+    const offset = Math.max(seed?.records.at(-1)!.offset ?? -1, changedAt);
+    if (seed ?? emptySeed) this.#preloaded.set(interest, { offset, atMs });
   }
 
   /** `records` are for a view that is not stale. */
@@ -97,6 +94,7 @@ export class CopyViews<K extends 'events' | 'rows'> {
       copy.isReplacing ||
       isFirstLoad ||
       isRefilling ||
+      (isStale && !isLive && !isUnreachable && this.#mayBeUndone(interest, copy)) ||
       (isStale && !isLive && !mayBeDeleted && this.#isBehind(interest, copy));
     const isReady = isFirstLoad ? !!failure : isUnreachable || (isLive && isFilled);
     const fill = isFilled && !isWithheld ? 'filled' : isUnreachable ? 'unreachable' : 'loading';
@@ -118,12 +116,20 @@ export class CopyViews<K extends 'events' | 'rows'> {
     interest.tell({ change: { isFirst: isStale, ...content, ...marks }, ...state });
   }
 
+  /**
+   * Whether the view's preloaded records were read after the copy was last live, and yet have not come as far. Either the server has
+   * lost the copy's last records, or a clock is wrong. Only the server can tell, so the view waits for it while it can be reached.
+   */
+  #mayBeUndone(interest: Interest<K>, { marks }: CopyState): boolean {
+    const { offset = Infinity, atMs = 0 } = this.#preloaded.get(interest) ?? {};
+    return marks.lastOffset > offset && atMs > (marks.knownAtMs ?? Infinity);
+  }
+
   /** Whether the copy is earlier than what the view or its tab has shown. */
-  #isBehind(interest: Interest<K>, { marks, knownAtMs, completeAtMs }: CopyState): boolean {
-    const { seed, seenOffset, seenAtMs, seenLiveAt } = interest.want;
-    const { lastOffset, liveAt, reached } = marks;
-    const preloaded = this.#preloaded.get(interest);
-    if (preloaded && isUndone(reached!, preloaded)) return true;
+  #isBehind(interest: Interest<K>, { marks, completeAtMs }: CopyState): boolean {
+    const { seed, emptySeed, seenOffset, seenAtMs, seenLiveAt } = interest.want;
+    const { lastOffset, liveAt, knownAtMs } = marks;
+    if (lastOffset >= 0 && lastOffset < ((seed ?? emptySeed)?.changedAt ?? -1)) return true;
     if (lastOffset < seenOffset) return !!seed || !(liveAt! > seenLiveAt!);
     if (lastOffset > seenOffset) return false;
     return seed ? this.#copy.losesTie(seed) : (knownAtMs ?? completeAtMs!) < seenAtMs!;

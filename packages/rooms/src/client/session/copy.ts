@@ -9,7 +9,6 @@ import type { CopyUpdate, Seed, Want } from '../link.ts';
 import { copyKeyOf } from '../storage/format.ts';
 import type { CopiedRecord, CopyHead, CopyName } from '../storage/format.ts';
 import { OrderedMap } from '../store/ordered-map.ts';
-import { reachedOf } from '../undone.ts';
 import { CopyViews, type CopyState, type ViewState } from './copy-views.ts';
 import type { Follow } from './early-requests.ts';
 import type { LendableRows } from './lent-rows.ts';
@@ -488,7 +487,6 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       isDoubted: !isLive && context.cache.doubted.has(this.key),
       failure: this.failure,
       completeAtMs: this.#completeAtMs,
-      knownAtMs: this.#knownAtMs,
       discardedAt: this.#discardedAt,
       marks: {
         lastOffset: this.position?.offset ?? -1,
@@ -499,7 +497,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
         heardOffset: isLive || !this.#live ? undefined : this.#heardOffset(),
         hasView: this.#hasView,
         viewedAtMs: this.#viewedAtMs,
-        reached: reachedOf(this.position, isLive ? context.server.timeMs() : this.#knownAtMs),
+        knownAtMs: isLive ? context.server.timeMs() : this.#knownAtMs,
         liveAt: this.#live?.connection,
         restoredAt: this.#restoredAt,
       },

@@ -3,13 +3,7 @@ import { mayHidePartOf } from '../../records/hidden-fields.ts';
 import type { Position } from '../../records/room-record.ts';
 import type { Seed } from '../link.ts';
 import { isSameRecord } from '../store/same-record.ts';
-import { reachedOf, type Reached } from '../undone.ts';
 import type { Records } from './stored-copy.ts';
-
-export function reachedBy({ records, atMs, changedAt = -1 }: Seed): Reached {
-  const last = records.at(-1)!;
-  return reachedOf(changedAt > last.offset ? { ...last, offset: changedAt } : last, atMs);
-}
 
 /**
  * For a copy under a view and preloaded rows that have the same offset, which is a tie.

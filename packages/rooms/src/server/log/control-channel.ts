@@ -19,7 +19,7 @@ const FETCH_WAIT_MS = 10_000;
 const READ_BACK_MS = 5000;
 const RETRY_MS_MAX = 1000;
 const FAILURES_BEFORE_WARNING = 5;
-/** Pages allow for 5 s between the clocks of two servers (client/undone.ts). */
+/** Pages order two states of a view by the servers' clocks, if no row has changed between them (client/front/queries/ties.ts). */
 const CLOCK_LEAD_MS_MAX = 2000;
 /** A character can take three bytes, and a message has three such parts. */
 const PART_CHARACTERS_MAX = 96 * 1024;
@@ -217,7 +217,7 @@ export class ControlChannel {
     const aheadMs = sentMs - this.#client.cluster.host.clock.wallTimeMs();
     if (aheadMs <= CLOCK_LEAD_MS_MAX || server === this.serverId) return;
     const message =
-      "another server's clock is ahead of this one's, so pages may show outdated preloaded records: synchronise the clocks";
+      "another server's clock is ahead of this one's, so pages may wait for the server where they could show stored records: synchronise the clocks";
     this.#warnings.warn(message, { server, aheadMs });
   }
 

@@ -41,12 +41,17 @@ export async function preload(services: Services, request: PreloadRequest): Prom
   const { partition } = services.logs.of(splitName(from.name)[0], room);
   // The records have all that was written before this time, however long the reading takes.
   const atMs = services.clock.wallTimeMs();
+  const content = await partition.despiteDamage(() => contentOf(services, request));
+  // Without a record, only this tells a page that its local copy is from before the room's deletion.
+  const isEmpty = (content.records.at(-1)?.[0] ?? -1) < 0;
+  const deletedAt = isEmpty ? await partition.ask(({ rooms }) => rooms.get(room).deletedAt) : -1;
   return {
     version: PRELOADED_VERSION,
     user: escaped(user.id),
     room: escaped(room),
     last,
-    ...(await partition.despiteDamage(() => contentOf(services, request))),
+    ...content,
+    ...(deletedAt > (content.changedAt ?? -1) && { changedAt: deletedAt }),
     atMs,
   };
 }
