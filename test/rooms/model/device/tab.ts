@@ -41,6 +41,8 @@ export interface Open {
 export interface Beginning {
   readonly question: Question;
   readonly preloaded: Preloaded;
+  /** The device has yet to hear of the restore. Its rows then belong to another history, and neither state is the older one. */
+  readonly followsRestore?: boolean;
 }
 
 /** What a tab needs of site.ts, which describes these fields. */
@@ -93,7 +95,7 @@ export class Tab {
   }
 
   /** As React does, it renders before it subscribes. */
-  openQuery(question: Question, preloaded?: Preloaded): Open | undefined {
+  openQuery(question: Question, preloaded?: Preloaded, followsRestore = false): Open | undefined {
     const { jobs, world } = this.#site;
     const ordinary = query(this.room, jobs, question as never);
     const store = preloaded
@@ -111,7 +113,7 @@ export class Tab {
       return { ...snapshot, rows: rowsOf(snapshot.rows) };
     };
     const open = { kind: 'query', question, limit, loadMore: store.loadMore, shown } as const;
-    const opened = this.#watchList(open, store, 'queries', isPreloaded);
+    const opened = this.#watchList(open, store, 'queries', isPreloaded, followsRestore);
     const { close } = opened;
     return Object.assign(opened, {
       close: () => {
@@ -169,6 +171,7 @@ export class Tab {
     store: Pick<Query<Job>, 'isPending'> & { subscribe(listener: () => void): () => void },
     group: keyof Tab['known'],
     isPreloaded = (): boolean => false,
+    followsRestore = false,
   ): Open {
     const site = this.#site;
     const { question, kind } = partial;
@@ -205,7 +208,8 @@ export class Tab {
       site.rendered(name, line, () => {
         const problem = isWhole ? judgeWhole(site.history, seen) : undefined;
         if (problem) return problem;
-        return judgeList(site.history, known, viewer, seen);
+        const apart = isFirst && followsRestore && { floors: new Floors(), inTab: new Floors() };
+        return judgeList(site.history, known, apart ? { ...viewer, ...apart } : viewer, seen);
       });
     };
     render();
