@@ -78,6 +78,8 @@ export class Tab {
   readonly #floorsByList = new Map<string, Floors>();
   /** A store that is opened again within a second goes on with its larger window. */
   readonly #closed = new Map<Query<Job>, { readonly limit: number; readonly atMs: number }>();
+  /** From a `Beginning` that follows a restore until the device is online and at rest, the tab's renders have no order. */
+  #hasTwoHistories = false;
 
   constructor(site: Site, name: string) {
     this.#site = site;
@@ -102,6 +104,7 @@ export class Tab {
       ? preloadedQuery(this.room, jobs, preloaded, question as never)
       : ordinary;
     if (this.stores.some((it) => it.loadMore === ordinary.loadMore)) return undefined;
+    this.#hasTwoHistories ||= followsRestore;
     const closed = this.#closed.get(ordinary);
     const isLingering = closed && world.scheduler.nowMs < closed.atMs + LINGER_MS;
     const limit = isLingering ? closed.limit : question.limit!;
@@ -113,7 +116,7 @@ export class Tab {
       return { ...snapshot, rows: rowsOf(snapshot.rows) };
     };
     const open = { kind: 'query', question, limit, loadMore: store.loadMore, shown } as const;
-    const opened = this.#watchList(open, store, 'queries', isPreloaded, followsRestore);
+    const opened = this.#watchList(open, store, 'queries', isPreloaded);
     const { close } = opened;
     return Object.assign(opened, {
       close: () => {
@@ -171,7 +174,6 @@ export class Tab {
     store: Pick<Query<Job>, 'isPending'> & { subscribe(listener: () => void): () => void },
     group: keyof Tab['known'],
     isPreloaded = (): boolean => false,
-    followsRestore = false,
   ): Open {
     const site = this.#site;
     const { question, kind } = partial;
@@ -200,6 +202,8 @@ export class Tab {
         mayShrink,
         mayBeResent: site.wasRestored,
       };
+      if (site.device.isOnline && site.isAtRest) this.#hasTwoHistories = false;
+      const hasTwoHistories = this.#hasTwoHistories;
       // Preloaded rows are shown before the storage is read.
       const known = isFirst ? new Knowledge() : this.known[group];
       const name = `${this.#name} ${isFirst ? 'preloaded ' : ''}${kind} ${JSON.stringify(question)}`;
@@ -208,8 +212,9 @@ export class Tab {
       site.rendered(name, line, () => {
         const problem = isWhole ? judgeWhole(site.history, seen) : undefined;
         if (problem) return problem;
-        const apart = isFirst && followsRestore && { floors: new Floors(), inTab: new Floors() };
-        return judgeList(site.history, known, apart ? { ...viewer, ...apart } : viewer, seen);
+        if (!hasTwoHistories) return judgeList(site.history, known, viewer, seen);
+        const apart = { ...viewer, floors: new Floors(), inTab: new Floors() };
+        return judgeList(site.history, new Knowledge(), apart, seen);
       });
     };
     render();

@@ -65,6 +65,8 @@ export class Answer {
   /** What `addToCount` has added. */
   #added: number | undefined;
   #isLive = false;
+  /** The offset of the update with which it has last become live. */
+  #liveFrom = -1;
   /** As in `CopyChange`, of the last one that has arrived. */
   #viewedAtMs: number | undefined;
   /** The server's time at the last change, minus the monotonic time then. Infinity if the session has not told it. */
@@ -108,11 +110,13 @@ export class Answer {
           picked = undefined;
           return;
         }
+        const wasLive = this.#isLive;
         this.#isLive = update.isReady && !update.failure && room.status().connection === 'online';
         if (update.change) {
           if (name === headOf(topic.name)) floors.noteState('head', update.change);
           this.#noteArrival(update.change);
         }
+        if (!wasLive) this.#liveFrom = this.arrivedOffset;
         this.wasLive ||= this.#isLive;
         this.isAskedAnew ||= !this.#isLive;
         if (this.#isLive || update.change?.isFirst) this.#endCheck();
@@ -186,6 +190,8 @@ export class Answer {
   take(taken: Taken, upTo: number): boolean {
     const { changed, takenBack, outdated } = taken;
     const { rows } = this;
+    // Without that update, the stored rows in front of it would count as live, and pass no floors.
+    if (this.#isLive && this.rank < Infinity && this.#liveFrom > upTo) return false;
     for (let update; (update = this.#arrived[0]); this.#arrived.shift()) {
       const { change } = update;
       if ((change?.lastOffset ?? -1) > upTo) return false;
