@@ -673,6 +673,21 @@ it('follows no script that shows more while a bridge of another log makes no cla
   expect([await rows(), printedByExit()]).toEqual([PRICED, '']);
 });
 
+it('lets a migration of 0.3.0 show more, but no other program of that release', async () => {
+  const { pool, db, serve } = await start();
+  await db.install();
+  await pool.query(await db.sql.syncTable('orders', ALL));
+  const { rows, skipWaits, logged } = await serve();
+  const migration = `${await db.sql.syncTable('orders', WITH_PRICE)}; ${AS_OF_EARLIER_RELEASE}`;
+  await pool.query(`${migration}; update odradek.topics set reason = 'the options have changed'`);
+  await skipWaits();
+  expect(await rows()).toEqual(OPEN);
+  expect(logged.join()).toContain('has put them back');
+  await pool.query(migration);
+  await skipWaits();
+  expect(await rows()).toEqual(PRICED);
+});
+
 it('follows a script in all but the audiences that the server has declared', async () => {
   const { db, elsewhere, serve, printedByExit } = await start();
   await db.syncTable('orders', ALL);

@@ -119,8 +119,12 @@ export function whyUnclaimedFails(
     survey.followedInSilence.includes(topic) ||
     (setAtMs === null && survey.others.some((other) => other.running.includes(topic)));
   // That log may be production. So a change that only hides something is never undone because of it.
-  if (hasSilentLog && mayShowMore(shown, wanted, shapes))
+  const showsMore = mayShowMore(shown, wanted, shapes);
+  if (hasSilentLog && showsMore)
     return 'another log runs on this database, and the change cannot be told from one by its bridge of an earlier release (stop that bridge, or give it a database of its own)';
+  // If its bridge starts later, it makes no claim by which the change could be taken back.
+  if (setAtMs === null && showsMore && !survey.migrated.includes(topic))
+    return 'a program with an earlier release of Odradek has made the change, and may be a preview (upgrade that program)';
   return whyHidden(shown, wanted, shapes);
 }
 

@@ -6,6 +6,7 @@ import { cursorsOfLog, cursorsOfTopic } from '../schema/newest.ts';
 import { IS_RUNNING, NOW_MS } from '../tables/calls.ts';
 import { definitionsWhere } from '../tables/declarations.ts';
 import type { Declaration, StoredDefinition } from '../tables/declarations.ts';
+import { BY_MIGRATION } from '../tables/audience.ts';
 import { TABLE } from '../tables/fingerprint.ts';
 import type { Shape } from '../tables/parts.ts';
 import { bookkeeping, json, texts, type ReservedConnection } from './connection.ts';
@@ -48,6 +49,8 @@ export interface Survey {
   readonly others: readonly OtherLog[];
   /** The topics that a running bridge of another log follows without making claims, as those of release 0.3.0 do. */
   readonly followedInSilence: readonly string[];
+  /** The topics whose last change was a migration. One that release 0.3.0 has written leaves no other sign. */
+  readonly migrated: readonly string[];
   readonly shapes: readonly [table: string, Shape][];
 }
 
@@ -78,6 +81,9 @@ export function surveying(own: string, topics: readonly string[]): string {
     ),
     'followedInSilence', array(
       select distinct unnest(array(${running})) from ${otherLogs} where not (${own}) and report is null
+    ),
+    'migrated', array(
+      select topic from odradek.topics where topic = any(${texts(topics)}) and reason = '${BY_MIGRATION}'
     ),
     'shapes', array(
       select json_build_array(table_name, json_build_object('name', relname, 'columns', array(

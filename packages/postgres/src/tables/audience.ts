@@ -155,6 +155,9 @@ export async function storeAudience(
   });
 }
 
+/** The reason for the reconciliation that a migration starts. The files of earlier releases have the same text. */
+export const BY_MIGRATION = 'a migration has set the options';
+
 /** The same as one statement, which takes the turn and repeats itself while a table is busy. */
 export const migrationOf = (audience: Audience, reason: string): string =>
   `do ${dollarQuoted(`declare

@@ -6,6 +6,7 @@ import { whileChanging } from '../schema/install.ts';
 import {
   droppingRowsOf,
   idOfAudience,
+  BY_MIGRATION,
   migrationOf,
   readAudience,
   storeAudience,
@@ -203,10 +204,7 @@ export const tableSql = (pool: Pool, table: string, options: TableOptions): Prom
     const request = await requestOf(sql, table, plainOf(options));
     const planned = await plan(sql, request.subject);
     const marked = { ...planned.options, isOfMigration: true };
-    return migrationOf(
-      { ...planned, ...request, options: marked },
-      'a migration has set the options',
-    );
+    return migrationOf({ ...planned, ...request, options: marked }, BY_MIGRATION);
   });
 
 async function storedNow(
