@@ -45,6 +45,18 @@ it('rejects after ten minutes if only one file hangs', async () => {
   expect(String(outcome.result)).toMatch(/OutcomeUnknown.*this room server.*not ended in 600 s/);
 });
 
+it('rejects after 30 minutes if a store does not open, and the disk is silent', async () => {
+  const { clock, wait, warnings } = fakeServices();
+  const disk = new DiskWork(clock);
+  const stores = { diskError: () => undefined, diskDelays: () => disk.delays };
+  const waits = new StoreWaits({ stores: stores as never, clock, warnings, shares: undefined });
+  const outcome = outcomeOf(waits.warnIfLate(disk.note(new Promise(() => {}))));
+  for (let minute = 1; minute < 30; minute++) await wait(60_000);
+  expect(outcome.state).toBe('pending');
+  await wait(60_000);
+  expect(String(outcome.result)).toMatch(/OutcomeUnknown.*not answered for 30 minutes/);
+});
+
 it('rejects when the server stops', async () => {
   const { waits, outcome, waitSeconds } = start();
   waits.close();

@@ -7,6 +7,8 @@ import { StoreWatch, type Disk } from './store-watch.ts';
 
 const LOOK_MS = 1000;
 const WARN_AFTER_MS = 60_000;
+/** A store that is being opened may be converted, which takes much longer than a write. */
+const SILENT_MS_MAX = 1_800_000;
 
 export interface StoreWaitsParts {
   readonly stores: Disk;
@@ -46,17 +48,20 @@ export class StoreWaits {
     await erased;
   }
 
-  /** Ends as the whole `erasure` does. That has no limit while a store is being opened, which may convert it. */
+  /** Ends as the whole `erasure` does, but rejects with `OutcomeUnknown` if a store does not open, and the disk is silent. */
   async warnIfLate<T>(erasure: Promise<T>): Promise<T> {
-    const { stores, warnings } = this.#parts;
+    const { stores, warnings, shares } = this.#parts;
+    const hasEnded = this.#endOf(erasure);
     // It rejects when the server stops, and the erasure then has its own result.
-    const isInTime = await this.#changes
-      .until(this.#endOf(erasure), WARN_AFTER_MS)
-      .catch(() => true);
-    if (!isInTime)
-      warnings.warn('an erasure is not done after a minute, and goes on', {
-        diskSilentMs: Math.round(stores.diskDelays().silentMs),
-      });
+    const endsSoon = (): Promise<boolean> =>
+      this.#changes.until(hasEnded, WARN_AFTER_MS).catch(() => true);
+    if (await endsSoon()) return erasure;
+    warnings.warn('an erasure is not done after a minute, and goes on', {
+      diskSilentMs: Math.round(stores.diskDelays().silentMs),
+    });
+    while (!(await endsSoon()))
+      if (stores.diskDelays().silentMs >= SILENT_MS_MAX)
+        throw mayStillBeStored(shares?.address, 'the disk has not answered for 30 minutes');
     return erasure;
   }
 
