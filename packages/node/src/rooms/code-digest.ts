@@ -22,14 +22,9 @@ const UNREADABLE = ['ENOENT', 'ENOTDIR', 'EISDIR', 'EACCES', 'EPERM'];
  *
  * @param args - those of the process, without Node itself. The code files among them lead to the project, as in
  * `node server.js` and `odradek up --app app.js`. Without any, `workingFolder` does.
- * @param onCode - gets the text of each file with code and of the JSON files that it names, and the path in the project
  * @throws Error if the project is too large or has no code
  */
-export async function codeDigest(
-  args: readonly string[],
-  workingFolder: string,
-  onCode: (text: string, file: string) => void = () => {},
-): Promise<string> {
+export async function codeDigest(args: readonly string[], workingFolder: string): Promise<string> {
   const hash = createHash('sha256');
   let bytes = 0;
   async function add(root: string, path: string): Promise<Buffer | undefined> {
@@ -45,12 +40,8 @@ export async function codeDigest(
       const content = await add(root, path);
       if (!CODE.test(path)) continue;
       const text = content?.toString('latin1') ?? '';
-      onCode(text, relative(root, path));
-      for (const [, json] of text.matchAll(PATH_OF_JSON)) {
-        const named = resolve(dirname(path), json!);
-        const data = await add(root, named);
-        if (data !== undefined) onCode(data.toString('latin1'), relative(root, named));
-      }
+      for (const [, json] of text.matchAll(PATH_OF_JSON))
+        await add(root, resolve(dirname(path), json!));
     }
   if (bytes === 0) throw new Error('no file with the code of the app was found');
   return hash.digest('hex');

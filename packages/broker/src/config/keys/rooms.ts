@@ -19,7 +19,7 @@ export const roomsKeys = {
     doc: 'Whether the servers use TLS with each other. The keys ssl.* apply, also with the prefix listener.name.rooms_peers.',
   }),
   'odradek.rooms.peers.release': string(null, {
-    doc: "Name of the app's release, such as its commit. Only servers with the same release share rooms. The default is a digest of the code files in the app's project, and of the environment variables that they name.",
+    doc: "Name of the app's release, such as its commit. Only servers with the same release share rooms. The default is a digest of the code files in the app's project, and of the environment variables, except for those that usually differ between servers.",
   }),
   'odradek.rooms.peers.standbys': int(1, {
     valid: between(0, 8),
