@@ -83,7 +83,7 @@ export function surveying(own: string, topics: readonly string[]): string {
       select distinct unnest(array(${running})) from ${otherLogs} where not (${own}) and report is null
     ),
     'migrated', array(
-      select topic from odradek.topics where topic = any(${texts(topics)}) and reason = '${BY_MIGRATION}'
+      select topic from odradek.topics where topic = any(${texts(topics)}) and reason like '%: ${BY_MIGRATION}'
     ),
     'shapes', array(
       select json_build_array(table_name, json_build_object('name', relname, 'columns', array(

@@ -143,16 +143,19 @@ describe.each(['a query', 'a query under a view', 'rows', 'rows under a view', '
       ['open', 'e', 'a,b,new e'],
       ['reloaded', 'e', 'a,b,new e'],
       ['reloaded', 'efg', 'a,b,new e,new f,new g'],
-    ])('calls no mix of the states around a restore complete (%s, new: %s)', async (state, newKeys, right) => {
-      const { world, page, show, preloaded } = await restored(state, newKeys);
-      const shown = await show(preloaded);
-      page.setOffline(false);
-      await world.wait(10_000);
-      const lost = kind === 'a timeline' ? 'a,b,lost a,lost c,lost d' : 'b,lost a,lost c,lost d';
-      const whole = shown.all.filter((it) => it.isComplete ?? it.completeAtMs !== undefined);
-      for (const it of whole) expect([right, lost]).toContain(textOf(it));
-      expect(textOf(shown())).toBe(right);
-    });
+    ])(
+      'calls no mix of the states around a restore complete (%s, new: %s)',
+      async (state, newKeys, right) => {
+        const { world, page, show, preloaded } = await restored(state, newKeys);
+        const shown = await show(preloaded);
+        page.setOffline(false);
+        await world.wait(10_000);
+        const lost = kind === 'a timeline' ? 'a,b,lost a,lost c,lost d' : 'b,lost a,lost c,lost d';
+        const whole = shown.all.filter((it) => it.isComplete ?? it.completeAtMs !== undefined);
+        for (const it of whole) expect([right, lost]).toContain(textOf(it));
+        expect(textOf(shown())).toBe(right);
+      },
+    );
 
     it.each([0, -DAY_MS])(
       'stays empty if it was preloaded after the deletion of its room (clock: %s)',
