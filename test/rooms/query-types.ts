@@ -49,6 +49,33 @@ export function inPage(room: Room): void {
   query(room, topic('messages'));
 }
 
+const issues = topic('issues', {
+  keep: 'latest',
+  value: z.object({
+    state: z.enum(['open', 'done']),
+    labels: z.array(z.string()),
+    author: z.object({ age: z.number() }).optional(),
+  }),
+  indexes: { byLabel: ['labels[]', 'state', 'author.age'] },
+});
+
+// @ts-expect-error -- the state is no list
+topic('orders', { keep: 'latest', value: Order, indexes: { byState: ['state[]'] } });
+
+export function withFilters(room: Room): void {
+  const where = { labels: { in: ['bug'] }, state: 'open', 'author.age': { gt: 1 } } as const;
+  query(room, issues, { index: 'byLabel', where, orderBy: 'state' });
+  count(room, issues, { filter: { labels: { hasEvery: ['a'] }, NOT: { 'author.age': 3 } } });
+  // @ts-expect-error -- a label is a string
+  query(room, issues, { index: 'byLabel', where: { labels: 1 } });
+  // @ts-expect-error -- an author has no such field
+  query(room, issues, { filter: { OR: [{ 'author.name': 'ann' }] } });
+  // @ts-expect-error -- the state is no list
+  query(room, issues, { filter: { state: { has: 'open' } } });
+  // @ts-expect-error -- there is no such state
+  query(room, issues, { filter: { NOT: { state: 'late' } } });
+}
+
 mutation('union', { topic: mixed, run: (tx) => tx.update('a', { state: 'done' }) });
 mutation('tables', {
   topic: orders,

@@ -27,7 +27,8 @@ const NO_ROWS: QuerySnapshot<never> = {
 const NO_COUNT: CountSnapshot = { count: 0, isComplete: false, isReady: false, error: undefined };
 
 /** The result of `useQuery`. */
-export interface QueryView<V> extends QuerySnapshot<V>, Pick<Query<V>, 'loadMore'> {}
+export interface QueryView<V>
+  extends QuerySnapshot<V>, Pick<Query<V>, 'loadMore' | 'loadPrevious'> {}
 
 /** The live answer to a query, with this browser's pending changes. */
 export function useQuery<In, Out, I extends Indexes>(
@@ -48,7 +49,11 @@ export function useQuery<In, Out, I extends Indexes>(
   );
   const snapshot = usePreloaded(store, preloaded, first, NO_ROWS);
   return useMemo(
-    () => ({ ...snapshot, loadMore: store?.loadMore ?? (() => {}) }),
+    () => ({
+      ...snapshot,
+      loadMore: store?.loadMore ?? (() => {}),
+      loadPrevious: store?.loadPrevious ?? (() => {}),
+    }),
     [snapshot, store],
   );
 }

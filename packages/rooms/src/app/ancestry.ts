@@ -1,5 +1,6 @@
 /** Follows the chain of parents that the views of a room declare with `childOf`. */
 import { whyUnusable } from '../queries/index-problems.ts';
+import { isList } from '../queries/paths.ts';
 import { splitName } from '../queries/tables.ts';
 import { parentLinkOf, type ParentLink } from './child-of.ts';
 import type { AnyTopic, App, MatchedRules } from './rules.ts';
@@ -61,7 +62,7 @@ export function relativesOf(app: App, views: MatchedRules['view'], name: string)
 
 /** The fields of the index that finds the children of a row. */
 export const indexOfChildren = (child: AnyTopic, field: string): readonly string[] | undefined =>
-  Object.values(child.indexes ?? {}).find((fields) => fields[0] === field);
+  Object.values(child.indexes ?? {}).find((fields) => fields[0] === field && !fields.some(isList));
 
 /** `topics` has the app's topics and tables by the names of their rules. Throws RangeError. */
 export function checkParents(

@@ -1,11 +1,12 @@
 /** Checks the indexes of a topic or a table at the start. */
 import { problemOfField } from '../queries/index-problems.ts';
 import { IndexedField } from '../queries/indexed-field.ts';
+import { isList } from '../queries/paths.ts';
 import type { AnyTopic } from './rules.ts';
 
 /** Each index costs every write of a row. */
 export const INDEXES_MAX = 16;
-export const INDEX_FIELDS_MAX = 4;
+export const INDEX_FIELDS_MAX = 8;
 const FIELD_LENGTH_MAX = 64;
 
 const isField = (field: unknown): boolean =>
@@ -26,6 +27,8 @@ export function checkIndexes({ name, keep, value, indexes }: AnyTopic): void {
       throw new RangeError(
         `${name}: the index ${index} must list 1 to ${INDEX_FIELDS_MAX} different fields, each with a name of at most ${FIELD_LENGTH_MAX} characters`,
       );
+    if (fields.filter(isList).length > 1)
+      throw new RangeError(`${name}: only one field of the index ${index} may go through a list`);
     // This notes the defaults, so that `slipsOfIndexes` can tell later whether they depend on the time.
     for (const field of fields) IndexedField.of(value, field);
   }

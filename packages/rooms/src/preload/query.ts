@@ -2,7 +2,7 @@ import { serdes } from '@odradek/client/serdes';
 import type { Room } from '../client/api.ts';
 import type { AnyTopic } from '../client/front/messages.ts';
 import type { Query, QuerySnapshot } from '../client/front/queries/api.ts';
-import { query } from '../client/front/queries/query.ts';
+import { queryWith } from '../client/front/queries/query.ts';
 import type { Indexes, Queryable, QueryOptions } from '../queries/api.ts';
 import { selectedOf } from '../queries/selected-rows.ts';
 import { PAGE_LIMIT, checkedSelectionOf, type Selection } from '../queries/selection.ts';
@@ -33,7 +33,8 @@ export function preloadedQuery<In, Out, I extends Indexes>(
   preloaded: Preloaded,
   options?: NoInfer<QueryOptions<In, I> | QueryOptions<Out, I>>,
 ): Query<Out> {
-  const { selection, mismatch } = checkedSelectionOf(of, options as QueryOptions, PAGE_LIMIT);
+  const checked = checkedSelectionOf(of, options as QueryOptions, PAGE_LIMIT);
+  const { selection, mismatch } = checked;
   const fits =
     mismatch === undefined &&
     preloaded.version === PRELOADED_VERSION &&
@@ -44,13 +45,18 @@ export function preloadedQuery<In, Out, I extends Indexes>(
     );
   const first = (): QuerySnapshot<Out> | undefined => firstAnswer(of, selection, preloaded);
   if (room === undefined)
-    return { ...constant((fits && first()) || LOADING), loadMore() {}, isPending: () => false };
-  const ordinary = query<In, Out, I>(room, of, options);
+    return {
+      ...constant((fits && first()) || LOADING),
+      loadMore() {},
+      loadPrevious() {},
+      isPending: () => false,
+    };
   // This is no mistake: a page keeps its first answer while the user asks for others.
-  if (!fits || unescaped(preloaded.room) !== room.name) return ordinary;
-  return Object.assign(withBeginning(room, ordinary, preloaded, first), {
-    loadMore: ordinary.loadMore,
-    isPending: ordinary.isPending,
+  if (!fits || unescaped(preloaded.room) !== room.name) return queryWith(room, of, checked);
+  return queryWith<Out>(room, of, checked, (ordinary) => {
+    const { loadMore, loadPrevious, isPending } = ordinary;
+    const store = withBeginning(room, ordinary, preloaded, first);
+    return Object.assign(store, { loadMore, loadPrevious, isPending });
   });
 }
 

@@ -4,49 +4,116 @@ import type { Topic, Versions } from '@odradek/client';
 /** The names of the fields of a row, or of any kind of row in a union. */
 export type FieldOf<V> = unknown extends V ? string : V extends unknown ? keyof V & string : never;
 
-/** By name, the fields by which an index orders rows. It holds the schema's output. A row that lacks the first field is not in it. */
-export type Indexes<V = unknown> = Readonly<Record<string, readonly FieldOf<V>[]>>;
+/** A field of a row, a nested one such as `author.name`, or each item of a list, as in `labels[]` and `items[].sku`. */
+export type PathOf<V, Depth extends 0[] = []> = FieldOf<V> | NoInfer<NestedPathOf<V, Depth>>;
+
+type NestedPathOf<V, Depth extends 0[]> = V extends unknown
+  ? { [F in keyof V & string]: `${F}${PathWithin<V[F], Depth>}` }[keyof V & string]
+  : never;
+
+type PathWithin<T, Depth extends 0[]> = Depth['length'] extends 3
+  ? never
+  : unknown extends T
+    ? '[]' | `${'' | '[]'}.${string}`
+    : T extends readonly (infer Item)[]
+      ? '[]' | `[]${PathWithin<Item, [...Depth, 0]>}`
+      : T extends IndexValue | undefined
+        ? never
+        : `.${PathOf<T, [...Depth, 0]>}`;
+
+type ItemOf<T> = unknown extends T ? unknown : T extends readonly (infer Item)[] ? Item : never;
+
+type At<V, Path> = unknown extends V
+  ? unknown
+  : string extends Path
+    ? unknown
+    : V extends unknown
+      ? Path extends keyof V
+        ? V[Path]
+        : Path extends `${infer First}.${infer Rest}`
+          ? At<At<V, First>, Rest>
+          : Path extends `${infer List}[]`
+            ? ItemOf<At<V, List>>
+            : never
+      : never;
+
+/**
+ * By name, the fields by which an index orders rows. It holds the schema's output. A row that lacks the first field is not in it.
+ * One of the fields may go through a list, and the row is then found by each item.
+ */
+export type Indexes<V = unknown> = Readonly<Record<string, readonly PathOf<V>[]>>;
 
 /** What an index can order. A date counts as its ISO text. */
 export type IndexValue = string | number | boolean | null | Date;
 
-/** An equal value, one of at most 100 values, or a range. A range takes only values of its bounds' type. */
+/** An equal value, one of at most 1,000 values, or a range. A range takes only values of its bounds' type. */
 export type Condition<T = IndexValue> =
   | T
   | { readonly in: readonly T[] }
   | { readonly [Bound in 'gt' | 'gte' | 'lt' | 'lte']?: NonNullable<T> | undefined };
 
-type ValueOf<V, Field> = unknown extends V
-  ? IndexValue
-  : V extends unknown
-    ? unknown extends V[Field & keyof V]
-      ? IndexValue
-      : Extract<V[Field & keyof V], IndexValue>
-    : never;
+type ValueOf<V, Path> = unknown extends At<V, Path> ? IndexValue : Extract<At<V, Path>, IndexValue>;
 
-/** Equal values for the first fields of an index, and then any condition for one more. */
+type NameOf<Path> = Path extends `${infer Front}[]${infer Rest}`
+  ? `${Front}${NameOf<Rest>}`
+  : Path & string;
+
+type Equal<T> = T | { readonly in: readonly T[] };
+
+/** Equal values or `in` for the first fields of an index, and then any condition for one more. A list is named without `[]`. */
 export type Where<V, Fields extends readonly string[]> = Fields extends readonly [
   infer First extends string,
   ...infer Rest extends readonly string[],
 ]
-  ? | ({ readonly [F in First]?: Condition<ValueOf<V, F>> } & {
-        readonly [F in Rest[number]]?: never;
+  ? | ({ readonly [F in First as NameOf<F>]?: Condition<ValueOf<V, F>> } & {
+        readonly [F in Rest[number] as NameOf<F>]?: never;
       })
-    | ({ readonly [F in First]: ValueOf<V, F> } & Where<V, Rest>)
+    | ({ readonly [F in First as NameOf<F>]: Equal<ValueOf<V, F>> } & Where<V, Rest>)
   : Fields extends readonly []
     ? never
-    : { readonly [F in Fields[number]]?: Condition<ValueOf<V, F>> };
+    : { readonly [F in Fields[number] as NameOf<F>]?: Condition<ValueOf<V, F>> };
+
+/** A list has an item, at least one of some items, or all of them. */
+export interface ListCondition<T = IndexValue> {
+  readonly has?: T;
+  readonly hasSome?: readonly T[];
+  readonly hasEvery?: readonly T[];
+}
+
+/** Conditions on any fields, which must all hold. No condition holds for a missing field, so `NOT` finds the rows that lack one. */
+export type RowFilter<V = unknown> = unknown extends V
+  ? Readonly<Record<string, unknown>>
+  : {
+      readonly [P in PathOf<V>]?:
+        | ([ValueOf<V, P>] extends [never] ? never : Condition<ValueOf<V, P>>)
+        | ([ValueOf<V, `${P}[]`>] extends [never] ? never : ListCondition<ValueOf<V, `${P}[]`>>);
+    } & {
+      readonly AND?: readonly RowFilter<V>[];
+      readonly OR?: readonly RowFilter<V>[];
+      readonly NOT?: RowFilter<V>;
+    };
 
 /** Which rows are meant: those of an index, or without one those with some keys, or all. */
-export type Filter<V = unknown, I extends Indexes = Indexes> =
+export type Filter<V = unknown, I extends Indexes = Indexes> = (
   | {
       [Name in keyof I]: {
         readonly index: Name;
         readonly where?: Where<Exclude<V, null>, I[Name]>;
+        /** The field of the index with which the order begins. Each earlier one needs a value or `in`, whose rows are merged. */
+        readonly orderBy?: I[Name][number] | undefined;
         readonly key?: never;
       };
     }[keyof I]
-  | { readonly key?: Condition<string>; readonly index?: never; readonly where?: never };
+  | {
+      readonly key?: Condition<string>;
+      readonly index?: never;
+      readonly where?: never;
+      readonly orderBy?: never;
+    }
+) & {
+  /** Of these rows, only those that pass. The server reads the others too, which counts for `scannedRowsPerSecond`. */
+  readonly filter?: RowFilter<Exclude<V, null>> | undefined;
+};
 
 /** A filter with a direction and a limit. */
 export type QueryOptions<V = unknown, I extends Indexes = Indexes> = Filter<V, I> & {
@@ -62,6 +129,8 @@ export type QueryOptions<V = unknown, I extends Indexes = Indexes> = Filter<V, I
    * @defaultValue 100 in a page. Elsewhere all rows, and more than 10,000 are an error.
    */
   readonly limit?: number | undefined;
+  /** The rows begin at the place of this one, whether or not it still exists. Its value needs only the fields that order them. */
+  readonly start?: { readonly key: string | null; readonly value?: Partial<V> | null } | undefined;
 };
 
 /** A topic of rows, or a table. */

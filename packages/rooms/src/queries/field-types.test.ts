@@ -3,7 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { z as z3 } from 'zod/v3';
 import { partOf, valueOfPart } from './index-key.ts';
-import { checkedSelectionOf, mismatchIn, type Indexed } from './selection.ts';
+import { mismatchIn } from './comparisons.ts';
+import { checkedSelectionOf, type Indexed } from './selection.ts';
 
 const SAMPLES = { boolean: true, number: -1.5, string: 'a b!' };
 const ALL = 'boolean number string';

@@ -1,5 +1,6 @@
 /** Finds out from a topic's schema which types an indexed field can have, so that a query for another type is an error. */
 import type { StandardSchema } from '@odradek/client';
+import { isPath, stepsOf } from './paths.ts';
 
 /** The types that an index orders. The position of each is the digit that begins its part of an index key. */
 export const INDEX_TYPES = ['null', 'boolean', 'number', 'string'] as const;
@@ -80,7 +81,9 @@ export function jsonSchemaOf({ schema }: RowFormat, side: Side = 'input'): JsonS
   }
 }
 
-/** It has only fields of indexes, so it is small. */
+/** Pages choose the fields of their filters, so all is forgotten with more. */
+const REMEMBERED_MAX = 2000;
+
 const typesByFormat = /*@__PURE__*/ new WeakMap<RowFormat, Map<string, Types | 'untold'>>();
 
 function toldTypesOf(format: RowFormat, field: string, side: Side): Types | 'untold' {
@@ -89,6 +92,7 @@ function toldTypesOf(format: RowFormat, field: string, side: Side): Types | 'unt
   const known = typesByFormat.get(format)!;
   const name = `${side} ${field}`;
   if (!known.has(name)) {
+    if (known.size >= REMEMBERED_MAX) known.clear();
     const root = jsonSchemaOf(format, side);
     known.set(name, root ? typesOfField(root, field) : 'untold');
   }
@@ -172,13 +176,21 @@ function typesOfField(root: JsonSchema, field: string): Types {
     return lists.every((it) => it !== undefined) ? [...new Set(lists.flat())] : undefined;
   }
 
-  return collect(root, (row) => {
-    if (row.properties && Object.hasOwn(row.properties, field))
-      return collect(row.properties[field]!, typesOfValue);
-    if (row.type === 'null') return [];
-    const isOpen = !row.properties || row.additionalProperties || row.patternProperties;
-    return isOpen ? undefined : [];
-  });
+  function typesAlong(schema: JsonSchema, [step, ...rest]: readonly string[]): Types {
+    if (step === undefined) return collect(schema, typesOfValue);
+    return collect(schema, (it) => {
+      if (it.properties && Object.hasOwn(it.properties, step))
+        return typesAlong(it.properties[step]!, rest);
+      if (step === '[]' && it.items && !it.prefixItems) return typesAlong(it.items, rest);
+      const holder = step === '[]' ? 'array' : 'object';
+      if (typeof it.type === 'string' && it.type !== holder) return [];
+      const isOpen = !it.properties || it.additionalProperties || it.patternProperties;
+      return isOpen ? undefined : [];
+    });
+  }
+
+  const own = typesAlong(root, [field]);
+  return isPath(field) && own?.length === 0 ? typesAlong(root, stepsOf(field)) : own;
 }
 
 function typesOfValue(schema: JsonSchema): Types {

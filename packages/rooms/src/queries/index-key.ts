@@ -6,6 +6,7 @@ import { serdes } from '@odradek/client/serdes';
 import { lifted } from '@odradek/client/versions';
 import type { Valued, Versioned } from '@odradek/client/versions';
 import { hashOfText } from '../records/digest.ts';
+import { isList, valueAt, valuesAt } from './paths.ts';
 
 /** Behind some parts, it is above all index keys that begin with them. */
 export const ABOVE = '~';
@@ -67,9 +68,12 @@ export function valueOfPart(part: string): null | boolean | number | string {
   return bits.getFloat64(0);
 }
 
+/** Separates the index keys of a row that has several. No part has this character. */
+const BETWEEN_KEYS = '\n';
+
 /**
  * `key` is the one within the table. Undefined if the row lacks the first field, which keeps it out of the index. A value
- * without an order counts as missing.
+ * without an order counts as missing. In an index over a list, the result has one key for each item, and `eachKeyIn` splits it.
  */
 export function indexKeyOf(
   fields: readonly string[],
@@ -77,13 +81,27 @@ export function indexKeyOf(
   values: unknown,
 ): string | undefined {
   let parts = '';
+  let front = '';
+  let items: Set<string | undefined> | undefined;
   for (const field of fields) {
-    const part = partOf((values as Record<string, unknown> | undefined)?.[field]);
-    if (part === undefined && parts === '') return undefined;
+    if (isList(field)) {
+      items = new Set(valuesAt(values, field).map(partOf));
+      front = parts;
+      parts = '';
+      continue;
+    }
+    const part = partOf(valueAt(values, field));
+    if (part === undefined && parts === '' && !items) return undefined;
     parts += part ?? MISSING;
   }
-  return parts + partOfKey(key);
+  parts += partOfKey(key);
+  if (!items) return parts;
+  items.delete(undefined);
+  return Array.from(items, (item) => front + item + parts).join(BETWEEN_KEYS) || undefined;
 }
+
+export const eachKeyIn = (indexKeys: string | undefined): string[] =>
+  indexKeys?.split(BETWEEN_KEYS) ?? [];
 
 /** Splits a result of `indexKeyOf`. The last part is the row's key. */
 export const partsOf = (indexKey: string): string[] => indexKey.match(/[/0]|1.|[23][^ ]* /g)!;

@@ -21,7 +21,10 @@ export function problemOfField(
   if (field.effect === 'dropped') return found('is not in the schema: check its spelling', true);
   const types = field.containers === undefined && format ? outputTypesOf(format, name) : undefined;
   if (field.containers === 'always' || (types?.length && types.every(isContainer)))
-    return found('is a list or an object, which has no order: index a field with one value', true);
+    return found(
+      `is a list or an object, which has no order: name its items as ${name}[], or one of its fields as ${name}.field`,
+      true,
+    );
   if (field.isAsync)
     return field.effect === 'converted'
       ? found(
@@ -41,12 +44,13 @@ export function problemOfField(
   return undefined;
 }
 
-/** Says why the queries of an index are errors. */
+/** Says why the queries with these fields are errors. */
 export function whyUnusable(
   format: RowFormat | undefined,
   fields: readonly string[],
+  subject: 'index' | 'filter' = 'index',
 ): string | undefined {
   if (format?.schema === undefined) return undefined;
   const problem = fields.map((name) => problemOfField(format, name)).find((it) => it?.isFatal);
-  return problem && `its index cannot work, because ${problem.field} ${problem.text}`;
+  return problem && `its ${subject} cannot work, because ${problem.field} ${problem.text}`;
 }

@@ -3,6 +3,7 @@ import { hashOfText } from '../records/digest.ts';
 import { copyOfJson } from '../records/json.ts';
 import { jsonSchemaOf, type RowFormat } from './field-types.ts';
 import { partOf } from './index-key.ts';
+import { isList, isPath, stepsOf, valueAt } from './paths.ts';
 import {
   definitionOf,
   outcomeOf,
@@ -23,6 +24,8 @@ export type Effect = 'kept' | 'dropped' | 'converted' | 'computed';
 
 /** Schemas can refer to themselves. */
 const DEPTH_MAX = 16;
+/** For each schema. Pages choose the fields of their filters, so the later half is forgotten then. Those of indexes come first. */
+const REMEMBERED_MAX = 2000;
 /** A field that makes a date of one of these holds dates. */
 const DATE_SAMPLES = ['2001-02-03T04:05:06.000Z', '2001-02-03', 981_173_106_000];
 
@@ -52,6 +55,28 @@ function effectIn({ fields, rest }: ObjectPart, name: string): Effect {
   return endsOf(schema).some(isConverting) ? 'converted' : 'kept';
 }
 
+/** The parts that the values behind one step of a path can end up in. Undefined if the schema lets anything through. */
+function endsBehind(part: SchemaPart, step: string): SchemaPart[] | undefined {
+  if (part.kind === 'container' && step === '[]')
+    return part.item ? endsOf(part.item) : [{ kind: 'conversion' }];
+  if (part.kind !== 'object' || step === '[]') return part.kind === 'scalar' ? undefined : [];
+  const schema = Object.hasOwn(part.fields, step) ? part.fields[step]! : part.rest;
+  return typeof schema !== 'string' ? endsOf(schema) : schema === 'kept' ? undefined : [];
+}
+
+/** As `effectIn`, for a path. */
+function effectAlong(row: ObjectPart, steps: readonly string[]): Effect {
+  let ends: SchemaPart[] = [row];
+  let isOpen = false;
+  for (const step of steps) {
+    const behind = ends.map((it) => endsBehind(it, step));
+    isOpen ||= behind.includes(undefined);
+    ends = behind.flatMap((it) => it ?? []);
+    if (ends.some(isConverting)) return 'converted';
+  }
+  return ends.length > 0 || isOpen ? 'kept' : 'dropped';
+}
+
 /** A date outside the years 0 to 9999 has a sign in its ISO text, which would spoil the order. */
 export function orderedValueOf(value: unknown): unknown {
   const { toJSON } = Object(value) as { toJSON?: unknown };
@@ -67,6 +92,8 @@ const isDate = (value: unknown): boolean =>
 
 export class IndexedField {
   readonly name: string;
+  /** The field of the row in which it lies. That is itself, unless it is a path (paths.ts). */
+  readonly root: string;
   readonly effect: Effect;
   /** Whether the schema that would tell the value is asynchronous. The index cannot wait, and has the stored value. */
   readonly isAsync: boolean = false;
@@ -93,7 +120,10 @@ export class IndexedField {
     const key = format?.schema && format.format?.serde === 'json' ? format : WITHOUT_SCHEMA;
     if (!fieldsByFormat.has(key)) fieldsByFormat.set(key, new Map());
     const known = fieldsByFormat.get(key)!;
-    if (!known.has(name)) known.set(name, new IndexedField(key, name));
+    if (known.has(name)) return known.get(name)!;
+    if (known.size >= REMEMBERED_MAX)
+      for (const other of [...known.keys()].slice(REMEMBERED_MAX / 2)) known.delete(other);
+    known.set(name, new IndexedField(key, name));
     return known.get(name)!;
   }
 
@@ -102,32 +132,38 @@ export class IndexedField {
     this.name = name;
     this.#schema = schema;
     this.effect = 'kept';
-    if (schema === undefined) return;
-    const ends = endsOf(schema);
+    const ends = schema ? endsOf(schema) : [];
     const objects = ends.filter((it) => it.kind === 'object');
-    const declaring = objects.filter(({ fields }) => Object.hasOwn(fields, name));
+    const isOwn = !isPath(name) || objects.some(({ fields }) => Object.hasOwn(fields, name));
+    const steps = isOwn ? [name] : stepsOf(name);
+    const root = steps[0]!;
+    this.root = root;
+    if (schema === undefined) return;
+    const declaring = objects.filter(({ fields }) => Object.hasOwn(fields, root));
     const isRowConverted = ends.some(isConverting);
-    const [only, other] = new Set(objects.map((it) => effectIn(it, name)));
-    const narrowed = declaring.flatMap((it) => it.only?.(name) ?? []);
+    const [only, other] = new Set(
+      objects.map((it) => (isOwn ? effectIn(it, name) : effectAlong(it, steps))),
+    );
+    const narrowed = declaring.flatMap((it) => it.only?.(root) ?? []);
     const isAlone = !isRowConverted && objects.length === 1 && narrowed.length === 1;
     if (isRowConverted || other !== undefined || (only === 'converted' && !isAlone))
       this.effect = 'computed';
     // A member such as `z.any()` lets every field through.
-    else if (only === 'dropped' && acceptsAnyRow(schema, name)) this.effect = 'computed';
+    else if (only === 'dropped' && isOwn && acceptsAnyRow(schema, name)) this.effect = 'computed';
     else this.effect = only ?? 'kept';
     if (isAlone) this.#schema = narrowed[0];
-    if (!isRowConverted && declaring.length > 0)
+    if (isOwn && !isRowConverted && declaring.length > 0)
       this.containers = containersIn(declaring.flatMap(({ fields }) => endsOf(fields[name]!)));
     if (this.effect === 'kept' || this.effect === 'dropped') return;
 
-    const definition = definitionOf(isAlone ? declaring[0]!.fields[name]! : schema);
+    const definition = definitionOf(isAlone ? declaring[0]!.fields[root]! : schema);
     this.fingerprint = hashOfText(definition?.text ?? textOfJsonSchema(format)).toString(36);
-    const samples = isAlone ? [{}, { [name]: DATE_SAMPLES[0] }] : [{}];
+    const samples = isAlone ? [{}, { [root]: DATE_SAMPLES[0] }] : [{}];
     this.isAsync =
       definition?.hasAsyncFunction ||
       samples.some((row) => outcomeOf(this.#schema, row, true).kind === 'asynchronous');
     if (this.isAsync) return;
-    this.mayChangeUnseen = !isAlone || (definition?.hasClosure ?? true);
+    this.mayChangeUnseen = !isAlone || !isOwn || (definition?.hasClosure ?? true);
     this.#narrowed = narrowed;
     this.#opaque = definition ? undefined : format;
     this.#defaults = this.#readDefaults();
@@ -163,26 +199,29 @@ export class IndexedField {
 
   /** It changes with the default. */
   get textOfDefault(): string {
-    return this.hasChangingDefault ? '' : textOf(this.#defaults);
+    return this.hasChangingDefault ? '' : textOf(this.#defaults, isList(this.name));
   }
 
   /** Asks the schema for the default again. One that reads the clock differs only after a while. */
   checkDefault(): void {
-    this.hasChangingDefault ||= textOf(this.#readDefaults()) !== textOf(this.#defaults);
+    this.hasChangingDefault ||=
+      textOf(this.#readDefaults(), isList(this.name)) !== this.textOfDefault;
   }
 
   /** The value for the index. It is the stored one if the schema rejects the row, or if its output has no order. */
   valueIn(json: object): unknown {
-    const { name } = this;
-    const stored = Object.hasOwn(json, name) ? (json as Fields)[name] : undefined;
-    if (!this.isConverted || (stored === undefined && this.hasChangingDefault)) return stored;
+    const { name, root } = this;
+    const whole = Object.hasOwn(json, root) ? (json as Fields)[root] : undefined;
+    const stored = name === root ? whole : valueAt(json, name);
+    if (!this.isConverted || (whole === undefined && this.hasChangingDefault)) return stored;
     let output = this.#defaults[0];
-    if (this.effect === 'computed' || stored !== undefined) {
-      const outcome = this.#outcomeFor(json, stored);
+    if (this.effect === 'computed' || whole !== undefined) {
+      const outcome = this.#outcomeFor(json, whole);
       if (outcome.kind !== 'accepted') return stored;
       output = this.#fieldIn(outcome);
     }
     try {
+      if (isList(name) && Array.isArray(output)) return output.map(orderedValueOf);
       const value = orderedValueOf(output);
       return value === undefined || partOf(value) !== undefined ? value : stored;
     } catch {
@@ -193,7 +232,7 @@ export class IndexedField {
   /** The schema gets a copy, because some change their input. */
   #outcomeFor(json: object, stored: unknown): Outcome {
     if (this.effect === 'converted')
-      return outcomeOf(this.#schema, { [this.name]: copyOfJson(stored) });
+      return outcomeOf(this.#schema, { [this.root]: copyOfJson(stored) });
     if (!outcomes.has(json)) outcomes.set(json, outcomeOf(this.#schema, copyOfJson(json)));
     return outcomes.get(json)!;
   }
@@ -204,14 +243,18 @@ export class IndexedField {
   }
 
   #fieldIn(outcome: Outcome): unknown {
-    return outcome.kind === 'accepted' ? (Object(outcome.value) as Fields)[this.name] : undefined;
+    return outcome.kind === 'accepted' ? valueAt(Object(outcome.value), this.name) : undefined;
   }
 }
 
 const WITHOUT_SCHEMA: RowFormat = {};
 
-const textOf = (values: readonly unknown[]): string =>
-  JSON.stringify(values.map((value) => partOf(orderedValueOf(value)) ?? ''));
+const textOf = (values: readonly unknown[], isOfList: boolean): string =>
+  JSON.stringify(
+    values
+      .flatMap((value) => (isOfList ? value : [value]))
+      .map((value) => partOf(orderedValueOf(value)) ?? ''),
+  );
 
 function acceptsAnyRow(schema: Schema, name: string): boolean {
   if (definitionOf(schema)?.hasAsyncFunction) return false;

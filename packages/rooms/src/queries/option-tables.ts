@@ -6,7 +6,10 @@ export const QUERY_OPTIONS: OptionTable<QueryOptions> = {
   index: 'any',
   where: 'any',
   key: 'any',
+  filter: 'any',
   order: 'any',
+  orderBy: 'any',
+  start: 'any',
   limit: 'number',
   '*': 'refused',
 };

@@ -1,9 +1,19 @@
 /** Finds the place of a row in an index. Servers and pages use the same code. */
 import type { Valued, Versioned } from '@odradek/client/versions';
-import { withoutHidden } from '../records/hidden-fields.ts';
+import { hiddenNamesOf } from '../records/hidden-fields.ts';
 import type { RowFormat } from './field-types.ts';
-import { MISSING, indexKeyOf, jsonOf, lacksField, partOfKey, partsOf } from './index-key.ts';
+import {
+  MISSING,
+  eachKeyIn,
+  indexKeyOf,
+  jsonOf,
+  lacksField,
+  partOfKey,
+  partsOf,
+} from './index-key.ts';
 import { IndexedField } from './indexed-field.ts';
+import { holdsFor, testsIn, type Predicate } from './predicate.ts';
+import { countInFront } from './ranges.ts';
 
 /**
  * Which values of a row a reader expects in an index. A page orders the rows that it gets, so the server has to place
@@ -20,33 +30,63 @@ export interface IndexOrder {
   /** They identify the index, whatever its name is in this version of the app. Without any, rows lie by key. */
   readonly fields: readonly string[];
   readonly indexing?: Indexing;
+  /**
+   * Set if the parts of the index behind these beginnings are *merged*. They are ascending, and have whole values for the same
+   * fields. A row's index key is then what follows its prefix, so a row that has several of them still has one place.
+   */
+  readonly prefixes?: readonly string[] | undefined;
+  /** A row that does not pass has no index key. */
+  readonly filter?: Predicate | undefined;
 }
 
 /** A topic of rows, or a table. */
 export type RowsDescription = Versioned & { readonly value: RowFormat };
 
-export function indexingOf(format: RowFormat | undefined, fields: readonly string[]): Indexing {
+/** `filtered` are the fields of the query's filter. */
+export function indexingOf(
+  format: RowFormat | undefined,
+  fields: readonly string[],
+  filtered: readonly string[] = [],
+): Indexing {
   const all = fields.map((name) => IndexedField.of(format, name));
-  if (all.some(({ isConverted }) => isConverted)) return 'output';
+  if ([...fields, ...filtered].some((it) => IndexedField.of(format, it).isConverted))
+    return 'output';
   return all.slice(1).every(({ isRequired }) => isRequired) ? undefined : 'stored';
 }
 
-/** Takes a result of `jsonOf`. If `shown` has come through a view, its hidden fields count as missing. */
+/** By field, what the schema makes of a row. If `shown` has come through a view, its hidden fields count as missing. */
+export function outputOf(
+  table: RowsDescription,
+  fields: readonly string[],
+  json: object,
+  shown?: Valued,
+): object {
+  const hidden = shown ? hiddenNamesOf(shown, table) : [];
+  const all = fields.map((name) => IndexedField.of(table.value, name));
+  return Object.fromEntries(
+    all.map((it) => [it.name, hidden.includes(it.root) ? undefined : it.valueIn(json)]),
+  );
+}
+
+/** Takes a result of `jsonOf`. Without `prefixes`, the result is as that of `indexKeyOf`. */
 export function indexKeyOfJson(
   table: RowsDescription,
-  { fields, indexing }: IndexOrder,
+  { fields, indexing, prefixes, filter }: IndexOrder,
   key: string,
   json: object | undefined,
   shown?: Valued,
 ): string | undefined {
-  if (indexing !== 'output' || json === undefined) {
-    const indexKey = indexKeyOf(fields, key, json);
-    return indexKey && indexing === undefined && lacksField(indexKey) ? undefined : indexKey;
+  const names = (): string[] => [...fields, ...(filter ? testsIn(filter) : []).map((it) => it[1])];
+  const values = json && indexing === 'output' ? outputOf(table, names(), json, shown) : json;
+  if (filter && !(values && holdsFor(filter, values))) return undefined;
+  const indexKey = indexKeyOf(fields, key, values);
+  if (indexKey && indexing === undefined && lacksField(indexKey)) return undefined;
+  if (!prefixes) return indexKey;
+  for (const each of eachKeyIn(indexKey)) {
+    const prefix = prefixes[countInFront(prefixes, (it) => it <= each) - 1];
+    if (prefix && each.startsWith(prefix)) return each.slice(prefix.length);
   }
-  const output = Object.fromEntries(
-    fields.map((name) => [name, IndexedField.of(table.value, name).valueIn(json)]),
-  );
-  return indexKeyOf(fields, key, shown ? withoutHidden(output, shown, table) : output);
+  return undefined;
 }
 
 /** `key` is the one within the table. Undefined if the row is not in the index. */
@@ -56,7 +96,7 @@ export const indexKeyOfRow = (
   key: string,
   row: Valued | undefined,
 ): string | undefined =>
-  order.fields.length === 0
+  order.fields.length === 0 && !order.filter
     ? partOfKey(key)
     : indexKeyOfJson(table, order, key, row?.value ? jsonOf(table, row) : undefined, row);
 

@@ -8,8 +8,8 @@ import type { StandardSchema } from '@odradek/client';
 export type SchemaPart =
   /** It returns a value as it is, or rejects it. */
   | { readonly kind: 'scalar' }
-  /** It returns a list, or something else that has no order. */
-  | { readonly kind: 'container' }
+  /** It returns a list, or something else that has no order. `item` is set if one schema checks all items. */
+  | { readonly kind: 'container'; readonly item?: Schema }
   /** It passes a value to one of its members, or to all of them. */
   | { readonly kind: 'group'; readonly members: readonly Schema[]; readonly allowsNull?: boolean }
   /** It supplies a default or a fallback, and otherwise does what `inner` does. */
@@ -67,6 +67,8 @@ function partInZod4(schema: Inside): SchemaPart {
         new Constructor({ type: 'object', shape: { [field]: fields[field] } });
       return { kind: 'object', fields, rest, only };
     }
+    case 'array':
+      return { kind: 'container', item: def.element };
     case 'record':
       return { kind: 'object', fields: {}, rest: def.valueType };
     case 'optional':
@@ -108,6 +110,8 @@ function partInZod3(schema: Inside): SchemaPart {
         only,
       };
     }
+    case 'ZodArray':
+      return { kind: 'container', item: def.type };
     case 'ZodRecord':
       return { kind: 'object', fields: {}, rest: def.valueType };
     case 'ZodOptional':
@@ -156,6 +160,7 @@ function partInValibot(schema: Inside): SchemaPart {
     const rest = schema.rest ?? (type === 'loose_object' ? 'kept' : 'dropped');
     return { kind: 'object', fields: entries, rest, only: schema.async ? undefined : only };
   }
+  if (type === 'array') return { kind: 'container', item: schema.item };
   if (type === 'record') return { kind: 'object', fields: {}, rest: schema.value };
   return /^(union|variant|intersect)$/.test(type) ? groupOf(...schema.options) : plainPartOf(type);
 }

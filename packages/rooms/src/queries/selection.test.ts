@@ -103,7 +103,7 @@ describe('a selection', () => {
     [{ key: undefined }, 'key cannot be compared'],
     [{ key: 7 }, '7, of the type number'],
     [{ limit: 10_001 }, '`limit`'],
-    [{ orderBy: 'a' }, 'is unknown: use index, where'],
+    [{ sortBy: 'a' }, 'is unknown: use index, where'],
   ])('refuses %j', (options, message) => {
     expect(() => selectionOf(rows, options as QueryOptions, 1)).toThrow(message);
   });

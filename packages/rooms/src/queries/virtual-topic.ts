@@ -8,7 +8,7 @@ import { wholeTable } from './selection.ts';
 import type { Selection } from './selection.ts';
 
 /** Of the name as JSON in UTF-8. */
-export const NAME_BYTES_MAX = 16 * 1024;
+export const NAME_BYTES_MAX = 64 * 1024;
 
 /** The answer to a count, or to a query with a limit, has a `Summary` under this key, which no row can have. */
 export const SUMMARY_KEY = '';
@@ -27,13 +27,13 @@ export const watchOf = (topic: string, table: string): string => `${topic}?!${ta
 
 /**
  * If a selection has an `indexing`, that follows its fields, behind this name that no field can have. So earlier releases
- * take it for an index that they lack.
+ * take it for an index that they lack. Any further properties follow as one object, which they refuse.
  */
 const END_OF_FIELDS = '';
 
 type Packed = [
   table: string,
-  fields: readonly string[],
+  index: readonly unknown[],
   isDescending: number,
   limit: number | null,
   ...ranges: (readonly string[])[],
@@ -41,10 +41,12 @@ type Packed = [
 
 /** All of the topic's own rows have the name of the topic. */
 export function nameOf(topic: string, selection: Selection): string {
-  const { table, fields, indexing, ranges, isDescending, limit } = selection;
+  const { table, fields, indexing, ranges, isDescending, limit, ...further } = selection;
   if (!table && limit === Infinity) return topic;
   const bounds = ranges.map(([from, to]) => (to === from + ABOVE ? [from] : [from, to]));
-  const index = indexing ? [...fields, END_OF_FIELDS, indexing] : fields;
+  const index: unknown[] = [...fields];
+  if (Object.values(further).some(Boolean)) index.push(END_OF_FIELDS, indexing, further);
+  else if (indexing) index.push(END_OF_FIELDS, indexing);
   const packed: Packed = [table, index, +isDescending, limit, ...bounds];
   return headOf(topic) + JSON.stringify(packed);
 }
@@ -58,11 +60,12 @@ export function selectionIn(name: string): Selection {
   const at = name.indexOf('?') + 1;
   if (at === 0) return wholeTable('');
   const [table, index, isDescending, limit, ...bounds] = JSON.parse(name.slice(at)) as Packed;
-  const hasIndexing = index.at(-2) === END_OF_FIELDS;
+  const end = index.includes(END_OF_FIELDS) ? index.indexOf(END_OF_FIELDS) : index.length;
   return {
+    ...(index[end + 2] as object | undefined),
     table,
-    fields: hasIndexing ? index.slice(0, -2) : index,
-    indexing: hasIndexing ? (index.at(-1) as Indexing) : undefined,
+    fields: index.slice(0, end) as string[],
+    indexing: (index[end + 1] ?? undefined) as Indexing,
     ranges: bounds.map(([from, to = from + ABOVE]) => [from!, to]),
     isDescending: !!isDescending,
     limit: limit ?? Infinity,

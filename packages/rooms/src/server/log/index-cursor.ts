@@ -2,7 +2,7 @@
  * The one way in which a server reads an index: in bounded steps, each of which has a price in rows. The caller decides
  * when the next step may run, and what to do about rows that change between two steps.
  */
-import { lacksField } from '../../queries/index-key.ts';
+import { lacksField, partsOf } from '../../queries/index-key.ts';
 import {
   hiddenPlacesOf,
   hideableIn,
@@ -17,6 +17,10 @@ import { LogRecord } from './log-record.ts';
 
 /** To pass over so many entries of an index costs as much as to read one row. */
 export const KEYS_PER_ROW = 10;
+
+/** A filter is wasteful if it has refused so many rows, and this many for each one that has passed. */
+const REFUSED_MIN = 1000;
+const REFUSED_PER_ROW_MIN = 20;
 
 /** Returns the row as a user sees it, or undefined if it is hidden. */
 export type RowView = (row: LogRecord) => LogRecord | undefined;
@@ -50,10 +54,23 @@ export class IndexCursor {
   ranges: readonly IndexRange[] = [];
   readonly #room: string;
   readonly #selection: Scanned;
+  /** Without the filter. */
+  readonly #order: Scanned;
+  readonly #table: RowsDescription | undefined;
+  #refused = 0;
+  #passed = 0;
 
-  constructor(room: string, selection: Scanned) {
+  /** A selection with a filter or with prefixes needs `table`. */
+  constructor(room: string, selection: Scanned, table?: RowsDescription) {
     this.#room = room;
     this.#selection = selection;
+    this.#order = selection.filter ? { ...selection, filter: undefined } : selection;
+    this.#table = table;
+  }
+
+  /** Whether another index would spare it most of its work. */
+  get isWasteful(): boolean {
+    return this.#refused >= Math.max(REFUSED_MIN, REFUSED_PER_ROW_MIN * this.#passed);
   }
 
   covers(indexKey: string | undefined): indexKey is string {
@@ -72,22 +89,28 @@ export class IndexCursor {
     const step = indexes.scan(room, this.#selection, options);
     const place = (whole: LogRecord, ownKey: string | undefined): PlacedRow | undefined =>
       this.#placed(whole, ownKey, viewer);
+    const passes = (placed: PlacedRow): boolean => {
+      const isPassed = this.#passes(placed);
+      if (isPassed) this.#passed++;
+      else this.#refused++;
+      return isPassed;
+    };
     function* rows(): Generator<PlacedRow> {
       for (const { indexKey, row, isHiddenPlace } of step.rows) {
         const placed = place(new LogRecord({ room, row }), isHiddenPlace ? undefined : indexKey);
-        if (placed?.indexKey === indexKey) yield placed;
+        if (placed?.indexKey === indexKey && passes(placed)) yield placed;
       }
     }
     return { ...this.#pass(step, step.rows.length), rows: rows() };
   }
 
-  /** Counts rows for a price of about `costMax`. Without a view it need not read them. */
+  /** Counts rows for a price of about `costMax`. Without a view or a filter it need not read them. */
   count(
     store: RoomStore,
     costMax: number,
     viewer?: Viewer,
   ): CursorStep & { readonly count: number } {
-    if (viewer) {
+    if (viewer || this.#selection.filter) {
       const { rows, ...step } = this.read(store, costMax, viewer);
       return { ...step, count: [...rows].length };
     }
@@ -96,23 +119,29 @@ export class IndexCursor {
     return { ...this.#pass(step, 0), count: step.count };
   }
 
-  /** Where the steps so far would have found a row, if they would have. `ownKey` is the index key of the whole row. */
+  /** Where the steps so far would have found a row, if they would have. `entered` is the whole row's `indexKeyOf`. */
   find(
     whole: LogRecord | undefined,
-    ownKey: string | undefined,
+    entered: string | undefined,
     viewer?: Viewer,
   ): PlacedRow | undefined {
-    if (!whole?.value || ownKey === undefined) return undefined;
-    const { fields, indexing } = this.#selection;
-    const hideable = viewer && indexing ? hideableIn(viewer.table.value, fields) : [];
+    if (!whole?.value || entered === undefined) return undefined;
+    const { fields, indexing, prefixes } = this.#selection;
+    const ownKey = prefixes ? this.#keyOf(this.#order, whole) : entered;
+    if (ownKey === undefined) return undefined;
+    const merged = prefixes ? partsOf(prefixes[0]!).length : 0;
+    const hideable = (viewer && indexing ? hideableIn(viewer.table.value, fields) : []).flatMap(
+      (at) => (at < merged ? [] : at - merged),
+    );
     const passed = [ownKey, ...hiddenPlacesOf(ownKey, hideable)].filter((it) => this.covers(it));
     const placed = passed.length > 0 ? this.#placed(whole, ownKey, viewer) : undefined;
-    return placed && passed.includes(placed.indexKey) ? placed : undefined;
+    return placed && passed.includes(placed.indexKey) && this.#passes(placed) ? placed : undefined;
   }
 
   /** Whether the viewer sees the row without one of the indexed fields, at a place that the steps so far have not passed. */
   missesPartOf(whole: LogRecord, viewer: Viewer): boolean {
     const placed = this.#placed(whole, undefined, viewer);
+    if (placed === undefined && this.#selection.prefixes) return viewer.view(whole) !== whole;
     return placed !== undefined && lacksField(placed.indexKey) && !this.covers(placed.indexKey);
   }
 
@@ -139,12 +168,24 @@ export class IndexCursor {
     const indexKey =
       row === whole
         ? ownKey
-        : indexKeyOfRow(viewer!.table, this.#selection, keyInTable(whole.key!), row);
+        : indexKeyOfRow(viewer!.table, this.#order, keyInTable(whole.key!), row);
     return indexKey === undefined ? undefined : { indexKey, row };
   }
 
-  #pass({ isAll, reached, scanned }: ScanStep, rowsRead: number): CursorStep {
+  #keyOf(order: Scanned, row: LogRecord): string | undefined {
+    return indexKeyOfRow(this.#table!, order, keyInTable(row.key!), row);
+  }
+
+  /** The filter gets the row as it is shown, so it cannot tell a hidden value. */
+  #passes({ row }: PlacedRow): boolean {
+    return !this.#selection.filter || this.#keyOf(this.#selection, row) !== undefined;
+  }
+
+  #pass({ isAll, reached, scanned, seeks }: ScanStep, rowsRead: number): CursorStep {
     this.moveTo(isAll ? undefined : reached);
-    return { cost: rowsRead + (scanned - rowsRead) / KEYS_PER_ROW, keys: scanned };
+    return {
+      cost: rowsRead + seeks + (scanned - rowsRead) / KEYS_PER_ROW,
+      keys: scanned + seeks * KEYS_PER_ROW,
+    };
   }
 }

@@ -72,7 +72,7 @@ export class SelectionRead {
     this.#store = store;
     this.#request = request;
     this.#viewer = request.view && { table: request.table, view: request.view };
-    this.#cursor = new IndexCursor(request.room, request.selection);
+    this.#cursor = this.#newCursor();
     this.#deletedAt = store.rooms.get(request.room).deletedAt;
     this.#changes = (request.changes ?? changesOfRows(store, request.room))({
       onChange: (before, after) => {
@@ -83,6 +83,11 @@ export class SelectionRead {
       startAgain: () => this.#startAgain(),
     });
     this.close = this.#changes.close;
+  }
+
+  /** As in `IndexCursor`. */
+  get isWasteful(): boolean {
+    return this.#cursor.isWasteful;
   }
 
   /** Returns the answer if it has it at this moment. */
@@ -108,7 +113,12 @@ export class SelectionRead {
     this.#places.clear();
     this.#count = 0;
     this.bytes = 0;
-    this.#cursor = new IndexCursor(this.#request.room, this.#request.selection);
+    this.#cursor = this.#newCursor();
+  }
+
+  #newCursor(): IndexCursor {
+    const { room, selection, table } = this.#request;
+    return new IndexCursor(room, selection, table);
   }
 
   get #isDone(): boolean {
@@ -135,8 +145,9 @@ export class SelectionRead {
     const { table, selection } = this.#request;
     const key = row?.key ?? '';
     if (!row?.value || tableOfKey(key) !== selection.table || keyInTable(key) === '') return;
-    const json = selection.fields.length > 0 ? jsonOf(table, row) : undefined;
-    const ownKey = indexKeyOfJson(table, selection, keyInTable(key), json);
+    const { fields, indexing } = selection;
+    const json = fields.length > 0 ? jsonOf(table, row) : undefined;
+    const ownKey = indexKeyOfJson(table, { fields, indexing }, keyInTable(key), json);
     const placed = this.#cursor.find(row, ownKey, this.#viewer);
     if (selection.limit === 0) this.#count += placed ? sign : 0;
     else if (placed && sign > 0) this.#put(placed.indexKey, placed.row);

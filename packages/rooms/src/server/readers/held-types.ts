@@ -4,7 +4,8 @@
  */
 import type { AnyTopic } from '../../app/rules.ts';
 import { INDEX_TYPES, type IndexType } from '../../queries/field-types.ts';
-import { comparisonsIn, type Selection } from '../../queries/selection.ts';
+import { comparisonsIn } from '../../queries/comparisons.ts';
+import type { Selection } from '../../queries/selection.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { Services } from '../services.ts';
 
@@ -28,6 +29,7 @@ export function warnOfAbsentTypes(
         const digit = INDEX_TYPES.indexOf(candidate);
         const ofType: Selection = {
           ...selection,
+          prefixes: undefined,
           ranges: [[prefix + digit, prefix + (digit + 1)]],
         };
         return indexes.count(room, ofType, { count: 1 }).count > 0;

@@ -18,6 +18,7 @@ import { whyUnreadable } from '../users/rule-evaluator.ts';
 import { shownTo } from './actor-records.ts';
 import { childChanges } from './child-changes.ts';
 import { warnOfAbsentTypes } from './held-types.ts';
+import { adviseIndex } from './index-advice.ts';
 import { positionOf } from './queries/made-records.ts';
 
 export interface SelectRequest {
@@ -94,6 +95,7 @@ async function readInSteps(
     }
   } finally {
     read.close();
+    if (read.isWasteful) adviseIndex(services, table, selection);
     if (account) services.accounts.leave(account);
   }
 }

@@ -1,6 +1,6 @@
 /** Keeps the entries of the app's indexes in step with the rows: it builds new indexes, and removes dropped ones. */
 import { versionOf } from '@odradek/client/versions';
-import { indexKeyOf, jsonOf, partOfKey } from '../../queries/index-key.ts';
+import { eachKeyIn, indexKeyOf, jsonOf, partOfKey } from '../../queries/index-key.ts';
 import { hiddenPlacesOf, indexKeyOfJson } from '../../queries/row-keys.ts';
 import type { Selection } from '../../queries/selection.ts';
 import { keyInTable, splitName, tableOfKey } from '../../queries/tables.ts';
@@ -43,7 +43,7 @@ export const ENTRY: Codec<[keyAt: number]> = integersCodec(1);
 
 export type { IndexedTable };
 
-/** The index keys of a row, by its stored values and by its schema's output. */
+/** The results of `indexKeyOf` for a row, by its stored values and by its schema's output. */
 interface RowKeys {
   readonly stored?: string | undefined;
   readonly output?: string | undefined;
@@ -64,9 +64,10 @@ export interface IndexTraits {
 /** The keys of a row's entries, behind the prefix of the index and the room. */
 function entriesOf({ stored, output }: RowKeys, { hideable }: IndexTraits): [string, string][] {
   const entries: [space: string, indexKey: string][] = [];
-  if (output !== undefined)
-    entries.push([output === stored ? OF_INDEX.entries : OF_INDEX.output, output]);
-  if (stored !== undefined && stored !== output) entries.push([OF_INDEX.stored, stored]);
+  for (const indexKey of eachKeyIn(output))
+    entries.push([output === stored ? OF_INDEX.entries : OF_INDEX.output, indexKey]);
+  if (stored !== output)
+    for (const indexKey of eachKeyIn(stored)) entries.push([OF_INDEX.stored, indexKey]);
   if (hideable.length === 0) return entries;
   const places = new Set(entries.flatMap(([, indexKey]) => hiddenPlacesOf(indexKey, hideable)));
   for (const place of places) entries.push([OF_INDEX.hidden, place]);
@@ -155,14 +156,14 @@ export class IndexEntries {
     return this.#all.filter((index) => this.traitsOf(index).isConverted);
   }
 
-  /** Whether migrations and schema still give the index keys under which a row was entered. `entered` is that of its output. */
+  /** Whether migrations and schema still give the index keys under which a row was entered. `entered` is the end of one of its output. */
   isCurrent(index: StoredIndex, roomKey: string, row: RoomRecord, entered?: string): boolean {
     const key = keyInTable(row.key!);
     if (key === '' || tableOfKey(row.key) !== index.table) return true;
     const described = this.#tables.get(index.table)!;
     const json = isPlain(index, row) ? storedJsonOf(index.table, row) : jsonOf(described, row);
     const now = this.#keysOf(index, key, json);
-    if (entered !== undefined) return entered === now.output;
+    if (entered !== undefined) return eachKeyIn(now.output).some((it) => it.endsWith(entered));
     const { stored, output } = this.#enteredKeys(index, prefixOf(index.id, roomKey), row, json);
     return stored === now.stored && output === now.output;
   }

@@ -1,6 +1,7 @@
 /** Decides whether the entries of an index still hold for the present version and schema of its table. */
 import { changesTo, type Versioned } from '@odradek/client/versions';
 import { IndexedField } from '../../queries/indexed-field.ts';
+import { isPath, rootOf } from '../../queries/paths.ts';
 import { hideableIn, type RowsDescription } from '../../queries/row-keys.ts';
 import type { Indexed } from '../../queries/selection.ts';
 import { hashOfText } from '../../records/digest.ts';
@@ -21,8 +22,10 @@ export function schemeOf(table: IndexedTable, fields: readonly string[]): string
   const effects = fieldsOf(table, fields).map((field) =>
     field.isConverted ? field.fingerprint + (field.hasChangingDefault ? '!' : '') : '',
   );
-  if (fields.length === 1 && effects[0] === '') return undefined;
-  return `${effects.join()};${hideableOf(table, fields).join()}`;
+  // Release 0.3.0 takes a path for the name of a field, and makes other entries.
+  const mark = fields.some(isPath) ? ';paths' : '';
+  if (fields.length === 1 && effects[0] === '' && !mark) return undefined;
+  return `${effects.join()};${hideableOf(table, fields).join()}${mark}`;
 }
 
 export const hashOfDefaults = (table: IndexedTable, fields: readonly string[]): number =>
@@ -82,5 +85,7 @@ function hasFunction(table: Versioned, to: number): boolean {
 function mayChange(table: Versioned, to: number, fields: readonly string[]): boolean {
   const { rename = {}, add = {}, remove = [] } = changesTo(table, to);
   const named = [...Object.entries(rename).flat(), ...Object.keys(add), ...remove];
-  return hasFunction(table, to) || named.some((it) => fields.includes(it));
+  return (
+    hasFunction(table, to) || named.some((it) => [...fields, ...fields.map(rootOf)].includes(it))
+  );
 }

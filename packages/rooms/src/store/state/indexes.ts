@@ -41,6 +41,8 @@ export interface ScanStep {
   readonly reached: string | undefined;
   /** How many entries were read, with those of deleted rows. */
   readonly scanned: number;
+  /** How often it has looked for the place behind a prefix. */
+  readonly seeks: number;
 }
 
 export interface IndexedRow {
@@ -206,12 +208,17 @@ export class Indexes {
   ): ScanStep {
     const { after, count } = options;
     const ranges = rangesBehind(selection, after);
-    let [reached, scanned] = [after, 0];
+    let reached = after;
+    let scanned = 0;
+    let seeks = 0;
     for (const range of ranges) {
       const places =
         selection.fields.length === 0
           ? this.#byKey(room, selection, range, count)
-          : this.#byFields(room, selection, range, options);
+          : selection.prefixes
+            ? this.#behindPrefixes(room, selection, range, options)
+            : this.#byFields(room, selection, range, options);
+      seeks += selection.prefixes?.length ?? 0;
       for (const [indexKey, keyAt, isHiddenPlace = false] of places) {
         reached = indexKey;
         scanned++;
@@ -220,10 +227,27 @@ export class Indexes {
             ? scanned >= count + SKIPPED_MAX
             : !take(indexKey, keyAt, isHiddenPlace)
         )
-          return { isAll: false, reached, scanned };
+          return { isAll: false, reached, scanned, seeks };
       }
     }
-    return { isAll: true, reached, scanned };
+    return { isAll: true, reached, scanned, seeks };
+  }
+
+  /** The index keys are without their prefixes, so a row that has several comes once. */
+  #behindPrefixes(
+    room: string,
+    of: Scanned,
+    [from, to]: IndexRange,
+    options: ScanOptions,
+  ): Iterable<Place> {
+    const prefixes = of.prefixes!;
+    const shared = { ...options, count: Math.ceil(options.count / prefixes.length) };
+    const lists = prefixes.map((prefix) =>
+      shortened(this.#byFields(room, of, [prefix + from, prefix + to], shared), prefix.length),
+    );
+    for (let at = 0; at + 1 < lists.length; at += 2)
+      lists.push(merged(lists[at]!, lists[at + 1]!, of.isDescending));
+    return lists.at(-1) ?? [];
   }
 
   #byFields(room: string, of: Scanned, range: IndexRange, options: ScanOptions): Iterable<Place> {
@@ -292,6 +316,11 @@ export class Indexes {
       throw new Error(`the index over ${selection.fields.join(', ')} is not built`);
     return prefixOf(index.id, entry.key);
   }
+}
+
+function* shortened(places: Iterable<Place>, length: number): Generator<Place> {
+  for (const [indexKey, keyAt, isHiddenPlace = false] of places)
+    yield [indexKey.slice(length), keyAt === undefined ? keyAt : keyAt - length, isHiddenPlace];
 }
 
 /** Takes two lists in the same order. Of two places with one index key, it gives that of the first list. */

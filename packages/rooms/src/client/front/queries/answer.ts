@@ -16,7 +16,9 @@ import { checkStored, type Verdict } from './stored-check.ts';
 /** A server of 0.3.0 takes a selection with an `indexing` for an index that its app lacks. Later servers name the fields. */
 function explained(update: CopyUpdate, { indexing }: Selection): CopyUpdate {
   const { failure } = update;
-  if (!indexing || !failure?.reason.includes(' without this index of ')) return update;
+  const isUnknown = indexing && failure?.reason.includes(' without this index of ');
+  // A present page makes no malformed query.
+  if (!failure || !(isUnknown || failure.reason.endsWith(' is malformed'))) return update;
   const reason =
     'this server runs Odradek 0.3.0, which cannot answer this query: upgrade the servers before the pages';
   return { ...update, failure: { ...failure, reason } };

@@ -12,12 +12,16 @@ export interface QuerySnapshot<V> extends Completeness {
   readonly rows: readonly RoomMessage<V>[];
   /** Whether rows are known to follow. */
   readonly hasMore: boolean;
+  /** With the option `start`: whether rows are known to lie in front. */
+  readonly hasPrevious?: boolean;
 }
 
 /** A result of `query()`. */
 export interface Query<V> extends LiveStore<QuerySnapshot<V>> {
   /** Raises the limit, by default by the first limit, and up to 10,000. That lasts until the store's present or next use ends. */
   readonly loadMore: (count?: number) => void;
+  /** As `loadMore`, for the rows in front of the option `start`. Without that there are none. */
+  readonly loadPrevious: (count?: number) => void;
   /** Whether a row has writes that have not come back from the server, also if they delete it. */
   readonly isPending: (key: string) => boolean;
 }

@@ -1,6 +1,7 @@
 /** What the answers of the server prove: in which ranges of an index a page has every row. */
 import { ABOVE } from '../../../queries/index-key.ts';
-import { isSameIndex } from '../../../queries/overlap.ts';
+import { includesIndex } from '../../../queries/overlap.ts';
+import { commonRanges } from '../../../queries/ranges.ts';
 import type { IndexRange, Selection } from '../../../queries/selection.ts';
 import type { Summary } from '../../../queries/virtual-topic.ts';
 import type { Loading } from '../../api.ts';
@@ -61,11 +62,11 @@ export const coveredBy = ({ selection, loading, last, isForeign }: Known): reado
 export function coveredPartOf(answers: Iterable<Known>, selection: Selection): IndexRange[] {
   const held: IndexRange[] = [];
   for (const answer of answers) {
-    const { table, fields } = answer.selection;
+    const { table, fields, filter } = answer.selection;
     const isWhole = !answer.lacksRow && !answer.hasLater;
     const ranges = table === selection.table && isWhole ? coveredBy(answer) : [];
-    const isAll = fields.length === 0 && ranges[0]?.[0] === '' && ranges[0][1] === ABOVE;
-    if (isAll || isSameIndex(answer.selection, selection)) held.push(...ranges);
+    const isAll = fields.length === 0 && !filter && ranges[0]?.[0] === '' && ranges[0][1] === ABOVE;
+    if (isAll || includesIndex(answer.selection, selection)) held.push(...ranges);
   }
   const joined: [string, string][] = [];
   for (const [from, to] of held.sort(([one], [other]) => (one < other ? -1 : 1))) {
@@ -73,19 +74,14 @@ export function coveredPartOf(answers: Iterable<Known>, selection: Selection): I
     if (before === undefined || before[1] < from) joined.push([from, to]);
     else if (before[1] < to) before[1] = to;
   }
-  return selection.ranges
-    .flatMap(([start, end]) =>
-      joined.map(([from, to]): IndexRange => [from > start ? from : start, to < end ? to : end]),
-    )
-    .filter(([from, to]) => from < to);
+  return commonRanges(selection.ranges, joined);
 }
 
 /** Whether the answers together have all rows of a selection, or those up to an index key. */
 export function covers(answers: Iterable<Known>, selection: Selection, last?: string): boolean {
-  const covered = coveredPartOf(answers, selection);
-  return rangesUpTo(selection, last).every(
-    ([start, end]) => start >= end || covered.some(([from, to]) => from <= start && end <= to),
-  );
+  const ranges = rangesUpTo(selection, last).filter(([from, to]) => from < to);
+  const covered = coveredPartOf(answers, { ...selection, ranges });
+  return ranges.every(([from, to], at) => covered[at]?.[0] === from && covered[at][1] === to);
 }
 
 /**

@@ -28,7 +28,11 @@ import { Proofs } from './proofs.ts';
 /** If the pending calls need more searches, one for each whole table serves the rest. */
 const SEARCHES_MAX = 64;
 
+/** Each filter has an index of its own, and a filter bar makes many. */
+const SPARE_INDEXES_MAX = 16;
+
 export interface Reader {
+  readonly selection: Selection;
   /** Takes the present rows. It returns a function that tells its listeners, if its snapshot has changed. */
   refresh(): (() => void) | undefined;
 }
@@ -85,7 +89,11 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
 
   indexOf(described: AnyTopic, selection: Selection): LocalIndex {
     let index = this.#indexes.find((it) => isSameIndex(it.selection, selection));
-    if (!index) this.#indexes.push((index = new LocalIndex(described, selection)));
+    if (!index) {
+      if (this.#indexes.length >= this.readers.size + SPARE_INDEXES_MAX) this.#dropUnusedIndexes();
+      index = new LocalIndex(described, selection);
+      this.#indexes.push(index);
+    }
     index.update(this.table);
     return index;
   }
@@ -220,6 +228,13 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
     this.#indexes = [];
     this.#refreshedFor = undefined;
     this.#untold.clear();
+  }
+
+  #dropUnusedIndexes(): void {
+    const used = [...this.readers].map(({ selection }) => selection);
+    this.#indexes = this.#indexes.filter(({ selection }) =>
+      used.some((it) => isSameIndex(it, selection)),
+    );
   }
 
   #endSearches(): void {

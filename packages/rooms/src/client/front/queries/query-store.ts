@@ -29,6 +29,8 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
     this.held.changed();
   };
 
+  readonly loadPrevious = (): void => {};
+
   protected compose(own: Known | undefined): Omit<QuerySnapshot<V>, keyof Loading> | undefined {
     const { held, selection, shown } = this;
     const limit = this.#limit;

@@ -2,7 +2,8 @@
 import { subscribeOf } from '@odradek/ports';
 import { utf8Length } from '@odradek/protocol/utf8';
 import type { Filter, Indexes, Queryable, QueryOptions } from '../../../queries/api.ts';
-import { PAGE_LIMIT, checkedSelectionOf, type Selection } from '../../../queries/selection.ts';
+import { PAGE_LIMIT, checkedSelectionOf } from '../../../queries/selection.ts';
+import type { CheckedSelection, Selection } from '../../../queries/selection.ts';
 import { NAME_BYTES_MAX, nameOf } from '../../../queries/virtual-topic.ts';
 import type { LiveStore, Loading, Room } from '../../api.ts';
 import { RoomError } from '../../errors.ts';
@@ -12,6 +13,7 @@ import type { CountSnapshot, Query, QuerySnapshot } from './api.ts';
 import { CountStore } from './count-store.ts';
 import { QueryStore } from './query-store.ts';
 import type { SelectionStore } from './selection-store.ts';
+import { withPrevious } from './with-previous.ts';
 
 /** With more, the oldest that is not in use is forgotten. A search field asks anew with each key. */
 const STORES_MAX = 1000;
@@ -28,10 +30,24 @@ export function query<In, Out, I extends Indexes>(
   of: Queryable<In, Out, I>,
   options?: NoInfer<QueryOptions<In, I> | QueryOptions<Out, I>>,
 ): Query<Out> {
-  const { selection, mismatch } = checkedSelectionOf(of, options as QueryOptions, PAGE_LIMIT);
+  return queryWith<Out>(room, of, checkedSelectionOf(of, options as QueryOptions, PAGE_LIMIT));
+}
+
+/** `wrap` gets the store of the rows from the start on. */
+export function queryWith<V>(
+  room: Room,
+  of: AnyTopic,
+  { selection, previous, mismatch }: CheckedSelection,
+  wrap = (store: Query<V>): Query<V> => store,
+): Query<V> {
   const empty = { rows: [], hasMore: false, isComplete: false };
-  if (mismatch !== undefined) return failedStoreOf<QuerySnapshot<Out>>(room, of, mismatch, empty);
-  return storeOf(room, of, selection, () => new QueryStore<Out>(room, of, selection, empty));
+  if (mismatch !== undefined) return failedStoreOf<QuerySnapshot<V>>(room, of, mismatch, empty);
+  const windowOf = (it: Selection, purpose?: string): Query<V> =>
+    storeOf(room, of, it, () => new QueryStore<V>(room, of, it, empty), purpose);
+  const store = wrap(windowOf(selection));
+  return previous
+    ? withPrevious(store, windowOf(previous, `${selection.limit}`), selection.limit)
+    : store;
 }
 
 /**
@@ -62,7 +78,7 @@ function failedStoreOf<Snapshot extends Loading>(
   of: AnyTopic,
   reason: string,
   empty: Omit<Snapshot, keyof Loading>,
-): LiveStore<Snapshot> & Pick<Query<never>, 'loadMore' | 'isPending'> {
+): LiveStore<Snapshot> & Pick<Query<never>, 'loadMore' | 'loadPrevious' | 'isPending'> {
   const topic = frontOf(room).topicOf(of);
   const name = `failed ${Object.keys(empty).join()} ${reason}`;
   return (room as FrontRoom).storeOf(topic, name, () => {
@@ -73,18 +89,20 @@ function failedStoreOf<Snapshot extends Loading>(
     const snapshot = { ...empty, isReady: true, error } as unknown as Snapshot;
     const getSnapshot = (): Snapshot => snapshot;
     const subscribe = subscribeOf(getSnapshot, () => () => {});
-    return { getSnapshot, subscribe, loadMore() {}, isPending: () => false };
+    return { getSnapshot, subscribe, loadMore() {}, loadPrevious() {}, isPending: () => false };
   });
 }
 
+/** Stores with another `purpose` have windows of their own. */
 function storeOf<S extends SelectionStore<unknown, Loading>>(
   room: Room,
   of: AnyTopic,
   selection: Selection,
   create: () => S,
+  purpose = '',
 ): S {
   const front = frontOf(room);
-  const name = nameOf(of.name, selection);
+  const name = nameOf(of.name, selection) + purpose;
   const stores = (room as FrontRoom).storeOf(
     front.topicOf(of),
     'queries',
@@ -93,7 +111,9 @@ function storeOf<S extends SelectionStore<unknown, Loading>>(
   if (!stores.has(name)) {
     // `loadMore` adds digits.
     if (utf8Length(JSON.stringify(name)) + 4 > NAME_BYTES_MAX)
-      throw new RangeError(`a query of ${of.name}: its values are too long`);
+      throw new RangeError(
+        `a query of ${of.name}: its values may take ${NAME_BYTES_MAX} bytes together`,
+      );
     for (const [other, store] of stores) {
       if (stores.size < STORES_MAX) break;
       if (!store.held.readers.has(store)) stores.delete(other);

@@ -1,4 +1,5 @@
-import { comparisonsIn, type Selection } from '../../../queries/selection.ts';
+import { comparisonsIn } from '../../../queries/comparisons.ts';
+import type { Selection } from '../../../queries/selection.ts';
 import { keyInTable, splitName, storedKeyOf } from '../../../queries/tables.ts';
 import { nameOf } from '../../../queries/virtual-topic.ts';
 import type { Loading, Room, RoomMessage } from '../../api.ts';

@@ -56,7 +56,7 @@ export class ReadRows implements StoredRows {
       const table = this.#tableOf(selection.table);
       // A count does not know its rows, so it cannot tell whether this one has left.
       const isUnknown = !change || selection.limit === 0 || isNewer(table, change);
-      if (selection.fields.length > 0 && isUnknown) return true;
+      if ((selection.fields.length > 0 || selection.filter) && isUnknown) return true;
       const place = placeIn(table, selection, key, change);
       return place !== undefined && (last === undefined || isUpTo(selection, place, last));
     });
@@ -93,23 +93,32 @@ export class ReadRows implements StoredRows {
       });
       return found;
     }
-    const cursor = new IndexCursor(room, selection);
-    while (!cursor.isAll && found.size < selection.limit)
-      await this.#step((store) => {
-        const step = cursor.read(store, Math.min(ROWS_PER_STEP, selection.limit - found.size));
-        for (const { row } of step.rows) add(row);
+    const cursor = new IndexCursor(room, selection, table);
+    // The steps grow while a filter refuses what they find.
+    for (let spent = 0; !cursor.isAll && found.size < selection.limit;) {
+      const count = Math.min(ROWS_PER_STEP, selection.limit - found.size + spent);
+      const { cost } = await this.#step(selection, (store) => {
+        const step = cursor.read(store, count);
+        for (const { indexKey, row } of step.rows) {
+          add(row);
+          if (found.size < selection.limit) continue;
+          cursor.moveTo(indexKey);
+          break;
+        }
         return step;
       });
+      spent += cost;
+    }
     range.last = cursor.edge;
     return found;
   }
 
   async count(selection: Selection): Promise<number> {
     await this.#open({ ...selection, limit: 0 });
-    const cursor = new IndexCursor(this.#room, selection);
+    const cursor = new IndexCursor(this.#room, selection, this.#tableOf(selection.table));
     let sum = 0;
     while (!cursor.isAll)
-      sum += (await this.#step((store) => cursor.count(store, ROWS_PER_STEP))).count;
+      sum += (await this.#step(selection, (store) => cursor.count(store, ROWS_PER_STEP))).count;
     return sum;
   }
 
@@ -132,16 +141,19 @@ export class ReadRows implements StoredRows {
   }
 
   /** Then the rows are read as they lie, which is faster. */
-  async #isWholeRoom({ table, fields, ranges, limit }: Selection): Promise<boolean> {
+  async #isWholeRoom({ table, fields, ranges, limit, filter }: Selection): Promise<boolean> {
     const isAll = limit === Infinity && ranges[0]?.[0] === '' && ranges[0][1] === ABOVE;
-    if (!isAll || table !== '' || fields.length > 0) return false;
+    if (!isAll || table !== '' || fields.length > 0 || filter) return false;
     return this.#partition.ask(({ rows }) => !rows.hasTableRows(this.#room));
   }
 
-  async #step<Step extends CursorStep>(read: (store: RoomStore) => Step): Promise<Step> {
+  async #step<Step extends CursorStep>(
+    { filter }: Selection,
+    read: (store: RoomStore) => Step,
+  ): Promise<Step> {
     const step = await this.#partition.ask((store) => store.step(() => read(store)));
     this.reads += step.cost;
-    this.#keyCount += step.keys;
+    this.#keyCount += filter ? step.cost * KEYS_PER_ROW : step.keys;
     checkLimit(this.#keyCount, KEYS_MAX, 'keys');
     return step;
   }

@@ -11,7 +11,7 @@ import type { Position } from '../../../records/room-record.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { View } from '../../admission/views.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
-import type { Viewer } from '../../log/index-cursor.ts';
+import { IndexCursor, type Viewer } from '../../log/index-cursor.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import type { ComparedRows } from '../copy-comparison.ts';
 import type { QueryWishes, SavedAnswer } from '../saved-request.ts';
@@ -27,7 +27,7 @@ export interface RowChange {
   readonly before: LogRecord | undefined;
   /** It may be a tombstone. Undefined if retention has taken the row. */
   readonly after: LogRecord | undefined;
-  /** The index keys of the two as whole rows. */
+  /** The results of `indexKeyOf` for the two as whole rows. */
   readonly from: string | undefined;
   readonly to: string | undefined;
   /** Set if only a parent has changed. `before` and `after` are then the same version of the row (family-batch.ts). */
@@ -115,6 +115,8 @@ export interface Answer {
   /** Of the rows, without the summary. These two count only while it has no work. */
   readonly digest: number;
   readonly summary: Summary | undefined;
+  /** As in `IndexCursor`. */
+  readonly isWasteful?: boolean;
   /** Set during a snapshot. They have to hear of each erasure, and of the changes of ancestors. */
   readonly pastRows?: PastRows | undefined;
   /** Comes before the first `work` and `apply`, and again after `doubt`. */
@@ -141,6 +143,13 @@ export interface Answer {
 
 export const SHOW_ALL: View = (row) => (row.value === null ? undefined : row);
 
+export const cursorOf = ({ partition, room }: Outlet, selection: Selection): IndexCursor =>
+  new IndexCursor(
+    room,
+    selection,
+    (selection.filter ?? selection.prefixes) && partition.tableOf(selection.table),
+  );
+
 /** Undefined without a view. */
 export const viewerOf = (
   { partition, isViewed }: Outlet,
@@ -150,10 +159,13 @@ export const viewerOf = (
 
 /** For a user, a row whose first indexed field is hidden is not in the index. */
 export function viewInIndex(view: View, table: AnyTopic, selection: Selection): View {
-  if (selection.fields.length === 0) return view;
+  const { fields, indexing } = selection;
+  if (fields.length === 0) return view;
   return (row) => {
     const shown = view(row);
     if (shown === undefined || shown === row) return shown;
-    return indexKeyOfRow(table, selection, keyInTable(row.key!), shown) ? shown : undefined;
+    return indexKeyOfRow(table, { fields, indexing }, keyInTable(row.key!), shown)
+      ? shown
+      : undefined;
   };
 }

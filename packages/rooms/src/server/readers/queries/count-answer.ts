@@ -3,10 +3,11 @@ import type { Summary } from '../../../queries/virtual-topic.ts';
 import { EMPTY_DIGEST } from '../../../records/digest.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { View } from '../../admission/views.ts';
-import { IndexCursor, type Viewer } from '../../log/index-cursor.ts';
+import type { IndexCursor, Viewer } from '../../log/index-cursor.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import type { SavedAnswer } from '../saved-request.ts';
 import {
+  cursorOf,
   viewerOf,
   type Answer,
   type Beginning,
@@ -28,13 +29,17 @@ export class CountAnswer implements Answer {
   constructor(outlet: Outlet, selection: Selection, { saved }: Beginning) {
     this.#outlet = outlet;
     this.#selection = selection;
-    this.#cursor = new IndexCursor(outlet.room, selection);
+    this.#cursor = cursorOf(outlet, selection);
     this.#count = saved?.count ?? 0;
     if (saved) this.#cursor.moveTo(undefined);
   }
 
   get ranges(): readonly IndexRange[] {
     return this.#cursor.ranges;
+  }
+
+  get isWasteful(): boolean {
+    return this.#cursor.isWasteful;
   }
 
   get hasWork(): boolean {
@@ -55,7 +60,7 @@ export class CountAnswer implements Answer {
   }
 
   doubt(): void {
-    this.#cursor = new IndexCursor(this.#outlet.room, this.#selection);
+    this.#cursor = cursorOf(this.#outlet, this.#selection);
     this.#count = 0;
   }
 

@@ -299,6 +299,7 @@ export class LiveQuery
     if (state.phase === 'ended') return;
     // The range of a whole table never changes.
     if (this.kind !== 'table') this.#holdings.listenTo(this.#answer.ranges);
+    if (this.#answer.isWasteful) this.#holdings.adviseIndex();
     const bytes = this.#query.bytes + this.#answer.bytes + ('bytes' in state ? state.bytes : 0);
     const problem = this.#holdings.whyFull(bytes);
     if (problem === undefined) return this.#holdings.charge(bytes);

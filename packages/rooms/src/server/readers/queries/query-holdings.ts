@@ -1,9 +1,10 @@
 /** What a live query holds on its server: a place among the queries of its room, ranges in an index, and some of its user's memory. */
 import { ancestryOf, type Ancestry } from '../../../app/ancestry.ts';
 import { tableOf } from '../../../app/tables.ts';
-import type { IndexRange } from '../../../queries/selection.ts';
+import { withPrefixes, type IndexRange } from '../../../queries/ranges.ts';
 import { joinName } from '../../../queries/tables.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
+import { adviseIndex } from '../index-advice.ts';
 import type { ReadParts } from '../room-read.ts';
 import type { ChildQuery } from './child-queries.ts';
 import type { Interval, IntervalTree } from './interval-tree.ts';
@@ -21,6 +22,9 @@ export class QueryHoldings {
   readonly #holder: Holder;
   #tree: IntervalTree<RangeListener> | undefined;
   #intervals: readonly Interval<RangeListener>[] = [];
+  /** The last argument of `listenTo` that has had an effect. */
+  #ranges: readonly IndexRange[] | undefined;
+  #isAdvised = false;
   #leaveChildQueries: (() => void) | undefined;
   #chargedBytes = 0;
 
@@ -71,7 +75,24 @@ export class QueryHoldings {
   }
 
   listenTo(ranges: readonly IndexRange[]): void {
-    if (this.#tree) this.#intervals = this.#tree.replace(this.#intervals, ranges, this.#holder);
+    if (!this.#tree || ranges === this.#ranges) return;
+    const entered = withPrefixes(this.#query.selection!.prefixes, ranges);
+    this.#ranges = ranges;
+    this.#intervals = this.#tree.replace(this.#intervals, entered, this.#holder);
+  }
+
+  /** For a query whose answer `isWasteful`. */
+  adviseIndex(): void {
+    if (this.#isAdvised) return;
+    const { membership, partition } = this.#parts;
+    const { services } = membership.page;
+    const selection = this.#query.selection!;
+    this.#isAdvised = true;
+    adviseIndex(
+      services,
+      tableOf(services.app, partition.client.topic, selection.table)!,
+      selection,
+    );
   }
 
   /** Returns why the user has no room for so many bytes in all, if that is so. */

@@ -1,19 +1,15 @@
 /** Finds out what a page asks for with the `topic` of a `follow` or a `check`. */
 import type { App } from '../../../app/rules.ts';
 import { tableOf, tablesOf } from '../../../app/tables.ts';
-import {
-  QUERY_ROWS_MAX,
-  RANGES_MAX,
-  mismatchIn,
-  wholeTable,
-  type Selection,
-} from '../../../queries/selection.ts';
-import { TABLE_NAME, joinName, splitName } from '../../../queries/tables.ts';
+import { mismatchIn } from '../../../queries/comparisons.ts';
+import { wholeTable, type Selection } from '../../../queries/selection.ts';
+import { joinName, splitName } from '../../../queries/tables.ts';
 import { headOf, nameOf, selectionIn, watchOf } from '../../../queries/virtual-topic.ts';
 import { kindOfTopic } from '../../admission/actor-version.ts';
 import type { Services } from '../../services.ts';
 import { COSTS } from '../../users/accounts.ts';
 import { warnOfAbsentTypes } from '../held-types.ts';
+import { isValid } from './valid-selection.ts';
 
 /** A name is held as it is, and as both bounds of its ranges. */
 const BYTES_PER_CHARACTER = 6;
@@ -90,7 +86,7 @@ export function queryIn(
     isWatch ? nameOf(topic, wholeTable(name.slice(watchPrefix.length))) : name,
   );
   if (selection === undefined) return invalid(`a query of ${topic} is malformed`);
-  const { table, fields, ranges, limit } = selection;
+  const { table, fields, prefixes, ranges, limit } = selection;
   if (changes === false && limit < Infinity) return invalid('a loop cannot follow a query');
   const fullName = joinName(topic, table);
   const described = tableOf(app, topic, table);
@@ -104,7 +100,8 @@ export function queryIn(
   if (mismatch !== undefined) return invalid(mismatch);
   warnOfAbsentTypes(services, partition, room, described, selection);
   const isViewed = app.rulesOf(room)?.view?.has(fullName) ?? false;
-  const bytes = COSTS.query + COSTS.range * ranges.length + BYTES_PER_CHARACTER * name.length;
+  const rangeCount = ranges.length * (prefixes?.length ?? 1);
+  const bytes = COSTS.query + COSTS.range * rangeCount + BYTES_PER_CHARACTER * name.length;
   return { name, selection, isViewed, isPlain: false, ...(isWatch && { isWatch }), bytes };
 }
 
@@ -124,17 +121,8 @@ const gone = (what: string): NoQuery => ({
 function parsed(topic: string, name: string): Selection | undefined {
   try {
     const selection = selectionIn(name);
-    const { table, fields, indexing, ranges, limit } = selection;
-    const isValid =
-      Array.isArray(fields) &&
-      (indexing === undefined || (fields.length > 0 && ['output', 'stored'].includes(indexing))) &&
-      [table, ...fields, ...ranges.flat()].every((text) => typeof text === 'string') &&
-      (table === '' || TABLE_NAME.test(table)) &&
-      ranges.length <= RANGES_MAX &&
-      ranges.every(([from, to], at) => (ranges[at - 1]?.[1] ?? '') <= from && from < to) &&
-      (limit === Infinity || (Number.isInteger(limit) && limit >= 0 && limit <= QUERY_ROWS_MAX)) &&
-      name === nameOf(topic, limit === Infinity ? wholeTable(table) : selection);
-    return isValid ? selection : undefined;
+    const named = selection.limit === Infinity ? wholeTable(selection.table) : selection;
+    return isValid(selection) && name === nameOf(topic, named) ? selection : undefined;
   } catch {
     return undefined;
   }

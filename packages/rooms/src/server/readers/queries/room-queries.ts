@@ -1,7 +1,7 @@
 /** All live queries of one topic in one room. A change reaches only those whose ranges it touches. */
 import type { Ancestry } from '../../../app/ancestry.ts';
 import type { AnyTopic } from '../../../app/rules.ts';
-import { jsonOf } from '../../../queries/index-key.ts';
+import { eachKeyIn, jsonOf } from '../../../queries/index-key.ts';
 import { hiddenPlacesOf, indexKeyOfJson, type IndexOrder } from '../../../queries/row-keys.ts';
 import type { Selection } from '../../../queries/selection.ts';
 import { keyInTable, tableOfKey } from '../../../queries/tables.ts';
@@ -166,8 +166,7 @@ export class RoomQueries implements RoomListener {
       const from = before && indexKeyOfJson(table.described, index, ownKey, values?.[0]);
       const to = after && indexKeyOfJson(table.described, index, ownKey, values?.[1]);
       const touched = new Set<RangeListener>();
-      for (const ownPlace of from === to ? [from] : [from, to]) {
-        if (ownPlace === undefined) continue;
+      for (const ownPlace of [...eachKeyIn(from), ...(from === to ? [] : eachKeyIn(to))]) {
         tree.collect(ownPlace, touched);
         for (const place of hiddenPlacesOf(ownPlace, hideable)) tree.collect(place, touched);
       }

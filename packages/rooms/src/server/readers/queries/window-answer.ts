@@ -1,17 +1,19 @@
 /** The first rows of a selection. It knows their places, and that of one more, but holds no values. */
+import { countInFront } from '../../../queries/ranges.ts';
 import type { IndexRange, Selection } from '../../../queries/selection.ts';
 import type { Summary } from '../../../queries/virtual-topic.ts';
 import { EMPTY_DIGEST, digestTimeOf, toggleRow } from '../../../records/digest.ts';
 import { SCAN_BYTES } from '../../../store/engine/port.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { View } from '../../admission/views.ts';
-import { IndexCursor, type Viewer } from '../../log/index-cursor.ts';
+import type { IndexCursor, Viewer } from '../../log/index-cursor.ts';
 import { LogRecord } from '../../log/log-record.ts';
 import { COSTS } from '../../users/accounts.ts';
 import type { Range } from '../differing-ranges.ts';
 import type { SavedAnswer } from '../saved-request.ts';
 import {
   SHOW_ALL,
+  cursorOf,
   viewerOf,
   type Answer,
   type Beginning,
@@ -31,17 +33,6 @@ const ASKED_ONCE_ROWS_MAX = 200;
 /** Each of the two maps pays for half of a row. */
 const bytesOf = (place: Place | undefined): number =>
   place ? COSTS.windowRow + place.key.length + place.indexKey.length : 0;
-
-/** The number of the first items for which `isInFront` holds. */
-function countInFront(places: readonly Place[], isInFront: (place: Place) => boolean): number {
-  let low = 0;
-  for (let high = places.length; low < high;) {
-    const middle = (low + high) >> 1;
-    if (isInFront(places[middle]!)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
 
 export class WindowAnswer implements Answer {
   readonly #outlet: Outlet;
@@ -72,7 +63,7 @@ export class WindowAnswer implements Answer {
     const { after, saved } = beginning;
     this.#outlet = outlet;
     this.#selection = selection;
-    this.#cursor = new IndexCursor(outlet.room, selection);
+    this.#cursor = cursorOf(outlet, selection);
     this.#lending = outlet.lend?.(this.#sent);
     this.#asleep = saved;
     if (saved || after !== undefined) this.#unsettled = beginning;
@@ -85,6 +76,10 @@ export class WindowAnswer implements Answer {
 
   get bytes(): number {
     return this.#placeBytes + (this.#snapshot?.bytes ?? 0);
+  }
+
+  get isWasteful(): boolean {
+    return this.#cursor.isWasteful;
   }
 
   get hasWork(): boolean {
@@ -118,7 +113,7 @@ export class WindowAnswer implements Answer {
 
   doubt(): void {
     this.#snapshot?.rows.doubt();
-    this.#cursor = new IndexCursor(this.#outlet.room, this.#selection);
+    this.#cursor = cursorOf(this.#outlet, this.#selection);
     this.#asleep = undefined;
     while (this.#places.length > 0) this.#remove(this.#places.at(-1)!.key);
   }

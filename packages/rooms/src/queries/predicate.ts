@@ -1,0 +1,37 @@
+/** A *predicate* is a query's `filter` in the form that the wire uses. It compares parts (index-key.ts), as an index does. */
+import { partOf } from './index-key.ts';
+import { valuesAt } from './paths.ts';
+import { countInFront } from './ranges.ts';
+
+/** It holds if any value of the field passes. The parts of `in` are ascending, and `to` is not included. */
+export type FieldTest =
+  | readonly [operator: 'in', field: string, ...parts: string[]]
+  | readonly [operator: 'range', field: string, from: string, to: string];
+
+/** 'not' holds unless all of its members do. */
+export type Predicate = FieldTest | readonly [operator: 'and' | 'or' | 'not', ...Predicate[]];
+
+/** Of one filter: its tests of fields, and its groups. */
+export const CONDITIONS_MAX = 100;
+
+const isTest = (predicate: Predicate): predicate is FieldTest =>
+  predicate[0] === 'in' || predicate[0] === 'range';
+
+export const testsIn = (predicate: Predicate): FieldTest[] =>
+  isTest(predicate) ? [predicate] : (predicate.slice(1) as Predicate[]).flatMap(testsIn);
+
+/** `row` has the values that an index would have. */
+export function holdsFor(predicate: Predicate, row: object): boolean {
+  if (isTest(predicate)) {
+    const [operator, field, ...parts] = predicate;
+    return valuesAt(row, field).some((value) => {
+      const part = partOf(value);
+      if (part === undefined) return false;
+      if (operator === 'range') return parts[0]! <= part && part < parts[1]!;
+      return parts[countInFront(parts, (it) => it < part)] === part;
+    });
+  }
+  const [operator, ...members] = predicate;
+  const holds = (member: Predicate): boolean => holdsFor(member, row);
+  return operator === 'or' ? members.some(holds) : members.every(holds) === (operator === 'and');
+}

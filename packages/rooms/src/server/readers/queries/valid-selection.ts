@@ -1,0 +1,65 @@
+/** Checks the form of a selection that a page has sent. */
+import { VALUES_MAX } from '../../../queries/conditions.ts';
+import { partsOf } from '../../../queries/index-key.ts';
+import { isList } from '../../../queries/paths.ts';
+import { CONDITIONS_MAX } from '../../../queries/predicate.ts';
+import { QUERY_ROWS_MAX, type Selection } from '../../../queries/selection.ts';
+import { TABLE_NAME } from '../../../queries/tables.ts';
+
+const FILTERED_LENGTH_MAX = 256;
+
+const isText = (it: unknown): boolean => typeof it === 'string';
+
+const areAscending = (texts: readonly string[]): boolean =>
+  texts.every((it, at) => isText(it) && (at === 0 || texts[at - 1]! < it));
+
+/** It may also throw for an invalid one. */
+export function isValid(selection: Selection): boolean {
+  const { table, fields, indexing, ranges, limit, prefixes, filter, ...rest } = selection;
+  const hasValues = fields.length > 0 || filter !== undefined;
+  return (
+    Object.keys(rest).join() === 'isDescending' &&
+    Array.isArray(fields) &&
+    (indexing === undefined || (hasValues && ['output', 'stored'].includes(indexing))) &&
+    [table, ...fields, ...ranges.flat()].every(isText) &&
+    (table === '' || TABLE_NAME.test(table)) &&
+    ranges.length * (prefixes?.length ?? 1) <= VALUES_MAX &&
+    ranges.every(([from, to], at) => (ranges[at - 1]?.[1] ?? '') <= from && from < to) &&
+    (limit === Infinity || (Number.isInteger(limit) && limit >= 0 && limit <= QUERY_ROWS_MAX)) &&
+    (prefixes === undefined ? !fields.some(isList) : arePrefixes(prefixes, fields)) &&
+    (filter === undefined || isPredicate(filter))
+  );
+}
+
+/** Each has whole values for the same fields, among them any list. So a row has one place in the answer. */
+function arePrefixes(prefixes: readonly string[], fields: readonly string[]): boolean {
+  if (!Array.isArray(prefixes) || prefixes.length > VALUES_MAX || !areAscending(prefixes))
+    return false;
+  const all = prefixes.map(partsOf);
+  return all.every(
+    (parts, at) =>
+      parts.join('') === prefixes[at] &&
+      parts.length === all[0]!.length &&
+      parts.length <= fields.length &&
+      !fields.slice(parts.length).some(isList),
+  );
+}
+
+function isPredicate(filter: unknown): boolean {
+  const open = [filter];
+  // A page counts an `OR` or a `NOT` together with its members.
+  for (let count = 0; open.length > 0; count++) {
+    const next = open.pop();
+    if (!Array.isArray(next) || count > 3 * CONDITIONS_MAX) return false;
+    const [operator, ...members] = next as unknown[];
+    if (operator === 'and' || operator === 'or' || operator === 'not') open.push(...members);
+    else if (!isTest(operator, members as string[])) return false;
+  }
+  return true;
+}
+
+const isTest = (operator: unknown, [field, ...parts]: readonly string[]): boolean =>
+  isText(field) &&
+  field!.length <= FILTERED_LENGTH_MAX &&
+  areAscending(parts) &&
+  (operator === 'in' ? parts.length <= VALUES_MAX : operator === 'range' && parts.length === 2);
