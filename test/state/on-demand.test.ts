@@ -169,6 +169,8 @@ it.each<[string, 'some' | 'all', (q: Builder) => Builder]>([
     (q) =>
       q.where(({ t }) => or(eq(t.id, 't1'), and(gt(t.time, 3), gt(t.time, 5), lte(t.time, 9)))),
   ],
+  ['a filter beside an index', 'some', (q) => newest(q.where(({ t }) => gt(t.owner, 'o7')))],
+  ['a filter alone', 'some', (q) => q.where(({ t }) => gt(t.owner, 'o7'))],
   ['a further condition', 'some', (q) => newest(open(q).where(({ t }) => like(t.title, 'a%')))],
   [
     'an optional field',
@@ -222,6 +224,23 @@ it('uses an index whose field the schema converts', async () => {
   );
   expect(await cheap.toArrayWhenReady()).toHaveLength(2);
   expect([row.size, warnings()]).toEqual([2, '']);
+});
+
+it('checks in the page what the schema lets no filter compare', async () => {
+  const { task } = await pageIn('mismatch', 9);
+  const mixed = createLiveQueryCollection((q) =>
+    open(from(q, task)).where(({ t }) => inArray(t.owner, ['o3', 7])),
+  );
+  await mixed.preload();
+  expect(ids(mixed)).toEqual(['t3']);
+});
+
+it('warns of a join that looks up very many rows', async () => {
+  const { task, owner, warnings } = await pageIn('large join', 1100);
+  await createLiveQueryCollection((q) =>
+    q.from({ task }).leftJoin({ owner }, (it) => eq(it.task.owner, it.owner.id)),
+  ).preload();
+  expect(warnings()).toMatch(/owners.*more than 1000 values/);
 });
 
 it('fails a query without the right to read', async () => {

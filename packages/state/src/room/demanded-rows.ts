@@ -7,20 +7,25 @@ import type { Messages, RowStore } from './room-table.ts';
 import type { Decoded, RoomTopic } from './room-topic.ts';
 import type { RowShape } from './row-shape.ts';
 import { ROWS_MAX, queriesFor } from './subset-plan.ts';
+import { alternativesOf } from './subset-terms.ts';
 
 export { shapeOf } from './row-shape.ts';
 
 type Message = RoomMessage<Decoded>;
 
+/** A join that looks up more rows than this has most likely loaded a whole table on its other side. */
+const JOINED_MAX = 1000;
+
 interface Part {
   readonly store: Query<Decoded>;
   readonly isWindow: boolean;
+  readonly hasFilter: boolean;
   readonly release: () => void;
 }
 
 interface Demand {
   /** Undefined if it needs all rows. */
-  readonly parts: Part[] | undefined;
+  parts: Part[] | undefined;
   readonly resolve: (isNeeded: boolean) => void;
   readonly reject: (error: Error) => void;
 }
@@ -28,7 +33,7 @@ interface Demand {
 export class DemandedRows implements RowStore {
   readonly #source: RoomTopic;
   readonly #shape: RowShape;
-  readonly #warn: (reason: string) => void;
+  readonly #warn: (reason: string, isOfJoin?: boolean) => void;
   readonly #demands = new Map<LoadSubsetOptions, Demand>();
   /** The answers to the queries of all demands. */
   #found = new Map<string, Message>();
@@ -38,13 +43,17 @@ export class DemandedRows implements RowStore {
   #error: Loading['error'];
   #isDue = false;
 
-  /** `warn` hears once of each reason to load all rows. */
-  constructor(source: RoomTopic, shape: RowShape, warn: (reason: string) => void) {
+  /** `warn` hears once of each reason to load all rows, and of a join that loads many. */
+  constructor(
+    source: RoomTopic,
+    shape: RowShape,
+    warn: (reason: string, isOfJoin?: boolean) => void,
+  ) {
     this.#source = source;
     this.#shape = shape;
     const told = new Set<string>();
-    this.#warn = (reason) => {
-      if (!told.has(reason)) warn(reason);
+    this.#warn = (reason, isOfJoin) => {
+      if (!told.has(reason)) warn(reason, isOfJoin);
       told.add(reason);
     };
   }
@@ -102,9 +111,12 @@ export class DemandedRows implements RowStore {
     };
   }
 
-  #partsOf(subset: LoadSubsetOptions): Part[] | undefined {
+  #partsOf(subset: LoadSubsetOptions, shape = this.#shape): Part[] | undefined {
     const { room, raw } = this.#source;
-    const queries = queriesFor(subset, this.#shape);
+    const queries = queriesFor(subset, shape);
+    const terms = alternativesOf(subset.where).flat();
+    if (terms.some((it) => it && it.values.length > JOINED_MAX))
+      this.#warn(`it looks up more than ${JOINED_MAX} values`, true);
     if (!queries && 'indexes' in raw && (subset.where || subset.limit))
       this.#warn('no index serves its condition and order');
     const storeOf = (options: QueryOptions): Query<Decoded> =>
@@ -113,11 +125,29 @@ export class DemandedRows implements RowStore {
       return queries?.map(storeOf).map((store, at) => ({
         store,
         isWindow: 'limit' in queries[at]!,
+        hasFilter: 'filter' in queries[at]!,
         release: store.subscribe(this.#invalidate),
       }));
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
+      if (queries?.some((it) => it.filter)) return this.#partsWithoutFilters(subset);
       return void this.#warn(error.message);
+    }
+  }
+
+  /** The page can check each condition, also one that the schema or an earlier server rules out. */
+  #partsWithoutFilters(subset: LoadSubsetOptions): Part[] | undefined {
+    return this.#partsOf(subset, { ...this.#shape, isFilterable: false });
+  }
+
+  #replaceRefusedFilters(): void {
+    for (const [subset, demand] of this.#demands) {
+      const { parts = [] } = demand;
+      const isRefused = ({ store, hasFilter }: Part): boolean =>
+        hasFilter && Object(store.getSnapshot().error).errorName === 'InvalidRequest';
+      if (!parts.some(isRefused)) continue;
+      demand.parts = this.#partsWithoutFilters(subset);
+      for (const { release } of parts) release();
     }
   }
 
@@ -129,6 +159,7 @@ export class DemandedRows implements RowStore {
 
   #update(): void {
     this.#isDue = false;
+    this.#replaceRefusedFilters();
     this.#collect();
     const demands = [...this.#demands.values()];
     const needingAll = demands.filter((it) => this.#needsAll(it));

@@ -5,7 +5,10 @@ import type { Indexes } from '@odradek/rooms';
 export interface RowShape {
   /** The field that `getKey` returns. */
   readonly keyField: string | undefined;
+  /** Without those over lists, which no condition of TanStack DB can use. */
   readonly indexes: Indexes;
+  /** Whether the server can compare the fields of a row. */
+  readonly isFilterable: boolean;
   readonly required: ReadonlySet<string>;
   /** Of the required fields of the indexes. */
   readonly neverNull: ReadonlySet<string>;
@@ -19,13 +22,15 @@ export async function shapeOf(
   getKey: (row: never) => unknown,
   hasFormat: boolean,
 ): Promise<RowShape> {
-  const indexes = hasFormat ? {} : (topic.indexes ?? {});
+  const all = Object.entries(hasFormat ? {} : (topic.indexes ?? {}));
+  const indexes = Object.fromEntries(all.filter(([, fields]) => !fields.join().includes('[]')));
   const required = await refusedFields(topic, {});
   const nulls = Object.values(indexes).flatMap((fields) => fields.map((it) => [it, null]));
   const refused = await refusedFields(topic, Object.fromEntries(nulls));
   return {
     keyField: keyFieldOf(getKey),
     indexes,
+    isFilterable: !hasFormat,
     required: new Set(required),
     neverNull: new Set(refused.filter((it) => required.includes(it))),
   };

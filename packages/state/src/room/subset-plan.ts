@@ -8,6 +8,9 @@ import { alternativesOf, fieldIn, withoutLists, type Term, type Terms } from './
 export const ROWS_MAX = 10_000;
 const VALUES_MAX = 100;
 const QUERIES_MAX = 50;
+const FILTERED_VALUES_MAX = 1000;
+/** The library's own properties, and the names that mean something else in a filter. */
+const NO_FIELD = /^\$|[.[]|^(AND|OR|NOT)$/;
 
 /** How far an index takes some terms. */
 interface Fit {
@@ -20,7 +23,7 @@ interface Fit {
   readonly used: number;
 }
 
-/** A query without a limit stands for all of its rows. Undefined if no index serves the subset. */
+/** A query without a limit stands for all of its rows. Undefined if the server can check nothing of the subset. */
 export function queriesFor(subset: LoadSubsetOptions, shape: RowShape): QueryOptions[] | undefined {
   if (subset.limit === 0) return [];
   const queries = allOf(
@@ -48,11 +51,19 @@ function byKey(terms: Terms, { keyField }: RowShape): QueryOptions[] | undefined
 
 function rangeOf(terms: Terms, shape: RowShape): QueryOptions[] | undefined {
   const [best] = fitsOf(terms, shape).sort((one, other) => other.used - one.used);
-  if (!best?.used) return undefined;
+  if (!best?.used) {
+    const filtered = filteredOf(terms, shape);
+    return filtered.length > 0 ? [filterOf(filtered)] : undefined;
+  }
   const { index, where, list } = best;
+  const rest = filterOf(filteredOf(terms, shape, best));
   return list
-    ? listsOf(list).map((values) => ({ index, where: { ...where, [list.field]: { in: values } } }))
-    : [{ index, where }];
+    ? listsOf(list).map((values) => ({
+        index,
+        where: { ...where, [list.field]: { in: values } },
+        ...rest,
+      }))
+    : [{ index, where, ...rest }];
 }
 
 /**
@@ -72,12 +83,34 @@ function windowOf(
   const [[from] = []] = alternativesOf(cursor?.whereFrom);
   const [ties = []] = alternativesOf(cursor?.whereCurrent);
   const all = cursor ? [...terms, from] : terms;
-  const fit = fitsOf(all, shape).find((it) => it.used === all.length && it.ordered[0] === field);
+  const isExact = (it: Fit): boolean => it.used + filteredOf(all, shape, it).length === all.length;
+  const [fit] = fitsOf(all, shape)
+    .filter((it) => it.ordered[0] === field && isExact(it))
+    .sort((one, other) => other.used - one.used);
   const count = cursor ? limit : limit + offset;
   const tied = cursor ? rangeOf([...terms, ...ties], shape) : [];
   if (!fit || !tied || count > ROWS_MAX) return undefined;
   const { index, where } = fit;
-  return [{ index, where, order: first!.compareOptions.direction, limit: count }, ...tied];
+  const rest = filterOf(filteredOf(all, shape, fit));
+  return [{ index, where, ...rest, order: first!.compareOptions.direction, limit: count }, ...tied];
+}
+
+/** The terms that a filter can check, without those of the fields that an index has taken. */
+const filteredOf = (terms: Terms, { isFilterable }: RowShape, fit?: Fit): Term[] =>
+  terms.filter(
+    (it): it is Term =>
+      isFilterable &&
+      it !== undefined &&
+      it.values.length <= FILTERED_VALUES_MAX &&
+      !NO_FIELD.test(it.field) &&
+      !(fit && (Object.hasOwn(fit.where, it.field) || fit.list?.field === it.field)),
+  );
+
+function filterOf(terms: readonly Term[]): Pick<QueryOptions, 'filter'> {
+  const all = terms.map(({ field, operator, values }) => ({
+    [field]: { [operator]: operator === 'in' ? values : values[0] },
+  }));
+  return all.length > 0 ? { filter: { AND: all } } : {};
 }
 
 /** A row that lacks the first field is not in the index. So that must be required, by the schema or by a term. */
