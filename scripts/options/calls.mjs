@@ -218,6 +218,7 @@ async function ofRooms({ node, rooms, notes, broker, client, inTransaction, prob
       mutation: ['a'],
       query: [room, notes],
       count: [room, notes],
+      totals: [room, notes],
       keepOffline: [room, notes],
       preloadedQuery: [room, notes, {}],
       preloadedTimeline: [room, notes, {}],
@@ -236,6 +237,7 @@ async function ofRooms({ node, rooms, notes, broker, client, inTransaction, prob
       read: [notes],
       query: [notes],
       count: [notes],
+      totals: [notes],
       preload: [notes],
     }),
     'RowTransaction.query 0': (o) => withTransaction((tx) => tx.query(o)),
@@ -338,7 +340,7 @@ async function ofLibraries({ node, notes, broker, inTransaction }) {
       functionsOf(
         node,
         Object.fromEntries(
-          ['useCount', 'useQuery', 'useRows', 'useTimeline'].map((name) => [
+          ['useCount', 'useQuery', 'useRows', 'useTimeline', 'useTotals'].map((name) => [
             name,
             [undefined, notes],
           ]),

@@ -16,3 +16,4 @@ export type { RowsOptions, RowView, TimelineOptions, TimelineView } from './room
 export { useStore } from './store.ts';
 export { useCount, useQuery } from './query.ts';
 export type { QueryView } from './query.ts';
+export { useTotals } from './totals.ts';

@@ -42,6 +42,7 @@ export { RoomError } from './client/errors.ts';
 export { keepOffline } from './client/front/keep-offline.ts';
 export type * from './client/front/queries/api.ts';
 export { count, query } from './client/front/queries/query.ts';
+export { totals } from './client/front/queries/totals.ts';
 export { sharedIdOf } from './client/shared-id.ts';
 export { svelteStore } from './client/svelte-store.ts';
 export { pendingWrites } from './client/front/pending-writes.ts';
@@ -72,6 +73,7 @@ export type {
   Where,
 } from './queries/api.ts';
 export { table } from './queries/table.ts';
+export type { Group, Groups, TotalsOptions } from './queries/totals/api.ts';
 export type { Preloaded } from './preload/format.ts';
 export { preloadedQuery } from './preload/query.ts';
 export { preloadedRows, preloadedTimeline } from './preload/stores.ts';

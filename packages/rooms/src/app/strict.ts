@@ -24,6 +24,7 @@ export type {
 export { keepOffline } from '../client/front/keep-offline.ts';
 export type * from '../client/front/queries/api.ts';
 export { count, query } from '../client/front/queries/query.ts';
+export { totals } from '../client/front/queries/totals.ts';
 export { sharedIdOf } from '../client/shared-id.ts';
 export { svelteStore } from '../client/svelte-store.ts';
 export { mutation } from '../mutations/mutation.ts';
@@ -43,6 +44,7 @@ export type {
   Where,
 } from '../queries/api.ts';
 export { table } from '../queries/table.ts';
+export type { Group, Groups, TotalsOptions } from '../queries/totals/api.ts';
 export type { Preloaded } from '../preload/format.ts';
 export { pendingWrites } from '../client/front/pending-writes.ts';
 export { preloadedQuery } from '../preload/query.ts';

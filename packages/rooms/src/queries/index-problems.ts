@@ -48,7 +48,7 @@ export function problemOfField(
 export function whyUnusable(
   format: RowFormat | undefined,
   fields: readonly string[],
-  subject: 'index' | 'filter' = 'index',
+  subject: 'index' | 'filter' | 'grouping' = 'index',
 ): string | undefined {
   if (format?.schema === undefined) return undefined;
   const problem = fields.map((name) => problemOfField(format, name)).find((it) => it?.isFatal);

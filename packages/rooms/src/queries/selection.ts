@@ -12,6 +12,7 @@ import type { Predicate } from './predicate.ts';
 import { ALL_KEYS, commonRanges, withPrefixes, type IndexRange } from './ranges.ts';
 import { indexingOf, type IndexOrder } from './row-keys.ts';
 import { splitName } from './tables.ts';
+import type { Grouping } from './totals/tally.ts';
 
 export { isWithin, type IndexRange } from './ranges.ts';
 
@@ -26,6 +27,8 @@ export interface Selection extends IndexOrder {
   readonly isDescending: boolean;
   /** 0 asks for the number of the rows, and Infinity for all of them. */
   readonly limit: number;
+  /** Set if a count asks for totals. */
+  readonly grouping?: Grouping | undefined;
 }
 
 export interface Indexed {

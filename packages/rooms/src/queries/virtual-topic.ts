@@ -6,6 +6,7 @@ import { ABOVE } from './index-key.ts';
 import type { Indexing } from './row-keys.ts';
 import { wholeTable } from './selection.ts';
 import type { Selection } from './selection.ts';
+import type { PackedGroup } from './totals/tally.ts';
 
 /** Of the name as JSON in UTF-8. */
 export const NAME_BYTES_MAX = 64 * 1024;
@@ -15,6 +16,8 @@ export const SUMMARY_KEY = '';
 
 export interface Summary {
   readonly count?: number;
+  /** In place of `count`, for a selection with a `grouping`. */
+  readonly groups?: readonly PackedGroup[] | undefined;
   /** If more rows follow the window, the index key of its last row. */
   readonly last?: string;
 }

@@ -3,6 +3,7 @@ import { jsonOf } from '../../queries/index-key.ts';
 import { indexKeyOfJson, type RowsDescription } from '../../queries/row-keys.ts';
 import type { Selection } from '../../queries/selection.ts';
 import { keyInTable, tableOfKey } from '../../queries/tables.ts';
+import { Tally, type PackedGroup } from '../../queries/totals/tally.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
 import { IndexCursor, type RowView, type Viewer } from './index-cursor.ts';
 import { LogRecord } from './log-record.ts';
@@ -32,6 +33,8 @@ export interface Selected {
   /** In the order of the selection. A count has none. */
   readonly rows: LogRecord[];
   readonly count: number;
+  /** In place of `count`, for a selection with a `grouping`. */
+  readonly groups: readonly PackedGroup[] | undefined;
   /** If more rows follow, the index key of the last one. */
   readonly last: string | undefined;
 }
@@ -63,6 +66,7 @@ export class SelectionRead {
   /** The index keys of the same rows, by their stored keys. A view may place a row elsewhere the next time. */
   readonly #places = new Map<string, string>();
   #count = 0;
+  #tally: Tally | undefined;
   /** What its scans have cost so far. The steps grow by that while a view hides what they find. */
   #spent = 0;
   #cursor: IndexCursor;
@@ -73,6 +77,7 @@ export class SelectionRead {
     this.#request = request;
     this.#viewer = request.view && { table: request.table, view: request.view };
     this.#cursor = this.#newCursor();
+    this.#tally = this.#newTally();
     this.#deletedAt = store.rooms.get(request.room).deletedAt;
     this.#changes = (request.changes ?? changesOfRows(store, request.room))({
       onChange: (before, after) => {
@@ -83,6 +88,11 @@ export class SelectionRead {
       startAgain: () => this.#startAgain(),
     });
     this.close = this.#changes.close;
+  }
+
+  /** As in `Tally`. */
+  get excess(): string | undefined {
+    return this.#tally?.excess;
   }
 
   /** As in `IndexCursor`. */
@@ -104,6 +114,7 @@ export class SelectionRead {
     return {
       rows: keys.map((key) => this.#rows.get(key)!),
       count: this.#count,
+      groups: this.#tally?.packed,
       last: this.#rows.size > keys.length ? keys.at(-1) : undefined,
     };
   }
@@ -112,8 +123,14 @@ export class SelectionRead {
     this.#rows.clear();
     this.#places.clear();
     this.#count = 0;
+    this.#tally = this.#newTally();
     this.bytes = 0;
     this.#cursor = this.#newCursor();
+  }
+
+  #newTally(): Tally | undefined {
+    const { selection, table } = this.#request;
+    return selection.grouping && new Tally(table, selection.grouping);
   }
 
   #newCursor(): IndexCursor {
@@ -129,6 +146,11 @@ export class SelectionRead {
   #scan(): number {
     const { selection } = this.#request;
     const viewer = this.#viewer;
+    if (this.#tally) {
+      const { rows, cost } = this.#cursor.read(this.#store, ROWS_PER_STEP, viewer);
+      for (const { row } of rows) this.#tally.add(row, 1);
+      return cost;
+    }
     if (selection.limit === 0) {
       const { count, cost } = this.#cursor.count(this.#store, ROWS_PER_STEP, viewer);
       this.#count += count;
@@ -149,6 +171,7 @@ export class SelectionRead {
     const json = fields.length > 0 ? jsonOf(table, row) : undefined;
     const ownKey = indexKeyOfJson(table, { fields, indexing }, keyInTable(key), json);
     const placed = this.#cursor.find(row, ownKey, this.#viewer);
+    if (placed) this.#tally?.add(placed.row, sign);
     if (selection.limit === 0) this.#count += placed ? sign : 0;
     else if (placed && sign > 0) this.#put(placed.indexKey, placed.row);
     else this.#drop(this.#places.get(key));

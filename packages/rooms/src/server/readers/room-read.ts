@@ -13,6 +13,8 @@ const RETRY_MS_MAX = 2000;
 const OFFSETS_PER_READ = 500;
 const FAILURES_BEFORE_WARNING = 5;
 
+export type ReadFailure = 'Unavailable' | 'TooManyRequests' | 'InvalidRequest';
+
 export interface ReadParts {
   readonly id: number;
   readonly membership: RoomAccess;
@@ -165,7 +167,7 @@ export abstract class RoomRead implements Request {
     this.fail('Unavailable', 'the server cannot read the room now');
   }
 
-  protected fail(errorName: 'Unavailable' | 'TooManyRequests', reason: string): void {
+  protected fail(errorName: ReadFailure, reason: string): void {
     const { id, membership, partition } = this.parts;
     const request = { id, room: membership.room, topic: partition.client.topic };
     failRequest(membership.page, request, errorName, reason);

@@ -80,6 +80,7 @@ async function readInSteps(
     const selected = read.step();
     account?.allowance.take('scannedRowsPerSecond', read.cost);
     if (read.bytes > bytesMax) throw tooLarge(request, `${bytesMax} bytes`);
+    if (read.excess) throw new RoomError({ errorName: 'TooLarge', reason: read.excess }, room);
     return selected && { ...selected, position: positionOf(partition), isWhole: isWhole() };
   };
   const untilMs = services.clock.monotonicMs() + ROUND_SILENCE_MS_MAX;

@@ -3,7 +3,8 @@ import type { OutgoingMessage, Topic } from '@odradek/client';
 import type { User } from '../../app/user.ts';
 import type { Mutation } from '../../mutations/api.ts';
 import type { Preloaded } from '../../preload/format.ts';
-import type { Filter, Indexes, QueryOptions, Queryable } from '../../queries/api.ts';
+import type { Filter, Indexes, PathOf, QueryOptions, Queryable } from '../../queries/api.ts';
+import type { Groups, TotalsOptions } from '../../queries/totals/api.ts';
 import type { PublicUser } from '../../wire/messages.ts';
 
 /** What all writes of the app's server code may have. */
@@ -137,6 +138,17 @@ export interface ServerRoom {
     of: Queryable<In, Out, I> | string,
     options?: NoInfer<Filter<In, I> | Filter<Out, I>> & ServerQueryOptions<U>,
   ): Promise<number>;
+  /** Counts and sums by group. With more than 1,000 groups it rejects with 'TooLarge'. */
+  totals<
+    In,
+    Out,
+    I extends Indexes,
+    U extends User,
+    const Sum extends PathOf<NonNullable<Out>> = never,
+  >(
+    of: Queryable<In, Out, I> | string,
+    options?: TotalsOptions<NoInfer<Out>, NoInfer<I>, Sum> & ServerQueryOptions<U>,
+  ): Promise<Groups<Sum>>;
   /** Reads the answer to a query as a user, for that user's page to begin with. The page must use equal options. */
   preload<In, Out, I extends Indexes, U extends User>(
     from: Queryable<In, Out, I> | string,

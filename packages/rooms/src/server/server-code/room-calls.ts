@@ -26,6 +26,7 @@ const LOCATE: Readonly<Record<RoomMethod, Locate>> = {
   read: inTopic,
   query: atKeyOfOptions,
   count: atKeyOfOptions,
+  totals: atKeyOfOptions,
   preload: (topic, options) => atKeyOfOptions(topic, fieldOf(options, 'query')),
   edit: inTopic,
   remove: inTopic,

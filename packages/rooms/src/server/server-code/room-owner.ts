@@ -22,6 +22,7 @@ import { readRoom, type RoomRead } from './owner-reads.ts';
 import { ownerWrites, type RoomWrite } from './owner-writes.ts';
 import { readAsUser, type UserRead } from './user-reads.ts';
 import { preload, type PreloadRequest } from '../readers/preload.ts';
+import type { Selected } from '../log/selection-read.ts';
 import { selectOnce, type SelectRequest } from '../readers/select-once.ts';
 import type { Services } from '../services.ts';
 
@@ -36,7 +37,7 @@ export interface RoomOwner {
   readonly readAs: Call<UserRead, RoomRecord[]>;
   readonly select: Call<
     InTopic & Pick<SelectRequest, 'selection' | 'user'>,
-    { readonly rows: readonly RoomRecord[]; readonly count: number }
+    { readonly rows: readonly RoomRecord[] } & Pick<Selected, 'count' | 'groups'>
   >;
   readonly preload: Call<InTopic & Omit<PreloadRequest, 'from'>, Preloaded>;
   /** What edits or removes the event. Undefined if the room does not have it. */
@@ -74,8 +75,8 @@ export function roomOwner(
     select: atRoom(services, 'select', async (request) => {
       const table = ownTopic(app, request);
       const limits = { rowsMax: QUERY_ROWS_MAX, bytesMax: QUERY_BYTES_MAX };
-      const { rows, count } = await selectOnce(services, { ...request, table, ...limits });
-      return { rows, count };
+      const { rows, count, groups } = await selectOnce(services, { ...request, table, ...limits });
+      return { rows, count, groups };
     }),
     preload: atRoom(services, 'preload', (request) =>
       preload(services, { ...request, from: ownTopic(app, request) }),

@@ -10,7 +10,10 @@ import type { Mutation } from '../../mutations/api.ts';
 import type { Preloaded } from '../../preload/format.ts';
 import { callOf } from '../../mutations/call.ts';
 import type { QueryOptions } from '../../queries/api.ts';
-import { selectionOf } from '../../queries/selection.ts';
+import { selectionOf, type Selection } from '../../queries/selection.ts';
+import type { Groups, TotalsOptions } from '../../queries/totals/api.ts';
+import { checkedTotalsOf } from '../../queries/totals/selection.ts';
+import { groupsOf } from '../../queries/totals/tally.ts';
 import { keyInTable, splitName, storedKeyOf, tableOfKey } from '../../queries/tables.ts';
 import { withoutHidden } from '../../records/hidden-fields.ts';
 import { problemOfKey } from '../../records/keys.ts';
@@ -314,6 +317,21 @@ export class TrustedRoom implements ServerRoom {
     return (await this.#select(topicOf(this.#services, of), options, 0)).count;
   }
 
+  async totals(of: { readonly name: string } | string, options: object = {}): Promise<Groups> {
+    const table = topicOf(this.#services, of);
+    checkOptions(`a query of ${table.name}`, options, {
+      ...serverQueryOptions(),
+      by: 'any',
+      sum: 'any',
+    });
+    const { user: _, ...asked } = options as TotalsOptions & ServerQueryOptions;
+    const user = userIn(options);
+    const { selection, mismatch } = checkedTotalsOf(table, asked);
+    if (mismatch !== undefined) throw new RangeError(mismatch);
+    const { groups } = await this.#askOwner(table, selection, user);
+    return groupsOf(selection.grouping!, groups!);
+  }
+
   /** `usualLimit` is 0 for a count. */
   async #select(
     table: AnyTopic,
@@ -323,7 +341,14 @@ export class TrustedRoom implements ServerRoom {
     checkOptions(`a query of ${table.name}`, options, serverQueryOptions());
     const { user: _, ...query } = options;
     const user = userIn(options);
-    const selection = selectionOf(table, query, usualLimit);
+    return this.#askOwner(table, selectionOf(table, query, usualLimit), user);
+  }
+
+  async #askOwner(
+    table: AnyTopic,
+    selection: Selection,
+    user: User | undefined,
+  ): ReturnType<RoomOwner['select']> {
     await this.#parts.ready;
     const place = { room: this.name, topic: table.name, shape: shapeOf(table) };
     return this.#parts.owner.select({ ...place, selection, user });

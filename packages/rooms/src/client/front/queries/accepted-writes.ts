@@ -89,7 +89,7 @@ export class AcceptedWrites {
           const isIn = (it: typeof row): number =>
             +isWithin(selection.ranges, placeOf(this.#topic, selection, it));
           if (selection.limit === 0 && answer.marks.ownSequence < write.sequence)
-            answer.addToCount(isIn(row) - isIn(before));
+            answer.addToCount(isIn(row) - isIn(before), { confirmed: before, record: row });
         }
       }
     }

@@ -7,7 +7,7 @@ import type { RoomContext } from '../lazy-store.ts';
 import { NOT_READY, loadingAfter } from '../loading.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Wanted } from '../wants.ts';
-import type { Known } from './coverage.ts';
+import type { Accepted, Known } from './coverage.ts';
 import type { Floors } from './floors.ts';
 import { pickRows } from './pick-rows.ts';
 import { keysOf } from './search.ts';
@@ -174,9 +174,11 @@ export class Answer {
   }
 
   /** Keeps the prediction of an accepted write in a count that is not live, until the server has brought that up to date. */
-  addToCount(added: number): void {
+  addToCount(added: number, change: Accepted): void {
+    const { count, selection, accepted: earlier = [] } = this.known;
+    const accepted = selection.grouping && [...earlier, change];
     this.#added = (this.#added ?? 0) + added;
-    this.known = { ...this.known, count: this.known.count! + added, isLate: true };
+    this.known = { ...this.known, count: count! + added, accepted, isLate: true };
   }
 
   /** Its updates wait for a check. Meanwhile the rows that an earlier session has sent must not count as live. */
@@ -221,7 +223,11 @@ export class Answer {
       }
       const { lastOffset, writer, ownSequence } = change ?? this.marks;
       const summary = rows.get(SUMMARY_KEY)?.value;
-      const { count = 0, last } = summary ? (serdes.json.deserialize(summary) as Summary) : {};
+      const {
+        count = 0,
+        last,
+        groups,
+      } = summary ? (serdes.json.deserialize(summary) as Summary) : {};
       const rank = this.#isLive ? Infinity : lastOffset;
       if (rank !== this.rank) for (const key of rows.keys()) changed.add(key);
       const stillLacksRow = !this.#isLive && rank === this.rank && this.known.lacksRow;
@@ -231,6 +237,8 @@ export class Answer {
       this.marks = { lastOffset, writer, ownSequence };
       this.known = {
         count: count + (this.#added ?? 0),
+        groups,
+        accepted: this.#added === undefined ? undefined : this.known.accepted,
         isLate: this.#added !== undefined,
         hasLater: !this.#isLive && this.known.hasLater,
         span: [lastOffset, until],

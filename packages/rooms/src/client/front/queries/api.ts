@@ -1,3 +1,4 @@
+import type { Groups } from '../../../queries/totals/api.ts';
 import type { LiveStore, Loading, RoomMessage } from '../../api.ts';
 
 /** What the stores of `query` and `count` tell. */
@@ -30,4 +31,10 @@ export interface Query<V> extends LiveStore<QuerySnapshot<V>> {
 export interface CountSnapshot extends Completeness {
   /** With the pending changes of this browser. */
   readonly count: number;
+}
+
+/** The answer to `totals`. */
+export interface TotalsSnapshot<Sum extends string = string> extends Completeness {
+  /** With the pending changes of this browser. A group without rows is left out. */
+  readonly groups: Groups<Sum>;
 }

@@ -5,8 +5,11 @@ import type { CountSnapshot } from './api.ts';
 import { commonSpan, covers, isEmptySpan, type Known } from './coverage.ts';
 import { SelectionStore } from './selection-store.ts';
 
-export class CountStore extends SelectionStore<never, CountSnapshot> {
-  protected compose(own: Known | undefined): Omit<CountSnapshot, keyof Loading> {
+export abstract class CountingStore<Snapshot extends Loading> extends SelectionStore<
+  never,
+  Snapshot
+> {
+  protected counted(own: Known | undefined): Omit<CountSnapshot, keyof Loading> {
     const { held, table, selection } = this;
     const { ranges } = selection;
     const index = held.indexOf(table, selection);
@@ -31,5 +34,11 @@ export class CountStore extends SelectionStore<never, CountSnapshot> {
           );
     }
     return { count: Math.max(count, 0), isComplete: isCertain };
+  }
+}
+
+export class CountStore extends CountingStore<CountSnapshot> {
+  protected compose(own: Known | undefined): Omit<CountSnapshot, keyof Loading> {
+    return this.counted(own);
   }
 }

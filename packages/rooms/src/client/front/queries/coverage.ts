@@ -5,6 +5,7 @@ import { commonRanges } from '../../../queries/ranges.ts';
 import type { IndexRange, Selection } from '../../../queries/selection.ts';
 import type { Summary } from '../../../queries/virtual-topic.ts';
 import type { Loading } from '../../api.ts';
+import type { Entry } from '../../store/table.ts';
 
 /** The first and the last offset at which something is known to have been as the device has it. */
 export type Span = readonly [from: number, until: number];
@@ -16,11 +17,15 @@ export const commonSpan = (one: Span, other: Span): Span => [
 
 export const isEmptySpan = ([from, until]: Span): boolean => from > until;
 
+export type Accepted = Pick<Entry, 'confirmed' | 'record'>;
+
 /** An answer at one moment, without its rows. */
 export interface Known extends Summary {
   readonly selection: Selection;
   readonly loading: Loading;
   readonly span: Span;
+  /** For totals that are not live: the changes of the writes that the server has accepted since. */
+  readonly accepted?: readonly Accepted[] | undefined;
   /** How many rows the session has told. */
   readonly size?: number;
   /** Set once the session has told what the device has of it. */

@@ -73,7 +73,7 @@ function frontOf(room: Room): FrontRoom['front'] {
 }
 
 /** A store that never changes, with the error that a server would answer. A reason quotes no value, so there are few. */
-function failedStoreOf<Snapshot extends Loading>(
+export function failedStoreOf<Snapshot extends Loading>(
   room: Room,
   of: AnyTopic,
   reason: string,
@@ -94,7 +94,7 @@ function failedStoreOf<Snapshot extends Loading>(
 }
 
 /** Stores with another `purpose` have windows of their own. */
-function storeOf<S extends SelectionStore<unknown, Loading>>(
+export function storeOf<S extends SelectionStore<unknown, Loading>>(
   room: Room,
   of: AnyTopic,
   selection: Selection,

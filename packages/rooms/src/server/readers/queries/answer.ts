@@ -115,6 +115,8 @@ export interface Answer {
   /** Of the rows, without the summary. These two count only while it has no work. */
   readonly digest: number;
   readonly summary: Summary | undefined;
+  /** Set if it has passed a limit, which ends the query. */
+  readonly excess?: string | undefined;
   /** As in `IndexCursor`. */
   readonly isWasteful?: boolean;
   /** Set during a snapshot. They have to hear of each erasure, and of the changes of ancestors. */

@@ -17,6 +17,7 @@ import { CountAnswer } from './count-answer.ts';
 import { summaryRecord } from './made-records.ts';
 import { withShiftedTime } from './shifted-times.ts';
 import { TableAnswer } from './table-answer.ts';
+import { TotalsAnswer } from './totals-answer.ts';
 import { WindowAnswer } from './window-answer.ts';
 
 /** Of a head, and of a query that has not begun. */
@@ -39,6 +40,7 @@ export function createAnswer(
   beginning: Beginning,
 ): Answer {
   if (selection === undefined) return NO_ANSWER;
+  if (selection.grouping) return new TotalsAnswer(outlet, selection, beginning);
   if (selection.limit === 0) return new CountAnswer(outlet, selection, beginning);
   if (selection.limit === Infinity) return new TableAnswer(outlet, selection, beginning);
   return new WindowAnswer(outlet, selection, beginning);

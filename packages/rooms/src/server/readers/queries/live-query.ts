@@ -12,6 +12,7 @@ import { COSTS } from '../../users/accounts.ts';
 import { isShownAlike } from '../ancestor-effect.ts';
 import type { TableLender } from '../recipient.ts';
 import { RoomRead, type Attempt, type ReadParts } from '../room-read.ts';
+import type { ReadFailure } from '../room-read.ts';
 import type { QueryWishes, SavedAnswer, SavedRequest } from '../saved-request.ts';
 import { SHOW_ALL, type Answer, type Beginning, type PastState, type RowChange } from './answer.ts';
 import { AnswerTools, type ToolsOwner } from './answer-tools.ts';
@@ -299,6 +300,7 @@ export class LiveQuery
     if (state.phase === 'ended') return;
     // The range of a whole table never changes.
     if (this.kind !== 'table') this.#holdings.listenTo(this.#answer.ranges);
+    if (this.#answer.excess) return this.fail('InvalidRequest', this.#answer.excess);
     if (this.#answer.isWasteful) this.#holdings.adviseIndex();
     const bytes = this.#query.bytes + this.#answer.bytes + ('bytes' in state ? state.bytes : 0);
     const problem = this.#holdings.whyFull(bytes);
@@ -364,7 +366,7 @@ export class LiveQuery
     void Promise.resolve().then(() => this.end());
   }
 
-  protected override fail(errorName: 'Unavailable' | 'TooManyRequests', reason: string): void {
+  protected override fail(errorName: ReadFailure, reason: string): void {
     this.#copy.beforeFailure();
     super.fail(errorName, reason);
   }

@@ -4,6 +4,7 @@ import { tableOf, tablesOf } from '../../../app/tables.ts';
 import { mismatchIn } from '../../../queries/comparisons.ts';
 import { wholeTable, type Selection } from '../../../queries/selection.ts';
 import { joinName, splitName } from '../../../queries/tables.ts';
+import { mismatchOfGrouping } from '../../../queries/totals/selection.ts';
 import { headOf, nameOf, selectionIn, watchOf } from '../../../queries/virtual-topic.ts';
 import { kindOfTopic } from '../../admission/actor-version.ts';
 import type { Services } from '../../services.ts';
@@ -96,7 +97,10 @@ export function queryIn(
   const indexes = [[], ...Object.values(described.indexes ?? {})].map((it) => JSON.stringify(it));
   if (!indexes.includes(JSON.stringify(fields)))
     return absent(`the index of ${fullName} over ${fields.join(', ').slice(0, NAMED_LENGTH_MAX)}`);
-  const mismatch = mismatchIn(described, selection) ?? partition.whyUnstable(selection);
+  const mismatch =
+    mismatchIn(described, selection) ??
+    (selection.grouping && mismatchOfGrouping(described, selection.grouping)) ??
+    partition.whyUnstable(selection);
   if (mismatch !== undefined) return invalid(mismatch);
   warnOfAbsentTypes(services, partition, room, described, selection);
   const isViewed = app.rulesOf(room)?.view?.has(fullName) ?? false;

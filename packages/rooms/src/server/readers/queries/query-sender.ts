@@ -301,7 +301,10 @@ export class QuerySender implements Outlet {
     const ownSequence = this.#needsSequence ? moment.ownSequence() : undefined;
     const { summary } = answer;
     const phase = this.#phase;
-    const told = summary && (summary.count ?? hashOfText(summary.last ?? ''));
+    const told =
+      summary &&
+      (summary.count ??
+        hashOfText(summary.last ?? (summary.groups ? JSON.stringify(summary.groups) : '')));
     if (summary && (phase !== 'live' || told !== this.told)) {
       this.send([summaryRecord(summary)]);
       this.told = told;

@@ -5,6 +5,7 @@ import { isList } from '../../../queries/paths.ts';
 import { CONDITIONS_MAX } from '../../../queries/predicate.ts';
 import { QUERY_ROWS_MAX, type Selection } from '../../../queries/selection.ts';
 import { TABLE_NAME } from '../../../queries/tables.ts';
+import { isGrouping } from '../../../queries/totals/selection.ts';
 
 const FILTERED_LENGTH_MAX = 256;
 
@@ -15,7 +16,7 @@ const areAscending = (texts: readonly string[]): boolean =>
 
 /** It may also throw for an invalid one. */
 export function isValid(selection: Selection): boolean {
-  const { table, fields, indexing, ranges, limit, prefixes, filter, ...rest } = selection;
+  const { table, fields, indexing, ranges, limit, prefixes, filter, grouping, ...rest } = selection;
   const hasValues = fields.length > 0 || filter !== undefined;
   return (
     Object.keys(rest).join() === 'isDescending' &&
@@ -27,6 +28,7 @@ export function isValid(selection: Selection): boolean {
     ranges.every(([from, to], at) => (ranges[at - 1]?.[1] ?? '') <= from && from < to) &&
     (limit === Infinity || (Number.isInteger(limit) && limit >= 0 && limit <= QUERY_ROWS_MAX)) &&
     (prefixes === undefined ? !fields.some(isList) : arePrefixes(prefixes, fields)) &&
+    (grouping === undefined || (limit === 0 && isGrouping(grouping))) &&
     (filter === undefined || isPredicate(filter))
   );
 }
