@@ -10,6 +10,8 @@ export type {
   AppRequest,
   ChildRow,
   Edit,
+  ChangeHandler,
+  HandledChange,
   HandledErasure,
   HandledWrite,
   Handler,

@@ -1,7 +1,14 @@
 /** The app under test, in two versions. The first has prices in euros, and the second in cents. */
 import type { Topic } from '@odradek/client';
 import { defineApp, mutation, refuse, topic } from '@odradek/rooms';
-import type { App, HandledErasure, HandledWrite, Mutation, RowTransaction } from '@odradek/rooms';
+import type {
+  App,
+  HandledChange,
+  HandledErasure,
+  HandledWrite,
+  Mutation,
+  RowTransaction,
+} from '@odradek/rooms';
 import { z } from 'zod';
 import type { Change, Value, Version } from './room.ts';
 
@@ -121,6 +128,8 @@ export function mutationOf({ tasks }: Topics, version: Version): Mutation<Call> 
 export interface Database {
   hasRight(user: string, room: string): boolean;
   index(topic: TopicName, write: HandledWrite<Value>, version: Version): void;
+  list(write: HandledChange<Value>): void;
+  unlist(erasure: HandledErasure): void;
   unindex(topic: TopicName, erasure: HandledErasure): void;
 }
 
@@ -167,7 +176,17 @@ export function appOf(
         }),
       },
     },
-    handlers: { messages: handlerOf('messages'), tasks: handlerOf('tasks') },
+    handlers: {
+      messages: handlerOf('messages'),
+      tasks: handlerOf('tasks'),
+      lists: {
+        topic: 'tasks',
+        previous: true,
+        attempts: 3,
+        handle: (change: HandledChange<Value>) => database.list(change),
+        onErased: (erasure: HandledErasure) => database.unlist(erasure),
+      },
+    },
     backendKeys: [BACKEND_KEY],
     limits: { recordBytes: RECORD_BYTES, user: { recordsPerSecond: RECORDS_PER_SECOND } },
   });

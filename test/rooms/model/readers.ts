@@ -182,6 +182,13 @@ export const READERS: Readonly<Record<string, Reader>> = {
       const items = ITEMS[topic](model.room(room)).filter((item) => isReadable(item, 2));
       const product = index.entriesOf(topic, room).map((entry) => lineOf(entry, 1));
       yield { of: topic, product: product.sort(), model: items.map(lineOfItem).sort() };
+      if (topic !== 'tasks') continue;
+      const failures = server.failures('lists');
+      for (const failure of await failures.list())
+        if (failure.room === room) await failures.retry(failure.id).catch(() => {});
+      const tasks = index.entriesOf(topic, room);
+      const listed = tasks.map(({ key, value }) => `${room} ${key} #${value.write}`);
+      yield { of: 'lists', product: index.listedIn(room).sort(), model: listed.sort() };
     }
   },
   async *'room tail'({ model, site, room }) {

@@ -1,5 +1,5 @@
 /** What the app's handlers keep: a copy of all rooms, and the ids of the writes that they have got. */
-import type { HandledErasure, HandledWrite } from '@odradek/rooms';
+import type { HandledChange, HandledErasure, HandledWrite } from '@odradek/rooms';
 import { asWritten, unitOf, type TopicName } from './app.ts';
 import type { Value, Version } from './room.ts';
 import type { Seen } from './values.ts';
@@ -17,7 +17,11 @@ export class SearchIndex {
   readonly problems: string[] = [];
   /** Only a kill may repeat a call that has succeeded. */
   mayRepeat = false;
-  #data = { entries: new Map<string, Entry>(), handled: new Set<string>() };
+  #data = {
+    entries: new Map<string, Entry>(),
+    handled: new Set<string>(),
+    lists: new Set<string>(),
+  };
   /** These two outlive a restore, as the records of a payment service would. */
   readonly #writeById = new Map<string, string>();
   readonly #idByWrite = new Map<string, string>();
@@ -59,6 +63,29 @@ export class SearchIndex {
     for (const [place, it] of this.#data.entries)
       if (it.topic === topic && it.room === room && (type === 'room' || it.author === author))
         this.#data.entries.delete(place);
+  }
+
+  /** The number of the write of each task that `list` has kept. */
+  listedIn(room: string): string[] {
+    return [...this.#data.lists].filter((it) => it.startsWith(`${room} `));
+  }
+
+  /** Files each task under the number of its write, so only `previous` finds the old entry. It fails after its work. */
+  list({ room, key, value, previous, isPreviousLost }: HandledChange<Value>): void {
+    const { lists } = this.#data;
+    const task = `${room} ${key} #`;
+    if (isPreviousLost) this.#unlistAll(task);
+    if (previous) lists.delete(task + previous.write);
+    if (value) lists.add(task + value.write);
+    if (this.failing.has(room)) throw new Error(`cannot list ${previous?.text}`);
+  }
+
+  unlist({ type, room }: HandledErasure): void {
+    if (type === 'room') this.#unlistAll(`${room} `);
+  }
+
+  #unlistAll(start: string): void {
+    for (const it of this.#data.lists) if (it.startsWith(start)) this.#data.lists.delete(it);
   }
 
   /** Returns the function that restores it. */

@@ -211,6 +211,8 @@ export class Site {
       {
         hasRight: (user, room) => !this.banned.has(`${user} ${room}`),
         index: (...call) => this.index.handle(...call),
+        list: (change) => this.index.list(change),
+        unlist: (erasure) => this.index.unlist(erasure),
         unindex: (...call) => this.index.erase(...call),
       },
       this.isShared,

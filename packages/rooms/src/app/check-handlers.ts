@@ -2,6 +2,7 @@
 import { checkOptions } from '@odradek/ports/options';
 import { HANDLER_OPTIONS } from './option-tables.ts';
 import type { AnyTopic, CheckedHandler, Handler } from './rules.ts';
+import { storingTopicOf } from './tables.ts';
 
 const NAME = /^[\w.-]{1,64}$/;
 const NUMBER_MAX = 2 ** 31 - 1;
@@ -21,7 +22,9 @@ export const checkedHandlers = (
   Object.entries(handlers).map(([name, handler]) => {
     const invalid = (problem: string): RangeError => new RangeError(`handlers.${name}: ${problem}`);
     const given = Object(handler) as Handler<string, unknown>;
-    const { handle, from = 'latest', attempts = 10, concurrency = 16, timeoutMs = 30_000 } = given;
+    const previous: unknown = given.previous ?? false;
+    const { from = previous ? 'earliest' : 'latest' } = given;
+    const { handle, attempts = 10, concurrency = 16, timeoutMs = 30_000 } = given;
     const topic = topics.get(given.topic);
     if (!isName(name)) throw invalid('a name has 1 to 64 letters, digits, dots or hyphens');
     checkOptions(`handlers.${name}`, given, HANDLER_OPTIONS);
@@ -38,9 +41,14 @@ export const checkedHandlers = (
     }
     if (from !== 'latest' && from !== 'earliest')
       throw invalid("`from` must be 'latest' or 'earliest'");
+    if (typeof previous !== 'boolean') throw invalid('`previous` must be true or false');
+    if (previous && storingTopicOf(topic).keep !== 'latest')
+      throw invalid("`previous` needs a topic of rows, with keep: 'latest'");
+    if (previous && from === 'latest')
+      throw invalid("a handler with `previous` must get all rows: leave out from: 'latest'");
     const numbers = { attempts, concurrency, timeoutMs };
     for (const [option, value] of Object.entries(numbers))
       if (!(Number.isInteger(value) && value >= 1 && value <= NUMBER_MAX))
         throw invalid(`\`${option}\` must be a whole number from 1 to ${NUMBER_MAX}`);
-    return { name, topic, handle, onErased, formerly, from, ...numbers };
+    return { name, topic, handle, onErased, formerly, previous, from, ...numbers };
   });

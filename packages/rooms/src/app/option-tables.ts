@@ -47,6 +47,7 @@ export const HANDLER_OPTIONS: OptionTable<Handler<string, unknown>> = {
   topic: 'any',
   handle: 'any',
   onErased: 'any',
+  previous: 'any',
   formerly: 'any',
   from: 'any',
   attempts: 'any',

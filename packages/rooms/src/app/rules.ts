@@ -260,6 +260,18 @@ export type HandledWrite<Value> = {
   | { readonly type: 'removed'; readonly value: null }
 );
 
+/** A write of a row, as a handler with `previous: true` gets it. */
+export type HandledChange<Value> = HandledWrite<Value> &
+  (
+    | {
+        /** The value of the row that this handler was last given. Null if it has none, or was last given the removal. */
+        readonly previous: NonNullable<Value> | null;
+        readonly isPreviousLost: false;
+      }
+    /** The handler may have had a value, which cannot be given any more. For example, it was erased. */
+    | { readonly previous: undefined; readonly isPreviousLost: true }
+  );
+
 /** The deletion of a room, or the erasure of an author in a room, as a handler gets it. */
 export type HandledErasure = {
   /** The same in each attempt, on any server. */
@@ -290,6 +302,8 @@ export interface Handler<Name, Value> {
   readonly handle: (write: HandledWrite<Value>, context: HandlerContext) => unknown;
   /** For a handler that keeps a copy, such as a search index. It is called in order with the room's writes, and retried as they are. */
   readonly onErased?: ((erasure: HandledErasure, context: HandlerContext) => unknown) | undefined;
+  /** For `true`, see `ChangeHandler`. */
+  readonly previous?: false | undefined;
   /** The handler's name before it was renamed. It takes over the backlog and the failures of that name. */
   readonly formerly?: string | undefined;
   /**
@@ -318,10 +332,24 @@ export interface Handler<Name, Value> {
   readonly timeoutMs?: number;
 }
 
+/** A handler of rows that also gets the value that it was last given for each row. The servers keep a copy of the rows for it. */
+export interface ChangeHandler<Name, Value> extends Omit<
+  Handler<Name, Value>,
+  'handle' | 'previous' | 'from'
+> {
+  readonly previous: true;
+  /** After a failed call, it is called once for each value that it may have acted on, each time with the present value. */
+  readonly handle: (write: HandledChange<Value>, context: HandlerContext) => unknown;
+  /** It begins with the rows that exist. */
+  readonly from?: 'earliest';
+}
+
+type AnyHandler<Name, Value> = Handler<Name, Value> | ChangeHandler<Name, Value>;
+
 type HandlerOf<T extends Topics> = T extends readonly AnyTopic[]
-  ? Handler<string, Unchecked>
+  ? AnyHandler<string, Unchecked>
   : {
-      [Name in keyof T]: Handler<
+      [Name in keyof T]: AnyHandler<
         Name,
         T[Name] extends Topic<Unchecked, Unchecked, unknown, infer Value> ? Value : never
       >;
@@ -330,9 +358,10 @@ type HandlerOf<T extends Topics> = T extends readonly AnyTopic[]
 /** A handler with its defaults. */
 export interface CheckedHandler
   extends
-    Required<Omit<Handler<AnyTopic, unknown>, 'onErased' | 'formerly'>>,
+    Required<Omit<Handler<AnyTopic, unknown>, 'onErased' | 'formerly' | 'previous'>>,
     Pick<Handler<AnyTopic, unknown>, 'onErased' | 'formerly'> {
   readonly name: string;
+  readonly previous: boolean;
 }
 
 /** The standard `Request` with which the page has opened its WebSocket. */

@@ -76,6 +76,8 @@ export type {
   AppOptions,
   AppRequest,
   Edit,
+  ChangeHandler,
+  HandledChange,
   HandledErasure,
   HandledWrite,
   Handler,

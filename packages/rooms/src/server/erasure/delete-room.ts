@@ -3,6 +3,7 @@ import type { RoomLog } from '../log/writes/appender.ts';
 import { removeActor } from './remove-actor.ts';
 import type { Services } from '../services.ts';
 import { erasesRows, requestErasure } from './files.ts';
+import { eraseGivenOfRoom } from './given-versions.ts';
 import { eraseErrors } from './stored-errors.ts';
 import { Overtaken, type RoomDeletion, type UnfinishedErasures } from './unfinished.ts';
 import type { Accepted } from '../log/writes/write.ts';
@@ -52,6 +53,8 @@ export async function finishDeletion(
   if (isLate) await Promise.allSettled(deletions);
   const erased = await Promise.all(deletions);
   const errors = await eraseErrors(services, (failure) => failure.room === room);
+  if ((await eraseGivenOfRoom(services, topics, room)) > 0)
+    erased.push(await requestErasure(services.cluster, services.logs.state.partition.client.topic));
   const mayHaveResults = topics.some((topic) => services.logs.of(topic, room).partition.hasRows);
   if (errors > 0 || mayHaveResults) erased.push(await erasesRows(services.cluster));
   // The stores come last, so that one that cannot be written leaves nothing in the log.

@@ -4,12 +4,13 @@
  */
 import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { UnclearOwnership } from '../../app/unclear-ownership.ts';
-import { splitName } from '../../queries/tables.ts';
+import { splitName, storedKeyOf } from '../../queries/tables.ts';
 import { ownerOf } from '../log/change-marks.ts';
 import { topicOfFailure, type StoredFailure } from '../log/handler-rows.ts';
 import type { Services } from '../services.ts';
 import type { AuthorErasure, EraseOptions } from './api.ts';
 import { eraseFromFiles } from './files.ts';
+import { eraseGivenOfAuthor, type ErasedRows } from './given-versions.ts';
 import {
   erasePartition,
   type ErasedPartition,
@@ -159,16 +160,31 @@ async function eraseEverywhere(
     (failure) =>
       !spared.includes(topicOfFailure(failure)) && mayQuote(parts, plans, author, failure),
   );
+  const erasedRows = new Map(chosen.map((topic) => [topic, erasedRowsOf(plans, topic)]));
+  const inState = errors + (await eraseGivenOfAuthor(services, author, erasedRows));
   const { topic } = services.logs.state.partition.client;
-  const until = errors > 0 ? await eraseFromFiles(services.cluster, topic, true) : undefined;
-  if (until !== undefined) remaining.push({ topic, records: errors, until });
+  const until = inState > 0 ? await eraseFromFiles(services.cluster, topic, true) : undefined;
+  if (until !== undefined) remaining.push({ topic, records: inState, until });
   // The stores come last, so that one that cannot be written leaves nothing in the log.
   const changed = plans.filter(({ keys }) => keys.size > 0);
   await inSteps(changed, (it) => parts.whenErased({ topic: it.topic, partition: it.partition }));
-  if (errors > 0)
+  if (inState > 0)
     await services.storeWaits.unlessDiskHangs(services.logs.state.partition.whenErased());
   await parts.eraseStores({ except: spared });
   return remaining;
+}
+
+function erasedRowsOf(plans: readonly Plan[], topic: string): ErasedRows {
+  const byRoom = new Map<string, Set<string>>();
+  for (const { row, action } of plans.flatMap((plan) => (plan.topic === topic ? plan.rows : []))) {
+    if (action === 'keep') continue;
+    const [, table] = splitName(row.topic);
+    byRoom.set(
+      row.room,
+      (byRoom.get(row.room) ?? new Set<string>()).add(storedKeyOf(table, row.key)),
+    );
+  }
+  return byRoom;
 }
 
 /** A misspelt option would erase what it was meant to save. */

@@ -11,6 +11,9 @@ const ROWS_FEATURE = 'odradek.erase.row.version';
 const EVENTS_FEATURE = 'odradek.erase.event.version';
 const ROWS_PER_MARK = 64;
 
+/** A mark needs an author. With this one it takes only the rows that it names. */
+export const NOBODY = '-';
+
 /** Resolves with false if the cluster cannot erase records. */
 export async function requestErasure(cluster: Cluster, topic: string): Promise<boolean> {
   try {

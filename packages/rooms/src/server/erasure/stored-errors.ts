@@ -10,11 +10,8 @@ import {
   type StoredFailure,
 } from '../log/handler-rows.ts';
 import type { Services } from '../services.ts';
-import { erasureMarks } from './files.ts';
+import { NOBODY, erasureMarks } from './files.ts';
 import { inSteps, visitAt } from './steps.ts';
-
-/** A mark needs an author. Failures have none, so it takes only the rows that it names. */
-const NOBODY = '-';
 
 /**
  * Resolves with the number of errors that it has marked. The caller requests the erasure of the state topic, and then

@@ -17,6 +17,7 @@ import type { LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
 import type { Failure, HandlerCalls } from './handler-calls.ts';
 import { isWithdrawn } from './present-state.ts';
+import { PreviousRows } from './previous-rows.ts';
 import { countRows, readRows } from '../log/room-rows.ts';
 import { atRoom, type Call } from '../peers/calls/api.ts';
 import { sharingRuns } from '../waiting.ts';
@@ -33,6 +34,7 @@ export class FailedWrites implements HandlerFailures {
   /** Of the state topic. No page can name it. */
   readonly #room: string;
   readonly #deliver: Call<StoredFailure, void>;
+  readonly #losePrevious: Call<StoredFailure, void> | undefined;
 
   constructor(services: Services, calls: HandlerCalls, ready: () => Promise<void>) {
     this.#services = services;
@@ -45,6 +47,10 @@ export class FailedWrites implements HandlerFailures {
       `retry ${calls.handler.name} ${calls.topic} ${calls.version}`,
       (it) => this.#deliverHere(it),
     );
+    if (calls.handler.previous)
+      this.#losePrevious = atRoom(services, `discard ${calls.handler.name}`, (it: StoredFailure) =>
+        this.#losePreviousHere(it),
+      );
   }
 
   open(): Promise<void> {
@@ -58,7 +64,7 @@ export class FailedWrites implements HandlerFailures {
   async add(
     partition: FollowedPartition,
     record: LogRecord,
-    { error: cause, shown }: Failure,
+    { error: cause, shown, previous = shown }: Failure,
   ): Promise<void> {
     const { logs, clock } = this.#services;
     if ((await countRows(logs.state.partition, this.#room)) >= FAILURES_MAX)
@@ -69,14 +75,14 @@ export class FailedWrites implements HandlerFailures {
     const stored: StoredFailure = {
       ...{ id, room, offset, topic },
       key: partition.hasRows ? record.key : null,
-      authors: [...new Set([ownerOf(record), ownerOf(shown)])],
+      authors: [...new Set([ownerOf(record), ownerOf(shown), ownerOf(previous)])],
       error: messageOf(cause).slice(0, ERROR_LENGTH_MAX),
       failedMs: Math.floor(clock.wallTimeMs()),
     };
     await logs.changeState(this.#room, id, () => JSON.stringify(stored));
     // An erasure during the call has not found this error.
     await partition.sync();
-    if (!(await isWithdrawn(partition, shown))) return;
+    if (!(await isWithdrawn(partition, shown)) && !(await isWithdrawn(partition, previous))) return;
     await eraseErrorsOf(this.#services, this.#room, [id]);
     await requestErasure(cluster, logs.state.partition.client.topic);
   }
@@ -92,22 +98,43 @@ export class FailedWrites implements HandlerFailures {
     const row = await this.#read((state) => state.row(this.#room, id));
     if (row === undefined) return false;
     await this.#deliver(parseFailure(row.value!));
-    await this.discard(id);
+    await this.#remove(id);
     return true;
   }
 
   async #deliverHere(stored: StoredFailure): Promise<void> {
     const { partition } = this.#services.logs.of(this.#calls.topic, stored.room);
-    const record = await recordOf(partition, stored);
+    const record = await recordOf(partition, stored).catch(async (error: unknown) => {
+      const isOfRow = this.#calls.handler.previous && topicOfFailure(stored) === this.#calls.topic;
+      if (!(error instanceof RangeError) || !isOfRow || !stored.key) throw error;
+      // Compaction has removed the row's tombstone.
+      const rows = await PreviousRows.of(this.#services, this.#calls.handler.name, partition);
+      await rows.repeatRemoval(stored.room, stored.key);
+      return undefined;
+    });
     const attempt = { partition, number: 1, isPresent: true, overtakenUntil: Infinity };
     const failure = record && (await this.#calls.deliver(record, attempt, stored.id));
     if (failure !== undefined) rethrowAppError(failure.error);
   }
 
   async discard(id: string): Promise<boolean> {
-    if ((await this.#read((state) => state.row(this.#room, id))) === undefined) return false;
-    await this.#services.logs.changeState(this.#room, id, (text) => (text ? null : undefined));
+    const row = await this.#read((state) => state.row(this.#room, id));
+    if (row === undefined) return false;
+    await this.#losePrevious?.(parseFailure(row.value!));
+    await this.#remove(id);
     return true;
+  }
+
+  /** Otherwise a value on which the handler fails would return as `previous` with each write of its row. */
+  async #losePreviousHere({ room, key }: StoredFailure): Promise<void> {
+    if (!key) return;
+    const { partition } = this.#services.logs.of(this.#calls.topic, room);
+    const rows = await PreviousRows.of(this.#services, this.#calls.handler.name, partition);
+    await rows.lose(room, key);
+  }
+
+  #remove(id: string): Promise<void> {
+    return this.#services.logs.changeState(this.#room, id, (text) => (text ? null : undefined));
   }
 
   async #read<T>(read: (state: FollowedPartition) => Promise<T>): Promise<T> {

@@ -1,6 +1,7 @@
 /** Deals with what renamed and dropped handlers have left in the state topic: hands it over, forgets it, or warns of it. */
 import { storingTopicOf } from '../../app/tables.ts';
 import { deleteIn } from '../erasure/delete-room.ts';
+import { givenRoomOf, roomsOn, shelvesIn } from '../log/given-versions.ts';
 import { FAILURES_ROOM, PROGRESS_ROOM } from '../log/handler-rows.ts';
 import type { Services } from '../services.ts';
 import { ProgressRow, backlogOf, type Progress } from './progress.ts';
@@ -50,6 +51,22 @@ export async function settleFormerHandlers(services: Services): Promise<number> 
     );
   }
   return abandoned;
+}
+
+/** Deletes the versions that were kept for handlers that are retired, or have dropped `previous`. */
+export async function dropUnusedShelves(services: Services): Promise<void> {
+  const { state } = services.logs;
+  // In this order, because a shelf is in a progress before it has entries.
+  const shelves = await shelvesIn(state.partition);
+  if (shelves.length === 0) return;
+  const rows = await readRows(state.partition, PROGRESS_ROOM);
+  const used = new Set(
+    rows.map(({ value }) => (JSON.parse(utf8Decode(value!)) as Progress).shelf?.name),
+  );
+  for (const shelf of shelves.filter((it) => !used.has(it)))
+    for await (const room of roomsOn(state.partition, shelf))
+      if ((await countRows(state.partition, givenRoomOf(shelf, room))) > 0)
+        await deleteIn(services, state, givenRoomOf(shelf, room));
 }
 
 async function leftProgress(services: Services): Promise<ReadonlyMap<string, readonly Left[]>> {

@@ -3,10 +3,12 @@ import { lifted, versionOf } from '@odradek/client/versions';
 import { Tally } from '@odradek/ports/metrics';
 import type {
   CheckedHandler,
+  HandledChange,
   HandledErasure,
   HandledWrite,
   HandlerContext,
 } from '../../app/rules.ts';
+import { headerText } from '../../records/changes.ts';
 import { decodeOwnValue } from '../../records/own-value.ts';
 import { keyInTable, splitName, tableOfKey } from '../../queries/tables.ts';
 import { RESERVED_HEADERS } from '../../records/keys.ts';
@@ -14,14 +16,21 @@ import { isOutage } from '../failure-policy.ts';
 import { changeIn, eventDigestIn, ownerOf, rewriteIn } from '../log/change-marks.ts';
 import { recordOrTrace } from '../log/record-or-trace.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
+import { REPEATED_HEADER } from '../log/given-versions.ts';
 import { idOf } from '../log/identity.ts';
 import type { LogRecord } from '../log/log-record.ts';
-import type { RoomLogs } from '../log/room-logs.ts';
+import type { Services } from '../services.ts';
 import type { Changes } from '../waiting.ts';
 import { eventOffsetOf, isErasure, isWithdrawn, latestOf, survivorsOf } from './present-state.ts';
+import { PreviousRows, type Previous } from './previous-rows.ts';
 
 /** How often a call out of order is repeated because its value has changed meanwhile. */
 const ROUNDS_MAX = 10;
+
+const LOST = { previous: undefined, isPreviousLost: true } as const;
+type PreviousFields =
+  | typeof LOST
+  | { readonly previous: object | null; readonly isPreviousLost: false };
 
 /** The handler has thrown or is late, or the record does not fit its topic. */
 export interface Failure {
@@ -30,6 +39,8 @@ export interface Failure {
   readonly isFinal: boolean;
   /** The record whose value the error may quote. */
   readonly shown: LogRecord;
+  /** The earlier version that it may quote, too. */
+  readonly previous?: LogRecord | undefined;
   /** Set if only a server with this version of the topic can read the value. */
   readonly needsVersion?: number;
 }
@@ -56,20 +67,20 @@ export class HandlerCalls {
     'Timeout',
   ]);
   readonly #table: string;
-  readonly #logs: RoomLogs;
+  readonly #services: Services;
   readonly #room: HandlerContext['room'];
   readonly #changes: Changes;
 
   /** Closing `changes` ends the wait for all calls. */
   constructor(
     handler: CheckedHandler,
-    logs: RoomLogs,
+    services: Services,
     room: HandlerContext['room'],
     changes: Changes,
   ) {
     this.handler = handler;
     [this.topic, this.#table] = splitName(handler.topic.name);
-    this.#logs = logs;
+    this.#services = services;
     this.#room = room;
     this.#changes = changes;
   }
@@ -81,9 +92,11 @@ export class HandlerCalls {
   /** False for the servers' notes, the rows of other tables, and a record without a room. */
   wants(partition: FollowedPartition, record: LogRecord): boolean {
     if (record.room === '' || this.#isOfOtherTable(partition, record)) return false;
+    const { onErased, previous } = this.handler;
+    if (record.value === null && headerText(record, REPEATED_HEADER) !== undefined) return previous;
     // A row that an erasure has kept has only lost its author. That is no news for a handler that sends mail.
     if (isErasure(record) || rewriteIn(record)?.action === 'keep')
-      return this.handler.onErased !== undefined && this.#isIndexed(partition, record);
+      return (onErased !== undefined || previous) && this.#isIndexed(partition, record);
     return record.mark === undefined || changeIn(record) !== undefined;
   }
 
@@ -128,7 +141,9 @@ export class HandlerCalls {
   }
 
   #isIndexed(partition: FollowedPartition, { room, offset }: LogRecord): boolean {
-    return offset >= partition.logStart && this.#logs.isInPartition(room, partition.client);
+    return (
+      offset >= partition.logStart && this.#services.logs.isInPartition(room, partition.client)
+    );
   }
 
   async #deliverErasure(
@@ -136,7 +151,9 @@ export class HandlerCalls {
     mark: LogRecord,
     attempt: Attempt,
   ): Promise<Failure | undefined> {
-    const { onErased } = this.handler;
+    const { onErased, previous, name } = this.handler;
+    if (previous)
+      await (await PreviousRows.of(this.#services, name, attempt.partition)).erase(mark);
     if (onErased === undefined) return undefined;
     const { room, timestampMs, offset } = mark;
     const { partition, overtakenUntil } = attempt;
@@ -163,13 +180,8 @@ export class HandlerCalls {
     attempt: Attempt,
   ): Promise<Failure | undefined> {
     const { topic, handle } = this.handler;
-    const needsVersion = versionOf(shown);
-    if (shown.value !== null && needsVersion > this.version) {
-      const error = new Error(
-        `the write needs a server with version ${needsVersion} of ${topic.name}`,
-      );
-      return { error, isFinal: false, shown, needsVersion };
-    }
+    const tooNew = this.#failureIfTooNew(shown);
+    if (tooNew !== undefined) return tooNew;
     const { partition } = attempt;
     const event = await eventOf(partition, record);
     const { room, key, author, timestampMs } = partition.hasRows || event ? shown : record;
@@ -187,7 +199,53 @@ export class HandlerCalls {
       const value = (await decodeOwnValue(topic.value, bytes)) as object;
       return { ...common, type: event ? 'edited' : 'written', value };
     };
-    return this.#call(shown, attempt, decode, handle);
+    if (!this.handler.previous) return this.#call(shown, attempt, decode, handle);
+
+    // A value that does not fit its topic never reaches the handler, and so must not become a `previous`.
+    const unfit = await decode().then(
+      () => undefined,
+      (error: unknown) => ({ error }),
+    );
+    if (unfit) return this.#call(shown, attempt, () => Promise.reject(unfit.error), handle);
+    const rows = await PreviousRows.of(this.#services, this.handler.name, partition);
+    await attempt.whenAllowed?.();
+    return rows.replace(shown, async (previous) => {
+      const version = previous === null || previous === 'lost' ? undefined : previous;
+      const prepare = async (): Promise<HandledChange<unknown>> => ({
+        ...(await decode()),
+        ...(await this.#decodePrevious(previous)),
+      });
+      const failure =
+        (version && this.#failureIfTooNew(version)) ??
+        (await this.#call(shown, attempt, prepare, handle));
+      return failure && { ...failure, shown, previous: version };
+    });
+  }
+
+  #failureIfTooNew(shown: LogRecord): Failure | undefined {
+    const needsVersion = versionOf(shown);
+    if (shown.value === null || needsVersion <= this.version) return undefined;
+    const error = new Error(
+      `the write needs a server with version ${needsVersion} of ${this.handler.topic.name}`,
+    );
+    return { error, isFinal: false, shown, needsVersion };
+  }
+
+  async #decodePrevious(version: Previous): Promise<PreviousFields> {
+    if (version === null) return { previous: null, isPreviousLost: false };
+    if (version === 'lost') return LOST;
+    const { topic, name: handler } = this.handler;
+    try {
+      const previous = (await decodeOwnValue(topic.value, lifted(topic, version).value!)) as object;
+      return { previous, isPreviousLost: false };
+    } catch (error) {
+      if (isOutage(error)) throw error;
+      this.#services.warnings.warn('the previous value of a row does not fit its topic', {
+        handler,
+        room: version.room,
+      });
+      return LOST;
+    }
   }
 
   async #call<T>(

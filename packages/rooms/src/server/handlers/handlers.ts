@@ -6,7 +6,7 @@ import type { Services } from '../services.ts';
 import { Turns } from '../users/turns.ts';
 import { Changes } from '../waiting.ts';
 import { FailedWrites } from './failed-writes.ts';
-import { settleFormerHandlers } from './former-handlers.ts';
+import { dropUnusedShelves, settleFormerHandlers } from './former-handlers.ts';
 import { HandlerCalls } from './handler-calls.ts';
 import { handlerMetrics } from './handler-metrics.ts';
 import type { HandlerParts } from './open-writes.ts';
@@ -47,7 +47,7 @@ export class Handlers {
         ? 'alone'
         : services.serverId;
     this.#parts = (services.app.handlers ?? []).map((handler) => {
-      const calls = new HandlerCalls(handler, services.logs, host.room, this.#changes);
+      const calls = new HandlerCalls(handler, services, host.room, this.#changes);
       const failures = new FailedWrites(services, calls, host.ready);
       return { services, calls, failures, turns: new Turns(handler.concurrency) };
     });
@@ -64,6 +64,13 @@ export class Handlers {
     for (const parts of this.#parts) await this.#fixPlaces(parts);
     this.#services.shares?.onChange(() => this.#runOwn());
     this.#runOwn();
+    dropUnusedShelves(this.#services).catch((error: unknown) => {
+      if (!this.#isStopping)
+        this.#services.warnings.warn(
+          'the previous rows of a former handler stay until the next start',
+          { error },
+        );
+    });
   }
 
   /** Also in the partitions of others, whose version of the app may lack the handler while this server takes writes. */
@@ -86,7 +93,10 @@ export class Handlers {
       const row = new ProgressRow(logs, handler.name, place);
       if ((await row.read()) !== undefined) continue;
       ends ??= await endsOf(logs, topic);
-      await row.replace(undefined, firstProgress(handler, ends[place.partition]!));
+      await row.replace(
+        undefined,
+        firstProgress(handler, ends[place.partition]!, this.#services.random),
+      );
     }
   }
 

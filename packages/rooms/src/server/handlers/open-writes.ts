@@ -70,6 +70,10 @@ export class OpenWrites {
     return this.#records.size >= WRITES_MAX || this.#bytes >= BYTES_MAX;
   }
 
+  get waiting(): LogRecord[] {
+    return [...this.#records];
+  }
+
   /** What to store. All writes below `next` have been added. */
   progressAt(next: number): Progress {
     const records = [...this.#records];

@@ -7,9 +7,17 @@ import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import { readOnward } from '../log/read-onward.ts';
 import { Changes, retryPauseMs } from '../waiting.ts';
+import { Gaps } from './gaps.ts';
 import { OpenWrites, type HandlerParts } from './open-writes.ts';
 import { isErasure } from './present-state.ts';
-import { ProgressRow, backlogOf, firstProgress, isHandled, type Progress } from './progress.ts';
+import {
+  ProgressRow,
+  backlogOf,
+  firstProgress,
+  isHandled,
+  newShelf,
+  type Progress,
+} from './progress.ts';
 
 const LEASE_MS = 5000;
 /** How often a holder writes the progress if that has changed, and otherwise. */
@@ -72,16 +80,38 @@ export class PartitionHandler {
     for (;;) {
       const stored = await this.#progress();
       const place = await this.#placeOf(stored);
-      if (place.next === stored.next) return;
-      if (await this.#row.replace(stored, { topicId: this.partition.topicId, ...place })) return;
+      const isSameLog = place.next === stored.next;
+      if (isSameLog && this.parts.calls.handler.previous === (stored.shelf !== undefined)) return;
+      const progress = isSameLog ? stored : { topicId: this.partition.topicId, ...place };
+      if (await this.#row.replace(stored, { ...progress, ...this.#shelfOf(stored, isSameLog) }))
+        return;
     }
+  }
+
+  /** A server that runs the handler without `previous` gives up the shelf, because that misses versions from then on. */
+  #shelfOf({ shelf, hasGaps }: Progress, isSameLog: boolean): Pick<Progress, 'shelf' | 'hasGaps'> {
+    const { services, calls } = this.parts;
+    if (!calls.handler.previous) return { shelf: undefined, hasGaps: undefined };
+    if (shelf === undefined)
+      services.warnings.warn(
+        'a handler has run without `previous`, so its first call for each row has `isPreviousLost`: give it a new name to begin again',
+        { handler: calls.handler.name },
+      );
+    return {
+      shelf: shelf ?? newShelf(calls.topic, services.random, false),
+      hasGaps: isSameLog ? hasGaps : true,
+    };
   }
 
   async #progress(): Promise<Progress> {
     for (;;) {
       // A partition that this server has just taken may not be read to its end.
       await this.partition.whenUpToDate();
-      const first = firstProgress(this.parts.calls.handler, this.partition);
+      const first = firstProgress(
+        this.parts.calls.handler,
+        this.partition,
+        this.parts.services.random,
+      );
       const progress = (await this.#row.read()) ?? (await this.#row.replace(undefined, first));
       if (progress !== undefined) return progress;
     }
@@ -140,7 +170,9 @@ export class PartitionHandler {
           if (parked && !isTooOld && holder !== this.#holder) await this.#row.requestClaim();
         }
         const isDone = (): boolean =>
-          open.length === (isTooOld ? parked.writes : 0) && partition.nextOffset <= next;
+          !stored.hasGaps &&
+          open.length === (isTooOld ? parked.writes : 0) &&
+          partition.nextOffset <= next;
         if (isDone() && next === stored.next)
           await this.#rest(() => isDone() && !hasChanged && partition.restarts === restarts);
         else if (holder !== this.#holder && this.#nowMs - seen.atMs < LEASE_MS)
@@ -158,6 +190,7 @@ export class PartitionHandler {
           const sentMs = this.#nowMs;
           const progress = await this.#row.replace(stored, {
             ...(isSameLog && stored),
+            ...this.#shelfOf(stored, isSameLog),
             ...{ topicId, next, open, holder: this.#holder, isOffered: undefined },
           });
           return progress && { progress, sentMs };
@@ -200,9 +233,15 @@ export class PartitionHandler {
     let { next } = claimed;
     let ahead = { records: [] as LogRecord[], next };
     let isOffered: true | undefined;
+    const gaps = new Gaps(this.parts, partition, claimed);
     const save = async (holder: string | undefined): Promise<void> => {
       [savedMs, savedCount] = [this.#nowMs, writes.doneCount];
-      stored = await this.#row.replace(stored, { ...writes.progressAt(next), holder, isOffered });
+      stored = await this.#row.replace(stored, {
+        ...writes.progressAt(next),
+        holder,
+        isOffered,
+        hasGaps: gaps.isDue || undefined,
+      });
       this.#movedMs = services.clock.wallTimeMs();
     };
     const mayRead = (): boolean => !writes.isFull && next < partition.nextOffset;
@@ -212,6 +251,7 @@ export class PartitionHandler {
       calls.wants(partition, record) && !isHandled(claimed, record.offset);
 
     const resumed = await partition.readAll(claimed.open);
+    gaps.noteResumed(resumed);
     const unlisten = this.#row.listen('requests', () => {
       if ((stored?.parked?.version ?? 0) > calls.version) isOffered = true;
     });
@@ -226,13 +266,16 @@ export class PartitionHandler {
         else if (mayRead()) {
           if (ahead.records.length === 0) {
             const read = await readOnward(partition, next);
+            gaps.noteRead(next, read);
             for (const { room } of read.records.filter(isErasure)) writes.unpark(room);
             ahead = { records: read.records.filter(isWanted).toReversed(), next: read.next };
           }
           const { records } = ahead;
           while (records.length > 0 && !writes.isFull) writes.add(records.pop()!);
           next = records.at(-1)?.offset ?? ahead.next;
-        } else if (
+        } else if (next >= partition.nextOffset && gaps.mayMend) gaps.mend(writes.waiting);
+        else if (
+          !gaps.isDue &&
           writes.isIdle &&
           next >= partition.nextOffset &&
           this.#nowMs - busyMs >= LINGER_MS

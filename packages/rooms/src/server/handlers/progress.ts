@@ -1,13 +1,24 @@
 /** How far a handler has come in one partition, and who works on it. It is a row of the state topic. */
+import { bytesToHex } from '@noble/hashes/utils.js';
+import type { Random } from '@odradek/ports';
 import { utf8Decode } from '@odradek/protocol/core';
 import { PROGRESS_ROOM } from '../log/handler-rows.ts';
 import type { Place } from '../log/log-port.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
 import type { LogEnds } from './log-ends.ts';
 import type { CheckedHandler } from '../../app/rules.ts';
+import { storingTopicOf } from '../../app/tables.ts';
 
 /** A server with a newer version of the app writes here to ask a holder for its claim. The keys are those of the progress. */
 const REQUESTS_ROOM = '\u0000handovers';
+const SHELF_ID_BYTES = 8;
+
+/** Where the versions are kept that a handler with `previous` was given (log/given-versions.ts). */
+export interface Shelf {
+  readonly name: string;
+  /** False if the handler has run without `previous` before, and so has had versions that nobody has kept. */
+  readonly isWhole: boolean;
+}
 
 export interface Progress {
   readonly topicId: string;
@@ -28,6 +39,9 @@ export interface Progress {
   readonly handled?:
     | { readonly from: number; readonly until: number; readonly except: readonly number[] }
     | undefined;
+  readonly shelf?: Shelf | undefined;
+  /** Set while a handler with `previous` has yet to look for the removals that the log has lost. */
+  readonly hasGaps?: true | undefined;
   /** Set while a server works. It writes the row again and again to show that it lives. */
   readonly holder?: string | undefined;
   /** The holder has given up its claim because a newer server has asked for it. */
@@ -36,12 +50,18 @@ export interface Progress {
   readonly revision: number;
 }
 
+export function newShelf(topic: string, random: Random, isWhole: boolean): Shelf {
+  return { name: `${topic}/${bytesToHex(random.bytes(SHELF_ID_BYTES))}`, isWhole };
+}
+
 export function firstProgress(
-  { from }: CheckedHandler,
+  { from, previous, topic }: CheckedHandler,
   { topicId, nextOffset }: LogEnds,
+  random: Random,
 ): Omit<Progress, 'revision'> {
   const next = from === 'earliest' ? 0 : nextOffset;
-  return { topicId, next, open: [], start: next };
+  const shelf = previous ? newShelf(storingTopicOf(topic).name, random, true) : undefined;
+  return { topicId, next, open: [], start: next, shelf };
 }
 
 /** Counts offsets, so it includes the servers' marks. */

@@ -267,7 +267,7 @@ export class LogRecord implements RoomRecord {
   }
 
   /** A copy with other content. */
-  with(content: Partial<RoomRecord>): LogRecord {
+  with(content: Partial<RoomRecord & { readonly room: string }>): LogRecord {
     const empty = { offset: 0, timestampMs: 0, key: null, value: null, headers: NO_HEADERS };
     return Object.assign(new LogRecord(empty), this, content);
   }
