@@ -322,6 +322,23 @@ describe('an erasure', () => {
     },
   );
 
+  it('takes the version of another author that was waiting for the handler', async () => {
+    const started = await start();
+    const { world, run, write, hooks, isKept, values } = started;
+    let resume = (): void => {};
+    hooks.after = () => new Promise<void>((resolve) => (resume = resolve));
+    await write('first', { to: 'bob' });
+    await write('1', { to: 'bob', text: SECRET }, 'ann');
+    await write('1', { to: 'cat', text: SECRET }, 'bob');
+    await world.wait(1000);
+    await run(eraseAnn(started));
+    hooks.after = () => undefined;
+    resume();
+    expect(await started.listed()).toBe('bob:first');
+    expect(JSON.stringify(values)).not.toContain(SECRET);
+    expect(await isKept(SECRET)).toBe(false);
+  });
+
   it('takes the versions of others that it takes from the topic, and replaced copies', async () => {
     const started = await start();
     const { run, write, listed, deploy, isKept } = started;

@@ -175,8 +175,8 @@ export class PreviousRows {
     const overflow = places.pop()!;
     const where = { key: shown.key!, topicId: partition.topicId, offset };
     const origin = { ...where, timestampMs, isFirst: !entries.some(Boolean) || undefined };
-    const content =
-      shown.value.length > VALUE_BYTES_MAX ? lostEntryOf(origin) : entryOf(origin, shown);
+    const isLost = shown.value.length > VALUE_BYTES_MAX || (await this.#mayBeErased(shown));
+    const content = isLost ? lostEntryOf(origin) : entryOf(origin, shown);
     let isStored = false;
     for (const place of places.filter((_, at) => entries[at] === undefined)) {
       isStored = await this.#change(name, place, shown.author, (it) => (it ? NO_WRITE : content));
@@ -187,10 +187,17 @@ export class PreviousRows {
 
     // An erasure since the check above may not have found the entry.
     await partition.sync();
-    if (!(await isWithdrawn(partition, shown))) return true;
+    const isErased = await isWithdrawn(partition, shown);
+    if (!isErased && (isLost || !(await this.#mayBeErased(shown)))) return true;
     const { deletedAt } = await partition.ask(({ rooms }) => rooms.get(room));
     await this.#erase(room, offset < deletedAt ? 'drop' : 'lose', (it) => isSameOrigin(it, origin));
-    return false;
+    return !isErased;
+  }
+
+  /** An erasure can take the replaced versions of other authors, too, and the store does not know which. */
+  async #mayBeErased({ room, key, offset }: LogRecord): Promise<boolean> {
+    const { erasedAt } = await this.#partition.ask(({ rooms }) => rooms.get(room));
+    return offset < erasedAt && (await this.#partition.row(room, key!))?.offset !== offset;
   }
 
   async #erase(
