@@ -81,6 +81,8 @@ export type {
   AppOptions,
   AppRequest,
   Edit,
+  ChangeHandler,
+  HandledChange,
   HandledErasure,
   HandledWrite,
   Handler,
