@@ -1,7 +1,8 @@
 /** Checks the indexes of a topic or a table at the start. */
 import { problemOfField } from '../queries/index-problems.ts';
 import { IndexedField } from '../queries/indexed-field.ts';
-import { isList } from '../queries/paths.ts';
+import { isList, nameInWhere } from '../queries/paths.ts';
+import { isWords } from '../queries/search/hook.ts';
 import type { AnyTopic } from './rules.ts';
 
 /** Each index costs every write of a row. */
@@ -10,7 +11,7 @@ export const INDEX_FIELDS_MAX = 8;
 const FIELD_LENGTH_MAX = 64;
 
 const isField = (field: unknown): boolean =>
-  typeof field === 'string' && field !== '' && field.length <= FIELD_LENGTH_MAX;
+  typeof field === 'string' && field !== '' && (field.length <= FIELD_LENGTH_MAX || isWords(field));
 
 /** Throws RangeError. */
 export function checkIndexes({ name, keep, value, indexes }: AnyTopic): void {
@@ -29,6 +30,12 @@ export function checkIndexes({ name, keep, value, indexes }: AnyTopic): void {
       );
     if (fields.filter(isList).length > 1)
       throw new RangeError(`${name}: only one field of the index ${index} may go through a list`);
+    if (fields.slice(1).some(isWords))
+      throw new RangeError(`${name}: words() must be the first field of the index ${index}`);
+    if (isWords(fields[0]) && fields.slice(1).map(nameInWhere).includes('words'))
+      throw new RangeError(
+        `${name}: the index ${index} cannot have words() and a field named words`,
+      );
     // This notes the defaults, so that `slipsOfIndexes` can tell later whether they depend on the time.
     for (const field of fields) IndexedField.of(value, field);
   }

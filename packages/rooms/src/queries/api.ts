@@ -37,11 +37,16 @@ type At<V, Path> = unknown extends V
             : never
       : never;
 
+/** A result of `words()`, with the fields that it searches. */
+export type Words<Field extends string = string> = `words(${Field})`;
+
 /**
  * By name, the fields by which an index orders rows. It holds the schema's output. A row that lacks the first field is not in it.
- * One of the fields may go through a list, and the row is then found by each item.
+ * One of the fields may go through a list, and the row is then found by each item. The first may be `words()`.
  */
-export type Indexes<V = unknown> = Readonly<Record<string, readonly PathOf<V>[]>>;
+export type Indexes<V = unknown> = Readonly<
+  Record<string, readonly (PathOf<V> | NoInfer<Words<PathOf<V>>>)[]>
+>;
 
 /** What an index can order. A date counts as its ISO text. */
 export type IndexValue = string | number | boolean | null | Date;
@@ -52,11 +57,17 @@ export type Condition<T = IndexValue> =
   | { readonly in: readonly T[] }
   | { readonly [Bound in 'gt' | 'gte' | 'lt' | 'lte']?: NonNullable<T> | undefined };
 
-type ValueOf<V, Path> = unknown extends At<V, Path> ? IndexValue : Extract<At<V, Path>, IndexValue>;
+type ValueOf<V, Path> = Path extends Words
+  ? string
+  : unknown extends At<V, Path>
+    ? IndexValue
+    : Extract<At<V, Path>, IndexValue>;
 
-type NameOf<Path> = Path extends `${infer Front}[]${infer Rest}`
-  ? `${Front}${NameOf<Rest>}`
-  : Path & string;
+type NameOf<Path> = Path extends Words
+  ? 'words'
+  : Path extends `${infer Front}[]${infer Rest}`
+    ? `${Front}${NameOf<Rest>}`
+    : Path & string;
 
 type Equal<T> = T | { readonly in: readonly T[] };
 
@@ -65,10 +76,14 @@ export type Where<V, Fields extends readonly string[]> = Fields extends readonly
   infer First extends string,
   ...infer Rest extends readonly string[],
 ]
-  ? | ({ readonly [F in First as NameOf<F>]?: Condition<ValueOf<V, F>> } & {
-        readonly [F in Rest[number] as NameOf<F>]?: never;
-      })
-    | ({ readonly [F in First as NameOf<F>]: Equal<ValueOf<V, F>> } & Where<V, Rest>)
+  ? [First] extends [Words]
+    ? { readonly words?: string | undefined } & (Rest extends readonly []
+        ? unknown
+        : Where<V, Rest>)
+    : | ({ readonly [F in First as NameOf<F>]?: Condition<ValueOf<V, F>> } & {
+          readonly [F in Rest[number] as NameOf<F>]?: never;
+        })
+      | ({ readonly [F in First as NameOf<F>]: Equal<ValueOf<V, F>> } & Where<V, Rest>)
   : Fields extends readonly []
     ? never
     : { readonly [F in Fields[number] as NameOf<F>]?: Condition<ValueOf<V, F>> };

@@ -7,6 +7,7 @@ import { lifted } from '@odradek/client/versions';
 import type { Valued, Versioned } from '@odradek/client/versions';
 import { hashOfText } from '../records/digest.ts';
 import { isList, valueAt, valuesAt } from './paths.ts';
+import { isWords } from './search/hook.ts';
 
 /** Behind some parts, it is above all index keys that begin with them. */
 export const ABOVE = '~';
@@ -90,7 +91,7 @@ export function indexKeyOf(
       parts = '';
       continue;
     }
-    const part = partOf(valueAt(values, field));
+    const part = partOf(values && isWords(field) ? null : valueAt(values, field));
     if (part === undefined && parts === '' && !items) return undefined;
     parts += part ?? MISSING;
   }

@@ -1,6 +1,7 @@
 /** Finds the indexes that cannot hold what their schema gives. */
 import { outputTypesOf, type RowFormat } from './field-types.ts';
 import { IndexedField } from './indexed-field.ts';
+import { installed, isWords } from './search/hook.ts';
 
 export interface FieldProblem {
   readonly field: string;
@@ -16,6 +17,7 @@ export function problemOfField(
   format: RowFormat | undefined,
   name: string,
 ): FieldProblem | undefined {
+  if (isWords(name)) return installed.search?.problemOf(format, name);
   const field = IndexedField.of(format, name);
   const found = (text: string, isFatal: boolean): FieldProblem => ({ field: name, text, isFatal });
   if (field.effect === 'dropped') return found('is not in the schema: check its spelling', true);

@@ -13,6 +13,7 @@ import {
   type Schema,
   type SchemaPart,
 } from './schema-parts.ts';
+import { installed, isWords } from './search/hook.ts';
 
 /**
  * - kept: the output has the stored value.
@@ -138,7 +139,7 @@ export class IndexedField {
     const steps = isOwn ? [name] : stepsOf(name);
     const root = steps[0]!;
     this.root = root;
-    if (schema === undefined) return;
+    if (schema === undefined || isWords(name)) return;
     const declaring = objects.filter(({ fields }) => Object.hasOwn(fields, root));
     const isRowConverted = ends.some(isConverting);
     const [only, other] = new Set(
@@ -211,6 +212,7 @@ export class IndexedField {
   /** The value for the index. It is the stored one if the schema rejects the row, or if its output has no order. */
   valueIn(json: object): unknown {
     const { name, root } = this;
+    if (isWords(name)) return installed.search?.textsIn(name, json);
     const whole = Object.hasOwn(json, root) ? (json as Fields)[root] : undefined;
     const stored = name === root ? whole : valueAt(json, name);
     if (!this.isConverted || (whole === undefined && this.hasChangingDefault)) return stored;

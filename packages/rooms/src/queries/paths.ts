@@ -2,6 +2,7 @@
  * A field of an index or a filter can be a *path* into a row. `author.name` is a nested field, `labels[]` stands for each item
  * of a list, and `items[].sku` for a field of each item.
  */
+import { isWords } from './search/hook.ts';
 
 const EACH = '[]';
 
@@ -17,7 +18,8 @@ export const stepsOf = (path: string): string[] => path.match(/\[\]|[^.[\]]+/g) 
 export const rootOf = (field: string): string => (isPath(field) ? stepsOf(field)[0]! : field);
 
 /** The name under which `where` takes a field. */
-export const nameInWhere = (field: string): string => field.replaceAll(EACH, '');
+export const nameInWhere = (field: string): string =>
+  isWords(field) ? 'words' : field.replaceAll(EACH, '');
 
 function within(value: unknown, step: string): unknown[] {
   if (Array.isArray(value)) return step === EACH ? value : [];

@@ -2,14 +2,21 @@
 import { partOf } from './index-key.ts';
 import { valuesAt } from './paths.ts';
 import { countInFront } from './ranges.ts';
+import { installed } from './search/hook.ts';
 
 /** It holds if any value of the field passes. The parts of `in` are ascending, and `to` is not included. */
 export type FieldTest =
   | readonly [operator: 'in', field: string, ...parts: string[]]
   | readonly [operator: 'range', field: string, from: string, to: string];
 
+/** It holds if the texts of a result of `words()` have all needles (search/text.ts). */
+export type WordsTest = readonly [operator: 'words', field: string, ...needles: string[]];
+
 /** 'not' holds unless all of its members do. */
-export type Predicate = FieldTest | readonly [operator: 'and' | 'or' | 'not', ...Predicate[]];
+export type Predicate =
+  | FieldTest
+  | WordsTest
+  | readonly [operator: 'and' | 'or' | 'not', ...Predicate[]];
 
 /** Of one filter: its tests of fields, and its groups. */
 export const CONDITIONS_MAX = 100;
@@ -18,10 +25,15 @@ const isTest = (predicate: Predicate): predicate is FieldTest =>
   predicate[0] === 'in' || predicate[0] === 'range';
 
 export const testsIn = (predicate: Predicate): FieldTest[] =>
-  isTest(predicate) ? [predicate] : (predicate.slice(1) as Predicate[]).flatMap(testsIn);
+  isTest(predicate)
+    ? [predicate]
+    : predicate[0] === 'words'
+      ? []
+      : (predicate.slice(1) as Predicate[]).flatMap(testsIn);
 
-/** `row` has the values that an index would have. */
-export function holdsFor(predicate: Predicate, row: object): boolean {
+/** `row` has the values that an index would have, and `json` has the stored ones. */
+export function holdsFor(predicate: Predicate, row: object, json: object = row): boolean {
+  if (predicate[0] === 'words') return installed.search!.holdsFor(predicate, json);
   if (isTest(predicate)) {
     const [operator, field, ...parts] = predicate;
     return valuesAt(row, field).some((value) => {
@@ -32,6 +44,6 @@ export function holdsFor(predicate: Predicate, row: object): boolean {
     });
   }
   const [operator, ...members] = predicate;
-  const holds = (member: Predicate): boolean => holdsFor(member, row);
+  const holds = (member: Predicate): boolean => holdsFor(member, row, json);
   return operator === 'or' ? members.some(holds) : members.every(holds) === (operator === 'and');
 }

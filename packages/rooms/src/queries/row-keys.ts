@@ -78,7 +78,7 @@ export function indexKeyOfJson(
 ): string | undefined {
   const names = (): string[] => [...fields, ...(filter ? testsIn(filter) : []).map((it) => it[1])];
   const values = json && indexing === 'output' ? outputOf(table, names(), json, shown) : json;
-  if (filter && !(values && holdsFor(filter, values))) return undefined;
+  if (filter && !(values && holdsFor(filter, values, json))) return undefined;
   const indexKey = indexKeyOf(fields, key, values);
   if (indexKey && indexing === undefined && lacksField(indexKey)) return undefined;
   if (!prefixes) return indexKey;

@@ -11,6 +11,7 @@ import { isList, nameInWhere, valueAt } from './paths.ts';
 import type { Predicate } from './predicate.ts';
 import { ALL_KEYS, commonRanges, withPrefixes, type IndexRange } from './ranges.ts';
 import { indexingOf, type IndexOrder } from './row-keys.ts';
+import { installed, isWords } from './search/hook.ts';
 import { splitName } from './tables.ts';
 
 export { isWithin, type IndexRange } from './ranges.ts';
@@ -75,10 +76,18 @@ export function checkedSelectionOf(
   if (options.filter !== undefined) predicateOf(conditions, options.filter, noteField);
   conditions.indexing = indexingOf(of.value, fields, filtered);
   conditions.mismatch = whyUnusable(of.value, fields) ?? whyUnusable(of.value, filtered, 'filter');
-  const filter =
+  const given =
     options.filter &&
     predicateOf(conditions, options.filter, (field, it) => testOf(conditions, field, it));
   const { prefixes, ranges, ordering } = rangesOf(conditions, fields, options);
+  // An empty filter is none.
+  let filter = `${given}` === 'and' ? undefined : given;
+  if (isWords(fields[0])) {
+    const { words } = Object(options.where);
+    const combinations = prefixes.length * ranges.length;
+    conditions.check(installed.search, 'its index must be made with words()');
+    filter = installed.search!.filterFor(conditions, fields[0]!, words, combinations, filter);
+  }
   const isMerged = prefixes.length !== 1 || fields.some(isList);
   const selectionIn = (bounds: readonly IndexRange[], isReversed: boolean): Selection => ({
     table: splitName(of.name)[1],
@@ -88,8 +97,7 @@ export function checkedSelectionOf(
     isDescending: usualLimit > 0 && isReversed,
     limit: usualLimit && (options.limit ?? usualLimit),
     ...(isMerged && { prefixes }),
-    // An empty filter is none.
-    ...(filter && `${filter}` !== 'and' && { filter }),
+    ...(filter && { filter }),
   });
   const isDescending = options.order === 'desc';
   const sides = options.start && sidesOf(conditions, ordering, options.start, isDescending);
@@ -143,7 +151,8 @@ function rangesOf(
   options: QueryOptions,
 ): Ranges {
   const { key, where = {}, orderBy } = options;
-  const given: Record<string, unknown> = 'key' in options ? { key } : where;
+  const given: Record<string, unknown> = 'key' in options ? { key } : { ...where };
+  if (isWords(fields[0])) given.words = null;
   const names = fields.length > 0 ? fields.map(nameInWhere) : ['key'];
   const afterList = fields.findLastIndex(isList) + 1;
   const merged = orderBy === undefined ? afterList : fields.indexOf(orderBy);

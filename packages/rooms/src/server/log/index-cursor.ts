@@ -9,6 +9,7 @@ import {
   indexKeyOfRow,
   type RowsDescription,
 } from '../../queries/row-keys.ts';
+import { wordsTestIn } from '../../queries/search/words.ts';
 import { isWithin, type IndexRange } from '../../queries/selection.ts';
 import { keyInTable } from '../../queries/tables.ts';
 import type { Scanned, ScanStep } from '../../store/state/indexes.ts';
@@ -18,9 +19,13 @@ import { LogRecord } from './log-record.ts';
 /** To pass over so many entries of an index costs as much as to read one row. */
 export const KEYS_PER_ROW = 10;
 
+/** To find the words in so many bytes of a row costs as much as to read one more. */
+const SEARCHED_BYTES_PER_ROW = 1024;
+
 /** A filter is wasteful if it has refused so many rows, and this many for each one that has passed. */
 const REFUSED_MIN = 1000;
 const REFUSED_PER_ROW_MIN = 20;
+const SPARSE_REFUSED_PER_ROW = 4;
 
 /** Returns the row as a user sees it, or undefined if it is hidden. */
 export type RowView = (row: LogRecord) => LogRecord | undefined;
@@ -85,7 +90,8 @@ export class IndexCursor {
   ): CursorStep & { readonly rows: Iterable<PlacedRow> } {
     const room = this.#room;
     const count = Math.ceil(rowsMax);
-    const options = { after: this.edge, count, hasHiddenPlaces: viewer !== undefined };
+    const isSparse = this.#refused > SPARSE_REFUSED_PER_ROW * (this.#passed + 1);
+    const options = { after: this.edge, count, hasHiddenPlaces: viewer !== undefined, isSparse };
     const step = indexes.scan(room, this.#selection, options);
     const place = (whole: LogRecord, ownKey: string | undefined): PlacedRow | undefined =>
       this.#placed(whole, ownKey, viewer);
@@ -101,7 +107,10 @@ export class IndexCursor {
         if (placed?.indexKey === indexKey && passes(placed)) yield placed;
       }
     }
-    return { ...this.#pass(step, step.rows.length), rows: rows() };
+    const { cost, keys } = this.#pass(step, step.rows.length);
+    const searched = wordsTestIn(this.#selection.filter) ? step.rows : [];
+    const bytes = searched.reduce((sum, { row }) => sum + row.encoded.length, 0);
+    return { cost: cost + Math.floor(bytes / SEARCHED_BYTES_PER_ROW), keys, rows: rows() };
   }
 
   /** Counts rows for a price of about `costMax`. Without a view or a filter it need not read them. */

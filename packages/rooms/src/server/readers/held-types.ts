@@ -30,6 +30,7 @@ export function warnOfAbsentTypes(
         const ofType: Selection = {
           ...selection,
           prefixes: undefined,
+          filter: undefined,
           ranges: [[prefix + digit, prefix + (digit + 1)]],
         };
         return indexes.count(room, ofType, { count: 1 }).count > 0;

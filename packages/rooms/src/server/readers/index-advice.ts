@@ -37,6 +37,8 @@ export function betterIndexFor({
 
 /** For a selection whose cursor `isWasteful`. */
 export function adviseIndex({ logger }: Services, table: AnyTopic, selection: Selection): void {
+  // No index would help a mere search.
+  if (testsIn(selection.filter!).length === 0) return;
   const given = givenByTable.get(table) ?? new Set<string>();
   givenByTable.set(table, given);
   const better = betterIndexFor(selection);

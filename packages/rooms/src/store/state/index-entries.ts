@@ -2,10 +2,12 @@
 import { versionOf } from '@odradek/client/versions';
 import { eachKeyIn, indexKeyOf, jsonOf, partOfKey } from '../../queries/index-key.ts';
 import { hiddenPlacesOf, indexKeyOfJson } from '../../queries/row-keys.ts';
+import { isWords } from '../../queries/search/hook.ts';
+import { installSearch } from '../../queries/search/words.ts';
 import type { Selection } from '../../queries/selection.ts';
 import { keyInTable, splitName, tableOfKey } from '../../queries/tables.ts';
 import type { RoomRecord } from '../../records/room-record.ts';
-import { BYTES, integersCodec, jsonCodec, type Codec } from '../table/codecs.ts';
+import { BYTES, jsonCodec } from '../table/codecs.ts';
 import { endOfNumber, keysUnder, numberKey, textKey } from '../table/keys.ts';
 import type { Steps } from '../table/lists.ts';
 import {
@@ -32,14 +34,12 @@ import {
 } from './layout.ts';
 import type { Room } from './rooms.ts';
 import { decodeRow } from './row-format.ts';
+import { ENTRY, changeTermEntries, termListOf, type Entry } from './term-entries.ts';
 
 const ROWS_PER_STEP = 128;
 const PRESENT = Uint8Array.of(1);
 /** One text stands for both of the `RowKeys`. */
 const NOTE = jsonCodec<string | RowKeys>();
-
-/** Where the row's key begins in the index key. It has no offset, so a change of other fields leaves the entry alone. */
-export const ENTRY: Codec<[keyAt: number]> = integersCodec(1);
 
 export type { IndexedTable };
 
@@ -47,9 +47,14 @@ export type { IndexedTable };
 interface RowKeys {
   readonly stored?: string | undefined;
   readonly output?: string | undefined;
+  /** Only in the note of a migrated row, in an index over words. */
+  readonly terms?: readonly string[] | undefined;
 }
 
 const NO_KEYS: RowKeys = {};
+
+const termsIn = ({ fields }: IndexName, json: object | undefined): string[] | undefined =>
+  json && isWords(fields[0]) ? termListOf(fields[0]!, json) : undefined;
 
 /** What the app's description says about an index. */
 export interface IndexTraits {
@@ -62,8 +67,8 @@ export interface IndexTraits {
 }
 
 /** The keys of a row's entries, behind the prefix of the index and the room. */
-function entriesOf({ stored, output }: RowKeys, { hideable }: IndexTraits): [string, string][] {
-  const entries: [space: string, indexKey: string][] = [];
+function entriesOf({ stored, output }: RowKeys, { hideable }: IndexTraits): Entry[] {
+  const entries: Entry[] = [];
   for (const indexKey of eachKeyIn(output))
     entries.push([output === stored ? OF_INDEX.entries : OF_INDEX.output, indexKey]);
   if (stored !== output)
@@ -113,6 +118,7 @@ export class IndexEntries {
         const name = { table: splitName(described.name)[1], fields };
         if (fields.length === 0 || indexes.some((it) => isSameIndex(it, name))) continue;
         this.#tables.set(name.table, described);
+        if (isWords(fields[0])) installSearch();
         const { version = 1 } = described;
         const known = stored.find((it) => isSameIndex(it, name));
         const kept = !isStale?.(name) && known && carriedOver(known, described, header.end);
@@ -164,8 +170,14 @@ export class IndexEntries {
     const json = isPlain(index, row) ? storedJsonOf(index.table, row) : jsonOf(described, row);
     const now = this.#keysOf(index, key, json);
     if (entered !== undefined) return eachKeyIn(now.output).some((it) => it.endsWith(entered));
-    const { stored, output } = this.#enteredKeys(index, prefixOf(index.id, roomKey), row, json);
-    return stored === now.stored && output === now.output;
+    const { stored, output, terms } = this.#enteredKeys(
+      index,
+      prefixOf(index.id, roomKey),
+      row,
+      json,
+    );
+    const hasSameTerms = terms === undefined || `${terms}` === `${termsIn(index, json)}`;
+    return stored === now.stored && output === now.output && hasSameTerms;
   }
 
   get unbuilt(): StoredIndex[] {
@@ -207,12 +219,28 @@ export class IndexEntries {
       const isMigrated = after !== undefined && !isPlain(index, after);
       const present = isMigrated ? (migrated ??= jsonOf(described, after)) : json;
       const now = this.#keysOf(index, key, present);
-      if (isMigrated || now.stored !== now.output) this.#putNote(index, prefix, after!, now);
+      const terms = termsIn(index, present);
+      if (isMigrated) this.#putNote(index, prefix, after, { ...now, terms });
+      else if (now.stored !== now.output) this.#putNote(index, prefix, after!, now);
       if (index.defaults === undefined && present && this.#usesDefaults(index, present, now))
         this.#update(index.id, { defaults: hashOfDefaults(described, index.fields) });
       const isSame = earlier.stored === now.stored && earlier.output === now.output;
-      if (isSame && index.build === undefined) continue;
+      const keepsEntries = isSame && index.build === undefined;
       const traits = this.traitsOf(index);
+      if (isWords(index.fields[0])) {
+        const old = {
+          entries: entriesOf(earlier, traits),
+          terms: earlier.terms ?? termsIn(index, earlierJson),
+        };
+        changeTermEntries(
+          table,
+          prefix,
+          key,
+          [old, { entries: entriesOf(now, traits), terms }],
+          keepsEntries,
+        );
+      }
+      if (keepsEntries) continue;
       for (const [space, indexKey] of entriesOf(earlier, traits))
         table.delete(prefix + space + textKey(indexKey));
       for (const [space, indexKey] of entriesOf(now, traits))
@@ -293,7 +321,7 @@ export class IndexEntries {
       if (row.offset < newerFrom) this.#update(index.id, { newerFrom: row.offset });
       return table.put(prefix + OF_INDEX.newer + at, PRESENT, BYTES);
     }
-    const note = keys.stored === keys.output ? keys.stored : keys;
+    const note = keys.stored === keys.output && !keys.terms ? keys.stored : keys;
     if (note !== undefined) table.put(prefix + OF_INDEX.notes + at, note, NOTE);
     if (!isPlain(index, row) && index.migrations === undefined)
       this.#update(index.id, { migrations: hashOfMigrations(described, index) });

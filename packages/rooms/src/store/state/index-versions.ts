@@ -3,6 +3,9 @@ import { changesTo, type Versioned } from '@odradek/client/versions';
 import { IndexedField } from '../../queries/indexed-field.ts';
 import { isPath, rootOf } from '../../queries/paths.ts';
 import { hideableIn, type RowsDescription } from '../../queries/row-keys.ts';
+import { isWords } from '../../queries/search/hook.ts';
+import { WORDS_VERSION } from '../../queries/search/text.ts';
+import { searchedFieldsOf } from '../../queries/search/words.ts';
 import type { Indexed } from '../../queries/selection.ts';
 import { hashOfText } from '../../records/digest.ts';
 import { OF_ROOM, type StoredIndex } from './layout.ts';
@@ -23,7 +26,8 @@ export function schemeOf(table: IndexedTable, fields: readonly string[]): string
     field.isConverted ? field.fingerprint + (field.hasChangingDefault ? '!' : '') : '',
   );
   // Release 0.3.0 takes a path for the name of a field, and makes other entries.
-  const mark = fields.some(isPath) ? ';paths' : '';
+  const paths = fields.some(isPath) ? ';paths' : '';
+  const mark = isWords(fields[0]) ? `${paths};words${WORDS_VERSION}` : paths;
   if (fields.length === 1 && effects[0] === '' && !mark) return undefined;
   return `${effects.join()};${hideableOf(table, fields).join()}${mark}`;
 }
@@ -85,7 +89,6 @@ function hasFunction(table: Versioned, to: number): boolean {
 function mayChange(table: Versioned, to: number, fields: readonly string[]): boolean {
   const { rename = {}, add = {}, remove = [] } = changesTo(table, to);
   const named = [...Object.entries(rename).flat(), ...Object.keys(add), ...remove];
-  return (
-    hasFunction(table, to) || named.some((it) => [...fields, ...fields.map(rootOf)].includes(it))
-  );
+  const read = fields.flatMap((it) => (isWords(it) ? searchedFieldsOf(it) : it));
+  return hasFunction(table, to) || named.some((it) => [...read, ...read.map(rootOf)].includes(it));
 }

@@ -1,5 +1,7 @@
 /** Reads a room's rows in the order of an index. Each step is bounded, and sees one moment. */
 import { lacksField, partOfKey } from '../../queries/index-key.ts';
+import { soughtTermsOf } from '../../queries/search/terms.ts';
+import { wordsTestIn } from '../../queries/search/words.ts';
 import { wholeTable, type IndexRange, type Selection } from '../../queries/selection.ts';
 import { keyInTable, storedKeyOf, tableOfKey } from '../../queries/tables.ts';
 import { DamagedStore, SCAN_BYTES } from '../engine/port.ts';
@@ -7,13 +9,15 @@ import { retired } from '../table/buffered-table.ts';
 import { EVERYTHING, textIn, textKey, type KeyRange } from '../table/keys.ts';
 import type { Steps } from '../table/lists.ts';
 import { IndexChecks } from './index-checks.ts';
-import { ENTRY, prefixOf, type IndexEntries } from './index-entries.ts';
+import { prefixOf, type IndexEntries } from './index-entries.ts';
 import { endOfTable, lowestKeyFrom } from './key-order.ts';
 import { OF_INDEX, type Shared, type StoredIndex } from './layout.ts';
 import type { Rooms } from './rooms.ts';
 import type { StoredRow } from './row-format.ts';
 import type { Rows } from './rows.ts';
 import { IndexDisagrees } from './stale-indexes.ts';
+import { ENTRY, prefixOfTerms } from './term-entries.ts';
+import { TermSearch } from './term-search.ts';
 
 /** A step passes over about so many deleted rows at most. */
 const SKIPPED_MAX = 512;
@@ -32,6 +36,12 @@ export interface ScanOptions {
   readonly count: number;
   /** Whether a row also comes at its hidden places (queries/row-keys.ts). */
   readonly hasHiddenPlaces?: boolean;
+  /** Whether the filter has refused most rows so far. A search then spends more on ruling out candidates. */
+  readonly isSparse?: boolean;
+}
+
+interface WalkOptions extends ScanOptions {
+  readonly search: TermSearch | undefined;
 }
 
 export interface ScanStep {
@@ -41,7 +51,7 @@ export interface ScanStep {
   readonly reached: string | undefined;
   /** How many entries were read, with those of deleted rows. */
   readonly scanned: number;
-  /** How often it has looked for the place behind a prefix. */
+  /** How often it has looked for the place behind a prefix or a term. */
   readonly seeks: number;
 }
 
@@ -123,7 +133,7 @@ export class Indexes {
     );
   }
 
-  /** The next rows, of about `SCAN_BYTES` at most. */
+  /** The next rows, of about `SCAN_BYTES` at most. It may leave out those that lack a word of the filter, and checks no more of it. */
   scan(
     room: string,
     selection: Scanned,
@@ -203,14 +213,22 @@ export class Indexes {
   #walk(
     room: string,
     selection: Scanned,
-    options: ScanOptions,
+    scanOptions: ScanOptions,
     take: (indexKey: string, keyAt: number, isHiddenPlace: boolean) => boolean,
   ): ScanStep {
-    const { after, count } = options;
+    const { after, count } = scanOptions;
+    const search = this.#searchFor(selection, scanOptions);
+    const options = { ...scanOptions, search };
     const ranges = rangesBehind(selection, after);
     let reached = after;
     let scanned = 0;
     let seeks = 0;
+    const ended = (isAll: boolean): ScanStep => ({
+      isAll,
+      reached,
+      scanned: Math.max(scanned, search?.entries ?? 0),
+      seeks: seeks + (search?.seeks ?? 0),
+    });
     for (const range of ranges) {
       const places =
         selection.fields.length === 0
@@ -227,10 +245,26 @@ export class Indexes {
             ? scanned >= count + SKIPPED_MAX
             : !take(indexKey, keyAt, isHiddenPlace)
         )
-          return { isAll: false, reached, scanned, seeks };
+          return ended(false);
       }
     }
-    return { isAll: true, reached, scanned, seeks };
+    return ended(true);
+  }
+
+  #searchFor(
+    { filter, isDescending, ranges, prefixes }: Scanned,
+    { isSparse = false }: ScanOptions,
+  ): TermSearch | undefined {
+    const test = wordsTestIn(filter);
+    const rangeCount = ranges.length * (prefixes?.length ?? 1);
+    return (
+      test &&
+      new TermSearch(this.#shared.table, soughtTermsOf(test), {
+        isDescending,
+        rangeCount,
+        isSparse,
+      })
+    );
   }
 
   /** The index keys are without their prefixes, so a row that has several comes once. */
@@ -238,7 +272,7 @@ export class Indexes {
     room: string,
     of: Scanned,
     [from, to]: IndexRange,
-    options: ScanOptions,
+    options: WalkOptions,
   ): Iterable<Place> {
     const prefixes = of.prefixes!;
     const shared = { ...options, count: Math.ceil(options.count / prefixes.length) };
@@ -250,10 +284,10 @@ export class Indexes {
     return lists.at(-1) ?? [];
   }
 
-  #byFields(room: string, of: Scanned, range: IndexRange, options: ScanOptions): Iterable<Place> {
+  #byFields(room: string, of: Scanned, range: IndexRange, options: WalkOptions): Iterable<Place> {
     const prefix = this.#prefixOf(room, of);
     const inSpace = (space: string): Generator<Place> =>
-      this.#inSpace(prefix, space, of, range, options.count);
+      this.#inSpace(prefix, space, of, range, options);
     let places = inSpace(OF_INDEX.entries);
     const mergeWith = (space: string): void => {
       places = merged(places, inSpace(space), of.isDescending);
@@ -269,19 +303,25 @@ export class Indexes {
     space: string,
     of: Scanned,
     [from, to]: IndexRange,
-    count: number,
+    { count, search }: WalkOptions,
   ): Generator<Place> {
+    const placeOf = (indexKey: string, keyAt: number | undefined): Place => {
+      const isLeftOut = of.indexing === undefined && lacksField(indexKey);
+      return [indexKey, isLeftOut ? undefined : keyAt, space === OF_INDEX.hidden];
+    };
+    const candidates = search?.candidates(prefixOfTerms(ofRoom, space), [from, to]);
+    if (candidates) {
+      for (const [indexKey, keyAt] of candidates) yield placeOf(indexKey, keyAt);
+      return;
+    }
     const prefix = ofRoom + space;
     const range: KeyRange = {
       from: prefix + textKey(from),
       to: prefix + textKey(to),
       isBackward: of.isDescending,
     };
-    for (const [key, [keyAt]] of this.#shared.table.entries(range, ENTRY, count)) {
-      const indexKey = textIn(key.slice(prefix.length));
-      const isLeftOut = of.indexing === undefined && lacksField(indexKey);
-      yield [indexKey, isLeftOut ? undefined : keyAt, space === OF_INDEX.hidden];
-    }
+    for (const [key, [keyAt]] of this.#shared.table.entries(range, ENTRY, count))
+      yield placeOf(textIn(key.slice(prefix.length)), keyAt);
   }
 
   *#byKey(room: string, of: Scanned, range: IndexRange, count: number): Generator<Place> {

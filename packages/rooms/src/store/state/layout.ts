@@ -65,6 +65,8 @@ export const OF_INDEX = {
   stored: 's',
   /** By index key: the hidden places of rows (queries/row-keys.ts). */
   hidden: 'h',
+  /** By one of the letters above, a term and an index key: the entries of an index over words (term-entries.ts). */
+  terms: 'w',
   /** By offset: the index keys of a row for which a migration or the schema has made them. */
   notes: 'm',
   /** The offsets of the rows of later versions, which have no entry. */

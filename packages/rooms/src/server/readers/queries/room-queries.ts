@@ -3,6 +3,8 @@ import type { Ancestry } from '../../../app/ancestry.ts';
 import type { AnyTopic } from '../../../app/rules.ts';
 import { eachKeyIn, jsonOf } from '../../../queries/index-key.ts';
 import { hiddenPlacesOf, indexKeyOfJson, type IndexOrder } from '../../../queries/row-keys.ts';
+import { isWords } from '../../../queries/search/hook.ts';
+import { wordsTestIn } from '../../../queries/search/words.ts';
 import type { Selection } from '../../../queries/selection.ts';
 import { keyInTable, tableOfKey } from '../../../queries/tables.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
@@ -17,6 +19,7 @@ import type { RowChange } from './answer.ts';
 import { ChildQueries, type ChildQuery } from './child-queries.ts';
 import { IntervalTree } from './interval-tree.ts';
 import { PageQueries, type Member } from './page-queries.ts';
+import { SearchTrees } from './search-trees.ts';
 
 export interface RangeListener {
   /** Only a plain query has the row with the empty key. */
@@ -29,6 +32,8 @@ interface WatchedIndex extends IndexOrder {
   /** The positions of the fields for which it has hidden places. */
   readonly hideable: readonly number[];
   readonly tree: IntervalTree<RangeListener>;
+  /** Set for an index over words. `tree` then has only the queries without any. */
+  readonly searches: SearchTrees<RangeListener> | undefined;
 }
 
 interface WatchedTable {
@@ -113,9 +118,13 @@ export class RoomQueries implements RoomListener {
     const { indexes } = this.#tables.get(table)!;
     const name = JSON.stringify([fields, indexing]);
     const hideable = this.#store.indexes.hideableIn(selection);
-    if (!indexes.has(name))
-      indexes.set(name, { fields, indexing, hideable, tree: new IntervalTree() });
-    return indexes.get(name)!.tree;
+    if (!indexes.has(name)) {
+      const searches = isWords(fields[0]) ? new SearchTrees<RangeListener>(fields[0]!) : undefined;
+      indexes.set(name, { fields, indexing, hideable, tree: new IntervalTree(), searches });
+    }
+    const { tree, searches } = indexes.get(name)!;
+    const test = wordsTestIn(selection.filter);
+    return test ? searches!.treeFor(test) : tree;
   }
 
   onRecord({ writer }: LogRecord): void {
@@ -157,8 +166,8 @@ export class RoomQueries implements RoomListener {
     const ownKey = keyInTable(key);
     let values: (object | undefined)[] | undefined;
     for (const index of table.indexes.values()) {
-      const { fields, hideable, tree } = index;
-      if (tree.isEmpty) continue;
+      const { fields, hideable, tree, searches } = index;
+      if (tree.isEmpty && (searches?.isEmpty ?? true)) continue;
       if (fields.length > 0)
         values ??= [before, after].map((row) =>
           row?.value ? jsonOf(table.described, row) : undefined,
@@ -166,10 +175,10 @@ export class RoomQueries implements RoomListener {
       const from = before && indexKeyOfJson(table.described, index, ownKey, values?.[0]);
       const to = after && indexKeyOfJson(table.described, index, ownKey, values?.[1]);
       const touched = new Set<RangeListener>();
-      for (const ownPlace of [...eachKeyIn(from), ...(from === to ? [] : eachKeyIn(to))]) {
-        tree.collect(ownPlace, touched);
-        for (const place of hiddenPlacesOf(ownPlace, hideable)) tree.collect(place, touched);
-      }
+      const trees = searches ? [tree, ...searches.treesOf(values!)] : [tree];
+      for (const ownPlace of [...eachKeyIn(from), ...(from === to ? [] : eachKeyIn(to))])
+        for (const place of [ownPlace, ...hiddenPlacesOf(ownPlace, hideable)])
+          for (const each of trees) each.collect(place, touched);
       const change = { key, before, after, from, to, isOfParent: affected !== undefined };
       for (const listener of touched)
         if ((ownKey !== '' || listener.isPlain) && (affected?.has(listener) ?? true))

@@ -2,7 +2,15 @@
 import { VALUES_MAX } from '../../../queries/conditions.ts';
 import { partsOf } from '../../../queries/index-key.ts';
 import { isList } from '../../../queries/paths.ts';
-import { CONDITIONS_MAX } from '../../../queries/predicate.ts';
+import { CONDITIONS_MAX, type Predicate } from '../../../queries/predicate.ts';
+import { isWords } from '../../../queries/search/hook.ts';
+import { isUnspaced, wordsIn } from '../../../queries/search/text.ts';
+import {
+  SEARCH_COMBINATIONS_MAX,
+  SEARCH_LENGTH_MAX,
+  SEARCH_WORDS_MAX,
+  wordsTestIn,
+} from '../../../queries/search/words.ts';
 import { QUERY_ROWS_MAX, type Selection } from '../../../queries/selection.ts';
 import { TABLE_NAME } from '../../../queries/tables.ts';
 
@@ -27,8 +35,33 @@ export function isValid(selection: Selection): boolean {
     ranges.every(([from, to], at) => (ranges[at - 1]?.[1] ?? '') <= from && from < to) &&
     (limit === Infinity || (Number.isInteger(limit) && limit >= 0 && limit <= QUERY_ROWS_MAX)) &&
     (prefixes === undefined ? !fields.some(isList) : arePrefixes(prefixes, fields)) &&
-    (filter === undefined || isPredicate(filter))
+    (filter === undefined || isPredicate(filter)) &&
+    isSearchValid(selection)
   );
+}
+
+function isSearchValid({ fields, filter, ranges, prefixes }: Selection): boolean {
+  const test = wordsTestIn(filter);
+  if (test === undefined) return true;
+  const [, field, ...needles] = test;
+  return (
+    field === fields[0] &&
+    isWords(field) &&
+    ranges.length * (prefixes?.length ?? 1) <= SEARCH_COMBINATIONS_MAX &&
+    needles.length > 0 &&
+    needles.length <= SEARCH_WORDS_MAX &&
+    areAscending(needles) &&
+    // The plain form of a letter has up to three, and a needle has its spaces.
+    needles.join('').length <= 4 * SEARCH_LENGTH_MAX &&
+    needles.every(isNeedle)
+  );
+}
+
+function isNeedle(needle: string): boolean {
+  const [word] = wordsIn(needle);
+  if (word === undefined) return false;
+  const isInForm = isUnspaced(word) ? /^[^ ]+$/ : /^ [^ ]+ ?$/;
+  return isInForm.test(needle);
 }
 
 /** Each has whole values for the same fields, among them any list. So a row has one place in the answer. */
@@ -47,13 +80,14 @@ function arePrefixes(prefixes: readonly string[], fields: readonly string[]): bo
 
 function isPredicate(filter: unknown): boolean {
   const open = [filter];
+  const search = wordsTestIn(filter as Predicate);
   // A page counts an `OR` or a `NOT` together with its members.
   for (let count = 0; open.length > 0; count++) {
     const next = open.pop();
     if (!Array.isArray(next) || count > 3 * CONDITIONS_MAX) return false;
     const [operator, ...members] = next as unknown[];
     if (operator === 'and' || operator === 'or' || operator === 'not') open.push(...members);
-    else if (!isTest(operator, members as string[])) return false;
+    else if (next !== (search as unknown) && !isTest(operator, members as string[])) return false;
   }
   return true;
 }

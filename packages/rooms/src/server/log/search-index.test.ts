@@ -1,0 +1,150 @@
+/** Compares the index over words with a pass over all rows, with lists of many pages, and checks what a search costs. */
+import { topic } from '@odradek/client';
+import { seededRandom, seeds } from '@odradek/ports/testing';
+import { expect, it } from 'vitest';
+import type { QueryOptions } from '../../queries/api.ts';
+import { words } from '../../queries/search/words.ts';
+import { selectionOf } from '../../queries/selection.ts';
+import type { IndexedTable } from '../../store/state/index-entries.ts';
+import { IndexCursor } from './index-cursor.ts';
+import type { LogRecord } from './log-record.ts';
+import { Partition, bytes, idle } from './partition.testing.ts';
+import { placeIn } from './select-rows.ts';
+
+const TABLE: IndexedTable = topic('t', {
+  keep: 'latest',
+  indexes: { byText: [words('text'), 'tags[]', 'n'] },
+});
+const upTo = (length: number): number[] => Array.from({ length }, (_, at) => at);
+/** It has too many words for entries. */
+const HUGE = upTo(6000)
+  .map((n) => `h${n}`)
+  .join(' ');
+
+async function reopen(partition: Partition, tables: IndexedTable[]): Promise<Partition> {
+  partition.tables = tables;
+  await partition.open();
+  await partition.catchUp();
+  await idle();
+  return partition;
+}
+
+const put = (partition: Partition, key: string, value: object | null): LogRecord =>
+  partition.add({ key, value: value && bytes(JSON.stringify({ tags: ['x'], n: 0, ...value })) });
+
+function search(
+  { state }: Partition,
+  text: string,
+  more: QueryOptions = {},
+  table = TABLE,
+  count = 50,
+) {
+  const options = { index: 'byText', ...more, where: { words: text, tags: 'x', ...more.where } };
+  const selection = selectionOf(table, options as QueryOptions, Infinity);
+  const cursor = new IndexCursor('r', selection, table);
+  const keys: string[] = [];
+  let cost = 0;
+  while (!cursor.isAll) {
+    const step = cursor.read(state, count);
+    for (const { row } of step.rows) keys.push(row.key!);
+    cost += step.cost;
+  }
+  return { selection, keys, cost };
+}
+
+it.each(seeds(1))('finds what a pass over all rows finds, with seed %i', async (seed) => {
+  const random = seededRandom(seed);
+  const below = (end: number): number => random.uint32() % end;
+  const pick = <T>(all: readonly T[]): T => all[below(all.length)]!;
+  const word = (): string =>
+    pick([
+      `a${below(3)}`,
+      `a${below(900)}`,
+      `b${below(30)}`,
+      'long'.repeat(6) + below(3),
+      '東京',
+      '京\uffa0都',
+    ]);
+  const partition = await reopen(new Partition(true), []);
+  const rows = new Map<string, LogRecord>();
+  for (const round of upTo(4)) {
+    for (const _ of upTo(round === 0 ? 600 : 200)) {
+      const key = `k${below(700)}${pick(['', '', '\u0001', '😀'])}`;
+      const text = below(400) === 0 ? `${HUGE} a1` : upTo(below(12)).map(word).join(' ');
+      const value = { text, tags: pick([['x'], ['y'], ['x', 'y']]), n: pick([0, below(100)]) };
+      rows.set(key, put(partition, key, below(8) === 0 ? null : value));
+    }
+    await partition.advance();
+    if (round !== 2) await partition.store.write();
+    if (round === 0) await reopen(partition, [TABLE]);
+    for (const _ of upTo(8)) {
+      const text = [...upTo(below(3)).map(word), word().slice(0, pick([1, 2, 30]))].join(' ');
+      const where = { tags: pick(['x', { in: ['x', 'y'] }]), ...pick([{}, { n: { gt: 20 } }]) };
+      const order = pick(['asc', 'desc'] as const);
+      const more = { where, order } as QueryOptions;
+      const { selection, keys } = search(partition, text, more, TABLE, pick([3, 100]));
+      const right = [...rows]
+        .map(([key, row]) => [placeIn(TABLE, selection, key, row), key] as const)
+        .filter(([place]) => place !== undefined)
+        .sort(([one], [other]) => (one! < other! === (order === 'asc') ? -1 : 1));
+      expect(keys, text).toEqual(right.map(([, key]) => key));
+    }
+  }
+  for (const key of rows.keys()) put(partition, key, null);
+  await partition.advance();
+  await partition.store.write();
+  expect(partition.written().filter((it) => it.startsWith('X'))).toEqual([]);
+});
+
+it('costs by the rarest word, and by the length of the texts that it reads', async () => {
+  const partition = await reopen(new Partition(true), [TABLE]);
+  for (const n of upTo(4000))
+    put(partition, `k${n}`, { text: `common ${n % 2 ? 'odd' : 'even'} w${n}`, n });
+  expect(search(partition, 'common w2345')).toMatchObject({ keys: ['k2345'] });
+  expect(search(partition, 'common w2345').cost).toBeLessThan(30);
+  expect(search(partition, 'w2345 comm').cost).toBeLessThan(30);
+  expect(search(partition, 'z').cost).toBeLessThan(10);
+  // This beginning has 1,111 terms, which it looks up once the filter has refused the first rows.
+  const { selection: ofMany } = search(partition, 'w3');
+  const cursor = new IndexCursor('r', ofMany, TABLE);
+  const steps = upTo(3).map(() => [...cursor.read(partition.state, 50).rows].length);
+  expect(steps).toEqual([11, 0, 50]);
+  // This beginning has too many terms to look them up.
+  expect(search(partition, 'odd w').keys).toHaveLength(2000);
+  const { selection } = search(partition, 'odd even');
+  expect(partition.state.indexes.scan('r', selection, { count: 1 })).toMatchObject({
+    isAll: false,
+    rows: [],
+  });
+  put(partition, 'huge', { text: `${HUGE} `.repeat(30) + 'last' });
+  expect(search(partition, 'h5999 last').keys).toEqual(['huge']);
+  expect(search(partition, 'z').cost).toBeGreaterThan(1000);
+});
+
+it('follows migrations, and removes the terms that an earlier result of one has made', async () => {
+  const partition = await reopen(new Partition(true), [TABLE]);
+  put(partition, 'a', { text: 'first', old: 'second' });
+  await partition.advance();
+  await partition.store.write();
+  const renamed: IndexedTable = { ...TABLE, version: 2, migrate: { 2: { remove: ['text'] } } };
+  await reopen(partition, [renamed]);
+  expect(partition.written().join()).toContain('first');
+  await partition.store.write();
+  expect(partition.written().filter((it) => it.startsWith('X') && it.includes('first'))).toEqual(
+    [],
+  );
+
+  let text = 'third';
+  const converted: IndexedTable = {
+    ...TABLE,
+    version: 2,
+    migrate: { 2: (row: object) => ({ ...row, text }) },
+  };
+  await reopen(partition, [converted]);
+  expect(search(partition, 'third', {}, converted).keys).toEqual(['a']);
+  text = 'fourth';
+  put(partition, 'a', null);
+  await partition.advance();
+  await partition.store.write();
+  expect(partition.written().filter((it) => it.startsWith('X'))).toEqual([]);
+});
