@@ -1,4 +1,5 @@
 /** Measures the CPU time of text search in the store of rooms, beside SQLite's FTS5. scripts/bench-search.mjs starts it. */
+import { Console } from 'node:console';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
@@ -92,20 +93,21 @@ async function timed(texts: readonly string[], search: (text: string) => number)
 }
 
 async function openOurs(directory: string, hasIndex: boolean) {
-  const indexes = hasIndex ? { byText: [words('title', 'body'), 'state', 'modified'] } : {};
-  const table = topic('issues', { keep: 'latest', indexes });
+  const indexes = hasIndex ? { byText: [words('title', 'body'), 'state', 'modified'] } : undefined;
+  const table = topic('issues', { keep: 'latest', ...(indexes && { indexes }) });
   const logger = silentLogger;
   const engine = await openSqliteEngine({ directory, crc32c: createNodeCrc32c(), logger });
   const stores = openStores({ engine, clock: new ManualClock(), random, logger });
   const store = stores.storeOf('issues-0', true, false, [table]);
   await store.load();
   const blank = new LogRecord({ offset: 0, timestampMs: 0, key: null, value: null, headers: [] });
+  const usual = { room: 'r', author: 'ann' };
   let offset = 0;
   async function write(rows: readonly Issue[]): Promise<void> {
     for (const issue of rows) {
       const value = Buffer.from(JSON.stringify(issue));
       const key = `i${issue.modified % ROWS}`;
-      applyRecord(store, blank.with({ room: 'r', key, author: 'ann', value, offset }), true);
+      applyRecord(store, blank.with({ ...usual, key, value, offset }), true);
       if (++offset % 64 === 0) await store.advance(offset, 0);
     }
     await store.write();
@@ -191,7 +193,8 @@ lines['change `modified`'] = lineOf(
   await cpuOf(updates.length, ours.update),
   await cpuOf(updates.length, fts5.update),
 );
-console.log(`${ROWS} issues, Node ${process.versions.node}, microseconds of CPU time`);
-console.table(lines);
+const output = new Console(process.stdout);
+output.log(`${ROWS} issues, Node ${process.versions.node}, microseconds of CPU time`);
+output.table(lines);
 fts5.close();
 await ours.close();

@@ -17,7 +17,10 @@ export function problemOfField(
   format: RowFormat | undefined,
   name: string,
 ): FieldProblem | undefined {
-  if (isWords(name)) return installed.search?.problemOf(format, name);
+  if (isWords(name)) {
+    const text = installed.search?.problemOf(format, name);
+    return text ? { field: name, text, isFatal: true } : undefined;
+  }
   const field = IndexedField.of(format, name);
   const found = (text: string, isFatal: boolean): FieldProblem => ({ field: name, text, isFatal });
   if (field.effect === 'dropped') return found('is not in the schema: check its spelling', true);

@@ -2,15 +2,12 @@
 import { partOf } from './index-key.ts';
 import { valuesAt } from './paths.ts';
 import { countInFront } from './ranges.ts';
-import { installed } from './search/hook.ts';
+import { installed, type WordsTest } from './search/hook.ts';
 
 /** It holds if any value of the field passes. The parts of `in` are ascending, and `to` is not included. */
 export type FieldTest =
   | readonly [operator: 'in', field: string, ...parts: string[]]
   | readonly [operator: 'range', field: string, from: string, to: string];
-
-/** It holds if the texts of a result of `words()` have all needles (search/text.ts). */
-export type WordsTest = readonly [operator: 'words', field: string, ...needles: string[]];
 
 /** 'not' holds unless all of its members do. */
 export type Predicate =

@@ -86,7 +86,8 @@ export function checkedSelectionOf(
     const { words } = Object(options.where);
     const combinations = prefixes.length * ranges.length;
     conditions.check(installed.search, 'its index must be made with words()');
-    filter = installed.search!.filterFor(conditions, fields[0]!, words, combinations, filter);
+    const test = installed.search!.testFor(conditions, fields[0]!, words, combinations);
+    if (test) filter = filter ? ['and', test, filter] : test;
   }
   const isMerged = prefixes.length !== 1 || fields.some(isList);
   const selectionIn = (bounds: readonly IndexRange[], isReversed: boolean): Selection => ({

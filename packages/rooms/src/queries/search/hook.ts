@@ -1,21 +1,26 @@
 /** All that the other code of queries knows of text search. `words()` brings the rest, so a page without it has none. */
-import type { Conditions } from '../conditions.ts';
-import type { RowFormat } from '../field-types.ts';
-import type { FieldProblem } from '../index-problems.ts';
-import type { Predicate, WordsTest } from '../predicate.ts';
+
+/** It holds if the texts of a result of `words()` have all needles (text.ts). */
+export type WordsTest = readonly [operator: 'words', field: string, ...needles: string[]];
+
+/** As in `Conditions`. */
+interface Checks {
+  mismatch: string | undefined;
+  check(isRight: unknown, problem: string): void;
+}
 
 export interface Search {
-  /** Adds the test for `where.words` to a query's filter. */
-  filterFor(
-    conditions: Conditions,
+  /** Takes `where.words`, and the number of the combinations of the other values. Undefined if the text has no word. */
+  testFor(
+    checks: Checks,
     field: string,
     text: unknown,
     combinations: number,
-    filter: Predicate | undefined,
-  ): Predicate | undefined;
+  ): WordsTest | undefined;
   holdsFor(test: WordsTest, json: object): boolean;
   textsIn(field: string, json: object): string[];
-  problemOf(format: RowFormat | undefined, field: string): FieldProblem | undefined;
+  /** Takes the format of the rows. The result is the `text` of a `FieldProblem`. */
+  problemOf(format: object | undefined, field: string): string | undefined;
 }
 
 export const installed: { search?: Search } = {};

@@ -2,14 +2,14 @@
  * A server finds the candidates of a search by *terms*. The term of a word is its beginning. A run of a script without
  * spaces has a term at each letter, with that letter and the next. A row that matches has the terms, but not the reverse.
  */
-import type { WordsTest } from '../predicate.ts';
+import type { WordsTest } from './hook.ts';
 import { isUnspaced, wordsIn } from './text.ts';
 import { textsIn } from './words.ts';
 
-export const TERM_LENGTH_MAX = 24;
+const TERM_LENGTH_MAX = 24;
 
 /** A row with more has no terms, and is a candidate of every search. */
-export const TERMS_MAX = 5000;
+const TERMS_MAX = 5000;
 
 /** Undefined if the row has more than `TERMS_MAX`. */
 export function termsOf(field: string, json: object): Set<string> | undefined {

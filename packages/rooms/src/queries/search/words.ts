@@ -1,14 +1,13 @@
 /** Text search as both ends know it: the field of an index that `words()` makes, and the test of a row. */
 import type { Words } from '../api.ts';
 import { outputTypesOf } from '../field-types.ts';
-import type { FieldProblem } from '../index-problems.ts';
 import { IndexedField } from '../indexed-field.ts';
 import { valuesAt } from '../paths.ts';
-import type { Predicate, WordsTest } from '../predicate.ts';
-import { installed, type Search } from './hook.ts';
+import type { Predicate } from '../predicate.ts';
+import { installed, type Search, type WordsTest } from './hook.ts';
 import { WORDS_VERSION, needlesOf, plainFormOf } from './text.ts';
 
-export const SEARCHED_FIELDS_MAX = 8;
+const SEARCHED_FIELDS_MAX = 8;
 const FIELD_LENGTH_MAX = 64;
 export const SEARCH_LENGTH_MAX = 256;
 export const SEARCH_WORDS_MAX = 32;
@@ -65,19 +64,18 @@ export function wordsTestIn(filter: Predicate | undefined): WordsTest | undefine
 const SEARCH: Search = {
   textsIn,
 
-  filterFor(conditions, field, text = '', combinations, filter) {
+  testFor(conditions, field, given, combinations) {
+    const text = (given ?? '') as string;
     conditions.check(typeof text === 'string', '`words` takes a text');
     conditions.check(
       combinations <= SEARCH_COMBINATIONS_MAX,
       `the lists of a search may have ${SEARCH_COMBINATIONS_MAX} combinations of values`,
     );
-    const needles = needlesOf((text as string).slice(0, SEARCH_LENGTH_MAX));
+    const needles = needlesOf(text.slice(0, SEARCH_LENGTH_MAX));
     // Users type these texts, so a page gets an error in its store and no exception.
-    if ((text as string).length > SEARCH_LENGTH_MAX || needles.length > SEARCH_WORDS_MAX)
+    if (text.length > SEARCH_LENGTH_MAX || needles.length > SEARCH_WORDS_MAX)
       conditions.mismatch ??= `a search may have ${SEARCH_LENGTH_MAX} characters and ${SEARCH_WORDS_MAX} words`;
-    if (needles.length === 0) return filter;
-    const test: WordsTest = ['words', field, ...needles];
-    return filter ? ['and', test, filter] : test;
+    return needles.length > 0 ? ['words', field, ...needles] : undefined;
   },
 
   holdsFor([, field, ...needles], json) {
@@ -86,17 +84,13 @@ const SEARCH: Search = {
   },
 
   problemOf(format, field) {
-    const found = (name: string, text: string): FieldProblem => ({
-      field,
-      text: `searches ${name}, which ${text}`,
-      isFatal: true,
-    });
     for (const name of searchedFieldsOf(field)) {
       const { effect, isConverted } = IndexedField.of(format, name);
-      if (effect === 'dropped') return found(name, 'is not in the schema: check its spelling');
+      if (effect === 'dropped')
+        return `searches ${name}, which is not in the schema: check its spelling`;
       const types = format && !isConverted ? outputTypesOf(format, name) : undefined;
       if (types?.length && !types.includes('string'))
-        return found(name, `is no text: name the items of a list as ${name}[]`);
+        return `searches ${name}, which is no text: name the items of a list as ${name}[]`;
     }
     return undefined;
   },

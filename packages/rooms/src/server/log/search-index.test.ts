@@ -81,7 +81,7 @@ it.each(seeds(1))('finds what a pass over all rows finds, with seed %i', async (
       const text = [...upTo(below(3)).map(word), word().slice(0, pick([1, 2, 30]))].join(' ');
       const where = { tags: pick(['x', { in: ['x', 'y'] }]), ...pick([{}, { n: { gt: 20 } }]) };
       const order = pick(['asc', 'desc'] as const);
-      const more = { where, order } as QueryOptions;
+      const more = { index: 'byText', where, order } as QueryOptions;
       const { selection, keys } = search(partition, text, more, TABLE, pick([3, 100]));
       const right = [...rows]
         .map(([key, row]) => [placeIn(TABLE, selection, key, row), key] as const)

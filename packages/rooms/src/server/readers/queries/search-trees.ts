@@ -1,6 +1,6 @@
 /** The open searches of one index, by one term of each. So a change reaches only those whose term the row has or had. */
-import type { WordsTest } from '../../../queries/predicate.ts';
 import type { IndexRange } from '../../../queries/ranges.ts';
+import type { WordsTest } from '../../../queries/search/hook.ts';
 import { soughtTermsOf, termsOf } from '../../../queries/search/terms.ts';
 import { IntervalTree, type Interval } from './interval-tree.ts';
 
