@@ -3,6 +3,7 @@ import { seededRandom, seeds } from '@odradek/ports/testing';
 import { count, defineApp, mutation, preloadedQuery, query, topic } from '@odradek/rooms/strict';
 import { expect, it } from 'vitest';
 import { z } from 'zod';
+// oxlint-disable-next-line no-restricted-imports
 import { words } from '../../../rooms/src/queries/search/words.ts';
 import { ClientPage, watched } from '../testing/client-page.ts';
 import { numbers } from '../testing/test-app.ts';
@@ -152,9 +153,8 @@ it.each(seeds(1).flatMap((seed) => ['ann', 'guest'].map((user) => [user, seed] a
     function compare(withCounts: boolean): void {
       for (const { wanted, shown, counter } of opened) {
         const right = byLoops(rows, id, wanted);
-        const name = JSON.stringify(wanted);
-        expect(keysOf(shown().rows), name).toEqual(right.slice(0, wanted.limit));
-        if (withCounts) expect(counter().count, name).toBe(right.length);
+        expect([wanted, keysOf(shown().rows)]).toEqual([wanted, right.slice(0, wanted.limit)]);
+        if (withCounts) expect([wanted, counter().count]).toEqual([wanted, right.length]);
       }
     }
 

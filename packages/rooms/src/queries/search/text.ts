@@ -7,7 +7,7 @@ import { IGNORED, PLAIN_FORMS, SEPARATORS, UNSPACED, VOICED_KANA } from './lette
 /** It must change whenever a text gets another plain form or other terms (terms.ts). */
 export const WORDS_VERSION = 1;
 
-const LETTER = 0;
+/** The kinds of characters. That of an ordinary letter or digit is 0. */
 const SEPARATOR = 1;
 const UNSPACED_LETTER = 2;
 const IGNORED_MARK = 3;

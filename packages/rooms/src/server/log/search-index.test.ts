@@ -87,7 +87,7 @@ it.each(seeds(1))('finds what a pass over all rows finds, with seed %i', async (
         .map(([key, row]) => [placeIn(TABLE, selection, key, row), key] as const)
         .filter(([place]) => place !== undefined)
         .sort(([one], [other]) => (one! < other! === (order === 'asc') ? -1 : 1));
-      expect(keys, text).toEqual(right.map(([, key]) => key));
+      expect({ text, keys }).toEqual({ text, keys: right.map(([, key]) => key) });
     }
   }
   for (const key of rows.keys()) put(partition, key, null);
