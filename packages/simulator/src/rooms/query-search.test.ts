@@ -209,7 +209,7 @@ it.each(seeds(1).flatMap((seed) => ['ann', 'guest'].map((user) => [user, seed] a
 
 it('sends a user the same bytes whatever a hidden text has', async () => {
   async function receivedWith(body: string): Promise<number[]> {
-    const row = { title: 'crash', state: 'open' };
+    const row = { title: 'menu', state: 'open' };
     const { world, put, page } = await start('guest', new Map([['a', { ...row, body }]]));
     let bytes = 0;
     page.onConnection = (connection) => {
@@ -230,7 +230,9 @@ it('sends a user the same bytes whatever a hidden text has', async () => {
     watched(query(room, issues, options));
     watched(count(room, issues, options));
     const sizes: number[] = [];
-    for (const value of [{ ...row, body }, { title: body, state: 'secret' }, null]) {
+    const shown = { ...row, body };
+    const hidden = { title: body, state: 'secret' };
+    for (const value of [shown, { ...shown, modified: 1 }, hidden, shown, null]) {
       await world.wait(1000);
       sizes.push(bytes);
       await world.result(put('b', value));

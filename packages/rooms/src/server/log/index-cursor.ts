@@ -147,8 +147,16 @@ export class IndexCursor {
     return placed && passed.includes(placed.indexKey) && this.#passes(placed) ? placed : undefined;
   }
 
-  /** Whether the viewer sees the row without one of the indexed fields, at a place that the steps so far have not passed. */
+  /**
+   * Whether the viewer sees the row without one of the indexed fields, at a place that the steps so far have not passed, or
+   * without a word of the search. A hidden value may then be the reason why the query has heard of the row.
+   */
   missesPartOf(whole: LogRecord, viewer: Viewer): boolean {
+    const filter = wordsTestIn(this.#selection.filter);
+    if (filter) {
+      const shown = viewer.view(whole);
+      if (!shown || this.#keyOf({ ...this.#selection, filter }, shown) === undefined) return true;
+    }
     const placed = this.#placed(whole, undefined, viewer);
     if (placed === undefined && this.#selection.prefixes) return viewer.view(whole) !== whole;
     return placed !== undefined && lacksField(placed.indexKey) && !this.covers(placed.indexKey);
