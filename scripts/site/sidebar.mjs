@@ -15,6 +15,7 @@ const FIRST = {
     'rooms-hosts',
     'mutations',
     'queries',
+    'search',
     'postgres',
     'postgres-mutations',
     'react',

@@ -42,7 +42,9 @@ export type {
   Table,
   TableOptions,
   Where,
+  Words,
 } from '../queries/api.ts';
+export { words } from '../queries/search/words.ts';
 export { table } from '../queries/table.ts';
 export type { Group, Groups, TotalsOptions } from '../queries/totals/api.ts';
 export type { Preloaded } from '../preload/format.ts';

@@ -37,11 +37,16 @@ type At<V, Path> = unknown extends V
             : never
       : never;
 
+/** A result of `words()`, with the fields that it searches. */
+export type Words<Field extends string = string> = `words(${Field})`;
+
 /**
  * By name, the fields by which an index orders rows. It holds the schema's output. A row that lacks the first field is not in it.
- * One of the fields may go through a list, and the row is then found by each item.
+ * One of the fields may go through a list, and the row is then found by each item. The first may be `words()`.
  */
-export type Indexes<V = unknown> = Readonly<Record<string, readonly PathOf<V>[]>>;
+export type Indexes<V = unknown> = Readonly<
+  Record<string, readonly (PathOf<V> | NoInfer<Words<PathOf<V>>>)[]>
+>;
 
 /** What an index can order. A date counts as its ISO text. */
 export type IndexValue = string | number | boolean | null | Date;
@@ -52,11 +57,17 @@ export type Condition<T = IndexValue> =
   | { readonly in: readonly T[] }
   | { readonly [Bound in 'gt' | 'gte' | 'lt' | 'lte']?: NonNullable<T> | undefined };
 
-type ValueOf<V, Path> = unknown extends At<V, Path> ? IndexValue : Extract<At<V, Path>, IndexValue>;
+type ValueOf<V, Path> = Path extends Words
+  ? string
+  : unknown extends At<V, Path>
+    ? IndexValue
+    : Extract<At<V, Path>, IndexValue>;
 
-type NameOf<Path> = Path extends `${infer Front}[]${infer Rest}`
-  ? `${Front}${NameOf<Rest>}`
-  : Path & string;
+type NameOf<Path> = Path extends Words
+  ? 'words'
+  : Path extends `${infer Front}[]${infer Rest}`
+    ? `${Front}${NameOf<Rest>}`
+    : Path & string;
 
 type Equal<T> = T | { readonly in: readonly T[] };
 
@@ -65,10 +76,14 @@ export type Where<V, Fields extends readonly string[]> = Fields extends readonly
   infer First extends string,
   ...infer Rest extends readonly string[],
 ]
-  ? | ({ readonly [F in First as NameOf<F>]?: Condition<ValueOf<V, F>> } & {
-        readonly [F in Rest[number] as NameOf<F>]?: never;
-      })
-    | ({ readonly [F in First as NameOf<F>]: Equal<ValueOf<V, F>> } & Where<V, Rest>)
+  ? [First] extends [Words]
+    ? { readonly words?: string | undefined } & (Rest extends readonly []
+        ? unknown
+        : Where<V, Rest>)
+    : | ({ readonly [F in First as NameOf<F>]?: Condition<ValueOf<V, F>> } & {
+          readonly [F in Rest[number] as NameOf<F>]?: never;
+        })
+      | ({ readonly [F in First as NameOf<F>]: Equal<ValueOf<V, F>> } & Where<V, Rest>)
   : Fields extends readonly []
     ? never
     : { readonly [F in Fields[number] as NameOf<F>]?: Condition<ValueOf<V, F>> };
@@ -115,6 +130,10 @@ export type Filter<V = unknown, I extends Indexes = Indexes> = (
   readonly filter?: RowFilter<Exclude<V, null>> | undefined;
 };
 
+type PartOf<V> = V extends IndexValue | readonly unknown[]
+  ? V
+  : { readonly [F in keyof V]?: PartOf<V[F]> };
+
 /** A filter with a direction and a limit. */
 export type QueryOptions<V = unknown, I extends Indexes = Indexes> = Filter<V, I> & {
   /**
@@ -129,8 +148,8 @@ export type QueryOptions<V = unknown, I extends Indexes = Indexes> = Filter<V, I
    * @defaultValue 100 in a page. Elsewhere all rows, and more than 10,000 are an error.
    */
   readonly limit?: number | undefined;
-  /** The rows begin at the place of this one, whether or not it still exists. Its value needs only the fields that order them. */
-  readonly start?: { readonly key: string | null; readonly value?: Partial<V> | null } | undefined;
+  /** The rows begin at the place of this one, whether or not it still exists. Its value needs only the fields that order them. Without a key, they begin at that value. */
+  readonly start?: { readonly key?: string | null; readonly value?: PartOf<V> | null } | undefined;
 };
 
 /** A topic of rows, or a table. */

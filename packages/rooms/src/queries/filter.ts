@@ -26,6 +26,10 @@ export function predicateOf(
   };
 
   function ofField(field: string, condition: unknown): Predicate[] {
+    conditions.check(
+      !Array.isArray(condition),
+      `${field} takes no list: use in, hasSome or hasEvery, or AND or OR in capitals`,
+    );
     const operators = isValue(condition) ? [] : Object.entries(condition as object);
     if (!operators.some(([name]) => OF_LIST.test(name))) return [tested(field, condition)];
     return operators.flatMap(([name, value]) => {

@@ -1,6 +1,8 @@
 /** Finds the indexes that cannot hold what their schema gives. */
 import { outputTypesOf, type RowFormat } from './field-types.ts';
 import { IndexedField } from './indexed-field.ts';
+import { isList, isPath } from './paths.ts';
+import { installed, isWords } from './search/hook.ts';
 
 export interface FieldProblem {
   readonly field: string;
@@ -16,9 +18,17 @@ export function problemOfField(
   format: RowFormat | undefined,
   name: string,
 ): FieldProblem | undefined {
+  if (isWords(name)) {
+    const text = installed.search?.problemOf(format, name);
+    return text ? { field: name, text, isFatal: true } : undefined;
+  }
   const field = IndexedField.of(format, name);
   const found = (text: string, isFatal: boolean): FieldProblem => ({ field: name, text, isFatal });
-  if (field.effect === 'dropped') return found('is not in the schema: check its spelling', true);
+  if (field.effect === 'dropped')
+    return found(
+      `is not in the schema: check its spelling${isPath(name) ? ', and write [] behind each list' : ''}`,
+      true,
+    );
   const types = field.containers === undefined && format ? outputTypesOf(format, name) : undefined;
   if (field.containers === 'always' || (types?.length && types.every(isContainer)))
     return found(
@@ -39,6 +49,7 @@ export function problemOfField(
       'has a default that differs each time, and counts as missing in a row that does not store it: give old rows a fixed value with `migrate`',
       false,
     );
+  if (types?.length === 0 && isList(name)) return found('is in no list of the schema', true);
   // Such a library may let a field through that its schema does not declare.
   if (types?.length === 0) return found('is not declared in the schema: check its spelling', false);
   return undefined;

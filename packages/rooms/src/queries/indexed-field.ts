@@ -13,6 +13,7 @@ import {
   type Schema,
   type SchemaPart,
 } from './schema-parts.ts';
+import { installed, isWords } from './search/hook.ts';
 
 /**
  * - kept: the output has the stored value.
@@ -62,6 +63,21 @@ function endsBehind(part: SchemaPart, step: string): SchemaPart[] | undefined {
   if (part.kind !== 'object' || step === '[]') return part.kind === 'scalar' ? undefined : [];
   const schema = Object.hasOwn(part.fields, step) ? part.fields[step]! : part.rest;
   return typeof schema !== 'string' ? endsOf(schema) : schema === 'kept' ? undefined : [];
+}
+
+/** The schemas that check the values at the end of a path. */
+function schemasAt(schema: Schema, [step, ...rest]: readonly string[]): Schema[] {
+  if (step === undefined) return [schema];
+  return endsOf(schema).flatMap((part) => {
+    const inner = schemaBehind(part, step);
+    return typeof inner === 'object' || typeof inner === 'function' ? schemasAt(inner, rest) : [];
+  });
+}
+
+function schemaBehind(part: SchemaPart, step: string): ObjectPart['rest'] | undefined {
+  if (step === '[]') return part.kind === 'container' ? part.item : undefined;
+  if (part.kind !== 'object') return undefined;
+  return Object.hasOwn(part.fields, step) ? part.fields[step]! : part.rest;
 }
 
 /** As `effectIn`, for a path. */
@@ -138,7 +154,7 @@ export class IndexedField {
     const steps = isOwn ? [name] : stepsOf(name);
     const root = steps[0]!;
     this.root = root;
-    if (schema === undefined) return;
+    if (schema === undefined || isWords(name)) return;
     const declaring = objects.filter(({ fields }) => Object.hasOwn(fields, root));
     const isRowConverted = ends.some(isConverting);
     const [only, other] = new Set(
@@ -187,14 +203,23 @@ export class IndexedField {
 
   /** False if that cannot be told. */
   get holdsDates(): boolean {
-    this.#holdsDates ??=
-      this.isConverted &&
-      this.#narrowed.some((schema) =>
-        DATE_SAMPLES.some((sample) =>
-          isDate(this.#fieldIn(outcomeOf(schema, { [this.name]: sample }))),
-        ),
-      );
+    this.#holdsDates ??= this.outputsFor(DATE_SAMPLES).some(isDate);
     return this.#holdsDates;
+  }
+
+  /** What the field's own schema makes of those of some values that it accepts. Empty unless it converts. */
+  outputsFor(samples: readonly unknown[]): unknown[] {
+    if (!this.isConverted) return [];
+    const { name, root } = this;
+    const schemas =
+      name === root ? this.#narrowed : this.#narrowed.flatMap((it) => schemasAt(it, stepsOf(name)));
+    return schemas.flatMap((schema) =>
+      samples.flatMap((sample) => {
+        const outcome = outcomeOf(schema, name === root ? { [name]: sample } : sample);
+        if (outcome.kind !== 'accepted') return [];
+        return [name === root ? this.#fieldIn(outcome) : outcome.value];
+      }),
+    );
   }
 
   /** It changes with the default. */
@@ -211,6 +236,7 @@ export class IndexedField {
   /** The value for the index. It is the stored one if the schema rejects the row, or if its output has no order. */
   valueIn(json: object): unknown {
     const { name, root } = this;
+    if (isWords(name)) return installed.search?.textsIn(name, json);
     const whole = Object.hasOwn(json, root) ? (json as Fields)[root] : undefined;
     const stored = name === root ? whole : valueAt(json, name);
     if (!this.isConverted || (whole === undefined && this.hasChangingDefault)) return stored;

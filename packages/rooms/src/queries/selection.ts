@@ -6,11 +6,13 @@ import type { RowFormat } from './field-types.ts';
 import { predicateOf, testOf } from './filter.ts';
 import { ABOVE, MISSING, partOfKey } from './index-key.ts';
 import { whyUnusable } from './index-problems.ts';
+import { IndexedField } from './indexed-field.ts';
 import { QUERY_OPTIONS } from './option-tables.ts';
 import { isList, nameInWhere, valueAt } from './paths.ts';
 import type { Predicate } from './predicate.ts';
 import { ALL_KEYS, commonRanges, withPrefixes, type IndexRange } from './ranges.ts';
 import { indexingOf, type IndexOrder } from './row-keys.ts';
+import { installed, isWords } from './search/hook.ts';
 import { splitName } from './tables.ts';
 import type { Grouping } from './totals/tally.ts';
 
@@ -78,10 +80,19 @@ export function checkedSelectionOf(
   if (options.filter !== undefined) predicateOf(conditions, options.filter, noteField);
   conditions.indexing = indexingOf(of.value, fields, filtered);
   conditions.mismatch = whyUnusable(of.value, fields) ?? whyUnusable(of.value, filtered, 'filter');
-  const filter =
+  const given =
     options.filter &&
     predicateOf(conditions, options.filter, (field, it) => testOf(conditions, field, it));
   const { prefixes, ranges, ordering } = rangesOf(conditions, fields, options);
+  // An empty filter is none.
+  let filter = `${given}` === 'and' ? undefined : given;
+  if (isWords(fields[0])) {
+    const { words } = Object(options.where);
+    const combinations = prefixes.length * ranges.length;
+    conditions.check(installed.search, 'its index must be made with words()');
+    const test = installed.search!.testFor(conditions, fields[0]!, words, combinations);
+    if (test) filter = filter ? ['and', test, filter] : test;
+  }
   const isMerged = prefixes.length !== 1 || fields.some(isList);
   const selectionIn = (bounds: readonly IndexRange[], isReversed: boolean): Selection => ({
     table: splitName(of.name)[1],
@@ -91,8 +102,7 @@ export function checkedSelectionOf(
     isDescending: usualLimit > 0 && isReversed,
     limit: usualLimit && (options.limit ?? usualLimit),
     ...(isMerged && { prefixes }),
-    // An empty filter is none.
-    ...(filter && `${filter}` !== 'and' && { filter }),
+    ...(filter && { filter }),
   });
   const isDescending = options.order === 'desc';
   const sides = options.start && sidesOf(conditions, ordering, options.start, isDescending);
@@ -146,12 +156,15 @@ function rangesOf(
   options: QueryOptions,
 ): Ranges {
   const { key, where = {}, orderBy } = options;
-  const given: Record<string, unknown> = 'key' in options ? { key } : where;
+  const given: Record<string, unknown> = 'key' in options ? { key } : { ...where };
+  if (isWords(fields[0])) given.words = null;
   const names = fields.length > 0 ? fields.map(nameInWhere) : ['key'];
   const afterList = fields.findLastIndex(isList) + 1;
   const merged = orderBy === undefined ? afterList : fields.indexOf(orderBy);
   conditions.check(merged >= afterList, '`orderBy` must be a field of the index, behind any list');
   const problem = `\`where\` needs equal values for the first of ${names.join(', ')}, then at most one range`;
+  const unknown = Object.keys(given).find((it) => !names.includes(it));
+  conditions.check(!unknown, `${problem}. Put ${unknown} into \`filter\`, or check its spelling`);
   let prefixes = [''];
   let ranges = ALL_KEYS;
   let prefixed = 0;
@@ -187,10 +200,17 @@ function sidesOf(
   { key, value }: NonNullable<QueryOptions['start']>,
   isDescending: boolean,
 ): readonly [IndexRange, IndexRange] {
-  const isRow = typeof key === 'string' && (fields.length === 0 || value instanceof Object);
+  const hasKey = typeof key === 'string';
+  const isRow = fields.length === 0 ? hasKey : (hasKey || key == null) && Object(value) === value;
   conditions.check(isRow, '`start` must be a row, with its `key` and `value`');
-  const parts = fields.map((field) => conditions.partOf(field, valueAt(value, field)) ?? MISSING);
-  const edge = parts.join('') + partOfKey(key!) + (isDescending ? ABOVE : '');
+  const parts = fields.map((field) => {
+    const given = valueAt(value, field);
+    if (conditions.partOf(field, given)) return conditions.compare(field, given).ranges[0]![0];
+    const isRequired = IndexedField.of(conditions.format, field).isRequired;
+    conditions.check(!isRequired, `the value of \`start\` needs ${field}`);
+    return MISSING;
+  });
+  const edge = parts.join('') + (hasKey ? partOfKey(key) : '') + (isDescending ? ABOVE : '');
   const lower = ['', edge] as const;
   const upper = [edge, ABOVE] as const;
   return isDescending ? [lower, upper] : [upper, lower];

@@ -12,6 +12,7 @@ const Issue = z.object({
   labels: z.array(z.string().toLowerCase()).optional(),
   author: z.object({ name: z.string(), team: z.string().default('web') }).optional(),
   price: z.number().optional(),
+  visits: z.array(z.object({ by: z.string(), at: z.coerce.date() })).optional(),
 });
 const issues = topic('issues', {
   keep: 'latest',
@@ -36,7 +37,7 @@ const ROWS: Record<string, z.input<typeof Issue>> = {
   b: { state: 'new', modified: 2, labels: ['bug'], author: { name: 'bob', team: 'ops' } },
   c: { state: 'done', modified: 3, labels: ['ui', 'bug', 'bug'], price: 9 },
   d: { state: 'open', modified: 4, labels: [], author: { name: 'abe' } },
-  e: { state: 'new', modified: 5 },
+  e: { state: 'new', modified: 5, visits: [{ by: 'ann', at: '2025-01-02' }] },
 };
 const keysOf = (rows: readonly { key: string | null }[]): string =>
   rows.map(({ key }) => key).join('');
@@ -107,6 +108,12 @@ describe.each<[string, object, string]>([
   ['not, with missing fields', { index: 'byModified', filter: { NOT: { price: 5 } } }, 'bcde'],
   ['a filter beside keys', { key: { in: ['a', 'b', 'c'] }, filter: { state: active } }, 'ab'],
   ['a filter and a limit', { index: 'byModified', filter: { state: 'new' }, limit: 1 }, 'b'],
+  ['the text of a nested date', { filter: { 'visits[].at': '2025-01-02' } }, 'e'],
+  [
+    'a start at a value',
+    { index: 'byModified', order: 'desc', start: { value: { modified: 2 } } },
+    'ba',
+  ],
   ['a start', { index: 'byModified', start: { key: 'c', value: ROWS.c } }, 'cde'],
   [
     'a start whose row has gone',
@@ -252,6 +259,11 @@ it.each<[object, string]>([
   [{ filter: { labels: 'bug' } }, 'name its items as labels[]'],
   [{ filter: { labels: { has: 'a', gt: 'b' } } }, 'a list takes has'],
   [{ filter: { OR: { price: 5 } } }, 'OR takes a list'],
+  [{ filter: { state: { has: 'open' } } }, 'state[] is in no list'],
+  [{ filter: { or: [{ price: 5 }] } }, 'OR in capitals'],
+  [{ index: 'byModified', where: { price: 5 } }, 'Put price into `filter`'],
+  [{ index: 'byModified', start: { key: 'a', value: {} } }, '`start` needs modified'],
+  [{ index: 'byModified', start: { value: { modified: '1' } } }, 'compared with a string'],
   [{ filter: null }, 'a filter must be an object'],
   [{ filter: { OR: numbers(60).map((price) => ({ price })) } }, 'may have 100 conditions'],
   [{ index: 'byModified', start: { key: 'a' } }, '`start` must be a row'],

@@ -13,6 +13,8 @@ const Task = z.object({
   tags: z.array(z.string()).default([]),
   hours: z.number().optional(),
   isSecret: z.boolean().default(false),
+  parts: z.array(z.object({ sku: z.string(), count: z.number() })).optional(),
+  cents: z.coerce.bigint().optional(),
 });
 type Task = z.input<typeof Task>;
 const tasks = topic('tasks', { keep: 'latest', value: Task, indexes: { byOpen: ['isOpen'] } });
@@ -138,6 +140,8 @@ it.each([
   [{ by: 'lists' }, 'lists is not in the schema'],
   [{ by: 'tags' }, 'name its items as tags[]'],
   [{ sum: ['list'] }, 'list is no number'],
+  [{ by: 'parts[].sku', sum: ['parts[].count'] }, 'are in one list'],
+  [{ sum: ['cents'] }, 'cents is a bigint'],
   [{ sum: 'hours' }, '`sum` a list'],
 ])('refuses %j', async (options, message) => {
   const { world, server } = await start();

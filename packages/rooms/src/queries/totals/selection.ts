@@ -2,6 +2,8 @@
 import type { Filter } from '../api.ts';
 import { problemOfValue } from '../conditions.ts';
 import { whyUnusable } from '../index-problems.ts';
+import { IndexedField } from '../indexed-field.ts';
+import { isList } from '../paths.ts';
 import { checkedSelectionOf, type CheckedSelection, type Indexed } from '../selection.ts';
 import type { TotalsOptions } from './api.ts';
 import type { Grouping } from './tally.ts';
@@ -11,6 +13,9 @@ const FIELD_LENGTH_MAX = 256;
 
 const isField = (it: unknown): boolean =>
   typeof it === 'string' && it !== '' && it.length <= FIELD_LENGTH_MAX;
+
+/** The path of the outermost list. */
+const listIn = (field: string): string | undefined => field.match(/^.*?\[\]/)?.[0];
 
 export const isGrouping = ({ by, sums, ...rest }: Grouping): boolean =>
   Object.keys(rest).length === 0 &&
@@ -25,9 +30,18 @@ export function mismatchOfGrouping(
   { by, sums }: Grouping,
 ): string | undefined {
   let problem = whyUnusable(value, by === undefined ? sums : [by, ...sums], 'grouping');
-  for (const field of sums)
+  for (const field of sums) {
+    if (by !== undefined && isList(by) && listIn(field) === listIn(by))
+      problem ??= `${field} and ${by} are in one list, but totals are of whole rows: store each item as a row`;
+    if (
+      IndexedField.of(value, field)
+        .outputsFor([1, '1'])
+        .some((it) => typeof it === 'bigint')
+    )
+      problem ??= `${field} is a bigint, and has no sum`;
     if (problemOfValue(value, 'output', field, 0))
       problem ??= `${field} is no number, and has no sum`;
+  }
   return problem && `a query of ${name}: ${problem}`;
 }
 

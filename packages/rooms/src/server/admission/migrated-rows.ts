@@ -7,6 +7,7 @@ import { fieldOf, isPlainObject, isSameValue, type Fields } from '@odradek/clien
 import { changesTo, versionOf, withChanges } from '@odradek/client/versions';
 import type { AnyTopic } from '../../app/rules.ts';
 import { IndexedField } from '../../queries/indexed-field.ts';
+import { isWords } from '../../queries/search/hook.ts';
 import { fieldsOf } from '../../records/patch.ts';
 import type { Choice } from './filled-fields.ts';
 import { MovedField, isCurrent } from './hidden-names.ts';
@@ -140,7 +141,10 @@ function neededByIndexes(topic: AnyTopic, choice: Choice, madeUp: Fields, real: 
     .map((names) => names.map((name) => IndexedField.of(topic.value, name)))
     .filter(
       ([first]) =>
-        first && (first.effect === 'computed' || !isHiddenNow(topic, choice, first.name)),
+        first &&
+        (first.effect === 'computed' ||
+          isWords(first.name) ||
+          !isHiddenNow(topic, choice, first.root)),
     )
     .flat();
   const valuesIn = (row: Fields): unknown[] => indexed.map((field) => field.valueIn(row));

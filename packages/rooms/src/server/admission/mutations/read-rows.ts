@@ -18,6 +18,8 @@ import { checkVersion, isNewer } from '../gate.ts';
 
 const READ_BYTES_MAX = 16 * 1024 * 1024;
 const KEYS_MAX = 1_000_000;
+/** More would bring a mutation near its time limit, after which it is repeated and not refused. */
+const FILTERED_MAX = 2 * QUERY_ROWS_MAX;
 /** Each write of another server is compared with each range. With more, any write voids the run. */
 const RANGES_COMPARED_MAX = 32;
 
@@ -40,6 +42,7 @@ export class ReadRows implements StoredRows {
   readonly #ranges: ReadRange[] = [];
   #rowCount = 0;
   #keyCount = 0;
+  #filteredCount = 0;
 
   constructor(app: App, partition: FollowedPartition, room: string) {
     this.#app = app;
@@ -153,7 +156,9 @@ export class ReadRows implements StoredRows {
   ): Promise<Step> {
     const step = await this.#partition.ask((store) => store.step(() => read(store)));
     this.reads += step.cost;
-    this.#keyCount += filter ? step.cost * KEYS_PER_ROW : step.keys;
+    this.#keyCount += step.keys;
+    if (filter) this.#filteredCount += step.cost;
+    checkLimit(Math.floor(this.#filteredCount), FILTERED_MAX, 'rows for filters');
     checkLimit(this.#keyCount, KEYS_MAX, 'keys');
     return step;
   }
