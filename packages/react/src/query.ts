@@ -8,7 +8,9 @@ import type {
   Queryable,
   QueryOptions,
   QuerySnapshot,
+  Relations,
   Room,
+  WithOption,
 } from '@odradek/rooms';
 import { QUERY_OPTIONS } from '@odradek/rooms/query-options';
 import { count, query } from '@odradek/rooms/client/query';
@@ -27,30 +29,35 @@ const NO_ROWS: QuerySnapshot<never> = {
 const NO_COUNT: CountSnapshot = { count: 0, isComplete: false, isReady: false, error: undefined };
 
 /** The result of `useQuery`. */
-export interface QueryView<V>
-  extends QuerySnapshot<V>, Pick<Query<V>, 'loadMore' | 'loadPrevious'> {}
+export interface QueryView<V, W = never>
+  extends QuerySnapshot<V, W>, Pick<Query<V>, 'loadMore' | 'loadPrevious'> {}
 
 /** The live answer to a query, with this browser's pending changes. */
-export function useQuery<In, Out, I extends Indexes>(
+export function useQuery<In, Out, I extends Indexes, W extends Relations<Out> = never>(
   room: Room | undefined,
   of: Queryable<In, Out, I>,
-  options?: NoInfer<QueryOptions<In, I> | QueryOptions<Out, I>> & RowsOptions,
-): QueryView<Out> {
+  options?: NoInfer<QueryOptions<In, I> | QueryOptions<Out, I>> & RowsOptions & WithOption<W>,
+): QueryView<Out, NoInfer<W>> {
   // Components write `user && { where }`, and pass no room until there is a user.
-  checkOptions('useQuery', options || undefined, { ...QUERY_OPTIONS, ...ROWS_OPTIONS });
+  checkOptions('useQuery', options || undefined, {
+    ...QUERY_OPTIONS,
+    ...ROWS_OPTIONS,
+    with: 'any',
+  });
   const { preloaded, ...rest }: RowsOptions = options ?? {};
   const asked = rest as never;
   const store =
     room && (preloaded ? preloadedQuery(room, of, preloaded, asked) : query(room, of, asked));
   const text = JSON.stringify(rest);
   const first = useMemo(
-    () => preloaded && preloadedQuery(undefined, of, preloaded, JSON.parse(text)).getSnapshot(),
+    () => preloaded && preloadedQuery(undefined, of, preloaded, asked).getSnapshot(),
+    // The text stands for the options, which may be a new object in each render.
     [of, preloaded, text],
   );
   const snapshot = usePreloaded(store, preloaded, first, NO_ROWS);
   return useMemo(
     () => ({
-      ...snapshot,
+      ...(snapshot as QuerySnapshot<Out, W>),
       loadMore: store?.loadMore ?? (() => {}),
       loadPrevious: store?.loadPrevious ?? (() => {}),
     }),

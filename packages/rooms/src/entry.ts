@@ -71,6 +71,8 @@ export type {
   TableOptions,
   Where,
 } from './queries/api.ts';
+export type * from './queries/relations/api.ts';
+export { childCount, children, parent } from './queries/relations/helpers.ts';
 export { table } from './queries/table.ts';
 export type { Preloaded } from './preload/format.ts';
 export { preloadedQuery } from './preload/query.ts';

@@ -4,6 +4,7 @@ import type { MaybePromise } from '@odradek/client/maybe-promise';
 import type { Clock } from '@odradek/ports';
 import type { RefusalName } from '../wire/messages.ts';
 import type { Filter, Indexes, Queryable, QueryOptions, Table } from '../queries/api.ts';
+import type { RelatedRow, Relations } from '../queries/relations/api.ts';
 
 // oxlint-disable-next-line typescript/no-explicit-any -- a list of mutations does not tell their types
 type Unchecked = any;
@@ -30,7 +31,10 @@ export interface TableTransaction<In, Out = In, I extends Indexes = Indexes> {
   get(key: string): Promise<Out | undefined>;
   /** All rows, in the order of their keys. At most 10,000. */
   list(): Promise<Map<string, Out>>;
-  /** The rows that a page's `query` would get, by key and in its order. */
+  /** The rows that a page's `query` would get, by key and in its order. With relations each has `key`, `value` and `related`. */
+  query<W extends Relations<Out>>(
+    options: (QueryOptions<In, I> | QueryOptions<Out, I>) & { readonly with: W },
+  ): Promise<Map<string, RelatedRow<Out, W>>>;
   query(options?: QueryOptions<In, I> | QueryOptions<Out, I>): Promise<Map<string, Out>>;
   count(filter?: Filter<In, I> | Filter<Out, I>): Promise<number>;
   set(key: string, value: In): Promise<void>;

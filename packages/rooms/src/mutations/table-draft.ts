@@ -5,6 +5,7 @@ import { serdes } from '@odradek/client/serdes';
 import { lifted, withVersion, type Valued } from '@odradek/client/versions';
 import { RoomError } from '../client/errors.ts';
 import type { QueryOptions } from '../queries/api.ts';
+import { splitWith } from '../queries/relations/option.ts';
 import { selectedOf } from '../queries/selected-rows.ts';
 import { QUERY_OPTIONS } from '../queries/option-tables.ts';
 import { selectionOf, type Selection } from '../queries/selection.ts';
@@ -89,8 +90,10 @@ class ShownCodec extends RowCodec {
 
 export function draftOf(
   table: Mutation['topic'],
-  { stored, steps, changes, removals }: Run,
+  run: Run,
+  add: Steps['add'] = (kind, work) => run.steps.add(kind, work),
 ): TableTransaction<unknown> {
+  const { stored, steps, changes, removals } = run;
   const [, name] = splitName(table.name);
   const codec = new ShownCodec(table);
 
@@ -139,15 +142,23 @@ export function draftOf(
     return bytes === null ? undefined : codec.decode(key, bytes);
   }
 
-  async function query(options?: QueryOptions): Promise<Map<string, unknown>> {
-    const selection = selectionOf(table, options, Infinity);
+  async function query(options?: unknown): Promise<Map<string, unknown>> {
+    const [own, planFor] = splitWith(table, options);
+    const selection = selectionOf(table, own, Infinity);
+    const plan = planFor(selection);
+    if (plan?.mismatch) throw new RangeError(plan.mismatch);
     const others = await reading(() => stored.select(selection, changes));
     const rows = new Map<string, unknown>();
     for (const [key, row] of selectedOf(table, selection, [...others, ...ownRows()])) {
       steps.spend(1);
       rows.set(keyInTable(key), await codec.decode(key, current(key, row)!));
     }
-    return rows;
+    // The reads of relations are parts of this step.
+    return (
+      plan?.code.readRelated(plan, rows, (of) =>
+        draftOf(of as Mutation['topic'], run, (_, read) => read()),
+      ) ?? rows
+    );
   }
 
   async function count(options?: QueryOptions): Promise<number> {
@@ -190,16 +201,16 @@ export function draftOf(
   }
 
   return {
-    get: (key) => steps.add('get', () => get(checked(key))),
+    get: (key) => add('get', () => get(checked(key))),
     list: (...extra: unknown[]) =>
-      steps.add('list', () => {
+      add('list', () => {
         checkNoOptions('tx.list', extra[0], QUERY_OPTIONS, 'use tx.query to get only some rows');
         return query();
       }),
-    query: (options) => steps.add('query', () => query(options)),
-    count: (options) => steps.add('count', () => count(options)),
-    set: (key, value) => steps.add('write', () => set(checked(key), value)),
-    update: (key, fields) => steps.add('write', () => update(checked(key), fields)),
-    delete: (key) => steps.add('write', async () => remove(checked(key))),
+    query: (options?: unknown) => add('query', () => query(options)) as never,
+    count: (options) => add('count', () => count(options)),
+    set: (key, value) => add('write', () => set(checked(key), value)),
+    update: (key, fields) => add('write', () => update(checked(key), fields)),
+    delete: (key) => add('write', async () => remove(checked(key))),
   };
 }

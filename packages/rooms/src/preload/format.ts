@@ -19,6 +19,8 @@ export interface Preloaded {
   readonly hasChanges?: boolean;
   /** The offset of the last such change, or of the deletion that has left the room empty. */
   readonly changedAt?: number;
+  /** Of a query with relations: for each one the name of its answer, and its records. */
+  readonly related?: readonly Pick<Preloaded, 'topic' | 'records'>[];
   readonly records: readonly (readonly [
     offset: number,
     timestampMs: number,

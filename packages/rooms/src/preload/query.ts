@@ -2,10 +2,11 @@ import { serdes } from '@odradek/client/serdes';
 import type { Room } from '../client/api.ts';
 import type { AnyTopic } from '../client/front/messages.ts';
 import type { Query, QuerySnapshot } from '../client/front/queries/api.ts';
-import { queryWith } from '../client/front/queries/query.ts';
+import { checkedQueryOf, queryWith } from '../client/front/queries/query.ts';
 import type { Indexes, Queryable, QueryOptions } from '../queries/api.ts';
 import { selectedOf } from '../queries/selected-rows.ts';
-import { PAGE_LIMIT, checkedSelectionOf, type Selection } from '../queries/selection.ts';
+import type { Relations, WithOption } from '../queries/relations/api.ts';
+import type { Selection } from '../queries/selection.ts';
 import { splitName } from '../queries/tables.ts';
 import { SUMMARY_KEY, nameOf, type Summary } from '../queries/virtual-topic.ts';
 import { beginningOf, firstRows } from './first-snapshot.ts';
@@ -27,15 +28,31 @@ const LOADING: QuerySnapshot<never> = {
  * As `query`, but it begins with the answer that the server's `preload` has read for the same room and options, and is ready
  * at once. Without a room, as on a server, it has only that answer.
  */
-export function preloadedQuery<In, Out, I extends Indexes>(
+export function preloadedQuery<In, Out, I extends Indexes, W extends Relations<Out> = never>(
   room: Room | undefined,
   of: Queryable<In, Out, I>,
   preloaded: Preloaded,
-  options?: NoInfer<QueryOptions<In, I> | QueryOptions<Out, I>>,
+  options?: NoInfer<QueryOptions<In, I> | QueryOptions<Out, I>> & WithOption<W>,
+): Query<Out, NoInfer<W>> {
+  return storeOf<Out>(room, of, preloaded, options) as Query<Out, W>;
+}
+
+function storeOf<Out>(
+  room: Room | undefined,
+  of: AnyTopic,
+  preloaded: Preloaded,
+  options: unknown,
 ): Query<Out> {
-  const checked = checkedSelectionOf(of, options as QueryOptions, PAGE_LIMIT);
-  const { selection, mismatch } = checked;
+  const checked = checkedQueryOf(of, options);
+  const { selection, mismatch, plan } = checked;
+  const relations = plan?.code.preloadedRelations(
+    splitName(of.name)[0],
+    selection,
+    plan,
+    preloaded,
+  );
   const fits =
+    (!plan || !!relations) &&
     mismatch === undefined &&
     preloaded.version === PRELOADED_VERSION &&
     // The server's description may differ from this page's in its schema.
@@ -43,7 +60,10 @@ export function preloadedQuery<In, Out, I extends Indexes>(
       (indexing) =>
         unescaped(preloaded.topic) === nameOf(splitName(of.name)[0], { ...selection, indexing }),
     );
-  const first = (): QuerySnapshot<Out> | undefined => firstAnswer(of, selection, preloaded);
+  const first = (): QuerySnapshot<Out> | undefined => {
+    const own = firstAnswer<Out>(of, selection, preloaded);
+    return own && relations ? relations.addTo(own) : own;
+  };
   if (room === undefined)
     return {
       ...constant((fits && first()) || LOADING),
@@ -55,7 +75,7 @@ export function preloadedQuery<In, Out, I extends Indexes>(
   if (!fits || unescaped(preloaded.room) !== room.name) return queryWith(room, of, checked);
   return queryWith<Out>(room, of, checked, (ordinary) => {
     const { loadMore, loadPrevious, isPending } = ordinary;
-    const store = withBeginning(room, ordinary, preloaded, first);
+    const store = withBeginning(room, ordinary, preloaded, first, relations);
     return Object.assign(store, { loadMore, loadPrevious, isPending });
   });
 }

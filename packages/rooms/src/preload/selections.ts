@@ -15,6 +15,7 @@ import { STAMPED_MIN } from '../records/room-record.ts';
 import { addClaim, type Claim } from './claims.ts';
 import { offsetOf, unescaped, unpacked, type Preloaded, type PreloadedRecord } from './format.ts';
 import { isRefuted, refute } from './refuted.ts';
+import type { PreloadedRelations } from './relations.ts';
 
 /** By the room's ordinary store. */
 const stores = /*@__PURE__*/ new WeakMap<object, readonly [Preloaded, LiveStore<unknown>]>();
@@ -24,6 +25,7 @@ export function withBeginning<Snapshot extends Loading>(
   ordinary: LiveStore<Snapshot>,
   preloaded: Preloaded,
   first: () => Snapshot | undefined,
+  relations?: PreloadedRelations,
 ): LiveStore<Snapshot> {
   const store = ordinary as SelectionStore<unknown, Snapshot>;
   const known = stores.get(store);
@@ -32,6 +34,7 @@ export function withBeginning<Snapshot extends Loading>(
   const user = unescaped(preloaded.user);
   const records = preloaded.records.map(unpacked);
   const lastOffset = offsetOf(preloaded);
+  const related = relations?.rows() ?? [];
   let beginning = first();
   let isNoted = false;
   let claim: Claim | undefined;
@@ -40,14 +43,17 @@ export function withBeginning<Snapshot extends Loading>(
   const isPassed = (): boolean =>
     store.seenOffset > lastOffset ||
     store.hasRowsAfter(lastOffset) ||
-    store.held.hasLaterThan(records, lastOffset) ||
+    store.held.hasLaterThan([...records, ...related], lastOffset) ||
     (!!answer &&
       hasView(records) &&
       answers.floors.ties.contradicts(answer, [...answers.all.values()]));
   const isOutdated = (): boolean =>
     isRefuted(store.room, preloaded) || !!claim?.isContradicted || isPassed();
   const give = (): (() => void) =>
-    answers.give(foundIn(store.held, answer!, records), hasView(records));
+    answers.give(
+      foundIn(store.held, answer!, records, related),
+      hasView(records) || related.length > 0,
+    );
   const getSnapshot = (): Snapshot => {
     const snapshot = store.getSnapshot();
     const showsMore = snapshot.isReady && store.isBeyondPreload && store.hasBeginning;
@@ -79,6 +85,7 @@ export function withBeginning<Snapshot extends Loading>(
         hasView: hasView(records),
         isOutdated,
         give,
+        countOf: relations?.countOf,
       };
       answers.notePreloaded(answer, hasView(records));
       isNoted = true;
@@ -151,11 +158,15 @@ function foundIn(
   held: HeldRows,
   answer: PreloadedAnswer,
   records: readonly PreloadedRecord[],
+  related: readonly PreloadedRecord[],
 ): Found {
   const { known, offset: rank, atMs } = answer;
   const { writer = '' } = held.room.mirror;
-  const ownSequence = records.findLast(({ origin }) => origin?.[0] === writer)?.origin![1] ?? 0;
-  const rows = answer.rows.filter((it) => !held.answers.floors.doubts(it, rank));
+  const ownSequence = [...records, ...related].reduce(
+    (last, { origin }) => (origin?.[0] === writer ? Math.max(last, origin[1]) : last),
+    0,
+  );
+  const rows = [...answer.rows, ...related].filter((it) => !held.answers.floors.doubts(it, rank));
   return {
     rows: new Map(rows.map((row) => [row.key!, { row, rank, until: rank, atMs, ownSequence }])),
     known: [],

@@ -1,6 +1,7 @@
 /** How two selections of one topic relate to each other. */
 import { commonRanges } from './ranges.ts';
 import type { Selection } from './selection.ts';
+import { chainIn } from './virtual-topic.ts';
 
 const texts = /*@__PURE__*/ new WeakMap<object, string>();
 
@@ -29,4 +30,6 @@ export const includesIndex = (held: Selection, wanted: Selection): boolean =>
 export const mayHaveRowsOf = (wanted: Selection, held: Selection): boolean =>
   held.limit > 0 &&
   held.table === wanted.table &&
-  (!isSameOrder(held, wanted) || commonRanges(held.ranges, wanted.ranges).length > 0);
+  (!!(chainIn(held) ?? chainIn(wanted)) ||
+    !isSameOrder(held, wanted) ||
+    commonRanges(held.ranges, wanted.ranges).length > 0);

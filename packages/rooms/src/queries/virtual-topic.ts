@@ -3,6 +3,7 @@
  * repairs the answer without knowing of queries. docs/internals/queries.md has the rules.
  */
 import { ABOVE } from './index-key.ts';
+import type { Chain, LinkSummary } from './relations/steps.ts';
 import type { Indexing } from './row-keys.ts';
 import { wholeTable } from './selection.ts';
 import type { Selection } from './selection.ts';
@@ -17,7 +18,13 @@ export interface Summary {
   readonly count?: number;
   /** If more rows follow the window, the index key of its last row. */
   readonly last?: string;
+  /** Of a relation. */
+  readonly links?: readonly LinkSummary[];
 }
+
+/** Set if the selection stands for a relation (relations/steps.ts). */
+export const chainIn = (selection: Selection): Chain | undefined =>
+  (selection as { via?: Chain }).via;
 
 /** Has no rows. It tells how far all of a page's queries of a topic in a room have come. */
 export const headOf = (topic: string): string => `${topic}?`;

@@ -5,9 +5,11 @@ import { RoomError } from '../../client/errors.ts';
 import { PRELOADED_VERSION, escaped, packed } from '../../preload/format.ts';
 import type { Preloaded, PreloadedRecord } from '../../preload/format.ts';
 import type { QueryOptions } from '../../queries/api.ts';
+import { chainOf, selectionOfChain, type Branch } from '../../queries/relations/steps.ts';
 import { PAGE_LIMIT, selectionOf, wholeTable, type Selection } from '../../queries/selection.ts';
 import { splitName } from '../../queries/tables.ts';
 import { nameOf } from '../../queries/virtual-topic.ts';
+import type { Position } from '../../records/room-record.ts';
 import { eventsAt } from '../log/current-events.ts';
 import { isOfPage, writerKeyOf, type LogRecord } from '../log/log-record.ts';
 import { shownTo } from './actor-records.ts';
@@ -17,6 +19,7 @@ import { blankRecord, summaryRecord } from './queries/made-records.ts';
 import { queryIn } from './queries/query-names.ts';
 import { stampOf, stamped } from './queries/user-stamp.ts';
 import { checkRight, selectOnce, type SelectRequest } from './select-once.ts';
+import { selectRelated } from './select-related.ts';
 
 /** A page stores these in one transaction. */
 const ROWS_MAX = 5000;
@@ -29,11 +32,13 @@ export interface PreloadRequest {
   readonly user: User;
   readonly last: number;
   readonly query: QueryOptions | undefined;
+  /** The relations of the query. */
+  readonly branches?: readonly Branch[] | undefined;
 }
 
 type Content = Pick<
   Preloaded,
-  'kind' | 'topic' | 'hasOlder' | 'hasChanges' | 'changedAt' | 'records'
+  'kind' | 'topic' | 'hasOlder' | 'hasChanges' | 'changedAt' | 'records' | 'related'
 >;
 
 export async function preload(services: Services, request: PreloadRequest): Promise<Preloaded> {
@@ -69,7 +74,7 @@ async function contentOf(services: Services, request: PreloadRequest): Promise<C
 /** The records are those that a page gets if it follows the selection. */
 async function packSelection(
   services: Services,
-  { room, from: table, user }: PreloadRequest,
+  { room, from: table, user, branches }: PreloadRequest,
   selection: Selection,
 ): Promise<Content> {
   const [topic] = splitName(table.name);
@@ -81,7 +86,10 @@ async function packSelection(
     rows: records,
     last,
     position,
-  } = await (isPlain ? selectPlain : selectOnce)(services, request);
+    related,
+  } = branches
+    ? await selectWithRelations(services, request, branches)
+    : { ...(await (isPlain ? selectPlain : selectOnce)(services, request)), related: undefined };
   records.sort((one, other) => one.offset - other.offset);
   if (selection.limit < Infinity) records.push(summaryRecord(last === undefined ? {} : { last }));
   const isViewed = services.app.rulesOf(room)?.view?.has(table.name);
@@ -96,6 +104,33 @@ async function packSelection(
     topic: escaped(name),
     hasOlder: false,
     records: records.map((record) => packed(record, originOf(record, user))),
+    ...(related && { related }),
+  };
+}
+
+async function selectWithRelations(
+  services: Services,
+  request: SelectRequest & { readonly user: User },
+  branches: readonly Branch[],
+): Promise<
+  Pick<Preloaded, 'related'> & { rows: LogRecord[]; last: string | undefined; position: Position }
+> {
+  const { table, selection, user } = request;
+  const { own, related, position } = await selectRelated(services, { ...request, branches });
+  const parts = related.map((groups, at) => {
+    const name = nameOf(
+      splitName(table.name)[0],
+      selectionOfChain(chainOf(selection, branches, at)),
+    );
+    const summary = summaryRecord({ links: groups.map((it) => it.summary) });
+    const records = [...groups.flatMap(({ rows }) => rows), summary];
+    return { topic: escaped(name), records: records.map((it) => packed(it, originOf(it, user))) };
+  });
+  return {
+    rows: [...own.rows],
+    last: own.summary[1] as string | undefined,
+    position,
+    related: parts,
   };
 }
 

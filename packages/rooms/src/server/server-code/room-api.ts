@@ -4,6 +4,7 @@ import type { User } from '../../app/user.ts';
 import type { Mutation } from '../../mutations/api.ts';
 import type { Preloaded } from '../../preload/format.ts';
 import type { Filter, Indexes, QueryOptions, Queryable } from '../../queries/api.ts';
+import type { Related, Relations, WithOption } from '../../queries/relations/api.ts';
 import type { PublicUser } from '../../wire/messages.ts';
 
 /** What all writes of the app's server code may have. */
@@ -128,10 +129,17 @@ export interface ServerRoom {
    * Some rows of one moment, in the order of an index. It waits while the index is being built. Rejects with a
    * `RoomError`: 'TooLarge' above 10,000 rows or 64 MiB, and with a `user` as `preload` does.
    */
-  query<In, Out, I extends Indexes, U extends User>(
+  query<In, Out, I extends Indexes, U extends User, W extends Relations<Out> = never>(
     from: Queryable<In, Out, I> | string,
-    options?: NoInfer<QueryOptions<In, I> | QueryOptions<Out, I>> & ServerQueryOptions<U>,
-  ): Promise<(ServerRecord<NonNullable<Out>> & { readonly key: string })[]>;
+    options?: NoInfer<QueryOptions<In, I> | QueryOptions<Out, I>> &
+      ServerQueryOptions<U> &
+      WithOption<W>,
+  ): Promise<
+    (ServerRecord<NonNullable<Out>> & { readonly key: string } & Related<
+        NoInfer<W>,
+        Omit<ServerRecord<unknown>, 'key' | 'value'>
+      >)[]
+  >;
   /** The number of the rows in a part of an index, as `query` would find them. */
   count<In, Out, I extends Indexes, U extends User>(
     of: Queryable<In, Out, I> | string,
@@ -141,7 +149,9 @@ export interface ServerRoom {
   preload<In, Out, I extends Indexes, U extends User>(
     from: Queryable<In, Out, I> | string,
     options: PreloadOptions<U> & {
-      readonly query: NoInfer<QueryOptions<In, I> | QueryOptions<Out, I>>;
+      readonly query: NoInfer<
+        (QueryOptions<In, I> | QueryOptions<Out, I>) & WithOption<Relations<Out>>
+      >;
     },
   ): Promise<Preloaded>;
   /**

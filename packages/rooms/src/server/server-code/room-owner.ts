@@ -23,6 +23,7 @@ import { ownerWrites, type RoomWrite } from './owner-writes.ts';
 import { readAsUser, type UserRead } from './user-reads.ts';
 import { preload, type PreloadRequest } from '../readers/preload.ts';
 import { selectOnce, type SelectRequest } from '../readers/select-once.ts';
+import { selectRelated, type RelatedRequest, type RelatedRows } from '../readers/select-related.ts';
 import type { Services } from '../services.ts';
 
 const QUERY_BYTES_MAX = 64 * 2 ** 20;
@@ -37,6 +38,10 @@ export interface RoomOwner {
   readonly select: Call<
     InTopic & Pick<SelectRequest, 'selection' | 'user'>,
     { readonly rows: readonly RoomRecord[]; readonly count: number }
+  >;
+  readonly selectRelated: Call<
+    InTopic & Pick<RelatedRequest, 'selection' | 'branches' | 'user'>,
+    RelatedRows<RoomRecord>
   >;
   readonly preload: Call<InTopic & Omit<PreloadRequest, 'from'>, Preloaded>;
   /** What edits or removes the event. Undefined if the room does not have it. */
@@ -76,6 +81,15 @@ export function roomOwner(
       const limits = { rowsMax: QUERY_ROWS_MAX, bytesMax: QUERY_BYTES_MAX };
       const { rows, count } = await selectOnce(services, { ...request, table, ...limits });
       return { rows, count };
+    }),
+    selectRelated: atRoom(services, 'select related', async (request) => {
+      const table = ownTopic(app, request);
+      const { own, related } = await selectRelated(services, {
+        ...request,
+        table,
+        bytesMax: QUERY_BYTES_MAX,
+      });
+      return { own, related };
     }),
     preload: atRoom(services, 'preload', (request) =>
       preload(services, { ...request, from: ownTopic(app, request) }),

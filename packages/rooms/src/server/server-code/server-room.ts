@@ -10,7 +10,10 @@ import type { Mutation } from '../../mutations/api.ts';
 import type { Preloaded } from '../../preload/format.ts';
 import { callOf } from '../../mutations/call.ts';
 import type { QueryOptions } from '../../queries/api.ts';
-import { selectionOf } from '../../queries/selection.ts';
+import { splitWith, type Planned } from '../../queries/relations/option.ts';
+import { withRelated } from '../../queries/relations/plan.ts';
+import type { Branch } from '../../queries/relations/steps.ts';
+import { PAGE_LIMIT, selectionOf } from '../../queries/selection.ts';
 import { keyInTable, splitName, storedKeyOf, tableOfKey } from '../../queries/tables.ts';
 import { withoutHidden } from '../../records/hidden-fields.ts';
 import { problemOfKey } from '../../records/keys.ts';
@@ -177,7 +180,7 @@ export class TrustedRoom implements ServerRoom {
     };
     await this.#parts.ready;
     const row = user
-      ? (await this.#select(topic, { key, user }, Infinity)).rows[0]
+      ? (await this.#parts.owner.select(this.#requestOf(topic, { key, user }, Infinity))).rows[0]
       : await this.#parts.owner.get(request);
     if (row === undefined) return undefined;
     const { offset, timestampMs, author } = row;
@@ -306,27 +309,51 @@ export class TrustedRoom implements ServerRoom {
 
   async query<Row>(from: { readonly name: string } | string, options: object = {}): Promise<Row[]> {
     const table = topicOf(this.#services, from);
-    const { rows } = await this.#select(table, options, Infinity);
-    return (await this.#decoded(table, rows, undefined)) as Row[];
+    const [own, planFor] = splitWith(table, options);
+    const request = this.#requestOf(table, own, Infinity);
+    const plan = planFor(request.selection);
+    const branches = plan && this.#branchesOf(plan);
+    await this.#parts.ready;
+    const { owner } = this.#parts;
+    const decode = (of: AnyTopic, rows: readonly RoomRecord[]): Promise<ServerRecord<unknown>[]> =>
+      this.#decoded(topicOf(this.#services, of), rows, undefined);
+    if (!branches) return (await decode(table, (await owner.select(request)).rows)) as Row[];
+    const answer = await owner.selectRelated({ ...request, branches });
+    const found = plan.branches.map(() => new Map<string, ServerRecord<unknown>[] | number>());
+    for (const [at, { relation }] of plan.branches.entries())
+      for (const {
+        rows,
+        summary: [link, count],
+      } of answer.related[at]!)
+        found[at]!.set(link, typeof count === 'number' ? count : await decode(relation.of, rows));
+    const rows = await decode(table, answer.own.rows);
+    return withRelated(plan.branches, rows, (at, link) => found[at]!.get(link) ?? []) as Row[];
+  }
+
+  /** The relations as data for the server that has the room. */
+  #branchesOf({ branches, mismatch }: Planned): Branch[] {
+    if (mismatch !== undefined) throw new RangeError(mismatch);
+    for (const { relation } of branches) topicOf(this.#services, relation.of);
+    return branches.map(({ step, above }) => ({ step, above }));
   }
 
   async count(of: { readonly name: string } | string, options: object = {}): Promise<number> {
-    return (await this.#select(topicOf(this.#services, of), options, 0)).count;
+    const request = this.#requestOf(topicOf(this.#services, of), options, 0);
+    await this.#parts.ready;
+    return (await this.#parts.owner.select(request)).count;
   }
 
   /** `usualLimit` is 0 for a count. */
-  async #select(
+  #requestOf(
     table: AnyTopic,
     options: QueryOptions & ServerQueryOptions,
     usualLimit: number,
-  ): ReturnType<RoomOwner['select']> {
+  ): Parameters<RoomOwner['select']>[0] {
     checkOptions(`a query of ${table.name}`, options, serverQueryOptions());
     const { user: _, ...query } = options;
     const user = userIn(options);
     const selection = selectionOf(table, query, usualLimit);
-    await this.#parts.ready;
-    const place = { room: this.name, topic: table.name, shape: shapeOf(table) };
-    return this.#parts.owner.select({ ...place, selection, user });
+    return { room: this.name, topic: table.name, shape: shapeOf(table), selection, user };
   }
 
   async preload(
@@ -336,11 +363,15 @@ export class TrustedRoom implements ServerRoom {
     checkOptions('room.preload', options, PRELOAD_OPTIONS, this.#services.warnings);
     const from = topicOf(this.#services, of);
     checkUser(options?.user);
-    const { user, query, last = LAST_DEFAULT } = options;
+    const { user, last = LAST_DEFAULT } = options;
+    const [query, planFor] = splitWith(from, options.query);
+    const plan =
+      query === options.query ? undefined : planFor(selectionOf(from, query, PAGE_LIMIT));
+    const relations = plan && { branches: this.#branchesOf(plan) };
     checkLast(last);
     await this.#parts.ready;
     const place = { room: this.name, topic: from.name, shape: shapeOf(from) };
-    return this.#parts.owner.preload({ ...place, user, last, query });
+    return this.#parts.owner.preload({ ...place, user, last, query, ...relations });
   }
 
   async edit<V>(

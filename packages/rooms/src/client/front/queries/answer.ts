@@ -1,13 +1,13 @@
 import { serdes } from '@odradek/client/serdes';
 import type { Selection } from '../../../queries/selection.ts';
-import { SUMMARY_KEY, headOf, type Summary } from '../../../queries/virtual-topic.ts';
+import { SUMMARY_KEY, chainIn, headOf, type Summary } from '../../../queries/virtual-topic.ts';
 import type { CopyChange, CopyUpdate, Seed } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import { NOT_READY, loadingAfter } from '../loading.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Wanted } from '../wants.ts';
-import type { Known } from './coverage.ts';
+import type { Known, KnownLinks } from './coverage.ts';
 import type { Floors } from './floors.ts';
 import { pickRows } from './pick-rows.ts';
 import { keysOf } from './search.ts';
@@ -55,6 +55,8 @@ export class Answer {
   arrivedOffset = -1;
   /** As `arrivedOffset`, or that of a later stored row. The device keeps only the latest version of each. */
   newestOffset = -1;
+  /** The store of a relation sets it. */
+  readLinks: ((links: NonNullable<Summary['links']>) => KnownLinks) | undefined;
   readonly #room: RoomContext;
   readonly #wanted: Wanted;
   readonly #floors: Floors;
@@ -91,7 +93,7 @@ export class Answer {
     this.#room = room;
     this.#seed = seed;
     this.known = { selection, loading: NOT_READY, span: [-1, -1] };
-    const isWindow = selection.limit > 0 && selection.limit < Infinity;
+    const isWindow = selection.limit > 0 && selection.limit < Infinity && !chainIn(selection);
     let picked: string[] | undefined;
     this.#wanted = room.wants.add<'rows'>({
       want: () => ({
@@ -221,7 +223,11 @@ export class Answer {
       }
       const { lastOffset, writer, ownSequence } = change ?? this.marks;
       const summary = rows.get(SUMMARY_KEY)?.value;
-      const { count = 0, last } = summary ? (serdes.json.deserialize(summary) as Summary) : {};
+      const {
+        count = 0,
+        last,
+        links,
+      } = summary ? (serdes.json.deserialize(summary) as Summary) : {};
       const rank = this.#isLive ? Infinity : lastOffset;
       if (rank !== this.rank) for (const key of rows.keys()) changed.add(key);
       const stillLacksRow = !this.#isLive && rank === this.rank && this.known.lacksRow;
@@ -237,6 +243,7 @@ export class Answer {
         isRead: true,
         size: rows.size - +rows.has(SUMMARY_KEY),
         last,
+        related: links && this.readLinks?.(links),
         lacksRow,
         selection: this.known.selection,
         loading: loadingAfter(this.known.loading, update, this.#room, !change),

@@ -1,3 +1,4 @@
+import type { Related } from '../../../queries/relations/api.ts';
 import type { LiveStore, Loading, RoomMessage } from '../../api.ts';
 
 /** What the stores of `query` and `count` tell. */
@@ -6,10 +7,13 @@ export interface Completeness extends Loading {
   readonly isComplete: boolean;
 }
 
-/** The answer to a query. */
-export interface QuerySnapshot<V> extends Completeness {
+/** What a row of a page gets from the relations `W`. */
+export type RelatedMessages<W> = Related<W, Omit<RoomMessage<unknown>, 'key' | 'value'>>;
+
+/** The answer to a query. `W` are its relations. */
+export interface QuerySnapshot<V, W = never> extends Completeness {
   /** In the query's order, with the pending changes of this browser. */
-  readonly rows: readonly RoomMessage<V>[];
+  readonly rows: readonly (RoomMessage<V> & RelatedMessages<W>)[];
   /** Whether rows are known to follow. */
   readonly hasMore: boolean;
   /** With the option `start`: whether rows are known to lie in front. */
@@ -17,7 +21,7 @@ export interface QuerySnapshot<V> extends Completeness {
 }
 
 /** A result of `query()`. */
-export interface Query<V> extends LiveStore<QuerySnapshot<V>> {
+export interface Query<V, W = never> extends LiveStore<QuerySnapshot<V, W>> {
   /** Raises the limit, by default by the first limit, and up to 10,000. That lasts until the store's present or next use ends. */
   readonly loadMore: (count?: number) => void;
   /** As `loadMore`, for the rows in front of the option `start`. Without that there are none. */

@@ -17,7 +17,7 @@ export const commonSpan = (one: Span, other: Span): Span => [
 export const isEmptySpan = ([from, until]: Span): boolean => from > until;
 
 /** An answer at one moment, without its rows. */
-export interface Known extends Summary {
+export interface Known extends Omit<Summary, 'links'> {
   readonly selection: Selection;
   readonly loading: Loading;
   readonly span: Span;
@@ -33,7 +33,20 @@ export interface Known extends Summary {
   readonly lacksRow?: boolean | undefined;
   /** This page's schema puts one of its rows outside of it, so the server has another schema. It proves nothing then. */
   readonly isForeign?: boolean | undefined;
+  /** Of a relation that a store of this tab follows. */
+  readonly related?: KnownLinks | undefined;
 }
+
+export interface KnownLinks {
+  /** The ranges in which the answer has all rows. */
+  readonly covered: Selection;
+  /** As in `LinkSummary`. */
+  readonly byLink: ReadonlyMap<string, number | string | undefined>;
+}
+
+/** The answer of a relation proves as much as one to a query for the ranges of its links. */
+export const asRanges = (known: Known): Known =>
+  known.related ? { ...known, selection: known.related.covered } : known;
 
 /** Whether it is not worth waiting for. A first load may take long, and is not ready even offline. */
 export const isSettled = (answer: Known | undefined): boolean => {
@@ -61,7 +74,7 @@ export const coveredBy = ({ selection, loading, last, isForeign }: Known): reado
 /** The parts of a selection's ranges in which the answers together have all rows. */
 export function coveredPartOf(answers: Iterable<Known>, selection: Selection): IndexRange[] {
   const held: IndexRange[] = [];
-  for (const answer of answers) {
+  for (const answer of Array.from(answers, asRanges)) {
     const { table, fields, filter } = answer.selection;
     const isWhole = !answer.lacksRow && !answer.hasLater;
     const ranges = table === selection.table && isWhole ? coveredBy(answer) : [];

@@ -1,14 +1,15 @@
 /** The answers that a tab follows for one topic in one room: when they open and close, and when a render takes their changes. */
 import { mayHaveRowsOf } from '../../../queries/overlap.ts';
 import { isWithin, wholeTable, type Selection } from '../../../queries/selection.ts';
-import { headOf, nameOf } from '../../../queries/virtual-topic.ts';
+import { tableOfKey } from '../../../queries/tables.ts';
+import { chainIn, headOf, nameOf } from '../../../queries/virtual-topic.ts';
 import type { Seed } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import { Timer } from '../../timer.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
 import { Answer, type Taken } from './answer.ts';
-import { coveredBy, covers, isSettled, rangesUpTo, type Known } from './coverage.ts';
+import { asRanges, coveredBy, covers, isSettled, rangesUpTo, type Known } from './coverage.ts';
 import type { Floors } from './floors.ts';
 import { hasPlace, placeOf } from './proofs.ts';
 import type { Searches } from './searches.ts';
@@ -194,7 +195,9 @@ export class OpenAnswers {
         rank < Infinity &&
         selection.limit > 0 &&
         !loading.error &&
-        isWithin(selection.ranges, placeOf(this.#topic, selection, row)),
+        (chainIn(selection)
+          ? tableOfKey(row.key) === selection.table
+          : isWithin(selection.ranges, placeOf(this.#topic, selection, row))),
     );
   }
 
@@ -230,7 +233,8 @@ export class OpenAnswers {
     if (this.all.size === 0) this.#together.clear();
   }
 
-  #isForeign({ known: { selection, last }, rows, places, marks }: Answer): boolean {
+  #isForeign({ known, rows, places, marks }: Answer): boolean {
+    const { selection, last } = asRanges(known);
     if (selection.indexing !== 'output') return false;
     const ranges = rangesUpTo(selection, last);
     return [...rows.values()].some((row) => {

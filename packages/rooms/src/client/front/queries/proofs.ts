@@ -7,7 +7,7 @@ import { placeIn } from '../../../queries/selected-rows.ts';
 import type { Selection } from '../../../queries/selection.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import { isNewer, type AnyTopic } from '../messages.ts';
-import { coveredBy, type Known } from './coverage.ts';
+import { asRanges, coveredBy, type Known } from './coverage.ts';
 
 export interface Ranked {
   readonly known: Known;
@@ -40,7 +40,8 @@ export class Proofs {
 
   constructor(topic: AnyTopic, answers: Iterable<Ranked>) {
     this.#topic = topic;
-    for (const { known, rank } of answers)
+    for (const { known: own, rank } of answers) {
+      const known = asRanges(own);
       for (const [from, to] of coveredBy(known)) {
         const { selection } = known;
         let index = this.#indexes.find((it) => isSameIndex(it.selection, selection));
@@ -48,6 +49,7 @@ export class Proofs {
         index.proofs.push({ from, to, rank, reach: to });
         this.#rankMax = Math.max(this.#rankMax, rank);
       }
+    }
     for (const { proofs } of this.#indexes) {
       proofs.sort((one, other) => (one.from < other.from ? -1 : 1));
       for (const [at, proof] of proofs.entries())

@@ -13,6 +13,8 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
   #followed = this.#limit;
   /** The index key of the last row that it shows. */
   #shownUpTo: string | undefined;
+  /** The same, if its window is full. */
+  protected reached: string | undefined;
   /** The offset of the latest row that it has shown. */
   #since = -1;
   /** Set while the server's schema gives other values than this page's. */
@@ -21,7 +23,7 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
   /** A larger window is another answer, for which the server only names the rows that the page has. It also takes a click's event. */
   readonly loadMore = (count?: number): void => {
     const more = count! > 0 ? Math.ceil(count!) : this.selection.limit;
-    this.#limit = Math.min(this.#limit + more, QUERY_ROWS_MAX);
+    this.#limit = this.capped(this.#limit + more, true);
     // React subscribes a moment after it has shown a list. The window grows then.
     if (!this.held.readers.has(this)) return;
     this.#followLimit();
@@ -30,6 +32,11 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
   };
 
   readonly loadPrevious = (): void => {};
+
+  /** The largest window up to this size. */
+  protected capped(limit: number, _isAskedFor: boolean): number {
+    return Math.min(limit, QUERY_ROWS_MAX);
+  }
 
   protected compose(own: Known | undefined): Omit<QuerySnapshot<V>, keyof Loading> | undefined {
     const { held, selection, shown } = this;
@@ -44,6 +51,7 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
     const rows = this.messagesOf(found.map(([, row]) => row))?.filter((it) => it !== undefined);
     this.#shownUpTo = found.at(-1)?.[0];
     const reached = found[limit - 1]?.[0];
+    this.reached = reached;
     const isShort =
       own?.last !== undefined &&
       !covers([{ ...own, hasLater: false, lacksRow: false }], selection, reached);
@@ -89,7 +97,7 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
   #followLimit(): void {
     if (this.#limit <= this.#followed) return;
     const grown = Math.max(this.#limit, Math.ceil(GROWTH * this.#followed));
-    this.#followed = Math.min(grown, QUERY_ROWS_MAX);
+    this.#followed = this.capped(grown, false);
     this.follow({ ...this.selection, limit: this.#followed });
   }
 

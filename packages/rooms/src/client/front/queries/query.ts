@@ -2,6 +2,8 @@
 import { subscribeOf } from '@odradek/ports';
 import { utf8Length } from '@odradek/protocol/utf8';
 import type { Filter, Indexes, Queryable, QueryOptions } from '../../../queries/api.ts';
+import type { Relations, WithOption } from '../../../queries/relations/api.ts';
+import { splitWith, type Planned } from '../../../queries/relations/option.ts';
 import { PAGE_LIMIT, checkedSelectionOf } from '../../../queries/selection.ts';
 import type { CheckedSelection, Selection } from '../../../queries/selection.ts';
 import { NAME_BYTES_MAX, nameOf } from '../../../queries/virtual-topic.ts';
@@ -25,25 +27,41 @@ const STORES_MAX = 1000;
  *
  * @throws RangeError when the options do not fit the topic
  */
-export function query<In, Out, I extends Indexes>(
+export function query<In, Out, I extends Indexes, W extends Relations<Out> = never>(
   room: Room,
   of: Queryable<In, Out, I>,
-  options?: NoInfer<QueryOptions<In, I> | QueryOptions<Out, I>>,
-): Query<Out> {
-  return queryWith<Out>(room, of, checkedSelectionOf(of, options as QueryOptions, PAGE_LIMIT));
+  options?: NoInfer<QueryOptions<In, I> | QueryOptions<Out, I>> & WithOption<W>,
+): Query<Out, NoInfer<W>> {
+  return queryWith<Out>(room, of, checkedQueryOf(of, options)) as Query<Out, W>;
+}
+
+export interface CheckedQuery extends CheckedSelection {
+  /** Set if it has relations. */
+  readonly plan: Planned | undefined;
+}
+
+export function checkedQueryOf(of: AnyTopic, options: unknown): CheckedQuery {
+  const [own, planFor] = splitWith(of, options);
+  const checked = checkedSelectionOf(of, own, PAGE_LIMIT);
+  const plan = planFor(checked.selection);
+  return { ...checked, plan, mismatch: checked.mismatch ?? plan?.mismatch };
 }
 
 /** `wrap` gets the store of the rows from the start on. */
 export function queryWith<V>(
   room: Room,
   of: AnyTopic,
-  { selection, previous, mismatch }: CheckedSelection,
+  { selection, previous, mismatch, plan }: CheckedQuery,
   wrap = (store: Query<V>): Query<V> => store,
 ): Query<V> {
   const empty = { rows: [], hasMore: false, isComplete: false };
   if (mismatch !== undefined) return failedStoreOf<QuerySnapshot<V>>(room, of, mismatch, empty);
-  const windowOf = (it: Selection, purpose?: string): Query<V> =>
-    storeOf(room, of, it, () => new QueryStore<V>(room, of, it, empty), purpose);
+  const windowOf = (it: Selection, purpose = ''): Query<V> => {
+    if (!plan) return storeOf(room, of, it, () => new QueryStore<V>(room, of, it, empty), purpose);
+    const { RelatedStore } = plan.code;
+    const create = (): QueryStore<V> => new RelatedStore<V>(room, of, it, empty, plan);
+    return storeOf(room, of, it, create, purpose + RelatedStore.purposeOf(plan));
+  };
   const store = wrap(windowOf(selection));
   return previous
     ? withPrevious(store, windowOf(previous, `${selection.limit}`), selection.limit)

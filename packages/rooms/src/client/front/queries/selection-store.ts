@@ -39,6 +39,8 @@ export interface Beginning {
   isOutdated(): boolean;
   /** Adds its rows to those of the tab, until the result is called. */
   give(): () => void;
+  /** Its number for a link of the relation at this position. */
+  readonly countOf?: ((at: number, link: string) => number | undefined) | undefined;
 }
 
 function endSearch(followed: Followed): void {
@@ -340,12 +342,13 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
   /** A row that does not fit has no message. Undefined while a schema is at work, and then there is another `refresh`. */
   protected messagesOf(
     rows: readonly (CopiedRecord | undefined)[],
+    table: AnyTopic = this.table,
   ): (RoomMessage<V> | undefined)[] | undefined {
     const known = this.#messages;
     const messages = rows.map((row) => {
       if (row && !known.has(row)) {
         this.seenOffset = Math.max(this.seenOffset, row.offset);
-        const message = decodeOrSkip(this.room, this.table, keyInTable(row.key!), row);
+        const message = decodeOrSkip(this.room, table, keyInTable(row.key!), row);
         known.set(row, message);
         if (message instanceof Promise)
           void message.then((it) => {

@@ -40,8 +40,9 @@ export interface Outlet {
   readonly room: string;
   readonly wishes: QueryWishes;
   readonly isViewed: boolean;
-  /** As in `Query`. */
+  /** These two are as in `Query`. */
   readonly isPlain: boolean;
+  readonly viewedTables?: readonly string[] | undefined;
   readonly maySend: boolean;
   /** Only a loop under a view has it, and none of an earlier release. */
   readonly history?: LoopHistory | undefined;

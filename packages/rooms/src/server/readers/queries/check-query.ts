@@ -6,7 +6,7 @@ import { Late } from '../../waiting.ts';
 import type { Recipient } from '../recipient.ts';
 import type { Outlet, Scan } from './answer.ts';
 import { createAnswer, digestOfAnswer, viewFor } from './create-answer.ts';
-import { hasViews, topicIn, type NoQuery, type Query } from './query-names.ts';
+import { hasViews, indexesOf, topicIn, type NoQuery, type Query } from './query-names.ts';
 import { HOLD_MS_MAX } from './query-sender.ts';
 import { ScanPace } from './scan-pace.ts';
 import { isSuspect, stampOf } from './user-stamp.ts';
@@ -24,7 +24,7 @@ export async function checkQuery(
   if ('reason' in query ? hasViews(services.app, room, topic) : query.isViewed && !views)
     return { type: 'checked', id, verdict: 'deleted' };
   if ('reason' in query) return { type: 'failed', id, ...query };
-  const { selection, isViewed, isPlain } = query;
+  const { selection, isViewed, isPlain, viewedTables } = query;
   const isUrgent = isViewed && isSuspect(after, stampOf(services, await page.user()), doubtedMs);
   const untilMs = services.clock.monotonicMs() + (isUrgent ? HOLD_MS_MAX : Infinity);
   // A head or a count has no rows to take back.
@@ -40,13 +40,16 @@ export async function checkQuery(
     room,
     isViewed,
     isPlain,
+    viewedTables,
     wishes: { views },
     maySend: true,
     send() {},
   };
   const answer = createAnswer(outlet, selection, {});
-  if (isUrgent && !(await isIndexed(partition, room, selection))) return whenLate;
-  await whenIndexed(partition, room, selection);
+  for (const index of indexesOf(selection)) {
+    if (isUrgent && !(await isIndexed(partition, room, index))) return whenLate;
+    await whenIndexed(partition, room, index);
+  }
   answer.open(viewFor(services, await page.user(), outlet, selection));
   const pace = new ScanPace(page);
   let bytes = 0;

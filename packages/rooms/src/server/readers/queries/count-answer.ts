@@ -70,14 +70,15 @@ export class CountAnswer implements Answer {
   }
 
   async work({ step }: Tools): Promise<void> {
-    while (this.hasWork) await step((store, count) => this.#scan(store, count));
+    while (this.hasWork) await step((store, count) => this.scan(store, count));
   }
 
   save(): SavedAnswer {
     return { count: this.#count };
   }
 
-  #scan(store: RoomStore, costMax: number): number {
+  /** One step of `work`. */
+  scan(store: RoomStore, costMax: number): number {
     const { count, cost } = this.#cursor.count(store, costMax, this.#viewer);
     this.#count += count;
     return cost;

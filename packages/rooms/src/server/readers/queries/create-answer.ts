@@ -1,6 +1,8 @@
 import type { User } from '../../../app/rules.ts';
 import { tableOf } from '../../../app/tables.ts';
 import type { Selection } from '../../../queries/selection.ts';
+import { tableOfKey } from '../../../queries/tables.ts';
+import { chainIn } from '../../../queries/virtual-topic.ts';
 import { EMPTY_DIGEST, toggleRow } from '../../../records/digest.ts';
 import { viewOf, type View } from '../../admission/views.ts';
 import type { LogRecord } from '../../log/log-record.ts';
@@ -15,6 +17,8 @@ import {
 } from './answer.ts';
 import { CountAnswer } from './count-answer.ts';
 import { summaryRecord } from './made-records.ts';
+import type { Listen } from './relations/level.ts';
+import { RelatedAnswer } from './relations/related-answer.ts';
 import { withShiftedTime } from './shifted-times.ts';
 import { TableAnswer } from './table-answer.ts';
 import { WindowAnswer } from './window-answer.ts';
@@ -37,8 +41,11 @@ export function createAnswer(
   outlet: Outlet,
   selection: Selection | undefined,
   beginning: Beginning,
+  listen?: Listen,
 ): Answer {
   if (selection === undefined) return NO_ANSWER;
+  const chain = chainIn(selection);
+  if (chain) return new RelatedAnswer(outlet, chain, beginning, listen);
   if (selection.limit === 0) return new CountAnswer(outlet, selection, beginning);
   if (selection.limit === Infinity) return new TableAnswer(outlet, selection, beginning);
   return new WindowAnswer(outlet, selection, beginning);
@@ -53,7 +60,13 @@ export function viewFor(
 ): View {
   const { partition, room, wishes } = outlet;
   const { topic } = partition.client;
-  const view = viewOf(services, user, room, topic, selection.table) ?? SHOW_ALL;
+  const viewIn = (table: string): View => viewOf(services, user, room, topic, table) ?? SHOW_ALL;
+  const chain = chainIn(selection);
+  if (chain) {
+    const views = new Map(chain.map(({ table }) => [table, viewIn(table)]));
+    return (row) => views.get(tableOfKey(row.key))?.(row);
+  }
+  const view = viewIn(selection.table);
   const inIndex = viewInIndex(view, tableOf(services.app, topic, selection.table)!, selection);
   if (wishes.views || wishes.changes === false) return inIndex;
   return (row) => withShiftedTime(inIndex(row), outlet.timeShift);

@@ -23,7 +23,7 @@ import { PageCopy, type CopyOwner } from './page-copy.ts';
 import type { Member, Moment, PageQueries } from './page-queries.ts';
 import { Persistence } from './persistence.ts';
 import { QueryHoldings } from './query-holdings.ts';
-import type { Query } from './query-names.ts';
+import { indexesOf, type Query } from './query-names.ts';
 import { QuerySender, type ResetCause } from './query-sender.ts';
 import type { QueryState } from './query-state.ts';
 import { QueryViewer, type ViewerOwner } from './query-viewer.ts';
@@ -325,7 +325,7 @@ export class LiveQuery
   }
 
   protected createAnswer(beginning: Beginning): Answer {
-    return createAnswer(this.#sender, this.#query.selection, beginning);
+    return createAnswer(this.#sender, this.#query.selection, beginning, this.#holdings.listenIn);
   }
 
   /** Follows a recheck of a query under a view. */
@@ -425,7 +425,8 @@ export class LiveQuery
     const { room, page } = membership;
     const { selection, isViewed } = this.#query;
     if (isViewed) await this.#viewer.judgeCopy(attempt);
-    if (selection?.fields.length) await this.#viewer.waitForIndex(attempt, selection);
+    for (const it of selection ? indexesOf(selection) : [])
+      if (it.fields.length > 0) await this.#viewer.waitForIndex(attempt, it);
     const after = state.phase === 'starting' ? state.after : undefined;
     const isInLog =
       after === undefined ||

@@ -17,8 +17,8 @@ export const blankRecord = ({ offset, timestampMs }: Position): LogRecord =>
   new LogRecord({ offset, timestampMs, key: null, value: null, headers: NO_HEADERS });
 
 /** Its offset is in no range of a comparison, and is no position. Its time stands for its content in a digest. */
-export function summaryRecord({ count, last }: Summary): LogRecord {
-  const text = JSON.stringify({ count, last });
+export function summaryRecord({ count, last, links }: Summary): LogRecord {
+  const text = JSON.stringify({ count, last, links });
   const blank = blankRecord({ offset: -1, timestampMs: hashOfText(text) });
   return Object.assign(blank, { key: SUMMARY_KEY, value: utf8Encode(text) });
 }

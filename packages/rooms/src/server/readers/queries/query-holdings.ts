@@ -2,14 +2,17 @@
 import { ancestryOf, type Ancestry } from '../../../app/ancestry.ts';
 import { tableOf } from '../../../app/tables.ts';
 import { withPrefixes, type IndexRange } from '../../../queries/ranges.ts';
+import type { Selection } from '../../../queries/selection.ts';
 import { joinName } from '../../../queries/tables.ts';
+import { chainIn } from '../../../queries/virtual-topic.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import { adviseIndex } from '../index-advice.ts';
 import type { ReadParts } from '../room-read.ts';
 import type { ChildQuery } from './child-queries.ts';
 import type { Interval, IntervalTree } from './interval-tree.ts';
 import type { Member, PageQueries } from './page-queries.ts';
-import type { Query } from './query-names.ts';
+import { indexesOf, type Query } from './query-names.ts';
+import type { Listen } from './relations/level.ts';
 import { RoomQueries, type RangeListener } from './room-queries.ts';
 
 type Holder = Member & RangeListener & ChildQuery;
@@ -25,7 +28,9 @@ export class QueryHoldings {
   /** The last argument of `listenTo` that has had an effect. */
   #ranges: readonly IndexRange[] | undefined;
   #isAdvised = false;
-  #leaveChildQueries: (() => void) | undefined;
+  #leaveChildQueries: (() => void)[] | undefined;
+  /** Of a relation, by the members of its chain. */
+  #trees: Map<Selection, IntervalTree<RangeListener>> | undefined;
   #chargedBytes = 0;
 
   constructor(parts: ReadParts, query: Query, holder: Holder) {
@@ -36,10 +41,15 @@ export class QueryHoldings {
 
   /** Undefined unless the query's rows have parents. */
   get ancestry(): Ancestry | undefined {
+    const { selection } = this.#query;
+    return selection && this.#ancestryOf(selection.table);
+  }
+
+  #ancestryOf(table: string): Ancestry | undefined {
     if (!this.#query.isViewed) return undefined;
     const { membership, partition } = this.#parts;
     const { app } = membership.page.services;
-    const name = joinName(partition.client.topic, this.#query.selection!.table);
+    const name = joinName(partition.client.topic, table);
     return ancestryOf(app, app.rulesOf(membership.room)!.view, name);
   }
 
@@ -55,12 +65,14 @@ export class QueryHoldings {
     this.page = all.join(membership, this.#holder);
     // The changes that wait are already in the store, which the new answer is going to read.
     all.settle();
-    const { ancestry } = this;
-    if (ancestry !== undefined)
-      this.#leaveChildQueries ??= all.addChildQuery(
-        membership.page.services,
-        this.#holder,
-        ancestry,
+    const { selection } = this.#query;
+    const ancestries = (selection ? indexesOf(selection) : []).flatMap(({ table }) => {
+      const ancestry = this.#ancestryOf(table);
+      return ancestry ? [ancestry] : [];
+    });
+    if (ancestries.length > 0)
+      this.#leaveChildQueries ??= ancestries.map((it) =>
+        all.addChildQuery(membership.page.services, this.#holder, it),
       );
     return all;
   }
@@ -70,9 +82,16 @@ export class QueryHoldings {
     const { membership, partition } = this.#parts;
     const { selection } = this.#query;
     if (selection === undefined) return;
-    const table = tableOf(membership.page.services.app, partition.client.topic, selection.table)!;
-    this.#tree = all.treeOf(table, selection);
+    const treeOf = (it: Selection): IntervalTree<RangeListener> =>
+      all.treeOf(tableOf(membership.page.services.app, partition.client.topic, it.table)!, it);
+    const chain = chainIn(selection);
+    if (chain) this.#trees = new Map(chain.map((it) => [it, treeOf(it)]));
+    else this.#tree = treeOf(selection);
   }
+
+  /** For the answer of a relation, which has ranges in several indexes. */
+  readonly listenIn: Listen = (index, old, ranges) =>
+    this.#trees!.get(index)!.replace(old, ranges, this.#holder);
 
   listenTo(ranges: readonly IndexRange[]): void {
     if (!this.#tree || ranges === this.#ranges) return;
@@ -108,7 +127,7 @@ export class QueryHoldings {
 
   release(): void {
     this.charge(0);
-    this.#leaveChildQueries?.();
+    for (const leave of this.#leaveChildQueries ?? []) leave();
     this.page?.remove(this.#holder);
     this.page = undefined;
   }

@@ -2,13 +2,21 @@
 import type { App } from '../../../app/rules.ts';
 import { tableOf, tablesOf } from '../../../app/tables.ts';
 import { mismatchIn } from '../../../queries/comparisons.ts';
+import { whyNoLink } from '../../../queries/relations/plan.ts';
+import {
+  selectionOfChain,
+  selectionOfLink,
+  whyTooLarge,
+  type Step,
+} from '../../../queries/relations/steps.ts';
 import { wholeTable, type Selection } from '../../../queries/selection.ts';
 import { joinName, splitName } from '../../../queries/tables.ts';
-import { headOf, nameOf, selectionIn, watchOf } from '../../../queries/virtual-topic.ts';
+import { chainIn, headOf, nameOf, selectionIn, watchOf } from '../../../queries/virtual-topic.ts';
 import { kindOfTopic } from '../../admission/actor-version.ts';
 import type { Services } from '../../services.ts';
 import { COSTS } from '../../users/accounts.ts';
 import { warnOfAbsentTypes } from '../held-types.ts';
+import { isValidChain } from './relations/valid-chain.ts';
 import { isValid } from './valid-selection.ts';
 
 /** A name is held as it is, and as both bounds of its ranges. */
@@ -20,7 +28,10 @@ export interface Query {
   readonly name: string;
   /** Undefined for the head. */
   readonly selection: Selection | undefined;
+  /** For a relation, it is enough that one table of its chain has a view. */
   readonly isViewed: boolean;
+  /** Of a relation: these tables. */
+  readonly viewedTables?: readonly string[];
   /**
    * Whether it asks for all rows of a topic that has neither a table nor a view. Such a copy stands alone: no head ends its
    * changes, and it has a row with an empty key, too.
@@ -86,10 +97,60 @@ export function queryIn(
     isWatch ? nameOf(topic, wholeTable(name.slice(watchPrefix.length))) : name,
   );
   if (selection === undefined) return invalid(`a query of ${topic} is malformed`);
-  const { table, fields, prefixes, ranges, limit } = selection;
-  if (changes === false && limit < Infinity) return invalid('a loop cannot follow a query');
+  if (changes === false && selection.limit < Infinity)
+    return invalid('a loop cannot follow a query');
+  const chain = chainIn(selection);
+  const excess = chain && whyTooLarge(chain);
+  if (excess) return invalid(`a query of ${topic}: ${excess}`);
+  const indexes = indexesOf(selection);
+  for (const [at, index] of indexes.entries()) {
+    const problem = problemOf(
+      services,
+      room,
+      topic,
+      at === 0 ? index : selectionOfLink(index, 'key'),
+    );
+    if (problem) return problem;
+    const { field } = index as Step;
+    const mismatch =
+      field !== undefined && whyNoLink(tableOf(app, topic, indexes[at - 1]!.table)!, field);
+    if (mismatch) return invalid(mismatch);
+  }
+  const viewedTables = indexes
+    .map(({ table }) => table)
+    .filter((table) => app.rulesOf(room)?.view?.has(joinName(topic, table)));
+  const rangeCount = indexes.reduce(
+    (sum, it) => sum + it.ranges.length * (it.prefixes?.length ?? 1),
+    0,
+  );
+  const bytes = COSTS.query + COSTS.range * rangeCount + BYTES_PER_CHARACTER * name.length;
+  const isViewed = viewedTables.length > 0;
+  return {
+    name,
+    selection,
+    isViewed,
+    isPlain: false,
+    ...(isWatch && { isWatch }),
+    ...(chain && { viewedTables }),
+    bytes,
+  };
+}
+
+/** What an answer reads: its selection, or the members of a relation's chain. */
+export const indexesOf = (selection: Selection): readonly Selection[] =>
+  chainIn(selection) ?? [selection];
+
+/** Why this server cannot read a selection. */
+function problemOf(
+  services: Services,
+  room: string,
+  topic: string,
+  selection: Selection,
+): NoQuery | undefined {
+  const { table, fields } = selection;
+  const { partition } = services.logs.of(topic, room);
   const fullName = joinName(topic, table);
-  const described = tableOf(app, topic, table);
+  const described = tableOf(services.app, topic, table);
   const absent = (what: string): NoQuery =>
     services.formerIndexes.isGone(fullName, described ? fields : []) ? gone(what) : lacking(what);
   if (described === undefined) return absent(`the table ${fullName}`);
@@ -99,10 +160,7 @@ export function queryIn(
   const mismatch = mismatchIn(described, selection) ?? partition.whyUnstable(selection);
   if (mismatch !== undefined) return invalid(mismatch);
   warnOfAbsentTypes(services, partition, room, described, selection);
-  const isViewed = app.rulesOf(room)?.view?.has(fullName) ?? false;
-  const rangeCount = ranges.length * (prefixes?.length ?? 1);
-  const bytes = COSTS.query + COSTS.range * rangeCount + BYTES_PER_CHARACTER * name.length;
-  return { name, selection, isViewed, isPlain: false, ...(isWatch && { isWatch }), bytes };
+  return undefined;
 }
 
 const invalid = (reason: string): NoQuery => ({ errorName: 'InvalidRequest', reason });
@@ -121,6 +179,11 @@ const gone = (what: string): NoQuery => ({
 function parsed(topic: string, name: string): Selection | undefined {
   try {
     const selection = selectionIn(name);
+    const chain = chainIn(selection);
+    if (chain !== undefined)
+      return isValidChain(chain) && name === nameOf(topic, selectionOfChain(chain))
+        ? selection
+        : undefined;
     const named = selection.limit === Infinity ? wholeTable(selection.table) : selection;
     return isValid(selection) && name === nameOf(topic, named) ? selection : undefined;
   } catch {

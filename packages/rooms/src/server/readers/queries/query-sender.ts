@@ -51,6 +51,7 @@ export class QuerySender implements Outlet {
   readonly wishes: QueryWishes;
   readonly isViewed: boolean;
   readonly isPlain: boolean;
+  readonly viewedTables: Query['viewedTables'];
   readonly history: LoopHistory | undefined;
   readonly shownKeys: ShownKeys | undefined;
   /** Set for a whole table in a page that does not know views. */
@@ -88,7 +89,7 @@ export class QuerySender implements Outlet {
   constructor(
     parts: ReadParts,
     wishes: QueryWishes,
-    { name, selection, isViewed, isPlain }: Query,
+    { name, selection, isViewed, isPlain, viewedTables }: Query,
     { after, saved }: CopySource,
   ) {
     const { id, membership, partition } = parts;
@@ -97,6 +98,7 @@ export class QuerySender implements Outlet {
     this.wishes = wishes;
     this.isViewed = isViewed;
     this.isPlain = isPlain;
+    this.viewedTables = viewedTables;
     if (isViewed && wishes.changes === false && wishes.views)
       this.history = LoopHistory.of(membership.page, membership.room, name);
     else if (isViewed && wishes.changes === false)
@@ -301,7 +303,8 @@ export class QuerySender implements Outlet {
     const ownSequence = this.#needsSequence ? moment.ownSequence() : undefined;
     const { summary } = answer;
     const phase = this.#phase;
-    const told = summary && (summary.count ?? hashOfText(summary.last ?? ''));
+    const told =
+      summary && (summary.count ?? hashOfText(summary.last ?? JSON.stringify(summary.links) ?? ''));
     if (summary && (phase !== 'live' || told !== this.told)) {
       this.send([summaryRecord(summary)]);
       this.told = told;

@@ -2,14 +2,13 @@
 import { countInFront } from '../../../queries/ranges.ts';
 import type { IndexRange, Selection } from '../../../queries/selection.ts';
 import type { Summary } from '../../../queries/virtual-topic.ts';
-import { EMPTY_DIGEST, digestTimeOf, toggleRow } from '../../../records/digest.ts';
+import { digestTimeOf } from '../../../records/digest.ts';
 import { SCAN_BYTES } from '../../../store/engine/port.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { View } from '../../admission/views.ts';
 import type { IndexCursor, Viewer } from '../../log/index-cursor.ts';
 import { LogRecord } from '../../log/log-record.ts';
 import { COSTS } from '../../users/accounts.ts';
-import type { Range } from '../differing-ranges.ts';
 import type { SavedAnswer } from '../saved-request.ts';
 import {
   SHOW_ALL,
@@ -24,11 +23,9 @@ import {
 } from './answer.ts';
 import { positionOf, tombstoneOf } from './made-records.ts';
 import type { PastRows } from './past-rows.ts';
+import { digestOfRows, lackedRows, seemsToHave } from './settled-rows.ts';
 import type { Lending } from './shared-rows.ts';
 import { WindowSnapshot, type Place } from './window-snapshot.ts';
-
-/** A copy of at most so many rows is compared in one round trip. */
-const ASKED_ONCE_ROWS_MAX = 200;
 
 /** Each of the two maps pays for half of a row. */
 const bytesOf = (place: Place | undefined): number =>
@@ -54,6 +51,8 @@ export class WindowAnswer implements Answer {
   /** After a suspension it reads its rows only when one of them changes. */
   #asleep: SavedAnswer | undefined;
   #placeBytes = 0;
+  /** The price of its steps since its work has begun. */
+  #scanned = 0;
   /** How many records it has sent since the page fell behind, or since its last snapshot. Undefined while the page keeps up. */
   #sentCount: number | undefined;
   /** Set while the page is too slow to catch up. Nothing else is sent meanwhile. */
@@ -88,10 +87,7 @@ export class WindowAnswer implements Answer {
   }
 
   get digest(): number {
-    return this.#rows().reduce(
-      (all, it) => toggleRow(all, it.offset, it.timestampMs),
-      EMPTY_DIGEST,
-    );
+    return digestOfRows(this.#rows());
   }
 
   get summary(): Summary | undefined {
@@ -154,6 +150,7 @@ export class WindowAnswer implements Answer {
       this.#due.delete(key);
     }
     if (this.#sentCount !== undefined) this.#sentCount += records.length;
+    if (!this.hasWork) this.#scanned = 0;
     outlet.send(records);
   }
 
@@ -164,22 +161,29 @@ export class WindowAnswer implements Answer {
 
   async work(tools: Tools): Promise<void> {
     this.#sentCount ??= 0;
-    for (let scanned = 0; this.hasWork;)
+    this.#scanned = 0;
+    while (this.hasWork)
       if (this.#snapshot) await this.#sendPartOf(this.#snapshot, tools);
       else if (this.#unsettled && !this.#lacksRows) await this.#settle(this.#unsettled, tools);
       else
         await tools.step((store, count) => {
-          // The steps grow while a view hides what they find.
-          const wanted = this.#selection.limit + 1 - this.#places.length + scanned;
-          const cost = this.#lacksRows
-            ? this.#scan(store, Math.min(count, wanted))
-            : this.#readDue(store, count);
-          scanned += cost;
+          const cost = this.scan(store, count);
           this.flush();
           if (tools.snapshots) this.#takeSnapshotIfLosing(store, tools.snapshots);
           return cost;
         });
     this.#sentCount = undefined;
+  }
+
+  /** One step of `work`. `flush` must follow. */
+  scan(store: RoomStore, count: number): number {
+    // The steps grow while a view hides what they find.
+    const wanted = this.#selection.limit + 1 - this.#places.length + this.#scanned;
+    const cost = this.#lacksRows
+      ? this.#scan(store, Math.min(count, wanted))
+      : this.#readDue(store, count);
+    this.#scanned += cost;
+    return cost;
   }
 
   save(): SavedAnswer {
@@ -270,29 +274,15 @@ export class WindowAnswer implements Answer {
     });
   }
 
-  /** If nothing speaks against it, the page is taken to have the rows. The digest in `live` tells it otherwise. */
-  async #settle({ after = -1, differs, saved }: Beginning, { compare }: Tools): Promise<void> {
+  async #settle(beginning: Beginning, { compare }: Tools): Promise<void> {
     const rows = this.#rows().sort((one, other) => one.offset - other.offset);
-    const within = ({ from, to }: Range): Place[] =>
-      rows.slice(
-        countInFront(rows, (it) => it.offset < from),
-        countInFront(rows, (it) => it.offset < to),
-      );
-    const isSame = saved
-      ? saved.digest === this.digest
-      : !differs && rows.every(({ offset }) => offset <= after);
-    let dropped = new Set<Place>();
-    if (!isSame) {
+    let dropped: ReadonlySet<Place> | undefined;
+    if (!seemsToHave(rows, beginning)) {
       this.#unsettled = { differs: true };
-      await compare({
-        all: { from: 0, to: (rows.at(-1)?.offset ?? -1) + 1, rows: rows.length },
-        asksOnce: rows.length <= ASKED_ONCE_ROWS_MAX,
-        scan: async (range, visit) => within(range).forEach(visit),
-        replace: (ranges) => void (dropped = new Set(ranges.flatMap(within))),
-      });
+      dropped = await lackedRows(rows, compare);
     }
     this.#unsettled = undefined;
-    for (const place of rows) if (!dropped.has(place)) this.#set(this.#sent, place.key, place);
+    for (const place of rows) if (!dropped?.has(place)) this.#set(this.#sent, place.key, place);
     for (const { key } of [...rows, ...this.#places]) this.#note(key);
   }
 

@@ -1,0 +1,189 @@
+/**
+ * A query with relations. Its own window is an ordinary answer, and each relation is one more. All of them only bring rows
+ * into the tab. The store joins the tab's rows, so pending writes and stored rows need nothing special.
+ */
+import type { Planned } from '../../../../queries/relations/option.ts';
+import { withRelated, type PlannedBranch } from '../../../../queries/relations/plan.ts';
+import { chainOf, selectionOfChain, whyTooLarge } from '../../../../queries/relations/steps.ts';
+import { QUERY_ROWS_MAX, wholeTable, type Selection } from '../../../../queries/selection.ts';
+import { nameOf } from '../../../../queries/virtual-topic.ts';
+import type { Loading, Room, RoomMessage } from '../../../api.ts';
+import { RoomError } from '../../../errors.ts';
+import type { AnyTopic } from '../../messages.ts';
+import type { QuerySnapshot } from '../api.ts';
+import { covers, type Known } from '../coverage.ts';
+import { QueryStore } from '../query-store.ts';
+import { knownLinksOf } from './links.ts';
+import { RelationReader, includesMoment } from './relation-reader.ts';
+import { withSameRows } from './same-rows.ts';
+
+type Content<V> = Omit<QuerySnapshot<V>, keyof Loading>;
+
+interface Followed {
+  readonly name: string;
+  readonly release: (isSuperseded?: boolean) => void;
+}
+
+const isLive = (known: Known | undefined): boolean => known?.span[1] === Infinity;
+
+export class RelatedStore<V> extends QueryStore<V> {
+  readonly #branches: readonly PlannedBranch[];
+  /** For each window, the largest first, the answer of each relation. */
+  readonly #windows: (readonly Followed[])[] = [];
+  /** The ends of the searches of the device, by table. */
+  readonly #searches = new Map<string, () => void>();
+
+  /** Set once preloaded rows have been shown in its place. */
+  #wasPreloaded = false;
+
+  constructor(room: Room, of: AnyTopic, selection: Selection, empty: Content<V>, plan: Planned) {
+    super(room, of, selection, empty);
+    this.#branches = plan.branches;
+  }
+
+  /** Tells apart the stores of one selection. */
+  static purposeOf({ branches }: Planned): string {
+    return JSON.stringify(branches.map(({ name, above, step }) => [name, above, step]));
+  }
+
+  protected override follow(selection: Selection): void {
+    this.#wasPreloaded ||= this.beginning !== undefined;
+    super.follow(selection);
+    const { answers, described } = this.held;
+    const window = this.#branches.map(({ step }, at): Followed => {
+      const related = selectionOfChain(chainOf(selection, this.#branches, at));
+      const name = nameOf(described.name, related);
+      const release = answers.use(related);
+      answers.all.get(name)!.readLinks = (links) => knownLinksOf(step, links);
+      return { name, release };
+    });
+    this.#windows.unshift(window);
+  }
+
+  protected override deactivate(): void {
+    this.#endSearches();
+    for (const { release } of this.#windows.splice(0).flat()) release();
+    this.#wasPreloaded = false;
+    super.deactivate();
+  }
+
+  protected override isTouched(): boolean {
+    return true;
+  }
+
+  protected override capped(limit: number, isAskedFor: boolean): number {
+    const problemAt = (rows: number): string | undefined =>
+      this.#branches
+        .map((_, at) =>
+          whyTooLarge(chainOf({ ...this.selection, limit: rows }, this.#branches, at)),
+        )
+        .find(Boolean);
+    let fitting = Math.min(limit, QUERY_ROWS_MAX);
+    const problem = problemAt(fitting);
+    if (problem === undefined) return fitting;
+    if (isAskedFor) this.room.report(new RangeError(`loadMore of ${this.table.name}: ${problem}`));
+    let tooMany = fitting;
+    fitting = this.selection.limit;
+    while (fitting + 1 < tooMany) {
+      const middle = (fitting + tooMany) >> 1;
+      if (problemAt(middle)) tooMany = middle;
+      else fitting = middle;
+    }
+    return fitting;
+  }
+
+  protected override compose(own: Known | undefined): Content<V> | undefined {
+    const { held, shown, beginning } = this;
+    const latest = (this.#windows[0] ?? []).map(({ name }) => held.known.get(name));
+    this.#keepAnswersAndSearches(latest);
+    const content = super.compose(own);
+    if (content === undefined) return undefined;
+    const error = latest.find((it) => it?.loading.error)?.loading.error;
+    const isLoading =
+      !shown.isReady &&
+      !error &&
+      (latest.some((it) => !it?.loading.isReady) ||
+        [...this.#searches.keys()].some((it) =>
+          held.answers.searches.isSearching(this.#nameOf(it)),
+        ));
+    const loading = { ...(error && { error }), ...(isLoading && { isReady: false }) };
+    const lacksAnswer = latest.some((it) => it?.loading.completeAtMs === undefined);
+    // The first rows do not come before their relations, unless they take over from a preloaded answer.
+    if (isLoading && lacksAnswer && shown.rows.length === 0 && !this.#wasPreloaded)
+      return { ...content, ...loading, rows: shown.rows, isComplete: false };
+    const readers = this.#branches.map(
+      (branch, at) => new RelationReader(held, branch, this.#answersOf(at)),
+    );
+    let isDecoding = false;
+    const rows = withRelated<RoomMessage<V>>(this.#branches, content.rows, (at, link) => {
+      const { step, relation } = this.#branches[at]!;
+      if (step.limit === 0)
+        return readers[at]!.countOf(
+          link,
+          beginning && [beginning.countOf?.(at, link), beginning.lastOffset],
+        );
+      const messages = this.messagesOf(readers[at]!.rowsOf(link), relation.of);
+      isDecoding ||= messages === undefined;
+      return messages?.filter((it) => it !== undefined) ?? [];
+    });
+    if (isDecoding) return undefined;
+    const isComplete = content.isComplete && !error && this.#areComplete(own, latest, readers);
+    return { ...content, ...loading, rows: withSameRows(rows, shown.rows), isComplete };
+  }
+
+  /** Whether the device has had all rows, of all relations, at one moment. */
+  #areComplete(
+    own: Known | undefined,
+    latest: readonly (Known | undefined)[],
+    readers: readonly RelationReader[],
+  ): boolean {
+    const { known, answers } = this.held;
+    const all = [...known.values()];
+    const sources = own ? [own, ...latest] : all;
+    const since = Math.max(this.seenOffset, ...readers.map((it) => it.since));
+    const moment = sources.some(isLive)
+      ? Infinity
+      : Math.max(since, ...sources.map((it) => it?.span[0] ?? -1));
+    const isSearched = ({ selection }: Known): boolean =>
+      answers.searches.foundFor(this.#nameOf(selection.table))?.isPartial === false;
+    const usable = all
+      .filter((it) => !it.isLate && includesMoment(it.span, moment))
+      .map((it) => (it.hasLater && isSearched(it) ? { ...it, hasLater: false } : it));
+    const hasOwnRows =
+      (own && includesMoment(own.span, moment)) || covers(usable, this.selection, this.reached);
+    return hasOwnRows && readers.every((it) => it.isCompleteAt(moment, usable));
+  }
+
+  #answersOf(at: number): Known[] {
+    return this.#windows.flatMap((window) => this.held.known.get(window[at]!.name) ?? []);
+  }
+
+  /** Offline, any stored row of a table may be related to a row that the query shows. The first window stays for a reload. */
+  #keepAnswersAndSearches(latest: readonly (Known | undefined)[]): void {
+    const { room, held } = this;
+    for (const [at, known] of latest.entries()) {
+      const { relation, step } = this.#branches[at]!;
+      const indexName = [relation.of.name, ...step.fields].join();
+      const error = known?.loading.error;
+      if (error instanceof RoomError && error.errorName === 'PageOutdated')
+        room.outdated(error.reason, indexName);
+      else if (isLive(known)) room.served(indexName);
+      if (room.status().connection === 'offline' && !this.#searches.has(step.table))
+        this.#searches.set(step.table, held.answers.searches.use(wholeTable(step.table)));
+    }
+    if (room.status().connection !== 'online') return;
+    if (latest.every((it) => isLive(it) || it?.loading.error)) this.#endSearches();
+    if (!latest.every(isLive)) return;
+    for (const { release } of this.#windows.splice(1, this.#windows.length - 2).flat())
+      release(true);
+  }
+
+  #nameOf(table: string): string {
+    return nameOf(this.held.described.name, wholeTable(table));
+  }
+
+  #endSearches(): void {
+    for (const end of this.#searches.values()) end();
+    this.#searches.clear();
+  }
+}

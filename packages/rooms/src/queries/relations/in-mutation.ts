@@ -1,0 +1,44 @@
+/** Reads related rows with the ordinary reads of a mutation, so they have its own changes and are predicted as those are. */
+import type { AnyTopic } from '../../client/front/messages.ts';
+import type { TableTransaction } from '../../mutations/api.ts';
+import { childOptionsOf, linkOfDecoded, withRelated } from './plan.ts';
+import type { DecodedRow, Plan, PlannedBranch } from './plan.ts';
+
+type Found = readonly DecodedRow[] | number;
+
+const listOf = (rows: Iterable<readonly [string, unknown]>): DecodedRow[] =>
+  Array.from(rows, ([key, value]) => ({ key, value }));
+
+export async function readRelated(
+  { branches }: Plan,
+  own: ReadonlyMap<string, unknown>,
+  tableOf: (of: AnyTopic) => TableTransaction<unknown>,
+): Promise<Map<string, unknown>> {
+  const roots = listOf(own);
+  const found: Map<string, Found>[] = [];
+  for (const branch of branches) {
+    const table = tableOf(branch.relation.of);
+    const byLink = new Map<string, Found>();
+    const rows = branch.above < 0 ? roots : [...found[branch.above]!.values()].flat();
+    for (const row of rows as DecodedRow[]) {
+      const link = linkOfDecoded(branch.step, row);
+      if (link !== undefined && !byLink.has(link))
+        byLink.set(link, await read(table, branch, link));
+    }
+    found.push(byLink);
+  }
+  const rows = withRelated(branches, roots, (at, link) => found[at]!.get(link)!);
+  return new Map(rows.map((row) => [row.key!, row]));
+}
+
+async function read(
+  table: TableTransaction<unknown>,
+  { relation }: PlannedBranch,
+  link: string,
+): Promise<Found> {
+  if (relation.kind === 'count') return table.count(childOptionsOf(relation, link));
+  if (relation.kind === 'children')
+    return listOf(await table.query(childOptionsOf(relation, link)));
+  const value = await table.get(link);
+  return value === undefined ? [] : [{ key: link, value }];
+}

@@ -1,0 +1,142 @@
+/** Checks the option `with`, and turns it into steps. */
+import { checkOptions } from '@odradek/ports/options';
+import type { AnyTopic } from '../../client/front/messages.ts';
+import type { QueryOptions } from '../api.ts';
+import { problemOfValue } from '../conditions.ts';
+import { partOf } from '../index-key.ts';
+import { whyUnusable } from '../index-problems.ts';
+import { isList, valueAt } from '../paths.ts';
+import { checkedSelectionOf, wholeTable, type Indexed, type Selection } from '../selection.ts';
+import { splitName } from '../tables.ts';
+import type { Relation } from './api.ts';
+import { asLink, chainOf, excessOf, whyTooLarge, type Branch, type Step } from './steps.ts';
+
+/** What the helpers make. */
+export interface Declared extends Relation {
+  readonly of: AnyTopic;
+  readonly options: Omit<QueryOptions, 'key'> & { readonly with?: object | undefined };
+}
+
+export interface PlannedBranch extends Branch {
+  readonly name: string;
+  readonly relation: Declared;
+}
+
+export interface Plan {
+  readonly branches: readonly PlannedBranch[];
+  /** As in `CheckedSelection`. */
+  readonly mismatch: string | undefined;
+}
+
+const PARENT_OPTIONS = { with: 'any', '*': 'refused' } as const;
+const COUNT_OPTIONS = { index: 'any', where: 'any', filter: 'any', '*': 'refused' } as const;
+
+function check(of: Indexed, isRight: unknown, problem: string | undefined): void {
+  if (!isRight) throw new RangeError(`a query of ${of.name}: ${problem}`);
+}
+
+/** @throws RangeError when the relations do not fit, or pass a limit */
+export function planOf(of: Indexed, root: Selection, relations: unknown): Plan {
+  const branches: PlannedBranch[] = [];
+  let mismatch: string | undefined;
+  const add = (from: Indexed, named: unknown, above: number): void => {
+    check(from, named instanceof Object && !Array.isArray(named), '`with` must be an object');
+    for (const [name, relation] of Object.entries(named as Record<string, Declared>)) {
+      check(from, relation?.code, `${name} must come from parent(), children() or childCount()`);
+      const isOfTopic =
+        relation.of?.keep === 'latest' && splitName(relation.of.name)[0] === splitName(of.name)[0];
+      check(from, isOfTopic, `${name} must lead to rows of the same topic`);
+      const [step, problem] =
+        relation.kind === 'parent' ? stepToParent(from, relation) : stepToChildren(relation);
+      const at = branches.push({ name, relation, step, above }) - 1;
+      const excess =
+        excessOf('relationsPerQuery', branches.length) ?? whyTooLarge(chainOf(root, branches, at));
+      check(of, !excess, excess);
+      mismatch ??= problem;
+      if (relation.options.with !== undefined) add(relation.of, relation.options.with, at);
+    }
+  };
+  add(of, relations, -1);
+  return { branches, mismatch };
+}
+
+/** Why this field of a table cannot hold a key. */
+export function whyNoLink({ name, value: format }: Indexed, field: string): string | undefined {
+  const problem =
+    whyUnusable(format, [field], 'filter') ?? problemOfValue(format, 'output', field, 'key');
+  return problem && `a query of ${name}: ${problem}`;
+}
+
+function stepToParent(from: Indexed, { of, field, options }: Declared): [Step, string | undefined] {
+  checkOptions('parent', options, PARENT_OPTIONS);
+  check(from, typeof field === 'string' && !isList(field), 'a parent needs a field with one key');
+  const step = { ...wholeTable(splitName(of.name)[1]), limit: 1, field: field! };
+  return [step, whyNoLink(from, field!)];
+}
+
+function stepToChildren(relation: Declared): [Step, string | undefined] {
+  const { of, kind, options } = relation;
+  const isCount = kind === 'count';
+  const more = isCount ? {} : ({ order: 'any', limit: 'any', with: 'any' } as const);
+  checkOptions(isCount ? 'childCount' : 'children', options, { ...COUNT_OPTIONS, ...more });
+  const fields = (of as Indexed).indexes?.[options?.index as string];
+  check(of, Array.isArray(fields), `there is no index ${options?.index}`);
+  check(of, !fields!.some(isList), 'children cannot be found by an index over a list');
+  check(of, isCount || options.limit !== undefined, 'children need a `limit`');
+  const { where = {} } = options;
+  check(of, where instanceof Object, '`where` must be an object');
+  check(
+    of,
+    !(fields![0]! in where),
+    `${fields![0]} is the parent's key, and cannot be in \`where\``,
+  );
+  const sample = 'key';
+  const asked = childOptionsOf(relation, sample);
+  const { selection, mismatch } = checkedSelectionOf(of, asked, isCount ? 0 : Infinity);
+  check(of, !selection.prefixes, 'children cannot be found by this kind of index');
+  const { length } = partOf(sample)!;
+  const ranges = selection.ranges.map(
+    ([from, to]) => [from.slice(length), to.slice(length)] as const,
+  );
+  return [{ ...selection, ranges }, mismatch];
+}
+
+/** The ordinary query for the children of one row. */
+export function childOptionsOf({ of, options }: Declared, link: string): QueryOptions {
+  const { with: _, where, ...rest } = options;
+  const first = (of as Indexed).indexes![options.index!]![0]!;
+  return { ...rest, where: { [first]: link, ...where } } as QueryOptions;
+}
+
+export interface DecodedRow {
+  readonly key: string | null;
+  readonly value: unknown;
+}
+
+export const linkOfDecoded = (step: Step, { key, value }: DecodedRow): string | undefined =>
+  step.field === undefined ? key! : asLink(step, valueAt(value, step.field));
+
+/** The relations that start from the rows of another, each with its position. */
+export const branchesBelow = <B extends Branch>(all: readonly B[], at: number): [number, B][] =>
+  [...all.entries()].filter(([, { above }]) => above === at);
+
+/** Gives rows their property `related`. `find` returns the rows of a link in their order, or their number. */
+export function withRelated<Row extends DecodedRow>(
+  branches: readonly PlannedBranch[],
+  rows: readonly Row[],
+  find: (at: number, link: string) => readonly Row[] | number,
+  above = -1,
+): readonly Row[] {
+  const below = branchesBelow(branches, above);
+  if (above >= 0 && branches[above]!.relation.options.with === undefined) return rows;
+  return rows.map((row) => {
+    const related = below.map(([at, { name, step }]) => {
+      const link = linkOfDecoded(step, row);
+      const found = link === undefined ? [] : find(at, link);
+      if (typeof found === 'number') return [name, found];
+      const all = withRelated(branches, found, find, at);
+      return [name, step.field === undefined ? all : all[0]];
+    });
+    return { ...row, related: Object.fromEntries(related) };
+  });
+}

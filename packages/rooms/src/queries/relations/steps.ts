@@ -1,0 +1,88 @@
+/**
+ * Relations as plain data, on which pages and servers agree. A *step* leads from a row to its related rows. What it takes
+ * from that row is a *link*: the row's key, which its children have, or the field that has the key of its parent.
+ */
+import { describeExcess } from '@odradek/ports/errors';
+import { problemOfKey } from '../../records/keys.ts';
+import { ABOVE, partOf, partOfKey } from '../index-key.ts';
+import { withPrefixes } from '../ranges.ts';
+import { QUERY_ROWS_MAX, type Selection } from '../selection.ts';
+import { storedKeyOf, tableOfKey } from '../tables.ts';
+
+/** Its ranges lie behind the part of a link, and its limit is for each link. */
+export interface Step extends Selection {
+  /** Set if it leads to a parent. */
+  readonly field?: string;
+}
+
+/** A query's own selection, and the steps from its rows to those of one relation. */
+export type Chain = readonly [Selection, ...Step[]];
+
+/** One of a query's relations. In a list of them, each follows the one whose rows it starts from. */
+export interface Branch {
+  readonly step: Step;
+  /** The position of that one, or -1 for the query's own rows. */
+  readonly above: number;
+}
+
+/** A link of an answer, with the number of its rows in a count. In a window that further rows follow, the last one's index key behind the link. */
+export type LinkSummary = readonly [link: string, countOrLast?: number | string];
+
+const LIMITS = {
+  relationDepth: [3, 'levels of relations'],
+  relationsPerQuery: [16, 'relations'],
+  linksPerRelation: [2000, 'possible rows above one relation'],
+  rowsPerRelation: [QUERY_ROWS_MAX, 'possible rows in one relation'],
+} as const;
+
+export function excessOf(name: keyof typeof LIMITS, reached: number): string | undefined {
+  const [limit, unit] = LIMITS[name];
+  return reached > limit ? describeExcess('it', reached, name, limit, unit) : undefined;
+}
+
+/** The most rows that a selection can have. */
+function sizeOf({ fields, ranges, limit }: Selection): number {
+  const namesKeys = ranges.every(([from, to]) => from.endsWith(' ') && to === from + ABOVE);
+  return fields.length === 0 && namesKeys ? Math.min(limit, ranges.length) : limit;
+}
+
+/** Names the limit that a chain passes, if there is one. */
+export function whyTooLarge([root, ...steps]: Chain): string | undefined {
+  let problem = excessOf('relationDepth', steps.length);
+  let rows = sizeOf(root);
+  if (rows === Infinity) return 'with relations it needs a `limit`, unless it names keys';
+  for (const { limit } of steps) {
+    problem ??= excessOf('linksPerRelation', rows) ?? excessOf('rowsPerRelation', rows * limit);
+    rows *= limit;
+  }
+  return problem;
+}
+
+export function chainOf(root: Selection, branches: readonly Branch[], at: number): Chain {
+  if (at < 0) return [root];
+  const { step, above } = branches[at]!;
+  return [...chainOf(root, branches, above), step];
+}
+
+/** What a page follows for one relation. It has no ranges, because only its summary tells where it has all rows. */
+export function selectionOfChain(via: Chain): Selection {
+  const { table, limit } = via.at(-1)!;
+  const selection = { table, fields: [], ranges: [], isDescending: false };
+  return { ...selection, limit: limit && QUERY_ROWS_MAX, via } as Selection;
+}
+
+/** Takes the value of a step's `field`. What no row can have as its key is no link. */
+export function asLink({ table }: Step, value: unknown): string | undefined {
+  if (typeof value !== 'string' || value === '') return undefined;
+  const storedKey = storedKeyOf(table, value);
+  return problemOfKey(storedKey) || tableOfKey(storedKey) !== table ? undefined : value;
+}
+
+/** The beginning of the index keys of a link's rows. */
+export const partOfLink = ({ field }: Step, link: string): string =>
+  field === undefined ? partOf(link)! : partOfKey(link);
+
+export function selectionOfLink(step: Step, link: string): Selection {
+  const { field: _, ...selection } = step;
+  return { ...selection, ranges: withPrefixes([partOfLink(step, link)], step.ranges) };
+}

@@ -1,0 +1,212 @@
+/**
+ * The rows that one member of a chain selects. Each link has a *group*: an ordinary window or count, which takes this level
+ * for its page.
+ */
+import { partsOf } from '../../../../queries/index-key.ts';
+import { withPrefixes, type IndexRange } from '../../../../queries/ranges.ts';
+import { partOfLink, selectionOfLink } from '../../../../queries/relations/steps.ts';
+import type { LinkSummary, Step } from '../../../../queries/relations/steps.ts';
+import { indexKeyOfRow, type RowsDescription } from '../../../../queries/row-keys.ts';
+import type { Selection } from '../../../../queries/selection.ts';
+import { keyInTable } from '../../../../queries/tables.ts';
+import type { RoomStore } from '../../../../store/state/room-store.ts';
+import type { View } from '../../../admission/views.ts';
+import type { LogRecord } from '../../../log/log-record.ts';
+import { COSTS } from '../../../users/accounts.ts';
+import type { Outlet, RowChange } from '../answer.ts';
+import { CountAnswer } from '../count-answer.ts';
+import type { Interval } from '../interval-tree.ts';
+import type { RangeListener } from '../room-queries.ts';
+import { WindowAnswer } from '../window-answer.ts';
+
+/** Of a group without its rows and its ranges. */
+const GROUP_BYTES = 1536;
+const BYTES_PER_CHARACTER = 8;
+
+export type Intervals = readonly Interval<RangeListener>[];
+
+/** Makes the query hear of the changes in these ranges of an index, in place of the `old` ones. */
+export type Listen = (index: Selection, old: Intervals, ranges: readonly IndexRange[]) => Intervals;
+
+export interface LevelHost {
+  readonly outlet: Outlet;
+  readonly listen: Listen;
+  maySend(): boolean;
+  /** A row has entered the level or has changed. Without `row` it has left. */
+  onRow(key: string, row: LogRecord | undefined): void;
+}
+
+interface Group {
+  readonly link: string;
+  readonly answer: WindowAnswer | CountAnswer;
+  readonly keys: Set<string>;
+  /** How many rows of the level above have its link. */
+  users: number;
+  intervals: Intervals;
+  bytes: number;
+}
+
+export class Level {
+  readonly step: Step;
+  readonly table: RowsDescription;
+  bytes = 0;
+  readonly #host: LevelHost;
+  readonly #isFirst: boolean;
+  readonly #isViewed: boolean;
+  readonly #view: View;
+  /** By the part of their link. The first level has one group, whose link is empty. */
+  readonly #groups = new Map<string, Group>();
+  /** By the stored key of each row above, the group of its link. */
+  readonly #byUser = new Map<string, Group>();
+  /** By stored key. A row that moves can enter one group before it has left the other. */
+  readonly #owners = new Map<string, Group>();
+  readonly #touched = new Set<Group>();
+  readonly #busy = new Set<Group>();
+  readonly #unused = new Set<Group>();
+
+  constructor(host: LevelHost, step: Step, view: View, isFirst: boolean) {
+    this.step = step;
+    this.table = host.outlet.partition.tableOf(step.table);
+    this.#host = host;
+    this.#view = view;
+    this.#isFirst = isFirst;
+    this.#isViewed = host.outlet.viewedTables!.includes(step.table);
+    if (isFirst) this.setLink('', '');
+  }
+
+  get hasWork(): boolean {
+    return this.#busy.size > 0 || this.#unused.size > 0;
+  }
+
+  /** In the order of the links, because a digest covers it. */
+  get summary(): LinkSummary[] {
+    const links = [...this.#groups].map(([part, { link, answer }]): LinkSummary => {
+      const { count, last } = answer.summary!;
+      const end = count ?? last?.slice(part.length);
+      return end === undefined ? [link] : [link, end];
+    });
+    return links.sort(([one], [other]) => (one < other ? -1 : 1));
+  }
+
+  /** The row above with this key has another link from now on, or none. */
+  setLink(user: string, link: string | undefined): void {
+    const before = this.#byUser.get(user);
+    if (before?.link === link) return;
+    if (before && --before.users === 0) this.#unused.add(before);
+    if (link === undefined) return void this.#byUser.delete(user);
+    const group = this.#groups.get(this.#partOf(link)) ?? this.#add(link);
+    group.users++;
+    this.#unused.delete(group);
+    this.#byUser.set(user, group);
+  }
+
+  /** Takes any change of its table. */
+  apply(change: RowChange): void {
+    const from = this.#placeOf(change.before);
+    const to = this.#placeOf(change.after);
+    for (const group of new Set([this.#groupAt(from), this.#groupAt(to)])) {
+      if (group === undefined) continue;
+      group.answer.apply({ ...change, from, to });
+      this.#touched.add(group);
+      if (group.answer.hasWork) this.#busy.add(group);
+    }
+  }
+
+  /** As in `Answer`. Undefined if no group is concerned. */
+  hasOnlyHiddenPartOf(row: LogRecord): boolean | undefined {
+    const answer = this.#groupAt(this.#placeOf(row))?.answer;
+    return answer && (!this.#placeOf(this.#view(row)) || answer.hasOnlyHiddenPartOf(row));
+  }
+
+  flush(): void {
+    for (const group of this.#unused) this.#remove(group);
+    for (const group of this.#touched) this.#keepUp(group);
+  }
+
+  /** As a `Scan`. */
+  scan(store: RoomStore, count: number): number {
+    let cost = 0;
+    for (const group of this.#busy) {
+      if (cost >= count || !this.#host.maySend()) break;
+      cost += 1 + group.answer.scan(store, Math.ceil(count - cost));
+      this.#keepUp(group);
+    }
+    return cost;
+  }
+
+  close(): void {
+    for (const { intervals } of this.#groups.values()) this.#host.listen(this.step, intervals, []);
+  }
+
+  #partOf(link: string): string {
+    return this.#isFirst ? '' : partOfLink(this.step, link);
+  }
+
+  #placeOf(row: LogRecord | undefined): string | undefined {
+    const { fields, indexing } = this.step;
+    return row && indexKeyOfRow(this.table, { fields, indexing }, keyInTable(row.key!), row);
+  }
+
+  #groupAt(place: string | undefined): Group | undefined {
+    if (place === undefined) return undefined;
+    return this.#groups.get(this.#isFirst ? '' : partsOf(place)[0]!);
+  }
+
+  #add(link: string): Group {
+    const host = this.#host;
+    const { partition, room } = host.outlet;
+    const selection = this.#isFirst ? this.step : selectionOfLink(this.step, link);
+    const outlet: Outlet = {
+      partition,
+      room,
+      wishes: {},
+      isViewed: this.#isViewed,
+      isPlain: false,
+      get maySend() {
+        return host.maySend();
+      },
+      send: (records) => records.forEach((it) => this.#take(group, it.key!, it)),
+    };
+    const answer = new (selection.limit === 0 ? CountAnswer : WindowAnswer)(outlet, selection, {});
+    const group: Group = { link, answer, keys: new Set(), users: 0, intervals: [], bytes: 0 };
+    answer.open(this.#view);
+    this.#groups.set(this.#partOf(link), group);
+    this.#busy.add(group);
+    return group;
+  }
+
+  #take(group: Group, key: string, record: LogRecord | undefined): void {
+    if (record?.value) {
+      group.keys.add(key);
+      this.#owners.set(key, group);
+      return this.#host.onRow(key, record);
+    }
+    group.keys.delete(key);
+    if (this.#owners.get(key) !== group) return;
+    this.#owners.delete(key);
+    this.#host.onRow(key, undefined);
+  }
+
+  #keepUp(group: Group): void {
+    const { answer, link } = group;
+    if (answer instanceof WindowAnswer) answer.flush();
+    const ranges = withPrefixes(this.step.prefixes, answer.ranges);
+    group.intervals = this.#host.listen(this.step, group.intervals, ranges);
+    const rangeBytes = COSTS.range + BYTES_PER_CHARACTER * link.length;
+    // The level and the one below note each row once more.
+    const bytes = GROUP_BYTES + rangeBytes * this.step.ranges.length + 2 * answer.bytes;
+    this.bytes += bytes - group.bytes;
+    group.bytes = bytes;
+    this.#touched.delete(group);
+    if (answer.hasWork) this.#busy.add(group);
+    else this.#busy.delete(group);
+  }
+
+  #remove(group: Group): void {
+    for (const key of group.keys) this.#take(group, key, undefined);
+    this.#host.listen(this.step, group.intervals, []);
+    this.bytes -= group.bytes;
+    this.#groups.delete(this.#partOf(group.link));
+    for (const set of [this.#touched, this.#busy, this.#unused]) set.delete(group);
+  }
+}

@@ -1,0 +1,170 @@
+/** Answers a query with relations for the app's server code. It reads in one turn of the store, so all rows are of one moment. */
+import { describeExcess } from '@odradek/ports/errors';
+import type { AnyTopic, User } from '../../app/rules.ts';
+import { tableOf } from '../../app/tables.ts';
+import { RoomError } from '../../client/errors.ts';
+import { partOfLink, selectionOfLink } from '../../queries/relations/steps.ts';
+import type { Branch, LinkSummary } from '../../queries/relations/steps.ts';
+import type { Selection } from '../../queries/selection.ts';
+import { joinName, splitName } from '../../queries/tables.ts';
+import type { Position } from '../../records/room-record.ts';
+import type { RoomStore } from '../../store/state/room-store.ts';
+import type { View } from '../admission/views.ts';
+import { IndexCursor, type PlacedRow } from '../log/index-cursor.ts';
+import type { LogRecord } from '../log/log-record.ts';
+import { ROUND_SILENCE_MS_MAX } from '../log/open-rounds.ts';
+import { ROWS_PER_STEP, whenIndexed } from '../log/select-rows.ts';
+import type { Services } from '../services.ts';
+import { positionOf } from './queries/made-records.ts';
+import { linkOfRow } from './queries/relations/link-of-row.ts';
+import { checkRight, viewFor, waitForRound } from './select-once.ts';
+
+/** The server does nothing else while it reads so many rows. */
+const SCANNED_ROWS_MAX = 50_000;
+
+export interface RelatedRequest {
+  readonly room: string;
+  readonly table: AnyTopic;
+  readonly selection: Selection;
+  readonly branches: readonly Branch[];
+  readonly user: User | undefined;
+  readonly bytesMax: number;
+}
+
+export interface Group<Row = LogRecord> {
+  readonly rows: readonly Row[];
+  /** Of the query's own rows, it has an empty link. */
+  readonly summary: LinkSummary;
+}
+
+export interface RelatedRows<Row = LogRecord> {
+  readonly own: Group<Row>;
+  /** For each relation, the groups of its links. */
+  readonly related: readonly (readonly Group<Row>[])[];
+}
+
+/** The answer has all that was acknowledged before the call. */
+export async function selectRelated(
+  services: Services,
+  request: RelatedRequest,
+): Promise<RelatedRows & { readonly position: Position }> {
+  const { room, table, selection, branches, user } = request;
+  const { partition } = services.logs.of(splitName(table.name)[0], room);
+  const untilMs = services.clock.monotonicMs() + ROUND_SILENCE_MS_MAX;
+  const selections = [selection, ...branches.map(({ step }) => step)];
+  if (user) await checkRight(services, user, room);
+  const account = user && services.accounts.enter(user.id);
+  const readOnce = (store: RoomStore): RelatedRows & { readonly position: Position } => {
+    const read = new RelatedRead(services, request, store);
+    try {
+      return { ...read.all(), position: positionOf(partition) };
+    } finally {
+      account?.allowance.take('scannedRowsPerSecond', read.cost);
+    }
+  };
+  try {
+    const answer = await partition.whenSynced(async () => {
+      const owedMs = account?.allowance.waitMs('scannedRowsPerSecond');
+      if (owedMs) await partition.changes.pause(Math.ceil(owedMs));
+      for (let waits = true; ;) {
+        const { restarts } = partition;
+        for (const it of selections) await whenIndexed(partition, room, it);
+        const isInRound = (): boolean => waits && partition.router.rounds.isOpen(room);
+        const found = await partition.ask((store) =>
+          partition.restarts !== restarts || isInRound()
+            ? undefined
+            : store.step(() => readOnce(store)),
+        );
+        if (found) return found;
+        if (isInRound()) waits = await waitForRound(services, request, untilMs);
+      }
+    });
+    // Once more, so that nothing is included that was written after the user has lost the right.
+    if (user) await checkRight(services, user, room);
+    return answer;
+  } finally {
+    if (account) services.accounts.leave(account);
+  }
+}
+
+interface Source {
+  readonly table: AnyTopic;
+  readonly view: View | undefined;
+}
+
+class RelatedRead {
+  cost = 0;
+  #bytes = 0;
+  readonly #services: Services;
+  readonly #request: RelatedRequest;
+  readonly #store: RoomStore;
+
+  constructor(services: Services, request: RelatedRequest, store: RoomStore) {
+    this.#services = services;
+    this.#request = request;
+    this.#store = store;
+  }
+
+  all(): RelatedRows {
+    const { selection, branches } = this.#request;
+    const first = this.#sourceOf(selection);
+    const sources = branches.map(({ step }) => this.#sourceOf(step));
+    const own = this.#read(first, selection, '', '');
+    const related: Group[][] = [];
+    for (const [at, { step, above }] of branches.entries()) {
+      const { table } = sources[above] ?? first;
+      const rows = (related[above] ?? [own]).flatMap((it) => it.rows);
+      const links = new Set(rows.flatMap((row) => linkOfRow(table, row, step) ?? []));
+      const groupOf = (link: string): Group =>
+        this.#read(sources[at]!, selectionOfLink(step, link), link, partOfLink(step, link));
+      related.push([...links].sort().map(groupOf));
+    }
+    return { own, related };
+  }
+
+  #sourceOf({ table: name }: Selection): Source {
+    const [topic] = splitName(this.#request.table.name);
+    const table = tableOf(this.#services.app, topic, name);
+    if (table === undefined) throw new RangeError(`the app has no table ${joinName(topic, name)}`);
+    return { table, view: viewFor(this.#services, { ...this.#request, table }) };
+  }
+
+  #read({ table, view }: Source, selection: Selection, link: string, part: string): Group {
+    const { limit } = selection;
+    const cursor = new IndexCursor(this.#request.room, selection, table);
+    const viewer = view && { table, view };
+    const found: PlacedRow[] = [];
+    let count = 0;
+    // The steps grow while a view or a filter refuses what they find.
+    for (const start = this.cost; !cursor.isAll && found.length <= limit; this.#checkLimits())
+      if (limit === 0) {
+        const step = cursor.count(this.#store, ROWS_PER_STEP, viewer);
+        count += step.count;
+        this.cost += step.cost;
+      } else {
+        const wanted = limit + 1 - found.length + this.cost - start;
+        const step = cursor.read(this.#store, Math.min(ROWS_PER_STEP, wanted), viewer);
+        this.cost += step.cost;
+        for (const placed of step.rows) {
+          if (found.push(placed) > limit) break;
+          this.#bytes += placed.row.sizeBytes;
+        }
+      }
+    const hasMore = found.splice(limit).length > 0;
+    const end =
+      limit === 0 ? count : hasMore ? found.at(-1)!.indexKey.slice(part.length) : undefined;
+    return { rows: found.map(({ row }) => row), summary: end === undefined ? [link] : [link, end] };
+  }
+
+  #checkLimits(): void {
+    const { room, table, bytesMax } = this.#request;
+    const check = (reached: number, name: string, limit: number, unit: string): void => {
+      if (reached <= limit) return;
+      const subject = `what a query of ${table.name} with relations has read so far`;
+      const reason = describeExcess(subject, Math.ceil(reached), name, limit, unit);
+      throw new RoomError({ errorName: 'TooLarge', reason }, room);
+    };
+    check(this.cost, 'scannedRowsPerRead', SCANNED_ROWS_MAX, 'rows');
+    check(this.#bytes, 'the fixed limit', bytesMax, 'bytes');
+  }
+}
