@@ -66,6 +66,21 @@ function migrated(table: Mutation['topic'], row: Valued): Uint8Array | null {
   }
 }
 
+async function merged(
+  table: Mutation['topic'],
+  row: Uint8Array,
+  fields: object,
+): Promise<Uint8Array> {
+  let bytes: Uint8Array;
+  try {
+    bytes = applyPatch(row, serdes.json.serialize(fields), removedIn(fields));
+  } catch (error) {
+    throw refusal('InvalidRecord', `the fields cannot be merged: ${messageOf(error)}`);
+  }
+  await table.value.decode(bytes);
+  return bytes;
+}
+
 /** Leaves out the fields that a view hides from a prediction, also after the run's own changes of the row. */
 class ShownCodec extends RowCodec {
   readonly #table: Mutation['topic'];
@@ -88,6 +103,7 @@ class ShownCodec extends RowCodec {
   }
 }
 
+/** `add` makes a step of each call. */
 export function draftOf(
   table: Mutation['topic'],
   run: Run,
@@ -179,7 +195,7 @@ export function draftOf(
   async function update(key: string, fields: object): Promise<void> {
     const row = await bytesOf(key);
     if (row === null) throw refusal('RowMissing', 'the row does not exist any more');
-    change(key, await codec.encode(key, fields, (input) => merged(row, input)));
+    change(key, await codec.encode(key, fields, (input) => merged(table, row, input)));
     const earlier = removals.get(key) ?? [];
     if (earlier !== 'row') removals.set(key, [...new Set([...earlier, ...removedIn(fields)])]);
   }
@@ -187,17 +203,6 @@ export function draftOf(
   async function remove(key: string): Promise<void> {
     change(key, null);
     removals.set(key, 'row');
-  }
-
-  async function merged(row: Uint8Array, fields: object): Promise<Uint8Array> {
-    let bytes: Uint8Array;
-    try {
-      bytes = applyPatch(row, serdes.json.serialize(fields), removedIn(fields));
-    } catch (error) {
-      throw refusal('InvalidRecord', `the fields cannot be merged: ${messageOf(error)}`);
-    }
-    await table.value.decode(bytes);
-    return bytes;
   }
 
   return {

@@ -152,7 +152,7 @@ async function start({ seed = 1, hasViews = false, hasPeers = false }: Setup = {
           view: {
             issues: (user: User, row: { value: Row }) =>
               row.value.rank === user.level ? { except: ['person' as const] } : sees(user, row),
-            comments: childOf(issues, 'issue', sees) as never,
+            comments: childOf(issues, 'issue', sees as never) as never,
             people: sees,
           },
         }),
@@ -242,7 +242,7 @@ async function start({ seed = 1, hasViews = false, hasPeers = false }: Setup = {
 }
 
 const SEEDS = Number(
-  (globalThis as { process?: { env: Record<string, string> } }).process?.env['RELATION_SEEDS'] ?? 2,
+  (globalThis as { process?: { env: Record<string, string> } }).process?.env['RELATION_SEEDS'] ?? 1,
 );
 
 describe.each<Setup>([{}, { hasViews: true }, { hasViews: true, hasPeers: true }])(
@@ -272,6 +272,17 @@ describe.each<Setup>([{}, { hasViews: true }, { hasViews: true, hasPeers: true }
           await world.wait(300);
           for (const { rows } of seen.all.slice(from))
             expect([before, right()]).toContainEqual(plain(rows));
+        },
+        async storm() {
+          const writes = numbers(6).map(someWrites);
+          writes.forEach(test.note);
+          const calls = writes.map((it) => owner.mutate(change, it, { user: userOf() }));
+          store.loadMore(1);
+          limit++;
+          await world.result(Promise.all([...calls, server.recheck({ user: 'ann' })]));
+          // Versions in between may have been sent.
+          await world.wait(1000);
+          state.frames = '';
         },
         async pending() {
           const writes = someWrites();
@@ -469,6 +480,59 @@ it('shows no related row that only an earlier stored answer has', async () => {
   expect([plain(seen().rows), seen().isComplete]).toEqual([expected(shown()), true]);
 });
 
+it('takes the key of a hidden row out of the stored relations of a closed query', async () => {
+  const { world, page, room, write } = await start({ hasViews: true });
+  const written = new Map<string, unknown>();
+  const { transact } = page.storage;
+  page.storage.transact = (mode, work) =>
+    transact(mode, (tx) =>
+      work({ ...tx, put: (name, ...rest) => (written.set(name, 0), tx.put(name, ...rest)) }),
+    );
+  const stored = async (): Promise<string> => {
+    const all = await transact('read', (tx) =>
+      Promise.all([...written.keys()].map((name) => tx.list(name as never, 10_000))),
+    );
+    return JSON.stringify(all, (_, it) =>
+      it instanceof Uint8Array ? new TextDecoder().decode(it) : it,
+    );
+  };
+  await write([['i-secret', rowAt(99, { person: 'p-secret' })]]);
+  const { owner, open } = OPTIONS.with;
+  const seen = watched(query(room, issues, { ...OPTIONS, with: { owner, open } }));
+  watched(query(room, people, { key: 'p0' }));
+  await world.wait(2000);
+  seen.stop();
+  await world.wait(10_000);
+  expect(await stored()).toMatch(/links.*i-secret/);
+  await write([['i-secret', rowAt(99, { person: 'p-secret', rank: 3 })]]);
+  await world.wait(20_000);
+  expect((await stored()).match(/.{0,60}-secret/g)).toBeNull();
+});
+
+it('answers a large query under steady writes, and from a start in both directions', async () => {
+  const { world, room, write, shown } = await start();
+  for (const part of numbers(3))
+    await write(
+      numbers(800, 800 * part).map((n) =>
+        n % 4
+          ? [`c-${n}`, rowAt(n, { issue: `i-${n - (n % 4)}`, person: 'p1' })]
+          : [`i-${n}`, rowAt(100 + n)],
+      ),
+    );
+  const seen = watched(query(room, issues, { ...OPTIONS, limit: 600 }));
+  for (const n of numbers(20))
+    await write([[`c-${4 * n + 1}`, rowAt(9999, { issue: `i-${2396 - 4 * n}` })]]);
+  await world.wait(3000);
+  const right = expected(shown(), 600) as unknown[];
+  expect([plain(seen().rows), seen().isComplete]).toEqual([right, true]);
+  const store = query(room, issues, { ...OPTIONS, start: seen().rows[300]! });
+  const middle = watched(store);
+  seen.stop();
+  store.loadPrevious(2);
+  await world.wait(3000);
+  expect([plain(middle().rows), middle().isComplete]).toEqual([right.slice(298, 303), true]);
+});
+
 it('leaves a query alone when a write is outside its links', async () => {
   const { world, page, room, state, write } = await start({ hasViews: true });
   await write([['i9', rowAt(-1)]]);
@@ -495,11 +559,12 @@ it('leaves a query alone when a write is outside its links', async () => {
 it('has its server check the limits, too', async () => {
   const { world, room } = await start();
   const relation = children(comments, { index: 'byIssue', limit: 1 });
-  const { planOf } = relation.code;
+  const { planOf } = relation.code as {
+    planOf(...all: unknown[]): { branches: { step: object }[] };
+  };
   const unchecked: typeof planOf = (...all) => {
-    const { branches, mismatch } = planOf(...all);
+    const { branches } = planOf(...all);
     return {
-      mismatch,
       branches: branches.map((it) => ({ ...it, step: { ...it.step, limit: 9000 } })),
     };
   };

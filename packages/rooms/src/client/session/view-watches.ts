@@ -3,7 +3,7 @@
  * use, the session has a *watch* for each table of which it stores such copies. The server ends the watch as soon as the
  * user loses a row or a field of that table. A copy under a view that nobody uses is `verified` only while its watch lasts.
  */
-import { hasRows, selectionIn, watchOf } from '../../queries/virtual-topic.ts';
+import { chainIn, selectionIn, watchOf } from '../../queries/virtual-topic.ts';
 import { STAMPED_MIN } from '../../records/room-record.ts';
 import { Timer } from '../timer.ts';
 import type { Context } from './part.ts';
@@ -34,7 +34,7 @@ export class ViewWatches {
   readonly #context: WatchContext;
   readonly #check: (key: string) => void;
   readonly #usedRooms = new Set<string>();
-  /** Those of the present connection, by `#idOf`. */
+  /** Those of the present connection, by `#idsOf`. */
   readonly #all = new Map<string, Watch>();
 
   /** `check` gets each copy that has a watch now, and that the server has yet to vouch for. */
@@ -72,9 +72,9 @@ export class ViewWatches {
   /** Takes a copy whose use has ended. Returns whether it has a watch, and only needs a check. */
   onReleased(key: string): boolean {
     const { verified } = this.#context.cache;
-    const id = this.#idOf(key);
-    if (id === undefined) return false;
-    if (this.#all.get(id)?.live) return !verified.has(key);
+    const watches = this.#liveWatchesOf(key);
+    if (watches.length === 0) return false;
+    if (watches.every(Boolean)) return !verified.has(key);
     verified.delete(key);
     this.#watch(key);
     return false;
@@ -82,36 +82,44 @@ export class ViewWatches {
 
   /** Returns a function that tells whether a view can have hidden nothing of the copy since this call. */
   guard(key: string): () => boolean {
-    const id = this.#idOf(key);
-    if (id === undefined) return () => true;
-    const live = this.#all.get(id)?.live;
-    return () => live !== undefined && live === this.#all.get(id)?.live;
+    const ids = this.#idsOf(key);
+    const watches = this.#liveWatchesOf(key);
+    return () => ids.every((id, at) => watches[at] && watches[at] === this.#all.get(id)?.live);
   }
 
-  /** "ROOM|VIRTUAL TOPIC" of the copy's watch. Undefined unless the copy has rows under a view. */
-  #idOf(key: string): string | undefined {
+  #liveWatchesOf(key: string): Watch['live'][] {
+    return this.#idsOf(key).map((id) => this.#all.get(id)?.live);
+  }
+
+  /** "ROOM|VIRTUAL TOPIC" of the copy's watches, if it has rows under a view. That of a relation has keys from each table of its chain. */
+  #idsOf(key: string): string[] {
     const head = this.#context.cache.heads.get(key);
     const position = head?.position ?? head?.draft?.load?.position;
-    if (!head || !position || position.timestampMs < STAMPED_MIN || !hasRows(head.topic))
-      return undefined;
-    return `${head.room}|${watchOf(baseOf(head.topic), selectionIn(head.topic).table)}`;
+    if (!head || !position || position.timestampMs < STAMPED_MIN || head.topic.endsWith('?'))
+      return [];
+    const selection = selectionIn(head.topic);
+    const watched = chainIn(selection) ?? (selection.limit > 0 ? [selection] : []);
+    return watched.map(({ table }) => `${head.room}|${watchOf(baseOf(head.topic), table)}`);
   }
 
   #copiesOf({ room, topic }: Watch): string[] {
     return [...this.#context.cache.heads].flatMap(([key, head]) =>
-      head.room === room && this.#idOf(key) === `${room}|${topic}` ? key : [],
+      head.room === room && this.#idsOf(key).includes(`${room}|${topic}`) ? key : [],
     );
   }
 
   #watch(key: string): void {
-    const { cache, clock, server } = this.#context;
+    const { cache, server } = this.#context;
     const { room } = cache.heads.get(key)!;
-    const id = server.welcome && this.#usedRooms.has(room) ? this.#idOf(key) : undefined;
-    if (id === undefined) return;
+    if (!server.welcome || !this.#usedRooms.has(room)) return;
+    for (const id of this.#idsOf(key)) this.#add(room, id);
+  }
+
+  #add(room: string, id: string): void {
     const watch = this.#all.get(id) ?? {
       room,
       topic: id.slice(room.length + 1),
-      timer: new Timer(clock),
+      timer: new Timer(this.#context.clock),
       request: undefined,
       live: undefined,
       notBeforeMs: -Infinity,
@@ -137,7 +145,8 @@ export class ViewWatches {
       if (answer.type === 'records') return;
       if (answer.type === 'live') {
         watch.live = watch.request;
-        for (const key of this.#copiesOf(watch)) if (!cache.verified.has(key)) this.#check(key);
+        for (const key of this.#copiesOf(watch))
+          if (!cache.verified.has(key) && this.#liveWatchesOf(key).every(Boolean)) this.#check(key);
         return;
       }
       this.#end(watch);

@@ -1,6 +1,5 @@
 /** The types of relations: the rows of the same topic that a query includes with each of its own. */
 import type { Indexes, PathOf, RowFilter, Where } from '../api.ts';
-import type { RelationCode } from './helpers.ts';
 
 /** A result of `parent`, `children` or `childCount`. */
 export interface Relation<
@@ -15,7 +14,7 @@ export interface Relation<
   /** Exists only in the type. */
   readonly holds?: readonly [V, W];
   /** @internal It comes with the relation, so a page without relations does not have it. */
-  readonly code: RelationCode;
+  readonly code: object;
 }
 
 /** By names of your choice, the relations of rows of the type `V`. */

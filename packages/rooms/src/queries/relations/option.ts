@@ -19,7 +19,9 @@ export function splitWith(
   const { with: relations, ...rest } = options;
   const plan = (root: Selection): Planned | undefined => {
     if (relations === undefined) return undefined;
-    const code = (Object.values(relations ?? {}) as Relation[])[0]?.code;
+    const code = (Object.values(relations ?? {}) as Relation[])[0]?.code as
+      | RelationCode
+      | undefined;
     if (code) return { ...code.planOf(of, root, relations), code };
     throw new RangeError(
       `a query of ${of.name}: \`with\` needs results of parent(), children() or childCount()`,

@@ -1,4 +1,5 @@
 /** Answers `check` for a query. The page learns the digest of what it would get now, and nothing else. */
+import { chainIn } from '../../../queries/virtual-topic.ts';
 import type { FromPage, FromServer, MessageOf } from '../../../wire/messages.ts';
 import { assert } from '../../invariants.ts';
 import { isIndexed, whenIndexed } from '../../log/select-rows.ts';
@@ -27,8 +28,8 @@ export async function checkQuery(
   const { selection, isViewed, isPlain, viewedTables } = query;
   const isUrgent = isViewed && isSuspect(after, stampOf(services, await page.user()), doubtedMs);
   const untilMs = services.clock.monotonicMs() + (isUrgent ? HOLD_MS_MAX : Infinity);
-  // A head or a count has no rows to take back.
-  if (!selection || (selection.limit === 0 && !isUrgent))
+  // A head or a count has no rows to take back, but the count of a relation has keys.
+  if (!selection || (selection.limit === 0 && !isUrgent && !chainIn(selection)))
     return { type: 'checked', id, verdict: 'valid' };
   // A page that can list its rows follows the query, and then loses its copy only if that has something hidden.
   const whenLate: FromServer = lists

@@ -2,8 +2,7 @@
  * A query with relations. Its own window is an ordinary answer, and each relation is one more. All of them only bring rows
  * into the tab. The store joins the tab's rows, so pending writes and stored rows need nothing special.
  */
-import type { Planned } from '../../../../queries/relations/option.ts';
-import { withRelated, type PlannedBranch } from '../../../../queries/relations/plan.ts';
+import { withRelated, type Plan, type PlannedBranch } from '../../../../queries/relations/plan.ts';
 import { chainOf, selectionOfChain, whyTooLarge } from '../../../../queries/relations/steps.ts';
 import { QUERY_ROWS_MAX, wholeTable, type Selection } from '../../../../queries/selection.ts';
 import { nameOf } from '../../../../queries/virtual-topic.ts';
@@ -36,13 +35,13 @@ export class RelatedStore<V> extends QueryStore<V> {
   /** Set once preloaded rows have been shown in its place. */
   #wasPreloaded = false;
 
-  constructor(room: Room, of: AnyTopic, selection: Selection, empty: Content<V>, plan: Planned) {
+  constructor(room: Room, of: AnyTopic, selection: Selection, empty: Content<V>, plan: Plan) {
     super(room, of, selection, empty);
     this.#branches = plan.branches;
   }
 
   /** Tells apart the stores of one selection. */
-  static purposeOf({ branches }: Planned): string {
+  static purposeOf({ branches }: Plan): string {
     return JSON.stringify(branches.map(({ name, above, step }) => [name, above, step]));
   }
 

@@ -50,8 +50,8 @@ export class RelationReader {
     const { ranges } = selection;
     const { length } = this.#scan(selection);
     const answer = this.#answerWith(link);
-    let [count, offset = -1] = preloaded ?? [];
-    if (answer && (count === undefined || answer.span[1] >= offset)) {
+    let count = preloaded?.[0];
+    if (answer && (count === undefined || answer.span[1] >= preloaded![1])) {
       this.#counted.add(answer);
       count = answer.related!.byLink.get(link) as number;
     } else this.#needed.push(...ranges);
