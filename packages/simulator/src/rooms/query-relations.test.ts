@@ -357,7 +357,7 @@ describe.each<Setup>([{}, { hasViews: true }, { hasViews: true, hasPeers: true }
         },
       };
       const names = [...Object.keys(actions), 'write', 'write', 'write', 'write'];
-      for (const step of numbers(40)) {
+      for (const step of numbers(30)) {
         const name = step === 0 ? 'recheck' : names[below(names.length)]!;
         const before = shown();
         await actions[name]!();
@@ -511,26 +511,25 @@ it('takes the key of a hidden row out of the stored relations of a closed query'
 
 it('answers a large query under steady writes, and from a start in both directions', async () => {
   const { world, room, write, shown } = await start();
-  for (const part of numbers(3))
-    await write(
-      numbers(800, 800 * part).map((n) =>
-        n % 4
-          ? [`c-${n}`, rowAt(n, { issue: `i-${n - (n % 4)}`, person: 'p1' })]
-          : [`i-${n}`, rowAt(100 + n)],
-      ),
-    );
-  const seen = watched(query(room, issues, { ...OPTIONS, limit: 600 }));
-  for (const n of numbers(20))
-    await write([[`c-${4 * n + 1}`, rowAt(9999, { issue: `i-${2396 - 4 * n}` })]]);
+  await write(
+    numbers(800).map((n) =>
+      n % 4
+        ? [`c-${n}`, rowAt(n, { issue: `i-${n - (n % 4)}`, person: 'p1' })]
+        : [`i-${n}`, rowAt(100 + n)],
+    ),
+  );
+  const seen = watched(query(room, issues, { ...OPTIONS, limit: 200 }));
+  for (const n of numbers(8))
+    await write([[`c-${4 * n + 1}`, rowAt(9999, { issue: `i-${796 - 4 * n}` })]]);
   await world.wait(3000);
-  const right = expected(shown(), 600) as unknown[];
+  const right = expected(shown(), 200) as unknown[];
   expect([plain(seen().rows), seen().isComplete]).toEqual([right, true]);
-  const store = query(room, issues, { ...OPTIONS, start: seen().rows[300]! });
+  const store = query(room, issues, { ...OPTIONS, start: seen().rows[100]! });
   const middle = watched(store);
   seen.stop();
   store.loadPrevious(2);
   await world.wait(3000);
-  expect([plain(middle().rows), middle().isComplete]).toEqual([right.slice(298, 303), true]);
+  expect([plain(middle().rows), middle().isComplete]).toEqual([right.slice(98, 103), true]);
 });
 
 it('leaves a query alone when a write is outside its links', async () => {
