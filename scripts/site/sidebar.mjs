@@ -15,6 +15,7 @@ const FIRST = {
     'rooms-hosts',
     'mutations',
     'queries',
+    'relations',
     'postgres',
     'postgres-mutations',
     'react',
