@@ -16,6 +16,7 @@ const FIRST = {
     'mutations',
     'queries',
     'search',
+    'relations',
     'postgres',
     'postgres-mutations',
     'react',

@@ -63,7 +63,7 @@ it('refuses names that are malformed, and lets a page wait for what a newer serv
       '1,["a"],["a"]',
     ].map((rest) => `["",[],0,${rest}]`),
     '["notes",["n"],0,null,[""]]',
-    JSON.stringify(['', [], 0, 1, ...Array.from({ length: 101 }, (_, at) => [`${100 + at}`])]),
+    JSON.stringify(['', [], 0, 1, ...Array.from({ length: 1001 }, (_, at) => [`${1000 + at}`])]),
   ];
   const names = {
     InvalidRequest: [...malformed.map((it) => HEAD + it), 'chat?'],

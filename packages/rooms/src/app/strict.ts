@@ -45,6 +45,8 @@ export type {
   Words,
 } from '../queries/api.ts';
 export { words } from '../queries/search/words.ts';
+export type * from '../queries/relations/api.ts';
+export { childCount, children, parent } from '../queries/relations/helpers.ts';
 export { table } from '../queries/table.ts';
 export type { Group, Groups, TotalsOptions } from '../queries/totals/api.ts';
 export type { Preloaded } from '../preload/format.ts';

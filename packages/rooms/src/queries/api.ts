@@ -88,6 +88,11 @@ export type Where<V, Fields extends readonly string[]> = Fields extends readonly
     ? never
     : { readonly [F in Fields[number] as NameOf<F>]?: Condition<ValueOf<V, F>> };
 
+/** The compiler allows a property that any member of a union has, so the fields of the other indexes are ruled out by name. */
+type NoOtherFields<I extends Indexes, Name extends keyof I> = {
+  readonly [F in Exclude<NameOf<I[keyof I][number]>, NameOf<I[Name][number]>>]?: never;
+};
+
 /** A list has an item, at least one of some items, or all of them. */
 export interface ListCondition<T = IndexValue> {
   readonly has?: T;
@@ -113,7 +118,7 @@ export type Filter<V = unknown, I extends Indexes = Indexes> = (
   | {
       [Name in keyof I]: {
         readonly index: Name;
-        readonly where?: Where<Exclude<V, null>, I[Name]>;
+        readonly where?: Where<Exclude<V, null>, I[Name]> & NoOtherFields<I, Name>;
         /** The field of the index with which the order begins. Each earlier one needs a value or `in`, whose rows are merged. */
         readonly orderBy?: I[Name][number] | undefined;
         readonly key?: never;

@@ -29,7 +29,7 @@ import { Proofs } from './proofs.ts';
 const SEARCHES_MAX = 64;
 
 /** Each filter has an index of its own, and a filter bar makes many. */
-const SPARE_INDEXES_MAX = 16;
+const SPARE_INDEXES_MAX = 64;
 
 export interface Reader {
   readonly selection: Selection;
