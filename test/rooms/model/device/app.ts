@@ -1,7 +1,7 @@
 /** The app of history.ts. */
 import { defineApp, mutation, refuse, table, topic, type App } from '@odradek/rooms/strict';
 import { z } from 'zod';
-import { INDEXES, type History } from './history.ts';
+import { INDEXES, RICH_INDEXES, type History } from './history.ts';
 
 export const ROOM = 'board';
 
@@ -9,15 +9,22 @@ export const ROOM = 'board';
 export const LAYOUTS = ['topic', 'topic with a table', 'table'] as const;
 export type Layout = (typeof LAYOUTS)[number];
 
-const value = z.object({ version: z.number(), group: z.string(), n: z.number() });
-const options = { keep: 'latest', partitions: 1, indexes: INDEXES, value } as const;
-const newTopic = () => topic('jobs', options);
+const value = z.object({
+  version: z.number(),
+  group: z.string(),
+  n: z.number(),
+  tags: z.array(z.string()).optional(),
+  owner: z.object({ name: z.string() }).optional(),
+});
+const newTopic = (indexes: typeof INDEXES) =>
+  topic('jobs', { keep: 'latest', partitions: 1, indexes, value });
 
 export type Jobs = ReturnType<typeof newTopic>;
 
-export function appOf(layout: Layout, hasView: boolean, history: History) {
-  const base = newTopic();
-  const extra = layout === 'topic' ? undefined : table(base, 'extra', { indexes: INDEXES, value });
+export function appOf(layout: Layout, hasView: boolean, history: History, isRich: boolean) {
+  const indexes = isRich ? RICH_INDEXES : INDEXES;
+  const base = newTopic(indexes);
+  const extra = layout === 'topic' ? undefined : table(base, 'extra', { indexes, value });
   // A table is used like a topic.
   const jobs = layout === 'table' ? (extra as unknown as Jobs) : base;
   const move = mutation('move', {

@@ -1,29 +1,29 @@
-/** What a user could see of each row over time, and what a query asks for. It imports nothing. */
+/** What a user could see of each row over time, and what a query asks for. It imports nothing of the product. */
+import { modelOf, type Question } from '../questions.ts';
+
+export type { Question };
+
 export interface Job {
   /** Each write has a number of its own. */
   readonly version: number;
   readonly group: string;
   readonly n: number;
+  readonly tags?: string[] | undefined;
+  readonly owner?: { readonly name: string } | undefined;
 }
 
 export const KEYS = Array.from({ length: 14 }, (_, at) => `k${at.toString(16)}`);
 export const GROUPS = ['a', 'b', 'c'];
 export const INDEXES = { byN: ['n'], byGroup: ['group', 'n'] } as const;
+export const RICH_INDEXES = {
+  ...INDEXES,
+  byTag: ['tags[]', 'n'],
+  byOwner: ['group', 'owner.name'],
+} as const;
 
-type Value = string | number;
-type Condition = Value | { in?: Value[]; gte?: Value; lt?: Value };
+export const { answerTo, compare, matches, windowOf } = modelOf(RICH_INDEXES);
 
-export interface Filter {
-  readonly index?: keyof typeof INDEXES;
-  readonly where?: { readonly group?: Condition; readonly n?: Condition };
-  readonly key?: Condition;
-}
-
-export interface Question extends Filter {
-  readonly order?: 'asc' | 'desc';
-  readonly limit?: number;
-}
-
+export type Filter = Omit<Question, 'order' | 'limit'>;
 export type Row = readonly [key: string, job: Job];
 export type State = ReadonlyMap<string, Job>;
 
@@ -38,31 +38,6 @@ export function changed(job: Job | undefined, change: Change): Job | undefined {
   if (change.type === 'set') return change.job;
   return change.type === 'delete' ? undefined : job && { ...job, ...change.fields };
 }
-
-function meets(value: Value, condition: Condition = {}): boolean {
-  if (typeof condition !== 'object') return value === condition;
-  const { gte = value, lt } = condition;
-  return (
-    (condition.in?.includes(value) ?? true) && value >= gte && (lt === undefined || value < lt)
-  );
-}
-
-export const matches = ({ key: keys, where }: Filter, key: string, job: Job | undefined): boolean =>
-  !!job && meets(key, keys) && meets(job.group, where?.group) && meets(job.n, where?.n);
-
-/** Negative if `one` comes first in the answer. */
-export function compare({ index, order }: Question, one: Row, other: Row): number {
-  const field = (index ? INDEXES[index] : []).find((it) => one[1][it] !== other[1][it]);
-  if (!field && one[0] === other[0]) return 0;
-  const isLess = field ? one[1][field] < other[1][field] : one[0] < other[0];
-  return isLess === (order === 'desc') ? 1 : -1;
-}
-
-/** All rows, whatever the limit. */
-export const answerTo = (question: Question, state: State): Row[] =>
-  [...state]
-    .filter(([key, job]) => matches(question, key, job))
-    .sort((one, other) => compare(question, one, other));
 
 /**
  * A *moment* is an index into `states`. Each write, recheck, erasure and restore adds one. So a restore is a step forwards

@@ -1,5 +1,6 @@
 /** The table of what happens to a device. Each entry returns what it has done, or undefined if it has found nothing to do. */
 import type { SeededRandom } from '@odradek/simulator/testing/rooms';
+import { refinementsOf, someOf, type Material } from '../refinements.ts';
 import { GROUPS, KEYS, type Change, type Filter, type Job, type Question } from './history.ts';
 import { rest } from './rest.ts';
 import type { Site } from './site.ts';
@@ -30,11 +31,51 @@ function filterOf(random: SeededRandom): Filter {
   ]);
 }
 
+const TAGS = ['x', 'y', 'z'];
+const OWNERS = ['bob', 'eve'];
+
+/** The fields that only a rich run has (site.ts). */
+const richFieldsOf = (random: SeededRandom): Pick<Job, 'tags' | 'owner'> => ({
+  ...(random.happens(0.9) && { tags: someOf(random, TAGS) }),
+  ...(random.happens(0.7) && { owner: { name: random.pick(OWNERS) } }),
+});
+
+const materialOf = (random: SeededRandom): Material => ({
+  fields: { group: GROUPS, n: [1, 3, 4, 6], 'owner.name': OWNERS },
+  lists: { tags: TAGS },
+  row: () => ({
+    key: random.pick(KEYS),
+    value: { group: random.pick(GROUPS), n: random.below(N_MAX), ...richFieldsOf(random) },
+  }),
+});
+
+function richFilterOf(random: SeededRandom): Filter {
+  const tags = random.pick([
+    random.pick(TAGS),
+    { in: TAGS.slice(1) },
+    { in: someOf(random, TAGS) },
+  ]);
+  const group = { in: random.shuffled(GROUPS).slice(1) };
+  const n = { gte: random.below(N_MAX) };
+  const rich = random.pick<Filter>([
+    { index: 'byTag', where: { tags } },
+    { index: 'byTag', where: { tags, n } },
+    { index: 'byGroup', where: { group }, orderBy: 'n' },
+    { index: 'byGroup', where: { group, n }, orderBy: 'n' },
+    { index: 'byOwner', where: { group } },
+    { index: 'byOwner', where: { group }, orderBy: 'owner.name' },
+    {},
+  ]);
+  const refinements = refinementsOf(random, materialOf(random));
+  return { ...(random.happens(0.5) ? rich : filterOf(random)), ...refinements };
+}
+
 /** Often it is an earlier one, whose answer may be stored. */
 function questionOf({ site, random }: Step): Question {
   if (site.asked.length > 2 && random.happens(0.6)) return random.pick(site.asked);
   const order = random.pick(['asc', 'desc'] as const);
-  site.asked.push({ ...filterOf(random), order, limit: random.pick([1, 2, 4, 20, 20]) });
+  const filter = site.isRich ? richFilterOf(random) : filterOf(random);
+  site.asked.push({ ...filter, order, limit: random.pick([1, 2, 4, 20, 20]) });
   return site.asked.at(-1)!;
 }
 
@@ -42,6 +83,7 @@ const jobOf = ({ site, random }: Step): Job => ({
   version: site.nextVersion(),
   group: random.pick(GROUPS),
   n: random.below(N_MAX),
+  ...(site.isRich && richFieldsOf(random)),
 });
 
 export async function writeOnServer(step: Step, count = 1 + step.random.below(4)): Promise<string> {
@@ -62,11 +104,11 @@ async function writeOnDevice(step: Step): Promise<Change> {
   const shown = tab.stores.flatMap((it) => it.shown().rows ?? []).map(([key]) => key);
   const key = random.pick(shown.length > 0 && random.happens(0.6) ? shown : KEYS);
   const job = jobOf(step);
-  const fields = { version: job.version, n: job.n };
+  const fields = { version: job.version, n: job.n, ...(job.tags && { tags: job.tags }) };
   const change = random.pick<Change>([
     { type: 'set', key, job },
     { type: 'update', key, fields },
-    { type: 'move', key, fields },
+    { type: 'move', key, fields: { version: job.version, n: job.n } },
     { type: 'delete', key },
   ]);
   site.changes.push(change);
@@ -75,7 +117,7 @@ async function writeOnDevice(step: Step): Promise<Change> {
   site.lines.push(`  ${JSON.stringify(change)}`);
   await world.result<unknown>(
     change.type === 'move'
-      ? tab.room.mutate(move, { key, ...fields })
+      ? tab.room.mutate(move, { key, ...change.fields })
       : change.type === 'update'
         ? tab.room.update(jobs, key, fields)
         : tab.room.publish(jobs, { key, value: change.type === 'set' ? job : null }),
@@ -116,7 +158,8 @@ async function crash({ site, random }: Step, isReload: boolean): Promise<true> {
 
 async function preload(step: Step, followsRestore = false): Promise<Question> {
   const { room, jobs, world, history, beginnings } = step.site;
-  const question = questionOf(step);
+  // The judge tells preloaded rows by their snapshot, which a query with a start does not hand on.
+  const { start: _, ...question } = questionOf(step);
   const user = { id: 'ann', hiddenGroup: history.hiddenGroup };
   const preloaded = await world.result(room.preload(jobs, { user, query: question as never }));
   beginnings.push({ question, preloaded, followsRestore });
@@ -294,6 +337,18 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       if (question) await site.world.wait(step.random.pick([0, 30, 1200]));
       setOnline(step, isOnline);
       return written ? [`restore, ${written}`, question] : 'backup';
+    },
+  ],
+};
+
+export const RICH_OPERATIONS: Readonly<Record<string, Operation>> = {
+  ...OPERATIONS,
+  loadPrevious: [
+    8,
+    ({ tab, random }) => {
+      const list = random.shuffled(tab.stores).find((it) => it.previous);
+      list?.previous!.load(1 + random.below(3));
+      return list && [list.question, list.previous!.limit];
     },
   ],
 };

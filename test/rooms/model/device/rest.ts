@@ -5,7 +5,9 @@ import {
   storedCopies,
   storedRecords,
 } from '../../../../packages/simulator/src/testing/stored-rows.ts';
-import { KEYS, answerTo, compare, matches, type Job, type Row } from './history.ts';
+import { featuresOf } from '../refinements.ts';
+import { KEYS, RICH_INDEXES, answerTo, compare, matches, windowOf } from './history.ts';
+import type { Job, Row } from './history.ts';
 import type { Site } from './site.ts';
 import type { Open } from './tab.ts';
 
@@ -43,7 +45,11 @@ async function storedRows(site: Site): Promise<Row[]> {
 function expectPresentState(site: Site, open: Open): void {
   const all = answerTo(open.question, site.history.present);
   const { isReady, isComplete, rows, hasMore, count } = open.shown();
-  const { kind, limit } = open;
+  const { kind, limit, question, previous } = open;
+  if (previous) {
+    const right = windowOf(question, site.history.present, limit, previous.limit);
+    deepStrictEqual({ question, ...previous.whole() }, { question, ...right });
+  }
   deepStrictEqual(
     { subject: describe(open), isReady, isComplete, rows, hasMore, count },
     {
@@ -56,6 +62,8 @@ function expectPresentState(site: Site, open: Open): void {
     },
   );
   site.add('exact answers');
+  const fields = RICH_INDEXES[question.index as keyof typeof RICH_INDEXES];
+  if (all.length > 0) for (const it of featuresOf(question, fields)) site.add(it);
 }
 
 /** A stored row that has not changed on the server must be found. Others may be disproved by a later answer. */

@@ -2,31 +2,32 @@
 import { deepStrictEqual } from 'node:assert';
 import { SeededRandom } from '@odradek/simulator/testing/rooms';
 import { KEYS } from './history.ts';
-import { OPERATIONS, writeOnServer } from './operations.ts';
+import { OPERATIONS, RICH_OPERATIONS, writeOnServer } from './operations.ts';
 import { rest } from './rest.ts';
 import { Site } from './site.ts';
 
 const STEPS = 80;
 /** Most steps begin before the device has finished with the last one. */
 const PAUSES_MS = [0, 0, 3, 30, 300, 1200];
-const NAMES = Object.entries(OPERATIONS).flatMap(([name, [weight]]) =>
-  Array.from({ length: weight }, () => name),
-);
 
 /** Returns how often each operation and each check has run. Rejects with the operations and renders up to a failure. */
 export async function runSeed(seed: number): Promise<Record<string, number>> {
   const random = new SeededRandom(seed, 'device');
   const site = new Site(seed, random);
   const { world, device, lines } = site;
+  const operations = site.isRich ? RICH_OPERATIONS : OPERATIONS;
+  const names = Object.entries(operations).flatMap(([name, [weight]]) =>
+    Array.from({ length: weight }, () => name),
+  );
   try {
     await world.start();
     await writeOnServer({ site, random, tab: site.addTab() }, KEYS.length);
     await site.lead();
     for (let id = 1; id <= STEPS; id++) {
-      const name = random.pick(NAMES);
+      const name = random.pick(names);
       const tab = random.pick(site.tabs);
       const at = lines.push(`#${id} ${name}`) - 1;
-      const done = await OPERATIONS[name]![1]({ site, tab, random });
+      const done = await operations[name]![1]({ site, tab, random });
       if (done === undefined) lines.splice(at, 1);
       if (done === undefined) continue;
       lines[at] += `: ${JSON.stringify(done)}`;

@@ -19,6 +19,12 @@ import { Tab, type Beginning } from './tab.ts';
 /** A copy costs 8 KiB besides its rows. */
 export const SMALL_BUDGET_BYTES = 50_000;
 
+/**
+ * From this seed on, a run is *rich*: it has lists, nested fields, merged ranges and refinements.ts. A lower seed keeps the
+ * operations with which it has once found a bug. To add a feature, begin a further range above the seeds that are known by then.
+ */
+export const FIRST_RICH_SEED = 25_000_000;
+
 const DAY_MS = 86_400_000;
 const CLOCKS_AHEAD_MS = [0, DAY_MS, 0, -DAY_MS];
 
@@ -28,6 +34,7 @@ export class Site {
   readonly history = new History();
   readonly layout: Layout;
   readonly hasView: boolean;
+  readonly isRich: boolean;
   readonly copyBytes: number | undefined;
   /** Whether the storage has a small budget, or gets full. */
   readonly mayEvict: boolean;
@@ -67,11 +74,12 @@ export class Site {
   #tabCount = 0;
 
   constructor(seed: number, random: SeededRandom) {
+    this.isRich = seed >= FIRST_RICH_SEED;
     this.layout = random.pick(LAYOUTS);
     this.hasView = random.happens(0.4);
     this.mayEvict = random.happens(0.3);
     this.copyBytes = this.mayEvict && random.happens(0.6) ? SMALL_BUDGET_BYTES : undefined;
-    const { app, jobs, move } = appOf(this.layout, this.hasView, this.history);
+    const { app, jobs, move } = appOf(this.layout, this.hasView, this.history, this.isRich);
     this.jobs = jobs;
     this.move = move;
     this.world = new RoomsWorld({ seed, app, jobs: hostJobs(), brokers: 1, servers: 1 });

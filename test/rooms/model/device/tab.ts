@@ -3,9 +3,11 @@ import { count, keepOffline, preloadedQuery, query } from '@odradek/rooms';
 import type { Preloaded, Query, Room, RoomMessage } from '@odradek/rooms';
 import type { RoomFront } from '@odradek/rooms/client';
 import type { RoomsWorld } from '@odradek/simulator/testing/rooms';
+import { previousOf } from '../questions.ts';
 import { ROOM, type Jobs, type Layout } from './app.ts';
 import {
   KEYS,
+  matches,
   type Change,
   type Filter,
   type History,
@@ -28,11 +30,21 @@ export interface Shown {
   readonly count?: number;
 }
 
+/** The rows in front of a query's start. They are judged as a list of their own. */
+interface Previous {
+  readonly limit: number;
+  load(count: number): void;
+  /** The rows of both sides. */
+  whole(): { rows: Row[]; hasMore: boolean; hasPrevious: boolean | undefined };
+}
+
 export interface Open {
   readonly kind: 'query' | 'rows' | 'count' | 'kept';
   readonly question: Question;
   limit: number;
   readonly loadMore?: (count: number) => void;
+  /** Set for a query with a start. `shown` has only the rows from the start on. */
+  readonly previous?: Previous;
   shown(): Shown;
   close(): void;
 }
@@ -61,6 +73,8 @@ interface Site {
   rendered(store: string, shown: object, judge: () => string | undefined): void;
 }
 
+type ListStore = Pick<Query<Job>, 'isPending'> & { subscribe(listener: () => void): () => void };
+
 const rowsOf = (messages: Iterable<RoomMessage<Job>>): Row[] =>
   Array.from(messages, ({ key, value }) => [key!, value]);
 
@@ -77,7 +91,10 @@ export class Tab {
   /** A list that is opened again must not go back behind its earlier renders. */
   readonly #floorsByList = new Map<string, Floors>();
   /** A store that is opened again within a second goes on with its larger window. */
-  readonly #closed = new Map<Query<Job>, { readonly limit: number; readonly atMs: number }>();
+  readonly #closed = new Map<
+    Query<Job>['loadMore'],
+    { readonly limit: number; readonly atMs: number }
+  >();
   /** From a `Beginning` that follows a restore until the device is online and at rest, the tab's renders have no order. */
   #hasTwoHistories = false;
 
@@ -105,22 +122,29 @@ export class Tab {
       : ordinary;
     if (this.stores.some((it) => it.loadMore === ordinary.loadMore)) return undefined;
     this.#hasTwoHistories ||= followsRestore;
-    const closed = this.#closed.get(ordinary);
+    const closed = this.#closed.get(ordinary.loadMore);
     const isLingering = closed && world.scheduler.nowMs < closed.atMs + LINGER_MS;
     const limit = isLingering ? closed.limit : question.limit!;
     const first = store.getSnapshot();
     const isPreloaded = (): boolean =>
       store.getSnapshot() !== ordinary.getSnapshot() && store.getSnapshot() === first;
+    const isPrevious = ([key, job]: Row): boolean =>
+      !!question.start && matches(previousOf(question), key, job);
     const shown = (): Shown => {
       const snapshot = store.getSnapshot();
-      return { ...snapshot, rows: rowsOf(snapshot.rows) };
+      const rows = rowsOf(snapshot.rows);
+      const at = rows.findIndex((it) => !isPrevious(it));
+      return { ...snapshot, rows: at < 0 ? [] : rows.slice(at) };
     };
     const open = { kind: 'query', question, limit, loadMore: store.loadMore, shown } as const;
     const opened = this.#watchList(open, store, 'queries', isPreloaded);
     const { close } = opened;
+    const back = question.start && this.#watchPrevious(question, store, shown);
     return Object.assign(opened, {
+      ...(back && { previous: back.previous }),
       close: () => {
-        this.#closed.set(ordinary, { limit: opened.limit, atMs: world.scheduler.nowMs });
+        back?.end();
+        this.#closed.set(ordinary.loadMore, { limit: opened.limit, atMs: world.scheduler.nowMs });
         close();
       },
     });
@@ -169,12 +193,49 @@ export class Tab {
     return this.#add({ kind: 'kept', question: {}, limit: 0, shown }, end);
   }
 
+  #watchPrevious(
+    question: Question,
+    store: Query<Job>,
+    ahead: () => Shown,
+  ): { previous: Previous; end: () => void } {
+    const shown = (): Shown => {
+      const { rows, isReady, isComplete } = store.getSnapshot();
+      const behind = rowsOf(rows).slice(0, rows.length - ahead().rows!.length);
+      return { isReady, isComplete: isComplete && open.limit > 0, rows: behind.reverse() };
+    };
+    const open = { kind: 'query' as const, question: previousOf(question), limit: 0, shown };
+    const previous: Previous = {
+      get limit() {
+        return open.limit;
+      },
+      load(more) {
+        open.limit += more;
+        store.loadPrevious(more);
+      },
+      whole() {
+        const { rows, hasMore, hasPrevious } = store.getSnapshot();
+        return { rows: rowsOf(rows), hasMore, hasPrevious };
+      },
+    };
+    return { previous, end: this.#judgeRenders(open, store, 'queries') };
+  }
+
   #watchList(
     partial: Omit<Open, 'close'>,
-    store: Pick<Query<Job>, 'isPending'> & { subscribe(listener: () => void): () => void },
+    store: ListStore,
+    group: keyof Tab['known'],
+    isPreloaded?: () => boolean,
+  ): Open {
+    return this.#add(partial, this.#judgeRenders(partial, store, group, isPreloaded));
+  }
+
+  /** The result ends the subscription. */
+  #judgeRenders(
+    partial: Omit<Open, 'close'>,
+    store: ListStore,
     group: keyof Tab['known'],
     isPreloaded = (): boolean => false,
-  ): Open {
+  ): () => void {
     const site = this.#site;
     const { question, kind } = partial;
     const viewer = {
@@ -218,7 +279,7 @@ export class Tab {
       });
     };
     render();
-    return this.#add(partial, store.subscribe(render));
+    return store.subscribe(render);
   }
 
   #floorsOf(list: string): Floors {

@@ -1,7 +1,7 @@
 /** The app of model.ts. */
 import { defineApp, mutation, refuse, table, topic, type App } from '@odradek/rooms/strict';
 import { z } from 'zod';
-import { INDEXES, type Person } from './model.ts';
+import { HIDDEN, INDEXES, type Person } from './model.ts';
 
 export const ROOM = 'firm/7';
 
@@ -15,6 +15,11 @@ export const orders = topic('orders', {
     technician: z.string(),
     note: z.string(),
     price: z.number().optional(),
+    labels: z.array(z.string()).optional(),
+    site: z.object({ city: z.string(), floor: z.number().optional() }).optional(),
+    flags: z.array(z.string()).optional(),
+    costs: z.array(z.object({ centre: z.string() })).optional(),
+    client: z.object({ rank: z.number(), memo: z.string() }).optional(),
   }),
 });
 export const parts = table(orders, 'parts', {
@@ -64,7 +69,7 @@ export const appOf = (people: readonly Person[]): App =>
         presence: true,
         view: {
           orders: (user, { value }) =>
-            user.isOffice || (value.technician === user.id && { except: ['price'] }),
+            user.isOffice || (value.technician === user.id && { except: HIDDEN }),
           audit: (user, { value }) => user.isOffice || value.by === user.id,
         },
       },

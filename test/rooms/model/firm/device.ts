@@ -25,6 +25,8 @@ export interface OpenQuery {
   readonly rows: Query<Order>;
   readonly count: LiveStore<CountSnapshot>;
   limit: number;
+  /** How many rows it has asked for in front of its start. */
+  previous: number;
   /** Whether it has had the server's answer for its present limit until the page went offline. */
   isCurrent: boolean;
   close(): void;
@@ -80,8 +82,8 @@ export class Device {
     if (this.isEarlier) return;
     for (const store of [room.rows(parts), this.lastEvents(), count(room, audit)])
       store.subscribe(() => {});
-    for (const { question, limit, isCurrent } of this.queries.splice(0))
-      this.open(question, isCurrent && limit === question.limit);
+    for (const { question, limit, previous, isCurrent } of this.queries.splice(0))
+      this.open(question, isCurrent && limit === question.limit && previous === 0);
   }
 
   lastEvents(): Query<{ order: string; by: string }> {
@@ -90,11 +92,18 @@ export class Device {
 
   open(question: Question, isCurrent = false): void {
     const rows = query(this.room, orders, question as never);
-    if (this.queries.some((it) => it.rows === rows)) return;
+    if (this.queries.some((it) => it.rows.loadMore === rows.loadMore)) return;
     const stores = { rows, count: count(this.room, orders, question as never) };
     const ends = Object.values(stores).map((it) => it.subscribe(() => {}));
     const close = (): void => ends.forEach((end) => end());
-    this.queries.push({ ...stores, question, limit: question.limit, isCurrent, close });
+    this.queries.push({
+      ...stores,
+      question,
+      limit: question.limit,
+      previous: 0,
+      isCurrent,
+      close,
+    });
   }
 
   /** The orders that it shows in complete answers. */

@@ -4,6 +4,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { storedData, type StoredFiles } from '../../../compatibility/stored-data.ts';
 import { campaign } from '../../../support/campaign.ts';
 import { ENGINES } from '../engines.ts';
+import { FEATURES } from '../refinements.ts';
 import { BUFFER_BYTES } from '../store-faults.ts';
 import type { EarlierClient } from './device.ts';
 import { OPERATIONS, SHARED_OPERATIONS, questionOf } from './operations.ts';
@@ -60,7 +61,9 @@ async function run(seed: number, isShared = IS_SHARED): Promise<void> {
       expect(world.violation).toBeUndefined();
       expect(outcomes.product).toEqual(outcomes.model);
       for (const each of devices)
-        add(each.outbox.length > 0 ? 'predicted answers' : 'answers', expectPage(each));
+        for (const features of expectPage(each))
+          for (const it of [each.outbox.length > 0 ? 'predicted answers' : 'answers', ...features])
+            add(it);
       if (isShared) await expectPresence(site);
       if (random.happens(0.2))
         await world.result(expectServer(site, questionOf(random), device.person));
@@ -85,7 +88,7 @@ describe('queries, tables and views agree with their model', () => {
     'until each operation has run, and answers were compared: %s',
     async (_, operations, isShared) => {
       const missing = (): string[] =>
-        [...Object.keys(operations), 'answers', 'predicted answers'].filter(
+        [...Object.keys(operations), ...FEATURES, 'answers', 'predicted answers'].filter(
           (name) => !counts[name],
         );
       for (let seed = 1; seed <= 20 && missing().length > 0; seed++) await run(seed, isShared);

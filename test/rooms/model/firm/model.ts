@@ -1,11 +1,25 @@
-/** What a firm's room holds, what each user sees of it, and what a query answers. It imports nothing. */
+/** What a firm's room holds, what each user sees of it, and what a query answers. It imports nothing of the product. */
+import { modelOf, type Question as AnyQuestion } from '../questions.ts';
+
 export interface Order {
   readonly state: 'open' | 'done';
   readonly due: number;
   readonly technician: string;
   readonly note: string;
   readonly price?: number | undefined;
+  readonly labels?: string[] | undefined;
+  readonly site?: { readonly city: string; readonly floor?: number | undefined } | undefined;
+  readonly flags?: string[] | undefined;
+  readonly costs?: { readonly centre: string }[] | undefined;
+  readonly client?: { readonly rank: number; readonly memo: string } | undefined;
 }
+
+/** The fields that only the office sees. */
+export const HIDDEN = ['price', 'flags', 'costs', 'client'] as const;
+
+const isHidden = (field: string): boolean => HIDDEN.some((it) => it === field);
+const partOf = (order: Order, isWanted: (field: string) => boolean): Order =>
+  Object.fromEntries(Object.entries(order).filter(([field]) => isWanted(field))) as Order;
 
 export interface Firm {
   readonly orders: Map<string, Order>;
@@ -30,27 +44,29 @@ export const INDEXES = {
   byState: ['state', 'due'],
   byTechnician: ['technician', 'due'],
   byPrice: ['price'],
+  byStateAndPrice: ['state', 'price'],
+  byLabel: ['labels[]', 'state', 'price'],
+  byFlag: ['state', 'flags[]', 'due'],
+  byCentre: ['costs[].centre'],
+  bySite: ['site.city', 'client.rank', 'site.floor'],
 } as const;
 
-type Value = string | number;
-type Condition = Value | { in?: Value[]; gt?: Value; gte?: Value; lt?: Value; lte?: Value };
+export const { answerTo, windowOf } = modelOf(INDEXES);
 
-export interface Question {
+export interface Question extends AnyQuestion {
   readonly index?: keyof typeof INDEXES;
-  readonly where?: Readonly<Record<string, Condition>>;
-  readonly key?: Condition;
   readonly order: 'asc' | 'desc';
   readonly limit: number;
 }
 
 export const emptyFirm = (): Firm => ({ orders: new Map(), used: new Map(), audit: [] });
 
-/** A technician sees their own orders without prices, and their own events. */
+/** A technician sees their own orders without the hidden fields, and their own events. */
 export function seenBy({ id, isOffice }: Person, firm: Firm): Firm {
   if (isOffice) return structuredClone(firm);
   const own = [...firm.orders].filter(([, { technician }]) => technician === id);
   return {
-    orders: new Map(own.map(([key, { price: _, ...rest }]) => [key, rest])),
+    orders: new Map(own.map(([key, order]) => [key, partOf(order, (it) => !isHidden(it))])),
     used: new Map(firm.used),
     audit: firm.audit.filter(({ by }) => by === id),
   };
@@ -64,11 +80,11 @@ export function apply(firm: Firm, change: Change, by: Person, isPredicted = fals
   if (isLimited && (before?.technician !== by.id || change.type === 'delete')) return false;
   if (change.type === 'delete') orders.delete(change.key);
   else if (change.type === 'set') {
-    if (isLimited && 'price' in change.value) return false;
-    orders.set(change.key, { ...change.value, ...(isLimited && { price: before!.price }) });
+    if (isLimited && Object.keys(change.value).some(isHidden)) return false;
+    orders.set(change.key, { ...change.value, ...(isLimited && partOf(before!, isHidden)) });
   } else if (before === undefined) return false;
   else if (change.type === 'update') {
-    if (isLimited && 'price' in change.fields) return false;
+    if (isLimited && Object.keys(change.fields).some(isHidden)) return false;
     orders.set(change.key, { ...before, ...change.fields });
   } else {
     if (before.state === 'done') return false;
@@ -79,37 +95,13 @@ export function apply(firm: Firm, change: Change, by: Person, isPredicted = fals
   return true;
 }
 
-function meets(value: Value | undefined, condition: Condition = {}): boolean {
-  if (value === undefined || typeof condition !== 'object') return value === condition;
-  const { gt, gte = value, lt, lte = value } = condition;
-  return (
-    (condition.in?.includes(value) ?? true) &&
-    value >= gte &&
-    value <= lte &&
-    (gt === undefined || value > gt) &&
-    (lt === undefined || value < lt)
-  );
-}
-
-/** All rows, whatever the limit. */
-export function answerTo(question: Question, orders: Firm['orders']): [string, Order][] {
-  const fields = question.index ? INDEXES[question.index] : [];
-  const rows = [...orders]
-    .filter(([key]) => meets(key, question.key))
-    .filter(([, order]) => fields.every((field) => meets(order[field], question.where?.[field])))
-    .sort(([key, one], [otherKey, other]) => {
-      const field = fields.find((it) => one[it] !== other[it]);
-      return (field ? one[field]! < other[field]! : key < otherKey) ? -1 : 1;
-    });
-  return question.order === 'desc' ? rows.reverse() : rows;
-}
-
-/** Each key, note and price can be found in any bytes. */
+/** Each key, note, memo and price can be found in any bytes. */
 export const keyOf = (number: number): string => `order-${number};`;
 export const noteOf = (step: number): string => `note-${step};`;
+export const memoOf = (step: number): string => `memo-${step};`;
 export const priceOf = (step: number): number => step + 0.4375;
 export const secretsIn = (text: string): string[] =>
-  text.match(/(order|note)-\d+;|\d+\.4375\b/g) ?? [];
+  text.match(/(order|note|memo)-\d+;|\d+\.4375\b/g) ?? [];
 
 export const secretsOf = ({ orders, audit }: Firm): string[] =>
   secretsIn(JSON.stringify([...orders, audit]));

@@ -1,10 +1,12 @@
 /** The table of what happens in a firm. Each entry returns what it has done, or undefined if it has found nothing to do. */
 import type { RoomWrite } from '@odradek/rooms';
 import type { SeededRandom } from '@odradek/simulator/testing/rooms';
+import { refinementsOf, someOf, type Material } from '../refinements.ts';
 import { TROUBLES, beginTrouble } from '../troubles.ts';
 import { complete, orders } from './app.ts';
 import type { Device } from './device.ts';
-import { keyOf, noteOf, priceOf, type Change, type Order, type Question } from './model.ts';
+import { keyOf, memoOf, noteOf, priceOf } from './model.ts';
+import type { Change, Order, Question } from './model.ts';
 import { expectCleanStorage, watchRenders } from './readers.ts';
 import { NAMES, type Site } from './site.ts';
 
@@ -19,10 +21,30 @@ const KEYS = 24;
 const BURST_MAX = 10;
 const SERVER = { id: 'server', isOffice: true };
 
+const STATES = ['open', 'done'];
+const ITEMS = ['a', 'b', 'c'];
+const RANKS = [1, 2, 3];
+
+const materialOf = (random: SeededRandom): Material => ({
+  fields: {
+    state: STATES,
+    due: [-3, -1, 0, 2, 4],
+    price: [50, 200, 500],
+    'site.city': ITEMS,
+    'site.floor': RANKS,
+    'client.rank': RANKS,
+    'costs[].centre': ITEMS,
+  },
+  lists: { labels: ITEMS, flags: ITEMS },
+  row: () => ({ key: keyOf(random.below(KEYS)), value: orderOf(random, random.below(600)) }),
+});
+
 export function questionOf(random: SeededRandom): Question {
   const due = (): number => random.below(9) - 4;
   const key = (): string => keyOf(random.below(KEYS));
   const state = random.pick(['open', 'open', 'done']);
+  const items = random.pick([random.pick(ITEMS), { in: someOf(random, ITEMS) }, { in: ITEMS }]);
+  const states = { in: STATES };
   const filter = random.pick<Partial<Question>>([
     { index: 'byState', where: { state } },
     { index: 'byState', where: { state, due: { gte: due(), lt: due() + 4 } } },
@@ -31,25 +53,54 @@ export function questionOf(random: SeededRandom): Question {
     { index: 'byTechnician', where: { technician: { in: random.shuffled(NAMES).slice(2) } } },
     { index: 'byPrice', where: { price: { gt: random.below(200) } } },
     { index: 'byPrice' },
+    { index: 'byState', where: { state: states, due: { gte: due() } }, orderBy: 'due' },
+    { index: 'byStateAndPrice', where: { state: states }, orderBy: 'price' },
+    { index: 'byLabel', where: { labels: items } },
+    { index: 'byLabel', where: { labels: items, state: states }, orderBy: 'price' },
+    { index: 'byLabel', where: { labels: items, state, price: { lt: random.below(600) } } },
+    { index: 'byFlag', where: { state: random.pick([state, states]), flags: items } },
+    { index: 'byCentre', where: { 'costs.centre': items } },
+    { index: 'bySite', where: { 'site.city': items } },
+    { index: 'bySite', where: { 'site.city': items }, orderBy: 'client.rank' },
+    {
+      index: 'bySite',
+      where: { 'site.city': items, 'client.rank': { in: RANKS.slice(1) } },
+      orderBy: 'site.floor',
+    },
+    {},
     { key: key() },
     { key: { in: [key(), key(), key(), key()] } },
     { key: { lte: key() } },
   ]);
   return {
+    ...(refinementsOf(random, materialOf(random)) as Partial<Question>),
     ...filter,
     order: random.pick(['asc', 'desc'] as const),
     limit: random.pick([1, 2, 3, 20]),
   };
 }
 
-function changeOf(random: SeededRandom, id: number, key: string, type: Change['type']): Change {
-  const value: Order = {
+function orderOf(random: SeededRandom, id: number): Order {
+  const hidden = Object.entries({
+    price: priceOf(id),
+    flags: [...someOf(random, ITEMS), memoOf(id)],
+    costs: someOf(random, ITEMS).map((centre) => ({ centre })),
+    client: { rank: random.pick(RANKS), memo: memoOf(id) },
+  });
+  const floor = random.happens(0.7) && { floor: random.pick(RANKS) };
+  return {
     state: random.pick(['open', 'open', 'done'] as const),
     due: random.below(9) - 4,
     technician: random.pick(NAMES.slice(1)),
     note: noteOf(id),
-    ...(random.happens(0.6) && { price: priceOf(id) }),
+    ...(random.happens(0.9) && { labels: someOf(random, ITEMS) }),
+    ...(random.happens(0.8) && { site: { city: random.pick(ITEMS), ...floor } }),
+    ...(random.happens(0.7) && Object.fromEntries(hidden.filter(() => random.happens(0.8)))),
   };
+}
+
+function changeOf(random: SeededRandom, id: number, key: string, type: Change['type']): Change {
+  const value = orderOf(random, id);
   if (type === 'set') return { type, key, value };
   if (type === 'update')
     return { type, key, fields: Object.fromEntries([random.pick(Object.entries(value))]) };
@@ -148,6 +199,18 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       const more = 1 + random.below(4);
       open.rows.loadMore(more);
       [open.limit, open.isCurrent] = [open.limit + more, false];
+      return [open.question, more];
+    },
+  ],
+  'previous rows': [
+    3,
+    ({ device, random }) => {
+      const open = random.shuffled(device.queries).find(({ question }) => question.start);
+      if (open === undefined) return undefined;
+      const more = 1 + random.below(4);
+      open.rows.loadPrevious(more);
+      open.previous += more;
+      open.isCurrent = false;
       return [open.question, more];
     },
   ],

@@ -1,9 +1,11 @@
 /** Compares each reader of a firm with the model. */
 import { count, preloadedQuery, type RoomMessage } from '@odradek/rooms';
 import { expect } from 'vitest';
+import { featuresOf } from '../refinements.ts';
 import { ask, audit, orders, parts } from './app.ts';
 import type { Device } from './device.ts';
-import { answerTo, apply, secretsOf, seenBy, type Person, type Question } from './model.ts';
+import { INDEXES, answerTo, apply, secretsOf, seenBy, windowOf } from './model.ts';
+import type { Person, Question } from './model.ts';
 import type { Site } from './site.ts';
 
 /** By then a page has asked about the copies that it does not use. */
@@ -15,8 +17,8 @@ const GONE_MS = 15_000;
 const pairsOf = <V>(rows: Iterable<Pick<RoomMessage<V>, 'key' | 'value'>>): [string, V][] =>
   Array.from(rows, ({ key, value }) => [key!, value]);
 
-/** Returns how many answers with rows it has compared. */
-export function expectPage(device: Device): number {
+/** Returns the features of each answer with rows that it has compared. */
+export function expectPage(device: Device): string[][] {
   const { person, room, isOnline, outbox } = device;
   const firm = structuredClone(device.copy);
   for (const { change } of outbox) apply(firm, change, person, true);
@@ -28,7 +30,7 @@ export function expectPage(device: Device): number {
       `for ${who}`,
     ).toEqual(firm.orders);
   // Other stored answers may be of any age.
-  if (device.isEarlier || device.queries.some(({ isCurrent }) => !isCurrent)) return 0;
+  if (device.isEarlier || device.queries.some(({ isCurrent }) => !isCurrent)) return [];
 
   const used = pairsOf(room.rows(parts).getSnapshot().rows.values());
   expect(new Map(used.map(([key, value]) => [key, value.used])), `for ${who}`).toEqual(firm.used);
@@ -40,23 +42,28 @@ export function expectPage(device: Device): number {
     `for ${who}`,
   ).toMatchObject(firm.audit.slice(-3).reverse());
   expect(count(room, audit).getSnapshot().count, `for ${who}`).toBe(firm.audit.length);
-  return device.queries.filter(({ question, limit, ...stores }) => {
-    const subject = `${who}, ${JSON.stringify(question)} up to ${limit}`;
+  const compared = device.queries.filter(({ question, limit, previous, ...stores }) => {
+    const subject = `${who}, ${JSON.stringify(question)} up to ${limit} and ${previous} back`;
+    const { rows: right, hasMore, hasPrevious } = windowOf(question, firm.orders, limit, previous);
     const all = answerTo(question, firm.orders);
     const { rows, ...state } = stores.rows.getSnapshot();
     if (outbox.length === 0)
       expect(state, `for ${subject}`).toMatchObject({
         isReady: true,
         isComplete: true,
-        hasMore: all.length > limit,
+        hasMore,
+        ...(question.start && { hasPrevious }),
       });
-    if (state.isComplete) expect(pairsOf(rows), `for ${subject}`).toEqual(all.slice(0, limit));
+    if (state.isComplete) expect(pairsOf(rows), `for ${subject}`).toEqual(right);
     expect(stores.count.getSnapshot(), `for ${subject}`).toMatchObject({
       count: all.length,
       isComplete: true,
     });
     return state.isComplete && all.length > 0;
-  }).length;
+  });
+  return compared.map(({ question }) =>
+    featuresOf(question, question.index && INDEXES[question.index]),
+  );
 }
 
 export async function expectServer(
