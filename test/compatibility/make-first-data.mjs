@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-storage|folder-address|gaps|handler-ids|hidden-default|identities|indexes|jms|journal|kept-writes|last-cancel|long-index|made-at|mutations|own-app|page-build|peer-talk|postgres|postgres-bridge|postgres-staff|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|running-notes|servers|sqlite-blocks|stored-answers|streams|taking-back|unfinished|unsent-defaults|users|versions CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-storage|folder-address|gaps|handler-ids|hidden-default|identities|indexes|jms|journal|kept-writes|last-cancel|long-index|made-at|mutations|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|servers|sqlite-blocks|stored-answers|streams|taking-back|unfinished|unsent-defaults|users|versions CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -14,6 +14,7 @@ import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
 import { clientDataMakers } from './client-data/make.mjs';
 import { bundled, commandOf, fillBrowser, startBroker, takeFiles } from './earlier-version.mjs';
 import { makeIndexes } from './indexes/make.mjs';
+import { makePaths } from './paths/make.mjs';
 import { makeRoomState } from './room-state/make.mjs';
 import { makePeerTalk } from './servers/make-talk.mjs';
 import { makeServers } from './servers/make.mjs';
@@ -523,6 +524,7 @@ const MAKERS = {
   },
 
   'room-state': () => makeRoomState(writeProgram),
+  paths: () => makePaths(writeProgram),
   indexes: () => makeIndexes(writeProgram),
 
   'peer-talk': () => makePeerTalk(writeProgram),
@@ -664,6 +666,19 @@ const MAKERS = {
       minify: true,
     });
     return { 'client.mjs': Buffer.from(code).toString('base64') };
+  },
+
+  /** A server of rooms as one module. It needs a broker. */
+  async 'rooms-server'() {
+    const contents = `export { Cluster, topic } from '@odradek/client';
+      export { defineApp } from '@odradek/rooms/app';
+      export { openStores } from '@odradek/rooms/store';
+      export { startRoomServer } from '@odradek/rooms/server';`;
+    const code = await bundled(checkout, {
+      stdin: { contents, resolveDir: checkout },
+      minify: true,
+    });
+    return { 'server.mjs': Buffer.from(code).toString('base64') };
   },
 
   /** A page that went offline: a copy of a room, two unsent messages, an unsent row, and a topic of its own broker. */

@@ -1,8 +1,11 @@
 /** Tests that an object sleeps with open queries, and that they go on afterwards. */
-import { count, query } from '@odradek/rooms/strict';
+import { count, defineApp, query, topic } from '@odradek/rooms/strict';
+import { SeededRandom } from '@odradek/simulator/testing/rooms';
 import { expect, it } from 'vitest';
 import { Desk, ROOM, TABLES, type Row, type TableName } from '../rooms/live-queries/desk.ts';
 import { FamilyDesk } from '../rooms/live-queries/family-desk.ts';
+import { modelOf, type Question } from '../rooms/model/questions.ts';
+import { someOf } from '../rooms/model/refinements.ts';
 import { VirtualObject } from './virtual-object.ts';
 
 const NAMES = ['tickets', 'notes'] as const;
@@ -97,6 +100,67 @@ it('shows and hides children when a parent changes during a sleep', async () => 
     expect(window.getSnapshot().rows.map(({ id }) => id)).toEqual(keysOf(2));
     expect([...all.getSnapshot().rows.keys()].sort()).toEqual(keysOf());
     expect(total.getSnapshot().count).toBe(keysOf().length);
+  }
+  expect([object.links.length, object.logged]).toEqual([1, []]);
+});
+
+it('keeps filters, lists and starts right through sleeps, with a field that some rows hide', async () => {
+  const indexes = { byLabel: ['labels[]', 'price'], byN: ['n'] } as const;
+  const issues = topic('issues', { keep: 'latest', indexes });
+  const { answerTo, windowOf } = modelOf(indexes);
+  const LABELS = ['a', 'b', 'c'];
+  // With these, the page is too large for an attachment.
+  const UNUSED = Array.from({ length: 998 }, (_, at) => `unused label ${at}`);
+  const QUESTIONS: readonly Question[] = [
+    { index: 'byLabel', where: { labels: { in: ['a', 'b', ...UNUSED] } }, order: 'desc' },
+    { index: 'byLabel', where: { labels: 'c' }, filter: { NOT: { price: { gt: 1 } } } },
+    { index: 'byN', filter: { labels: { has: 'a' } }, start: { key: 'k3', value: { n: 2 } } },
+    { filter: { OR: [{ price: 1 }, { n: 0 }] } },
+  ];
+
+  const app = defineApp({
+    topics: { issues },
+    authenticate: () => ({ id: 'ann' }),
+    rooms: {
+      team: {
+        read: () => true,
+        view: { issues: (_, { value }) => (value as { n: number }).n < 3 || { except: ['price'] } },
+      },
+    },
+  });
+  const object = await VirtualObject.start({ app });
+  const random = new SeededRandom(1, 'sleeping filters');
+  const seen = new Map<string, object>();
+  async function put(key: string): Promise<void> {
+    const open = { n: random.below(5), labels: someOf(random, LABELS) };
+    const value = { ...open, price: random.below(3) };
+    seen.set(key, open.n < 3 ? value : open);
+    await object.result(object.server.rooms.room('team').publish(issues, { key, value }));
+  }
+  for (let at = 0; at < 8; at++) await put(`k${at}`);
+  const room = (await object.connect('ann')).room('team');
+  const stores = QUESTIONS.map((question) => ({
+    question,
+    window: query(room, issues, { ...question, limit: 2 } as never),
+    total: count(room, issues, question as never),
+  }));
+  for (const { window, total } of stores) {
+    window.subscribe(() => {});
+    window.loadPrevious(1);
+    total.subscribe(() => {});
+  }
+  for (let round = 0; round < 12; round++) {
+    await object.wait(60_000);
+    const { instances } = object;
+    await put(`k${random.below(8)}`);
+    await object.wait(2000);
+    expect(object.instances).toBe(instances + 1);
+    for (const { question, window, total } of stores) {
+      const { rows, hasMore, hasPrevious } = window.getSnapshot();
+      const pairs = rows.map(({ key, value }) => [key, value]);
+      expect({ rows: pairs, hasMore, hasPrevious }).toEqual(windowOf(question, seen, 2, 1));
+      expect(total.getSnapshot().count).toBe(answerTo(question, seen).length);
+    }
   }
   expect([object.links.length, object.logged]).toEqual([1, []]);
 });

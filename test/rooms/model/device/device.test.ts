@@ -8,7 +8,7 @@ import { FIRST_RICH_SEED } from './site.ts';
 
 const { seeds, rounds, report } = campaign('device-model', 3);
 const [first, ...failed] = seeds;
-const STRIDE = FIRST_RICH_SEED + 3;
+const STRIDE = 100_003;
 
 const counts: Record<string, number> = {};
 
