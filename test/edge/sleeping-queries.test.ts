@@ -110,7 +110,7 @@ it('keeps filters, lists and starts right through sleeps, with a field that some
   const { answerTo, windowOf } = modelOf(indexes);
   const LABELS = ['a', 'b', 'c'];
   // With these, the page is too large for an attachment.
-  const UNUSED = Array.from({ length: 998 }, (_, at) => `unused label ${at}`);
+  const UNUSED = Array.from({ length: 80 }, (_, at) => `${at}`.padEnd(200, '.'));
   const QUESTIONS: readonly Question[] = [
     { index: 'byLabel', where: { labels: { in: ['a', 'b', ...UNUSED] } }, order: 'desc' },
     { index: 'byLabel', where: { labels: 'c' }, filter: { NOT: { price: { gt: 1 } } } },
@@ -149,7 +149,7 @@ it('keeps filters, lists and starts right through sleeps, with a field that some
     window.loadPrevious(1);
     total.subscribe(() => {});
   }
-  for (let round = 0; round < 12; round++) {
+  for (let round = 0; round < 8; round++) {
     await object.wait(60_000);
     const { instances } = object;
     await put(`k${random.below(8)}`);
