@@ -117,7 +117,7 @@ it('finds a row by each of 1,000 items, and refuses a write with more', async ()
   await put('a', { n: 1, labels: labelsOf(1000) });
   const rows = server.query(issues, { index: 'byLabel', where: { labels: 'l999' } });
   expect(keysOf(await world.result(rows))).toBe('a');
-  await expect(put('b', { n: 1, labels: labelsOf(1001) })).rejects.toThrow('1000 items');
+  await expect(put('b', { n: 1, labels: labelsOf(1001) })).rejects.toThrow('has 1001 items');
 });
 
 it('makes index keys of a bounded size for a row that has come past that check', () => {

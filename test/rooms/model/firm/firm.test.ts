@@ -33,7 +33,9 @@ async function run(seed: number, isShared = IS_SHARED): Promise<void> {
     Array.from({ length: weight }, () => name),
   );
   const random = new SeededRandom(seed, 'firm');
-  const newStorage = await random.pick(Object.values(ENGINES))();
+  const engine = random.pick(Object.keys(ENGINES));
+  const newStorage = await ENGINES[engine]!();
+  add(engine);
   const site = new Site(
     seed,
     random,
@@ -88,9 +90,13 @@ describe('queries, tables and views agree with their model', () => {
     'until each operation has run, and answers were compared: %s',
     async (_, operations, isShared) => {
       const missing = (): string[] =>
-        [...Object.keys(operations), ...FEATURES, 'answers', 'predicted answers'].filter(
-          (name) => !counts[name],
-        );
+        [
+          ...Object.keys(operations),
+          ...FEATURES,
+          ...Object.keys(ENGINES),
+          'answers',
+          'predicted answers',
+        ].filter((name) => !counts[name]);
       for (let seed = 1; seed <= 20 && missing().length > 0; seed++) await run(seed, isShared);
       expect(missing()).toEqual([]);
       if (isShared) report(counts);
