@@ -2,6 +2,7 @@
 import { count, defineApp, query, topic } from '@odradek/rooms/strict';
 import { SeededRandom } from '@odradek/simulator/testing/rooms';
 import { expect, it } from 'vitest';
+import { z } from 'zod';
 import { Desk, ROOM, TABLES, type Row, type TableName } from '../rooms/live-queries/desk.ts';
 import { FamilyDesk } from '../rooms/live-queries/family-desk.ts';
 import { modelOf, type Question } from '../rooms/model/questions.ts';
@@ -106,7 +107,11 @@ it('shows and hides children when a parent changes during a sleep', async () => 
 
 it('keeps filters, lists and starts right through sleeps, with a field that some rows hide', async () => {
   const indexes = { byLabel: ['labels[]', 'price'], byN: ['n'] } as const;
-  const issues = topic('issues', { keep: 'latest', indexes });
+  const issues = topic('issues', {
+    keep: 'latest',
+    indexes,
+    value: z.object({ n: z.number(), labels: z.array(z.string()), price: z.number().optional() }),
+  });
   const { answerTo, windowOf } = modelOf(indexes);
   const LABELS = ['a', 'b', 'c'];
   // With these, the page is too large for an attachment.
@@ -124,7 +129,7 @@ it('keeps filters, lists and starts right through sleeps, with a field that some
     rooms: {
       team: {
         read: () => true,
-        view: { issues: (_, { value }) => (value as { n: number }).n < 3 || { except: ['price'] } },
+        view: { issues: (_, { value }) => value.n < 3 || { except: ['price'] } },
       },
     },
   });

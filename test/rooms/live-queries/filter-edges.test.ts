@@ -3,6 +3,7 @@ import { defineApp, mutation, query, topic, type App } from '@odradek/rooms/stri
 import { hostJobs } from '@odradek/simulator/testing';
 import { ClientPage, RoomsWorld, WirePage } from '@odradek/simulator/testing/rooms';
 import { expect, it } from 'vitest';
+import { z } from 'zod';
 import { indexKeyOf } from '../../../packages/rooms/src/queries/index-key.ts';
 import { nameOf } from '../../../packages/rooms/src/queries/virtual-topic.ts';
 
@@ -11,6 +12,15 @@ const indexes = {
   byLabel: ['labels[]', 'n'],
   byState: ['state', 'price', 'n'],
 } as const;
+const Issue = z
+  .object({
+    n: z.number(),
+    state: z.string(),
+    labels: z.array(z.string()),
+    price: z.number(),
+    note: z.string(),
+  })
+  .partial();
 const keysOf = (rows: readonly { key: unknown }[]): string => rows.map(({ key }) => key).join('');
 const labelsOf = (length: number): string[] => Array.from({ length }, (_, at) => `l${at}`);
 
@@ -18,6 +28,7 @@ function releaseOf(version: number) {
   const issues = topic('issues', {
     keep: 'latest',
     partitions: 1,
+    value: Issue,
     indexes,
     ...(version > 1 && { version, migrate: { 2: { add: { note: '' } } } }),
   });
