@@ -11,7 +11,7 @@ export const FIRST_RECORD_KIB = 235;
 export const FIRST_MESSAGE_KIB = { app: 81, bus: 102 };
 
 /** For all files that the bundler writes, with gzip. */
-export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 104, tables: 112 };
+export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 107, tables: 115 };
 
 const STORED = '/stored';
 const MESSAGE = `

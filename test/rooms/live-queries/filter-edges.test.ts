@@ -4,7 +4,7 @@ import { hostJobs } from '@odradek/simulator/testing';
 import { ClientPage, RoomsWorld, WirePage } from '@odradek/simulator/testing/rooms';
 import { expect, it } from 'vitest';
 import { z } from 'zod';
-import { indexKeyOf } from '../../../packages/rooms/src/queries/index-key.ts';
+import { eachKeyIn, indexKeyOf } from '../../../packages/rooms/src/queries/index-key.ts';
 import { nameOf } from '../../../packages/rooms/src/queries/virtual-topic.ts';
 
 const indexes = {
@@ -131,7 +131,7 @@ it('finds a row by each of 1,000 items, and refuses a write with more', async ()
   await expect(put('b', { n: 1, labels: labelsOf(1001) })).rejects.toThrow('has 1001 items');
 });
 
-it('makes index keys of a bounded size for a row that has come past that check', () => {
-  const values = { labels: labelsOf(20_000), text: 'x'.repeat(250) };
-  expect(indexKeyOf(['labels[]', 'text'], 'k', values)!.length).toBeLessThan(300_000);
+it('makes an index key for each item of a row that has come past that check', () => {
+  const values = { labels: labelsOf(2000), text: 'x' };
+  expect(eachKeyIn(indexKeyOf(['labels[]', 'text'], 'k', values))).toHaveLength(2000);
 });

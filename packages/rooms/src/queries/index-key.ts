@@ -18,6 +18,9 @@ export const MISSING = '/';
 /** Of a longer text only the beginning has an order. Two hashes stand for the rest. */
 const TEXT_LENGTH_MAX = 256;
 
+/** Each item has an entry that repeats the other fields. So a server refuses a write with more. */
+export const ITEMS_MAX = 1000;
+
 /** Made at its first use, so that a page without queries does not have it. */
 let scratch: DataView | undefined;
 

@@ -51,6 +51,8 @@ export function indexingOf(
   const all = fields.map((name) => IndexedField.of(format, name));
   if ([...fields, ...filtered].some((it) => IndexedField.of(format, it).isConverted))
     return 'output';
+  // Release 0.3.0 would take a path for the name of a field, and find no rows.
+  if (all.some(({ name, root }) => name !== root)) return 'stored';
   return all.slice(1).every(({ isRequired }) => isRequired) ? undefined : 'stored';
 }
 

@@ -7,6 +7,8 @@ import { describeExcess } from '@odradek/ports/errors';
 import { utf8Encode, utf8Length } from '@odradek/protocol/core';
 import type { AnyTopic, App } from '../../app/rules.ts';
 import { storingTopicOf, tableOfRecord } from '../../app/tables.ts';
+import { ITEMS_MAX, jsonOf } from '../../queries/index-key.ts';
+import { isList, valuesAt } from '../../queries/paths.ts';
 import { joinName, tableOfKey } from '../../queries/tables.ts';
 import { countFields, shapeOf, type JsonShape } from '../../records/json.ts';
 import type { Content } from '../../records/room-record.ts';
@@ -218,7 +220,23 @@ function withValue(it: Validation, next: Decoded): Verdict {
   // The rule would take JSON's null for the deletion of a row.
   if (it.policy.hasRule && it.seen === null && it.value !== null)
     return mismatch('the value is null');
+  const tooLong = whyListTooLong(it);
+  if (tooLong) return tooLong;
   return it.policy.unknownFields === 'refuse' ? refuseUnknown(it) : dropUnknown(it);
+}
+
+function whyListTooLong({ topic, content, seen }: Validation): Refused | undefined {
+  if (topic.indexes === undefined || content.value === null) return undefined;
+  for (const fields of Object.values(topic.indexes)) {
+    const list = fields.find(isList);
+    if (list === undefined) continue;
+    const { length } = valuesAt(seen ?? jsonOf(topic, content), list);
+    if (length <= ITEMS_MAX) continue;
+    const subject = `the indexed list ${list}`;
+    const reason = describeExcess(subject, length, 'the fixed limit', ITEMS_MAX, 'items');
+    return refused('RecordTooLarge', reason);
+  }
+  return undefined;
 }
 
 function refuseUnknown(it: Validation): Verdict {

@@ -57,6 +57,8 @@ export class IndexCursor {
   isAll = false;
   /** The part of the selection that it has passed. */
   ranges: readonly IndexRange[] = [];
+  /** Gets each row that the filter refuses during a step. */
+  onRefused: ((row: LogRecord) => void) | undefined;
   readonly #room: string;
   readonly #selection: Scanned;
   /** Without the filter. */
@@ -99,6 +101,7 @@ export class IndexCursor {
       const isPassed = this.#passes(placed);
       if (isPassed) this.#passed++;
       else this.#refused++;
+      if (!isPassed) this.onRefused?.(placed.row);
       return isPassed;
     };
     function* rows(): Generator<PlacedRow> {

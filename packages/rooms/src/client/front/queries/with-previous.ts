@@ -4,13 +4,14 @@ import type { Query, QuerySnapshot } from './api.ts';
 
 type Window<V> = Omit<Query<V>, 'loadPrevious'>;
 
-/** By the window that leads on from the row. */
-const joined = /*@__PURE__*/ new WeakMap<object, readonly [object, unknown]>();
+/** By the window that leads on from the row, and then by the other. */
+const joined = /*@__PURE__*/ new WeakMap<object, WeakMap<object, unknown>>();
 
 /** `back` has one row more than it shows, which tells whether there are further ones. */
 export function withPrevious<V>(on: Window<V>, back: Window<V>, step: number): Query<V> {
-  const known = joined.get(on);
-  if (known?.[0] === back) return known[1] as Query<V>;
+  const known = joined.get(on) ?? new WeakMap<object, unknown>();
+  joined.set(on, known);
+  if (known.has(back)) return known.get(back) as Query<V>;
   const listeners = new Set<() => void>();
   let count = 0;
   let sources: readonly unknown[] = [];
@@ -58,6 +59,6 @@ export function withPrevious<V>(on: Window<V>, back: Window<V>, step: number): Q
 
   const { loadMore, isPending } = on;
   const query = { getSnapshot, subscribe, loadMore, loadPrevious, isPending };
-  joined.set(on, [back, query]);
+  known.set(back, query);
   return query;
 }

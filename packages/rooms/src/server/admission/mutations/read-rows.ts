@@ -96,7 +96,7 @@ export class ReadRows implements StoredRows {
       });
       return found;
     }
-    const cursor = new IndexCursor(room, selection, table);
+    const cursor = this.#cursorOf(selection);
     // The steps grow while a filter refuses what they find.
     for (let spent = 0; !cursor.isAll && found.size < selection.limit;) {
       const count = Math.min(ROWS_PER_STEP, selection.limit - found.size + spent);
@@ -118,11 +118,19 @@ export class ReadRows implements StoredRows {
 
   async count(selection: Selection): Promise<number> {
     await this.#open({ ...selection, limit: 0 });
-    const cursor = new IndexCursor(this.#room, selection, this.#tableOf(selection.table));
+    const cursor = this.#cursorOf(selection);
     let sum = 0;
     while (!cursor.isAll)
       sum += (await this.#step(selection, (store) => cursor.count(store, ROWS_PER_STEP))).count;
     return sum;
+  }
+
+  #cursorOf(selection: Selection): IndexCursor {
+    const table = this.#tableOf(selection.table);
+    const cursor = new IndexCursor(this.#room, selection, table);
+    // A filter refuses a row of a later version because it cannot read it.
+    cursor.onRefused = (row) => checkVersion(table, row);
+    return cursor;
   }
 
   async #open(selection: Selection): Promise<ReadRange> {
