@@ -604,7 +604,6 @@ const REFUSED: [string, object][] = [
     "issue is the parent's key",
     { with: childrenBy({ index: 'byIssue', limit: 1, where: { issue: 'a' } }) },
   ],
-  ['start', { with: childrenBy({ index: 'byIssue', limit: 1, start: {} }) }],
   ['cannot be compared with a string', { with: childrenBy({ index: 'byAt', limit: 1 }) }],
   ['same topic', { with: { it: parent(topic('others', { keep: 'latest' }), 'issue') } }],
   ['needs results of parent()', { with: { it: { from: people } } }],
@@ -613,6 +612,7 @@ const REFUSED: [string, object][] = [
 
 it('refuses what it cannot answer', async () => {
   const { world, owner } = await start();
+  expect(() => childrenBy({ index: 'byIssue', limit: 1, start: {} })).toThrow('`start` is unknown');
   for (const [message, options] of REFUSED)
     await expect(
       world.result(owner.query(issues, { limit: 1, ...options } as never)),

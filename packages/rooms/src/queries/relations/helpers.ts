@@ -1,4 +1,5 @@
 /** The functions that declare relations. Each result carries the code that answers it. */
+import { checkOptions } from '@odradek/ports/options';
 import { RelatedStore } from '../../client/front/queries/relations/related-store.ts';
 import { preloadedRelations } from '../../preload/relations.ts';
 import type { Indexes, Queryable } from '../api.ts';
@@ -12,6 +13,9 @@ export interface RelationCode {
   readonly preloadedRelations: typeof preloadedRelations;
   readonly RelatedStore: typeof RelatedStore;
 }
+
+const PARENT_OPTIONS = { with: 'any', '*': 'refused' } as const;
+const COUNT_OPTIONS = { index: 'any', where: 'any', filter: 'any', '*': 'refused' } as const;
 
 function declare(
   kind: Relation['kind'],
@@ -37,6 +41,7 @@ export function parent<
   field: Field,
   options: WithOption<W> = {},
 ): Relation<'parent', Out, NoInfer<W>, NoInfer<Field>> {
+  checkOptions('parent', options, PARENT_OPTIONS);
   return declare('parent', of, options, field);
 }
 
@@ -45,6 +50,7 @@ export function children<In, Out, I extends Indexes, W extends Relations<Out> = 
   of: Queryable<In, Out, I>,
   options: NoInfer<ChildOptions<In, I> | ChildOptions<Out, I>> & WithOption<W>,
 ): Relation<'children', Out, NoInfer<W>, never> {
+  checkOptions('children', options, { ...COUNT_OPTIONS, order: 'any', limit: 'any', with: 'any' });
   return declare('children', of, options);
 }
 
@@ -53,5 +59,6 @@ export function childCount<In, Out, I extends Indexes>(
   of: Queryable<In, Out, I>,
   filter: NoInfer<ChildFilter<In, I> | ChildFilter<Out, I>>,
 ): Relation<'count', Out, never, never> {
+  checkOptions('childCount', filter, COUNT_OPTIONS);
   return declare('count', of, filter);
 }

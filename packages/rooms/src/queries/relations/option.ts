@@ -1,5 +1,7 @@
 /** The only code of relations that each page with queries has. It takes the rest from the relations themselves. */
+import { checkOptions } from '@odradek/ports/options';
 import type { QueryOptions } from '../api.ts';
+import { QUERY_OPTIONS } from '../option-tables.ts';
 import type { Indexed, Selection } from '../selection.ts';
 import type { Relation } from './api.ts';
 import type { RelationCode } from './helpers.ts';
@@ -13,10 +15,11 @@ export interface Planned extends Plan {
 export function splitWith(
   of: Indexed,
   options: unknown,
+  known = QUERY_OPTIONS,
 ): [QueryOptions, (root: Selection) => Planned | undefined] {
-  if (!(options instanceof Object && 'with' in options))
-    return [options as QueryOptions, () => undefined];
-  const { with: relations, ...rest } = options;
+  if (typeof options !== 'object' || !options) return [options as QueryOptions, () => undefined];
+  checkOptions(`a query of ${of?.name}`, options, { ...known, with: 'any' });
+  const { with: relations, ...rest } = options as { with?: unknown };
   const plan = (root: Selection): Planned | undefined => {
     if (relations === undefined) return undefined;
     const code = (Object.values(relations ?? {}) as Relation[])[0]?.code as

@@ -1,5 +1,4 @@
 /** Checks the option `with`, and turns it into steps. */
-import { checkOptions } from '@odradek/ports/options';
 import type { AnyTopic } from '../../client/front/messages.ts';
 import type { QueryOptions } from '../api.ts';
 import { problemOfValue } from '../conditions.ts';
@@ -27,9 +26,6 @@ export interface Plan {
   /** As in `CheckedSelection`. */
   readonly mismatch: string | undefined;
 }
-
-const PARENT_OPTIONS = { with: 'any', '*': 'refused' } as const;
-const COUNT_OPTIONS = { index: 'any', where: 'any', filter: 'any', '*': 'refused' } as const;
 
 function check(of: Indexed, isRight: unknown, problem: string | undefined): void {
   if (!isRight) throw new RangeError(`a query of ${of.name}: ${problem}`);
@@ -67,8 +63,7 @@ export function whyNoLink({ name, value: format }: Indexed, field: string): stri
   return problem && `a query of ${name}: ${problem}`;
 }
 
-function stepToParent(from: Indexed, { of, field, options }: Declared): [Step, string | undefined] {
-  checkOptions('parent', options, PARENT_OPTIONS);
+function stepToParent(from: Indexed, { of, field }: Declared): [Step, string | undefined] {
   check(from, typeof field === 'string' && !isList(field), 'a parent needs a field with one key');
   const step = { ...wholeTable(splitName(of.name)[1]), limit: 1, field: field! };
   return [step, whyNoLink(from, field!)];
@@ -77,8 +72,6 @@ function stepToParent(from: Indexed, { of, field, options }: Declared): [Step, s
 function stepToChildren(relation: Declared): [Step, string | undefined] {
   const { of, kind, options } = relation;
   const isCount = kind === 'count';
-  const more = isCount ? {} : ({ order: 'any', limit: 'any', with: 'any' } as const);
-  checkOptions(isCount ? 'childCount' : 'children', options, { ...COUNT_OPTIONS, ...more });
   const fields = (of as Indexed).indexes?.[options?.index as string];
   check(of, Array.isArray(fields), `there is no index ${options?.index}`);
   check(of, !fields!.some(isList), 'children cannot be found by an index over a list');

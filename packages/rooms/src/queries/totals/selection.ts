@@ -1,8 +1,10 @@
 /** Totals are a count whose selection has a `grouping`. */
+import { checkOptions } from '@odradek/ports/options';
 import type { Filter } from '../api.ts';
 import { problemOfValue } from '../conditions.ts';
 import { whyUnusable } from '../index-problems.ts';
 import { IndexedField } from '../indexed-field.ts';
+import { QUERY_OPTIONS } from '../option-tables.ts';
 import { isList } from '../paths.ts';
 import { checkedSelectionOf, type CheckedSelection, type Indexed } from '../selection.ts';
 import type { TotalsOptions } from './api.ts';
@@ -47,6 +49,7 @@ export function mismatchOfGrouping(
 
 /** @throws RangeError when the options do not fit the topic */
 export function checkedTotalsOf(of: Indexed, options: TotalsOptions = {}): CheckedSelection {
+  checkOptions(`a query of ${of?.name}`, options, { ...QUERY_OPTIONS, by: 'any', sum: 'any' });
   const { by, sum: sums = [], ...filter } = options;
   const checked = checkedSelectionOf(of, filter as Filter);
   const grouping = { by, sums };

@@ -312,7 +312,7 @@ export class TrustedRoom implements ServerRoom {
 
   async query<Row>(from: { readonly name: string } | string, options: object = {}): Promise<Row[]> {
     const table = topicOf(this.#services, from);
-    const [own, planFor] = splitWith(table, options);
+    const [own, planFor] = splitWith(table, options, serverQueryOptions());
     const request = this.#requestOf(table, own, Infinity);
     const plan = planFor(request.selection);
     const branches = plan && this.#branchesOf(plan);
