@@ -19,8 +19,10 @@ export const SEARCH_COMBINATIONS_MAX = 32;
  * the rows with all the words, the last one as a prefix, whatever their case and accents. The other fields give the order.
  *
  * @example
- * ```ts
- * const issues = topic('issues', { keep: 'latest', indexes: { byText: [words('title', 'body'), 'modified'] } });
+ * ```js
+ * import { topic, words } from 'odradek/app';
+ *
+ * export const issues = topic('issues', { keep: 'latest', indexes: { byText: [words('title', 'body'), 'modified'] } });
  * ```
  * @throws RangeError unless it gets 1 to 8 names of fields
  */
