@@ -236,11 +236,12 @@ it('checks in the page what the schema lets no filter compare', async () => {
 });
 
 it('warns of a join that looks up very many rows', async () => {
-  const { task, owner, warnings } = await pageIn('large join', 1100);
+  const { task, owner } = await pageIn('large join', 1100);
+  using warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
   await createLiveQueryCollection((q) =>
     q.from({ task }).leftJoin({ owner }, (it) => eq(it.task.owner, it.owner.id)),
   ).preload();
-  expect(warnings()).toMatch(/owners.*more than 1000 values/);
+  expect(warn.mock.calls.join()).toMatch(/owners.*more than 1000 values/);
 });
 
 it('fails a query without the right to read', async () => {

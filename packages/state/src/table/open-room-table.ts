@@ -39,13 +39,13 @@ export function openRoomTable<Row extends object>(
     const { topic, getKey, format } = options;
     const code = await import('../room/demanded-rows.ts');
     const shape = await code.shapeOf(topic, getKey, !!format);
-    const warn = (reason: string, isOfJoin?: boolean): void =>
-      report(
-        isOfJoin
-          ? `a join with ${topic.name} loads its whole other side: use a query with relations`
-          : `a query loads all rows of ${topic.name}`,
-        reason,
+    const warn = (reason: string, isOfJoin?: boolean): void => {
+      if (!isOfJoin) return report(`a query loads all rows of ${topic.name}`, reason);
+      // oxlint-disable-next-line no-console -- it is advice, and the join is right all the same
+      console.warn(
+        `odradek: a join with ${topic.name} loads its whole other side, for ${reason}: use a query with relations`,
       );
+    };
     return (source) => (demanded = new code.DemandedRows(source, shape, warn));
   }
   const opened = Promise.all([
