@@ -54,8 +54,8 @@ fuzz(
   ROUNDS,
 );
 
-/** The four conversions of a message each allocate a few objects for an item. */
-const budget = { allocatedBytesPerByte: 2_000, processorMsPerKib: 4 };
+/** The four conversions of a message each allocate a few objects for an item. A slow machine needs 10 ms for each KiB. */
+const budget = { allocatedBytesPerByte: 2_000, processorMsPerKib: 12 };
 
 fuzz(
   {
