@@ -11,6 +11,7 @@ import type { ConnectionStatus, Loading, RoomStatus } from './api.ts';
 import type { Failure } from './errors.ts';
 import type { CopiedRecord, CopyHead, StoredWrite } from './storage/format.ts';
 import type { SharedRow } from './storage/row-set-format.ts';
+import type { Reached } from './undone.ts';
 
 /**
  * A session says this in its status, and one of 0.3.0 or earlier says nothing. It throws at a kind of want that it does not
@@ -152,8 +153,10 @@ interface CopyWant {
   /** The session removes it when it has no more use. A session of an earlier version ignores it. */
   seed?: Seed | undefined;
   /** In place of a seed: the view shows a preloaded state without records. */
-  readonly emptySeed?: Pick<Seed, 'atMs' | 'changedAt'> | undefined;
+  readonly emptySeed?: EmptySeed | undefined;
 }
+
+export type EmptySeed = Pick<Seed, 'atMs' | 'changedAt' | 'highMs'>;
 
 /** The state of an unread count as its session stores it, with the device's time of that change. */
 export type SeenUnread = Required<Pick<CopyHead, 'unread' | 'usedAtMs'>>;
@@ -166,6 +169,7 @@ export interface Seed {
   readonly hasChanges?: boolean | undefined;
   /** As in `Preloaded`. */
   readonly changedAt?: number | undefined;
+  readonly highMs?: number | undefined;
   /** When they were read, by the server's clock. A front of an earlier version does not tell. */
   readonly atMs?: number | undefined;
 }
@@ -199,8 +203,8 @@ export interface CopyChange {
   readonly hasView?: boolean;
   /** A view can change the rows without a new offset. This orders such states, by the server's clock if that is known. */
   readonly viewedAtMs?: number | undefined;
-  /** When the copy was last live, by the server's clock. An earlier version of the session or the server does not tell. */
-  readonly knownAtMs?: number | undefined;
+  /** For a live copy, it has the present time. A session of an earlier version does not tell. */
+  readonly reached?: Reached;
   /** The number of the connection (`Stamp`) on which the copy was last live. A session of an earlier version does not tell. */
   readonly liveAt?: number | undefined;
   /** Set if the server was restored. The copies that were last live on a connection with a lower number (`Stamp`) are from before that. */
@@ -219,7 +223,7 @@ export interface SearchedCopy {
   readonly ownSequence: number;
   readonly completeAtMs: number;
   /** As in `CopyChange`. */
-  readonly knownAtMs?: number | undefined;
+  readonly reached?: Reached;
   /** As in `CopyChange`. */
   readonly hasView?: boolean;
 }

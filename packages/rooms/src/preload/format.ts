@@ -15,9 +15,11 @@ export interface Preloaded {
   readonly hasOlder: boolean;
   /** When they were read, by the server's clock. */
   readonly atMs?: number;
+  /** Their high time (client/undone.ts). */
+  readonly highMs?: number;
   /** Set if events of the room were edited or removed. A page's copy may lack that, so these records replace it. */
   readonly hasChanges?: boolean;
-  /** The offset of the last such change, or of the deletion that has left the room empty. */
+  /** They have all changes up to this offset. It is set if the last one has left no record here, as a deletion does. */
   readonly changedAt?: number;
   /** Of a query with relations: for each one the name of its answer, and its records. */
   readonly related?: readonly Pick<Preloaded, 'topic' | 'records'>[];

@@ -8,6 +8,7 @@ import type { Beginning } from './first-snapshot.ts';
 import { offsetOf, unescaped } from './format.ts';
 import type { Preloaded } from './format.ts';
 import { isRefuted, isSameVersion, refute } from './refuted.ts';
+import { isFromBeforeRestore, reachedBy, undoneOffsetOf } from './undoing.ts';
 
 const NOTHING: Beginning = { records: [], hasOlder: false, completeAtMs: undefined };
 
@@ -114,7 +115,8 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
     const { writer = '' } = view.room.mirror;
     const lastOffset = records.at(-1)?.offset ?? -1;
     const ownSequence = records.findLast(({ origin }) => origin?.[0] === writer)?.origin![1] ?? 0;
-    const change = { isFirst: true, records, hasOlder, lastOffset, writer, ownSequence };
+    const reached = reachedBy(this.start.preloaded);
+    const change = { isFirst: true, records, hasOlder, lastOffset, writer, ownSequence, reached };
     view.update({
       change,
       completeAtMs,
@@ -123,10 +125,10 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
       count: 0,
       fill: 'loading',
     });
-    const { user, hasChanges, changedAt, atMs } = this.start.preloaded;
+    const { user, hasChanges, changedAt, atMs, highMs } = this.start.preloaded;
     if (records.length > 0)
-      view.seed = { user: unescaped(user), records, hasOlder, hasChanges, changedAt, atMs };
-    else view.emptySeed = { changedAt, atMs };
+      view.seed = { user: unescaped(user), records, hasOlder, hasChanges, changedAt, atMs, highMs };
+    else view.emptySeed = { changedAt, atMs, highMs };
   }
 }
 
@@ -140,7 +142,8 @@ export function isSuperseded(
   const isPassed =
     room.shownOffsets.get(lane) > lastOffset ||
     views.some(({ marks }) => marks !== undefined && marks.lastOffset > lastOffset);
-  return isPassed || isRefuted(room, preloaded);
+  if (isRefuted(room, preloaded) || isFromBeforeRestore(room, lane, preloaded)) return true;
+  return isPassed && undoneOffsetOf(room, lane, preloaded) === undefined;
 }
 
 export function isOfOtherUser({ user }: Preloaded, view: View<unknown, unknown>): boolean {

@@ -16,6 +16,7 @@ import { addClaim, type Claim } from './claims.ts';
 import { offsetOf, unescaped, unpacked, type Preloaded, type PreloadedRecord } from './format.ts';
 import { isRefuted, refute } from './refuted.ts';
 import type { PreloadedRelations } from './relations.ts';
+import { isFromBeforeRestore, reachedBy, undoneOffsetOf } from './undoing.ts';
 
 /** By the room's ordinary store. */
 const stores = /*@__PURE__*/ new WeakMap<object, readonly [Preloaded, LiveStore<unknown>]>();
@@ -39,7 +40,24 @@ export function withBeginning<Snapshot extends Loading>(
   let isNoted = false;
   let claim: Claim | undefined;
   const answer = records.length > 0 ? answerOf(store.selection, records, preloaded) : undefined;
-  const { answers } = store.held;
+  const { answers, lane } = store.held;
+  let hasUndone = false;
+  /** It also ends the floors from before the restore, which undone answers raise again as long as they last. */
+  const undoes = (): boolean => {
+    const offset = undoneOffsetOf(store.room, lane, preloaded);
+    if (offset === undefined) return false;
+    // Online, a floor at its own offset may stand for a row that the server has taken back since.
+    const mayBePresent = hasUndone && store.room.status().connection === 'online';
+    answers.floors.endAt(mayBePresent ? lastOffset : Math.min(lastOffset, offset - 1));
+    hasUndone = true;
+    return true;
+  };
+  let isAside = false;
+  const setAside = (): boolean => {
+    if (isAside || !hasUndone) return false;
+    isAside = answers.setAside(reachedBy(preloaded));
+    return isAside;
+  };
   const isPassed = (): boolean =>
     store.seenOffset > lastOffset ||
     store.hasRowsAfter(lastOffset) ||
@@ -48,10 +66,14 @@ export function withBeginning<Snapshot extends Loading>(
       hasView(records) &&
       answers.floors.ties.contradicts(answer, [...answers.all.values()]));
   const isOutdated = (): boolean =>
-    isRefuted(store.room, preloaded) || !!claim?.isContradicted || isPassed();
+    isRefuted(store.room, preloaded) ||
+    !!claim?.isContradicted ||
+    (undoes()
+      ? records.some((row) => row.key && answers.floors.rejects(row, lastOffset))
+      : isPassed());
   const give = (): (() => void) =>
     answers.give(
-      foundIn(store.held, answer!, records, related),
+      foundIn(store.held, answer!, records, related, reachedBy(preloaded)),
       hasView(records) || related.length > 0,
     );
   const getSnapshot = (): Snapshot => {
@@ -61,12 +83,13 @@ export function withBeginning<Snapshot extends Loading>(
     const awaitsTie = !!answer && hasView(records) && !(isNoted && store.hasBeginning);
     const isLive = store.isLive && !store.isTrailing;
     const isReached = store.seenOffset >= lastOffset + (awaitsTie ? 1 : 0);
-    const isBetter = isLive || (isReached && beginning !== undefined);
+    const isBetter = isLive || (isReached && beginning !== undefined && !undoes());
     const isAnswered = snapshot.isReady && snapshot.completeAtMs !== undefined && isBetter;
     const { state } = room.getSnapshot();
     const isPast = isAnswered || (beginning !== undefined && store.hasBeginning && isOutdated());
     if (
       (isPast && beginning !== undefined && !(isNoted && mayBeUndone(store, preloaded))) ||
+      (!isNoted && isFromBeforeRestore(store.room, lane, preloaded)) ||
       showsMore ||
       snapshot.error ||
       state === 'left' ||
@@ -77,13 +100,17 @@ export function withBeginning<Snapshot extends Loading>(
   };
   const subscribe = subscribeOf(getSnapshot, (listener) => {
     if (getSnapshot() === beginning && answer) {
-      store.seed = { user, records, hasOlder: false, atMs: preloaded.atMs };
+      const { atMs, highMs } = preloaded;
+      store.seed = { user, records, hasOlder: false, atMs, highMs };
+      store.room.shownOffsets.reach(lane, lastOffset, reachedBy(preloaded));
       claim = addClaim(store.held, preloaded, records, false);
       store.beginning ??= {
         user,
         lastOffset,
         hasView: hasView(records),
         isOutdated,
+        undoes,
+        setAside,
         give,
         countOf: relations?.countOf,
       };
@@ -114,7 +141,7 @@ function mayBeUndone(
   const answers = [...all.values()].filter((it) => it.arrivedOffset > offset);
   const rows = searches.found.flatMap((it) => [...it.rows.values()]);
   const times = [
-    ...answers.map((it) => (it.isLive ? Infinity : (it.knownAtMs ?? Infinity))),
+    ...answers.map((it) => (it.isLive ? Infinity : it.knownAtMs)),
     ...rows.flatMap((it) => (it.rank > offset ? it.atMs : [])),
   ];
   return times.length > 0 && times.every((it) => it < (preloaded.atMs ?? 0));
@@ -159,6 +186,7 @@ function foundIn(
   answer: PreloadedAnswer,
   records: readonly PreloadedRecord[],
   related: readonly PreloadedRecord[],
+  reached: Found['reached'],
 ): Found {
   const { known, offset: rank, atMs } = answer;
   const { writer = '' } = held.room.mirror;
@@ -175,6 +203,7 @@ function foundIn(
     marks: { lastOffset: rank, writer, ownSequence },
     outdated: [],
     earlier: undefined,
+    reached,
     preloaded: hasView(records) ? answer : undefined,
   };
 }

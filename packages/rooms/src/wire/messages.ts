@@ -295,6 +295,8 @@ export type FromServer =
       /** The first load of a loop that names `differs` begins with this. Rows up to this offset are older than the request. */
       pastUpTo?: number;
       ownSequence?: number;
+      /** Some records are ahead of the server's clock, but none is later than this. It holds for all requests, until the next one. */
+      highMs?: number;
     }
   /**
    * `bounds` are ascending offsets. `compare` asks for the digest of the page's rows in front of each, with its partial

@@ -13,6 +13,7 @@ import { openStores } from '@odradek/rooms/store';
 import { traceLogger } from '../nodes/broker-node.ts';
 import { SeededRandom } from '../seeded-random.ts';
 import type { Process } from '../time/process.ts';
+import { EXACT_TIME, type MachineTime } from '../time/virtual-clock.ts';
 import { clientIn, type ClientEnvironment, type SimulatedClient } from '../workload/client-host.ts';
 import { VirtualStore, type NewStorage } from './virtual-store.ts';
 
@@ -37,6 +38,7 @@ export interface SharingOptions {
 export class ServerNode implements SimulatedClient {
   readonly machine: string;
   readonly store: VirtualStore;
+  readonly time: MachineTime = { ...EXACT_TIME };
   /** For its next start. */
   app: App;
   /** For its next start. Undefined if it has no peers. */
@@ -120,7 +122,7 @@ export class ServerNode implements SimulatedClient {
   #startIn(process: Process, localBroker: LocalBroker | undefined): void {
     const { scheduler, network, bootstrap } = this.#environment;
     const { machine, app } = this;
-    const { cluster } = clientIn(this.#environment, process);
+    const { cluster } = clientIn(this.#environment, process, undefined, this.time);
     const logger = traceLogger(
       { trace: scheduler.trace, machine, onBrokenInvariant: this.#onBrokenInvariant },
       process,

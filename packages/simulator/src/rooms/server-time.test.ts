@@ -3,7 +3,7 @@ import type { Store } from '@odradek/rooms/client';
 import { defineApp, preloadedQuery, preloadedRows, preloadedTimeline } from '@odradek/rooms/strict';
 import { query, table, topic, type Preloaded, type Room } from '@odradek/rooms/strict';
 import { describe, expect, it } from 'vitest';
-import { backUp } from '../testing/backups.ts';
+import { backUp, whileStopped } from '../testing/backups.ts';
 import { ClientPage, hideFields, watched } from '../testing/client-page.ts';
 import { storedRecords } from '../testing/stored-rows.ts';
 import { startBoard } from '../testing/test-board.ts';
@@ -21,7 +21,8 @@ interface Shown {
 type Open = (room: Room, preloaded?: Preloaded) => Store<Shown>;
 
 const DAY_MS = 86_400_000;
-const LATER_MS = 1000;
+/** Longer than the margin by which two times must differ. */
+const LATER_MS = 7000;
 const name = 'team';
 const plain = topic<Job>('plain', { keep: 'latest' });
 const viewed = topic<Job>('viewed', { keep: 'latest' });
@@ -95,6 +96,14 @@ async function start(kind: string, clockAheadMs: number) {
       for (const key of keys)
         await world.result(server().publish(of, { key, value: { text: era + key, ...rest } }));
     },
+    async remove(key: string) {
+      if (of !== (events as never)) return world.result(server().publish(of, { key, value: null }));
+      const all = await world.result(server().read(events));
+      return world.result(server().remove(events, all.at(-1)!));
+    },
+    setServerClock(aheadMs: number) {
+      for (const { time } of world.servers) time.wallOffsetMs = aheadMs;
+    },
     async store() {
       (await show()).stop();
       await world.wait(1500);
@@ -120,42 +129,94 @@ describe.each(['a query', 'a query under a view', 'rows', 'rows under a view', '
       await device.reload(false);
       await (state === 'open' ? device.show() : device.store());
       device.page.setOffline(true);
+      await device.world.wait(LATER_MS);
       await restore();
       await device.write('new ', newKeys);
-      await device.world.wait(LATER_MS);
       const preloaded = await device.preload();
       if (state.startsWith('reloaded')) await device.reload(state === 'reloaded');
       return { ...device, preloaded };
     }
 
-    it('stays as preloaded after a restore, while it connects', async () => {
-      const { world, show, write, preloaded } = await restored('reloaded online', 'e');
+    it.each([
+      ['reloaded', 'e', 'a,b,new e'],
+      ['reloaded online', 'efg', 'a,b,new e,new f,new g'],
+      ['closed', 'e', 'a,b,new e'],
+      ['open', 'efg', 'a,b,new e,new f,new g'],
+    ])('stays as preloaded after a restore (%s, new: %s)', async (state, newKeys, right) => {
+      const { world, page, show, write, preloaded } = await restored(state, newKeys);
       const shown = await show(preloaded);
+      page.setOffline(false);
       await world.wait(10_000);
-      expect(new Set(shown.all.map(textOf))).toEqual(new Set(['a,b,new e']));
+      expect(new Set(shown.all.map(textOf))).toEqual(new Set([right]));
       await write('new ', 'h');
       await world.wait(500);
-      expect(textOf(shown())).toBe('a,b,new e,new h');
+      expect(textOf(shown())).toBe(`${right},new h`);
     });
 
-    it.each([
-      ['closed', 'e', 'a,b,new e'],
-      ['open', 'e', 'a,b,new e'],
-      ['reloaded', 'e', 'a,b,new e'],
-      ['reloaded', 'efg', 'a,b,new e,new f,new g'],
-    ])(
-      'calls no mix of the states around a restore complete (%s, new: %s)',
-      async (state, newKeys, right) => {
-        const { world, page, show, preloaded } = await restored(state, newKeys);
+    it.each(['reloaded', 'open'])(
+      'has pending writes on top of what was preloaded after a restore (%s)',
+      async (state) => {
+        const { world, room, show, preloaded } = await restored(state, 'e');
         const shown = await show(preloaded);
-        page.setOffline(false);
-        await world.wait(10_000);
-        const lost = kind === 'a timeline' ? 'a,b,lost a,lost c,lost d' : 'b,lost a,lost c,lost d';
-        const whole = shown.all.filter((it) => it.isComplete ?? it.completeAtMs !== undefined);
-        for (const it of whole) expect([right, lost]).toContain(textOf(it));
-        expect(textOf(shown())).toBe(right);
+        void room().publish(KINDS[kind]![0], { key: 'p', value: { text: 'pending' } });
+        await world.wait(1000);
+        expect(textOf(shown())).toBe('a,b,new e,pending');
+        expect(shown.all.map(textOf).join()).not.toContain('lost');
       },
     );
+
+    it('keeps what was preloaded after a restore through a crash of the leading tab', async () => {
+      const { world, page, room, show, preloaded } = await restored('open', 'e');
+      const shown = await show(preloaded);
+      void room().publish(KINDS[kind]![0], { key: 'p', value: { text: 'pending' } });
+      await world.wait(1000);
+      page.crash();
+      await page.lead();
+      await world.wait(1000);
+      expect(textOf(shown())).toBe('a,b,new e,pending');
+      page.setOffline(false);
+      await world.wait(10_000);
+      expect(textOf(shown())).toBe('a,b,new e,pending');
+      expect(shown.all.map(textOf).join()).not.toContain('lost');
+    });
+
+    it('stays as preloaded while it connects, if nothing was written since a restore', async () => {
+      const { world, show, preloaded } = await restored('reloaded online', '');
+      const shown = await show(preloaded);
+      await world.wait(10_000);
+      expect(new Set(shown.all.map(textOf))).toEqual(new Set(['a,b']));
+    });
+
+    it('ignores what was preloaded before a restore, if the tab has had a state from after it', async () => {
+      const { world, page, write, preload, show } = await start(kind, DAY_MS);
+      await write('', 'ab');
+      const restore = await backUp(world);
+      await write('lost ', 'acd');
+      const cached = await preload();
+      await restore();
+      await world.wait(LATER_MS);
+      await write('new ', 'e');
+      await world.wait(10_000);
+      (await show()).stop();
+      await world.wait(1500);
+      page.setOffline(true);
+      const shown = await show(cached);
+      expect(shown.all.map(textOf).join()).not.toContain('lost');
+      expect(textOf(shown())).toBe('a,b,new e');
+    });
+
+    it('does not bring back the row whose deletion was the last change before it was preloaded', async () => {
+      const { world, write, store, preload, reload, show, remove, page } = await start(kind, 0);
+      await write('', 'ab');
+      await store();
+      page.setOffline(true);
+      await remove('b');
+      const preloaded = await preload();
+      await reload(true);
+      const shown = await show(preloaded);
+      await world.wait(1000);
+      expect(new Set(shown.all.map(textOf))).toEqual(new Set(['a']));
+    });
 
     it.each([0, -DAY_MS])(
       'stays empty if it was preloaded after the deletion of its room (clock: %s)',
@@ -178,15 +239,36 @@ describe.each(['a query', 'a query under a view', 'rows', 'rows under a view', '
       },
     );
 
-    /** The preloaded records are earlier than the device's, but their server's clock is a minute ahead. */
-    async function misdated() {
+    /** The preloaded records are earlier than the device's, but their server's clock was a minute ahead. */
+    async function misdated({ isOpen = false, restarts = false } = {}) {
       const device = await start(kind, 0);
+      const { world } = device;
+      const open = isOpen ? await device.show() : undefined;
+      device.setServerClock(60_000);
       await device.write('', 'a');
-      const cached = await device.preload();
+      const preloaded = await device.preload();
+      device.setServerClock(0);
       await device.write('', 'b');
+      if (restarts) {
+        // The store has then saved its checkpoint.
+        await world.wait(10_000);
+        await whileStopped(world, async () => {});
+        await device.reload(false);
+      }
+      await world.wait(1000);
+      open?.stop();
       await device.store();
-      return { ...device, preloaded: { ...cached, atMs: cached.atMs! + 60_000 } };
+      return { ...device, preloaded };
     }
+
+    it.each([{ isOpen: true }, { restarts: true }])(
+      'takes no wrong clock for a restore (%o)',
+      async (how) => {
+        const { reload, show, preloaded } = await misdated(how);
+        await reload(true);
+        expect(textOf((await show(preloaded))())).toBe('a,b');
+      },
+    );
 
     it.each([false, true])('loses nothing to a wrong clock (writes: %s)', async (writes) => {
       const { world, page, room, show, reload, preloaded } = await misdated();

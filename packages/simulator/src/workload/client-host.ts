@@ -7,7 +7,7 @@ import type { Network } from '../network/network.ts';
 import { noCompression } from '../nodes/broker-node.ts';
 import type { Process } from '../time/process.ts';
 import type { Scheduler } from '../time/scheduler.ts';
-import { EXACT_TIME, VirtualClock } from '../time/virtual-clock.ts';
+import { EXACT_TIME, VirtualClock, type MachineTime } from '../time/virtual-clock.ts';
 import { ListeningCluster, type RequestListener } from './listening-cluster.ts';
 
 /** What all clients of a cluster share. */
@@ -39,13 +39,14 @@ export function clientIn(
   environment: ClientEnvironment,
   process: Process,
   onRequest?: RequestListener,
+  time: MachineTime = EXACT_TIME,
 ): ClientRun {
   const { scheduler, network, seed, bootstrap, requestTimeoutMs, onError } = environment;
   const { name } = process;
   const randomness = new SeededRandom(seed, name);
   const host: ClientHost = {
     dial: network.dialFrom(process),
-    clock: new VirtualClock(scheduler, process, EXACT_TIME),
+    clock: new VirtualClock(scheduler, process, time),
     random: new SeededRandom(seed, `client ${name}`),
     compression: noCompression,
     crc32c: crc32cJs,

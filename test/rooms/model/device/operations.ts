@@ -156,19 +156,19 @@ async function crash({ site, random }: Step, isReload: boolean): Promise<true> {
   return true;
 }
 
-async function preload(step: Step, followsRestore = false): Promise<Question> {
+async function preload(step: Step): Promise<Question> {
   const { room, jobs, world, history, beginnings } = step.site;
   // The judge tells preloaded rows by their snapshot, which a query with a start does not hand on.
   const { start: _, ...question } = questionOf(step);
   const user = { id: 'ann', hiddenGroup: history.hiddenGroup };
   const preloaded = await world.result(room.preload(jobs, { user, query: question as never }));
-  beginnings.push({ question, preloaded, followsRestore });
+  beginnings.push({ question, preloaded });
   return question;
 }
 
 function openPreloaded(step: Step): unknown {
-  const { question, preloaded, followsRestore } = step.site.beginnings.shift() ?? {};
-  return question && open(step, () => step.tab.openQuery(question, preloaded, followsRestore));
+  const { question, preloaded } = step.site.beginnings.shift() ?? {};
+  return question && open(step, () => step.tab.openQuery(question, preloaded));
 }
 
 function setOnline({ site: { device } }: Step, isOnline: boolean): true | undefined {
@@ -327,13 +327,13 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       setOnline(step, false);
       site.restore = undefined;
       // A restore takes some time.
-      if (restore) await site.world.wait(6000);
+      if (restore) await site.world.wait(7000);
       if (restore) await site.jump(restore, true);
       else await site.backUp();
       const written = restore && (await writeOnServer(step));
       // The page gets preloaded rows before it has heard of the restore.
       const isPreloaded = restore && step.random.happens(0.6);
-      const question = isPreloaded ? (await preload(step, true)) && openPreloaded(step) : undefined;
+      const question = isPreloaded ? (await preload(step)) && openPreloaded(step) : undefined;
       if (question) await site.world.wait(step.random.pick([0, 30, 1200]));
       setOnline(step, isOnline);
       return written ? [`restore, ${written}`, question] : 'backup';

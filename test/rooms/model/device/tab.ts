@@ -53,8 +53,6 @@ export interface Open {
 export interface Beginning {
   readonly question: Question;
   readonly preloaded: Preloaded;
-  /** The device has yet to hear of the restore. Its rows then belong to another history, and neither state is the older one. */
-  readonly followsRestore?: boolean;
 }
 
 /** What a tab needs of site.ts, which describes these fields. */
@@ -95,8 +93,6 @@ export class Tab {
     Query<Job>['loadMore'],
     { readonly limit: number; readonly atMs: number }
   >();
-  /** From a `Beginning` that follows a restore until the device is online and at rest, the tab's renders have no order. */
-  #hasTwoHistories = false;
 
   constructor(site: Site, name: string) {
     this.#site = site;
@@ -114,14 +110,13 @@ export class Tab {
   }
 
   /** As React does, it renders before it subscribes. */
-  openQuery(question: Question, preloaded?: Preloaded, followsRestore = false): Open | undefined {
+  openQuery(question: Question, preloaded?: Preloaded): Open | undefined {
     const { jobs, world } = this.#site;
     const ordinary = query(this.room, jobs, question as never);
     const store = preloaded
       ? preloadedQuery(this.room, jobs, preloaded, question as never)
       : ordinary;
     if (this.stores.some((it) => it.loadMore === ordinary.loadMore)) return undefined;
-    this.#hasTwoHistories ||= followsRestore;
     const closed = this.#closed.get(ordinary.loadMore);
     const isLingering = closed && world.scheduler.nowMs < closed.atMs + LINGER_MS;
     const limit = isLingering ? closed.limit : question.limit!;
@@ -263,8 +258,6 @@ export class Tab {
         mayShrink,
         mayBeResent: site.wasRestored,
       };
-      if (site.device.isOnline && site.isAtRest) this.#hasTwoHistories = false;
-      const hasTwoHistories = this.#hasTwoHistories;
       // Preloaded rows are shown before the storage is read.
       const known = isFirst ? new Knowledge() : this.known[group];
       const name = `${this.#name} ${isFirst ? 'preloaded ' : ''}${kind} ${JSON.stringify(question)}`;
@@ -272,10 +265,7 @@ export class Tab {
       const line = { versions, isComplete, isWhole, limit, pending: [...pending].join() };
       site.rendered(name, line, () => {
         const problem = isWhole ? judgeWhole(site.history, seen) : undefined;
-        if (problem) return problem;
-        if (!hasTwoHistories) return judgeList(site.history, known, viewer, seen);
-        const apart = { ...viewer, floors: new Floors(), inTab: new Floors() };
-        return judgeList(site.history, new Knowledge(), apart, seen);
+        return problem ?? judgeList(site.history, known, viewer, seen);
       });
     };
     render();

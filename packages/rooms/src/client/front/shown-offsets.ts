@@ -1,5 +1,6 @@
 import type { CopyChange, SeenUnread, Want } from '../link.ts';
 import { laneKeyOf, type CopiedRecord } from '../storage/format.ts';
+import { secondOf, type Reached } from '../undone.ts';
 import type { Lane } from './lanes.ts';
 
 /** The oldest entry goes first. A router keeps far fewer pages to go back to. */
@@ -31,6 +32,9 @@ export interface Corrections {
 /** Corrections hold rows, so the tab keeps fewer of them. */
 const CORRECTED_LANES_MAX = 32;
 
+/** Only restores and servers with different clocks leave more than one or two. */
+const REACHED_MAX = 8;
+
 function setLatest<Value>(
   byLane: Map<string, Value>,
   lane: Lane,
@@ -51,6 +55,7 @@ export class ShownOffsets {
   readonly #events = new Map<string, SeenEvents>();
   readonly #unread = new Map<string, SeenUnread>();
   readonly #corrections = new Map<string, Corrections>();
+  readonly #reached = new Map<string, readonly Reached[]>();
 
   get(lane: Lane): number {
     return this.#byLane.get(laneKeyOf(lane)) ?? -1;
@@ -58,6 +63,30 @@ export class ShownOffsets {
 
   raise(lane: Lane, offset: number): void {
     if (offset >= 0) setLatest(this.#byLane, lane, Math.max(offset, this.get(lane)));
+  }
+
+  /** The states that the tab has had, without those that a later one has passed. */
+  reachedIn(lane: Lane): readonly Reached[] {
+    return this.#reached.get(laneKeyOf(lane)) ?? [];
+  }
+
+  /** A session of an earlier version tells only the offset. */
+  reach(lane: Lane, offset: number, reached: Reached | undefined): void {
+    let state = { timestampMs: 0, atMs: Infinity, ...reached, offset };
+    const passes = (one: Reached, other: Reached): boolean =>
+      one.atMs >= other.atMs &&
+      (one.offset === other.offset ? secondOf(one) === secondOf(other) : one.offset > other.offset);
+    const before = this.reachedIn(lane);
+    if (offset < 0 || before.some((it) => passes(it, state))) return;
+    const others = before.filter((it) => !passes(state, it));
+    for (const it of others.splice(REACHED_MAX - 1))
+      state = {
+        ...state,
+        offset: Math.max(offset, it.offset),
+        atMs: Math.max(state.atMs, it.atMs),
+        highMs: Math.max(state.highMs ?? 0, it.highMs ?? 0),
+      };
+    setLatest(this.#reached, lane, [...others, state]);
   }
 
   rowsOf(lane: Lane): SeenRows {

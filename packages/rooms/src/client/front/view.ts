@@ -103,8 +103,9 @@ export abstract class View<V, Snapshot>
     if (change !== undefined) {
       const { lastOffset, writer, ownSequence } = change;
       // The records have gone with their room, which is later than all of them.
-      if (lastOffset < this.marks.lastOffset)
-        this.room.shownOffsets.raise(this.lane, this.marks.lastOffset + 1);
+      const offset = lastOffset < this.marks.lastOffset ? this.marks.lastOffset + 1 : lastOffset;
+      if (offset > lastOffset) this.room.shownOffsets.raise(this.lane, offset);
+      this.room.shownOffsets.reach(this.lane, offset, change.reached);
       this.marks = { lastOffset, writer, ownSequence };
       this.seed = undefined;
       this.emptySeed = undefined;

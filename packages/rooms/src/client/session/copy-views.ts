@@ -2,7 +2,9 @@
 import type { Failure } from '../errors.ts';
 import type { CopyChange, CopyUpdate, Seed } from '../link.ts';
 import type { CopiedRecord } from '../storage/format.ts';
+import { isUndone, type Reached } from '../undone.ts';
 import type { Interest, RoomState } from './part.ts';
+import { reachedBy } from './seeds.ts';
 import type { ServerLink } from './server-link.ts';
 import type { StoredCopy } from './stored-copy.ts';
 
@@ -48,8 +50,8 @@ export class CopyViews<K extends 'events' | 'rows'> {
   readonly showing = new WeakSet<Interest<K>>();
   /** The `completeAtMs` of what each view shows. */
   readonly shownAtMs = new WeakMap<Interest<K>, number | undefined>();
-  /** How far the preloaded records of a view have come, and when they were read. It outlasts the seed. */
-  readonly #preloaded = new WeakMap<Interest<K>, { offset: number; atMs: number }>();
+  /** How far the preloaded records of a view have come. It outlasts the seed. */
+  readonly #preloaded = new WeakMap<Interest<K>, Reached>();
   readonly #server: ServerLink;
   readonly #room: RoomState;
   readonly #copy: ViewedCopy;
@@ -61,10 +63,8 @@ export class CopyViews<K extends 'events' | 'rows'> {
   }
 
   notePreloaded(interest: Interest<K>): void {
-    const { seed, emptySeed } = interest.want;
-    const { atMs = 0, changedAt = -1 } = seed ?? emptySeed ?? {};
-    const offset = Math.max(seed?.records.at(-1)!.offset ?? -1, changedAt);
-    if (seed ?? emptySeed) this.#preloaded.set(interest, { offset, atMs });
+    const seed = interest.want.seed ?? interest.want.emptySeed;
+    if (seed) this.#preloaded.set(interest, reachedBy(seed));
   }
 
   /** `records` are for a view that is not stale. */
@@ -117,21 +117,24 @@ export class CopyViews<K extends 'events' | 'rows'> {
   }
 
   /**
-   * Whether the view's preloaded records were read after the copy was last live, and yet have not come as far. Either the server has
-   * lost the copy's last records, or a clock is wrong. Only the server can tell, so the view waits for it while it can be reached.
+   * Whether the view's preloaded records were read after the copy was last live, and yet have not come as far. If nothing was written
+   * since a restore, it looks like a wrong clock. Only the server can tell, so the view waits for it while it can be reached.
    */
   #mayBeUndone(interest: Interest<K>, { marks }: CopyState): boolean {
     const { offset = Infinity, atMs = 0 } = this.#preloaded.get(interest) ?? {};
-    return marks.lastOffset > offset && atMs > (marks.knownAtMs ?? Infinity);
+    return marks.lastOffset > offset && atMs < Infinity && atMs > marks.reached!.atMs;
   }
 
   /** Whether the copy is earlier than what the view or its tab has shown. */
   #isBehind(interest: Interest<K>, { marks, completeAtMs }: CopyState): boolean {
     const { seed, emptySeed, seenOffset, seenAtMs, seenLiveAt } = interest.want;
-    const { lastOffset, liveAt, knownAtMs } = marks;
+    const { lastOffset, liveAt, reached } = marks;
+    const preloaded = this.#preloaded.get(interest);
+    if (preloaded && isUndone(reached!, preloaded)) return true;
     if (lastOffset >= 0 && lastOffset < ((seed ?? emptySeed)?.changedAt ?? -1)) return true;
     if (lastOffset < seenOffset) return !!seed || !(liveAt! > seenLiveAt!);
     if (lastOffset > seenOffset) return false;
-    return seed ? this.#copy.losesTie(seed) : (knownAtMs ?? completeAtMs!) < seenAtMs!;
+    if (seed) return this.#copy.losesTie(seed);
+    return (reached!.atMs < Infinity ? reached!.atMs : completeAtMs!) < seenAtMs!;
   }
 }

@@ -9,6 +9,7 @@ import type { CopyUpdate, Seed, Want } from '../link.ts';
 import { copyKeyOf } from '../storage/format.ts';
 import type { CopiedRecord, CopyHead, CopyName } from '../storage/format.ts';
 import { OrderedMap } from '../store/ordered-map.ts';
+import { reachedOf } from '../undone.ts';
 import { CopyViews, type CopyState, type ViewState } from './copy-views.ts';
 import type { Follow } from './early-requests.ts';
 import type { LendableRows } from './lent-rows.ts';
@@ -54,6 +55,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   #completeAtMs: number | undefined;
   /** As in `CopyHead`. */
   #knownAtMs: number | undefined;
+  #highMs: number | undefined;
   /** Whether the server has left out rows. The copy is then stored as one that has never been complete. */
   #hasGaps = false;
   #following: OpenRequest | undefined;
@@ -235,6 +237,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
         digest,
         completeAtMs,
         knownAtMs: this.#knownAtMs,
+        highMs: this.#highMs,
         usedAtMs,
         live: this.#live,
         ...this.name,
@@ -294,6 +297,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.ownSequence = head?.ownSequence ?? 0;
     this.#completeAtMs = head?.completeAtMs;
     this.#knownAtMs = head?.knownAtMs;
+    this.#highMs = head?.highMs;
     this.#live = head?.live;
     this.save();
     this.restart();
@@ -416,6 +420,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   #commit({ ownSequence = 0 }: { readonly ownSequence?: number }, seed?: Seed): CopiedRecord[] {
     const records = this.commit();
     this.#knownAtMs = seed ? seed.atMs : this.context.server.timeMs();
+    this.#highMs = seed ? seed.highMs : this.context.server.highMs;
     this.ownSequence = Math.max(this.ownSequence, ownSequence);
     if (this.name.kind !== 'rows') return records;
     this.stored.stamp = this.context.cache.stampAt(this.position?.offset ?? -1, this.ownSequence);
@@ -497,7 +502,11 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
         heardOffset: isLive || !this.#live ? undefined : this.#heardOffset(),
         hasView: this.#hasView,
         viewedAtMs: this.#viewedAtMs,
-        knownAtMs: isLive ? context.server.timeMs() : this.#knownAtMs,
+        reached: reachedOf(
+          this.position,
+          isLive ? context.server.timeMs() : this.#knownAtMs,
+          this.#highMs,
+        ),
         liveAt: this.#live?.connection,
         restoredAt: this.#restoredAt,
       },

@@ -9,6 +9,7 @@ import { STAMPED_MIN } from '../../records/room-record.ts';
 import type { SearchedCopy } from '../link.ts';
 import { copyKeyOf, type CopiedRecord } from '../storage/format.ts';
 import type { SharedRow } from '../storage/row-set-format.ts';
+import { reachedOf } from '../undone.ts';
 import { Part, type Context, type Interest, type RoomState } from './part.ts';
 import type { Holder } from './row-set.ts';
 import type { StoredHead } from './stored-copy.ts';
@@ -207,7 +208,7 @@ export class RowSearch extends Part<'search'> {
         heardOffset: cache.heardOffsetOf(listed),
         ownSequence,
         completeAtMs,
-        knownAtMs: listed.knownAtMs,
+        reached: reachedOf(position, listed.knownAtMs, listed.highMs),
         hasView: hasView(listed),
       };
       sources.push({ key, head: listed, copy, unsaved, holder: unsaved ? undefined : holder });

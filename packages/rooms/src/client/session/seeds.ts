@@ -3,7 +3,13 @@ import { mayHidePartOf } from '../../records/hidden-fields.ts';
 import type { Position } from '../../records/room-record.ts';
 import type { Seed } from '../link.ts';
 import { isSameRecord } from '../store/same-record.ts';
+import { reachedOf, type Reached } from '../undone.ts';
 import type { Records } from './stored-copy.ts';
+
+export function reachedBy({ records, atMs, highMs, changedAt = -1 }: Partial<Seed>): Reached {
+  const { offset = -1, timestampMs = 0 } = records?.at(-1) ?? {};
+  return reachedOf({ offset: Math.max(offset, changedAt), timestampMs }, atMs, highMs);
+}
 
 /**
  * For a copy under a view and preloaded rows that have the same offset, which is a tie.

@@ -60,6 +60,8 @@ interface Attempt {
   liveness?: Liveness;
   helloAtMs?: number;
   serverTimeMs?: () => number;
+  /** The highest that the server has named with its records. */
+  highMs?: number;
   onlineAtMs?: number;
   /** A problem that has not ended the connection. */
   lastError?: string;
@@ -128,6 +130,10 @@ export class ServerLink {
   /** The time by the server's clock. Undefined without a connection, or if the server is of an earlier release. */
   timeMs(): number | undefined {
     return this.#attempt?.serverTimeMs?.();
+  }
+
+  get highMs(): number | undefined {
+    return this.#attempt?.highMs;
   }
 
   get status(): Status {
@@ -298,6 +304,8 @@ export class ServerLink {
       return;
     }
     if (!('id' in message)) return this.#options.onMessage(message);
+    if (message.type === 'records' && message.highMs! > (attempt.highMs ?? 0))
+      attempt.highMs = message.highMs!;
     const onAnswer = this.#requests.get(message.id);
     if (LAST_ANSWERS.has(message.type)) this.#requests.delete(message.id);
     if (onAnswer) onAnswer(message, body);

@@ -2,6 +2,7 @@
 import { HEADROOM_BYTES, type Clock, type Connection } from '@odradek/ports';
 import { frameHead, headBytes, writeHead } from '../../wire/frames.ts';
 import type { FromServer } from '../../wire/messages.ts';
+import type { HighTime } from '../log/high-time.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { SentRecord } from '../readers/recipient.ts';
 import { Later } from '../waiting.ts';
@@ -33,6 +34,7 @@ export class Outputs {
   );
   /** In which one message after the other is put together. */
   workspace: Uint8Array | undefined;
+  readonly #highTime: HighTime;
   readonly #due: Output[] = [];
   readonly #flushing = new Later(() => {
     const due = this.#due;
@@ -41,8 +43,15 @@ export class Outputs {
     while (due.length > 0) due.pop();
   });
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, highTime: HighTime) {
     this.clock = clock;
+    this.#highTime = highTime;
+  }
+
+  /** As `HighTime.boundMs`. It looks at the clock once in a turn. */
+  get highMs(): number {
+    if (this.#due.length === 0) this.#highTime.check();
+    return this.#highTime.boundMs;
   }
 
   flushSoon(output: Output): void {
@@ -65,6 +74,7 @@ export class Output {
   #bytes = 0;
   #isMoreExpected = false;
   #isTogether = false;
+  #toldHighMs = 0;
 
   constructor(connection: Outlet, shared: Outputs) {
     this.#connection = connection;
@@ -108,7 +118,8 @@ export class Output {
   }
 
   complete(id: number, last: LogRecord | undefined, ownSequence: number | undefined): void {
-    const text = JSON.stringify({ type: 'records', id, ownSequence } satisfies FromServer);
+    const highMs = this.#newHighMs();
+    const text = JSON.stringify({ type: 'records', id, ownSequence, highMs } satisfies FromServer);
     this.#add(text, last?.encoded.length ?? 0, last?.encoded);
   }
 
@@ -154,8 +165,19 @@ export class Output {
     own: readonly (readonly [number, number])[] | undefined,
     isPartial: boolean | undefined,
   ): Piece['head'] {
-    const shared = own || isPartial ? undefined : this.#shared.recordHeads[id];
-    return shared ?? JSON.stringify({ type: 'records', id, own, isPartial } satisfies FromServer);
+    const highMs = this.#newHighMs();
+    const shared = own || isPartial || highMs ? undefined : this.#shared.recordHeads[id];
+    return (
+      shared ?? JSON.stringify({ type: 'records', id, own, isPartial, highMs } satisfies FromServer)
+    );
+  }
+
+  /** Undefined if the page knows it. */
+  #newHighMs(): number | undefined {
+    const { highMs } = this.#shared;
+    if (highMs === this.#toldHighMs) return undefined;
+    this.#toldHighMs = highMs;
+    return highMs;
   }
 
   #add(head: Piece['head'], bodyBytes: number, bytes: Uint8Array | undefined): void {

@@ -38,7 +38,7 @@ export class Pages implements PageList {
 
   constructor(services: Services, serverId: string, ready: Promise<void>) {
     this.services = services;
-    this.outputs = new Outputs(services.clock);
+    this.outputs = new Outputs(services.clock, services.logs.highTime);
     this.#serverId = serverId;
     this.ready = ready;
     this.alarms = new Alarms(services.clock);

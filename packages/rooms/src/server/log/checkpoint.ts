@@ -12,6 +12,8 @@ export interface Checkpoint {
   readonly nextSequence: number | undefined;
   readonly lastBatch: BatchMark | undefined;
   readonly wallTimeMs: number;
+  /** The latest time in the batches of room servers that were read. Earlier versions have not stored this. */
+  readonly highMs?: number | undefined;
 }
 
 interface BatchMark {

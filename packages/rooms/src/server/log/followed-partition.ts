@@ -15,6 +15,7 @@ import { StoreRetired } from '../../store/table/buffered-table.ts';
 import { BrokenInvariantError } from '../invariants.ts';
 import { Changes, retryPauseMs, type MaybePromise } from '../waiting.ts';
 import type { RoomBudgets } from './budgets.ts';
+import type { HighTime } from './high-time.ts';
 import { LogEnd } from './log-end.ts';
 import { LogFollower, type FollowParts, type FollowerOptions } from './log-follower.ts';
 import { LogRecord } from './log-record.ts';
@@ -37,6 +38,7 @@ const ERASURE_ATTEMPTS_MAX = 6;
 
 export interface FollowOptions extends RouterOptions, KeeperOptions, FollowerOptions {
   readonly budgets?: RoomBudgets | undefined;
+  readonly highTime?: HighTime | undefined;
   /** The listeners have missed records, or have seen some that the log does not have any more. */
   readonly onGap: () => void;
 }
@@ -83,7 +85,7 @@ export class FollowedPartition {
     this.changes = new Changes(clock);
     this.router = new RecordRouter(client, options, this.changes);
     this.#life = new PartitionLife(this.#tasks(), this.changes, clock);
-    this.#position = new ReadPosition(clock);
+    this.#position = new ReadPosition(clock, options.highTime);
     this.#reader = new RecordReader(client, this, budgets, () => this.router.roomCount);
     this.#end = new LogEnd(client, this.changes);
     this.#check = new StoreCheck(options);
@@ -161,6 +163,11 @@ export class FollowedPartition {
     const nowMs = Math.floor(this.client.cluster.host.clock.wallTimeMs());
     const lastMs = this.#position.checkpoint.lastBatch?.maxTimestampMs ?? nowMs;
     return Math.max(nowMs, Math.min(lastMs, nowMs + CLOCK_SKEW_MS_MAX));
+  }
+
+  /** As in `Checkpoint`. */
+  get highMs(): number | undefined {
+    return this.#position.checkpoint.highMs;
   }
 
   /** Whether the store is dropping its old entries. */

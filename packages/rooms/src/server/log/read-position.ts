@@ -2,6 +2,7 @@
 import type { Clock } from '@odradek/ports';
 import { SHARED_PRODUCER_ID, incrementSequence } from '@odradek/protocol';
 import { MarkOfBatch, NOTHING_READ, type Checkpoint } from './checkpoint.ts';
+import type { HighTime } from './high-time.ts';
 import type { BatchHeader } from './log-port.ts';
 
 export class ReadPosition {
@@ -14,15 +15,18 @@ export class ReadPosition {
   /** The store knows each record that the log has ever had from this offset on. */
   wholeFrom = 0;
   readonly #clock: Clock;
+  readonly #highTime: HighTime | undefined;
   /** How far the index of an earlier version had come. */
   #inherited: Checkpoint | undefined;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, highTime: HighTime | undefined) {
     this.#clock = clock;
+    this.#highTime = highTime;
   }
 
   moveTo(checkpoint: Checkpoint, inherited: Checkpoint | undefined): void {
     this.checkpoint = checkpoint;
+    this.#highTime?.note(checkpoint.highMs ?? 0);
     this.wholeFrom = checkpoint.wholeFrom ?? checkpoint.nextOffset;
     this.#inherited = inherited;
     const known = inherited?.nextOffset === checkpoint.nextOffset ? inherited : checkpoint;
@@ -31,11 +35,12 @@ export class ReadPosition {
 
   /** Retention has removed the records below `start` before this server read them. */
   skipTo(start: number): void {
-    const { topicId, wallTimeMs } = this.checkpoint;
+    const { topicId, wallTimeMs, highMs } = this.checkpoint;
     const checkpoint = {
       ...NOTHING_READ,
       topicId,
       wallTimeMs,
+      highMs,
       nextOffset: start,
       wholeFrom: start,
     };
@@ -45,16 +50,18 @@ export class ReadPosition {
   /** The batch has been applied up to `nextOffset`, which has taken `count` more records. */
   pass(batch: BatchHeader, nextOffset: number, count: number): void {
     const before = this.checkpoint;
+    // A Kafka program can give its records any time.
+    const isOfServer = batch.producerId === SHARED_PRODUCER_ID;
     const checkpoint = {
       topicId: before.topicId,
       nextOffset,
       wholeFrom: count < nextOffset - before.nextOffset ? nextOffset : this.wholeFrom,
-      nextSequence:
-        batch.producerId === SHARED_PRODUCER_ID
-          ? incrementSequence(batch.baseSequence, batch.lastOffsetDelta + 1)
-          : this.nextSequence,
+      nextSequence: isOfServer
+        ? incrementSequence(batch.baseSequence, batch.lastOffsetDelta + 1)
+        : this.nextSequence,
       lastBatch: new MarkOfBatch(batch),
       wallTimeMs: this.#clock.wallTimeMs(),
+      highMs: isOfServer ? Math.max(before.highMs ?? 0, batch.maxTimestampMs) : before.highMs,
     };
     this.moveTo(checkpoint, this.#inherited);
   }

@@ -8,6 +8,7 @@ import type { ServerWriter } from './writes/server-writer.ts';
 import { RoomsConfigError, type TopicFacts } from './create-topics.ts';
 import { FollowedPartition, type FollowOptions } from './followed-partition.ts';
 import { PartitionClient, type Brokers } from './partition-client.ts';
+import { HighTime } from './high-time.ts';
 import { noteLineage, type Lineage } from './lineage.ts';
 import { NotOwner } from './not-owner.ts';
 import { readRows } from './room-rows.ts';
@@ -46,6 +47,7 @@ interface Topic extends Pick<FollowOptions, 'firstId' | 'checkPartitions'> {
 }
 
 export class RoomLogs {
+  readonly highTime: HighTime;
   readonly #options: RoomLogsOptions;
   readonly #topics = new Map<string, Topic>();
   readonly #running = new Map<RoomLog, Promise<void>>();
@@ -60,6 +62,7 @@ export class RoomLogs {
 
   constructor(options: RoomLogsOptions) {
     this.#options = options;
+    this.highTime = new HighTime(options.brokers.leaders.cluster.host.clock);
     this.#isWanted = () => !options.isShared;
   }
 
@@ -331,6 +334,7 @@ export class RoomLogs {
       const options = { ...this.#options, client, store, hasRows, partitionCount, tombstonesMs };
       const partition = new FollowedPartition({
         ...options,
+        highTime: this.highTime,
         topicId: id,
         firstId,
         checkPartitions,

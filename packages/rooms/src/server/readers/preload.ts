@@ -10,6 +10,7 @@ import { PAGE_LIMIT, selectionOf, wholeTable, type Selection } from '../../queri
 import { splitName } from '../../queries/tables.ts';
 import { nameOf } from '../../queries/virtual-topic.ts';
 import type { Position } from '../../records/room-record.ts';
+import { hasNoRowBehind } from '../../store/state/rooms.ts';
 import { eventsAt } from '../log/current-events.ts';
 import { isOfPage, writerKeyOf, type LogRecord } from '../log/log-record.ts';
 import { shownTo } from './actor-records.ts';
@@ -46,6 +47,9 @@ export async function preload(services: Services, request: PreloadRequest): Prom
   const { partition } = services.logs.of(splitName(from.name)[0], room);
   // The records have all that was written before this time, however long the reading takes.
   const atMs = services.clock.wallTimeMs();
+  if (!partition.hasCaughtUp) await partition.sync();
+  // The records have all that this counts. As in a position under a view, it tells only the second.
+  const highMs = Math.floor((partition.highMs ?? 0) / 1000) * 1000;
   const content = await partition.despiteDamage(() => contentOf(services, request));
   // Without a record, only this tells a page that its local copy is from before the room's deletion.
   const isEmpty = (content.records.at(-1)?.[0] ?? -1) < 0;
@@ -58,6 +62,7 @@ export async function preload(services: Services, request: PreloadRequest): Prom
     ...content,
     ...(deletedAt > (content.changedAt ?? -1) && { changedAt: deletedAt }),
     atMs,
+    highMs,
   };
 }
 
@@ -98,14 +103,32 @@ async function packSelection(
     // A page that does not know views would show it as a row, but skips one that is no JSON.
     records.push(name === topic ? Object.assign(blank, { value: utf8Encode('-') }) : blank);
   }
+  const isLater = isPlain && (await mayHaveDeleted(services, topic, room, records));
   return {
     kind: 'rows',
+    ...(isLater && { changedAt: position.offset }),
     // The name has the values of the query, which can come from a visitor.
     topic: escaped(name),
     hasOlder: false,
     records: records.map((record) => packed(record, originOf(record, user))),
     ...(related && { related }),
   };
+}
+
+/** Whether a row may have been deleted since the last of these was written. The answer tells nothing about the rows of tables. */
+function mayHaveDeleted(
+  { logs }: Services,
+  topic: string,
+  room: string,
+  records: readonly LogRecord[],
+): Promise<boolean> {
+  const lastOffset = records.at(-1)?.offset ?? -1;
+  return logs.of(topic, room).partition.ask(({ rooms, rows }) => {
+    const entry = rooms.get(room);
+    return (
+      !hasNoRowBehind(entry, lastOffset) || entry.changedAt > lastOffset || rows.hasTableRows(room)
+    );
+  });
 }
 
 async function selectWithRelations(

@@ -3,9 +3,11 @@ import type { Selection } from '../../../queries/selection.ts';
 import { SUMMARY_KEY, chainIn, headOf, type Summary } from '../../../queries/virtual-topic.ts';
 import type { CopyChange, CopyUpdate, Seed } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
+import { isClearlyBefore, type Reached } from '../../undone.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import { NOT_READY, loadingAfter } from '../loading.ts';
 import type { AnyTopic } from '../messages.ts';
+import { NO_MARKS } from '../view.ts';
 import type { Wanted } from '../wants.ts';
 import type { Accepted, Known, KnownLinks } from './coverage.ts';
 import type { Floors } from './floors.ts';
@@ -78,7 +80,9 @@ export class Answer {
   /** Preloaded rows, until the session has answered them. */
   #seed: Seed | undefined;
   /** As in `CopyChange`, of the last one that has arrived. */
-  #knownAtMs: number | undefined;
+  #reached: Reached | undefined;
+  /** Set while it is empty in place of the session's copy, which is clearly earlier than this preloaded state. */
+  #asideFor: Reached | undefined;
 
   constructor(
     room: RoomContext,
@@ -92,6 +96,7 @@ export class Answer {
     this.#floors = floors;
     this.#room = room;
     this.#seed = seed;
+    const lane = { room: room.name, topic: topic.name };
     this.known = { selection, loading: NOT_READY, span: [-1, -1] };
     const isWindow = selection.limit > 0 && selection.limit < Infinity && !chainIn(selection);
     let picked: string[] | undefined;
@@ -116,9 +121,14 @@ export class Answer {
         }
         const wasLive = this.#isLive;
         this.#isLive = update.isReady && !update.failure && room.status().connection === 'online';
+        if (update.change && this.#withholds(update.change)) {
+          this.#isLive = false;
+          update = { ...update, change: undefined };
+        }
         if (update.change) {
           if (name === headOf(topic.name)) floors.noteState('head', update.change);
           this.#noteArrival(update.change);
+          room.shownOffsets.reach(lane, update.change.lastOffset, update.change.reached);
         }
         if (!wasLive) this.#liveFrom = this.arrivedOffset;
         this.wasLive ||= this.#isLive;
@@ -149,8 +159,8 @@ export class Answer {
     return this.#viewedAtMs;
   }
 
-  get knownAtMs(): number | undefined {
-    return this.#knownAtMs;
+  get knownAtMs(): number {
+    return this.#reached?.atMs ?? Infinity;
   }
 
   /** For a live answer: the present time, by the same clock as `viewedAtMs`. */
@@ -158,6 +168,31 @@ export class Answer {
     const { clock } = this.#room;
     const leadMs = this.#serverLeadMs;
     return leadMs < Infinity ? clock.monotonicMs() + leadMs : clock.wallTimeMs();
+  }
+
+  /** Lets go of its rows if they are clearly earlier than this preloaded state. The session keeps them. */
+  setAside(preloaded: Reached): void {
+    if (this.#isLive || !this.#reached || !isClearlyBefore(this.#reached, preloaded)) return;
+    const change = { ...NO_MARKS, isFirst: true, records: [], hasOlder: false };
+    this.#asideFor = preloaded;
+    this.#endCheck();
+    this.#noteArrival(change);
+    this.latest = { ...this.latest!, change, completeAtMs: undefined };
+    this.#arrived.splice(0, Infinity, this.latest);
+  }
+
+  /** Whether a change must be ignored because of `Floors.undoneBy`. */
+  #withholds({ isFirst, lastOffset, reached }: CopyChange): boolean {
+    const preloaded = this.#asideFor ?? (isFirst ? this.#floors.undoneBy : undefined);
+    if (preloaded === undefined) return false;
+    // An empty copy may take rows back, whatever its time.
+    const isEarlier =
+      !this.#isLive && lastOffset >= 0 && !!reached && isClearlyBefore(reached, preloaded);
+    const isWithheld = isEarlier || !isFirst;
+    // The session has sent only what has changed, and now sends all rows.
+    if (!isEarlier && !isFirst) this.#wanted.refresh();
+    this.#asideFor = isWithheld ? preloaded : undefined;
+    return isWithheld;
   }
 
   /** As of the last update that has arrived. */
@@ -273,11 +308,11 @@ export class Answer {
     this.#wanted.release();
   }
 
-  #noteArrival({ isFirst, lastOffset, records, viewedAtMs, knownAtMs }: CopyChange): void {
+  #noteArrival({ isFirst, lastOffset, records, viewedAtMs, reached }: CopyChange): void {
     this.#seed = undefined;
-    this.#knownAtMs = knownAtMs;
+    this.#reached = reached;
     this.arrivedOffset = lastOffset;
-    this.#serverLeadMs = (knownAtMs ?? Infinity) - this.#room.clock.monotonicMs();
+    this.#serverLeadMs = (reached?.atMs ?? Infinity) - this.#room.clock.monotonicMs();
     this.#viewedAtMs = viewedAtMs;
     this.newestOffset = Math.max(lastOffset, isFirst ? -1 : this.newestOffset);
     for (const { offset } of isFirst ? records : [])

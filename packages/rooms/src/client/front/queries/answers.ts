@@ -5,6 +5,7 @@ import type { Seed } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import type { RecordStore } from '../../store/record-store.ts';
 import { isSameRecord } from '../../store/same-record.ts';
+import type { Reached } from '../../undone.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Corrections } from '../shown-offsets.ts';
@@ -53,6 +54,8 @@ export class Answers {
   /** The `rows` of the sources that it had then. */
   readonly #suspects = new WeakSet<object>();
   #isDirty = true;
+  /** Whether `setAside` was called since the last `merge`. */
+  #isUndone = false;
 
   constructor(room: RoomContext, topic: AnyTopic, onChange: () => void) {
     this.#room = room;
@@ -131,7 +134,28 @@ export class Answers {
   /** Adds the rows of a preloaded answer, until the result is called. */
   give(found: Found, hasView: boolean): () => void {
     this.#hadView = hasView;
-    return this.searches.give(found);
+    const end = this.searches.give(found);
+    if (this.floors.undoneBy) this.searches.setAside(this.floors.undoneBy);
+    return end;
+  }
+
+  /**
+   * A preloaded answer is from after a restore, and the tab's rows would outrank its own. So the tab does without the
+   * earlier ones until the server has answered. Returns false if that is so already, or if a live answer has
+   * passed the preloaded one without telling of a restore.
+   */
+  setAside(preloaded: Reached): boolean {
+    const answers = [...this.all.values()];
+    const isRefuted =
+      !this.floors.restoredAt &&
+      answers.some((it) => it.isLive && it.arrivedOffset > preloaded.offset);
+    if (this.floors.undoneBy || isRefuted) return false;
+    this.floors.undoneBy = preloaded;
+    this.floors.endAt(-2);
+    this.#isUndone = true;
+    for (const source of [...answers, this.searches]) source.setAside(preloaded);
+    this.onChange();
+    return true;
   }
 
   /** The store has let go of its rows. */
@@ -150,7 +174,9 @@ export class Answers {
     if (!this.#isDirty && stripped.length === 0 && !this.#accepted.hasWork(store)) return;
     this.#isDirty = false;
     this.#noteUnlessAhead();
-    const taken: Taken = { changed: new Set(), takenBack: [], outdated: [], isRestored: false };
+    const isUndone = this.#isUndone;
+    this.#isUndone = false;
+    const taken: Taken = { changed: new Set(), takenBack: [], outdated: [], isRestored: isUndone };
     const { changed } = taken;
     const { floors } = this;
     const { lastOffset = -1, ownSequence = 0 } = this.marks ?? {};
@@ -159,6 +185,11 @@ export class Answers {
     const headOffset = this.#open.head.marks.lastOffset;
     const isEmptied = taken.isRestored || headOffset < headMarks.lastOffset;
     if (isEmptied) this.#emptiedAt = lastOffset;
+    if (isUndone) {
+      for (const key of this.#merged.keys()) changed.add(key);
+      this.#merged.clear();
+      this.searches.repeat();
+    }
     const isAhead = (offset: number): boolean => this.#open.isLiveBefore(offset);
     const outdated = taken.outdated.concat(this.searches.take(changed, isAhead));
     // A query begins its search when it has seen the news, and awaits rows from then on.
@@ -181,8 +212,10 @@ export class Answers {
     };
     const late = answers.filter((it) => it.rank < Infinity && it.known.loading.completeAtMs);
     if (live.length > 0) for (const it of late) it.known = { ...it.known, isLate: true };
-    if (this.#open.head.rank === Infinity && headRank < Infinity)
+    if (this.#open.head.rank === Infinity && headRank < Infinity) {
       floors.endAt(this.marks.lastOffset);
+      floors.undoneBy = undefined;
+    }
     const replaced = this.#accepted.keep(store, late, changed, lastOffset);
     const isServed = ({ key }: RowVersion): boolean =>
       answers.some(({ rank, rows }) => rank === Infinity && rows.has(key!));
@@ -216,7 +249,7 @@ export class Answers {
       liveRank: this.#liveRank,
       pending: this.#accepted.pendingUpTo(store, ownSequenceOf(all)),
       lastLive(key) {
-        const row = store.confirmed(key);
+        const row = isUndone ? undefined : store.confirmed(key);
         return row && row.offset >= 0 ? { row, rank: lastLiveRank, ownSequence } : undefined;
       },
       // No view can take back a kept row. The device's own writes tell it nothing new.

@@ -7,6 +7,7 @@
 import type { CopyChange } from '../../link.ts';
 import { laneKeyOf, type CopiedRecord } from '../../storage/format.ts';
 import type { RoomContext } from '../lazy-store.ts';
+import type { Reached } from '../../undone.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Known } from './coverage.ts';
 import { Proofs, type Ranked } from './proofs.ts';
@@ -30,6 +31,8 @@ interface Floor {
 export class Floors {
   /** As in `CopyChange`. */
   restoredAt: number | undefined;
+  /** A preloaded state that follows a restore. The tab ignores the copies from clearly before it (`Answers.setAside`). */
+  undoneBy: Reached | undefined;
   /** By sequence number, the keys that calls were last predicted to write. A prediction ends with its store, or with its rows. */
   readonly predicted = new Map<number, readonly string[]>();
   readonly ties: Ties;

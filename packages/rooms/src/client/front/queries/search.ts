@@ -9,10 +9,12 @@ import type { SearchUpdate, SearchedCopy } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import type { SharedRow } from '../../storage/row-set-format.ts';
 import { isSameRecord } from '../../store/same-record.ts';
+import { isClearlyBefore, type Reached } from '../../undone.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Wanted } from '../wants.ts';
 import { coveredBy, coveredPartOf, rangesUpTo, type Known, type Span } from './coverage.ts';
+import { floorsOf } from './floors.ts';
 import { Proofs, hasPlace, placeOf, type Disprover } from './proofs.ts';
 import type { PreloadedAnswer } from './ties.ts';
 
@@ -52,6 +54,8 @@ export interface Found {
   readonly outdated: readonly CopiedRecord[];
   /** What a release that knew no `indexing` has stored as the answer to the same query. */
   readonly earlier: Known | undefined;
+  /** Set if this is a preloaded answer. */
+  readonly reached?: Reached | undefined;
   /** Set if this is a preloaded answer under a view. */
   readonly preloaded?: PreloadedAnswer | undefined;
   /** The time of the latest stored answer with this offset that lacks the row although it covers its place (ties.ts). */
@@ -73,10 +77,22 @@ export function keysOf({ table, fields, ranges }: Selection): string[] | undefin
   return ranges.map(([from]) => storedKeyOf(table, valueOfPart(from) as string));
 }
 
-const hasServerTime = ({ knownAtMs }: SearchedCopy): boolean => knownAtMs !== undefined;
+const hasServerTime = ({ reached }: SearchedCopy): boolean =>
+  (reached?.atMs ?? Infinity) < Infinity;
 
 /** As `viewedAtMs` in `CopyChange`. */
-const atMsOf = (copy: SearchedCopy): number => copy.knownAtMs ?? copy.completeAtMs;
+const atMsOf = (copy: SearchedCopy): number =>
+  hasServerTime(copy) ? copy.reached!.atMs : copy.completeAtMs;
+
+/** The tab may show rows of these copies. */
+export function noteCopies(
+  room: RoomContext,
+  topic: AnyTopic,
+  copies: readonly SearchedCopy[],
+): void {
+  const lane = { room: room.name, topic: topic.name };
+  for (const { offset, reached } of copies) room.shownOffsets.reach(lane, offset, reached);
+}
 
 /** One pass over the stored rows. */
 export class Pass {
@@ -254,8 +270,14 @@ export class Search {
       selection.indexing && nameOf(topic.name, { ...selection, indexing: undefined });
     let pass: Pass | undefined;
     const onUpdate = (update: SearchUpdate): void => {
-      if (update.type === 'begin') pass = new Pass(topic, selection, update.writer, update.copies);
-      else if (update.type === 'rows') for (const row of update.rows) pass!.add(row);
+      if (update.type === 'begin') {
+        noteCopies(room, topic, update.copies);
+        const { undoneBy } = floorsOf(room, topic);
+        const copies = update.copies.filter(
+          ({ reached }) => !(undoneBy && reached && isClearlyBefore(reached, undoneBy)),
+        );
+        pass = new Pass(topic, selection, update.writer, copies);
+      } else if (update.type === 'rows') for (const row of update.rows) pass!.add(row);
       else {
         this.arrived = pass!.end(update, earlierName);
         pass = undefined;
@@ -272,7 +294,7 @@ export class Search {
     });
   }
 
-  restart(after: number): void {
+  restart(after = this.#after): void {
     this.#after = after;
     this.isRestarted = true;
     this.wanted.refresh();

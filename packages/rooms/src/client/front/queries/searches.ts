@@ -2,6 +2,7 @@
 import type { Selection } from '../../../queries/selection.ts';
 import { nameOf } from '../../../queries/virtual-topic.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
+import { isClearlyBefore, type Reached } from '../../undone.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Known } from './coverage.ts';
@@ -54,11 +55,19 @@ export class Searches {
   give(found: Found): () => void {
     this.#given.set(found, { isTaken: false });
     this.#onChange();
-    return () => {
-      this.#given.delete(found);
-      for (const key of found.rows.keys()) this.#released.add(key);
-      this.#onChange();
-    };
+    return () => this.#takeBack(found);
+  }
+
+  /** Ends the preloaded answers from clearly before this one. */
+  setAside(preloaded: Reached): void {
+    for (const found of this.#given.keys())
+      if (isClearlyBefore(found.reached!, preloaded)) this.#takeBack(found);
+  }
+
+  #takeBack(found: Found): void {
+    this.#given.delete(found);
+    for (const key of found.rows.keys()) this.#released.add(key);
+    this.#onChange();
   }
 
   foundFor(name: string): Found | undefined {
@@ -138,6 +147,17 @@ export class Searches {
       this.#newProofs.push(found.proofs);
     }
     return outdated;
+  }
+
+  /** The results are from before a restore, so the device is searched again. Preloaded answers count anew. */
+  repeat(): void {
+    for (const search of this.#all.values()) {
+      for (const key of search.found?.rows.keys() ?? []) this.#released.add(key);
+      search.found &&= NOTHING;
+      search.arrived = undefined;
+      search.restart();
+    }
+    for (const given of this.#given.values()) given.isTaken = false;
   }
 
   /** Of the results of the last `take`. */

@@ -37,6 +37,10 @@ export interface Beginning {
   readonly hasView: boolean;
   /** Whether the tab has later rows for the query. */
   isOutdated(): boolean;
+  /** Whether it is from after a restore that has undone the tab's answers, whose offsets then mean nothing. */
+  undoes(): boolean;
+  /** If that has ever been so, the tab sets those answers aside, once. Returns whether it has done that now. */
+  setAside(): boolean;
   /** Adds its rows to those of the tab, until the result is called. */
   give(): () => void;
   /** Its number for a link of the relation at this position. */
@@ -156,11 +160,12 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     if (beginning === undefined) return false;
     const { name } = this.#followed.at(-1)!;
     const { rank, known, isAskedAnew } = held.answers.all.get(name)!;
-    const wasEmptied = !!this.shown.completeAtMs && !known.loading.completeAtMs;
+    const undoes = beginning.undoes();
+    const wasEmptied = !undoes && !!this.shown.completeAtMs && !known.loading.completeAtMs;
     // Its own answer is about to be shown, but may lack a row that the view has revealed since (ties.ts).
     const isTie = beginning.hasView && rank === beginning.lastOffset;
     const isTrailing = rank === Infinity && !isAskedAnew && this.#trails(beginning);
-    const isReached = rank >= beginning.lastOffset && !isTie && !isTrailing;
+    const isReached = rank >= (undoes ? Infinity : beginning.lastOffset) && !isTie && !isTrailing;
     const isOver = isReached || wasEmptied || !!known.loading.error;
     if (isOver || (this.room.user()?.id ?? beginning.user) !== beginning.user) {
       this.#endBeginning();
@@ -169,12 +174,17 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     if (isTrailing) return true;
     this.#trailing.clear();
     // A device that has come further may know that they have changed, and other lists must not show them then.
-    const isLatest = held.answers.marks.lastOffset <= beginning.lastOffset;
+    const isLatest = !undoes && held.answers.marks.lastOffset <= beginning.lastOffset;
     // The answers that are on their way may have earlier versions.
     const isAhead = held.answers.awaits(beginning.lastOffset);
     const isDue = isTie || (isRead && !isAhead && (isLatest || this.isBeyondPreload));
-    if (!this.#given && (isDue || beginning.isOutdated()))
+    const mayJoin = isDue || (!this.#given && beginning.isOutdated());
+    // Its other lists need them offline, so the tab keeps its own rows until it has to choose between them and these.
+    const isSetAside = (mayJoin || (undoes && this.isBeyondPreload)) && beginning.setAside();
+    if (isSetAside || (mayJoin && !this.#given)) {
+      this.#given?.end();
       this.#given = { end: beginning.give(), known: held.answers.known };
+    }
     return this.#given?.known === held.known;
   }
 

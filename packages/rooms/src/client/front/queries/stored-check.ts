@@ -9,7 +9,7 @@ import type { CopiedRecord } from '../../storage/format.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Wanted } from '../wants.ts';
-import { Pass, type Found, type Version } from './search.ts';
+import { Pass, noteCopies, type Found, type Version } from './search.ts';
 
 /** For more rows, a pass over their table is faster. */
 const KEYS_MAX = 10_000;
@@ -44,6 +44,7 @@ export function checkStored(
     onUpdate(update) {
       if (update.type === 'begin') {
         pass = new Pass(topic, wholeTable(selection.table), update.writer, update.copies);
+        noteCopies(room, topic, update.copies);
         hasLater = update.copies.length > 0;
       } else if (update.type === 'rows') for (const row of update.rows) pass.add(row);
       else {

@@ -1,0 +1,41 @@
+/**
+ * Tells a restore of the server from an old page. The *high time* of a state is the latest time at which a server has accepted
+ * any record up to its offset. Within one history of the log it can only grow, however wrong the clocks are. So if preloaded records
+ * have a later high time than a state of the device, and yet have not come as far, a restore has *undone* that state.
+ */
+import { STAMPED_MIN, STAMPS, type Position } from '../records/room-record.ts';
+
+/** For the lead that a server does not tell (server/log/high-time.ts), and for the error in `serverTimeOf`. */
+const MARGIN_MS = 5000;
+
+/** A position, and a time by which the server had reached it. The time is Infinity if it is unknown. */
+export interface Reached extends Position {
+  readonly atMs: number;
+  /** Of preloaded records, it is their high time. Of a copy, it is an upper bound for that, where the other times are none. */
+  readonly highMs?: number | undefined;
+}
+
+/** The second of the record at a position. Under a view, the position has no more exact time. */
+export const secondOf = ({ timestampMs }: Position): number =>
+  Math.floor(timestampMs < STAMPED_MIN ? timestampMs / 1000 : (timestampMs - STAMPED_MIN) / STAMPS);
+
+export const isClearlyBefore = (state: Reached, { highMs = 0 }: Reached): boolean =>
+  Math.max(state.atMs, state.highMs ?? 0, secondOf(state) * 1000) + MARGIN_MS < highMs;
+
+/** With one offset, the room has merely stayed as it was if the two positions are those of one record. */
+export const isUndone = (state: Reached, preloaded: Reached): boolean =>
+  isClearlyBefore(state, preloaded) &&
+  (state.offset === preloaded.offset
+    ? secondOf(preloaded) > secondOf(state)
+    : state.offset > preloaded.offset);
+
+export const reachedOf = (
+  position: Position | undefined,
+  atMs = Infinity,
+  highMs?: number,
+): Reached => ({
+  offset: position?.offset ?? -1,
+  timestampMs: position?.timestampMs ?? 0,
+  atMs,
+  highMs,
+});
