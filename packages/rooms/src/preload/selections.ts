@@ -16,7 +16,7 @@ import { addClaim, type Claim } from './claims.ts';
 import { offsetOf, unescaped, unpacked, type Preloaded, type PreloadedRecord } from './format.ts';
 import { isRefuted, refute } from './refuted.ts';
 import type { PreloadedRelations } from './relations.ts';
-import { isFromBeforeRestore, reachedBy, undoneOffsetOf } from './undoing.ts';
+import { isFromBeforeRestore, reachedBy, undoingOf, watchForRestore } from './undoing.ts';
 
 /** By the room's ordinary store. */
 const stores = /*@__PURE__*/ new WeakMap<object, readonly [Preloaded, LiveStore<unknown>]>();
@@ -41,23 +41,7 @@ export function withBeginning<Snapshot extends Loading>(
   let claim: Claim | undefined;
   const answer = records.length > 0 ? answerOf(store.selection, records, preloaded) : undefined;
   const { answers, lane } = store.held;
-  let hasUndone = false;
-  /** It also ends the floors from before the restore, which undone answers raise again as long as they last. */
-  const undoes = (): boolean => {
-    const offset = undoneOffsetOf(store.room, lane, preloaded);
-    if (offset === undefined) return false;
-    // Online, a floor at its own offset may stand for a row that the server has taken back since.
-    const mayBePresent = hasUndone && store.room.status().connection === 'online';
-    answers.floors.endAt(mayBePresent ? lastOffset : Math.min(lastOffset, offset - 1));
-    hasUndone = true;
-    return true;
-  };
-  let isAside = false;
-  const setAside = (): boolean => {
-    if (isAside || !hasUndone) return false;
-    isAside = answers.setAside(reachedBy(preloaded));
-    return isAside;
-  };
+  const undoes = undoingOf(store.held, preloaded);
   const isPassed = (): boolean =>
     store.seenOffset > lastOffset ||
     store.hasRowsAfter(lastOffset) ||
@@ -102,7 +86,7 @@ export function withBeginning<Snapshot extends Loading>(
     if (getSnapshot() === beginning && answer) {
       const { atMs, highMs } = preloaded;
       store.seed = { user, records, hasOlder: false, atMs, highMs };
-      store.room.shownOffsets.reach(lane, lastOffset, reachedBy(preloaded));
+      watchForRestore(store.held, preloaded);
       claim = addClaim(store.held, preloaded, records, false);
       store.beginning ??= {
         user,
@@ -110,7 +94,6 @@ export function withBeginning<Snapshot extends Loading>(
         hasView: hasView(records),
         isOutdated,
         undoes,
-        setAside,
         give,
         countOf: relations?.countOf,
       };

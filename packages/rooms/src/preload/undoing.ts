@@ -1,6 +1,7 @@
 /** Orders preloaded records and the states that the tab has had, if a restore lies between them (client/undone.ts). */
 import type { Lane } from '../client/front/lanes.ts';
 import type { RoomContext } from '../client/front/lazy-store.ts';
+import type { HeldRows } from '../client/front/queries/held-rows.ts';
 import { isUndone, reachedOf, secondOf, type Reached } from '../client/undone.ts';
 import { STAMPED_MIN } from '../records/room-record.ts';
 import { offsetOf, type Preloaded } from './format.ts';
@@ -25,6 +26,35 @@ export function undoneOffsetOf(
       : it.offset > own.offset && !undone.includes(it);
   if (undone.length === 0 || states.some(isLater)) return undefined;
   return Math.min(...undone.map(({ offset }) => offset));
+}
+
+/** The result tells whether a preloaded answer undoes the tab's. It also ends the floors that those have raised. */
+export function undoingOf({ room, lane, answers }: HeldRows, preloaded: Preloaded): () => boolean {
+  const lastOffset = offsetOf(preloaded);
+  let hasUndone = false;
+  return () => {
+    const offset = undoneOffsetOf(room, lane, preloaded);
+    if (offset === undefined) return false;
+    // Online, a floor at its own offset may stand for a row that the server has taken back since.
+    const mayBePresent = hasUndone && room.status().connection === 'online';
+    answers.floors.endAt(mayBePresent ? lastOffset : Math.min(lastOffset, offset - 1));
+    hasUndone = true;
+    return true;
+  };
+}
+
+/** The tab shows this answer. So until the server has answered, no list may show a state that it undoes, also after its store has ended. */
+export function watchForRestore({ room, lane, answers }: HeldRows, preloaded: Preloaded): void {
+  const { floors } = answers;
+  const { shownOffsets } = room;
+  const own = reachedBy(preloaded);
+  const earlier = floors.undoing?.();
+  shownOffsets.reach(lane, own.offset, own);
+  floors.undoing = () =>
+    shownOffsets.reachedIn(lane).some((it) => it.atMs >= floors.liveAtMs && isUndone(it, own))
+      ? own
+      : earlier;
+  answers.onChange();
 }
 
 /**

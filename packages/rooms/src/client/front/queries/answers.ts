@@ -5,7 +5,6 @@ import type { Seed } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import type { RecordStore } from '../../store/record-store.ts';
 import { isSameRecord } from '../../store/same-record.ts';
-import type { Reached } from '../../undone.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Corrections } from '../shown-offsets.ts';
@@ -54,8 +53,6 @@ export class Answers {
   /** The `rows` of the sources that it had then. */
   readonly #suspects = new WeakSet<object>();
   #isDirty = true;
-  /** Whether `setAside` was called since the last `merge`. */
-  #isUndone = false;
 
   constructor(room: RoomContext, topic: AnyTopic, onChange: () => void) {
     this.#room = room;
@@ -140,21 +137,16 @@ export class Answers {
   }
 
   /**
-   * A preloaded answer is from after a restore, and the tab's rows would outrank its own. So the tab does without the
-   * earlier ones until the server has answered. Returns false if that is so already, or if a live answer has
-   * passed the preloaded one without telling of a restore.
+   * If a preloaded answer is from after a restore, the tab's rows would outrank its own. So the tab does without the earlier ones
+   * until the server has answered. Returns whether that begins now.
    */
-  setAside(preloaded: Reached): boolean {
-    const answers = [...this.all.values()];
-    const isRefuted =
-      !this.floors.restoredAt &&
-      answers.some((it) => it.isLive && it.arrivedOffset > preloaded.offset);
-    if (this.floors.undoneBy || isRefuted) return false;
-    this.floors.undoneBy = preloaded;
-    this.floors.endAt(-2);
-    this.#isUndone = true;
-    for (const source of [...answers, this.searches]) source.setAside(preloaded);
-    this.onChange();
+  #setAside(): boolean {
+    const { floors } = this;
+    const preloaded = floors.undoneBy ? undefined : floors.undoing?.();
+    if (preloaded === undefined) return false;
+    floors.undoneBy = preloaded;
+    floors.endAt(-2);
+    for (const source of [...this.all.values(), this.searches]) source.setAside(preloaded);
     return true;
   }
 
@@ -172,10 +164,9 @@ export class Answers {
     const stripped = this.#accepted.outdateUnderStripped(store);
     for (const key of stripped) this.#released.add(key);
     if (!this.#isDirty && stripped.length === 0 && !this.#accepted.hasWork(store)) return;
+    const isUndone = this.#setAside();
     this.#isDirty = false;
     this.#noteUnlessAhead();
-    const isUndone = this.#isUndone;
-    this.#isUndone = false;
     const taken: Taken = { changed: new Set(), takenBack: [], outdated: [], isRestored: isUndone };
     const { changed } = taken;
     const { floors } = this;
@@ -215,6 +206,8 @@ export class Answers {
     if (this.#open.head.rank === Infinity && headRank < Infinity) {
       floors.endAt(this.marks.lastOffset);
       floors.undoneBy = undefined;
+      floors.undoing = undefined;
+      floors.liveAtMs = this.#open.head.knownAtMs;
     }
     const replaced = this.#accepted.keep(store, late, changed, lastOffset);
     const isServed = ({ key }: RowVersion): boolean =>

@@ -31,8 +31,12 @@ interface Floor {
 export class Floors {
   /** As in `CopyChange`. */
   restoredAt: number | undefined;
-  /** A preloaded state that follows a restore. The tab ignores the copies from clearly before it (`Answers.setAside`). */
+  /** A preloaded state that follows a restore. The tab ignores the copies from clearly before it (answers.ts). */
   undoneBy: Reached | undefined;
+  /** Returns such a state as soon as the tab has got a copy that it undoes (preload/undoing.ts). */
+  undoing: (() => Reached | undefined) | undefined;
+  /** When the head has last become live, by the server's clock. The server has then told of any earlier restore. */
+  liveAtMs = 0;
   /** By sequence number, the keys that calls were last predicted to write. A prediction ends with its store, or with its rows. */
   readonly predicted = new Map<number, readonly string[]>();
   readonly ties: Ties;

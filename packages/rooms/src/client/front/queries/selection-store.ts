@@ -39,8 +39,6 @@ export interface Beginning {
   isOutdated(): boolean;
   /** Whether it is from after a restore that has undone the tab's answers, whose offsets then mean nothing. */
   undoes(): boolean;
-  /** If that has ever been so, the tab sets those answers aside, once. Returns whether it has done that now. */
-  setAside(): boolean;
   /** Adds its rows to those of the tab, until the result is called. */
   give(): () => void;
   /** Its number for a link of the relation at this position. */
@@ -174,17 +172,12 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     if (isTrailing) return true;
     this.#trailing.clear();
     // A device that has come further may know that they have changed, and other lists must not show them then.
-    const isLatest = !undoes && held.answers.marks.lastOffset <= beginning.lastOffset;
+    const isLatest = held.answers.marks.lastOffset <= beginning.lastOffset;
     // The answers that are on their way may have earlier versions.
     const isAhead = held.answers.awaits(beginning.lastOffset);
     const isDue = isTie || (isRead && !isAhead && (isLatest || this.isBeyondPreload));
-    const mayJoin = isDue || (!this.#given && beginning.isOutdated());
-    // Its other lists need them offline, so the tab keeps its own rows until it has to choose between them and these.
-    const isSetAside = (mayJoin || (undoes && this.isBeyondPreload)) && beginning.setAside();
-    if (isSetAside || (mayJoin && !this.#given)) {
-      this.#given?.end();
+    if (!this.#given && (isDue || beginning.isOutdated()))
       this.#given = { end: beginning.give(), known: held.answers.known };
-    }
     return this.#given?.known === held.known;
   }
 
