@@ -13,7 +13,7 @@ type Data = Record<'server' | 'device', StoredFiles> & { preloaded: product.Prel
 
 const { app, jobs } = appOf(product);
 
-async function expectBothRows(store: product.Store<product.RowsSnapshot<number>>): Promise<void> {
+async function expectBothRows(store: product.Store<product.RowsSnapshot<unknown>>): Promise<void> {
   const end = store.subscribe(() => {});
   const keys = (): string[] => [...store.getSnapshot().rows.keys()].sort();
   await expect.poll(keys, { interval: 10 }).toEqual(['a', 'b']);

@@ -148,6 +148,8 @@ interface CopyWant {
   readonly seenLiveAt?: number | undefined;
   /** The latest one that the view has got in a `CopyChange`. An earlier session may not have stored what follows from it. */
   readonly restoredAt?: number | undefined;
+  /** A preloaded answer that has proved a restore to the tab, for a view that has no seed. */
+  readonly undoneBy?: Reached | undefined;
   /** The front needs no records. A session of an earlier version sends them anyway. */
   readonly isHidden?: boolean;
   /** The session removes it when it has no more use. A session of an earlier version ignores it. */

@@ -180,6 +180,17 @@ describe.each(['a query', 'a query under a view', 'rows', 'rows under a view', '
       expect(shown.all.map(textOf).join()).not.toContain('lost');
     });
 
+    if (kind !== 'rows' && kind !== 'a timeline')
+      it.each(['closed', 'open'])(
+        'does not bring the lost rows back at a reload (%s)',
+        async (state) => {
+          const { show, reload, preloaded } = await restored(state, 'e');
+          await show(preloaded);
+          await reload(true);
+          expect((await show()).all.map(textOf).join()).not.toContain('lost');
+        },
+      );
+
     it('stays as preloaded while it connects, if nothing was written since a restore', async () => {
       const { world, show, preloaded } = await restored('reloaded online', '');
       const shown = await show(preloaded);

@@ -15,7 +15,7 @@ import type { Follow } from './early-requests.ts';
 import type { LendableRows } from './lent-rows.ts';
 import { Part, failureOf, recordsOf } from './part.ts';
 import type { Context, Interest, RoomState } from './part.ts';
-import { copiesBefore, reportLosses } from './restores.ts';
+import { copiesBefore, endUndoneCopies, reportLosses } from './restores.ts';
 import { winsTie } from './seeds.ts';
 import type { Answer, OpenRequest } from './server-link.ts';
 import type { StoredCopy } from './stored-copy.ts';
@@ -134,6 +134,8 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     if (seed || interest.want.seenOffset >= 0) this.#views.showing.add(interest);
     if (restoredAt)
       for (const key of copiesBefore(this.context, this.#lane, restoredAt)) this.#giveUp(key);
+    if (this.name.kind === 'rows')
+      endUndoneCopies(this.context, this.room, this.#lane.topic, interest.want);
     this.stale.add(interest);
     this.#tellOne(interest, []);
   }

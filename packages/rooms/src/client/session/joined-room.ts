@@ -3,6 +3,7 @@ import type { FromServer, PublicUser } from '../../wire/messages.ts';
 import type { RoomStatus } from '../api.ts';
 import type { Failure } from '../errors.ts';
 import type { Kind, Want } from '../link.ts';
+import type { CopyName } from '../storage/format.ts';
 import type { Copy } from './copy.ts';
 import type { Guess } from './early-requests.ts';
 import { EventCopy } from './event-copy.ts';
@@ -52,6 +53,10 @@ export class JoinedRoom implements RoomState {
 
   copyOf(kind: 'events' | 'rows', topic: string): Copy | undefined {
     return this.#parts.get(`${kind}|${topic}`) as Copy | undefined;
+  }
+
+  restartCopy({ kind, topic }: CopyName): void {
+    this.#parts.get(`${kind}|${topic}`)?.restart();
   }
 
   /** Also after the interest's want has changed. */

@@ -6,6 +6,7 @@ import type { Follow } from './early-requests.ts';
 import type { Outbox } from './outbox.ts';
 import type { Sender } from './sender.ts';
 import type { ServerLink } from './server-link.ts';
+import type { CopyName } from '../storage/format.ts';
 import type { Cache } from './cache.ts';
 
 /** What the rooms of a session share. */
@@ -36,6 +37,8 @@ export interface RoomState {
   /** Whether requests for the room may be sent. */
   readonly isOpen: boolean;
   readonly denial: Failure | undefined;
+  /** Has the part of an open copy begin anew. */
+  restartCopy(name: CopyName): void;
 }
 
 /** Serves all interests of one kind in one room and topic. It lives as long as there are any. */

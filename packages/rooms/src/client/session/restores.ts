@@ -1,6 +1,9 @@
 /** What a restore of the server means for the copies of a topic: which are from before it, and which own records it has lost. */
-import type { CopiedRecord, CopyName } from '../storage/format.ts';
-import type { Context } from './part.ts';
+import type { Want } from '../link.ts';
+import { copyKeyOf, type CopiedRecord, type CopyHead, type CopyName } from '../storage/format.ts';
+import { isClearlyBefore, isUndone, reachedOf, type Reached } from '../undone.ts';
+import type { Context, RoomState } from './part.ts';
+import { reachedBy } from './seeds.ts';
 
 type Lane = Omit<CopyName, 'kind'>;
 
@@ -19,6 +22,34 @@ export function* copiesBefore(
     const isOfLane = room === lane.room && topic.split('?')[0] === lane.topic;
     if (isOfLane && live && live.connection < restoredAt && !cache.verified.has(key)) yield key;
   }
+}
+
+/**
+ * If a preloaded answer proves a restore, the earlier copies of its topic end as if the server had told of it. Otherwise a reload
+ * would bring them back. It takes an answer that ends with a blank record, because only that has the offset of its whole partition.
+ */
+export function endUndoneCopies(
+  { cache }: Context,
+  room: RoomState,
+  topic: string,
+  { seed, undoneBy }: Want<'events' | 'rows'>,
+): void {
+  const preloaded = seed?.records.at(-1)!.key === null ? reachedBy(seed) : undoneBy;
+  if (preloaded === undefined) return;
+  const stateOf = (it: CopyHead): Reached => reachedOf(it.position, it.knownAtMs, it.highMs);
+  const earlier = [...cache.heads.values()].filter(
+    (it) =>
+      it.kind === 'rows' &&
+      it.room === room.name &&
+      it.topic.split('?')[0] === topic &&
+      isClearlyBefore(stateOf(it), preloaded),
+  );
+  if (!earlier.some((it) => isUndone(stateOf(it), preloaded))) return;
+  const open = earlier.filter((it) => !cache.spare.has(copyKeyOf(it)));
+  for (const key of earlier.map(copyKeyOf))
+    if (cache.spare.has(key)) cache.drop(key);
+    else cache.doubted.add(key);
+  if (!room.isOpen) for (const head of open) room.restartCopy(head);
 }
 
 /**

@@ -108,6 +108,7 @@ export class Answer {
         seenOffset: this.arrivedOffset,
         seenAtMs: this.#viewedAtMs,
         restoredAt: floors.restoredAt,
+        undoneBy: floors.undoneBy,
         seed: this.#seed,
         picks: isWindow ? { keys: keysOf(selection) } : undefined,
         picked,
@@ -170,7 +171,7 @@ export class Answer {
     return leadMs < Infinity ? clock.monotonicMs() + leadMs : clock.wallTimeMs();
   }
 
-  /** Lets go of its rows if they are clearly earlier than this preloaded state. The session keeps them. */
+  /** Lets go of its rows if they are clearly earlier than this preloaded state. */
   setAside(preloaded: Reached): void {
     if (this.#isLive || !this.#reached || !isClearlyBefore(this.#reached, preloaded)) return;
     const change = { ...NO_MARKS, isFirst: true, records: [], hasOlder: false };
@@ -179,6 +180,7 @@ export class Answer {
     this.#noteArrival(change);
     this.latest = { ...this.latest!, change, completeAtMs: undefined };
     this.#arrived.splice(0, Infinity, this.latest);
+    this.#wanted.refresh();
   }
 
   /** Whether a change must be ignored because of `Floors.undoneBy`. */
