@@ -2,7 +2,7 @@
 import type * as Product from '../../../packages/rooms/src/entry.ts';
 
 export function appOf({ defineApp, topic }: typeof Product) {
-  const jobs = topic<{ n: number }>('jobs', { keep: 'latest' });
+  const jobs = topic('jobs', { keep: 'latest' });
   const app = defineApp({
     topics: { jobs },
     authenticate: () => ({ id: 'ann' }),

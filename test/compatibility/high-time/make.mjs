@@ -27,10 +27,10 @@ export async function makeHighTime(writeProgram) {
   const broker = await startBroker({ app, port: 0, dataDir });
   const { now } = Date;
   Date.now = () => now() + CENTURY_MS;
-  await broker.room('team').publish(jobs, { key: 'a', value: { n: 1 } });
+  await broker.room('team').publish(jobs, { key: 'a', value: 1 });
   const preloaded = await broker.room('team').preload(jobs, { user: { id: 'ann' } });
   Date.now = now;
-  await broker.room('team').publish(jobs, { key: 'b', value: { n: 2 } });
+  await broker.room('team').publish(jobs, { key: 'b', value: 2 });
 
   const site = createServer();
   broker.attach(site);

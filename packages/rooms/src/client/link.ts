@@ -11,7 +11,7 @@ import type { ConnectionStatus, Loading, RoomStatus } from './api.ts';
 import type { Failure } from './errors.ts';
 import type { CopiedRecord, CopyHead, StoredWrite } from './storage/format.ts';
 import type { SharedRow } from './storage/row-set-format.ts';
-import type { Reached } from './undone.ts';
+import type { Reached, Standing } from './undone.ts';
 
 /**
  * A session says this in its status, and one of 0.3.0 or earlier says nothing. It throws at a kind of want that it does not
@@ -252,7 +252,7 @@ export type ToSession =
       readonly type: 'outdated';
       readonly room: string;
       readonly topic: string;
-      readonly rows: readonly (readonly [key: string, offset: number])[];
+      readonly rows: readonly (readonly [key: string, offset: number, present?: Standing])[];
       /** This device has written them, so their stored copies catch up at once. */
       readonly areOwn?: boolean;
     }

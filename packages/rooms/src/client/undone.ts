@@ -29,6 +29,21 @@ export const isUndone = (state: Reached, preloaded: Reached): boolean =>
     ? secondOf(preloaded) > secondOf(state)
     : state.offset > preloaded.offset);
 
+/** A version of a row that was the present one up to the offset `until`. It has no time under a view, which shifts those of rows. */
+export interface Standing {
+  readonly offset: number;
+  readonly timestampMs: number | undefined;
+  readonly until: number;
+}
+
+/** Whether a version was written while another one stood. Then it belongs to a history that a restore has ended. */
+export const isOfOtherHistory = (row: Position, standing: Standing | undefined): boolean =>
+  standing !== undefined &&
+  row.offset <= standing.until &&
+  (row.offset === standing.offset
+    ? row.timestampMs !== (standing.timestampMs ?? row.timestampMs)
+    : row.offset > standing.offset);
+
 export const reachedOf = (
   position: Position | undefined,
   atMs = Infinity,

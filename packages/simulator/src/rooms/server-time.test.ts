@@ -366,6 +366,31 @@ describe.each(['a query under a view', 'rows under a view', 'the rows of a table
   },
 );
 
+it.each([false, true])(
+  'leaves out a lost version of a preloaded row, after the restored log has passed the device (reloaded: %s)',
+  async (isReloaded) => {
+    const { world, page, room, write, store, preload, show, reload } = await start('a query', 0);
+    await write('', 'ab');
+    const restore = await backUp(world);
+    await write('lost ', 'a');
+    await world.wait(10_000);
+    const other = (): Store<Shown> => query(room(), plain, { key: 'a' });
+    const stored = watched(other());
+    await store();
+    expect(textOf(stored())).toBe('lost a');
+    stored.stop();
+    page.setOffline(true);
+    await restore();
+    await write('new ', 'efg');
+    (await show(await preload())).stop();
+    await world.wait(2000);
+    if (isReloaded) await reload(true);
+    const shown = watched(other());
+    await world.wait(1000);
+    expect([...shown.all, shown()].map(textOf)).not.toContain('lost a');
+  },
+);
+
 it('keeps the rows that a server without a time has sent after a page was cached', async () => {
   const device = await start('a query', -DAY_MS);
   device.page.onConnection = (connection) => hideFields(connection, ['nowMs']);

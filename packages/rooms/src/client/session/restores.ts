@@ -32,7 +32,7 @@ export function endUndoneCopies(
   { cache }: Context,
   room: RoomState,
   topic: string,
-  { seed, undoneBy }: Want<'events' | 'rows'>,
+  { seed, undoneBy }: Pick<Want<'rows'>, 'seed' | 'undoneBy'>,
 ): void {
   const preloaded = seed?.records.at(-1)!.key === null ? reachedBy(seed) : undoneBy;
   if (preloaded === undefined) return;

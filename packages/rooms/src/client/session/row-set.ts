@@ -12,14 +12,15 @@ import { HOLDER, ROW_SET, isLater } from '../storage/row-set-format.ts';
 import type { HolderHead, HolderState, RowSetHead, SharedRow } from '../storage/row-set-format.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import { isSameRecord } from '../store/same-record.ts';
+import { isOfOtherHistory, type Standing } from '../undone.ts';
 
 export const READ_RECORDS = 2_000;
 export const STEP_RECORDS = 500;
 /** Further outdated rows wait for the next check of their holders. */
 const OUTDATED_MAX = 250_000;
 
-/** A key, with the offset of a version that is no longer the row's present one. */
-export type Outdated = readonly [key: string, offset: number];
+/** A key, with the offset of a version that is no longer the row's present one, and perhaps with that one. */
+export type Outdated = readonly [key: string, offset: number, present?: Standing];
 
 /** A copy of rows, as its set knows it. */
 export class Holder {
@@ -85,6 +86,8 @@ export class RowSet {
   readonly releasing = new Map<Holder, string | undefined>();
   /** The rows that are known to have changed or gone, until the storage says so. Each has the offset of its last version. */
   readonly #outdated = new Map<string, number>();
+  /** The present versions of some of those. */
+  readonly #standing = new Map<string, Standing>();
   /** The keys of those that this device has written. */
   readonly #written = new Set<string>();
   /** What `read` has got by key since the last step. The check of a stored answer asks for the same rows a moment later. */
@@ -123,9 +126,10 @@ export class RowSet {
   }
 
   outdate(rows: Iterable<Outdated>, areOwn = false): void {
-    for (const [key, offset] of rows) {
+    for (const [key, offset, present] of rows) {
       if (this.#outdated.size >= OUTDATED_MAX) return;
       this.#outdated.set(key, Math.max(offset, this.#outdated.get(key) ?? -1));
+      if (present) this.#standing.set(key, present);
       if (areOwn) this.#written.add(key);
     }
   }
@@ -255,6 +259,7 @@ export class RowSet {
     for (const [key, offset] of taken) {
       if (this.#outdated.get(key) !== offset) continue;
       this.#outdated.delete(key);
+      this.#standing.delete(key);
       this.#written.delete(key);
     }
     return [...lacking];
@@ -347,8 +352,12 @@ export class RowSet {
   }
 
   #isOutdated(shared: SharedRow): boolean {
-    const offset = this.#outdated.get(shared.key) ?? -Infinity;
-    return shared.row !== undefined && shared.row.offset <= offset && !this.#isVouchedFor(shared);
+    const { key, row } = shared;
+    if (row === undefined) return false;
+    const isReplaced = row.offset <= (this.#outdated.get(key) ?? -Infinity);
+    return (
+      (isReplaced || isOfOtherHistory(row, this.#standing.get(key))) && !this.#isVouchedFor(shared)
+    );
   }
 
   /** The rows as they are going to be when all outdated ones are stored. */

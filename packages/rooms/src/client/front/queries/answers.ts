@@ -5,6 +5,7 @@ import type { Seed } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import type { RecordStore } from '../../store/record-store.ts';
 import { isSameRecord } from '../../store/same-record.ts';
+import type { Standing } from '../../undone.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Corrections } from '../shown-offsets.ts';
@@ -117,7 +118,13 @@ export class Answers {
     this.#preloaded.push({
       against: (row, other) => (keys.has(row.key!) ? undefined : proofs.against(row, other)),
     });
-    this.#report(rows.map((row) => ({ key: row.key, offset: row.offset - 1 })));
+    const outdated = rows.map((row) => {
+      const timestampMs = hasView ? undefined : row.timestampMs;
+      const standing = { offset: row.offset, timestampMs, until: offset };
+      this.floors.noteStanding(row.key!, standing);
+      return { key: row.key, offset: row.offset - 1, standing };
+    });
+    this.#report(outdated);
   }
 
   /** As in `RowsStore`. */
@@ -388,9 +395,9 @@ export class Answers {
     return { ...version, row: corrected };
   }
 
-  #report(outdated: readonly RowVersion[], areOwn = false): void {
-    const rows = outdated.flatMap(({ key, offset }) =>
-      offset < 0 ? [] : [[key!, offset] as const],
+  #report(outdated: readonly (RowVersion & { standing?: Standing })[], areOwn = false): void {
+    const rows = outdated.flatMap(({ key, offset, standing }) =>
+      offset < 0 && !standing ? [] : [[key!, offset, standing] as const],
     );
     const { name: room, wants } = this.#room;
     if (rows.length > 0)

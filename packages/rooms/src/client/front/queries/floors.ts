@@ -7,7 +7,7 @@
 import type { CopyChange } from '../../link.ts';
 import { laneKeyOf, type CopiedRecord } from '../../storage/format.ts';
 import type { RoomContext } from '../lazy-store.ts';
-import type { Reached } from '../../undone.ts';
+import { isOfOtherHistory, type Reached, type Standing } from '../../undone.ts';
 import type { AnyTopic } from '../messages.ts';
 import type { Known } from './coverage.ts';
 import { Proofs, type Ranked } from './proofs.ts';
@@ -26,6 +26,8 @@ const TIE_BREAK = 0.75;
 interface Floor {
   readonly offset: number;
   readonly rank: number;
+  /** As a preloaded answer has had the row. The tab may have yet to hear of a restore. */
+  readonly standing?: Standing | undefined;
 }
 
 export class Floors {
@@ -66,6 +68,7 @@ export class Floors {
     const floor = this.#floors.get(row.key!);
     // A later source can have a lower offset, as when a view has revealed the row again.
     if (floor && row.offset >= 0 && row.offset < floor.offset && rank <= floor.rank) return true;
+    if (floor && rank <= floor.rank && isOfOtherHistory(row, floor.standing)) return true;
     this.#proofs ??= new Proofs(this.#topic, this.#past);
     return this.#proofs.against(row, Math.max(rank, floor?.rank ?? -1)) !== undefined;
   }
@@ -118,6 +121,17 @@ export class Floors {
     return rank;
   }
 
+  /** Follows `addPreloaded` for each of its rows. */
+  noteStanding(key: string, standing: Standing): void {
+    const floor = this.#floors.get(key);
+    if (floor === undefined || floor.rank >= standing.until + 1) return;
+    const rank = Math.max(floor.rank, standing.until);
+    this.#floors.set(
+      key,
+      floor.rank < rank ? { offset: standing.offset, rank, standing } : { ...floor, standing },
+    );
+  }
+
   notePrediction(sequence: number, keys: readonly string[]): void {
     const { predicted } = this;
     if (keys.length > 0) predicted.set(sequence, keys);
@@ -157,9 +171,10 @@ export class Floors {
 
   #set(key: string, offset: number, rank: number): void {
     const floors = this.#floors;
-    rank = Math.max(rank, floors.get(key)?.rank ?? -1);
+    const before = floors.get(key);
+    rank = Math.max(rank, before?.rank ?? -1);
     floors.delete(key);
-    floors.set(key, { offset, rank });
+    floors.set(key, { offset, rank, standing: before?.standing });
     if (floors.size <= FLOORS_MAX) return;
     this.#setPast([]);
     for (const [oldest, floor] of floors) {
