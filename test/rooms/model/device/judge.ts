@@ -118,6 +118,8 @@ export function judgeList(
       continue;
     }
     const predicted = known.predicted.get(key);
+    // An own write that a restore has lost stays on top of the restored rows, until the device has sent it again.
+    if (job && job.version === predicted && mayBeResent && !isComplete) continue;
     const accepted = predicted && history.find(key, 0, (it) => it?.version === predicted);
     known.predicted.delete(key);
     // The prediction of a change also ends when the tab hears of an earlier deletion of its row. It knows of no acceptance then.

@@ -10,14 +10,19 @@ const STEPS = 80;
 /** Most steps begin before the device has finished with the last one. */
 const PAUSES_MS = [0, 0, 3, 30, 300, 1200];
 
+/** Added to a seed, it gives that run six times as many backups and restores. */
+const MANY_RESTORES = 3_000_000_000;
+
 /** Returns how often each operation and each check has run. Rejects with the operations and renders up to a failure. */
 export async function runSeed(seed: number): Promise<Record<string, number>> {
-  const random = new SeededRandom(seed, 'device');
-  const site = new Site(seed, random);
+  const random = new SeededRandom(seed % MANY_RESTORES, 'device');
+  const site = new Site(seed % MANY_RESTORES, random);
   const { world, device, lines } = site;
   const operations = site.isRich ? RICH_OPERATIONS : OPERATIONS;
+  const factorOf = (name: string): number =>
+    seed >= MANY_RESTORES && name === 'backup or restore' ? 6 : 1;
   const names = Object.entries(operations).flatMap(([name, [weight]]) =>
-    Array.from({ length: weight }, () => name),
+    Array.from({ length: weight * factorOf(name) }, () => name),
   );
   try {
     await world.start();

@@ -203,9 +203,10 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     this.#isBehind = !isReady || !!failure || this.room.status().connection !== 'online';
     if (change === undefined) return;
     this.#noteSeen(change);
-    this.#endReplaced(change);
+    const isAwaiting = this.#endReplaced(change);
     const records = this.#corrected(change);
-    this.#setLacksRow(!!change.lacksRow || this.#replaced.size + this.#uncorrected.size > 0);
+    const hasLeftOut = isAwaiting || this.#replaced.size + this.#uncorrected.size > 0;
+    this.#setLacksRow(!!change.lacksRow || hasLeftOut);
     this.#deletedAt = change.deletedAt ?? Infinity;
     if (change.isFirst || !this.#isBehind) this.#newestOffset = -1;
     for (const { offset, value } of this.#isBehind ? change.records : [])
@@ -294,15 +295,18 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     }
   }
 
-  #endReplaced({ lastOffset, records, isFirst }: CopyChange): void {
+  /** Returns whether the store lacks some of these rows until the next change. */
+  #endReplaced({ lastOffset, records, isFirst }: CopyChange): boolean {
     const ended = new Set<string | null>();
     for (const [key, offset] of this.#replaced)
       if (!this.#isBehind || offset <= lastOffset) ended.add(key);
-    if (ended.size === 0) return;
+    if (ended.size === 0) return false;
     for (const key of ended) this.#replaced.delete(key!);
     for (const { key } of records) ended.delete(key);
+    if (ended.size === 0 || isFirst) return false;
     // A restore has lost their writes, so the session has these rows unchanged. It now sends all rows again.
-    if (ended.size > 0 && !isFirst) this.wanted?.refresh();
+    this.wanted?.refresh();
+    return true;
   }
 
   protected prepare(isReady = this.loading.isReady): () => boolean {
