@@ -34,11 +34,14 @@ export interface Standing {
   readonly offset: number;
   readonly timestampMs: number | undefined;
   readonly until: number;
+  /** When it was read. */
+  readonly atMs: number;
 }
 
-/** Whether a version was written while another one stood. Then it belongs to a history that a restore has ended. */
+/** Whether a version was written while another one stood. Then a restore lies between them, and the times tell which it has lost. */
 export const isOfOtherHistory = (row: Position, standing: Standing | undefined): boolean =>
   standing !== undefined &&
+  row.timestampMs < standing.atMs &&
   row.offset <= standing.until &&
   (row.offset === standing.offset
     ? row.timestampMs !== (standing.timestampMs ?? row.timestampMs)

@@ -110,7 +110,7 @@ export class Answers {
   }
 
   #note(preloaded: PreloadedAnswer, hasView: boolean): void {
-    const { known, offset, rows, keys } = preloaded;
+    const { known, offset, atMs, rows, keys } = preloaded;
     const rank = this.floors.addPreloaded(known, offset, rows, hasView);
     if (hasView) this.floors.ties.add(preloaded);
     const proofs = new Proofs(this.#topic, [{ known, rank }]);
@@ -120,7 +120,7 @@ export class Answers {
     });
     const outdated = rows.map((row) => {
       const timestampMs = hasView ? undefined : row.timestampMs;
-      const standing = { offset: row.offset, timestampMs, until: offset };
+      const standing = { offset: row.offset, timestampMs, until: offset, atMs };
       this.floors.noteStanding(row.key!, standing);
       return { key: row.key, offset: row.offset - 1, standing };
     });
@@ -157,6 +157,12 @@ export class Answers {
     return true;
   }
 
+  #forgetMerged(changed: Set<string>): void {
+    for (const key of this.#merged.keys()) changed.add(key);
+    this.#merged.clear();
+    this.searches.repeat();
+  }
+
   /** The store has let go of its rows. */
   clear(): void {
     this.#noteUnlessAhead();
@@ -183,11 +189,7 @@ export class Answers {
     const headOffset = this.#open.head.marks.lastOffset;
     const isEmptied = taken.isRestored || headOffset < headMarks.lastOffset;
     if (isEmptied) this.#emptiedAt = lastOffset;
-    if (isUndone) {
-      for (const key of this.#merged.keys()) changed.add(key);
-      this.#merged.clear();
-      this.searches.repeat();
-    }
+    if (isUndone) this.#forgetMerged(changed);
     const isAhead = (offset: number): boolean => this.#open.isLiveBefore(offset);
     const outdated = taken.outdated.concat(this.searches.take(changed, isAhead));
     // A query begins its search when it has seen the news, and awaits rows from then on.
@@ -212,9 +214,7 @@ export class Answers {
     if (live.length > 0) for (const it of late) it.known = { ...it.known, isLate: true };
     if (this.#open.head.rank === Infinity && headRank < Infinity) {
       floors.endAt(this.marks.lastOffset);
-      floors.undoneBy = undefined;
-      floors.undoing = undefined;
-      floors.liveAtMs = this.#open.head.knownAtMs;
+      floors.noteLive(this.#open.head.knownAtMs);
     }
     const replaced = this.#accepted.keep(store, late, changed, lastOffset);
     const isServed = ({ key }: RowVersion): boolean =>

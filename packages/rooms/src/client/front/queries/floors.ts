@@ -138,6 +138,12 @@ export class Floors {
     if (predicted.size > PREDICTIONS_MAX) predicted.delete(predicted.keys().next().value!);
   }
 
+  noteLive(atMs: number): void {
+    this.undoneBy = undefined;
+    this.undoing = undefined;
+    this.liveAtMs = atMs;
+  }
+
   /** Takes the field of a `CopyChange`. Returns true if it tells of a further restore, after which offsets repeat. */
   noteRestore(restoredAt: number | undefined): boolean {
     if (restoredAt === undefined || restoredAt <= (this.restoredAt ?? -1)) return false;
