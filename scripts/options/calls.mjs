@@ -222,6 +222,8 @@ async function ofRooms({ node, rooms, notes, broker, client, inTransaction, prob
       parent: [notes, 'a'],
       children: [notes],
       childCount: [notes],
+      hasChild: [notes],
+      hasParent: [notes, 'a'],
       keepOffline: [room, notes],
       preloadedQuery: [room, notes, {}],
       preloadedTimeline: [room, notes, {}],

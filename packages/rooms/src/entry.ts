@@ -69,6 +69,7 @@ export type {
   PathOf,
   Queryable,
   QueryOptions,
+  RelationFilter,
   RowFilter,
   Table,
   TableOptions,
@@ -78,6 +79,7 @@ export type {
 export { words } from './queries/search/words.ts';
 export type * from './queries/relations/api.ts';
 export { childCount, children, parent } from './queries/relations/helpers.ts';
+export { hasChild, hasParent } from './queries/relations/sieve-helpers.ts';
 export { table } from './queries/table.ts';
 export type { Group, Groups, TotalsOptions } from './queries/totals/api.ts';
 export type { Preloaded } from './preload/format.ts';

@@ -158,23 +158,27 @@ export function draftOf(
     return bytes === null ? undefined : codec.decode(key, bytes);
   }
 
+  async function select(selection: Selection): Promise<ReturnType<typeof selectedOf>> {
+    const others = await reading(() => stored.select(selection, changes));
+    return selectedOf(table, selection, [...others, ...ownRows()]);
+  }
+
   async function query(options?: unknown): Promise<Map<string, unknown>> {
     const [own, planFor] = splitWith(table, options);
     const selection = selectionOf(table, own, Infinity);
     const plan = planFor(selection);
     if (plan?.mismatch) throw new RangeError(plan.mismatch);
-    const others = await reading(() => stored.select(selection, changes));
+    const tableOf = (of: object): TableTransaction<unknown> =>
+      // The reads of relations are parts of this step.
+      draftOf(of as Mutation['topic'], run, (_, read) => read());
+    const selected = await (plan?.code.readSieved?.(plan, table, selection, select, tableOf) ??
+      select(selection));
     const rows = new Map<string, unknown>();
-    for (const [key, row] of selectedOf(table, selection, [...others, ...ownRows()])) {
+    for (const [key, row] of selected) {
       steps.spend(1);
       rows.set(keyInTable(key), await codec.decode(key, current(key, row)!));
     }
-    // The reads of relations are parts of this step.
-    return (
-      plan?.code.readRelated(plan, rows, (of) =>
-        draftOf(of as Mutation['topic'], run, (_, read) => read()),
-      ) ?? rows
-    );
+    return plan?.code.readRelated(plan, rows, tableOf) ?? rows;
   }
 
   async function count(options?: QueryOptions): Promise<number> {

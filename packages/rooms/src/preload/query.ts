@@ -56,10 +56,11 @@ function storeOf<Out>(
     mismatch === undefined &&
     preloaded.version === PRELOADED_VERSION &&
     // The server's description may differ from this page's in its schema.
-    INDEXINGS.some(
-      (indexing) =>
-        unescaped(preloaded.topic) === nameOf(splitName(of.name)[0], { ...selection, indexing }),
-    );
+    INDEXINGS.some((indexing) => {
+      const window = { ...selection, indexing };
+      const followed = relations?.followedFor(window) ?? window;
+      return unescaped(preloaded.topic) === nameOf(splitName(of.name)[0], followed);
+    });
   const first = (): QuerySnapshot<Out> | undefined => {
     const own = firstAnswer<Out>(of, selection, preloaded);
     return own && relations ? relations.addTo(own) : own;

@@ -18,6 +18,8 @@ import { firstRows } from './first-snapshot.ts';
 import { unescaped, unpacked, type Preloaded, type PreloadedRecord } from './format.ts';
 
 export interface PreloadedRelations {
+  /** What a page follows for a window of the query's own rows. */
+  followedFor(window: Selection): Selection;
   /** Of all relations. */
   rows(): PreloadedRecord[];
   /** For the count at this position. */
@@ -29,10 +31,11 @@ export interface PreloadedRelations {
 /** Undefined unless the server has read just these relations. */
 export function preloadedRelations(
   topic: string,
-  root: Selection,
-  { branches }: Plan,
+  own: Selection,
+  { branches, sieve }: Plan,
   { related }: Preloaded,
 ): PreloadedRelations | undefined {
+  const root = sieve ? { ...own, sieve } : own;
   const parts = branches.map((_, at) => {
     const name = nameOf(topic, selectionOfChain(chainOf(root, branches, at)));
     return related?.find((it) => unescaped(it.topic) === name)?.records;
@@ -86,5 +89,7 @@ export function preloadedRelations(
 
   const rows = (): PreloadedRecord[] =>
     parts.flatMap((it) => it!.map(unpacked)).filter(({ key }) => key);
-  return { rows, countOf, addTo };
+  const followedFor = (window: Selection): Selection =>
+    sieve ? selectionOfChain([{ ...window, sieve }]) : window;
+  return { followedFor, rows, countOf, addTo };
 }

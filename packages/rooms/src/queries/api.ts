@@ -100,21 +100,27 @@ export interface ListCondition<T = IndexValue> {
   readonly hasEvery?: readonly T[];
 }
 
+/** A result of `hasChild` or `hasParent`. It can be a query's `filter`, stand in `AND`, `OR` and `NOT`, or be spread into a filter. */
+export type RelationFilter<Field extends string = string> = {
+  /** Exists only in the type. */
+  readonly RELATION?: { readonly field?: Field };
+};
+
 /** Conditions on any fields, which must all hold. No condition holds for a missing field, so `NOT` finds the rows that lack one. */
-export type RowFilter<V = unknown> = unknown extends V
+export type RowFilter<V = unknown, More = unknown> = unknown extends V
   ? Readonly<Record<string, unknown>>
   : {
       readonly [P in PathOf<V>]?:
         | ([ValueOf<V, P>] extends [never] ? never : Condition<ValueOf<V, P>>)
         | ([ValueOf<V, `${P}[]`>] extends [never] ? never : ListCondition<ValueOf<V, `${P}[]`>>);
     } & {
-      readonly AND?: readonly RowFilter<V>[];
-      readonly OR?: readonly RowFilter<V>[];
-      readonly NOT?: RowFilter<V>;
-    };
+      readonly AND?: readonly RowFilter<V, More>[];
+      readonly OR?: readonly RowFilter<V, More>[];
+      readonly NOT?: RowFilter<V, More>;
+    } & More;
 
 /** Which rows are meant: those of an index, or without one those with some keys, or all. */
-export type Filter<V = unknown, I extends Indexes = Indexes> = (
+export type Filter<V = unknown, I extends Indexes = Indexes, More = unknown> = (
   | {
       [Name in keyof I]: {
         readonly index: Name;
@@ -132,7 +138,7 @@ export type Filter<V = unknown, I extends Indexes = Indexes> = (
     }
 ) & {
   /** Of these rows, only those that pass. The server reads the others too, which counts for `scannedRowsPerSecond`. */
-  readonly filter?: RowFilter<Exclude<V, null>> | undefined;
+  readonly filter?: RowFilter<Exclude<V, null>, More> | undefined;
 };
 
 type PartOf<V> = V extends IndexValue | readonly unknown[]
@@ -140,7 +146,11 @@ type PartOf<V> = V extends IndexValue | readonly unknown[]
   : { readonly [F in keyof V]?: PartOf<V[F]> };
 
 /** A filter with a direction and a limit. */
-export type QueryOptions<V = unknown, I extends Indexes = Indexes> = Filter<V, I> & {
+export type QueryOptions<V = unknown, I extends Indexes = Indexes> = Filter<
+  V,
+  I,
+  RelationFilter<PathOf<Exclude<V, null>>>
+> & {
   /**
    * By the fields of the index, and then by key.
    *

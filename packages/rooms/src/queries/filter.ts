@@ -4,14 +4,18 @@ import { CONDITIONS_MAX, type Predicate } from './predicate.ts';
 
 const OF_LIST = /^has(Some|Every)?$/;
 
+/** The one property of a result of `hasChild` or `hasParent` begins so. */
+export const RELATION_PREFIX = 'RELATION ';
+
 /**
  * Calls `test` for each comparison of a field. A first run finds the fields, which decide in which form a second one compares
- * the values.
+ * the values. With `skipsRelations` it leaves out `hasChild` and `hasParent`, which it refuses otherwise.
  */
 export function predicateOf(
   conditions: Conditions,
   filter: unknown,
   test: (field: string, condition: unknown) => Predicate,
+  skipsRelations = false,
 ): Predicate {
   let count = 0;
   const counted = (): void =>
@@ -44,6 +48,10 @@ export function predicateOf(
     counted();
     conditions.check(!isValue(part) && !Array.isArray(part), 'a filter must be an object');
     const members = Object.entries(part as object).flatMap(([name, value]): Predicate[] => {
+      if (name.startsWith(RELATION_PREFIX)) {
+        conditions.check(skipsRelations, "only a query's own filter takes hasChild and hasParent");
+        return [];
+      }
       if (name === 'NOT') return [['not', all(value)]];
       if (name === 'AND') return listOf(name, value).map(all);
       return name === 'OR' ? [['or', ...listOf(name, value).map(all)]] : ofField(name, value);

@@ -29,6 +29,12 @@ export interface Summary {
 export const chainIn = (selection: Selection): Chain | undefined =>
   (selection as { via?: Chain }).via;
 
+/** All that a chain reads: its members, and then the steps of its sieve. */
+export const readBy = (chain: Chain): readonly Selection[] => [
+  ...chain,
+  ...(chain[0].sieve?.steps ?? []),
+];
+
 /** Has no rows. It tells how far all of a page's queries of a topic in a room have come. */
 export const headOf = (topic: string): string => `${topic}?`;
 

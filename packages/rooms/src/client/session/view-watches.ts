@@ -3,7 +3,7 @@
  * use, the session has a *watch* for each table of which it stores such copies. The server ends the watch as soon as the
  * user loses a row or a field of that table. A copy under a view that nobody uses is `verified` only while its watch lasts.
  */
-import { chainIn, selectionIn, watchOf } from '../../queries/virtual-topic.ts';
+import { chainIn, readBy, selectionIn, watchOf } from '../../queries/virtual-topic.ts';
 import { STAMPED_MIN } from '../../records/room-record.ts';
 import { Timer } from '../timer.ts';
 import type { Context } from './part.ts';
@@ -98,7 +98,8 @@ export class ViewWatches {
     if (!head || !position || position.timestampMs < STAMPED_MIN || head.topic.endsWith('?'))
       return [];
     const selection = selectionIn(head.topic);
-    const watched = chainIn(selection) ?? (selection.limit > 0 ? [selection] : []);
+    const chain = chainIn(selection);
+    const watched = chain ? readBy(chain) : selection.limit > 0 ? [selection] : [];
     return watched.map(({ table }) => `${head.room}|${watchOf(baseOf(head.topic), table)}`);
   }
 

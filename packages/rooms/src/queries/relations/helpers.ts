@@ -15,9 +15,14 @@ export interface RelationCode {
 }
 
 const PARENT_OPTIONS = { with: 'any', '*': 'refused' } as const;
-const COUNT_OPTIONS = { index: 'any', where: 'any', filter: 'any', '*': 'refused' } as const;
+export const CHILD_FILTER_OPTIONS = {
+  index: 'any',
+  where: 'any',
+  filter: 'any',
+  '*': 'refused',
+} as const;
 
-function declare(
+export function declare(
   kind: Relation['kind'],
   of: { readonly name: string },
   options: object,
@@ -50,7 +55,12 @@ export function children<In, Out, I extends Indexes, W extends Relations<Out> = 
   of: Queryable<In, Out, I>,
   options: NoInfer<ChildOptions<In, I> | ChildOptions<Out, I>> & WithOption<W>,
 ): Relation<'children', Out, NoInfer<W>, never> {
-  checkOptions('children', options, { ...COUNT_OPTIONS, order: 'any', limit: 'any', with: 'any' });
+  checkOptions('children', options, {
+    ...CHILD_FILTER_OPTIONS,
+    order: 'any',
+    limit: 'any',
+    with: 'any',
+  });
   return declare('children', of, options);
 }
 
@@ -59,6 +69,6 @@ export function childCount<In, Out, I extends Indexes>(
   of: Queryable<In, Out, I>,
   filter: NoInfer<ChildFilter<In, I> | ChildFilter<Out, I>>,
 ): Relation<'count', Out, never, never> {
-  checkOptions('childCount', filter, COUNT_OPTIONS);
+  checkOptions('childCount', filter, CHILD_FILTER_OPTIONS);
   return declare('count', of, filter);
 }

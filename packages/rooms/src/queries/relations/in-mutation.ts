@@ -14,9 +14,11 @@ export async function readRelated(
   own: ReadonlyMap<string, unknown>,
   tableOf: (of: AnyTopic) => TableTransaction<unknown>,
 ): Promise<Map<string, unknown>> {
+  const named = branches.filter(({ name }) => name !== undefined);
+  if (named.length === 0) return new Map(own);
   const roots = listOf(own);
   const found: Map<string, Found>[] = [];
-  for (const branch of branches) {
+  for (const branch of named) {
     const table = tableOf(branch.relation.of);
     const byLink = new Map<string, Found>();
     const rows = branch.above < 0 ? roots : [...found[branch.above]!.values()].flat();

@@ -8,6 +8,7 @@ import { isList, valueAt } from '../paths.ts';
 import { checkedSelectionOf, wholeTable, type Indexed, type Selection } from '../selection.ts';
 import { splitName } from '../tables.ts';
 import type { Relation } from './api.ts';
+import type { Sieve } from './sieve.ts';
 import { asLink, chainOf, excessOf, whyTooLarge, type Branch, type Step } from './steps.ts';
 
 /** What the helpers make. */
@@ -17,7 +18,8 @@ export interface Declared extends Relation {
 }
 
 export interface PlannedBranch extends Branch {
-  readonly name: string;
+  /** Undefined for the witnesses of a sieve, which no row shows. These branches come last. */
+  readonly name: string | undefined;
   readonly relation: Declared;
 }
 
@@ -25,34 +27,53 @@ export interface Plan {
   readonly branches: readonly PlannedBranch[];
   /** As in `CheckedSelection`. */
   readonly mismatch: string | undefined;
+  readonly sieve?: Sieve;
 }
 
 function check(of: Indexed, isRight: unknown, problem: string | undefined): void {
   if (!isRight) throw new RangeError(`a query of ${of.name}: ${problem}`);
 }
 
-/** @throws RangeError when the relations do not fit, or pass a limit */
-export function planOf(of: Indexed, root: Selection, relations: unknown): Plan {
+/**
+ * `tested` are the relations of the query's filter.
+ *
+ * @throws RangeError when the relations do not fit, or pass a limit
+ */
+export function planOf(
+  of: Indexed,
+  root: Selection,
+  relations: unknown,
+  tested: readonly Declared[] = [],
+): Plan {
   const branches: PlannedBranch[] = [];
   let mismatch: string | undefined;
-  const add = (from: Indexed, named: unknown, above: number): void => {
+  const addAll = (from: Indexed, named: unknown, above: number): void => {
     check(from, named instanceof Object && !Array.isArray(named), '`with` must be an object');
     for (const [name, relation] of Object.entries(named as Record<string, Declared>)) {
       check(from, relation?.code, `${name} must come from parent(), children() or childCount()`);
-      const isOfTopic =
-        relation.of?.keep === 'latest' && splitName(relation.of.name)[0] === splitName(of.name)[0];
-      check(from, isOfTopic, `${name} must lead to rows of the same topic`);
-      const [step, problem] =
-        relation.kind === 'parent' ? stepToParent(from, relation) : stepToChildren(relation);
-      const at = branches.push({ name, relation, step, above }) - 1;
-      const excess =
-        excessOf('relationsPerQuery', branches.length) ?? whyTooLarge(chainOf(root, branches, at));
-      check(of, !excess, excess);
-      mismatch ??= problem;
-      if (relation.options.with !== undefined) add(relation.of, relation.options.with, at);
+      add(from, name, relation, above);
     }
   };
-  add(of, relations, -1);
+  const add = (
+    from: Indexed,
+    name: string | undefined,
+    relation: Declared,
+    above: number,
+  ): void => {
+    const isOfTopic =
+      relation.of?.keep === 'latest' && splitName(relation.of.name)[0] === splitName(of.name)[0];
+    check(from, isOfTopic, `${name ?? 'its filter'} must lead to rows of the same topic`);
+    const [step, problem] =
+      relation.kind === 'parent' ? stepToParent(from, relation) : stepToChildren(relation);
+    const at = branches.push({ name, relation, step, above }) - 1;
+    const excess =
+      excessOf('relationsPerQuery', branches.length) ?? whyTooLarge(chainOf(root, branches, at));
+    check(of, !excess, excess);
+    mismatch ??= problem;
+    if (relation.options.with !== undefined) addAll(relation.of, relation.options.with, at);
+  };
+  if (relations !== undefined) addAll(of, relations, -1);
+  for (const relation of tested) add(of, undefined, relation, -1);
   return { branches, mismatch };
 }
 
@@ -63,10 +84,12 @@ export function whyNoLink({ name, value: format }: Indexed, field: string): stri
   return problem && `a query of ${name}: ${problem}`;
 }
 
-function stepToParent(from: Indexed, { of, field }: Declared): [Step, string | undefined] {
+function stepToParent(from: Indexed, { of, field, options }: Declared): [Step, string | undefined] {
   check(from, typeof field === 'string' && !isList(field), 'a parent needs a field with one key');
   const step = { ...wholeTable(splitName(of.name)[1]), limit: 1, field: field! };
-  return [step, whyNoLink(from, field!)];
+  const { selection, mismatch } = checkedSelectionOf(of, { filter: options.filter });
+  const { indexing, filter } = selection;
+  return [filter ? { ...step, indexing, filter } : step, whyNoLink(from, field!) ?? mismatch];
 }
 
 function stepToChildren(relation: Declared): [Step, string | undefined] {
@@ -109,9 +132,12 @@ export interface DecodedRow {
 export const linkOfDecoded = (step: Step, { key, value }: DecodedRow): string | undefined =>
   step.field === undefined ? key! : asLink(step, valueAt(value, step.field));
 
-/** The relations that start from the rows of another, each with its position. */
-export const branchesBelow = <B extends Branch>(all: readonly B[], at: number): [number, B][] =>
-  [...all.entries()].filter(([, { above }]) => above === at);
+/** The named relations that start from the rows of another, each with its position. */
+export const branchesBelow = (
+  all: readonly PlannedBranch[],
+  at: number,
+): [number, PlannedBranch][] =>
+  [...all.entries()].filter(([, { name, above }]) => above === at && name !== undefined);
 
 /** Gives rows their property `related`. `find` returns the rows of a link in their order, or their number. */
 export function withRelated<Row extends DecodedRow>(
@@ -121,7 +147,7 @@ export function withRelated<Row extends DecodedRow>(
   above = -1,
 ): readonly Row[] {
   const below = branchesBelow(branches, above);
-  if (above >= 0 && branches[above]!.relation.options.with === undefined) return rows;
+  if (below.length === 0 && branches[above]?.relation.options.with === undefined) return rows;
   return rows.map((row) => {
     const related = below.map(([at, { name, step }]) => {
       const link = linkOfDecoded(step, row);

@@ -8,6 +8,7 @@ import { ABOVE, partOf, partOfKey } from '../index-key.ts';
 import { withPrefixes } from '../ranges.ts';
 import { QUERY_ROWS_MAX, type Selection } from '../selection.ts';
 import { storedKeyOf, tableOfKey } from '../tables.ts';
+import type { Sieve } from './sieve.ts';
 
 /** Its ranges lie behind the part of a link, and its limit is for each link. */
 export interface Step extends Selection {
@@ -15,8 +16,14 @@ export interface Step extends Selection {
   readonly field?: string;
 }
 
-/** A query's own selection, and the steps from its rows to those of one relation. */
-export type Chain = readonly [Selection, ...Step[]];
+/** A query's own selection. */
+export interface Root extends Selection {
+  /** With it, the rest of the selection has the candidates, and the limit is for those that pass. */
+  readonly sieve?: Sieve | undefined;
+}
+
+/** A root, and the steps from its rows to those of one relation. The root alone stands for the rows that pass its sieve. */
+export type Chain = readonly [Root, ...Step[]];
 
 /** One of a query's relations. In a list of them, each follows the one whose rows it starts from. */
 export interface Branch {
@@ -58,7 +65,7 @@ export function whyTooLarge([root, ...steps]: Chain): string | undefined {
   return problem;
 }
 
-export function chainOf(root: Selection, branches: readonly Branch[], at: number): Chain {
+export function chainOf(root: Root, branches: readonly Branch[], at: number): Chain {
   if (at < 0) return [root];
   const { step, above } = branches[at]!;
   return [...chainOf(root, branches, above), step];

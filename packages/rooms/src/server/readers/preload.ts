@@ -5,10 +5,16 @@ import { RoomError } from '../../client/errors.ts';
 import { PRELOADED_VERSION, escaped, packed } from '../../preload/format.ts';
 import type { Preloaded, PreloadedRecord } from '../../preload/format.ts';
 import type { QueryOptions } from '../../queries/api.ts';
-import { chainOf, selectionOfChain, type Branch } from '../../queries/relations/steps.ts';
-import { PAGE_LIMIT, selectionOf, wholeTable, type Selection } from '../../queries/selection.ts';
-import { splitName } from '../../queries/tables.ts';
-import { nameOf } from '../../queries/virtual-topic.ts';
+import type { Sieve } from '../../queries/relations/sieve.ts';
+import {
+  chainOf,
+  selectionOfChain,
+  type Branch,
+  type Root,
+} from '../../queries/relations/steps.ts';
+import { PAGE_LIMIT, selectionOf, wholeTable } from '../../queries/selection.ts';
+import { joinName, splitName } from '../../queries/tables.ts';
+import { nameOf, readBy } from '../../queries/virtual-topic.ts';
 import type { Position } from '../../records/room-record.ts';
 import { hasNoRowBehind } from '../../store/state/rooms.ts';
 import { eventsAt } from '../log/current-events.ts';
@@ -35,6 +41,8 @@ export interface PreloadRequest {
   readonly query: QueryOptions | undefined;
   /** The relations of the query. */
   readonly branches?: readonly Branch[] | undefined;
+  /** With it, `query` selects the candidates. */
+  readonly sieve?: Sieve | undefined;
 }
 
 type Content = Pick<
@@ -67,10 +75,13 @@ export async function preload(services: Services, request: PreloadRequest): Prom
 }
 
 async function contentOf(services: Services, request: PreloadRequest): Promise<Content> {
-  const { room, from, query } = request;
+  const { room, from, query, sieve } = request;
   const [topic, table] = splitName(from.name);
   if (query !== undefined)
-    return packSelection(services, request, selectionOf(from, query, PAGE_LIMIT));
+    return packSelection(services, request, {
+      ...selectionOf(from, query, PAGE_LIMIT),
+      ...(sieve && { sieve }),
+    });
   return services.logs.of(topic, room).partition.hasRows
     ? packSelection(services, request, wholeTable(table))
     : packEvents(services, request);
@@ -80,10 +91,10 @@ async function contentOf(services: Services, request: PreloadRequest): Promise<C
 async function packSelection(
   services: Services,
   { room, from: table, user, branches }: PreloadRequest,
-  selection: Selection,
+  selection: Root,
 ): Promise<Content> {
   const [topic] = splitName(table.name);
-  const name = nameOf(topic, selection);
+  const name = nameOf(topic, selection.sieve ? selectionOfChain([selection]) : selection);
   const query = name === topic ? queryIn(services, { room, topic }) : undefined;
   const isPlain = query !== undefined && 'isPlain' in query && query.isPlain;
   const request = { room, table, selection, user, rowsMax: ROWS_MAX, bytesMax: BYTES_MAX };
@@ -96,8 +107,10 @@ async function packSelection(
     ? await selectWithRelations(services, request, branches)
     : { ...(await (isPlain ? selectPlain : selectOnce)(services, request)), related: undefined };
   records.sort((one, other) => one.offset - other.offset);
-  if (selection.limit < Infinity) records.push(summaryRecord(last === undefined ? {} : { last }));
-  const isViewed = services.app.rulesOf(room)?.view?.has(table.name);
+  const summary = { ...(last !== undefined && { last }), ...(selection.sieve && { links: [] }) };
+  if (selection.limit < Infinity) records.push(summaryRecord(summary));
+  const views = services.app.rulesOf(room)?.view;
+  const isViewed = readBy([selection]).some((it) => views?.has(joinName(topic, it.table)));
   if ((isViewed || name !== topic) && position.offset >= 0) {
     const blank = blankRecord(isViewed ? stamped(position, stampOf(services, user)) : position);
     // A page that does not know views would show it as a row, but skips one that is no JSON.

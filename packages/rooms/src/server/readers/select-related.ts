@@ -3,10 +3,13 @@ import { describeExcess } from '@odradek/ports/errors';
 import type { AnyTopic, User } from '../../app/rules.ts';
 import { tableOf } from '../../app/tables.ts';
 import { RoomError } from '../../client/errors.ts';
+import { linkOfRow } from '../../queries/relations/link-of-row.ts';
+import { factsOf, verdictOf } from '../../queries/relations/sieve.ts';
 import { partOfLink, selectionOfLink } from '../../queries/relations/steps.ts';
-import type { Branch, LinkSummary } from '../../queries/relations/steps.ts';
+import type { Branch, LinkSummary, Root } from '../../queries/relations/steps.ts';
 import type { Selection } from '../../queries/selection.ts';
 import { joinName, splitName } from '../../queries/tables.ts';
+import { readBy } from '../../queries/virtual-topic.ts';
 import type { Position } from '../../records/room-record.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
 import type { View } from '../admission/views.ts';
@@ -16,7 +19,6 @@ import { ROUND_SILENCE_MS_MAX } from '../log/open-rounds.ts';
 import { ROWS_PER_STEP, whenIndexed } from '../log/select-rows.ts';
 import type { Services } from '../services.ts';
 import { positionOf } from './queries/made-records.ts';
-import { linkOfRow } from './queries/relations/link-of-row.ts';
 import { checkRight, viewFor, waitForRound } from './select-once.ts';
 
 /** The server does nothing else while it reads so many rows. */
@@ -25,7 +27,7 @@ const SCANNED_ROWS_MAX = 50_000;
 export interface RelatedRequest {
   readonly room: string;
   readonly table: AnyTopic;
-  readonly selection: Selection;
+  readonly selection: Root;
   readonly branches: readonly Branch[];
   readonly user: User | undefined;
   readonly bytesMax: number;
@@ -51,7 +53,7 @@ export async function selectRelated(
   const { room, table, selection, branches, user } = request;
   const { partition } = services.logs.of(splitName(table.name)[0], room);
   const untilMs = services.clock.monotonicMs() + ROUND_SILENCE_MS_MAX;
-  const selections = [selection, ...branches.map(({ step }) => step)];
+  const selections = [...readBy([selection]), ...branches.map(({ step }) => step)];
   if (user) await checkRight(services, user, room);
   const account = user && services.accounts.enter(user.id);
   const readOnce = (store: RoomStore): RelatedRows & { readonly position: Position } => {
@@ -109,7 +111,7 @@ class RelatedRead {
     const { selection, branches } = this.#request;
     const first = this.#sourceOf(selection);
     const sources = branches.map(({ step }) => this.#sourceOf(step));
-    const own = this.#read(first, selection, '', '');
+    const own = this.#read(first, selection, '', '', this.#sieveOf(first, selection));
     const related: Group[][] = [];
     for (const [at, { step, above }] of branches.entries()) {
       const { table } = sources[above] ?? first;
@@ -129,7 +131,39 @@ class RelatedRead {
     return { table, view: viewFor(this.#services, { ...this.#request, table }) };
   }
 
-  #read({ table, view }: Source, selection: Selection, link: string, part: string): Group {
+  /** The result tells whether a candidate passes. */
+  #sieveOf({ table }: Source, { sieve }: Root): ((row: LogRecord) => boolean) | undefined {
+    if (sieve === undefined) return undefined;
+    const sources = sieve.steps.map((step) => this.#sourceOf(step));
+    const known = sieve.steps.map(() => new Map<string, boolean>());
+    const exists = (at: number, link: string): boolean => {
+      const found =
+        known[at]!.get(link) ?? this.#hasRow(sources[at]!, selectionOfLink(sieve.steps[at]!, link));
+      known[at]!.set(link, found);
+      return found;
+    };
+    return (row) => verdictOf(sieve.rule, factsOf(table, sieve, row), exists)!;
+  }
+
+  #hasRow({ table, view }: Source, selection: Selection): boolean {
+    const cursor = new IndexCursor(this.#request.room, selection, table);
+    for (const start = this.cost; !cursor.isAll; this.#checkLimits()) {
+      const wanted = Math.min(ROWS_PER_STEP, 1 + this.cost - start);
+      const { rows, cost } = cursor.read(this.#store, wanted, view && { table, view });
+      const [first] = rows;
+      this.cost += cost;
+      if (first) return true;
+    }
+    return false;
+  }
+
+  #read(
+    { table, view }: Source,
+    selection: Selection,
+    link: string,
+    part: string,
+    passes?: (row: LogRecord) => boolean,
+  ): Group {
     const { limit } = selection;
     const cursor = new IndexCursor(this.#request.room, selection, table);
     const viewer = view && { table, view };
@@ -146,6 +180,7 @@ class RelatedRead {
         const step = cursor.read(this.#store, Math.min(ROWS_PER_STEP, wanted), viewer);
         this.cost += step.cost;
         for (const placed of step.rows) {
+          if (passes && !passes(placed.row)) continue;
           if (found.push(placed) > limit) break;
           this.#bytes += placed.row.sizeBytes;
         }

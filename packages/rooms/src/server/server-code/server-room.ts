@@ -321,9 +321,14 @@ export class TrustedRoom implements ServerRoom {
     const decode = (of: AnyTopic, rows: readonly RoomRecord[]): Promise<ServerRecord<unknown>[]> =>
       this.#decoded(topicOf(this.#services, of), rows, undefined);
     if (!branches) return (await decode(table, (await owner.select(request)).rows)) as Row[];
-    const answer = await owner.selectRelated({ ...request, branches });
-    const found = plan.branches.map(() => new Map<string, ServerRecord<unknown>[] | number>());
-    for (const [at, { relation }] of plan.branches.entries())
+    const named = plan.branches.filter(({ name }) => name !== undefined);
+    const answer = await owner.selectRelated({
+      ...request,
+      selection: { ...request.selection, ...(plan.sieve && { sieve: plan.sieve }) },
+      branches: branches.slice(0, named.length),
+    });
+    const found = named.map(() => new Map<string, ServerRecord<unknown>[] | number>());
+    for (const [at, { relation }] of named.entries())
       for (const {
         rows,
         summary: [link, count],
@@ -387,7 +392,7 @@ export class TrustedRoom implements ServerRoom {
     const [query, planFor] = splitWith(from, options.query);
     const plan =
       query === options.query ? undefined : planFor(selectionOf(from, query, PAGE_LIMIT));
-    const relations = plan && { branches: this.#branchesOf(plan) };
+    const relations = plan && { branches: this.#branchesOf(plan), sieve: plan.sieve };
     checkLast(last);
     await this.#parts.ready;
     const place = { room: this.name, topic: from.name, shape: shapeOf(from) };

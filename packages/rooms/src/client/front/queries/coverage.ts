@@ -47,6 +47,8 @@ export interface KnownLinks {
   readonly covered: Selection;
   /** As in `LinkSummary`. */
   readonly byLink: ReadonlyMap<string, number | string | undefined>;
+  /** Of the rows that pass a sieve: their stored keys. */
+  readonly members?: ReadonlySet<string>;
 }
 
 /** The answer of a relation proves as much as one to a query for the ranges of its links. */

@@ -40,6 +40,10 @@ export class LocalIndex {
     this.#entries = entries;
   }
 
+  placeOf(storedKey: string): string | undefined {
+    return this.#places.get(storedKey);
+  }
+
   scan(ranges: readonly IndexRange[], isReversed = false, count = Infinity): Placed[] {
     let rows: Placed[] = [];
     for (const [from, before] of isReversed ? [...ranges].reverse() : ranges) {

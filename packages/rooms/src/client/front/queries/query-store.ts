@@ -1,4 +1,5 @@
-import { QUERY_ROWS_MAX, isWithin } from '../../../queries/selection.ts';
+import { QUERY_ROWS_MAX, isWithin, type Selection } from '../../../queries/selection.ts';
+import { chainIn } from '../../../queries/virtual-topic.ts';
 import type { Loading } from '../../api.ts';
 import type { Query, QuerySnapshot } from './api.ts';
 import { covers, rangesUpTo, type Known } from './coverage.ts';
@@ -8,9 +9,11 @@ import { SelectionStore } from './selection-store.ts';
 const GROWTH = 1.25;
 
 export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implements Query<V> {
+  /** Its first window. It differs from `selection` only if it has a sieve (relations/sieved-store.ts). */
+  protected readonly window: Selection = chainIn(this.selection)?.[0] ?? this.selection;
   /** The rows that it shows, and those that it follows. */
-  #limit = this.selection.limit;
-  #followed = this.#limit;
+  protected limit = this.window.limit;
+  #followed = this.limit;
   /** The index key of the last row that it shows. */
   #shownUpTo: string | undefined;
   /** The same, if its window is full. */
@@ -22,8 +25,8 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
 
   /** A larger window is another answer, for which the server only names the rows that the page has. It also takes a click's event. */
   readonly loadMore = (count?: number): void => {
-    const more = count! > 0 ? Math.ceil(count!) : this.selection.limit;
-    this.#limit = this.capped(this.#limit + more, true);
+    const more = count! > 0 ? Math.ceil(count!) : this.window.limit;
+    this.limit = this.capped(this.limit + more, true);
     // React subscribes a moment after it has shown a list. The window grows then.
     if (!this.held.readers.has(this)) return;
     this.#followLimit();
@@ -40,7 +43,7 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
 
   protected compose(own: Known | undefined): Omit<QuerySnapshot<V>, keyof Loading> | undefined {
     const { held, selection, shown } = this;
-    const limit = this.#limit;
+    const limit = this.limit;
     const { last, isForeign = false } = this.largestAnswer() ?? {};
     this.#followStoredValues(isForeign);
     const end = isForeign ? undefined : this.#endOf(last);
@@ -95,10 +98,10 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
   }
 
   #followLimit(): void {
-    if (this.#limit <= this.#followed) return;
-    const grown = Math.max(this.#limit, Math.ceil(GROWTH * this.#followed));
+    if (this.limit <= this.#followed) return;
+    const grown = Math.max(this.limit, Math.ceil(GROWTH * this.#followed));
     this.#followed = this.capped(grown, false);
-    this.follow({ ...this.selection, limit: this.#followed });
+    this.follow({ ...this.window, limit: this.#followed });
   }
 
   protected override deactivate(): void {
@@ -106,7 +109,7 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
     super.deactivate();
     this.#shownUpTo = undefined;
     this.#since = -1;
-    this.#limit = this.#followed = this.selection.limit;
+    this.limit = this.#followed = this.window.limit;
   }
 
   /** Rows that this page would not show may fill the window. Both sides agree on stored values, so those find others. */

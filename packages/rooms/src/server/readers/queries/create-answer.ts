@@ -2,7 +2,7 @@ import type { User } from '../../../app/rules.ts';
 import { tableOf } from '../../../app/tables.ts';
 import type { Selection } from '../../../queries/selection.ts';
 import { tableOfKey } from '../../../queries/tables.ts';
-import { chainIn } from '../../../queries/virtual-topic.ts';
+import { chainIn, readBy } from '../../../queries/virtual-topic.ts';
 import { EMPTY_DIGEST, toggleRow } from '../../../records/digest.ts';
 import { viewOf, type View } from '../../admission/views.ts';
 import type { LogRecord } from '../../log/log-record.ts';
@@ -65,7 +65,7 @@ export function viewFor(
   const viewIn = (table: string): View => viewOf(services, user, room, topic, table) ?? SHOW_ALL;
   const chain = chainIn(selection);
   if (chain) {
-    const views = new Map(chain.map(({ table }) => [table, viewIn(table)]));
+    const views = new Map(readBy(chain).map(({ table }) => [table, viewIn(table)]));
     return (row) => views.get(tableOfKey(row.key))?.(row);
   }
   const view = viewIn(selection.table);

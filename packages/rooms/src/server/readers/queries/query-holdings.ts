@@ -29,7 +29,7 @@ export class QueryHoldings {
   #ranges: readonly IndexRange[] | undefined;
   #isAdvised = false;
   #leaveChildQueries: (() => void)[] | undefined;
-  /** Of a relation, by the members of its chain. */
+  /** Of a relation, by the selections that its chain reads. */
   #trees: Map<Selection, IntervalTree<RangeListener>> | undefined;
   #chargedBytes = 0;
 
@@ -85,7 +85,7 @@ export class QueryHoldings {
     const treeOf = (it: Selection): IntervalTree<RangeListener> =>
       all.treeOf(tableOf(membership.page.services.app, partition.client.topic, it.table)!, it);
     const chain = chainIn(selection);
-    if (chain) this.#trees = new Map(chain.map((it) => [it, treeOf(it)]));
+    if (chain) this.#trees = new Map(indexesOf(selection).map((it) => [it, treeOf(it)]));
     else this.#tree = treeOf(selection);
   }
 

@@ -12,7 +12,14 @@ import {
 import { wholeTable, type Selection } from '../../../queries/selection.ts';
 import { joinName, splitName } from '../../../queries/tables.ts';
 import { mismatchOfGrouping } from '../../../queries/totals/selection.ts';
-import { chainIn, headOf, nameOf, selectionIn, watchOf } from '../../../queries/virtual-topic.ts';
+import {
+  chainIn,
+  headOf,
+  nameOf,
+  readBy,
+  selectionIn,
+  watchOf,
+} from '../../../queries/virtual-topic.ts';
 import { kindOfTopic } from '../../admission/actor-version.ts';
 import type { Services } from '../../services.ts';
 import { COSTS } from '../../users/accounts.ts';
@@ -113,9 +120,14 @@ export function queryIn(
     );
     if (problem) return problem;
     const { field } = index as Step;
-    const mismatch =
-      field !== undefined && whyNoLink(tableOf(app, topic, indexes[at - 1]!.table)!, field);
+    // The steps of a sieve start from the root.
+    const above = indexes[at < (chain?.length ?? 0) ? at - 1 : 0];
+    const mismatch = field !== undefined && whyNoLink(tableOf(app, topic, above!.table)!, field);
     if (mismatch) return invalid(mismatch);
+  }
+  for (const filter of chain?.[0].sieve?.filters ?? []) {
+    const problem = problemOf(services, room, topic, filter);
+    if (problem) return problem;
   }
   const viewedTables = indexes
     .map(({ table }) => table)
@@ -137,9 +149,11 @@ export function queryIn(
   };
 }
 
-/** What an answer reads: its selection, or the members of a relation's chain. */
-export const indexesOf = (selection: Selection): readonly Selection[] =>
-  chainIn(selection) ?? [selection];
+/** What an answer reads: its selection, or all that its chain does. */
+export function indexesOf(selection: Selection): readonly Selection[] {
+  const chain = chainIn(selection);
+  return chain ? readBy(chain) : [selection];
+}
 
 /** Why this server cannot read a selection. */
 function problemOf(

@@ -5,7 +5,7 @@
 import { withRelated, type Plan, type PlannedBranch } from '../../../../queries/relations/plan.ts';
 import { chainOf, selectionOfChain, whyTooLarge } from '../../../../queries/relations/steps.ts';
 import { QUERY_ROWS_MAX, wholeTable, type Selection } from '../../../../queries/selection.ts';
-import { nameOf } from '../../../../queries/virtual-topic.ts';
+import { chainIn, nameOf } from '../../../../queries/virtual-topic.ts';
 import type { Loading, Room, RoomMessage } from '../../../api.ts';
 import { RoomError } from '../../../errors.ts';
 import type { AnyTopic } from '../../messages.ts';
@@ -16,14 +16,14 @@ import { knownLinksOf } from './links.ts';
 import { RelationReader, includesMoment } from './relation-reader.ts';
 import { withSameRows } from './same-rows.ts';
 
-type Content<V> = Omit<QuerySnapshot<V>, keyof Loading>;
+export type Content<V> = Omit<QuerySnapshot<V>, keyof Loading>;
 
 interface Followed {
   readonly name: string;
   readonly release: (isSuperseded?: boolean) => void;
 }
 
-const isLive = (known: Known | undefined): boolean => known?.span[1] === Infinity;
+export const isLive = (known: Known | undefined): boolean => known?.span[1] === Infinity;
 
 export class RelatedStore<V> extends QueryStore<V> {
   readonly #branches: readonly PlannedBranch[];
@@ -41,16 +41,17 @@ export class RelatedStore<V> extends QueryStore<V> {
   }
 
   /** Tells apart the stores of one selection. */
-  static purposeOf({ branches }: Plan): string {
-    return JSON.stringify(branches.map(({ name, above, step }) => [name, above, step]));
+  static purposeOf({ branches, sieve }: Plan): string {
+    return JSON.stringify([sieve, ...branches.map(({ name, above, step }) => [name, above, step])]);
   }
 
   protected override follow(selection: Selection): void {
     this.#wasPreloaded ||= this.beginning !== undefined;
     super.follow(selection);
     const { answers, described } = this.held;
+    const root = chainIn(selection)?.[0] ?? selection;
     const window = this.#branches.map(({ step }, at): Followed => {
-      const related = selectionOfChain(chainOf(selection, this.#branches, at));
+      const related = selectionOfChain(chainOf(root, this.#branches, at));
       const name = nameOf(described.name, related);
       const release = answers.use(related);
       answers.all.get(name)!.readLinks = (links) => knownLinksOf(step, links);
@@ -73,16 +74,14 @@ export class RelatedStore<V> extends QueryStore<V> {
   protected override capped(limit: number, isAskedFor: boolean): number {
     const problemAt = (rows: number): string | undefined =>
       this.#branches
-        .map((_, at) =>
-          whyTooLarge(chainOf({ ...this.selection, limit: rows }, this.#branches, at)),
-        )
+        .map((_, at) => whyTooLarge(chainOf({ ...this.window, limit: rows }, this.#branches, at)))
         .find(Boolean);
     let fitting = Math.min(limit, QUERY_ROWS_MAX);
     const problem = problemAt(fitting);
     if (problem === undefined) return fitting;
     if (isAskedFor) this.room.report(new RangeError(`loadMore of ${this.table.name}: ${problem}`));
     let tooMany = fitting;
-    fitting = this.selection.limit;
+    fitting = this.window.limit;
     while (fitting + 1 < tooMany) {
       const middle = (fitting + tooMany) >> 1;
       if (problemAt(middle)) tooMany = middle;
@@ -95,7 +94,7 @@ export class RelatedStore<V> extends QueryStore<V> {
     const { held, shown, beginning } = this;
     const latest = (this.#windows[0] ?? []).map(({ name }) => held.known.get(name));
     this.#keepAnswersAndSearches(latest);
-    const content = super.compose(own);
+    const content = this.composeOwn(own);
     if (content === undefined) return undefined;
     const error = latest.find((it) => it?.loading.error)?.loading.error;
     const isLoading =
@@ -130,6 +129,21 @@ export class RelatedStore<V> extends QueryStore<V> {
     return { ...content, ...loading, rows: withSameRows(rows, shown.rows), isComplete };
   }
 
+  /** The query's own rows, without their relations. */
+  protected composeOwn(own: Known | undefined): Content<V> | undefined {
+    return super.compose(own);
+  }
+
+  /** Follows `composeOwn`. `usable` are the answers that were right at that moment. */
+  protected hasOwnRows(own: Known | undefined, moment: number, usable: readonly Known[]): boolean {
+    return (own && includesMoment(own.span, moment)) || covers(usable, this.window, this.reached);
+  }
+
+  /** Offline, any stored row of these tables may be related to a row that the query shows. */
+  protected searchedTables(): string[] {
+    return this.#branches.map(({ step }) => step.table);
+  }
+
   /** Whether the device has had all rows, of all relations, at one moment. */
   #areComplete(
     own: Known | undefined,
@@ -148,16 +162,16 @@ export class RelatedStore<V> extends QueryStore<V> {
     const usable = all
       .filter((it) => !it.isLate && includesMoment(it.span, moment))
       .map((it) => (it.hasLater && isSearched(it) ? { ...it, hasLater: false } : it));
-    const hasOwnRows =
-      (own && includesMoment(own.span, moment)) || covers(usable, this.selection, this.reached);
-    return hasOwnRows && readers.every((it) => it.isCompleteAt(moment, usable));
+    return (
+      this.hasOwnRows(own, moment, usable) && readers.every((it) => it.isCompleteAt(moment, usable))
+    );
   }
 
   #answersOf(at: number): Known[] {
     return this.#windows.flatMap((window) => this.held.known.get(window[at]!.name) ?? []);
   }
 
-  /** Offline, any stored row of a table may be related to a row that the query shows. The first window stays for a reload. */
+  /** The first window stays for a reload. */
   #keepAnswersAndSearches(latest: readonly (Known | undefined)[]): void {
     const { room, held } = this;
     for (const [at, known] of latest.entries()) {
@@ -167,9 +181,10 @@ export class RelatedStore<V> extends QueryStore<V> {
       if (error instanceof RoomError && error.errorName === 'PageOutdated')
         room.outdated(error.reason, indexName);
       else if (isLive(known)) room.served(indexName);
-      if (room.status().connection === 'offline' && !this.#searches.has(step.table))
-        this.#searches.set(step.table, held.answers.searches.use(wholeTable(step.table)));
     }
+    for (const table of room.status().connection === 'offline' ? this.searchedTables() : [])
+      if (!this.#searches.has(table))
+        this.#searches.set(table, held.answers.searches.use(wholeTable(table)));
     if (room.status().connection !== 'online') return;
     if (latest.every((it) => isLive(it) || it?.loading.error)) this.#endSearches();
     if (!latest.every(isLive)) return;

@@ -12,6 +12,31 @@ import type { LocalIndex } from '../local-index.ts';
 export const includesMoment = ([from, until]: Span, moment: number): boolean =>
   from <= moment && moment <= until;
 
+/** `covered` is a result of `coveredPartOf`. */
+export const areCovered = (
+  covered: readonly IndexRange[],
+  ranges: readonly IndexRange[],
+): boolean =>
+  ranges.every(
+    ([from, to]) =>
+      from >= to || to <= (covered[countInFront(covered, (it) => it[0] <= from) - 1]?.[1] ?? ''),
+  );
+
+/** Whether the tab knows what the server has had, at a moment, of each row of a relation's table that a pending write changes. */
+export function knowsPendingRows(
+  held: HeldRows,
+  { step, relation }: PlannedBranch,
+  moment: number,
+  usable: readonly Known[],
+): boolean {
+  return [...held.indexOf(relation.of, step).pending.keys()].every((key) => {
+    if (tableOfKey(key) !== step.table) return true;
+    const row = held.store.confirmed(key);
+    if (row) return includesMoment(held.answers.spanOf(row), moment);
+    return covers(usable, selectionOf(relation.of, { key: keyInTable(key) }));
+  });
+}
+
 export class RelationReader {
   /** As `sinceOf`, for the rows that it has found. */
   since = -1;
@@ -64,27 +89,14 @@ export class RelationReader {
   /** Whether what it has found is all that there was at a moment. `usable` are the answers that were right then. */
   isCompleteAt(moment: number, usable: readonly Known[]): boolean {
     const covered = coveredPartOf(usable, { ...this.#branch.step, ranges: ALL_KEYS });
-    const isCovered = ([from, to]: IndexRange): boolean =>
-      from >= to || to <= (covered[countInFront(covered, (it) => it[0] <= from) - 1]?.[1] ?? '');
     const isRight = ({ span, isLate, lacksRow }: Known): boolean =>
       includesMoment(span, moment) && !isLate && !lacksRow;
     return (
-      this.#needed.every(isCovered) &&
+      areCovered(covered, this.#needed) &&
       [...this.#counted].every(isRight) &&
-      (this.#counted.size === 0 || this.#knowsPendingRows(moment, usable))
+      // A pending write corrects a number only if the tab has its row as the server has counted it.
+      (this.#counted.size === 0 || knowsPendingRows(this.#held, this.#branch, moment, usable))
     );
-  }
-
-  /** A pending write corrects a number only if the tab has its row as the server has counted it. */
-  #knowsPendingRows(moment: number, usable: readonly Known[]): boolean {
-    const { store, answers } = this.#held;
-    const { step, relation } = this.#branch;
-    return [...this.#index.pending.keys()].every((key) => {
-      if (tableOfKey(key) !== step.table) return true;
-      const row = store.confirmed(key);
-      if (row) return includesMoment(answers.spanOf(row), moment);
-      return covers(usable, selectionOf(relation.of, { key: keyInTable(key) }));
-    });
   }
 
   #answerWith(link: string): Known | undefined {

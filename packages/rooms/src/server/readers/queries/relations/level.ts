@@ -8,9 +8,11 @@ import { partOfLink, selectionOfLink } from '../../../../queries/relations/steps
 import type { LinkSummary, Step } from '../../../../queries/relations/steps.ts';
 import { indexKeyOfRow, type RowsDescription } from '../../../../queries/row-keys.ts';
 import type { Selection } from '../../../../queries/selection.ts';
-import { keyInTable } from '../../../../queries/tables.ts';
+import { keyInTable, tableOfKey } from '../../../../queries/tables.ts';
+import type { Summary } from '../../../../queries/virtual-topic.ts';
 import type { RoomStore } from '../../../../store/state/room-store.ts';
 import type { View } from '../../../admission/views.ts';
+import type { Viewer } from '../../../log/index-cursor.ts';
 import type { LogRecord } from '../../../log/log-record.ts';
 import { COSTS } from '../../../users/accounts.ts';
 import type { Outlet, RowChange } from '../answer.ts';
@@ -36,6 +38,30 @@ export interface LevelHost {
   onRow(key: string, row: LogRecord | undefined): void;
 }
 
+/** What the answer of a chain needs of each level. */
+export interface ChainLevel {
+  readonly table: RowsDescription;
+  readonly bytes: number;
+  readonly hasWork: boolean;
+  /** These two are as in `Answer`. */
+  readonly summary: Summary;
+  readonly excess?: string | undefined;
+  /** Takes any change of the chain's tables. */
+  apply(change: RowChange): void;
+  /** As in `Answer`. Undefined if the level is not concerned. */
+  hasOnlyHiddenPartOf(row: LogRecord): boolean | undefined;
+  flush(): void;
+  /** As a `Scan`. */
+  scan(store: RoomStore, count: number): number;
+  close(): void;
+}
+
+/** Undefined if this table of a chain has no view. */
+export const viewerIn = (outlet: Outlet, { table }: Selection, view: View): Viewer | undefined =>
+  outlet.viewedTables!.includes(table)
+    ? { table: outlet.partition.tableOf(table), view }
+    : undefined;
+
 interface Group {
   readonly link: string;
   readonly answer: WindowAnswer | CountAnswer;
@@ -46,7 +72,7 @@ interface Group {
   bytes: number;
 }
 
-export class Level {
+export class Level implements ChainLevel {
   readonly step: Step;
   readonly table: RowsDescription;
   bytes = 0;
@@ -79,13 +105,13 @@ export class Level {
   }
 
   /** In the order of the links, because a digest covers it. */
-  get summary(): LinkSummary[] {
+  get summary(): Summary {
     const links = [...this.#groups].map(([part, { link, answer }]): LinkSummary => {
       const { count, last } = answer.summary!;
       const end = count ?? last?.slice(part.length);
       return end === undefined ? [link] : [link, end];
     });
-    return links.sort(([one], [other]) => (one < other ? -1 : 1));
+    return { links: links.sort(([one], [other]) => (one < other ? -1 : 1)) };
   }
 
   /** The row above with this key has another link from now on, or none. */
@@ -100,8 +126,8 @@ export class Level {
     this.#byUser.set(user, group);
   }
 
-  /** Takes any change of its table. */
   apply(change: RowChange): void {
+    if (tableOfKey(change.key) !== this.step.table) return;
     const from = this.#placeOf(change.before);
     const to = this.#placeOf(change.after);
     for (const group of new Set([this.#groupAt(from), this.#groupAt(to)])) {
@@ -112,8 +138,8 @@ export class Level {
     }
   }
 
-  /** As in `Answer`. Undefined if no group is concerned. */
   hasOnlyHiddenPartOf(row: LogRecord): boolean | undefined {
+    if (tableOfKey(row.key) !== this.step.table) return undefined;
     const answer = this.#groupAt(this.#placeOf(row))?.answer;
     return answer && (!this.#placeOf(this.#view(row)) || answer.hasOnlyHiddenPartOf(row));
   }
@@ -123,7 +149,6 @@ export class Level {
     for (const group of this.#touched) this.#keepUp(group);
   }
 
-  /** As a `Scan`. */
   scan(store: RoomStore, count: number): number {
     let cost = 0;
     for (const group of this.#busy) {

@@ -3,17 +3,17 @@
  * rows of the last level. docs/internals/relations.md has the design.
  */
 import { ALL_KEYS, type IndexRange } from '../../../../queries/ranges.ts';
+import { linkOfRow } from '../../../../queries/relations/link-of-row.ts';
 import type { Chain } from '../../../../queries/relations/steps.ts';
-import { tableOfKey } from '../../../../queries/tables.ts';
-import type { Summary } from '../../../../queries/virtual-topic.ts';
+import { readBy, type Summary } from '../../../../queries/virtual-topic.ts';
 import type { RoomStore } from '../../../../store/state/room-store.ts';
 import type { View } from '../../../admission/views.ts';
 import type { LogRecord } from '../../../log/log-record.ts';
 import type { SavedAnswer } from '../../saved-request.ts';
 import type { Answer, Beginning, Outlet, RowChange, Tools } from '../answer.ts';
-import { Level, type Intervals, type Listen } from './level.ts';
-import { linkOfRow } from './link-of-row.ts';
+import { Level, type ChainLevel, type Intervals, type Listen } from './level.ts';
 import { RelatedCopy } from './related-copy.ts';
+import { SievedLevel } from './sieved-level.ts';
 
 export class RelatedAnswer implements Answer {
   /** Its levels listen by themselves. */
@@ -24,7 +24,7 @@ export class RelatedAnswer implements Answer {
   readonly #copy: RelatedCopy;
   #view: View | undefined;
   /** Empty until its first step, and again after `doubt`. */
-  #levels: Level[] = [];
+  #levels: ChainLevel[] = [];
   /** After a suspension it does not know its links. So it listens to all rows of its indexes, until one of them changes. */
   #asleep: { readonly saved: SavedAnswer; readonly intervals: readonly Intervals[] } | undefined;
   /** A change comes once for each index of its table that it touches. This is the last one, until the next `flush`. */
@@ -37,7 +37,8 @@ export class RelatedAnswer implements Answer {
     this.#chain = chain;
     this.#listen = listen;
     this.#copy = new RelatedCopy(outlet, hasRows ? beginning : undefined);
-    if (saved) this.#asleep = { saved, intervals: chain.map((it) => listen(it, [], ALL_KEYS)) };
+    if (saved)
+      this.#asleep = { saved, intervals: readBy(chain).map((it) => listen(it, [], ALL_KEYS)) };
   }
 
   get bytes(): number {
@@ -45,7 +46,12 @@ export class RelatedAnswer implements Answer {
   }
 
   get hasWork(): boolean {
-    return !this.#asleep && (!this.#isWhole || !!this.#copy.unsettled || this.#copy.differs);
+    if (this.#asleep || this.excess) return false;
+    return !this.#isWhole || !!this.#copy.unsettled || this.#copy.differs;
+  }
+
+  get excess(): string | undefined {
+    return this.#levels[0]?.excess;
   }
 
   get digest(): number {
@@ -53,7 +59,7 @@ export class RelatedAnswer implements Answer {
   }
 
   get summary(): Summary | undefined {
-    return this.#asleep ? undefined : { links: this.#levels.at(-1)?.summary ?? [] };
+    return this.#asleep ? undefined : (this.#levels.at(-1)?.summary ?? { links: [] });
   }
 
   open(view: View): void {
@@ -74,11 +80,11 @@ export class RelatedAnswer implements Answer {
     const applied = this.#applied;
     if (applied && applied.before === change.before && applied.after === change.after) return;
     this.#applied = change;
-    for (const level of this.#levelsOf(change.key)) level.apply(change);
+    for (const level of this.#levels) level.apply(change);
   }
 
   hasOnlyHiddenPartOf(row: LogRecord): boolean {
-    const verdicts = this.#levelsOf(row.key!).flatMap((it) => it.hasOnlyHiddenPartOf(row) ?? []);
+    const verdicts = this.#levels.flatMap((it) => it.hasOnlyHiddenPartOf(row) ?? []);
     return verdicts.length > 0 && verdicts.every(Boolean);
   }
 
@@ -108,10 +114,6 @@ export class RelatedAnswer implements Answer {
     return this.#levels.length > 0 && !this.#levels.some((it) => it.hasWork);
   }
 
-  #levelsOf(key: string): Level[] {
-    return this.#levels.filter(({ step }) => step.table === tableOfKey(key));
-  }
-
   #scan(store: RoomStore, count: number): number {
     if (this.#levels.length === 0) this.#levels = this.#chain.map((_, at) => this.#levelAt(at));
     let cost = 0;
@@ -127,22 +129,26 @@ export class RelatedAnswer implements Answer {
     return cost;
   }
 
-  #levelAt(at: number): Level {
+  #levelAt(at: number): ChainLevel {
     const onRow = (key: string, row: LogRecord | undefined): void => {
-      const below = this.#levels[at + 1];
+      const below = this.#levels[at + 1] as Level | undefined;
       if (below) below.setLink(key, row && linkOfRow(level.table, row, below.step));
       else this.#copy.want(key, row);
     };
     const maySend = (): boolean => this.#copy.hasRoom;
     const host = { outlet: this.#outlet, listen: this.#listen, maySend, onRow };
-    const level: Level = new Level(host, this.#chain[at]!, this.#view!, at === 0);
+    const [root] = this.#chain;
+    const level: ChainLevel =
+      at === 0 && root.sieve
+        ? new SievedLevel(host, root, this.#view!)
+        : new Level(host, this.#chain[at]!, this.#view!, at === 0);
     return level;
   }
 
   #stopListening(): void {
     for (const level of this.#levels.splice(0)) level.close();
     for (const [at, intervals] of this.#asleep?.intervals.entries() ?? [])
-      this.#listen(this.#chain[at]!, intervals, []);
+      this.#listen(readBy(this.#chain)[at]!, intervals, []);
     this.#asleep = undefined;
   }
 }

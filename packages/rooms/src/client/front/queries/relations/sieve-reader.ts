@@ -1,0 +1,53 @@
+/** Applies a sieve to the rows of the tab, for one render. The tab may lack related rows, so a verdict can be unknown. */
+import { partsOf } from '../../../../queries/index-key.ts';
+import { ALL_KEYS, isWithin } from '../../../../queries/ranges.ts';
+import type { PlannedBranch } from '../../../../queries/relations/plan.ts';
+import { verdictOf } from '../../../../queries/relations/sieve.ts';
+import type { Facts, Rule, Verdict } from '../../../../queries/relations/sieve.ts';
+import { selectionOfLink } from '../../../../queries/relations/steps.ts';
+import type { CopiedRecord } from '../../../storage/format.ts';
+import { coveredPartOf, type Known } from '../coverage.ts';
+import type { HeldRows } from '../held-rows.ts';
+import { areCovered } from './relation-reader.ts';
+
+/** What a verdict may rest on. */
+export interface Evidence {
+  /** They tell which links have no witness. */
+  readonly answers: readonly Known[];
+  trusts(row: CopiedRecord): boolean;
+}
+
+/** Takes the rows that the tab has for all there are. */
+export const FACE_VALUE = undefined;
+
+/** `branches` are those of the witnesses. The result tells whether a candidate passes. */
+export function judgeBy(
+  held: HeldRows,
+  rule: Rule,
+  branches: readonly PlannedBranch[],
+  evidence: Evidence | typeof FACE_VALUE,
+): (facts: Facts) => Verdict {
+  const readers = branches.map(({ relation, step }) => {
+    const index = held.indexOf(relation.of, step);
+    const covered = evidence && coveredPartOf(evidence.answers, { ...step, ranges: ALL_KEYS });
+    return (link: string): Verdict => {
+      const { ranges } = selectionOfLink(step, link);
+      const [first] = index.scan(ranges, false, 1);
+      if (evidence === FACE_VALUE) return first !== undefined;
+      if (first === undefined) return areCovered(covered!, ranges) ? false : undefined;
+      const isTrusted = ([, row]: typeof first): boolean => evidence.trusts(row);
+      return isTrusted(first) || index.scan(ranges).some(isTrusted) || undefined;
+    };
+  });
+  return (facts) => verdictOf(rule, facts, (at, link) => readers[at]!(link));
+}
+
+/** Whether a pending write adds a witness, removes one, or moves one to another link. */
+export function changesWitnesses(held: HeldRows, { relation, step }: PlannedBranch): boolean {
+  const linkPartOf = (place: string | undefined): string | undefined => {
+    const part = place && partsOf(place)[0]!;
+    return part && isWithin(step.ranges, place.slice(part.length)) ? part : undefined;
+  };
+  const { pending } = held.indexOf(relation.of, step);
+  return [...pending.values()].some(([now, before]) => linkPartOf(now) !== linkPartOf(before));
+}
