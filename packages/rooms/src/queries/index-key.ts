@@ -16,7 +16,7 @@ export const ABOVE = '~';
 export const MISSING = '/';
 
 /** Of a longer text only the beginning has an order. Two hashes stand for the rest. */
-const TEXT_LENGTH_MAX = 256;
+export const TEXT_LENGTH_MAX = 256;
 
 /** Each item has an entry that repeats the other fields. So a server refuses a write with more. */
 export const ITEMS_MAX = 1000;

@@ -83,6 +83,7 @@ export type EarlyMessage =
    * If a request for rows names `references`, the server may refer to the rows of its copy in the `records` of the page's
    * other requests for that topic and room (references.ts). If it is true, the request may also get such references.
    * Until its first `live`, that includes references to the stored rows in its `offer`, which an earlier server ignores.
+   * With `patches`, a summary may come as a patch of the one before (queries/relations/summary-patch.ts).
    */
   | {
       type: 'follow';
@@ -96,6 +97,7 @@ export type EarlyMessage =
       views?: boolean;
       lists?: boolean;
       references?: boolean;
+      patches?: boolean;
       offer?: string;
       awayMs?: number;
     };

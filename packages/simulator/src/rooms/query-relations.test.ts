@@ -1,6 +1,6 @@
 /** Compares queries with relations with plain loops over arrays, in pages, mutations and server code. */
 import { childCount, children, parent, preloadedQuery, query, topic } from '@odradek/rooms/strict';
-import { describe, expect, expectTypeOf, it } from 'vitest';
+import { describe, expect, expectTypeOf, it, vi } from 'vitest';
 import { watched } from '../testing/client-page.ts';
 import {
   SEEDS,
@@ -236,6 +236,26 @@ it('leaves a query alone when a write is outside its links', async () => {
   for (const limit of [1, 2]) watched(query(room, issues, { ...OPTIONS, limit }));
   await world.wait(2000);
   expect(await writeOthers(2)).toBe(views);
+});
+
+it('sends and reads only what a write touches, however many links there are', async () => {
+  const { world, room, state, write, shown } = await start();
+  await write(numbers(200).map((n) => [`i-${n}`, rowAt(100 + n)]));
+  const store = query(room, issues, { ...OPTIONS, limit: 200 });
+  const seen = watched(store);
+  await world.wait(3000);
+  const { held } = store as unknown as { held: { sinceOf(rows: unknown): number } };
+  // Each scan of a link ends with this call.
+  const scans = vi.spyOn(held, 'sinceOf');
+  state.frames = '';
+  await write([
+    ['c-1', rowAt(1, { issue: 'i-100' })],
+    ['i-200', rowAt(300)],
+  ]);
+  await world.wait(500);
+  expect([plain(seen().rows), seen().isComplete]).toEqual([expected(shown(), 200), true]);
+  expect(state.frames.length).toBeLessThan(2000);
+  expect(scans.mock.calls.length).toBeLessThan(20);
 });
 
 it('has its server check the limits, too', async () => {

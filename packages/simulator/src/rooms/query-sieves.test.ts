@@ -87,13 +87,85 @@ const CASES = {
   ),
 } satisfies Record<string, Case>;
 
-describe.each(Object.entries(CASES))('the filter "%s"', (_, each) => {
-  describe.each<Setup>([{}, { hasViews: true }, { hasViews: true, hasPeers: true }])(
-    'with %j',
-    (setup) => {
-      it.each(numbers(SEEDS, 1))('equals plain loops, with the seed %i', (seed) =>
-        compareWithLoops({ ...setup, seed }, each),
-      );
+const SETUPS: Setup[] = [{}, { hasViews: true }, { hasViews: true, hasPeers: true }];
+
+// Further seeds give each filter the other setups.
+describe.each(Object.keys(CASES) as (keyof typeof CASES)[])('the filter "%s"', (name) => {
+  const position = Object.keys(CASES).indexOf(name);
+
+  it.each(numbers(SEEDS, 1))('equals plain loops, with the seed %i', (seed) =>
+    compareWithLoops({ ...SETUPS[(position + seed) % 3], seed }, CASES[name]),
+  );
+
+  it.each(numbers(SEEDS, 1))(
+    'is complete only with a state that the room has had, with the seed %i',
+    async (seed) => {
+      const { options, expected } = CASES[name] as Case;
+      const {
+        world,
+        page,
+        room,
+        below: random,
+        someWrites,
+        note,
+        write,
+        shown,
+      } = await start({ seed });
+      const asks = [
+        () => query(room, issues, options as typeof NEWEST),
+        () => query(room, issues, { ...(options as typeof NEWEST), limit: 2 }),
+        () => query(room, issues, { ...NEWEST, limit: 1 + random(6) }),
+        () => query(room, comments, { limit: 4 + random(16) }),
+        () => query(room, comments, { index: 'byIssue', where: { issue: `i${random(6)}` } }),
+        () => query(room, people),
+        () => query(room, issues),
+      ];
+      const states = [shown()];
+      for (const round of numbers(4)) {
+        // The device gets answers of different times.
+        for (const _ of numbers(4)) {
+          const opened = numbers(1 + random(4)).map(() =>
+            watched(asks[random(asks.length)]!() as never),
+          );
+          await world.wait(1500);
+          for (const { stop } of opened) stop();
+          await world.wait(2500);
+          await write(someWrites());
+          states.push(shown());
+        }
+        page.setOffline(true);
+        await world.wait(1500);
+        const seen = watched(query(room, issues, options as typeof NEWEST));
+        let possible = [...states];
+        for (const step of numbers(3)) {
+          const from = seen.all.length;
+          const writes = step === 0 ? [] : someWrites();
+          const before = possible;
+          possible = possible.map((rows) => {
+            const next = new Map(rows);
+            for (const [key, row] of writes)
+              if (row) next.set(key, row);
+              else next.delete(key);
+            return next;
+          });
+          note(writes);
+          if (step > 0) void room.mutate(change, writes);
+          states.push(shown());
+          await world.wait(500);
+          const answersOf = (all: Rows[]): unknown[] => all.map((it) => expected(it));
+          for (const { rows, isComplete } of seen.all.slice(from))
+            if (isComplete)
+              expect(answersOf([...before, ...possible]), `${round} ${step}`).toContainEqual(
+                plain(rows),
+              );
+          if (seen().isComplete)
+            expect(answersOf(possible), `${round} ${step}`).toContainEqual(plain(seen().rows));
+        }
+        page.setOffline(false);
+        await world.wait(4000);
+        expect([plain(seen().rows), seen().isComplete]).toEqual([expected(shown()), true]);
+        seen.stop();
+      }
     },
   );
 });

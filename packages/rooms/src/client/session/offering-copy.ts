@@ -13,6 +13,7 @@ import type { Follow } from './early-requests.ts';
 import type { LendableRows } from './lent-rows.ts';
 import { readCandidates, type Candidates } from './offer-candidates.ts';
 import type { Interest } from './part.ts';
+import { takesPatches, withWholeSummaries } from './patched-summaries.ts';
 import { RowCopy } from './row-copy.ts';
 import type { Records } from './stored-copy.ts';
 
@@ -43,7 +44,8 @@ export class OfferingCopy extends RowCopy {
 
   override nextFollow(differs?: boolean): Follow | undefined {
     const offer = this.#offer;
-    const follow = this.#isWaiting ? undefined : super.nextFollow(differs);
+    let follow = this.#isWaiting ? undefined : super.nextFollow(differs);
+    if (follow?.references && takesPatches(this.name.topic)) follow = { ...follow, patches: true };
     if (follow === undefined || offer?.phase !== 'ready') return follow;
     return { ...follow, offer: offerOf(offer.rows.scan()) };
   }
@@ -81,6 +83,10 @@ export class OfferingCopy extends RowCopy {
         return all;
       },
     };
+  }
+
+  protected override restored(records: (CopiedRecord | undefined)[]): (CopiedRecord | undefined)[] {
+    return withWholeSummaries(records, super.rowsToLend());
   }
 
   protected override caughtUp(live: MessageOf<FromServer, 'live'>): void {

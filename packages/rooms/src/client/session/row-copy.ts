@@ -45,6 +45,11 @@ export class RowCopy extends Copy<'rows'> {
     return (this.stored.draft ?? this.stored).records;
   }
 
+  /** Makes whole records of those of a frame. Undefined stands for a miss. */
+  protected restored(records: (CopiedRecord | undefined)[]): (CopiedRecord | undefined)[] {
+    return records;
+  }
+
   protected async read(): Promise<void> {
     await this.stored.readRows();
     this.digest = this.stored.records.scan().reduce(toggled, EMPTY_DIGEST);
@@ -126,7 +131,7 @@ export class RowCopy extends Copy<'rows'> {
   /** The copy takes nothing of a frame with a miss, and so goes on as if its connection had been cut in front of it. */
   #resolve(answer: MessageOf<FromServer, 'records'>, body: Uint8Array): void {
     const { lentRows, welcome } = this.context.server;
-    const records = lentRows.resolve(answer, body);
+    const records = this.restored(lentRows.resolve(answer, body));
     if (records.every((it) => it !== undefined)) return super.receive(answer, body, records);
     this.#misses = { welcome, count: this.#missCount + 1 };
     if (this.#misses.count <= MISSES_MAX) this.restart();

@@ -73,6 +73,7 @@ const FIELDS: {
     views: optional(boolean),
     lists: optional(boolean),
     references: optional(boolean),
+    patches: optional(boolean),
     offer: optional(offer),
     awayMs: optional(number),
   },

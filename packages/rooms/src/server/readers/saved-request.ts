@@ -29,6 +29,7 @@ export interface QueryWishes {
   readonly views?: boolean | undefined;
   readonly lists?: boolean | undefined;
   readonly references?: boolean | undefined;
+  readonly patches?: boolean | undefined;
 }
 
 /** It is small for an answer of any size. Each kind of answer has some of the fields. */

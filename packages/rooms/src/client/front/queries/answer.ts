@@ -70,6 +70,8 @@ export class Answer {
   readonly #withheld = new Map<string, CopiedRecord>();
   /** What `addToCount` has added. */
   #added: number | undefined;
+  /** The summary that it has last read. */
+  #parsed: readonly [Uint8Array, Summary] | undefined;
   #isLive = false;
   /** The offset of the update with which it has last become live. */
   #liveFrom = -1;
@@ -261,13 +263,7 @@ export class Answer {
         this.#set(row.key!, row);
       }
       const { lastOffset, writer, ownSequence } = change ?? this.marks;
-      const summary = rows.get(SUMMARY_KEY)?.value;
-      const {
-        count = 0,
-        last,
-        groups,
-        links,
-      } = summary ? (serdes.json.deserialize(summary) as Summary) : {};
+      const { count = 0, last, groups, links } = this.#summary();
       const rank = this.#isLive ? Infinity : lastOffset;
       if (rank !== this.rank) for (const key of rows.keys()) changed.add(key);
       const stillLacksRow = !this.#isLive && rank === this.rank && this.known.lacksRow;
@@ -308,6 +304,13 @@ export class Answer {
   close(): void {
     this.#endCheck();
     this.#wanted.release();
+  }
+
+  #summary(): Summary {
+    const bytes = this.rows.get(SUMMARY_KEY)?.value;
+    if (bytes && bytes !== this.#parsed?.[0])
+      this.#parsed = [bytes, serdes.json.deserialize(bytes) as Summary];
+    return bytes ? this.#parsed![1] : {};
   }
 
   #noteArrival({ isFirst, lastOffset, records, viewedAtMs, reached }: CopyChange): void {

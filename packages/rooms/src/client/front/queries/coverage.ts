@@ -45,6 +45,8 @@ export interface Known extends Omit<Summary, 'links'> {
 export interface KnownLinks {
   /** The ranges in which the answer has all rows. */
   readonly covered: Selection;
+  /** Whether an index key lies in them. It does not need the list of all ranges. */
+  covers(indexKey: string): boolean;
   /** As in `LinkSummary`. */
   readonly byLink: ReadonlyMap<string, number | string | undefined>;
   /** Of the rows that pass a sieve: their stored keys. */

@@ -14,6 +14,8 @@ export class LocalIndex {
   readonly selection: Selection;
   /** The index keys at which the last change of the table has changed rows. */
   touched: string[] = [];
+  /** The number of those changes so far. */
+  version = 0;
   readonly #rows = new OrderedMap<string, Placed>();
   /** By stored key. A schema may give another value when the row has to go. */
   readonly #places = new Map<string, string>();
@@ -28,6 +30,7 @@ export class LocalIndex {
   update({ entries }: Table): void {
     if (entries === this.#entries) return;
     this.touched = [];
+    this.version++;
     for (const [key, now] of entries.diff(this.#entries)) {
       const place = this.#placeOf(key, now?.record);
       this.#set(this.#places.get(key), undefined);

@@ -7,7 +7,7 @@ import { placeIn } from '../../../queries/selected-rows.ts';
 import type { Selection } from '../../../queries/selection.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import { isNewer, type AnyTopic } from '../messages.ts';
-import { asRanges, coveredBy, type Known } from './coverage.ts';
+import { coveredBy, type Known } from './coverage.ts';
 
 export interface Ranked {
   readonly known: Known;
@@ -36,12 +36,15 @@ export class Proofs {
   readonly #topic: AnyTopic;
   /** The proofs of each index are in the order of `from`. */
   readonly #indexes: { readonly selection: Selection; readonly proofs: Proof[] }[] = [];
+  /** The answers of relations, which have too many ranges to list them for each render. */
+  readonly #related: Ranked[] = [];
   #rankMax = -Infinity;
 
   constructor(topic: AnyTopic, answers: Iterable<Ranked>) {
     this.#topic = topic;
-    for (const { known: own, rank } of answers) {
-      const known = asRanges(own);
+    for (const { known, rank } of answers) {
+      if (known.related && !known.isForeign && known.loading.completeAtMs !== undefined)
+        this.#related.push({ known, rank });
       for (const [from, to] of coveredBy(known)) {
         const { selection } = known;
         let index = this.#indexes.find((it) => isSameIndex(it.selection, selection));
@@ -71,7 +74,10 @@ export class Proofs {
       for (let at = count - 1; at >= 0 && place < proofs[at]!.reach; at--)
         if (place < proofs[at]!.to && proofs[at]!.rank > rank) return proofs[at]!.rank;
     }
-    return undefined;
+    return this.#related.find(({ known: { related }, rank: own }) => {
+      const place = own > rank && placeOf(this.#topic, related!.covered, row);
+      return place && related!.covers(place);
+    })?.rank;
   }
 }
 

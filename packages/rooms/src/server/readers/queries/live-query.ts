@@ -63,14 +63,14 @@ export class LiveQuery
 
   constructor(parts: ReadParts, query: Query, start: Start, hiddenNotice: HiddenNotice) {
     super(parts);
-    const { after, saved, changes, differs, views, lists, references } = start;
+    const { after, saved, changes, differs, views, lists, references, patches } = start;
     const { selection, isViewed } = query;
     this.kind = this.kindOf(selection);
     this.isPlain = query.isPlain;
     this.#onCaughtUp = start.onCaughtUp;
     this.isResumed = saved !== undefined;
     this.#query = query;
-    const wishes = { changes, differs, views, lists, references };
+    const wishes = { changes, differs, views, lists, references, patches };
     this.#sender = new QuerySender(parts, wishes, query, start);
     this.#sender.awayMs = start.awayMs;
     this.#hiddenNotice = hiddenNotice;

@@ -1,5 +1,6 @@
 /** The records of an answer that are not in the log. */
 import { utf8Encode } from '@odradek/protocol/core';
+import { patchOf } from '../../../queries/relations/summary-patch.ts';
 import { SUMMARY_KEY, type Summary } from '../../../queries/virtual-topic.ts';
 import { hashOfText } from '../../../records/digest.ts';
 import type { Position } from '../../../records/room-record.ts';
@@ -16,11 +17,21 @@ export const positionOf = (partition: FollowedPartition): Position => ({
 export const blankRecord = ({ offset, timestampMs }: Position): LogRecord =>
   new LogRecord({ offset, timestampMs, key: null, value: null, headers: NO_HEADERS });
 
-/** Its offset is in no range of a comparison, and is no position. Its time stands for its content in a digest. */
-export function summaryRecord({ count, last, links, groups }: Summary): LogRecord {
-  const text = JSON.stringify({ count, last, links, groups });
+const textOf = ({ count, last, links, groups }: Summary): string =>
+  JSON.stringify({ count, last, links, groups });
+
+/**
+ * Its offset is in no range of a comparison, and is no position. Its time stands for its content in a digest. With `before`, which
+ * the page must have, it may be a patch.
+ */
+export function summaryRecord(summary: Summary, before?: Summary): LogRecord {
+  const text = textOf(summary);
+  const patch = before && JSON.stringify(patchOf(textOf(before), text));
   const blank = blankRecord({ offset: -1, timestampMs: hashOfText(text) });
-  return Object.assign(blank, { key: SUMMARY_KEY, value: utf8Encode(text) });
+  return Object.assign(blank, {
+    key: SUMMARY_KEY,
+    value: utf8Encode(patch && patch.length < text.length ? patch : text),
+  });
 }
 
 /** For a row that has left an answer. It tells neither why, nor through whom. */

@@ -1,4 +1,5 @@
 /** Says to a page what concerns one of its queries, and knows what the page has been told. */
+import type { Summary } from '../../../queries/virtual-topic.ts';
 import { hashOfText } from '../../../records/digest.ts';
 import type { Position } from '../../../records/room-record.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
@@ -71,6 +72,8 @@ export class QuerySender implements Outlet {
   /** Of the user whose view is applied. */
   stamp: number;
   #toldStamp: number;
+  /** Of a relation: the summary that the page has while it is live. Unknown after a suspension. */
+  #toldSummary: Summary | undefined;
   /** The offset of the page's position. */
   #reached = -1;
   readonly #parts: ReadParts;
@@ -303,14 +306,7 @@ export class QuerySender implements Outlet {
     const ownSequence = this.#needsSequence ? moment.ownSequence() : undefined;
     const { summary } = answer;
     const phase = this.#phase;
-    const told =
-      summary &&
-      (summary.count ??
-        hashOfText(summary.last ?? JSON.stringify(summary.links ?? summary.groups) ?? ''));
-    if (summary && (phase !== 'live' || told !== this.told)) {
-      this.send([summaryRecord(summary)]);
-      this.told = told;
-    }
+    if (summary) this.#sendSummary(summary);
     // The last record of a plain copy is its position, unless that lies in front of a repair or an erasure.
     const needsBlank = !this.isPlain || this.#wasCompared || erasedAt > this.#reached;
     const plain = this.wishes.changes && needsBlank ? moment.blank() : undefined;
@@ -337,6 +333,19 @@ export class QuerySender implements Outlet {
       false,
     ];
     return hasNews;
+  }
+
+  /** A live copy gets it only if it has changed. */
+  #sendSummary(summary: Summary): void {
+    const isLive = this.#phase === 'live';
+    if (isLive && summary === this.#toldSummary) return;
+    const told =
+      summary.count ??
+      hashOfText(summary.last ?? JSON.stringify(summary.links ?? summary.groups) ?? '');
+    const before = isLive && this.wishes.patches ? this.#toldSummary : undefined;
+    if (!isLive || told !== this.told) this.send([summaryRecord(summary, before)]);
+    this.told = told;
+    this.#toldSummary = summary.links && summary;
   }
 
   #tellLive(

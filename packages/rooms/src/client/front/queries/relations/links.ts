@@ -1,10 +1,40 @@
 /** Reads the summary of a relation's answer. */
 import { partOfLink, type LinkSummary, type Step } from '../../../../queries/relations/steps.ts';
-import { withPrefixes, type IndexRange } from '../../../../queries/ranges.ts';
+import { TEXT_LENGTH_MAX, partsOf, valueOfPart } from '../../../../queries/index-key.ts';
+import { isWithin, withPrefixes, type IndexRange } from '../../../../queries/ranges.ts';
 import { rangesUpTo, type KnownLinks } from '../coverage.ts';
 
-export function knownLinksOf(step: Step, links: readonly LinkSummary[]): KnownLinks {
-  const ranges = links
+/** The result reads a list again only if it is another than last time. */
+export function linksReaderOf(step: Step): (links: readonly LinkSummary[]) => KnownLinks {
+  let last: readonly [readonly LinkSummary[], KnownLinks] | undefined;
+  return (links) => {
+    if (last?.[0] !== links) last = [links, knownLinksOf(step, links)];
+    return last[1];
+  };
+}
+
+function knownLinksOf(step: Step, links: readonly LinkSummary[]): KnownLinks {
+  let ranges: readonly IndexRange[] | undefined;
+  const covered = {
+    ...step,
+    // They are needed only for a link or a query that has no answer of its own.
+    get ranges(): readonly IndexRange[] {
+      return (ranges ??= rangesOf(step, links));
+    },
+  };
+  const byLink = new Map(links as [string, number | string | undefined][]);
+  function covers(indexKey: string): boolean {
+    const link = valueOfPart(partsOf(indexKey)[0]!);
+    if (typeof link !== 'string') return false;
+    // The part of a long text does not tell the whole text.
+    if (link.length > TEXT_LENGTH_MAX) return isWithin(covered.ranges, indexKey);
+    return byLink.has(link) && isWithin(rangesOf(step, [[link, byLink.get(link)!]]), indexKey);
+  }
+  return { covered, covers, byLink };
+}
+
+const rangesOf = (step: Step, links: readonly LinkSummary[]): IndexRange[] =>
+  links
     .flatMap(([link, last]): readonly IndexRange[] =>
       typeof last === 'number'
         ? []
@@ -12,6 +42,3 @@ export function knownLinksOf(step: Step, links: readonly LinkSummary[]): KnownLi
     )
     .filter(([from, to]) => from < to)
     .sort(([one], [other]) => (one < other ? -1 : 1));
-  const byLink = new Map(links.map(([link, countOrLast]) => [link, countOrLast]));
-  return { covered: { ...step, ranges }, byLink };
-}

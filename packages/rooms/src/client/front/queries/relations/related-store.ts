@@ -2,19 +2,20 @@
  * A query with relations. Its own window is an ordinary answer, and each relation is one more. All of them only bring rows
  * into the tab. The store joins the tab's rows, so pending writes and stored rows need nothing special.
  */
-import { withRelated, type Plan, type PlannedBranch } from '../../../../queries/relations/plan.ts';
+import type { Plan, PlannedBranch } from '../../../../queries/relations/plan.ts';
 import { chainOf, selectionOfChain, whyTooLarge } from '../../../../queries/relations/steps.ts';
 import { QUERY_ROWS_MAX, wholeTable, type Selection } from '../../../../queries/selection.ts';
 import { chainIn, nameOf } from '../../../../queries/virtual-topic.ts';
 import type { Loading, Room, RoomMessage } from '../../../api.ts';
 import { RoomError } from '../../../errors.ts';
+import type { CopiedRecord } from '../../../storage/format.ts';
 import type { AnyTopic } from '../../messages.ts';
 import type { QuerySnapshot } from '../api.ts';
 import { covers, type Known } from '../coverage.ts';
 import { QueryStore } from '../query-store.ts';
-import { knownLinksOf } from './links.ts';
+import { Join } from './join.ts';
+import { linksReaderOf } from './links.ts';
 import { RelationReader, includesMoment } from './relation-reader.ts';
-import { withSameRows } from './same-rows.ts';
 
 export type Content<V> = Omit<QuerySnapshot<V>, keyof Loading>;
 
@@ -31,13 +32,18 @@ export class RelatedStore<V> extends QueryStore<V> {
   readonly #windows: (readonly Followed[])[] = [];
   /** The ends of the searches of the device, by table. */
   readonly #searches = new Map<string, () => void>();
-
+  readonly #join: Join;
+  /** One for each relation, from its first render until nobody uses it. */
+  #readers: readonly RelationReader[] | undefined;
+  /** By the results of `rowsOf`. */
+  readonly #lists = new WeakMap<object, readonly RoomMessage<V>[]>();
   /** Set once preloaded rows have been shown in its place. */
   #wasPreloaded = false;
 
   constructor(room: Room, of: AnyTopic, selection: Selection, empty: Content<V>, plan: Plan) {
     super(room, of, selection, empty);
     this.#branches = plan.branches;
+    this.#join = new Join(plan.branches);
   }
 
   /** Tells apart the stores of one selection. */
@@ -54,7 +60,7 @@ export class RelatedStore<V> extends QueryStore<V> {
       const related = selectionOfChain(chainOf(root, this.#branches, at));
       const name = nameOf(described.name, related);
       const release = answers.use(related);
-      answers.all.get(name)!.readLinks = (links) => knownLinksOf(step, links);
+      answers.all.get(name)!.readLinks ??= linksReaderOf(step);
       return { name, release };
     });
     this.#windows.unshift(window);
@@ -64,6 +70,7 @@ export class RelatedStore<V> extends QueryStore<V> {
     this.#endSearches();
     for (const { release } of this.#windows.splice(0).flat()) release();
     this.#wasPreloaded = false;
+    this.#readers = undefined;
     super.deactivate();
   }
 
@@ -109,24 +116,27 @@ export class RelatedStore<V> extends QueryStore<V> {
     // The first rows do not come before their relations, unless they take over from a preloaded answer.
     if (isLoading && lacksAnswer && shown.rows.length === 0 && !this.#wasPreloaded)
       return { ...content, ...loading, rows: shown.rows, isComplete: false };
-    const readers = this.#branches.map(
-      (branch, at) => new RelationReader(held, branch, this.#answersOf(at)),
-    );
+    this.#readers ??= this.#branches.map((branch) => new RelationReader(held, branch));
+    const readers = this.#readers;
     let isDecoding = false;
-    const rows = withRelated<RoomMessage<V>>(this.#branches, content.rows, (at, link) => {
-      const { step, relation } = this.#branches[at]!;
-      if (step.limit === 0)
-        return readers[at]!.countOf(
-          link,
-          beginning && [beginning.countOf?.(at, link), beginning.lastOffset],
-        );
-      const messages = this.messagesOf(readers[at]!.rowsOf(link), relation.of);
-      isDecoding ||= messages === undefined;
-      return messages?.filter((it) => it !== undefined) ?? [];
+    const finds = this.#branches.map(({ step, relation }, at) => {
+      const reader = readers[at]!;
+      reader.begin(this.#answersOf(at));
+      return (link: string): readonly RoomMessage<V>[] | number => {
+        if (step.limit === 0)
+          return reader.countOf(
+            link,
+            beginning && [beginning.countOf?.(at, link), beginning.lastOffset],
+          );
+        const messages = this.#decoded(reader.rowsOf(link), relation.of);
+        isDecoding ||= messages === undefined;
+        return messages ?? [];
+      };
     });
+    const rows = this.#join.of(content.rows, finds, shown.rows);
     if (isDecoding) return undefined;
     const isComplete = content.isComplete && !error && this.#areComplete(own, latest, readers);
-    return { ...content, ...loading, rows: withSameRows(rows, shown.rows), isComplete };
+    return { ...content, ...loading, rows, isComplete };
   }
 
   /** The query's own rows, without their relations. */
@@ -165,6 +175,15 @@ export class RelatedStore<V> extends QueryStore<V> {
     return (
       this.hasOwnRows(own, moment, usable) && readers.every((it) => it.isCompleteAt(moment, usable))
     );
+  }
+
+  /** Undefined while a schema is at work. */
+  #decoded(rows: readonly CopiedRecord[], of: AnyTopic): readonly RoomMessage<V>[] | undefined {
+    const known = this.#lists.get(rows);
+    if (known) return known;
+    const messages = this.messagesOf(rows, of)?.filter((it) => it !== undefined);
+    if (messages) this.#lists.set(rows, messages);
+    return messages;
   }
 
   #answersOf(at: number): Known[] {

@@ -50,6 +50,7 @@ export class SievedStore<V> extends RelatedStore<V> {
     // A row that the answer lacks may only have lost its witness. So the answer covers no range, and disproves nothing.
     answer.readLinks = () => ({
       covered: selection,
+      covers: () => false,
       byLink: new Map(),
       members: new Set([...answer.rows.keys()].filter((key) => key !== SUMMARY_KEY)),
     });

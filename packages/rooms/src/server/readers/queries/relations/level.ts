@@ -3,7 +3,7 @@
  * for its page.
  */
 import { partsOf } from '../../../../queries/index-key.ts';
-import { withPrefixes, type IndexRange } from '../../../../queries/ranges.ts';
+import { countInFront, withPrefixes, type IndexRange } from '../../../../queries/ranges.ts';
 import { partOfLink, selectionOfLink } from '../../../../queries/relations/steps.ts';
 import type { LinkSummary, Step } from '../../../../queries/relations/steps.ts';
 import { indexKeyOfRow, type RowsDescription } from '../../../../queries/row-keys.ts';
@@ -89,6 +89,9 @@ export class Level implements ChainLevel {
   readonly #touched = new Set<Group>();
   readonly #busy = new Set<Group>();
   readonly #unused = new Set<Group>();
+  /** In the order of the links, because a digest covers it. */
+  readonly #links: LinkSummary[] = [];
+  #summary: Summary | undefined;
 
   constructor(host: LevelHost, step: Step, view: View, isFirst: boolean) {
     this.step = step;
@@ -104,14 +107,10 @@ export class Level implements ChainLevel {
     return this.#busy.size > 0 || this.#unused.size > 0;
   }
 
-  /** In the order of the links, because a digest covers it. */
+  /** It is the same object until it changes. */
   get summary(): Summary {
-    const links = [...this.#groups].map(([part, { link, answer }]): LinkSummary => {
-      const { count, last } = answer.summary!;
-      const end = count ?? last?.slice(part.length);
-      return end === undefined ? [link] : [link, end];
-    });
-    return { links: links.sort(([one], [other]) => (one < other ? -1 : 1)) };
+    this.#summary ??= { links: [...this.#links] };
+    return this.#summary;
   }
 
   /** The row above with this key has another link from now on, or none. */
@@ -222,15 +221,27 @@ export class Level implements ChainLevel {
     const bytes = GROUP_BYTES + rangeBytes * this.step.ranges.length + 2 * answer.bytes;
     this.bytes += bytes - group.bytes;
     group.bytes = bytes;
+    const { count, last } = answer.summary!;
+    const end = count ?? last?.slice(this.#partOf(link).length);
+    this.#setSummary(link, end === undefined ? [link] : [link, end]);
     this.#touched.delete(group);
     if (answer.hasWork) this.#busy.add(group);
     else this.#busy.delete(group);
+  }
+
+  #setSummary(link: string, now: LinkSummary | undefined): void {
+    const at = countInFront(this.#links, ([it]) => it < link);
+    const before = this.#links[at]?.[0] === link ? this.#links[at] : undefined;
+    if (before?.length === now?.length && before?.[1] === now?.[1]) return;
+    this.#links.splice(at, before ? 1 : 0, ...(now ? [now] : []));
+    this.#summary = undefined;
   }
 
   #remove(group: Group): void {
     for (const key of group.keys) this.#take(group, key, undefined);
     this.#host.listen(this.step, group.intervals, []);
     this.bytes -= group.bytes;
+    this.#setSummary(group.link, undefined);
     this.#groups.delete(this.#partOf(group.link));
     for (const set of [this.#touched, this.#busy, this.#unused]) set.delete(group);
   }
