@@ -103,6 +103,12 @@ class ShownCodec extends RowCodec {
   }
 }
 
+/** The reads of relations are parts of their query's step. */
+const relatedIn =
+  (run: Run) =>
+  (of: object): TableTransaction<unknown> =>
+    draftOf(of as Mutation['topic'], run, (_, read) => read());
+
 /** `add` makes a step of each call. */
 export function draftOf(
   table: Mutation['topic'],
@@ -168,17 +174,13 @@ export function draftOf(
     const selection = selectionOf(table, own, Infinity);
     const plan = planFor(selection);
     if (plan?.mismatch) throw new RangeError(plan.mismatch);
-    const tableOf = (of: object): TableTransaction<unknown> =>
-      // The reads of relations are parts of this step.
-      draftOf(of as Mutation['topic'], run, (_, read) => read());
-    const selected = await (plan?.code.readSieved?.(plan, table, selection, select, tableOf) ??
-      select(selection));
+    const sieved = plan?.code.readSieved?.(plan, table, selection, select, relatedIn(run));
     const rows = new Map<string, unknown>();
-    for (const [key, row] of selected) {
+    for (const [key, row] of await (sieved ?? select(selection))) {
       steps.spend(1);
       rows.set(keyInTable(key), await codec.decode(key, current(key, row)!));
     }
-    return plan?.code.readRelated(plan, rows, tableOf) ?? rows;
+    return plan?.code.readRelated(plan, rows, relatedIn(run)) ?? rows;
   }
 
   async function count(options?: QueryOptions): Promise<number> {

@@ -7,6 +7,20 @@ const OF_LIST = /^has(Some|Every)?$/;
 /** The one property of a result of `hasChild` or `hasParent` begins so. */
 export const RELATION_PREFIX = 'RELATION ';
 
+/** A valid filter has far fewer parts, and one that contains itself has no end. */
+const PARTS_MAX = 1000;
+
+/** What `hasChild` and `hasParent` have put into a filter. */
+export function relationsIn(filter: unknown): { readonly code?: object }[] {
+  const parts = [filter];
+  const found: { readonly code?: object }[] = [];
+  for (let at = 0; at < Math.min(parts.length, PARTS_MAX); at++)
+    for (const [name, value] of Object.entries(Object(parts[at]) as object))
+      if (name.startsWith(RELATION_PREFIX)) found.push(value);
+      else if (/^(AND|OR|NOT)$/.test(name)) parts.push(...[value].flat().slice(0, PARTS_MAX));
+  return found;
+}
+
 /**
  * Calls `test` for each comparison of a field. A first run finds the fields, which decide in which form a second one compares
  * the values. With `skipsRelations` it leaves out `hasChild` and `hasParent`, which it refuses otherwise.

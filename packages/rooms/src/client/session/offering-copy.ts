@@ -8,6 +8,7 @@
 import { messageOf } from '@odradek/client/client-errors';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import { OFFERED_ROWS_MAX, OFFER_CHARACTERS, offerOf } from '../../wire/references.ts';
+import type { CopiedRecord } from '../storage/format.ts';
 import { OrderedMap } from '../store/ordered-map.ts';
 import type { Follow } from './early-requests.ts';
 import type { LendableRows } from './lent-rows.ts';

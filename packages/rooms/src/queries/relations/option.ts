@@ -1,7 +1,7 @@
 /** The only code of relations that each page with queries has. It takes the rest from the relations themselves. */
 import { checkOptions } from '@odradek/ports/options';
 import type { QueryOptions } from '../api.ts';
-import { RELATION_PREFIX } from '../filter.ts';
+import { relationsIn } from '../filter.ts';
 import { QUERY_OPTIONS } from '../option-tables.ts';
 import type { Indexed, Selection } from '../selection.ts';
 import type { Relation } from './api.ts';
@@ -12,20 +12,6 @@ import type { SieveCode } from './sieve-helpers.ts';
 export interface Planned extends Plan {
   /** With a sieve, it has all of `SieveCode`. */
   readonly code: RelationCode & Partial<SieveCode>;
-}
-
-/** A valid filter has far fewer parts, and one that contains itself has no end. */
-const PARTS_MAX = 1000;
-
-/** What `hasChild` and `hasParent` have put into a filter. */
-export function relationsIn(filter: unknown): Relation[] {
-  const parts = [filter];
-  const found: Relation[] = [];
-  for (let at = 0; at < Math.min(parts.length, PARTS_MAX); at++)
-    for (const [name, value] of Object.entries(Object(parts[at]) as object))
-      if (name.startsWith(RELATION_PREFIX)) found.push(value);
-      else if (/^(AND|OR|NOT)$/.test(name)) parts.push(...[value].flat().slice(0, PARTS_MAX));
-  return found;
 }
 
 /** Returns the other options, and a function that plans the relations of their selection if there are any. */

@@ -8,8 +8,15 @@ import { isList, valueAt } from '../paths.ts';
 import { checkedSelectionOf, wholeTable, type Indexed, type Selection } from '../selection.ts';
 import { splitName } from '../tables.ts';
 import type { Relation } from './api.ts';
-import type { Sieve } from './sieve.ts';
-import { asLink, chainOf, excessOf, whyTooLarge, type Branch, type Step } from './steps.ts';
+import {
+  asLink,
+  chainOf,
+  excessOf,
+  whyTooLarge,
+  type Branch,
+  type Sieve,
+  type Step,
+} from './steps.ts';
 
 /** What the helpers make. */
 export interface Declared extends Relation {

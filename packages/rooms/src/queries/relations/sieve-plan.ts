@@ -1,11 +1,11 @@
 /** Takes the sieve out of a query's filter, and plans the query with it. */
 import type { QueryOptions } from '../api.ts';
 import { Conditions } from '../conditions.ts';
-import { predicateOf } from '../filter.ts';
+import { predicateOf, relationsIn } from '../filter.ts';
 import { checkedSelectionOf, type Indexed, type Selection } from '../selection.ts';
-import { relationsIn } from './option.ts';
 import { planOf, type Declared, type Plan, type PlannedBranch } from './plan.ts';
-import { STEPS_MAX, tooManySteps, type Rule } from './sieve.ts';
+import { STEPS_MAX, tooManySteps } from './sieve.ts';
+import type { Rule } from './steps.ts';
 
 const hasRelations = (filter: unknown): boolean => relationsIn(filter).length > 0;
 

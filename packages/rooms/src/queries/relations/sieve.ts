@@ -1,27 +1,13 @@
 /**
- * A *sieve* is the part of a query's filter that depends on related rows, as plain data. The rows that the rest of the query
+ * A *sieve* is the part of a query's filter that depends on related rows, and this file applies it. The rows that the rest of the query
  * selects are its *candidates*. A related row that proves `hasChild` or `hasParent` for a candidate is a *witness*.
  */
 import { describeExcess } from '@odradek/ports/errors';
 import { jsonOf } from '../index-key.ts';
 import { indexKeyOfJson, type RowsDescription } from '../row-keys.ts';
-import type { Selection } from '../selection.ts';
 import { keyInTable } from '../tables.ts';
 import { linkOfRow, type KeyedRow } from './link-of-row.ts';
-import type { Step } from './steps.ts';
-
-/** 'not' holds unless all of its members do. A number is a position in `filters` for 'own', and in `steps` for 'exists'. */
-export type Rule =
-  | readonly [operator: 'own' | 'exists', at: number]
-  | readonly [operator: 'and' | 'or' | 'not', ...Rule[]];
-
-export interface Sieve {
-  readonly rule: Rule;
-  /** The conditions on a candidate's own fields, as selections of its table by key. */
-  readonly filters: readonly Selection[];
-  /** Each has a limit of 1. */
-  readonly steps: readonly Step[];
-}
+import type { Rule, Sieve } from './steps.ts';
 
 /** All that a rule needs of a candidate. */
 export interface Facts {

@@ -8,12 +8,25 @@ import { ABOVE, partOf, partOfKey } from '../index-key.ts';
 import { withPrefixes } from '../ranges.ts';
 import { QUERY_ROWS_MAX, type Selection } from '../selection.ts';
 import { storedKeyOf, tableOfKey } from '../tables.ts';
-import type { Sieve } from './sieve.ts';
 
 /** Its ranges lie behind the part of a link, and its limit is for each link. */
 export interface Step extends Selection {
   /** Set if it leads to a parent. */
   readonly field?: string;
+}
+
+/** 'not' holds unless all of its members do. A number is a position in `filters` for 'own', and in `steps` for 'exists'. */
+export type Rule =
+  | readonly [operator: 'own' | 'exists', at: number]
+  | readonly [operator: 'and' | 'or' | 'not', ...Rule[]];
+
+/** The part of a filter that depends on related rows (sieve.ts). */
+export interface Sieve {
+  readonly rule: Rule;
+  /** The conditions on a candidate's own fields, as selections of its table by key. */
+  readonly filters: readonly Selection[];
+  /** Each has a limit of 1. */
+  readonly steps: readonly Step[];
 }
 
 /** A query's own selection. */

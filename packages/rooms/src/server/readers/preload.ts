@@ -5,12 +5,12 @@ import { RoomError } from '../../client/errors.ts';
 import { PRELOADED_VERSION, escaped, packed } from '../../preload/format.ts';
 import type { Preloaded, PreloadedRecord } from '../../preload/format.ts';
 import type { QueryOptions } from '../../queries/api.ts';
-import type { Sieve } from '../../queries/relations/sieve.ts';
 import {
   chainOf,
   selectionOfChain,
   type Branch,
   type Root,
+  type Sieve,
 } from '../../queries/relations/steps.ts';
 import { PAGE_LIMIT, selectionOf, wholeTable } from '../../queries/selection.ts';
 import { joinName, splitName } from '../../queries/tables.ts';

@@ -121,7 +121,7 @@ export class RelatedStore<V> extends QueryStore<V> {
     let isDecoding = false;
     const finds = this.#branches.map(({ step, relation }, at) => {
       const reader = readers[at]!;
-      reader.begin(this.#answersOf(at));
+      reader.begin(this.answersOf(at));
       return (link: string): readonly RoomMessage<V>[] | number => {
         if (step.limit === 0)
           return reader.countOf(
@@ -186,7 +186,8 @@ export class RelatedStore<V> extends QueryStore<V> {
     return messages;
   }
 
-  #answersOf(at: number): Known[] {
+  /** Of the relation at this position, the one for the largest window first. */
+  protected answersOf(at: number): Known[] {
     return this.#windows.flatMap((window) => this.held.known.get(window[at]!.name) ?? []);
   }
 

@@ -3,8 +3,8 @@ import { partsOf } from '../../../../queries/index-key.ts';
 import { ALL_KEYS, isWithin } from '../../../../queries/ranges.ts';
 import type { PlannedBranch } from '../../../../queries/relations/plan.ts';
 import { verdictOf } from '../../../../queries/relations/sieve.ts';
-import type { Facts, Rule, Verdict } from '../../../../queries/relations/sieve.ts';
-import { selectionOfLink } from '../../../../queries/relations/steps.ts';
+import type { Facts, Verdict } from '../../../../queries/relations/sieve.ts';
+import { selectionOfLink, type Rule } from '../../../../queries/relations/steps.ts';
 import type { CopiedRecord } from '../../../storage/format.ts';
 import { coveredPartOf, type Known } from '../coverage.ts';
 import type { HeldRows } from '../held-rows.ts';
@@ -50,4 +50,10 @@ export function changesWitnesses(held: HeldRows, { relation, step }: PlannedBran
   };
   const { pending } = held.indexOf(relation.of, step);
   return [...pending.values()].some(([now, before]) => linkPartOf(now) !== linkPartOf(before));
+}
+
+/** Whether the tab has a related row only as the prediction of an accepted write, which no stored answer has heard of. */
+export function hasAcceptedWitness(held: HeldRows, { relation, step }: PlannedBranch): boolean {
+  const index = held.indexOf(relation.of, step);
+  return index.scan(ALL_KEYS).some(([, { key, offset }]) => offset < 0 && !index.pending.has(key!));
 }

@@ -6,8 +6,8 @@
 import { isWithin } from '../../../../queries/ranges.ts';
 import type { Plan, PlannedBranch } from '../../../../queries/relations/plan.ts';
 import { isWitnesses } from '../../../../queries/relations/sieve-plan.ts';
-import { factsOf, type Facts, type Sieve } from '../../../../queries/relations/sieve.ts';
-import { selectionOfChain } from '../../../../queries/relations/steps.ts';
+import { factsOf, type Facts } from '../../../../queries/relations/sieve.ts';
+import { selectionOfChain, type Sieve } from '../../../../queries/relations/steps.ts';
 import type { Selection } from '../../../../queries/selection.ts';
 import { SUMMARY_KEY, chainIn, nameOf } from '../../../../queries/virtual-topic.ts';
 import type { Room } from '../../../api.ts';
@@ -16,7 +16,13 @@ import type { AnyTopic } from '../../messages.ts';
 import { covers, rangesUpTo, type Known } from '../coverage.ts';
 import { RelatedStore, isLive, type Content } from './related-store.ts';
 import { includesMoment, knowsPendingRows } from './relation-reader.ts';
-import { FACE_VALUE, changesWitnesses, judgeBy, type Evidence } from './sieve-reader.ts';
+import {
+  FACE_VALUE,
+  changesWitnesses,
+  hasAcceptedWitness,
+  judgeBy,
+  type Evidence,
+} from './sieve-reader.ts';
 
 /** A candidate that a render has looked at. */
 interface Judged {
@@ -29,6 +35,8 @@ interface Judged {
 export class SievedStore<V> extends RelatedStore<V> {
   readonly #sieve: Sieve;
   readonly #witnesses: readonly PlannedBranch[];
+  /** Their positions among all branches. */
+  readonly #positions: readonly number[];
   readonly #facts = new WeakMap<CopiedRecord, Facts>();
   /** Of the last render: the candidates up to the end of the window. */
   #judged: readonly Judged[] = [];
@@ -39,6 +47,7 @@ export class SievedStore<V> extends RelatedStore<V> {
     super(room, of, selectionOfChain([{ ...selection, sieve: plan.sieve! }]), empty, plan);
     this.#sieve = plan.sieve!;
     this.#witnesses = plan.branches.filter(isWitnesses);
+    this.#positions = this.#witnesses.map((it) => plan.branches.indexOf(it));
   }
 
   protected override follow(asked: Selection): void {
@@ -134,6 +143,8 @@ export class SievedStore<V> extends RelatedStore<V> {
     return (
       (last === undefined || isWithin(rangesUpTo(window, last), reached)) &&
       [...related!.members!].every(isInPlace) &&
+      this.#positions.every((at) => !this.answersOf(at).some((it) => it.lacksRow)) &&
+      (moment === Infinity || !this.#witnesses.some((it) => hasAcceptedWitness(held, it))) &&
       // Such a write may let a candidate pass that the tab lacks.
       this.#witnesses.every(
         (it) => !changesWitnesses(held, it) && knowsPendingRows(held, it, moment, usable),
@@ -152,7 +163,7 @@ export class SievedStore<V> extends RelatedStore<V> {
     // Nothing counts against the server's verdict that is older than that.
     const since = isLive(served) ? Infinity : (served?.span[0] ?? -1);
     const trusts = (row: CopiedRecord): boolean =>
-      held.isPending(row.key!) || held.answers.spanOf(row)[1] >= since;
+      row.offset < 0 || held.isPending(row.key!) || held.answers.spanOf(row)[1] >= since;
     const answers = [...held.known.values()].filter(({ span }) => span[1] >= since);
     const byEvidence = this.#judgeBy({ answers, trusts });
     const atFaceValue = this.#judgeBy(FACE_VALUE);

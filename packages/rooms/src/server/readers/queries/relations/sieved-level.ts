@@ -10,9 +10,8 @@ import {
   tooManyCandidates,
   verdictOf,
   type Facts,
-  type Sieve,
 } from '../../../../queries/relations/sieve.ts';
-import type { Root } from '../../../../queries/relations/steps.ts';
+import type { Root, Sieve } from '../../../../queries/relations/steps.ts';
 import { indexKeyOfRow, type RowsDescription } from '../../../../queries/row-keys.ts';
 import { keyInTable, tableOfKey } from '../../../../queries/tables.ts';
 import type { Summary } from '../../../../queries/virtual-topic.ts';

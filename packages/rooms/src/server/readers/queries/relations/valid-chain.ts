@@ -2,8 +2,8 @@
 import { isList } from '../../../../queries/paths.ts';
 import { isWords } from '../../../../queries/search/hook.ts';
 import { CONDITIONS_MAX, testsIn } from '../../../../queries/predicate.ts';
-import { STEPS_MAX, type Rule } from '../../../../queries/relations/sieve.ts';
-import type { Chain, Root, Step } from '../../../../queries/relations/steps.ts';
+import { STEPS_MAX } from '../../../../queries/relations/sieve.ts';
+import type { Chain, Root, Rule, Step } from '../../../../queries/relations/steps.ts';
 import { wholeTable, type Selection } from '../../../../queries/selection.ts';
 import { isValid } from '../valid-selection.ts';
 
