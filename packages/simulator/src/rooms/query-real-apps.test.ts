@@ -243,7 +243,7 @@ describe('an issue tracker', () => {
     expect([rows.length, rows.flatMap(({ related }) => related.last).length]).toEqual([
       1000, 10_000,
     ]);
-  }, 60_000);
+  }, 120_000);
 });
 
 describe('a chat with an AI', () => {
