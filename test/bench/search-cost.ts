@@ -92,7 +92,7 @@ async function timed(texts: readonly string[], search: (text: string) => number)
   return { found, micros: await cpuOf(texts.length, () => texts.forEach(search)) };
 }
 
-async function openOurs(directory: string, hasIndex: boolean) {
+async function openOurs(directory: string, hasIndex: boolean, inserted: readonly Issue[] = issues) {
   const indexes = hasIndex ? { byText: [words('title', 'body'), 'state', 'modified'] } : undefined;
   const table = topic('issues', { keep: 'latest', ...(indexes && { indexes }) });
   const logger = silentLogger;
@@ -112,7 +112,7 @@ async function openOurs(directory: string, hasIndex: boolean) {
     }
     await store.write();
   }
-  const writeMicros = await cpuOf(ROWS, () => write(issues));
+  const writeMicros = await cpuOf(ROWS, () => write(inserted));
   function search(text: string): number {
     const where = { words: text, state: 'open' };
     const selection = selectionOf(table, { index: 'byText', where, order: 'desc' }, LIMIT);
@@ -165,6 +165,12 @@ const folder = (name: string): string => {
 };
 const plain = await openOurs(folder('plain'), false);
 await plain.close();
+/** These rows do not come in the order of the index, so all of its blocks keep changing. */
+const shuffled = issues
+  .map((issue) => [random.uint32(), issue] as const)
+  .toSorted(([one], [other]) => one - other)
+  .map(([, issue]) => issue);
+const unordered = await openOurs(folder('unordered'), true, shuffled);
 const ours = await openOurs(folder('ours'), true);
 const fts5 = await openFts5(folder('fts5'));
 const lineOf = (own: number, bare: number) => ({
@@ -173,18 +179,24 @@ const lineOf = (own: number, bare: number) => ({
   ratio: Math.round((10 * own) / bare) / 10,
 });
 const lines: Record<string, object> = {
-  'write a row': lineOf(ours.writeMicros, fts5.writeMicros),
+  'write a row': {
+    ...lineOf(ours.writeMicros, fts5.writeMicros),
+    'ours, shuffled': unordered.writeMicros,
+  },
   'write it without an index': { ours: plain.writeMicros },
   'bytes on disk for a row': lineOf(bytesPerRowIn(folder('ours')), bytesPerRowIn(folder('fts5'))),
 };
 for (const [kind, texts] of searches) {
   const own = await timed(texts, ours.search);
+  const ofShuffled = await timed(texts, unordered.search);
   // The rows were inserted in the order of `modified`, which spares bare FTS5 the sorting that an app would need.
   const bare = await timed(texts, fts5.searchBy('rowid'));
   const sorted = await timed(texts.slice(0, SEARCHES / 5), fts5.searchBy('modified'));
-  if (own.found !== bare.found) throw new Error(`${kind}: ${own.found} and ${bare.found} rows`);
+  for (const { found } of [own, ofShuffled])
+    if (found !== bare.found) throw new Error(`${kind}: ${found} and ${bare.found} rows`);
   lines[kind] = {
     ...lineOf(own.micros, bare.micros),
+    'ours, shuffled': ofShuffled.micros,
     'FTS5 sorted': sorted.micros,
     rows: own.found / SEARCHES,
   };
@@ -198,3 +210,4 @@ output.log(`${ROWS} issues, Node ${process.versions.node}, microseconds of CPU t
 output.table(lines);
 fts5.close();
 await ours.close();
+await unordered.close();

@@ -206,6 +206,7 @@ export class PartitionStore implements Buffered {
   /** The rows that were deleted or replaced so far are to leave the files soon. */
   requestErasure(): void {
     this.#header.needsErasure = true;
+    this.state.requestErasure();
     this.#erasure ??= [];
     this.#upkeepAt = 0;
   }

@@ -25,7 +25,6 @@ const SEARCHED_BYTES_PER_ROW = 1024;
 /** A filter is wasteful if it has refused so many rows, and this many for each one that has passed. */
 const REFUSED_MIN = 1000;
 const REFUSED_PER_ROW_MIN = 20;
-const SPARSE_REFUSED_PER_ROW = 4;
 
 /** Returns the row as a user sees it, or undefined if it is hidden. */
 export type RowView = (row: LogRecord) => LogRecord | undefined;
@@ -92,8 +91,7 @@ export class IndexCursor {
   ): CursorStep & { readonly rows: Iterable<PlacedRow> } {
     const room = this.#room;
     const count = Math.ceil(rowsMax);
-    const isSparse = this.#refused > SPARSE_REFUSED_PER_ROW * (this.#passed + 1);
-    const options = { after: this.edge, count, hasHiddenPlaces: viewer !== undefined, isSparse };
+    const options = { after: this.edge, count, hasHiddenPlaces: viewer !== undefined };
     const step = indexes.scan(room, this.#selection, options);
     const place = (whole: LogRecord, ownKey: string | undefined): PlacedRow | undefined =>
       this.#placed(whole, ownKey, viewer);

@@ -1,4 +1,4 @@
-/** Compares the index over words with a pass over all rows, with lists of many pages, and checks what a search costs. */
+/** Compares the index over words with a pass over all rows, and checks what a search costs. */
 import { topic } from '@odradek/client';
 import { seededRandom, seeds } from '@odradek/ports/testing';
 import { expect, it } from 'vitest';
@@ -91,12 +91,11 @@ it.each(seeds(1))('finds what a pass over all rows finds, with seed %i', async (
     }
   }
   for (const key of rows.keys()) put(partition, key, null);
-  await partition.advance();
-  await partition.store.write();
+  await partition.store.whenErased();
   expect(partition.written().filter((it) => it.startsWith('X'))).toEqual([]);
 });
 
-it('costs by the rarest word, and by the length of the texts that it reads', async () => {
+it('costs by the blocks that it passes, and by the length of the texts that it reads', async () => {
   const partition = await reopen(new Partition(true), [TABLE]);
   for (const n of upTo(4000))
     put(partition, `k${n}`, { text: `common ${n % 2 ? 'odd' : 'even'} w${n}`, n });
@@ -104,21 +103,65 @@ it('costs by the rarest word, and by the length of the texts that it reads', asy
   expect(search(partition, 'common w2345').cost).toBeLessThan(30);
   expect(search(partition, 'w2345 comm').cost).toBeLessThan(30);
   expect(search(partition, 'z').cost).toBeLessThan(10);
-  // This beginning has 1,111 terms, which it looks up once the filter has refused the first rows.
-  const { selection: ofMany } = search(partition, 'w3');
-  const cursor = new IndexCursor('r', ofMany, TABLE);
-  const steps = upTo(3).map(() => [...cursor.read(partition.state, 50).rows].length);
-  expect(steps).toEqual([11, 0, 50]);
-  // This beginning has too many terms to look them up.
+  expect(search(partition, 'w3').keys).toHaveLength(1111);
   expect(search(partition, 'odd w').keys).toHaveLength(2000);
-  const { selection } = search(partition, 'odd even');
-  expect(partition.state.indexes.scan('r', selection, { count: 1 })).toMatchObject({
-    isAll: false,
-    rows: [],
-  });
   put(partition, 'huge', { text: `${HUGE} `.repeat(30) + 'last' });
   expect(search(partition, 'h5999 last').keys).toEqual(['huge']);
   expect(search(partition, 'z').cost).toBeGreaterThan(1000);
+});
+
+it('ends a step that finds nothing, and goes on behind it', async () => {
+  const partition = await reopen(new Partition(true), [TABLE]);
+  // Ten of these fill a block, and all pages of its dictionary have terms that begin with w.
+  const long = upTo(4000)
+    .map((n) => `w${n}`.padEnd(24, 'x'))
+    .join(' ');
+  for (const n of upTo(32)) {
+    put(partition, `e${n}`, { text: n % 31 ? 'rare' : 'rare w', n });
+    put(partition, `k${n}`, { text: long, n });
+  }
+  const { selection, keys } = search(partition, 'rare w', {}, TABLE, 5);
+  expect(keys).toEqual(['e0', 'e31']);
+  expect(search(partition, 'rare w', { order: 'desc' }).keys).toEqual(['e31', 'e0']);
+  expect(partition.state.indexes.scan('r', selection, { count: 50 }).isAll).toBe(false);
+});
+
+it('finds a row by another item of its list, although a block begins with the one that it has lost', async () => {
+  const partition = await reopen(new Partition(true), [TABLE]);
+  put(partition, 'a', { text: 'word', tags: ['x', 'y'] });
+  for (const n of upTo(3))
+    put(partition, `${n}`.padEnd(40_000, 'k'), { text: 'other', tags: ['z'] });
+  put(partition, 'a', { text: 'word', tags: ['y'] });
+  const merged = { index: 'byText', where: { tags: { in: ['x', 'y'] } }, orderBy: 'n' };
+  expect(search(partition, 'word', merged as QueryOptions).keys).toEqual(['a']);
+});
+
+it.each(['at once', 'after a kill'])('erases replaced and deleted words %s', async (when) => {
+  const partition = await reopen(new Partition(true), [TABLE]);
+  const isKept = (): boolean => partition.written().join().includes('secret');
+  put(partition, 'edited', { text: 'secret1 stays' });
+  put(partition, 'secret2', { text: 'secret3', n: -1 });
+  partition.add({ room: 'gone', key: 'a', value: bytes('{"text":"secret4","tags":["secret5"]}') });
+  partition.add({ room: 'gone', key: 'a', value: null });
+  for (const n of upTo(2000)) put(partition, `k${n}`, { text: `w${n}` });
+  put(partition, 'edited', { text: 'secret6 stays' });
+  put(partition, 'edited', { text: 'stays' });
+  put(partition, 'secret2', null);
+  put(partition, 'late', { text: 'secret7' });
+  put(partition, 'late', null);
+  partition.add({ room: 'gone', mark: 'deleted', value: null });
+  if (when === 'after a kill') {
+    await partition.store.write();
+    expect(isKept()).toBe(true);
+    await partition.open();
+    expect(partition.store.needsErasure).toBe(true);
+    await partition.advance();
+    await idle();
+  } else await partition.store.whenErased();
+  expect(partition.store.needsErasure).toBe(false);
+  const entries = partition.written().filter((it) => it.startsWith('X'));
+  expect(entries.filter((it) => it.includes('secret'))).toEqual([]);
+  expect(search(partition, 'stays').keys).toEqual(['edited']);
 });
 
 it('follows migrations, and removes the terms that an earlier result of one has made', async () => {
@@ -144,7 +187,6 @@ it('follows migrations, and removes the terms that an earlier result of one has 
   expect(search(partition, 'third', {}, converted).keys).toEqual(['a']);
   text = 'fourth';
   put(partition, 'a', null);
-  await partition.advance();
-  await partition.store.write();
+  await partition.store.whenErased();
   expect(partition.written().filter((it) => it.startsWith('X'))).toEqual([]);
 });

@@ -3,13 +3,16 @@ import { versionOf } from '@odradek/client/versions';
 import { eachKeyIn, indexKeyOf, jsonOf, partOfKey } from '../../queries/index-key.ts';
 import { hiddenPlacesOf, indexKeyOfJson } from '../../queries/row-keys.ts';
 import { isWords } from '../../queries/search/hook.ts';
+import { termsOf } from '../../queries/search/terms.ts';
 import { installSearch } from '../../queries/search/words.ts';
 import type { Selection } from '../../queries/selection.ts';
 import { keyInTable, splitName, tableOfKey } from '../../queries/tables.ts';
 import type { RoomRecord } from '../../records/room-record.ts';
-import { BYTES, jsonCodec } from '../table/codecs.ts';
+import { BYTES, integersCodec, jsonCodec, type Codec } from '../table/codecs.ts';
 import { endOfNumber, keysUnder, numberKey, textKey } from '../table/keys.ts';
 import type { Steps } from '../table/lists.ts';
+import { BlockWriter, encodeTerms } from '../terms/block-writer.ts';
+import { ANY_TERM } from '../terms/block.ts';
 import {
   carriedOver,
   dependsOnFunctions,
@@ -27,6 +30,7 @@ import {
   FORMAT_WITH_SCHEMES,
   OF_INDEX,
   OF_ROOM,
+  REMAINS_OF_INDEX,
   SPACES,
   type IndexBuild,
   type Shared,
@@ -34,14 +38,18 @@ import {
 } from './layout.ts';
 import type { Room } from './rooms.ts';
 import { decodeRow } from './row-format.ts';
-import { ENTRY, changeTermEntries, termListOf, type Entry } from './term-entries.ts';
 
 const ROWS_PER_STEP = 128;
 const PRESENT = Uint8Array.of(1);
 /** One text stands for both of the `RowKeys`. */
 const NOTE = jsonCodec<string | RowKeys>();
 
+/** Where the row's key begins in the index key. It has no offset, so a change of other fields leaves the entry alone. */
+export const ENTRY: Codec<[keyAt: number]> = integersCodec(1);
+
 export type { IndexedTable };
+
+type Entry = readonly [space: string, indexKey: string];
 
 /** The results of `indexKeyOf` for a row, by its stored values and by its schema's output. */
 interface RowKeys {
@@ -54,7 +62,7 @@ interface RowKeys {
 const NO_KEYS: RowKeys = {};
 
 const termsIn = ({ fields }: IndexName, json: object | undefined): string[] | undefined =>
-  json && isWords(fields[0]) ? termListOf(fields[0]!, json) : undefined;
+  json && isWords(fields[0]) ? [...(termsOf(fields[0]!, json) ?? [ANY_TERM])] : undefined;
 
 /** What the app's description says about an index. */
 export interface IndexTraits {
@@ -84,6 +92,10 @@ export type IndexName = Pick<Selection, 'table' | 'fields'>;
 export const prefixOf = (id: number, roomKey = ''): string =>
   SPACES.indexes + numberKey(id) + roomKey;
 
+/** The blocks of the terms of a space lie behind this. `ofRoom` is the prefix of the index and the room. */
+export const prefixOfBlocks = (ofRoom: string, space: string): string =>
+  ofRoom + OF_INDEX.blocks + space;
+
 const isSameIndex = (one: IndexName, other: IndexName): boolean =>
   one.table === other.table &&
   one.fields.length === other.fields.length &&
@@ -102,9 +114,15 @@ export class IndexEntries {
   readonly #tables = new Map<string, IndexedTable>();
   /** By the id of the index. */
   readonly #traits = new Map<number, IndexTraits>();
+  readonly #blocks: BlockWriter;
 
   constructor(shared: Shared) {
+    const { table, header } = shared;
     this.#shared = shared;
+    this.#blocks = new BlockWriter(table, () => {
+      header.lastBlockId = (header.lastBlockId ?? 0) + 1;
+      return header.lastBlockId;
+    });
   }
 
   /** Compares the stored indexes with the app's, before any record is applied or after `postpone`. */
@@ -227,18 +245,13 @@ export class IndexEntries {
       const isSame = earlier.stored === now.stored && earlier.output === now.output;
       const keepsEntries = isSame && index.build === undefined;
       const traits = this.traitsOf(index);
-      if (isWords(index.fields[0])) {
-        const old = {
-          entries: entriesOf(earlier, traits),
-          terms: earlier.terms ?? termsIn(index, earlierJson),
-        };
-        changeTermEntries(
-          table,
-          prefix,
-          key,
-          [old, { entries: entriesOf(now, traits), terms }],
-          keepsEntries,
-        );
+      const hasOtherTerms = (): boolean =>
+        `${earlier.terms ?? termsIn(index, earlierJson)}` !== `${terms}`;
+      if (isWords(index.fields[0]) && (!keepsEntries || hasOtherTerms())) {
+        this.#setTerms(index, prefix, key, entriesOf(earlier, traits), undefined);
+        const entries = entriesOf(now, traits);
+        const bytes = terms && encodeTerms(terms, entries.length);
+        if (bytes !== undefined) this.#setTerms(index, prefix, key, entries, bytes);
       }
       if (keepsEntries) continue;
       for (const [space, indexKey] of entriesOf(earlier, traits))
@@ -267,6 +280,18 @@ export class IndexEntries {
   /** The rows of the room are gone, so that no build enters them again. */
   *removeRoom(roomKey: string): Steps {
     for (const { id } of this.#all) yield* this.#shared.table.deleteUnder(prefixOf(id, roomKey));
+    this.#blocks.forget();
+  }
+
+  /** Whether the keys and terms of removed entries can stay in the table until `removeRemains`. */
+  get leavesRemains(): boolean {
+    return this.#all.some(({ fields }) => isWords(fields[0]));
+  }
+
+  /** No room is removed in part. */
+  *removeRemains(): Steps {
+    for (const { id, fields } of this.#all)
+      if (isWords(fields[0])) yield* this.#blocks.removeRemains(prefixOf(id, REMAINS_OF_INDEX));
   }
 
   *removeDropped(): Steps {
@@ -277,6 +302,26 @@ export class IndexEntries {
 
   get #all(): readonly StoredIndex[] {
     return this.#shared.header.indexes ?? [];
+  }
+
+  /** Without `terms` it removes the entries from their blocks. */
+  #setTerms(
+    { id }: StoredIndex,
+    ofRoom: string,
+    key: string,
+    entries: readonly Entry[],
+    terms: Uint8Array | undefined,
+  ): void {
+    const remains = prefixOf(id, REMAINS_OF_INDEX);
+    for (const [space, indexKey] of entries) {
+      const keyAt = indexKey.length - partOfKey(key).length;
+      const entry = terms === undefined ? undefined : { keyAt, terms };
+      this.#blocks.set(
+        { prefix: prefixOfBlocks(ofRoom, space), remains },
+        textKey(indexKey),
+        entry,
+      );
+    }
   }
 
   /** Returns where the next step begins. */

@@ -27,7 +27,7 @@ export function schemeOf(table: IndexedTable, fields: readonly string[]): string
   );
   // Release 0.3.0 takes a path for the name of a field, and makes other entries.
   const paths = fields.some(isPath) ? ';paths' : '';
-  const mark = isWords(fields[0]) ? `${paths};words${WORDS_VERSION}` : paths;
+  const mark = isWords(fields[0]) ? `${paths};words${WORDS_VERSION};blocks` : paths;
   if (fields.length === 1 && effects[0] === '' && !mark) return undefined;
   return `${effects.join()};${hideableOf(table, fields).join()}${mark}`;
 }

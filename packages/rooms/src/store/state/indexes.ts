@@ -8,19 +8,20 @@ import { DamagedStore, SCAN_BYTES } from '../engine/port.ts';
 import { retired } from '../table/buffered-table.ts';
 import { EVERYTHING, textIn, textKey, type KeyRange } from '../table/keys.ts';
 import type { Steps } from '../table/lists.ts';
+import { TermSearch } from '../terms/term-search.ts';
 import { IndexChecks } from './index-checks.ts';
-import { prefixOf, type IndexEntries } from './index-entries.ts';
+import { ENTRY, prefixOf, prefixOfBlocks, type IndexEntries } from './index-entries.ts';
 import { endOfTable, lowestKeyFrom } from './key-order.ts';
 import { OF_INDEX, type Shared, type StoredIndex } from './layout.ts';
 import type { Rooms } from './rooms.ts';
 import type { StoredRow } from './row-format.ts';
 import type { Rows } from './rows.ts';
 import { IndexDisagrees } from './stale-indexes.ts';
-import { ENTRY, prefixOfTerms } from './term-entries.ts';
-import { TermSearch } from './term-search.ts';
 
 /** A step passes over about so many deleted rows at most. */
 const SKIPPED_MAX = 512;
+/** A step of a search ends at the next block once it has made so many reads, besides those for its first place. */
+const SEARCH_READS_MAX = 128;
 /** At a start, so many rows are checked at each end of a room and of its part of an index, in so many rooms. */
 const SAMPLED_ROWS = 4;
 const SAMPLED_ROOMS = 4;
@@ -36,8 +37,6 @@ export interface ScanOptions {
   readonly count: number;
   /** Whether a row also comes at its hidden places (queries/row-keys.ts). */
   readonly hasHiddenPlaces?: boolean;
-  /** Whether the filter has refused most rows so far. A search then spends more on ruling out candidates. */
-  readonly isSparse?: boolean;
 }
 
 interface WalkOptions extends ScanOptions {
@@ -217,11 +216,12 @@ export class Indexes {
     take: (indexKey: string, keyAt: number, isHiddenPlace: boolean) => boolean,
   ): ScanStep {
     const { after, count } = scanOptions;
-    const search = this.#searchFor(selection, scanOptions);
+    const search = this.#searchFor(selection);
     const options = { ...scanOptions, search };
     const ranges = rangesBehind(selection, after);
     let reached = after;
     let scanned = 0;
+    let searchReadsMax: number | undefined;
     let seeks = 0;
     const ended = (isAll: boolean): ScanStep => ({
       isAll,
@@ -240,9 +240,11 @@ export class Indexes {
       for (const [indexKey, keyAt, isHiddenPlace = false] of places) {
         reached = indexKey;
         scanned++;
+        const searchReads = search?.seeks ?? 0;
+        searchReadsMax ??= searchReads + SEARCH_READS_MAX;
         if (
           keyAt === undefined
-            ? scanned >= count + SKIPPED_MAX
+            ? scanned >= count + SKIPPED_MAX || searchReads >= searchReadsMax
             : !take(indexKey, keyAt, isHiddenPlace)
         )
           return ended(false);
@@ -251,20 +253,9 @@ export class Indexes {
     return ended(true);
   }
 
-  #searchFor(
-    { filter, isDescending, ranges, prefixes }: Scanned,
-    { isSparse = false }: ScanOptions,
-  ): TermSearch | undefined {
+  #searchFor({ filter, isDescending }: Scanned): TermSearch | undefined {
     const test = wordsTestIn(filter);
-    const rangeCount = ranges.length * (prefixes?.length ?? 1);
-    return (
-      test &&
-      new TermSearch(this.#shared.table, soughtTermsOf(test), {
-        isDescending,
-        rangeCount,
-        isSparse,
-      })
-    );
+    return test && new TermSearch(this.#shared.table, soughtTermsOf(test), isDescending);
   }
 
   /** The index keys are without their prefixes, so a row that has several comes once. */
@@ -309,7 +300,7 @@ export class Indexes {
       const isLeftOut = of.indexing === undefined && lacksField(indexKey);
       return [indexKey, isLeftOut ? undefined : keyAt, space === OF_INDEX.hidden];
     };
-    const candidates = search?.candidates(prefixOfTerms(ofRoom, space), [from, to]);
+    const candidates = search?.candidates(prefixOfBlocks(ofRoom, space), [from, to]);
     if (candidates) {
       for (const [indexKey, keyAt] of candidates) yield placeOf(indexKey, keyAt);
       return;
@@ -363,7 +354,7 @@ function* shortened(places: Iterable<Place>, length: number): Generator<Place> {
     yield [indexKey.slice(length), keyAt === undefined ? keyAt : keyAt - length, isHiddenPlace];
 }
 
-/** Takes two lists in the same order. Of two places with one index key, it gives that of the first list. */
+/** Takes two lists in the same order. Of two places with one index key, it gives the first that has a row. */
 function* merged(
   first: Iterator<Place>,
   second: Iterator<Place>,
@@ -372,7 +363,10 @@ function* merged(
   let one: Place | undefined = first.next().value;
   let other: Place | undefined = second.next().value;
   while (one !== undefined || other !== undefined) {
-    if (one !== undefined && one[0] === other?.[0]) other = second.next().value;
+    if (one !== undefined && one[0] === other?.[0]) {
+      if (one[1] === undefined) one = other;
+      other = second.next().value;
+    }
     if (one !== undefined && (other === undefined || one[0] < other[0] !== isDescending)) {
       yield one;
       one = first.next().value;

@@ -65,13 +65,16 @@ export const OF_INDEX = {
   stored: 's',
   /** By index key: the hidden places of rows (queries/row-keys.ts). */
   hidden: 'h',
-  /** By one of the letters above, a term and an index key: the entries of an index over words (term-entries.ts). */
-  terms: 'w',
+  /** By one of the letters above: the terms of an index over words (terms/block.ts). */
+  blocks: 'b',
   /** By offset: the index keys of a row for which a migration or the schema has made them. */
   notes: 'm',
   /** The offsets of the rows of later versions, which have no entry. */
   newer: 'n',
 } as const;
+
+/** In place of the id of a room: the blocks of an index that still have removed entries (terms/block-writer.ts). */
+export const REMAINS_OF_INDEX = '!';
 
 /** The rows from the key `from` on are not entered yet, if their offsets are from `start` to below `end`. */
 export interface IndexBuild {
@@ -130,6 +133,8 @@ export interface Header {
   indexes?: readonly StoredIndex[] | undefined;
   /** The ids of those whose entries are still there. They are garbage. */
   droppedIndexes?: readonly number[] | undefined;
+  /** Of the blocks of indexes over words. */
+  lastBlockId?: number | undefined;
   hasGarbage: boolean;
   /** Whether the engine's files may have something that must be erased. */
   needsErasure: boolean;

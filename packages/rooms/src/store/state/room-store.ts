@@ -6,7 +6,7 @@ import { Events } from './events.ts';
 import { History } from './history.ts';
 import { IndexEntries } from './index-entries.ts';
 import { Indexes } from './indexes.ts';
-import type { Shared } from './layout.ts';
+import { SPACES, type Shared } from './layout.ts';
 import { Rooms } from './rooms.ts';
 import { Rows } from './rows.ts';
 import { Usage } from './usage.ts';
@@ -34,6 +34,8 @@ export class RoomStore {
   readonly usage: Usage;
   readonly eventQueue: EventQueue;
   readonly #shared: Shared;
+  /** Counts the calls of `requestErasure` that have left work for `collectGarbage`. */
+  #erasureCount = 0;
 
   constructor(shared: Shared) {
     this.#shared = shared;
@@ -80,13 +82,26 @@ export class RoomStore {
     }
   }
 
-  /** Removes the entries of dropped indexes and of deleted rooms. */
+  /** Makes garbage of what indexes still have of deleted and replaced rows. */
+  requestErasure(): void {
+    if (!this.indexEntries.leavesRemains) return;
+    this.#shared.header.hasGarbage = true;
+    this.#erasureCount++;
+  }
+
+  /** Removes the entries of dropped indexes and of deleted rooms, and the remains of rows in indexes. */
   *collectGarbage(): Steps {
+    const { table, header } = this.#shared;
     yield* this.indexEntries.removeDropped();
-    yield* this.rooms.collectGarbage(
-      (roomKey) => this.rows.release(roomKey),
-      (roomKey) => this.indexEntries.removeRoom(roomKey),
-    );
+    for (let served = -1; served < this.#erasureCount || table.hasKeysUnder(SPACES.garbage);) {
+      yield* this.rooms.collectGarbage(
+        (roomKey) => this.rows.release(roomKey),
+        (roomKey) => this.indexEntries.removeRoom(roomKey),
+      );
+      served = this.#erasureCount;
+      yield* this.indexEntries.removeRemains();
+    }
+    header.hasGarbage = false;
   }
 
   /** Drops what is too old, or points to records that the log does not have any more. */
@@ -98,5 +113,6 @@ export class RoomStore {
     yield* this.writes.expire(sinceMs);
     yield* this.usage.expire();
     yield* this.rooms.expire();
+    if (this.indexEntries.leavesRemains) this.#shared.header.hasGarbage = true;
   }
 }

@@ -139,7 +139,7 @@ export class Rooms {
 
   /** Removes the entries of deleted rooms. Others remove theirs `before` and `after` that. */
   *collectGarbage(before: (roomKey: string) => Steps, after: (roomKey: string) => Steps): Steps {
-    const { table, header } = this.#shared;
+    const { table } = this.#shared;
     while (table.hasKeysUnder(SPACES.garbage))
       for (const rooms of table.pages(keysUnder(SPACES.garbage), BYTES, NAMES_PER_STEP))
         for (const [key] of rooms) {
@@ -149,7 +149,6 @@ export class Rooms {
           yield* after(key.slice(1));
           table.delete(key);
         }
-    header.hasGarbage = false;
   }
 
   /** Forgets the rooms that retention has emptied. Marks are remembered for good, because pages ask about them. */
