@@ -3,10 +3,13 @@ import { Bus, topic } from '@odradek/client';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import { defineApp, type App, type HandledChange } from '@odradek/rooms/app';
 import { describe, expect, expectTypeOf, it } from 'vitest';
+import { whileStopped } from '../testing/backups.ts';
 import { numbers } from '../testing/test-app.ts';
 import { startBoard } from '../testing/test-board.ts';
 import { startClient } from '../workload/client-host.ts';
 import type { RoomsWorldOptions } from './rooms-world.ts';
+
+type HandlerContext = Parameters<NonNullable<App['handlers']>[number]['handle']>[1];
 
 interface Issue {
   readonly to: string;
@@ -17,6 +20,7 @@ interface Deploy {
   readonly formerly?: string;
   readonly previous?: boolean;
   readonly attempts?: number;
+  readonly timeoutMs?: number;
   readonly isNewer?: boolean;
   readonly retiredHandlers?: string[];
 }
@@ -31,12 +35,16 @@ async function start(first: Deploy = {}, options: Partial<RoomsWorldOptions> = {
   const calls: string[] = [];
   const values: unknown[] = [];
   const plain: unknown[] = [];
-  /** It runs when the lists have been changed. */
-  const hooks = { after: (_: HandledChange<Issue>): unknown => undefined };
-  async function handle(write: HandledChange<Issue>): Promise<void> {
+  /** They run before and after the lists are changed. */
+  const hooks = {
+    before: (_: HandlerContext): unknown => undefined,
+    after: (_: HandledChange<Issue>): unknown => undefined,
+  };
+  async function handle(write: HandledChange<Issue>, context: HandlerContext): Promise<void> {
     const { key, value, previous, isPreviousLost } = write;
     // `compact` writes there.
     if (write.room === 'b') return;
+    await hooks.before(context);
     calls.push(`${isPreviousLost ? '?' : (previous?.to ?? '')}>${value?.to ?? ''}`);
     values.push(previous);
     if (isPreviousLost) for (const it of lists) if (it.endsWith(`:${key}`)) lists.delete(it);
@@ -267,6 +275,82 @@ describe('the previous row', () => {
     await deploy({ name: null, retiredHandlers: ['lists'] });
     expect(await isKept(SECRET)).toBe(false);
   });
+});
+
+describe('a call that goes on after its time', () => {
+  async function startLate(then: (room: ReturnType<HandlerContext['room']>) => unknown = () => {}) {
+    const started = await start({ timeoutMs: 1000 });
+    const { hooks } = started;
+    let resume = (): void => {};
+    await started.assign('1', 'ann');
+    await started.listed();
+    hooks.before = async (context) => {
+      const room = context.room('b');
+      hooks.before = () => undefined;
+      await new Promise<void>((resolve) => (resume = resolve));
+      await then(room);
+    };
+    await started.assign('1', 'bob');
+    expect(await started.listed()).toBe('bob:1');
+    return { ...started, resume };
+  }
+
+  it.each([
+    [{ to: 'ann' }, 'ann:1'],
+    [null, ''],
+  ])('is followed by another if the row has become %o', async (value, right) => {
+    const { server, run, write, listed, resume } = await startLate();
+    await write('1', value);
+    await listed();
+    resume();
+    expect([await listed(), await run(server().failures('lists').list())]).toEqual([right, []]);
+  });
+
+  it('needs no other if the row is unchanged', async () => {
+    const { listed, calls, resume } = await startLate();
+    resume();
+    expect([await listed(), calls]).toEqual(['bob:1', ['>ann', 'ann>bob', 'ann>bob']]);
+  });
+
+  it('cannot use the rooms of its context', async () => {
+    const { server, run, listed, resume } = await startLate((room) =>
+      room.publish('issues', { key: 'late', value: { to: 'bob' } }),
+    );
+    resume();
+    await listed();
+    expect(await run(server().room('b').read('issues'))).toEqual([]);
+  });
+});
+
+it('gives the handler the rows of a topic that has gone back behind its progress', async () => {
+  const { world, assign, write, listed, calls } = await start();
+  for (const key of ['same', 'moved', 'removed']) await assign(key, 'ann');
+  await listed();
+  const { memory } = world.brokers[0]!.disk;
+  const isRestored = ({ name }: { name: string }): boolean => !name.includes(`${STATE}-0/`);
+  const files = new Map<string, Uint8Array>();
+  await whileStopped(world, async () => {
+    const volume = memory.mount();
+    for (const { name } of (await volume.list('')).filter(isRestored))
+      files.set(name, (await volume.readSmall(name))!);
+    await volume.close();
+  });
+  await assign('moved', 'bob');
+  await write('removed', null);
+  await assign('new', 'bob');
+  await listed();
+  calls.length = 0;
+  await whileStopped(world, async () => {
+    const volume = memory.mount();
+    for (const { name } of (await volume.list('')).filter(isRestored)) await volume.remove(name);
+    for (const { store } of world.servers) store.lose();
+    // The log of the state topic has grown since that clean stop.
+    for (const [name, bytes] of files)
+      if (!name.endsWith('.kafka_cleanshutdown')) await volume.replace(name, bytes);
+    await volume.close();
+  });
+  expect(await listed()).toBe('ann:moved,ann:removed,ann:same');
+  expect(calls.toSorted()).toEqual(['>ann', 'bob>', 'bob>ann']);
 });
 
 describe('an erasure', () => {

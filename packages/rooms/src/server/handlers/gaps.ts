@@ -1,12 +1,14 @@
 /**
  * Compaction removes a tombstone after some time, so a handler with `previous` that was far behind may miss a removal. This
- * notices the offsets without a record during one claim, and has such removals written again.
+ * notices the offsets without a record during one claim, and has such removals written again. A log that has lost its
+ * end counts as one with gaps, and its rows may also have gone back to earlier versions.
  */
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { HandlerParts } from './open-writes.ts';
 import { PreviousRows } from './previous-rows.ts';
 import type { Progress } from './progress.ts';
+import { repairRows } from './repairs.ts';
 
 const RETRY_MS = 5000;
 
@@ -58,17 +60,19 @@ export class Gaps {
 
   /** It runs beside the handler's calls, because it reads all that the handler has, and the claim must be renewed meanwhile. */
   mend(waiting: readonly LogRecord[]): void {
-    this.#mending = this.#repeatRemovals(waiting).then(() => void (this.#mending = undefined));
+    this.#mending = this.#compare(waiting).then(() => void (this.#mending = undefined));
   }
 
   /** Never rejects. */
-  async #repeatRemovals(waiting: readonly LogRecord[]): Promise<void> {
+  async #compare(waiting: readonly LogRecord[]): Promise<void> {
     const { services, calls } = this.#parts;
     const { name: handler } = calls.handler;
     const noticed = this.#noticed;
+    const end = this.#partition.nextOffset;
     try {
       const rows = await PreviousRows.of(services, handler, this.#partition);
       await rows.repeatRemovals(waiting);
+      await repairRows(this.#parts, this.#partition, rows, waiting, end);
       this.#mended = noticed;
     } catch (error) {
       if (!this.#partition.changes.isClosed)

@@ -23,6 +23,7 @@ import type { Services } from '../services.ts';
 import type { Changes } from '../waiting.ts';
 import { eventOffsetOf, isErasure, isWithdrawn, latestOf, survivorsOf } from './present-state.ts';
 import { PreviousRows, type Previous } from './previous-rows.ts';
+import { timelyRooms } from './timely-rooms.ts';
 
 /** How often a call out of order is repeated because its value has changed meanwhile. */
 const ROUNDS_MAX = 10;
@@ -66,6 +67,8 @@ export class HandlerCalls {
     'Error',
     'Timeout',
   ]);
+  /** A handler with `previous` has ended a call for this version of a row after its time. */
+  onLateEnd: (partition: FollowedPartition, shown: LogRecord) => void = () => {};
   readonly #table: string;
   readonly #services: Services;
   readonly #room: HandlerContext['room'];
@@ -254,25 +257,29 @@ export class HandlerCalls {
     prepare: () => T | Promise<T>,
     callback: (argument: T, context: HandlerContext) => unknown,
   ): Promise<Failure | undefined> {
-    const { timeoutMs } = this.handler;
+    const { timeoutMs, previous } = this.handler;
     await attempt.whenAllowed?.();
     let argument: T | undefined;
     let failure: Failure | undefined;
     let hasEnded = false;
+    let isLate = false;
+    const room = previous ? timelyRooms(this.#room, () => isLate) : this.#room;
     void (async () => {
       try {
         argument = await prepare();
-        await callback.call(this.handler, argument, { attempt: attempt.number, room: this.#room });
+        await callback.call(this.handler, argument, { attempt: attempt.number, room });
       } catch (error) {
         failure = { error, isFinal: argument === undefined && !isOutage(error), shown };
       }
       hasEnded = true;
       this.#changes.notify();
+      if (isLate && previous && !isErasure(shown)) this.onLateEnd(attempt.partition, shown);
     })();
     if (await this.#changes.until(() => hasEnded, timeoutMs)) {
       this.outcomes.add(failure === undefined ? 'Returned' : 'Error');
       return failure;
     }
+    isLate = true;
     this.outcomes.add('Timeout');
     return {
       error: new Error(`the handler has not returned within ${timeoutMs} ms`),

@@ -14,6 +14,7 @@ import { GRACE_MS, PartitionHandler } from './partition-handler.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { endsOf, type LogEnds } from './log-ends.ts';
 import { ProgressRow, firstProgress } from './progress.ts';
+import { repairLateCall } from './repairs.ts';
 
 /** How long a server that stops tries to store the progress. */
 const LAST_SAVE_MS = 1000;
@@ -49,7 +50,9 @@ export class Handlers {
     this.#parts = (services.app.handlers ?? []).map((handler) => {
       const calls = new HandlerCalls(handler, services, host.room, this.#changes);
       const failures = new FailedWrites(services, calls, host.ready);
-      return { services, calls, failures, turns: new Turns(handler.concurrency) };
+      const parts = { services, calls, failures, turns: new Turns(handler.concurrency) };
+      calls.onLateEnd = (partition, shown) => void repairLateCall(parts, partition, shown);
+      return parts;
     });
   }
 

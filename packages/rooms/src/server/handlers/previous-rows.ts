@@ -76,14 +76,26 @@ export class PreviousRows {
       // The retry of a failure runs beside the room's calls, which may have dropped it meanwhile.
       await this.#store(shown);
       await this.#change(entry.room, entry.key!, null, (stored) =>
-        stored && isSameOrigin(originOf(stored), originOf(entry))
-          ? { value: null, headers: [] }
-          : NO_WRITE,
+        stored && isSameEntry(stored, entry) ? { value: null, headers: [] } : NO_WRITE,
       );
     }
     // It may have found no place before.
     await this.#store(shown);
     return undefined;
+  }
+
+  /** Whether the handler should have this present version of a row, but was not given it last. */
+  async lacks(row: LogRecord): Promise<boolean> {
+    if (!this.#services.logs.isInPartition(row.room, this.#partition.client)) return false;
+    const entries = (await this.#entriesOf(row)).filter((it) => it !== undefined);
+    return entries.length === 0 ? this.#shelf.isWhole : !entries.some((it) => isCopyOf(it, row));
+  }
+
+  /** Notes that the handler may have acted on any version of the row, so that a call with `isPreviousLost` follows. */
+  async doubt({ room, key, offset }: LogRecord): Promise<void> {
+    const entry = lostEntryOf({ key: key!, topicId: this.#partition.topicId, offset });
+    const overflow = placesOf(key!).at(-1)!;
+    await this.#change(givenRoomOf(this.#shelf.name, room), overflow, null, () => entry);
   }
 
   /** Takes the content of the row's versions, in case the handler cannot cope with one. */
@@ -226,6 +238,12 @@ export class PreviousRows {
 
 const isSameOrigin = (a: Origin, b: Origin): boolean =>
   a.offset === b.offset && a.timestampMs === b.timestampMs;
+
+/** An entry that stands for several versions may stand for more each time that it is written. */
+const isSameEntry = (stored: LogRecord, entry: LogRecord): boolean =>
+  originOf(entry).timestampMs === undefined
+    ? stored.offset === entry.offset
+    : isSameOrigin(originOf(stored), originOf(entry));
 
 function isCopyOf(entry: LogRecord, { offset, timestampMs, value }: LogRecord): boolean {
   const origin = originOf(entry);
