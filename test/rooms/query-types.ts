@@ -1,5 +1,15 @@
 /** What compiles of queries, tables and views, and what does not. The type check is the test. */
-import { count, mutation, query, table, topic, type Room } from '@odradek/rooms/strict';
+import {
+  count,
+  mutation,
+  query,
+  table,
+  topic,
+  words,
+  type Room,
+  type RowsTopic,
+  type Table,
+} from '@odradek/rooms/strict';
 import { expectTypeOf } from 'vitest';
 import { z } from 'zod';
 
@@ -58,6 +68,22 @@ const issues = topic('issues', {
   }),
   indexes: { byLabel: ['labels[]', 'state', 'author.age'] },
 });
+
+// A path or a search names no field of a row, so a topic without a type has unknown rows.
+const byLabel = { byLabel: ['labels[]', 'n'], byState: ['state'] } as const;
+const listed = topic('listed', {
+  keep: 'latest',
+  indexes: { byLabel: ['labels[]', 'n'], byState: ['state'] },
+});
+const nested = topic('nested', { keep: 'latest', indexes: { byAuthor: ['author.name'] } });
+const searched = topic('searched', { keep: 'latest', indexes: { byText: [words('text'), 'n'] } });
+const untypedTable = table(listed, 'notes', { indexes: byLabel });
+expectTypeOf(listed).toEqualTypeOf<RowsTopic<unknown>>();
+expectTypeOf(nested).toEqualTypeOf<RowsTopic<unknown>>();
+expectTypeOf(searched).toEqualTypeOf<RowsTopic<unknown>>();
+expectTypeOf(untypedTable).toEqualTypeOf<Table<unknown, unknown>>();
+// @ts-expect-error -- a type that is given still checks the paths
+topic<{ labels: string[] }>('typed', { keep: 'latest', indexes: { byTag: ['tags[]'] } });
 
 // @ts-expect-error -- the state is no list
 topic('orders', { keep: 'latest', value: Order, indexes: { byState: ['state[]'] } });

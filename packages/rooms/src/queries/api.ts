@@ -48,6 +48,14 @@ export type Indexes<V = unknown> = Readonly<
   Record<string, readonly (PathOf<V> | NoInfer<Words<PathOf<V>>>)[]>
 >;
 
+/** Indexes of which a field is a path or `words()`. Such a field says nothing about the type of a row. */
+export type IndexesWithPaths<Name extends string, Field extends string> = Readonly<
+  Record<Name, readonly Field[]>
+> &
+  NoInfer<
+    [Extract<Field, Words | `${string}${'.' | '[]'}${string}`>] extends [never] ? never : unknown
+  >;
+
 /** What an index can order. A date counts as its ISO text. */
 export type IndexValue = string | number | boolean | null | Date;
 

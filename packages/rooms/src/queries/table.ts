@@ -2,7 +2,7 @@ import type { Format, ReceivedAs, SentAs } from '@odradek/client';
 import { topic as describe, TOPIC_OPTIONS } from '@odradek/client/topic';
 import { checkOptions, pickOptions, type OptionTable } from '@odradek/ports/options';
 import { rowsIn } from '../client/front/queries/table-rows.ts';
-import type { Indexes, Table, TableOptions } from './api.ts';
+import type { Indexes, IndexesWithPaths, Table, TableOptions } from './api.ts';
 import { wholeTable } from './selection.ts';
 import { TABLE_NAME, joinName } from './tables.ts';
 import { nameOf } from './virtual-topic.ts';
@@ -21,6 +21,12 @@ export function table<
   name: string,
   options: TableOptions<I> & { readonly value: V },
 ): Table<SentAs<V>, ReceivedAs<V>, I>;
+/** Describes a table whose rows have no type, with an index over a path or over words. */
+export function table<Name extends string, Field extends string>(
+  topic: Table['topic'],
+  name: string,
+  options: TableOptions & { readonly indexes: IndexesWithPaths<Name, Field> },
+): Table<unknown, unknown>;
 /** Describes a table by the type of its rows. Nothing checks the values at run time. */
 export function table<V = unknown>(
   topic: Table['topic'],
