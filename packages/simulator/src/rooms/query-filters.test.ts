@@ -271,3 +271,26 @@ it.each<[object, string]>([
   const { world, server } = await start('ann', {});
   await expect(world.result(server.query(issues, options as never))).rejects.toThrow(message);
 });
+
+it('allows fewer items in an indexed list if a view can hide many other fields of its index', async () => {
+  const indexes = { wide: ['labels[]', 'a', 'b', 'c', 'd', 'e', 'f', 'g'] };
+  const [viewed, plain] = ['viewed', 'plain'].map((name) =>
+    topic(name, { keep: 'latest', indexes }),
+  );
+  const app = defineApp({
+    topics: { viewed: viewed!, plain: plain! },
+    authenticate: () => undefined,
+    rooms: { team: { read: () => true, view: { viewed: () => true } } },
+  } as never);
+  const world = await startBoard(app);
+  const write = (name: string, length: number) =>
+    world.result(
+      world.servers[0]!.server!.room('team').publish(name, {
+        key: 'a',
+        value: { labels: numbers(length) },
+      }),
+    );
+  await write('viewed', 62);
+  await expect(write('viewed', 63)).rejects.toThrow(/labels\[\] has 63 items.*62/);
+  await write('plain', 1000);
+});

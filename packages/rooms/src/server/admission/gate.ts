@@ -9,6 +9,7 @@ import type { AnyTopic, App } from '../../app/rules.ts';
 import { storingTopicOf, tableOfRecord } from '../../app/tables.ts';
 import { ITEMS_MAX, jsonOf } from '../../queries/index-key.ts';
 import { isList, valuesAt } from '../../queries/paths.ts';
+import { hideableIn } from '../../queries/row-keys.ts';
 import { joinName, tableOfKey } from '../../queries/tables.ts';
 import { countFields, shapeOf, type JsonShape } from '../../records/json.ts';
 import type { Content } from '../../records/room-record.ts';
@@ -36,6 +37,8 @@ import { isJson, problemOfContent, refused } from './validate-form.ts';
 import type { WriterPolicy } from './writers.ts';
 
 const FIELDS_LENGTH_MAX = 200;
+/** Of one row in an index over a list, with its hidden places (queries/row-keys.ts). */
+const INDEX_ENTRIES_MAX = 8 * ITEMS_MAX;
 
 export interface Origin extends Pick<DecodeOptions, 'isUntimed'> {
   readonly services: Services;
@@ -225,15 +228,28 @@ function withValue(it: Validation, next: Decoded): Verdict {
   return it.policy.unknownFields === 'refuse' ? refuseUnknown(it) : dropUnknown(it);
 }
 
-function whyListTooLong({ topic, content, seen }: Validation): Refused | undefined {
+/** It depends on the schema alone, so that a refusal does not tell which hidden fields a row has. */
+function itemsMaxIn(app: App, topic: AnyTopic, fields: readonly string[]): number {
+  if (!Object.values(app.viewed ?? {}).some((names) => names.includes(topic.name)))
+    return ITEMS_MAX;
+  const hideable = hideableIn(topic.value, fields).filter((at) => !isList(fields[at]!));
+  return Math.min(ITEMS_MAX, Math.floor(INDEX_ENTRIES_MAX / 2 ** hideable.length));
+}
+
+function whyListTooLong({ origin, topic, content, seen }: Validation): Refused | undefined {
   if (topic.indexes === undefined || content.value === null) return undefined;
   for (const fields of Object.values(topic.indexes)) {
     const list = fields.find(isList);
     if (list === undefined) continue;
     const { length } = valuesAt(seen ?? jsonOf(topic, content), list);
-    if (length <= ITEMS_MAX) continue;
+    const itemsMax = itemsMaxIn(origin.services.app, topic, fields);
+    if (length <= itemsMax) continue;
     const subject = `the indexed list ${list}`;
-    const reason = describeExcess(subject, length, 'the fixed limit', ITEMS_MAX, 'items');
+    const limit =
+      itemsMax < ITEMS_MAX
+        ? 'the limit beside the optional fields of its index'
+        : 'the fixed limit';
+    const reason = describeExcess(subject, length, limit, itemsMax, 'items');
     return refused('RecordTooLarge', reason);
   }
   return undefined;

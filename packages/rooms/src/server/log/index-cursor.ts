@@ -14,13 +14,11 @@ import { isWithin, type IndexRange } from '../../queries/selection.ts';
 import { keyInTable } from '../../queries/tables.ts';
 import type { Scanned, ScanStep } from '../../store/state/indexes.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
+import { FilterCost } from './filter-cost.ts';
 import { LogRecord } from './log-record.ts';
 
 /** To pass over so many entries of an index costs as much as to read one row. */
 export const KEYS_PER_ROW = 10;
-
-/** To find the words in so many bytes of a row costs as much as to read one more. */
-const SEARCHED_BYTES_PER_ROW = 1024;
 
 /** A filter is wasteful if it has refused so many rows, and this many for each one that has passed. */
 const REFUSED_MIN = 1000;
@@ -63,6 +61,7 @@ export class IndexCursor {
   /** Without the filter. */
   readonly #order: Scanned;
   readonly #table: RowsDescription | undefined;
+  readonly #filterCost: FilterCost | undefined;
   #refused = 0;
   #passed = 0;
 
@@ -72,6 +71,7 @@ export class IndexCursor {
     this.#selection = selection;
     this.#order = selection.filter ? { ...selection, filter: undefined } : selection;
     this.#table = table;
+    this.#filterCost = selection.filter && new FilterCost(table!, selection.filter);
   }
 
   /** Whether another index would spare it most of its work. */
@@ -91,7 +91,8 @@ export class IndexCursor {
   ): CursorStep & { readonly rows: Iterable<PlacedRow> } {
     const room = this.#room;
     const count = Math.ceil(rowsMax);
-    const options = { after: this.edge, count, hasHiddenPlaces: viewer !== undefined };
+    const bytes = this.#filterCost?.stepBytes;
+    const options = { after: this.edge, count, bytes, hasHiddenPlaces: viewer !== undefined };
     const step = indexes.scan(room, this.#selection, options);
     const place = (whole: LogRecord, ownKey: string | undefined): PlacedRow | undefined =>
       this.#placed(whole, ownKey, viewer);
@@ -109,9 +110,7 @@ export class IndexCursor {
       }
     }
     const { cost, keys } = this.#pass(step, step.rows.length);
-    const searched = wordsTestIn(this.#selection.filter) ? step.rows : [];
-    const bytes = searched.reduce((sum, { row }) => sum + row.encoded.length, 0);
-    return { cost: cost + Math.floor(bytes / SEARCHED_BYTES_PER_ROW), keys, rows: rows() };
+    return { cost: cost + (this.#filterCost?.of(step.rows) ?? 0), keys, rows: rows() };
   }
 
   /** Counts rows for a price of about `costMax`. Without a view or a filter it need not read them. */

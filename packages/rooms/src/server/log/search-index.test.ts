@@ -190,3 +190,18 @@ it('follows migrations, and removes the terms that an earlier result of one has 
   await partition.store.whenErased();
   expect(partition.written().filter((it) => it.startsWith('X'))).toEqual([]);
 });
+
+it('charges a filter by the items of the lists that it tests, and then makes short steps', async () => {
+  const partition = await reopen(new Partition(true), [TABLE]);
+  for (const n of upTo(4)) put(partition, `k${n}`, { long: upTo(4000), n });
+  const costOf = (filter: Record<string, unknown>): number =>
+    search(partition, '', { filter }).cost;
+  const filter = { OR: upTo(10).map((n) => ({ long: { has: -1 - n }, n: 0 })) };
+  expect(costOf({ n: 1 })).toBeLessThan(10);
+  expect(costOf({ tags: { has: 'y' } })).toBeLessThan(10);
+  expect(costOf({ long: { has: -1 } })).toBeGreaterThan(80);
+  expect(costOf(filter)).toBeGreaterThan(800);
+  const cursor = new IndexCursor('r', search(partition, '', { filter }).selection, TABLE);
+  cursor.read(partition.state, 50);
+  expect(cursor.isAll).toBe(false);
+});

@@ -35,6 +35,8 @@ export interface ScanOptions {
   readonly after?: string | undefined;
   /** The most rows. At least 1. */
   readonly count: number;
+  /** The step ends with the row by which it has read so many. By default that is `SCAN_BYTES`. */
+  readonly bytes?: number | undefined;
   /** Whether a row also comes at its hidden places (queries/row-keys.ts). */
   readonly hasHiddenPlaces?: boolean;
 }
@@ -132,7 +134,7 @@ export class Indexes {
     );
   }
 
-  /** The next rows, of about `SCAN_BYTES` at most. It may leave out those that lack a word of the filter, and checks no more of it. */
+  /** The next rows. It may leave out those that lack a word of the filter, and checks no more of it. */
   scan(
     room: string,
     selection: Scanned,
@@ -197,13 +199,14 @@ export class Indexes {
 
   #read(room: string, selection: Scanned, options: ScanOptions): ReturnType<Indexes['scan']> {
     const rows: IndexedRow[] = [];
+    const { bytes: bytesMax = SCAN_BYTES } = options;
     let bytes = 0;
     const step = this.#walk(room, selection, options, (indexKey, keyAt, isHiddenPlace) => {
       const key = storedKeyOf(selection.table, lowestKeyFrom(indexKey.slice(keyAt))!);
       const row = this.#rows.get(room, key);
       if (row === undefined) throw new DamagedStore('the row of an entry in an index is missing');
       bytes += row.encoded.length;
-      return rows.push({ indexKey, row, isHiddenPlace }) < options.count && bytes < SCAN_BYTES;
+      return rows.push({ indexKey, row, isHiddenPlace }) < options.count && bytes < bytesMax;
     });
     return { ...step, rows };
   }
