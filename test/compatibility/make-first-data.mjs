@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-storage|folder-address|gaps|handler-ids|hidden-default|high-time|identities|indexes|jms|journal|kept-writes|last-cancel|long-index|made-at|mutations|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|servers|sqlite-blocks|stored-answers|streams|taking-back|unfinished|unsent-defaults|users|versions CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-storage|folder-address|gaps|handler-ids|hidden-default|high-time|identities|indexes|jms|journal|kept-writes|last-cancel|long-index|made-at|mutations|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|servers|sqlite-blocks|stored-answers|streams|taking-back|unfinished|unsent-defaults|users|versions|words CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -22,6 +22,7 @@ import { makeServers } from './servers/make.mjs';
 import { makeSqliteBlocks } from './sqlite-blocks/make.mjs';
 import { makeStoredAnswers } from './stored-answers/make.mjs';
 import { makeUnfinished } from './unfinished/make.mjs';
+import { makeWords } from './words/make.mjs';
 
 const [kind, ...paths] = process.argv.slice(2);
 const [checkout, file] = paths.map((it) => resolve(it));
@@ -527,6 +528,7 @@ const MAKERS = {
   'room-state': () => makeRoomState(writeProgram),
   'high-time': () => makeHighTime(writeProgram),
   paths: () => makePaths(writeProgram),
+  words: () => makeWords(writeProgram),
   indexes: () => makeIndexes(writeProgram),
 
   'peer-talk': () => makePeerTalk(writeProgram),
