@@ -21,7 +21,9 @@ const VOCABULARY = 50_000;
 const TITLE_WORDS = 6;
 const BODY_WORDS = 54;
 const LIMIT = 50;
-const SEARCHES = 100;
+const SEARCHES = Number(process.argv[3]);
+/** Our store then gets the rows in no order, so that all blocks of its index keep changing. */
+const IS_SHUFFLED = process.argv[4] === 'true';
 /** FTS5 commits so many rows at once. Our store decides that by its memory. */
 const ROWS_PER_COMMIT = 5000;
 
@@ -165,13 +167,12 @@ const folder = (name: string): string => {
 };
 const plain = await openOurs(folder('plain'), false);
 await plain.close();
-/** These rows do not come in the order of the index, so all of its blocks keep changing. */
-const shuffled = issues
-  .map((issue) => [random.uint32(), issue] as const)
-  .toSorted(([one], [other]) => one - other)
-  .map(([, issue]) => issue);
-const unordered = await openOurs(folder('unordered'), true, shuffled);
-const ours = await openOurs(folder('ours'), true);
+const shuffled = (): Issue[] =>
+  issues
+    .map((issue) => [random.uint32(), issue] as const)
+    .toSorted(([one], [other]) => one - other)
+    .map(([, issue]) => issue);
+const ours = await openOurs(folder('ours'), true, IS_SHUFFLED ? shuffled() : issues);
 const fts5 = await openFts5(folder('fts5'));
 const lineOf = (own: number, bare: number) => ({
   ours: own,
@@ -179,24 +180,18 @@ const lineOf = (own: number, bare: number) => ({
   ratio: Math.round((10 * own) / bare) / 10,
 });
 const lines: Record<string, object> = {
-  'write a row': {
-    ...lineOf(ours.writeMicros, fts5.writeMicros),
-    'ours, shuffled': unordered.writeMicros,
-  },
+  'write a row': lineOf(ours.writeMicros, fts5.writeMicros),
   'write it without an index': { ours: plain.writeMicros },
   'bytes on disk for a row': lineOf(bytesPerRowIn(folder('ours')), bytesPerRowIn(folder('fts5'))),
 };
 for (const [kind, texts] of searches) {
   const own = await timed(texts, ours.search);
-  const ofShuffled = await timed(texts, unordered.search);
   // The rows were inserted in the order of `modified`, which spares bare FTS5 the sorting that an app would need.
   const bare = await timed(texts, fts5.searchBy('rowid'));
   const sorted = await timed(texts.slice(0, SEARCHES / 5), fts5.searchBy('modified'));
-  for (const { found } of [own, ofShuffled])
-    if (found !== bare.found) throw new Error(`${kind}: ${found} and ${bare.found} rows`);
+  if (own.found !== bare.found) throw new Error(`${kind}: ${own.found} and ${bare.found} rows`);
   lines[kind] = {
     ...lineOf(own.micros, bare.micros),
-    'ours, shuffled': ofShuffled.micros,
     'FTS5 sorted': sorted.micros,
     rows: own.found / SEARCHES,
   };
@@ -210,4 +205,3 @@ output.log(`${ROWS} issues, Node ${process.versions.node}, microseconds of CPU t
 output.table(lines);
 fts5.close();
 await ours.close();
-await unordered.close();
