@@ -21,7 +21,9 @@ const VOCABULARY = 50_000;
 const TITLE_WORDS = 6;
 const BODY_WORDS = 54;
 const LIMIT = 50;
-const SEARCHES = 100;
+const SEARCHES = Number(process.argv[3]);
+/** Our store then gets the rows in no order, so that all blocks of its index keep changing. */
+const IS_SHUFFLED = process.argv[4] === 'true';
 /** FTS5 commits so many rows at once. Our store decides that by its memory. */
 const ROWS_PER_COMMIT = 5000;
 
@@ -92,7 +94,7 @@ async function timed(texts: readonly string[], search: (text: string) => number)
   return { found, micros: await cpuOf(texts.length, () => texts.forEach(search)) };
 }
 
-async function openOurs(directory: string, hasIndex: boolean) {
+async function openOurs(directory: string, hasIndex: boolean, inserted: readonly Issue[] = issues) {
   const indexes = hasIndex ? { byText: [words('title', 'body'), 'state', 'modified'] } : undefined;
   const table = topic('issues', { keep: 'latest', ...(indexes && { indexes }) });
   const logger = silentLogger;
@@ -112,7 +114,7 @@ async function openOurs(directory: string, hasIndex: boolean) {
     }
     await store.write();
   }
-  const writeMicros = await cpuOf(ROWS, () => write(issues));
+  const writeMicros = await cpuOf(ROWS, () => write(inserted));
   function search(text: string): number {
     const where = { words: text, state: 'open' };
     const selection = selectionOf(table, { index: 'byText', where, order: 'desc' }, LIMIT);
@@ -165,7 +167,12 @@ const folder = (name: string): string => {
 };
 const plain = await openOurs(folder('plain'), false);
 await plain.close();
-const ours = await openOurs(folder('ours'), true);
+const shuffled = (): Issue[] =>
+  issues
+    .map((issue) => [random.uint32(), issue] as const)
+    .toSorted(([one], [other]) => one - other)
+    .map(([, issue]) => issue);
+const ours = await openOurs(folder('ours'), true, IS_SHUFFLED ? shuffled() : issues);
 const fts5 = await openFts5(folder('fts5'));
 const lineOf = (own: number, bare: number) => ({
   ours: own,

@@ -8,19 +8,20 @@ import { DamagedStore, SCAN_BYTES } from '../engine/port.ts';
 import { retired } from '../table/buffered-table.ts';
 import { EVERYTHING, textIn, textKey, type KeyRange } from '../table/keys.ts';
 import type { Steps } from '../table/lists.ts';
+import { TermSearch } from '../terms/term-search.ts';
 import { IndexChecks } from './index-checks.ts';
-import { prefixOf, type IndexEntries } from './index-entries.ts';
+import { ENTRY, prefixOf, prefixOfBlocks, type IndexEntries } from './index-entries.ts';
 import { endOfTable, lowestKeyFrom } from './key-order.ts';
 import { OF_INDEX, type Shared, type StoredIndex } from './layout.ts';
 import type { Rooms } from './rooms.ts';
 import type { StoredRow } from './row-format.ts';
 import type { Rows } from './rows.ts';
 import { IndexDisagrees } from './stale-indexes.ts';
-import { ENTRY, prefixOfTerms } from './term-entries.ts';
-import { TermSearch } from './term-search.ts';
 
 /** A step passes over about so many deleted rows at most. */
 const SKIPPED_MAX = 512;
+/** A step of a search ends at the next block once it has made so many reads, besides those for its first place. */
+const SEARCH_READS_MAX = 128;
 /** At a start, so many rows are checked at each end of a room and of its part of an index, in so many rooms. */
 const SAMPLED_ROWS = 4;
 const SAMPLED_ROOMS = 4;
@@ -34,10 +35,10 @@ export interface ScanOptions {
   readonly after?: string | undefined;
   /** The most rows. At least 1. */
   readonly count: number;
+  /** The step ends with the row by which it has read so many. By default that is `SCAN_BYTES`. */
+  readonly bytes?: number | undefined;
   /** Whether a row also comes at its hidden places (queries/row-keys.ts). */
   readonly hasHiddenPlaces?: boolean;
-  /** Whether the filter has refused most rows so far. A search then spends more on ruling out candidates. */
-  readonly isSparse?: boolean;
 }
 
 interface WalkOptions extends ScanOptions {
@@ -133,7 +134,7 @@ export class Indexes {
     );
   }
 
-  /** The next rows, of about `SCAN_BYTES` at most. It may leave out those that lack a word of the filter, and checks no more of it. */
+  /** The next rows. It may leave out those that lack a word of the filter, and checks no more of it. */
   scan(
     room: string,
     selection: Scanned,
@@ -198,13 +199,14 @@ export class Indexes {
 
   #read(room: string, selection: Scanned, options: ScanOptions): ReturnType<Indexes['scan']> {
     const rows: IndexedRow[] = [];
+    const { bytes: bytesMax = SCAN_BYTES } = options;
     let bytes = 0;
     const step = this.#walk(room, selection, options, (indexKey, keyAt, isHiddenPlace) => {
       const key = storedKeyOf(selection.table, lowestKeyFrom(indexKey.slice(keyAt))!);
       const row = this.#rows.get(room, key);
       if (row === undefined) throw new DamagedStore('the row of an entry in an index is missing');
       bytes += row.encoded.length;
-      return rows.push({ indexKey, row, isHiddenPlace }) < options.count && bytes < SCAN_BYTES;
+      return rows.push({ indexKey, row, isHiddenPlace }) < options.count && bytes < bytesMax;
     });
     return { ...step, rows };
   }
@@ -217,11 +219,12 @@ export class Indexes {
     take: (indexKey: string, keyAt: number, isHiddenPlace: boolean) => boolean,
   ): ScanStep {
     const { after, count } = scanOptions;
-    const search = this.#searchFor(selection, scanOptions);
+    const search = this.#searchFor(selection);
     const options = { ...scanOptions, search };
     const ranges = rangesBehind(selection, after);
     let reached = after;
     let scanned = 0;
+    let searchReadsMax: number | undefined;
     let seeks = 0;
     const ended = (isAll: boolean): ScanStep => ({
       isAll,
@@ -240,9 +243,11 @@ export class Indexes {
       for (const [indexKey, keyAt, isHiddenPlace = false] of places) {
         reached = indexKey;
         scanned++;
+        const searchReads = search?.seeks ?? 0;
+        searchReadsMax ??= searchReads + SEARCH_READS_MAX;
         if (
           keyAt === undefined
-            ? scanned >= count + SKIPPED_MAX
+            ? scanned >= count + SKIPPED_MAX || searchReads >= searchReadsMax
             : !take(indexKey, keyAt, isHiddenPlace)
         )
           return ended(false);
@@ -251,20 +256,9 @@ export class Indexes {
     return ended(true);
   }
 
-  #searchFor(
-    { filter, isDescending, ranges, prefixes }: Scanned,
-    { isSparse = false }: ScanOptions,
-  ): TermSearch | undefined {
+  #searchFor({ filter, isDescending }: Scanned): TermSearch | undefined {
     const test = wordsTestIn(filter);
-    const rangeCount = ranges.length * (prefixes?.length ?? 1);
-    return (
-      test &&
-      new TermSearch(this.#shared.table, soughtTermsOf(test), {
-        isDescending,
-        rangeCount,
-        isSparse,
-      })
-    );
+    return test && new TermSearch(this.#shared.table, soughtTermsOf(test), isDescending);
   }
 
   /** The index keys are without their prefixes, so a row that has several comes once. */
@@ -309,7 +303,7 @@ export class Indexes {
       const isLeftOut = of.indexing === undefined && lacksField(indexKey);
       return [indexKey, isLeftOut ? undefined : keyAt, space === OF_INDEX.hidden];
     };
-    const candidates = search?.candidates(prefixOfTerms(ofRoom, space), [from, to]);
+    const candidates = search?.candidates(prefixOfBlocks(ofRoom, space), [from, to]);
     if (candidates) {
       for (const [indexKey, keyAt] of candidates) yield placeOf(indexKey, keyAt);
       return;
@@ -363,7 +357,7 @@ function* shortened(places: Iterable<Place>, length: number): Generator<Place> {
     yield [indexKey.slice(length), keyAt === undefined ? keyAt : keyAt - length, isHiddenPlace];
 }
 
-/** Takes two lists in the same order. Of two places with one index key, it gives that of the first list. */
+/** Takes two lists in the same order. Of two places with one index key, it gives the first that has a row. */
 function* merged(
   first: Iterator<Place>,
   second: Iterator<Place>,
@@ -372,7 +366,10 @@ function* merged(
   let one: Place | undefined = first.next().value;
   let other: Place | undefined = second.next().value;
   while (one !== undefined || other !== undefined) {
-    if (one !== undefined && one[0] === other?.[0]) other = second.next().value;
+    if (one !== undefined && one[0] === other?.[0]) {
+      if (one[1] === undefined) one = other;
+      other = second.next().value;
+    }
     if (one !== undefined && (other === undefined || one[0] < other[0] !== isDescending)) {
       yield one;
       one = first.next().value;
