@@ -101,6 +101,29 @@ export class Teammate {
     await this.panel.getByRole('combobox', { name }).selectOption({ label });
   }
 
+  /** Of the open issue. */
+  async label(...labels: readonly string[]): Promise<void> {
+    for (const label of labels) {
+      await this.panel.getByLabel('New label').fill(label);
+      await this.page.keyboard.press('Enter');
+      await this.panel.getByRole('button', { name: `Remove ${label}` }).waitFor();
+    }
+  }
+
+  async filter(name: string, label: string): Promise<void> {
+    const bar = this.page.getByRole('group', { name: 'Filters' });
+    await bar.getByRole('combobox', { name }).selectOption({ label });
+  }
+
+  search(text: string): Promise<void> {
+    return this.page.getByRole('searchbox').fill(text);
+  }
+
+  /** The numbers in the heads of the columns. */
+  counts(): Promise<number[]> {
+    return this.page.locator('.count').allTextContents().then((texts) => texts.map(Number));
+  }
+
   async comment(text: string): Promise<void> {
     await this.field('New comment').fill(text);
     await this.click('Comment');

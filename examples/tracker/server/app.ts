@@ -9,6 +9,7 @@ import {
   Id,
   comments,
   counters,
+  formerPeople,
   issues,
   maySee,
   notices,
@@ -48,7 +49,7 @@ export function appOf({
 
   return defineApp({
     ...options,
-    topics: { issues, counters, people, comments, descriptions, notices },
+    topics: { issues, counters, people, formerPeople, comments, descriptions, notices },
     actors: [reminders],
     // A room takes far more than a user, so that nobody can fill the board alone.
     limits: { user: { storedBytes: 50_000_000 }, roomStoredBytes: 1_000_000_000 },

@@ -5,11 +5,12 @@ import { startBroker } from 'odradek/broker';
 import { host } from 'odradek/xstate';
 import { claimDataDir, orRefuse } from '../../common/startup.js';
 import { reminders } from '../shared/reminder.ts';
-import { BOARD, issues, people, type Member } from '../shared/topics.ts';
+import { BOARD, issues, type Member } from '../shared/topics.ts';
 import { openAccounts } from './accounts.ts';
 import { appOf } from './app.ts';
 import { roomsFolderIn } from './database.ts';
 import { log } from './log.ts';
+import { copyFormerPeople, introduce } from './people.ts';
 import { openPostgres } from './postgres.ts';
 import { settingsOf } from './settings.ts';
 import { createSite } from './site.ts';
@@ -29,16 +30,11 @@ const accounts = await openAccounts(settings, database, (user): Promise<void> =>
 async function authenticate(request: AppRequest): Promise<Member | undefined> {
   const user = await accounts.userOf(request);
   // Nothing waits for this, so that the board can still be read when the disk is full.
-  if (user) introduce(user).catch((error: unknown) => log.warn('a name was not stored', { error }));
+  if (user)
+    introduce(broker.room(BOARD), user).catch((error: unknown) =>
+      log.warn('a name was not stored', { error }),
+    );
   return user;
-}
-
-/** The board has everybody's name, so that pages know it offline, too. */
-async function introduce({ id, name = '', isGuest }: Member): Promise<void> {
-  const board = broker.room(BOARD);
-  const known = (await board.get(people, id))?.value;
-  if (known?.name !== name || known.isGuest !== isGuest)
-    await board.publish(people, { key: id, value: { name, isGuest }, author: id });
 }
 
 const app: App = appOf({
@@ -50,6 +46,7 @@ const app: App = appOf({
 const broker = await orRefuse(() =>
   startBroker({ app, dataDir: roomsFolderIn(dataDir), logger: log }),
 );
+await copyFormerPeople(broker.room(BOARD));
 const feed = await database.feed?.(broker);
 const bus = await broker.connect();
 const actors = await host(bus, [reminders]);

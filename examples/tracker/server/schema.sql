@@ -14,4 +14,5 @@ create table if not exists issues (
   voters text[] not null default '{}',
   "isArchived" boolean not null default false
 );
+alter table issues add column if not exists labels text[] not null default '{}';
 create index if not exists issues_by_creator on issues (creator);

@@ -2,7 +2,7 @@
 import { mutation, refuse, type Refusal } from 'odradek/app';
 import * as z from 'zod/mini';
 import { isRank } from './ranks.ts';
-import { Id, Issue, counters, issues, maySee, type Member } from './topics.ts';
+import { Id, Issue, LABELS_MAX, Label, counters, issues, maySee, type Member } from './topics.ts';
 
 const { title, status, priority } = Issue.shape;
 const rank = z.string().check(z.refine(isRank));
@@ -14,6 +14,7 @@ const Change = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('move'), status, rank }),
   z.strictObject({ type: z.literal('rename'), title }),
   z.strictObject({ type: z.literal('prioritize'), priority }),
+  z.strictObject({ type: z.literal('label'), label: Label, isOn: z.boolean() }),
   z.strictObject({ type: z.literal('assign'), to: z.nullable(Id) }),
   z.strictObject({ type: z.literal('vote'), isFor: z.boolean() }),
   z.strictObject({ type: z.literal('archive') }),
@@ -35,6 +36,7 @@ export function created(draft: Draft, number: number | null, { user, timestampMs
     status: draft.status,
     rank: draft.rank,
     priority: 'normal',
+    labels: [],
     creator: user.id,
     createdMs: timestampMs,
     assignment: null,
@@ -61,6 +63,12 @@ export function changed(
       return { ...issue, title: change.title };
     case 'prioritize':
       return { ...issue, priority: change.priority };
+    case 'label': {
+      const others = issue.labels.filter((label) => label !== change.label);
+      if (!change.isOn) return { ...issue, labels: others };
+      if (others.length >= LABELS_MAX) return refuse(`an issue may have ${LABELS_MAX} labels`);
+      return { ...issue, labels: [...others, change.label].toSorted() };
+    }
     case 'assign': {
       const { to } = change;
       return { ...issue, assignment: to === null ? null : { to, by: user.id, atMs: timestampMs } };

@@ -1,5 +1,5 @@
 /** The app's data, for the page and the server. */
-import { table, topic } from 'odradek/app';
+import { table, topic, words } from 'odradek/app';
 import * as z from 'zod/mini';
 
 /** The room with `issues` and `people`. */
@@ -13,11 +13,15 @@ export const STATUSES = ['backlog', 'todo', 'doing', 'done'] as const;
 export const PRIORITIES = ['low', 'normal', 'high', 'urgent'] as const;
 export const NAME_LENGTH_MAX = 60;
 export const TITLE_LENGTH_MAX = 200;
+export const LABEL_LENGTH_MAX = 24;
+export const LABELS_MAX = 8;
 export const COMMENT_LENGTH_MAX = 4000;
 
 export const Id = z.string().check(z.regex(/^[\w-]{1,64}$/));
 const text = (lengthMax: number): z.ZodMiniString<string> =>
   z.string().check(z.regex(/\S/), z.maxLength(lengthMax));
+
+export const Label = text(LABEL_LENGTH_MAX);
 
 export const Issue = z.strictObject({
   /** Null until the server has given one. */
@@ -26,6 +30,7 @@ export const Issue = z.strictObject({
   status: z.enum(STATUSES),
   rank: z.string(),
   priority: z.enum(PRIORITIES),
+  labels: z.array(Label),
   creator: Id,
   createdMs: z.number(),
   assignment: z.nullable(z.strictObject({ to: Id, by: Id, atMs: z.number() })),
@@ -46,6 +51,8 @@ export interface Member {
 export const maySee = (issue: Issue, user: Member): boolean =>
   !user.isGuest || issue.creator === user.id;
 
+const Person = z.strictObject({ name: z.string(), isGuest: z.optional(z.boolean()) });
+
 const Comment = z.strictObject({ text: text(COMMENT_LENGTH_MAX) });
 export type Comment = z.infer<typeof Comment>;
 
@@ -59,14 +66,21 @@ export type Notice = z.infer<typeof Notice>;
 export const issues = topic('issues', {
   value: Issue,
   keep: 'latest',
-  indexes: { byColumn: ['isArchived', 'status', 'rank'], byNumber: ['number'] },
+  version: 2,
+  migrate: { 2: { add: { labels: [] } } },
+  indexes: {
+    byColumn: ['isArchived', 'status', 'rank'],
+    byLabel: ['labels[]', 'isArchived', 'status', 'rank'],
+    byText: [words('title', 'labels[]'), 'isArchived', 'status', 'rank'],
+    byNumber: ['number'],
+  },
 });
 /** A table of `issues`, so that one mutation can change both. */
 export const counters = table(issues, 'counters', { value: z.int() });
-export const people = topic('people', {
-  value: z.strictObject({ name: z.string(), isGuest: z.optional(z.boolean()) }),
-  keep: 'latest',
-});
+/** A table of `issues`, so that a query can bring an issue together with its assignee. */
+export const people = table(issues, 'people', { value: Person });
+/** Earlier versions of the tracker kept the names here. The server copies them into `people`. */
+export const formerPeople = topic('people', { value: Person, keep: 'latest' });
 export const comments = topic('comments', { value: Comment, keep: 'forever' });
 export const notices = topic('notices', { value: Notice, keep: 'forever' });
 /** The name of the topic in descriptions.ts. */

@@ -6,14 +6,15 @@ import { combine } from '@atlaskit/pragmatic-drag-and-drop/utils/combine';
 import { memo, useEffect, useRef, useState, type ReactNode } from 'react';
 import { Vote } from '../issue/vote.tsx';
 import { PRIORITY_LABELS, numberOf } from '../labels.ts';
-import { Avatar } from '../shell/avatar.tsx';
+import { Face } from '../shell/avatar.tsx';
+import { Tag } from '../shell/tag.tsx';
 import { linkTo } from '../shell/route.ts';
 import type { IssueRow } from './columns.ts';
 import type { Place } from './moves.ts';
 
 export const Card = memo(function Card({ row }: { row: IssueRow }): ReactNode {
-  const { id, value: issue, isPending } = row;
-  const { status, title, priority, assignment } = issue;
+  const { id, value: issue, related, isPending } = row;
+  const { status, title, priority, labels, assignment } = issue;
   const slot = useRef<HTMLLIElement>(null);
   const card = useRef<HTMLDivElement>(null);
   const [isDragged, setDragged] = useState(false);
@@ -58,6 +59,13 @@ export const Card = memo(function Card({ row }: { row: IssueRow }): ReactNode {
         >
           {title}
         </a>
+        {labels.length > 0 && (
+          <div className="row">
+            {labels.map((label) => (
+              <Tag key={label} label={label} />
+            ))}
+          </div>
+        )}
         <div className="row">
           <small className="number">{numberOf(issue)}</small>
           {priority !== 'normal' && (
@@ -65,7 +73,7 @@ export const Card = memo(function Card({ row }: { row: IssueRow }): ReactNode {
           )}
           {isPending && <span className="unsent">Unsent</span>}
           <Vote id={id} issue={issue} />
-          {assignment && <Avatar userId={assignment.to} />}
+          {assignment && <Face name={related.assignee?.value.name} />}
         </div>
       </div>
     </li>

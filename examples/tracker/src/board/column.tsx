@@ -2,16 +2,17 @@ import { autoScrollForElements } from '@atlaskit/pragmatic-drag-and-drop-auto-sc
 import { dropTargetForElements } from '@atlaskit/pragmatic-drag-and-drop/adapter/element-adapter';
 import { combine } from '@atlaskit/pragmatic-drag-and-drop/utils/combine';
 import { Circle, CircleCheck, CircleDashed, Contrast, Plus } from 'lucide-react';
-import { useCount, useQuery } from 'odradek/react';
-import { useEffect, useMemo, useRef, useState, type ReactNode } from 'react';
+import { useQuery } from 'odradek/react';
+import { useEffect, useRef, useState, type ReactNode } from 'react';
 import { createIssue } from '../../shared/mutations.ts';
 import { TITLE_LENGTH_MAX, issues, type Status } from '../../shared/topics.ts';
-import { STATUS_LABELS, numberOf } from '../labels.ts';
+import { STATUS_LABELS } from '../labels.ts';
 import { Composer } from '../shell/composer.tsx';
 import { GrowingList } from '../shell/growing-list.tsx';
 import { useTeam } from '../team.ts';
 import { Card } from './card.tsx';
-import { inColumn, rankAt, type IssueRow } from './columns.ts';
+import { inColumn, rankAt } from './columns.ts';
+import { isFiltering, type BoardFilter } from './filter.ts';
 import type { Place } from './moves.ts';
 
 const ICONS: Record<Status, ReactNode> = {
@@ -24,35 +25,21 @@ const ICONS: Record<Status, ReactNode> = {
 /** A page on plain http has no `crypto.randomUUID`. */
 const newId = (): string => crypto.getRandomValues(new BigUint64Array(1))[0]!.toString(36);
 
-/** The most rows that a query can have. */
-const SEARCHED_MAX = 10_000;
-
-const matches = ({ value }: IssueRow, sought: string): boolean =>
-  `${numberOf(value)} ${value.title}`.toLowerCase().includes(sought);
-
 interface Props {
   readonly status: Status;
-  readonly sought: string;
+  readonly filter: BoardFilter;
+  /** Of all issues that pass the filter, also those that are not loaded. */
+  readonly count: number;
   readonly isAdding: boolean;
   readonly onAddTo: (status: Status | undefined) => void;
 }
 
-export function Column({ status, sought, isAdding, onAddTo }: Props): ReactNode {
+export function Column({ status, filter, count, isAdding, onAddTo }: Props): ReactNode {
   const { board } = useTeam();
   const ref = useRef<HTMLElement>(null);
   const plus = useRef<HTMLButtonElement>(null);
   const [isOver, setOver] = useState(false);
-  const column = useQuery(board, issues, inColumn(status));
-  const { rows, loadMore } = column;
-  const { count } = useCount(board, issues, inColumn(status));
-  // An index cannot find a part of a title, so a search loads the column.
-  useEffect(() => {
-    if (sought && column.hasMore) loadMore(SEARCHED_MAX);
-  }, [sought, column.hasMore, loadMore]);
-  const shown = useMemo(
-    () => (sought ? rows.filter((it) => matches(it, sought)) : rows),
-    [rows, sought],
-  );
+  const column = useQuery(board, issues, inColumn(status, filter));
   const label = STATUS_LABELS[status];
 
   useEffect(() => {
@@ -86,7 +73,7 @@ export function Column({ status, sought, isAdding, onAddTo }: Props): ReactNode 
       <header className="row">
         {ICONS[status]}
         <h2>{label}</h2>
-        <span className="count muted grow">{sought ? shown.length : count}</span>
+        <span className="count muted grow">{count}</span>
         <button
           ref={plus}
           className="quiet"
@@ -118,8 +105,10 @@ export function Column({ status, sought, isAdding, onAddTo }: Props): ReactNode 
           }}
         />
       )}
-      {column.isComplete && shown.length === 0 && <p className="empty">No issues</p>}
-      <GrowingList className="cards" items={shown} query={column}>
+      {column.isComplete && column.rows.length === 0 && (
+        <p className="empty">{isFiltering(filter) ? 'No matches' : 'No issues'}</p>
+      )}
+      <GrowingList className="cards" items={column.rows} query={column}>
         {(row) => <Card key={row.id} row={row} />}
       </GrowingList>
     </section>

@@ -7,7 +7,8 @@ import { STATUSES, type Status } from '../../shared/topics.ts';
 import { STATUS_LABELS } from '../labels.ts';
 import { report } from '../shell/problem.ts';
 import { useTeam } from '../team.ts';
-import { cardsIn, columnOf, rankAt } from './columns.ts';
+import { columnOf, rankAt, type IssueRow } from './columns.ts';
+import type { BoardFilter } from './filter.ts';
 
 /** Above or below a card, or without one, at the top or the bottom of the column. */
 export type Place = { status: Status; side: 'above' | 'below'; beside?: string };
@@ -19,7 +20,7 @@ const ARROWS: Record<string, readonly [across: number, down: number]> = {
   ArrowDown: [0, 1],
 };
 
-/** The keys follow the page and not the data, because a search hides cards. */
+/** The keys follow the page and not the data, because a column renders only its first cards. */
 const linksIn = (status: Status): HTMLElement[] => [
   ...document.querySelectorAll<HTMLElement>(`[data-status=${status}] [data-issue]`),
 ];
@@ -44,7 +45,7 @@ function nextPlace(id: string, from: Status, across: number, down: number): Plac
   return beside ? { status: from, side: down < 0 ? 'above' : 'below', beside } : undefined;
 }
 
-export function useMoves(): {
+export function useMoves(filter: BoardFilter): {
   announcement: string;
   onKeyDown(event: KeyboardEvent): void;
 } {
@@ -52,16 +53,21 @@ export function useMoves(): {
   const [announcement, announce] = useState('');
   const lastMove = useRef(Promise.resolve());
 
+  const cardsIn = useCallback(
+    (status: Status): readonly IssueRow[] => columnOf(board, status, filter).getSnapshot().rows,
+    [board, filter],
+  );
+
   const move = useCallback(
     async (id: string, { status, side, beside }: Place): Promise<void> => {
       if (beside === id) return;
-      const cards = cardsIn(board, status);
+      const cards = cardsIn(status);
       const neighbor = cards.findIndex(({ key }) => key === beside);
       const [above, below] = neighbor < 0 ? [0, cards.length] : [neighbor, neighbor + 1];
-      const rank = rankAt(board, status, side === 'above' ? above : below);
+      const rank = rankAt(board, status, side === 'above' ? above : below, filter);
       // The card moves before the call is stored, and the focus has to follow before the next key.
-      const stop = columnOf(board, status).subscribe(() => {
-        const now = cardsIn(board, status);
+      const stop = columnOf(board, status, filter).subscribe(() => {
+        const now = cardsIn(status);
         const moved = now.find(({ key, value }) => key === id && value.rank === rank);
         if (!moved) return;
         const position = now.indexOf(moved) + 1;
@@ -73,7 +79,7 @@ export function useMoves(): {
       });
       await board.mutate(changeIssue, { id, change: { type: 'move', status, rank } }).finally(stop);
     },
-    [board],
+    [board, filter, cardsIn],
   );
 
   useEffect(
@@ -95,7 +101,7 @@ export function useMoves(): {
     // A key that comes quickly starts where the one before has left the card.
     lastMove.current = lastMove.current
       .then(async () => {
-        const status = STATUSES.find((it) => cardsIn(board, it).some(({ key }) => key === id));
+        const status = STATUSES.find((it) => cardsIn(it).some(({ key }) => key === id));
         if (status === undefined) return;
         if (!event.shiftKey) return focusNext(id, status, ...arrow);
         const place = nextPlace(id, status, ...arrow);

@@ -1,18 +1,14 @@
-import { useRows } from 'odradek/react';
 import type { ReactNode } from 'react';
-import { people, type Issue } from '../../shared/topics.ts';
+import type { Issue } from '../../shared/topics.ts';
 import { rankAt } from '../board/columns.ts';
 import { PRIORITY_LABELS, STATUS_LABELS } from '../labels.ts';
-import { useChange, useTeam } from '../team.ts';
+import { useAssignees, useChange, useTeam } from '../team.ts';
+import { Labels } from './labels.tsx';
 
 export function Fields({ id, issue }: { id: string; issue: Issue }): ReactNode {
   const change = useChange(id);
   const { board } = useTeam();
-  const { rows } = useRows(board, people);
-  const names = [...rows]
-    .filter(([, { value }]) => !value.isGuest)
-    .map(([userId, { value }]) => [userId, value.name] as const)
-    .sort(([, one], [, other]) => one.localeCompare(other));
+  const names = useAssignees();
   return (
     <fieldset disabled={issue.isArchived}>
       <Choice
@@ -33,6 +29,7 @@ export function Fields({ id, issue }: { id: string; issue: Issue }): ReactNode {
         value={issue.assignment?.to ?? ''}
         onChoose={(to) => change({ type: 'assign', to: to || null })}
       />
+      <Labels id={id} labels={issue.labels} />
     </fieldset>
   );
 }

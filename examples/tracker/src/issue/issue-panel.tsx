@@ -1,8 +1,9 @@
 import { Pencil, X } from 'lucide-react';
+import { parent } from 'odradek/app';
 import { usePresence, useQuery, useRoomStatus } from 'odradek/react';
 import { Suspense, lazy, useEffect, useState, type ReactNode } from 'react';
 import { mayArchive } from '../../shared/mutations.ts';
-import { TITLE_LENGTH_MAX, issues, roomOfIssue, type Issue } from '../../shared/topics.ts';
+import { TITLE_LENGTH_MAX, issues, people, roomOfIssue, type Issue } from '../../shared/topics.ts';
 import { numberOf } from '../labels.ts';
 import { WhoIsHere } from '../shell/avatar.tsx';
 import { Banner, Banners } from '../shell/banners.tsx';
@@ -10,7 +11,7 @@ import { Composer } from '../shell/composer.tsx';
 import { Dialog } from '../shell/dialog.tsx';
 import { Time } from '../shell/time.tsx';
 import { Connection } from '../shell/toolbar.tsx';
-import { useChange, useName, useTeam } from '../team.ts';
+import { UNKNOWN_NAME, useChange, useTeam } from '../team.ts';
 import { Comments } from './comments.tsx';
 import { Fields } from './fields.tsx';
 import { Vote } from './vote.tsx';
@@ -27,7 +28,10 @@ const Reminder = lazy(() => import('./reminder.tsx').catch(() => missing));
 
 export function IssuePanel({ id, onClose }: { id: string; onClose: () => void }): ReactNode {
   const { rooms, board, userId } = useTeam();
-  const { rows, isReady, isComplete } = useQuery(board, issues, { key: id });
+  const { rows, isReady, isComplete } = useQuery(board, issues, {
+    key: id,
+    with: { creator: parent(people, 'creator') },
+  });
   const issue = rows[0]?.value;
   const absence = isComplete ? 'This issue was not found.' : 'This issue is not on this device.';
   const room = rooms.room(roomOfIssue(id));
@@ -56,7 +60,7 @@ export function IssuePanel({ id, onClose }: { id: string; onClose: () => void })
       <div className="details stack">
         {issue ? (
           <>
-            <Heading id={id} issue={issue} />
+            <Heading id={id} issue={issue} creator={rows[0]?.related.creator?.value.name} />
             <div className="fields">
               <Fields id={id} issue={issue} />
               <Suspense>
@@ -93,9 +97,14 @@ export function IssuePanel({ id, onClose }: { id: string; onClose: () => void })
   );
 }
 
-function Heading({ id, issue }: { id: string; issue: Issue }): ReactNode {
+interface HeadingProps {
+  readonly id: string;
+  readonly issue: Issue;
+  readonly creator: string | undefined;
+}
+
+function Heading({ id, issue, creator = UNKNOWN_NAME }: HeadingProps): ReactNode {
   const change = useChange(id);
-  const creator = useName(issue.creator);
   const [isEditing, setEditing] = useState<boolean>();
   if (isEditing)
     return (

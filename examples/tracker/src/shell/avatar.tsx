@@ -1,6 +1,6 @@
 import type { Member } from 'odradek/app';
 import type { CSSProperties, ReactNode } from 'react';
-import { useName } from '../team.ts';
+import { UNKNOWN_NAME, useName } from '../team.ts';
 
 const FACES_MAX = 5;
 
@@ -8,7 +8,10 @@ export const hueOf = (name: string): number =>
   [...name].reduce((hue, letter) => (hue * 31 + letter.codePointAt(0)!) % 360, 0);
 
 export function Avatar({ userId }: { userId: string | null }): ReactNode {
-  const name = useName(userId);
+  return <Face name={useName(userId)} />;
+}
+
+export function Face({ name = UNKNOWN_NAME }: { name: string | undefined }): ReactNode {
   const initials = name.split(/\s+/, 2).map(([first]) => first?.toUpperCase());
   return (
     <span

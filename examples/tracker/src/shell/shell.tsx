@@ -1,11 +1,12 @@
 import { ArchiveIcon, InboxIcon, SquareKanban } from 'lucide-react';
-import { count, query } from 'odradek/app';
+import { query, totals } from 'odradek/app';
 import { usePresence, useUnread } from 'odradek/react';
 import { useEffect, type ReactNode } from 'react';
 import { STATUSES, inboxOf, issues, notices } from '../../shared/topics.ts';
 import { Account } from '../account/account.tsx';
 import { Board } from '../board/board.tsx';
-import { ARCHIVED, columnOf, inColumn } from '../board/columns.ts';
+import { ARCHIVED, PER_LABEL, columnOf, perColumn } from '../board/columns.ts';
+import { NO_FILTER } from '../board/filter.ts';
 import { IssuePanel } from '../issue/issue-panel.tsx';
 import { Archive } from '../lists/archive.tsx';
 import { Inbox } from '../lists/inbox.tsx';
@@ -23,7 +24,9 @@ export function Shell(): ReactNode {
   // The browser copies only what is in use, and every view should open offline.
   useEffect(() => {
     const stops = [
-      ...STATUSES.flatMap((it) => [columnOf(board, it), count(board, issues, inColumn(it))]),
+      ...STATUSES.map((it) => columnOf(board, it)),
+      totals(board, issues, perColumn(NO_FILTER)),
+      totals(board, issues, PER_LABEL),
       query(board, issues, ARCHIVED),
       inbox.timeline(notices),
     ].map((store) => store.subscribe(() => {}));
