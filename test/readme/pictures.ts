@@ -11,7 +11,7 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 import { Teammate } from '../tracker/teammate.ts';
 import { TrackerServer } from '../tracker/tracker-server.ts';
 
-const SCREEN = { viewport: { width: 1280, height: 620 }, deviceScaleFactor: 1.5 };
+const SCREEN = { viewport: { width: 1280, height: 680 }, deviceScaleFactor: 1.5 };
 const fileOf = (name: string): string => join(import.meta.dirname, `../../docs/start/${name}.png`);
 
 const ISSUES: readonly [
@@ -35,6 +35,15 @@ const ISSUES: readonly [
   ['Backlog', 'Resize photos before they are uploaded', 2, 'High', 'Eve'],
 ];
 
+const LABELS = {
+  Checkout: ['bug', 'billing'],
+  Export: ['billing'],
+  Translate: ['ui'],
+  Dark: ['ui'],
+  'Sign in': ['accounts'],
+  Resize: ['speed'],
+};
+
 async function pictureTracker(): Promise<void> {
   await using data = await temporaryFolder();
   await using server = await TrackerServer.start(await buildExample('tracker'), {
@@ -52,6 +61,8 @@ async function pictureTracker(): Promise<void> {
     await bob.open(title);
     await bob.choose('Priority', priority);
     await bob.choose('Assignee', assignee);
+    for (const [start, labels] of Object.entries(LABELS))
+      if (title.startsWith(start)) await bob.label(...labels);
     await bob.close();
     for (const voter of [bob, eve, ann].slice(0, votes)) await voter.vote(title);
   }

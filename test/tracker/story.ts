@@ -40,10 +40,13 @@ export async function planTogether({ ann, bob, look }: Scene): Promise<void> {
   await ann.open('Login');
   await ann.choose('Assignee', 'Bob');
   await ann.choose('Priority', 'Urgent');
+  await ann.label('bug', 'ui');
   await ann.field('Description').pressSequentially('Steps.');
   await ann.comment(MARKUP);
   await bob.page.getByRole('link', { name: 'Inbox 2' }).waitFor();
+  await bob.card('Login').getByRole('img', { name: 'Bob' }).waitFor();
   await bob.open('Login');
+  await bob.sees('Opened by Ann');
   await bob.sees('Steps.');
   await bob.sees(MARKUP);
   expect(await bob.panel.getByRole('button', { name: 'Edit comment' }).count()).toBe(0);
@@ -51,6 +54,33 @@ export async function planTogether({ ann, bob, look }: Scene): Promise<void> {
     await look(who, 'issue');
     await who.close();
   }
+}
+
+const counts = (who: Teammate, ...numbers: readonly number[]): Promise<void> =>
+  expect.poll(() => who.counts()).toEqual(numbers);
+
+export async function findIssues({ ann, bob, look }: Scene): Promise<void> {
+  await bob.filter('Label', 'bug (1)');
+  await shows(bob, [], [], ['#1 Login'], []);
+  await ann.open('Export');
+  await ann.label('bug');
+  await shows(bob, [], ['#2 Export'], ['#1 Login'], []);
+  await counts(bob, 0, 1, 1, 0);
+  await bob.filter('Assignee', 'Nobody');
+  await shows(bob, [], ['#2 Export'], [], []);
+  await look(bob, 'filters');
+  await ann.click('Remove bug');
+  await ann.close();
+  await shows(bob, [], [], [], []);
+  await bob.click('Clear');
+
+  await ann.search('BÜG log');
+  await shows(ann, [], [], ['#1 Login'], []);
+  await counts(ann, 0, 0, 1, 0);
+  await look(ann, 'search');
+  await ann.search('#3');
+  await shows(ann, [], [], ['#3 Search'], []);
+  await ann.click('Clear');
 }
 
 export async function workOffline({ ann, bob, link, server, look }: Scene): Promise<void> {
@@ -78,7 +108,12 @@ export async function workOffline({ ann, bob, link, server, look }: Scene): Prom
     await bob.sees(text);
   await bob.close();
   await shows(bob, ['#2 Export', 'New From the train'], [], ['#3 Search', '#1 Login'], []);
+  await bob.card('Login').getByRole('img', { name: 'Bob' }).waitFor();
   await look(bob, 'offline');
+  await bob.search('the tra');
+  await shows(bob, ['New From the train'], [], [], []);
+  await counts(bob, 1, 0, 0, 0);
+  await bob.click('Clear');
 
   await ann.add('Done', 'Meanwhile');
   await ann.vote('Login');
@@ -126,9 +161,9 @@ export async function catchUp({ ann, bob, look }: Scene): Promise<void> {
   await bob.click('Try again');
   await bob.page.getByRole('alert').waitFor({ state: 'detached' });
   for (const who of [ann, bob]) await who.goTo('Board');
-  await ann.page.getByRole('searchbox').fill('EXP');
+  await ann.search('EXP');
   await shows(ann, ['#2 Export'], [], [], []);
-  await ann.page.getByRole('searchbox').clear();
+  await ann.search('');
 }
 
 export async function loseSession({ ann, bob, look }: Scene): Promise<void> {
@@ -161,7 +196,8 @@ export async function haveGuest({ ann, inviteGuest, look }: Scene): Promise<void
   await gil.isSynced();
   await gil.close();
   await shows(gil, [], ['#7 It crashes'], [], []);
-  expect(await gil.page.locator('.count').allTextContents()).toEqual(['0', '1', '0', '0']);
+  await counts(gil, 0, 1, 0, 0);
+  expect(await gil.page.getByLabel('Label').locator('option').allTextContents()).toEqual(['Label']);
   await look(gil, 'guest');
   const link = await ann.card('Kept').getByRole('link').getAttribute('href');
   await gil.page.goto(new URL(link!, gil.page.url()).href);

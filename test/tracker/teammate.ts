@@ -121,7 +121,10 @@ export class Teammate {
 
   /** The numbers in the heads of the columns. */
   counts(): Promise<number[]> {
-    return this.page.locator('.count').allTextContents().then((texts) => texts.map(Number));
+    return this.page
+      .locator('.count')
+      .allTextContents()
+      .then((texts) => texts.map(Number));
   }
 
   async comment(text: string): Promise<void> {

@@ -18,6 +18,7 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
 import {
   catchUp,
+  findIssues,
   haveGuest,
   loseSession,
   planTogether,
@@ -91,7 +92,15 @@ it('two people use it with nothing but Node', async () => {
   const DATA_DIR = join(folder.path, 'alone');
   await using server = await TrackerServer.start(app, { DATA_DIR });
   const scene = await sceneOf(server, 'light');
-  for (const act of [planTogether, workOffline, catchUp, loseSession, haveGuest, signOut])
+  for (const act of [
+    planTogether,
+    findIssues,
+    workOffline,
+    catchUp,
+    loseSession,
+    haveGuest,
+    signOut,
+  ])
     await act(scene);
   expect(await server.stop()).toBe(0);
   expect(existsSync(join(DATA_DIR, 'rooms/.kafka_cleanshutdown'))).toBe(true);
@@ -107,9 +116,9 @@ it('two people use it on Postgres', async () => {
   const pool = poolOf(postgres.urlOf());
   onTestFinished(() => pool.end());
   const { rows } = await pool.query(
-    `update issues set title = 'From SQL' where number = 1 returning status, cardinality(voters) as votes`,
+    `update issues set title = 'From SQL' where number = 1 returning status, labels, cardinality(voters) as votes`,
   );
-  expect(rows).toEqual([{ status: 'doing', votes: 2 }]);
+  expect(rows).toEqual([{ status: 'doing', labels: ['bug', 'ui'], votes: 2 }]);
   await scene.ann.card('From SQL').waitFor();
 
   // No trigger sees these changes, as after a restore.
@@ -131,7 +140,7 @@ it('two people use it on Postgres', async () => {
     await scene.ann.page.evaluate("document.querySelector('.cards').scrollTop = 1e6");
     return scene.ann.card('Bulk 130').isVisible();
   });
-  await scene.bob.page.getByRole('searchbox').fill('bulk 129');
+  await scene.bob.search('bulk 129');
   await scene.bob.card('Bulk 129').waitFor();
 
   await pool.query(`begin; set local session_replication_role = replica;

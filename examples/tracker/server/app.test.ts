@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import type { App, RoomClient, RoomWrite } from 'odradek/app';
+import { topic, type App, type RoomClient, type RoomWrite } from 'odradek/app';
 import { startTestBroker } from 'odradek/testing';
 import { host } from 'odradek/xstate';
 import { changeIssue, createIssue, type Change } from '../shared/mutations.ts';
@@ -8,8 +8,10 @@ import { rankBetween } from '../shared/ranks.ts';
 import { reminderIdOf, reminders } from '../shared/reminder.ts';
 import {
   BOARD,
+  LABELS_MAX,
   comments,
   counters,
+  formerPeople,
   inboxOf,
   issues,
   notices,
@@ -18,6 +20,7 @@ import {
   type Issue,
 } from '../shared/topics.ts';
 import { appOf } from './app.ts';
+import { copyFormerPeople } from './people.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -69,6 +72,29 @@ test('a board without a counter goes on from its highest number', async () => {
   await broker.room(BOARD).publish(counters, { key: 'issues', value: null });
   await create(ann, 'next');
   assert.equal((await stored('next')).number, (await stored('last')).number! + 1);
+});
+
+test('the issues and names of an earlier version still open', async () => {
+  const board = broker.room(BOARD);
+  await create(ann, 'model');
+  const { labels: _, ...value } = { ...(await stored('model')), title: 'Ancient' };
+  await board.publish(topic('issues', { keep: 'latest' }), { key: 'ancient', value });
+  await board.publish(formerPeople, { key: 'fay', value: { name: 'Fay' } });
+  await copyFormerPeople(board);
+  const [found] = await board.query(issues, { index: 'byText', where: { words: 'ancient' } });
+  assert.deepEqual(found?.value.labels, []);
+  assert.equal((await board.get(people, 'fay'))?.value.name, 'Fay');
+});
+
+test('an issue has each label once, and not too many', async () => {
+  await create(ann, 'labelled');
+  const label = (label: string, isOn = true): Promise<string> =>
+    change(bob, 'labelled', { type: 'label', label, isOn });
+  for (let at = 0; at < LABELS_MAX; at++) await label(`label ${at}`);
+  assert.equal(await label('label 0'), 'sent');
+  assert.match(await label('further'), /may have 8 labels/);
+  await label('label 0', false);
+  assert.equal((await stored('labelled')).labels.length, LABELS_MAX - 1);
 });
 
 test('a guest sees, changes and discusses only their own issues', async () => {

@@ -37,7 +37,7 @@ export function GrowingList<Item>({ items, query, className, children }: Props<I
       {items.slice(0, count).map(children)}
       {(hasMore || !isComplete) && (
         <li className="empty">
-          {error?.message ?? (isOffline && !hasMore ? 'The rest needs a connection' : 'Loading')}
+          {error?.message ?? (isOffline && !hasMore ? 'There may be more online' : 'Loading')}
         </li>
       )}
     </ul>
