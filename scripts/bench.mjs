@@ -56,6 +56,7 @@ const { outputFiles } = await build({
     'rows-server',
     'row-cost-step',
     'query-load',
+    'related-load',
     'profiler',
     'raw-server',
     'raw-append',

@@ -112,6 +112,17 @@ const GOALS = [
     { name: 'first copy, highest memory', atMost: 300 },
     { name: 'commit to page, median', peer: 'other package', atMost: 1.2 },
   ].map((goal) => ({ ...goal, name: `50 of ${ROWS}: ${goal.name}` })),
+  ...[
+    'download of a first visit',
+    'first visit',
+    ...['a changed issue', 'a new comment', 'a new issue'].map(
+      (it) => `commit to page, ${it}, median`,
+    ),
+  ].map((name) => ({
+    name: `50 of 200,000 issues with 1,000,000 comments: ${name}`,
+    peer: 'zero',
+    atMost: 1,
+  })),
   {
     name: 'stored queries: an offline reload shows 50 rows',
     side: '1,000 queries and 100,000 rows',
@@ -163,6 +174,12 @@ const GOALS = [
     peer: '100 open',
     atMost: 2,
   },
+  ...['a new row', 'a new child', 'a changed parent'].map((kind) => ({
+    name: `open queries with relations: ${kind}, CPU time`,
+    side: '10,000 open',
+    peer: '100 open',
+    atMost: 2,
+  })),
   { name: '10,000 actors: steps', side: 'durable', peer: 'in memory', atLeast: 0.15 },
   ...['has taken them over', 'has created them'].map((side) => ({
     name: '1,000,000 actors: highest memory of a host',

@@ -215,6 +215,13 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
     server for queries. It is read once after the copy, and once after all visits and commits.
   - *Offline*, the WebSocket is refused and the scripts are still served. After each reload Odradek's page calls its mutation.
     The run fails unless the next reload shows it, and Postgres has all calls in the end. Zero's writes are not measured.
+- **50 of 200,000 issues with 1,000,000 comments** (\`--only relations-beside-zero --peer zero\`). It is set up and measured like the
+  scenario above. The page shows the 50 newest open issues with one label, each with its owner and its last three comments. A fifth of
+  the issues is open, and a tenth has the label. \`BENCH_ISSUES\` sets another size, with five comments for each issue.
+  - Odradek has the labels as a list in the issue, and indexes it. Zero cannot filter by the items of a list, so it has a table of pairs and
+    \`whereExists\`, and downloads one pair for each issue. Postgres has indexes for its order and its joins.
+  - *Commit to page* has 100 commits of each kind. A new issue pushes the oldest one off the page.
+  - The run fails unless the page has exactly the text that plain SQL gives, at each visit and after each commit.
 - **Stored queries** (\`--only stored-queries\`). Two profiles of Chromium are on disk. A page has shown one query of 50 rows in the
   first. In the second it has also shown 999 others, which together have 100,000 rows of about 300 bytes, in one topic and room. Ten of
   them use another index and are later than the shown answer, so they may have newer versions of its rows. Then the server is stopped.
@@ -286,6 +293,9 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
 - **Open queries** (\`--only open-queries\`). Two servers have the same room with 10,000 lists of three rows, and 100 users. Each user
   follows the two newest rows of one list, or of 100 lists. Server code adds one row after the other, each to the next list that is
   followed. The CPU time is that of all threads of the server, and includes storing the row.
+- **Open queries with relations** (\`--only open-relations\`). The lists and the users are the same, but each query also has the owner and the
+  two newest comments of its rows, and the users are real clients in Node. A *new row* enters a window, a *new child* is a comment on the newest
+  row, and a *changed parent* is the owner. Each write touches one query. A turn has 100 writes of one kind, and lasts until the clients show them all.
 - **Many rooms** (\`--only million-rooms\`). Two brokers with default settings share all cores with the client. A Kafka
   producer writes ten records of 150 bytes into each of their rooms, spread over the whole log. A join is that of a
   connected client, and a round takes the median of many joins to different rooms. For \`from the disk\`, the files are

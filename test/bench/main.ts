@@ -12,7 +12,7 @@ import { cpus, tmpdir, totalmem } from 'node:os';
 import { dirname, join } from 'node:path';
 import { actors, millionActors } from './actors-scenario.ts';
 import { amqp } from './amqp-scenario.ts';
-import { besideZero } from './beside-zero-scenario.ts';
+import { besideZero, relationsBesideZero } from './beside-zero-scenario.ts';
 import { clients } from './client-scenario.ts';
 import { failover, replication, scale } from './cluster-scenario.ts';
 import { consume } from './consume-scenario.ts';
@@ -25,6 +25,7 @@ import { inOwnFolder, PEERS, type Context, type Measurement, type Peer } from '.
 import { millionRooms } from './million-rooms-scenario.ts';
 import { millionRows } from './million-rows-scenario.ts';
 import { openQueries } from './open-queries-scenario.ts';
+import { openRelations } from './open-relations-scenario.ts';
 import { mutations } from './mutations-scenario.ts';
 import { partitions } from './partitions-scenario.ts';
 import { postgres, postgresBulk, postgresWrites } from './postgres-scenario.ts';
@@ -111,6 +112,7 @@ const SCENARIOS: Readonly<Record<string, (context: Context) => Promise<Measureme
   'row-cost': rowCost,
   'row-reads': rowReads,
   'open-queries': openQueries,
+  'open-relations': openRelations,
   streams,
   'streams-reads': streamsReads,
   actors,
@@ -120,6 +122,7 @@ const SCENARIOS: Readonly<Record<string, (context: Context) => Promise<Measureme
   'postgres-writes': postgresWrites,
   'postgres-bulk': postgresBulk,
   'beside-zero': besideZero,
+  'relations-beside-zero': relationsBesideZero,
   'stored-queries': storedQueries,
   tracker,
   restarts,

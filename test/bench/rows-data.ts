@@ -17,6 +17,8 @@ const NAMED_ROOMS = Object.entries(SIZES);
 
 export interface Row {
   readonly room: string;
+  /** Without it, the row is one of the topic itself. */
+  readonly table?: string;
   readonly key: string;
   readonly author: string;
   /** About 300 bytes of JSON. */

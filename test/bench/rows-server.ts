@@ -1,6 +1,6 @@
 /**
- * The server of the scenarios `million-rows`, `row-reads` and `open-queries`.
- * Its arguments are a path from which the package is found, its data folder, and the indexes as JSON.
+ * The server of the scenarios `million-rows`, `row-reads`, `open-queries` and `open-relations`.
+ * Its arguments are a path from which the package is found, its data folder, and as JSON the indexes and the options of its tables.
  */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -16,16 +16,22 @@ const WRITES_AT_ONCE = 200;
 const UNLIMITED = { recordsPerSecond: 1e9, requestsPerSecond: 1e9 };
 
 const installed = createRequire(process.argv[2]!);
-const { defineApp, mutation, topic } = installed('odradek/app') as typeof Strict;
+const { defineApp, mutation, table, topic } = installed('odradek/app') as typeof Strict;
 const { startBroker } = installed('odradek/broker') as typeof Brokers;
 const issues = topic<object>(TOPIC, { keep: 'latest', indexes: JSON.parse(process.argv[4]!) });
+const tables = Object.fromEntries(
+  Object.entries<object>(JSON.parse(process.argv[5]!)).map(([name, options]) => [
+    name,
+    table(issues, name, options) as typeof issues,
+  ]),
+);
 const list = mutation('list', {
   topic: issues,
   args: 'json',
   run: async (tx) => (await tx.list()).size,
 });
 const app = defineApp({
-  topics: { issues },
+  topics: { issues, ...tables },
   authenticate: (_, { token }) => ({ id: token! }),
   rooms: { ':name': { read: () => true, mutations: [list] } },
   limits: { user: UNLIMITED, connection: UNLIMITED },
@@ -40,7 +46,11 @@ let longestStall: () => Promise<number>;
 const commands = {
   usage: ownUsage,
   async write(rows: readonly Row[]): Promise<void> {
-    await Promise.all(rows.map(({ room, ...row }) => broker.room(room).publish(issues, row)));
+    await Promise.all(
+      rows.map(({ room, table, ...row }) =>
+        broker.room(room).publish(table ? tables[table]! : issues, row),
+      ),
+    );
   },
   async writeAll(): Promise<void> {
     for (const rows of shuffledRows(WRITES_AT_ONCE)) await commands.write(rows);

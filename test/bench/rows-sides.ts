@@ -117,11 +117,11 @@ export class RowsServer implements RowsSide {
     return (residentMiB(this.#process!.pid!, 'VmHWM')! * 2 ** 20) / 1e6;
   }
 
-  async start(indexes: object = {}): Promise<void> {
+  async start(indexes: object = {}, tables: object = {}): Promise<void> {
     const exit = new AbortController();
-    this.#process = fork(this.#program, [this.#command, this.folder, JSON.stringify(indexes)]).once(
-      'exit',
-      (code) => exit.abort(`the server has exited with ${code}`),
+    const args = [this.#command, this.folder, JSON.stringify(indexes), JSON.stringify(tables)];
+    this.#process = fork(this.#program, args).once('exit', (code) =>
+      exit.abort(`the server has exited with ${code}`),
     );
     this.#exited = exit.signal;
     this.#address = await this.#answer();

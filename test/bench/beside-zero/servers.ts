@@ -14,11 +14,16 @@ export interface Task {
   readonly side: 'odradek' | 'zero';
   /** Has the files of `apps/`, and finds the side's packages. */
   readonly apps: string;
+  /** Whether the app is that of `apps/related/`. */
+  readonly hasRelations: boolean;
   readonly folder: string;
-  /** A multiple of 5. */
+  /** The number of the issues, which is a multiple of 5. */
   readonly rows: number;
   readonly visits: number;
 }
+
+export const fileOf = ({ apps, hasRelations }: Task, name: string): string =>
+  join(apps, hasRelations ? 'related' : '', name);
 
 /** Every fifth issue is open. A row has about 300 bytes as JSON. */
 export const tableOf = (rows: number): string => `
@@ -68,10 +73,11 @@ export class Servers implements Disposable {
   }
 
   /** Resolves when they have copied the table. */
-  async start({ side, apps, folder }: Task, url: string, sql: pg.Client): Promise<void> {
+  async start(task: Task, url: string, sql: pg.Client): Promise<void> {
+    const { side, apps, folder } = task;
     if (side === 'odradek') {
       await this.#run([
-        join(apps, 'odradek-server.js'),
+        fileOf(task, 'odradek-server.js'),
         `${PORTS.sync}`,
         join(folder, 'data'),
         url,
@@ -80,7 +86,7 @@ export class Servers implements Disposable {
       const copied = 'select from odradek.cursors join odradek.topics using (topic, generation)';
       return until(async () => (await sql.query(copied)).rowCount === 1, COPY_MS_MAX);
     }
-    await this.#run([join(apps, 'zero-server.js'), `${PORTS.api}`]);
+    await this.#run([join(apps, 'zero-server.js'), `${PORTS.api}`, fileOf(task, 'zero-shared.js')]);
     await this.#run([join(apps, '../node_modules/.bin/zero-cache')], {
       ZERO_UPSTREAM_DB: url,
       ZERO_REPLICA_FILE: join(folder, 'zero.db'),
