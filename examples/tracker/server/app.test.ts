@@ -1,9 +1,13 @@
 import assert from 'node:assert/strict';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { topic, type App, type RoomClient, type RoomWrite } from 'odradek/app';
+import { defineApp, topic, type App, type RoomClient, type RoomWrite } from 'odradek/app';
+import { startBroker } from 'odradek/broker';
 import { startTestBroker } from 'odradek/testing';
 import { host } from 'odradek/xstate';
-import { changeIssue, createIssue, type Change } from '../shared/mutations.ts';
+import { changeIssue, createIssue, created, type Change } from '../shared/mutations.ts';
 import { rankBetween } from '../shared/ranks.ts';
 import { reminderIdOf, reminders } from '../shared/reminder.ts';
 import {
@@ -75,11 +79,25 @@ test('a board without a counter goes on from its highest number', async () => {
 });
 
 test('the issues and names of an earlier version still open', async () => {
-  const board = broker.room(BOARD);
-  await create(ann, 'model');
-  const { labels: _, ...value } = { ...(await stored('model')), title: 'Ancient' };
-  await board.publish(topic('issues', { keep: 'latest' }), { key: 'ancient', value });
-  await board.publish(formerPeople, { key: 'fay', value: { name: 'Fay' } });
+  const draft = { id: 'ancient', title: 'Ancient', status: 'todo', rank: 'a0' } as const;
+  const { labels: _, ...value } = created(draft, 1, { user: { id: 'fay' }, timestampMs: 0 });
+  const firstIssues = topic('issues', { keep: 'latest' });
+  const dataDir = await mkdtemp(join(tmpdir(), 'tracker-'));
+  after(() => rm(dataDir, { recursive: true }));
+  const earlier = await startBroker({
+    dataDir,
+    app: defineApp({
+      topics: { firstIssues, formerPeople },
+      authenticate: () => undefined,
+      rooms: { [BOARD]: { read: () => true } },
+    }),
+  });
+  await earlier.room(BOARD).publish(firstIssues, { key: draft.id, value });
+  await earlier.room(BOARD).publish(formerPeople, { key: 'fay', value: { name: 'Fay' } });
+  await earlier.stop();
+
+  await using later = await startBroker({ dataDir, app });
+  const board = later.room(BOARD);
   await copyFormerPeople(board);
   const [found] = await board.query(issues, { index: 'byText', where: { words: 'ancient' } });
   assert.deepEqual(found?.value.labels, []);
