@@ -1,10 +1,11 @@
 /** Measures whether a write that touches one query with relations costs more while many others are open in its room. */
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import type * as Strict from '@odradek/rooms/strict';
-import type * as Odradek from 'odradek';
-import { z } from 'zod';
-import { COMMAND } from '../support/broker-process.ts';
+import { children, parent, table, topic } from '@odradek/rooms';
+import { planOf } from '../../packages/rooms/src/queries/relations/plan.ts';
+import { chainOf, selectionOfChain } from '../../packages/rooms/src/queries/relations/steps.ts';
+import { selectionOf } from '../../packages/rooms/src/queries/selection.ts';
+import { headOf, nameOf } from '../../packages/rooms/src/queries/virtual-topic.ts';
+import { HandMadePage } from '../rooms/hosting/hand-made-page.ts';
 import { until } from '../support/until.ts';
 import { compare, type Context, type Measurement } from './measurement.ts';
 import { TOPIC, type Row } from './rows-data.ts';
@@ -28,59 +29,32 @@ const STRIDE = 7919;
 const KINDS = ['a new row', 'a new child', 'a changed parent'] as const;
 type Kind = (typeof KINDS)[number];
 
-interface Value {
-  readonly list: number;
-  /** Each write has a higher one than all before. */
-  readonly place: number;
-  readonly owner: string;
-  readonly issue: string;
-  readonly text: string;
-}
+const issues = topic(TOPIC, { keep: 'latest', indexes: INDEXES });
+const RELATIONS = {
+  latest: children(table(issues, 'comments', TABLES.comments), {
+    index: 'byIssue',
+    order: 'desc',
+    limit: LIMIT,
+  }),
+  owner: parent(table(issues, 'people', TABLES.people), 'owner'),
+};
 
-/** The places of a list's newest issue, of that one's newest comment, and of its owner, by the write that changes them. */
-type Places = Record<Kind, number | undefined>;
-
-type Watch = (room: Strict.Room, list: number) => () => Places | undefined;
-
-/** The result opens the query of a list. What that returns tells what the query shows, if it is complete. */
-function watchWith({ children, parent, query, table, topic }: typeof Strict): Watch {
-  const value = z.custom<Value>();
-  const issues = topic(TOPIC, { keep: 'latest', value, indexes: INDEXES });
-  const people = table(issues, 'people', { value, ...TABLES.people });
-  const comments = table(issues, 'comments', { value, ...TABLES.comments });
-  return (room, list) => {
-    const newest = query(room, issues, {
-      index: 'byList',
-      where: { list },
-      order: 'desc',
-      limit: LIMIT,
-      with: {
-        owner: parent(people, 'owner'),
-        latest: children(comments, { index: 'byIssue', order: 'desc', limit: LIMIT }),
-      },
-    });
-    newest.subscribe(() => {});
-    return () => {
-      const { rows, isComplete, error } = newest.getSnapshot();
-      if (error) throw error;
-      if (!isComplete) return undefined;
-      const { value, related } = rows[0]!;
-      return {
-        'a new row': value.place,
-        'a new child': related.latest[0]?.value.place,
-        'a changed parent': related.owner?.value.place,
-      };
-    };
-  };
+/** What a page follows for the query of a list: its window and each relation, in the order of `KINDS`. */
+function answersOf(list: number): string[] {
+  const window = selectionOf(issues, { index: 'byList', where: { list }, order: 'desc' }, LIMIT);
+  const { branches } = planOf(issues, window, RELATIONS);
+  const related = branches.map((_, at) => selectionOfChain(chainOf(window, branches, at)));
+  return [window, ...related].map((selection) => nameOf(TOPIC, selection));
 }
 
 class Side {
   readonly side: string;
   readonly #queries: number;
   readonly #server: RowsServer;
-  readonly #clients: { close(): Promise<void> }[] = [];
-  /** The next two are by list. */
-  readonly #shown: ReturnType<Watch>[] = [];
+  readonly #pages: HandMadePage[] = [];
+  /** By list, the ids under which its page follows the answers. */
+  readonly #ids: number[][] = [];
+  /** By list. */
   readonly #newestIssues: string[] = [];
   #written = 0;
   #visited = 0;
@@ -104,37 +78,45 @@ class Side {
           Array.from({ length: ROWS_AT_ONCE }, (_, at) => this.#rowOf(kind, first + at)),
         );
 
-    const installed = createRequire(COMMAND);
-    const { connect } = installed('odradek') as typeof Odradek;
-    const watch = watchWith(installed('odradek/app') as typeof Strict);
     for (let user = 0; user < USERS; user++) {
-      const rooms = `ws://127.0.0.1:${this.#server.port}/bus`;
-      const client = await connect({ rooms, credentials: async () => `user${user}` });
-      this.#clients.push(client);
-      for (let list = user; list < this.#queries; list += USERS)
-        this.#shown[list] = watch(client.room(ROOM), list);
-      await until(() => this.#shown.every((shown, list) => list % USERS !== user || shown()));
+      const page = await HandMadePage.open(`ws://127.0.0.1:${this.#server.port}/bus`);
+      this.#pages.push(page);
+      await page.hello({ token: `user${user}` });
+      await page.join(ROOM);
+      const follow = (name: string): number =>
+        page.request({ type: 'follow', room: ROOM, topic: name, changes: true, views: true });
+      const ids = [follow(headOf(TOPIC))];
+      for (let list = user; list < this.#queries; list += USERS) {
+        this.#ids[list] = answersOf(list).map(follow);
+        ids.push(...this.#ids[list]!);
+      }
+      await page.until(
+        () => page.received.filter(({ type }) => type === 'live').length === ids.length,
+      );
     }
   }
 
-  /** In microseconds for each write. It includes the time until all pages show the writes. */
+  /** In microseconds for each write. It includes the time until the pages have got the rows. */
   async measure(kind: Kind): Promise<number> {
     const lists = Array.from(
       { length: WRITES_PER_TURN },
       () => (this.#visited++ * STRIDE) % this.#queries,
     );
+    for (const { records } of this.#pages) records.clear();
     const firstPlace = this.#written;
+    const hasArrived = (list: number, at: number): boolean =>
+      this.#pages[list % USERS]!.records.get(this.#ids[list]![KINDS.indexOf(kind)]!)?.some(
+        ({ value }) => (value as { place?: number } | null)?.place === firstPlace + at,
+      ) === true;
     const { cpuMs } = await costOf(this.#server, async () => {
       for (const list of lists) await this.#server.write([this.#rowOf(kind, list)]);
-      await until(() =>
-        lists.every((list, at) => this.#shown[list]!()?.[kind] === firstPlace + at),
-      );
+      await until(() => lists.every(hasArrived));
     });
     return (1000 * cpuMs) / WRITES_PER_TURN;
   }
 
   async stop(): Promise<void> {
-    await Promise.all(this.#clients.map((client) => client.close()));
+    for (const page of this.#pages) page.socket.terminate();
     await this.#server.kill();
   }
 
@@ -166,7 +148,10 @@ export async function openRelations(context: Context): Promise<Measurement[]> {
     bySide: sides.map(({ side }) => ({ side, samples: [] as number[] })),
   }));
   try {
-    for (const side of sides) await side.start();
+    for (const side of sides) {
+      await side.start();
+      context.progress(`   ${side.side}`);
+    }
     for (let turn = -WARMUP_TURNS; turn < TURNS; turn++)
       for (const { kind, bySide } of results)
         for (const [at, side] of sides.entries()) {
