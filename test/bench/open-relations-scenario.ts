@@ -31,7 +31,7 @@ type Kind = (typeof KINDS)[number];
 
 const issues = topic(TOPIC, { keep: 'latest', indexes: INDEXES });
 const RELATIONS = {
-  latest: children(table(issues, 'comments', TABLES.comments), {
+  latest: children(table<{ issue: string; place: number }>(issues, 'comments', TABLES.comments), {
     index: 'byIssue',
     order: 'desc',
     limit: LIMIT,
