@@ -1,15 +1,21 @@
 import assert from 'node:assert/strict';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { after, test } from 'node:test';
-import type { App, RoomClient, RoomWrite } from 'odradek/app';
+import { defineApp, topic, type App, type RoomClient, type RoomWrite } from 'odradek/app';
+import { startBroker } from 'odradek/broker';
 import { startTestBroker } from 'odradek/testing';
 import { host } from 'odradek/xstate';
-import { changeIssue, createIssue, type Change } from '../shared/mutations.ts';
+import { changeIssue, createIssue, created, type Change } from '../shared/mutations.ts';
 import { rankBetween } from '../shared/ranks.ts';
 import { reminderIdOf, reminders } from '../shared/reminder.ts';
 import {
   BOARD,
+  LABELS_MAX,
   comments,
   counters,
+  formerPeople,
   inboxOf,
   issues,
   notices,
@@ -18,6 +24,7 @@ import {
   type Issue,
 } from '../shared/topics.ts';
 import { appOf } from './app.ts';
+import { copyFormerPeople } from './people.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -69,6 +76,43 @@ test('a board without a counter goes on from its highest number', async () => {
   await broker.room(BOARD).publish(counters, { key: 'issues', value: null });
   await create(ann, 'next');
   assert.equal((await stored('next')).number, (await stored('last')).number! + 1);
+});
+
+test('the issues and names of an earlier version still open', async () => {
+  const draft = { id: 'ancient', title: 'Ancient', status: 'todo', rank: 'a0' } as const;
+  const { labels: _, ...value } = created(draft, 1, { user: { id: 'fay' }, timestampMs: 0 });
+  const firstIssues = topic('issues', { keep: 'latest' });
+  const dataDir = await mkdtemp(join(tmpdir(), 'tracker-'));
+  after(() => rm(dataDir, { recursive: true }));
+  const earlier = await startBroker({
+    dataDir,
+    app: defineApp({
+      topics: { firstIssues, formerPeople },
+      authenticate: () => undefined,
+      rooms: { [BOARD]: { read: () => true } },
+    }),
+  });
+  await earlier.room(BOARD).publish(firstIssues, { key: draft.id, value });
+  await earlier.room(BOARD).publish(formerPeople, { key: 'fay', value: { name: 'Fay' } });
+  await earlier.stop();
+
+  await using later = await startBroker({ dataDir, app });
+  const board = later.room(BOARD);
+  await copyFormerPeople(board);
+  const [found] = await board.query(issues, { index: 'byText', where: { words: 'ancient' } });
+  assert.deepEqual(found?.value.labels, []);
+  assert.equal((await board.get(people, 'fay'))?.value.name, 'Fay');
+});
+
+test('an issue has each label once, and not too many', async () => {
+  await create(ann, 'labelled');
+  const label = (label: string, isOn = true): Promise<string> =>
+    change(bob, 'labelled', { type: 'label', label, isOn });
+  for (let at = 0; at < LABELS_MAX; at++) await label(`label ${at}`);
+  assert.equal(await label('label 0'), 'sent');
+  assert.match(await label('further'), /may have 8 labels/);
+  await label('label 0', false);
+  assert.equal((await stored('labelled')).labels.length, LABELS_MAX - 1);
 });
 
 test('a guest sees, changes and discusses only their own issues', async () => {
