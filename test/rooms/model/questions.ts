@@ -1,9 +1,11 @@
 /**
- * What a query answers, by plain loops over arrays. The models of a firm and of a device share it. It imports nothing.
+ * What a query answers, by plain loops over arrays. The models of a firm and of a device share it. It imports nothing of the product.
  *
- * A new kind of query gets a property in `Question` and a generator in refinements.ts. One that selects rows, such as a
- * search or the existence of a related row, joins `isSelected`. Included rows and groups are computed from `answerTo`.
+ * A new kind of filter joins `passes`. One that looks at other tables finds its rows with `rowsRelatedTo` of relations.ts,
+ * which computes the included rows from `answerTo`, as groups.ts does the totals.
  */
+import { isFound, searchedBy } from './words.ts';
+
 export type Value = string | number;
 export type Condition = Value | { in?: Value[]; gt?: Value; gte?: Value; lt?: Value; lte?: Value };
 export type ListCondition = { has?: Value; hasSome?: Value[]; hasEvery?: Value[] };
@@ -31,7 +33,7 @@ export interface Question {
 export type Row<V extends object = object> = readonly [key: string, value: V];
 
 /** None if the row lacks the field, and several if its path goes through a list. */
-function valuesOf(row: object, path: string): Value[] {
+export function valuesOf(row: object, path: string): Value[] {
   let values: unknown[] = [row];
   for (const step of path.split('.')) {
     const name = step.replace('[]', '');
@@ -82,7 +84,7 @@ export const previousOf = <Q extends Question>(question: Q): Q => ({
 export function modelOf(indexes: Readonly<Record<string, readonly string[]>>) {
   /** The fields that order the rows. */
   function orderOf({ index, where, orderBy }: Question): readonly string[] {
-    const fields = index ? indexes[index]! : [];
+    const fields = index ? indexes[index]!.filter((it) => !searchedBy(it)) : [];
     let at = orderBy ? fields.indexOf(orderBy) : fields.findIndex((it) => it.includes('[]')) + 1;
     while (at < fields.length && isOneValue(where?.[fields[at]!])) at++;
     return fields.slice(at);
@@ -99,10 +101,14 @@ export function modelOf(indexes: Readonly<Record<string, readonly string[]>>) {
   }
 
   function isSelected(question: Question, key: string, row: object): boolean {
-    const { index, where = {}, filter = {} } = question;
+    const { index, filter = {} } = question;
+    const { words = '', ...where } = question.where ?? {};
+    const first = index && indexes[index]![0]!;
+    const texts = searchedBy(first)?.flatMap((it) => valuesOf(row, it));
     return (
       meets(key, question.key ?? {}) &&
-      (!index || valuesOf(row, indexes[index]![0]!).length > 0) &&
+      (!texts || isFound(texts as string[], words as string)) &&
+      (!first || !!texts || valuesOf(row, first).length > 0) &&
       passes(row, where) &&
       passes(row, filter)
     );

@@ -28,14 +28,18 @@ function conditionOf(random: SeededRandom, values: readonly Value[]): Condition 
   ]);
 }
 
-function filterOf(random: SeededRandom, material: Material, depth = 0): RowFilter {
+export function filterOf(
+  random: SeededRandom,
+  material: Omit<Material, 'row'>,
+  depth = 0,
+): RowFilter {
   const inner = (): RowFilter => filterOf(random, material, depth + 1);
   const groups = depth < DEPTH_MAX ? ['NOT', 'NOT', 'OR', 'OR', 'AND', 'both'] : [];
   const kind = random.pick(['field', 'field', 'field', 'list', 'list', ...groups]);
   if (kind === 'NOT') return { NOT: inner() };
   if (kind === 'both') return { ...inner(), ...inner() };
   if (kind === 'OR' || kind === 'AND') return { [kind]: someOf(random, [inner]).map((it) => it()) };
-  const isList = kind === 'list';
+  const isList = kind === 'list' && Object.keys(material.lists).length > 0;
   const [name, values] = random.pick(Object.entries(isList ? material.lists : material.fields));
   if (!isList) return { [name]: conditionOf(random, values) };
   const items = someOf(random, values);
@@ -46,7 +50,7 @@ function filterOf(random: SeededRandom, material: Material, depth = 0): RowFilte
 
 type Refinement = readonly [chance: number, make: (random: SeededRandom, of: Material) => unknown];
 
-/** By the option that each makes. Relations, searches and groups belong here. */
+/** By the option that each makes. A new entry changes what the recorded seeds of the model of a device generate. */
 const REFINEMENTS: Readonly<Record<string, Refinement>> = {
   filter: [0.45, (random, material) => filterOf(random, material)],
   start: [0.3, (_, material) => material.row()],

@@ -1,14 +1,36 @@
 /** The app of model.ts. */
-import { defineApp, mutation, refuse, table, topic, type App } from '@odradek/rooms/strict';
+import {
+  childOf,
+  defineApp,
+  mutation,
+  refuse,
+  table,
+  topic,
+  words,
+  type App,
+} from '@odradek/rooms/strict';
 import { z } from 'zod';
-import { HIDDEN, INDEXES, type Person } from './model.ts';
+import { plainTreeOf } from '../relations.ts';
+import { optionsOf } from './asking.ts';
+import {
+  CUSTOMER_INDEXES,
+  HIDDEN,
+  INDEXES,
+  VISIT_INDEXES,
+  type Person,
+  type Visit,
+} from './model.ts';
 
 export const ROOM = 'firm/7';
 
 export const orders = topic('orders', {
   keep: 'latest',
   partitions: 1,
-  indexes: INDEXES,
+  indexes: {
+    ...INDEXES,
+    byText: [words('title', 'remarks[]'), 'state', 'price'],
+    byTextAndLabel: [words('title', 'remarks[]', 'site.city'), 'labels[]', 'due'],
+  },
   value: z.object({
     state: z.enum(['open', 'done']),
     due: z.number(),
@@ -20,8 +42,35 @@ export const orders = topic('orders', {
     flags: z.array(z.string()).optional(),
     costs: z.array(z.object({ centre: z.string() })).optional(),
     client: z.object({ rank: z.number(), memo: z.string() }).optional(),
+    title: z.string(),
+    remarks: z.array(z.string()).optional(),
+    customer: z.string().optional(),
+    payer: z.string().optional(),
+    weight: z.number(),
+    margin: z.number().optional(),
   }),
 });
+export const customers = table(orders, 'customers', {
+  indexes: CUSTOMER_INDEXES,
+  value: z.object({
+    name: z.string(),
+    isPrivate: z.boolean(),
+    group: z.object({ head: z.string() }).optional(),
+    payer: z.string().optional(),
+  }),
+});
+export const visits = table(orders, 'visits', {
+  indexes: VISIT_INDEXES,
+  value: z.object({
+    order: z.string(),
+    day: z.number(),
+    note: z.string(),
+    isInternal: z.boolean(),
+    customer: z.string().optional(),
+    price: z.number().optional(),
+  }),
+});
+export const TABLES = { orders, customers, visits };
 export const parts = table(orders, 'parts', {
   value: z.object({ used: z.number() }),
   version: 2,
@@ -51,25 +100,41 @@ export const complete = mutation('complete', {
 export const ask = mutation('ask', {
   topic: orders,
   args: z.any(),
-  run: async (tx, question) => ({
-    rows: [...(await tx.query(question))],
-    count: await tx.count(question),
-  }),
+  async run(tx, question) {
+    const options = optionsOf(question, TABLES);
+    const rows = [...(await tx.query(options.query))];
+    return {
+      rows: rows.map(([key, it]) => plainTreeOf(question.with ? it : { key, value: it })),
+      count: await tx.count(options.count),
+    };
+  },
 });
 
 export const appOf = (people: readonly Person[]): App =>
   defineApp({
-    topics: { orders, parts, audit },
+    topics: { ...TABLES, parts, audit },
     authenticate: (_, { token }) => structuredClone(people.find(({ id }) => id === token)),
     rooms: {
       'firm/:id': {
         read: (_) => true,
-        write: { orders: (user, { previous }) => user.isOffice || previous !== undefined },
+        write: {
+          orders: (user, { previous }) => user.isOffice || previous !== undefined,
+          customers: () => true,
+          visits: () => true,
+        },
         mutations: [complete],
         presence: true,
         view: {
           orders: (user, { value }) =>
             user.isOffice || (value.technician === user.id && { except: HIDDEN }),
+          customers: (user, { value }) =>
+            user.isOffice || (!value.isPrivate && { except: ['payer'] }),
+          visits: childOf(
+            orders,
+            'order',
+            (user: Person, { value }: { value: Visit }) =>
+              user.isOffice || (!value.isInternal && { except: ['price'] }),
+          ),
           audit: (user, { value }) => user.isOffice || value.by === user.id,
         },
       },

@@ -1,15 +1,19 @@
 /** One user's page, with what the model expects of it. It searches all that it receives for what is hidden. */
 import type { Connection } from '@odradek/ports';
-import { count, query } from '@odradek/rooms';
-import type { CountSnapshot, LiveStore, Query, Room } from '@odradek/rooms';
+import { count, query, totals } from '@odradek/rooms';
+import type { CountSnapshot, LiveStore, Query, Room, TotalsSnapshot } from '@odradek/rooms';
 import type { RoomFront } from '@odradek/rooms/client';
 import { ClientPage, type RoomsWorld } from '@odradek/simulator/testing/rooms';
 import { storedRecords } from '../../../../packages/simulator/src/testing/stored-rows.ts';
-import { ROOM, audit, orders, parts } from './app.ts';
+import { plainTreeOf, type Tree } from '../relations.ts';
+import { ROOM, TABLES, audit, orders, parts } from './app.ts';
+import { optionsOf } from './asking.ts';
+import { watchFrames } from './frames.ts';
 import {
   emptyFirm,
   secretsIn,
   type Change,
+  type Firm,
   type Order,
   type Person,
   type Question,
@@ -24,12 +28,18 @@ export interface OpenQuery {
   readonly question: Question;
   readonly rows: Query<Order>;
   readonly count: LiveStore<CountSnapshot>;
+  readonly totals: LiveStore<TotalsSnapshot> | undefined;
   limit: number;
   /** How many rows it has asked for in front of its start. */
   previous: number;
   /** Whether it has had the server's answer for its present limit until the page went offline. */
   isCurrent: boolean;
   close(): void;
+}
+
+function keysIn({ key, related = {} }: Tree): string[] {
+  const rows = Object.values(related).flatMap((it) => (typeof it === 'object' ? it : []));
+  return [key, ...rows.flatMap(keysIn)];
 }
 
 export class Device {
@@ -49,6 +59,8 @@ export class Device {
   readonly outbox: { readonly id: number; readonly change: Change }[] = [];
   /** The secrets that it could see at some time while it was online. */
   readonly allowed = new Set<string>();
+  /** Each state that it could see since it has last caught up. */
+  recent: Firm[] = [];
   /** So many more bytes arrive before its connection is lost. */
   bytesUntilCut = Infinity;
   /** From such a loss until it has caught up, its answers may differ in age. */
@@ -91,11 +103,16 @@ export class Device {
   }
 
   open(question: Question, isCurrent = false): void {
-    const rows = query(this.room, orders, question as never);
+    const options = optionsOf(question, TABLES);
+    const rows = query(this.room, orders, options.query as never);
     if (this.queries.some((it) => it.rows.loadMore === rows.loadMore)) return;
-    const stores = { rows, count: count(this.room, orders, question as never) };
-    const ends = Object.values(stores).map((it) => it.subscribe(() => {}));
-    const close = (): void => ends.forEach((end) => end());
+    const stores = {
+      rows,
+      count: count(this.room, orders, options.count as never),
+      totals: question.grouping && totals(this.room, orders, options.totals as never),
+    };
+    const ends = Object.values(stores).map((it) => it?.subscribe(() => {}));
+    const close = (): void => ends.forEach((end) => end?.());
     this.queries.push({
       ...stores,
       question,
@@ -106,13 +123,13 @@ export class Device {
     });
   }
 
-  /** The orders that it shows in complete answers. */
-  shown(): Map<string, Order> {
+  /** The keys of the rows that it shows in complete answers, with the related ones. */
+  shown(): string[] {
     const all = this.hasAll ? [...this.room.rows(this.orders).getSnapshot().rows.values()] : [];
     const rows = this.queries
       .map((it) => it.rows.getSnapshot())
       .flatMap((it) => (it.isComplete ? it.rows : []));
-    return new Map([...all, ...rows].map(({ id, value }) => [id, value]));
+    return [...new Set([...all, ...rows].map(plainTreeOf).flatMap(keysIn))];
   }
 
   /** In its copies, also in those that nothing shows. */
@@ -123,6 +140,14 @@ export class Device {
 
   #watch(connection: Connection): void {
     const start = connection.start.bind(connection);
+    const send = connection.send.bind(connection);
+    const report = (leak: string): void =>
+      this.page.world.violate(`a frame to ${this.person.id} has ${leak}`);
+    const frames = watchFrames(() => this.recent, report);
+    connection.send = (chunks) => {
+      for (const chunk of chunks) frames.sent(chunk);
+      return send(chunks);
+    };
     let [received, found, isCut] = ['', 0, false];
     connection.start = (handler) =>
       start({
@@ -131,10 +156,9 @@ export class Device {
         onBytes: (bytes) => {
           if (isCut) return;
           const secrets = secretsIn((received += Buffer.from(bytes).toString('latin1')));
-          for (const secret of secrets.slice(found))
-            if (!this.allowed.has(secret))
-              this.page.world.violate(`a frame to ${this.person.id} has ${secret}`);
+          for (const secret of secrets.slice(found)) if (!this.allowed.has(secret)) report(secret);
           found = secrets.length;
+          frames.received(bytes);
           handler.onBytes(bytes.subarray(0, this.bytesUntilCut), false);
           if ((this.bytesUntilCut -= bytes.length) >= 0) return;
           [isCut, this.isCutOff, this.bytesUntilCut] = [true, true, Infinity];

@@ -7,7 +7,8 @@ import { ENGINES } from '../engines.ts';
 import { FEATURES } from '../refinements.ts';
 import { BUFFER_BYTES } from '../store-faults.ts';
 import type { EarlierClient } from './device.ts';
-import { OPERATIONS, SHARED_OPERATIONS, questionOf } from './operations.ts';
+import { OPERATIONS, SHARED_OPERATIONS, SPARE_IDS, burst } from './operations.ts';
+import { questionOf } from './questions.ts';
 import { expectPage, expectPresence, expectServer, watchRenders } from './readers.ts';
 import { Site } from './site.ts';
 
@@ -16,6 +17,28 @@ const { seeds, rounds, report } = campaign(IS_SHARED ? 'query-model-shared' : 'q
 const [first, ...failed] = seeds;
 const STRIDE = 100_003;
 const STEPS = 90;
+const FIRST_WRITES = 30;
+
+/** Each must have been compared in each of these circumstances, in an answer that has rows. */
+const KINDS = ['relations', 'search', 'totals'];
+const CIRCUMSTANCES = [
+  'edge',
+  'under a view',
+  'offline',
+  'pending',
+  'online',
+  'other role',
+  'erasure',
+  'restore',
+];
+const OF_RELATIONS = [
+  'parent',
+  'children',
+  'count',
+  'second level',
+  'limit of children, asc',
+  'limit of children, desc',
+];
 
 const counts: Record<string, number> = {};
 const add = (name: string, count = 1): unknown => (counts[name] = (counts[name] ?? 0) + count);
@@ -49,6 +72,9 @@ async function run(seed: number, isShared = IS_SHARED): Promise<void> {
     await world.start();
     for (const device of devices) await device.load();
     watchRenders(site, devices[0]!);
+    await burst({ site, device: devices[0]!, random, id: 2 * SPARE_IDS }, FIRST_WRITES);
+    for (const device of devices.filter(({ isEarlier }) => !isEarlier))
+      device.open(questionOf(random));
     await site.settle();
     for (let id = 1; id <= STEPS + devices.length; id++) {
       const device = devices[id - STEPS - 1] ?? random.pick(devices);
@@ -63,9 +89,20 @@ async function run(seed: number, isShared = IS_SHARED): Promise<void> {
       expect(world.violation).toBeUndefined();
       expect(outcomes.product).toEqual(outcomes.model);
       for (const each of devices)
-        for (const features of expectPage(each))
+        for (const features of expectPage(each)) {
           for (const it of [each.outbox.length > 0 ? 'predicted answers' : 'answers', ...features])
             add(it);
+          const isOwn = name === 'online' || name === 'other role';
+          const circumstances = [
+            engine,
+            !each.person.isOffice && 'under a view',
+            each.outbox.length > 0 && 'pending',
+            each.isOnline ? name !== 'offline' && (!isOwn || each === device) && name : 'offline',
+          ].filter((it) => it && CIRCUMSTANCES.includes(it));
+          for (const kind of KINDS.filter((it) => features.includes(it)))
+            for (const it of [isShared ? 'shared' : 'alone', ...circumstances])
+              add(`${kind}, ${it}`);
+        }
       if (isShared) await expectPresence(site);
       if (random.happens(0.2))
         await world.result(expectServer(site, questionOf(random), device.person));
@@ -88,11 +125,13 @@ describe('queries, tables and views agree with their model', () => {
     ['shared', SHARED_OPERATIONS, true],
   ])(
     'until each operation has run, and answers were compared: %s',
-    async (_, operations, isShared) => {
+    async (layout, operations, isShared) => {
       const missing = (): string[] =>
         [
           ...Object.keys(operations),
           ...FEATURES,
+          ...OF_RELATIONS,
+          ...KINDS.flatMap((kind) => [layout, ...CIRCUMSTANCES].map((it) => `${kind}, ${it}`)),
           ...Object.keys(ENGINES),
           'answers',
           'predicted answers',

@@ -1,12 +1,12 @@
 /** The table of what happens in a firm. Each entry returns what it has done, or undefined if it has found nothing to do. */
 import type { RoomWrite } from '@odradek/rooms';
 import type { SeededRandom } from '@odradek/simulator/testing/rooms';
-import { refinementsOf, someOf, type Material } from '../refinements.ts';
 import { TROUBLES, beginTrouble } from '../troubles.ts';
-import { complete, orders } from './app.ts';
+import { complete, customers, orders, visits } from './app.ts';
+import { changeByPage, changeByServer } from './changes.ts';
 import type { Device } from './device.ts';
-import { keyOf, memoOf, noteOf, priceOf } from './model.ts';
-import type { Change, Order, Question } from './model.ts';
+import { erase, type Change } from './model.ts';
+import { questionOf } from './questions.ts';
 import { expectCleanStorage, watchRenders } from './readers.ts';
 import { NAMES, type Site } from './site.ts';
 
@@ -17,114 +17,42 @@ export interface Step {
   readonly id: number;
 }
 
-const KEYS = 24;
 const BURST_MAX = 10;
+/** No step has so high a number. */
+export const SPARE_IDS = 100;
 const SERVER = { id: 'server', isOffice: true };
 
-const STATES = ['open', 'done'];
-const ITEMS = ['a', 'b', 'c'];
-const RANKS = [1, 2, 3];
-
-const materialOf = (random: SeededRandom): Material => ({
-  fields: {
-    state: STATES,
-    due: [-3, -1, 0, 2, 4],
-    price: [50, 200, 500],
-    'site.city': ITEMS,
-    'site.floor': RANKS,
-    'client.rank': RANKS,
-    'costs[].centre': ITEMS,
-  },
-  lists: { labels: ITEMS, flags: ITEMS },
-  row: () => ({ key: keyOf(random.below(KEYS)), value: orderOf(random, random.below(600)) }),
-});
-
-export function questionOf(random: SeededRandom): Question {
-  const due = (): number => random.below(9) - 4;
-  const key = (): string => keyOf(random.below(KEYS));
-  const state = random.pick(['open', 'open', 'done']);
-  const items = random.pick([random.pick(ITEMS), { in: someOf(random, ITEMS) }, { in: ITEMS }]);
-  const states = { in: STATES };
-  const filter = random.pick<Partial<Question>>([
-    { index: 'byState', where: { state } },
-    { index: 'byState', where: { state, due: { gte: due(), lt: due() + 4 } } },
-    { index: 'byState', where: { state, due: due() } },
-    { index: 'byState' },
-    { index: 'byTechnician', where: { technician: { in: random.shuffled(NAMES).slice(2) } } },
-    { index: 'byPrice', where: { price: { gt: random.below(200) } } },
-    { index: 'byPrice' },
-    { index: 'byState', where: { state: states, due: { gte: due() } }, orderBy: 'due' },
-    { index: 'byStateAndPrice', where: { state: states }, orderBy: 'price' },
-    { index: 'byLabel', where: { labels: items } },
-    { index: 'byLabel', where: { labels: items, state: states }, orderBy: 'price' },
-    { index: 'byLabel', where: { labels: items, state, price: { lt: random.below(600) } } },
-    { index: 'byFlag', where: { state: random.pick([state, states]), flags: items } },
-    { index: 'byCentre', where: { 'costs.centre': items } },
-    { index: 'bySite', where: { 'site.city': items } },
-    { index: 'bySite', where: { 'site.city': items }, orderBy: 'client.rank' },
-    {
-      index: 'bySite',
-      where: { 'site.city': items, 'client.rank': { in: RANKS.slice(1) } },
-      orderBy: 'site.floor',
-    },
-    {},
-    { key: key() },
-    { key: { in: [key(), key(), key(), key()] } },
-    { key: { lte: key() } },
-  ]);
-  return {
-    ...(refinementsOf(random, materialOf(random)) as Partial<Question>),
-    ...filter,
-    order: random.pick(['asc', 'desc'] as const),
-    limit: random.pick([1, 2, 3, 20]),
-  };
+/** The table and the new value, for a change that is a `publish`. */
+function publishingOf(change: Change, ofOrders = orders): readonly [never, never] {
+  const to = change.type === 'customer' ? customers : change.type === 'visit' ? visits : ofOrders;
+  return [
+    to as never,
+    { key: change.key, value: 'value' in change ? change.value : null } as never,
+  ];
 }
 
-function orderOf(random: SeededRandom, id: number): Order {
-  const hidden = Object.entries({
-    price: priceOf(id),
-    flags: [...someOf(random, ITEMS), memoOf(id)],
-    costs: someOf(random, ITEMS).map((centre) => ({ centre })),
-    client: { rank: random.pick(RANKS), memo: memoOf(id) },
-  });
-  const floor = random.happens(0.7) && { floor: random.pick(RANKS) };
-  return {
-    state: random.pick(['open', 'open', 'done'] as const),
-    due: random.below(9) - 4,
-    technician: random.pick(NAMES.slice(1)),
-    note: noteOf(id),
-    ...(random.happens(0.9) && { labels: someOf(random, ITEMS) }),
-    ...(random.happens(0.8) && { site: { city: random.pick(ITEMS), ...floor } }),
-    ...(random.happens(0.7) && Object.fromEntries(hidden.filter(() => random.happens(0.8)))),
-  };
-}
-
-function changeOf(random: SeededRandom, id: number, key: string, type: Change['type']): Change {
-  const value = orderOf(random, id);
-  if (type === 'set') return { type, key, value };
-  if (type === 'update')
-    return { type, key, fields: Object.fromEntries([random.pick(Object.entries(value))]) };
-  return type === 'delete' ? { type, key } : { type, key, part: random.pick(['bolt', 'nut']) };
-}
-
-const TYPES = ['set', 'update', 'update', 'update', 'delete', 'complete', 'complete'] as const;
-
-/** Nothing waits for the pages between these writes. */
-async function burst({ site, random, id }: Step): Promise<Change[]> {
+/** Nothing waits for the pages between these writes. Some are in a user's name, so that an erasure has rows to take. */
+export async function burst(
+  { site, random, id }: Step,
+  count = 1 + random.below(BURST_MAX - 1),
+): Promise<Change[]> {
   const changes: Change[] = [];
-  for (let left = 1 + random.below(BURST_MAX - 1); left > 0; left--) {
-    const key = keyOf(random.below(KEYS));
-    const type = site.firm.orders.has(key) ? random.pick(TYPES) : 'set';
-    const change = changeOf(random, id * BURST_MAX + left, key, type);
-    if (!site.apply(change, SERVER)) continue;
+  for (let left = count; left > 0; left--) {
+    const change = changeByServer(random, id * BURST_MAX + left, site.firm);
+    const { key, type } = change;
+    const hasAuthor = type !== 'set' && type !== 'complete' && random.happens(0.6);
+    const by = { ...SERVER, ...(hasAuthor && { id: random.pick(NAMES) }) };
+    if (!site.apply(change, by)) continue;
     const { room, world } = site;
+    const options = hasAuthor ? { author: by.id } : {};
+    const [to, message] = publishingOf(change);
     changes.push(change);
     await world.result<unknown>(
-      change.type === 'complete'
+      type === 'complete'
         ? room.mutate(complete, { key, part: change.part }, { user: SERVER })
-        : change.type === 'update'
-          ? room.update(orders, key, change.fields)
-          : room.publish(orders, { key, value: change.type === 'set' ? change.value : null }),
+        : type === 'update'
+          ? room.update(orders, key, change.fields, options)
+          : room.publish(to, Object.assign(options, message)),
     );
   }
   return changes;
@@ -134,7 +62,7 @@ function write({ room, orders: to }: Device, change: Change): Promise<RoomWrite>
   const { key } = change;
   if (change.type === 'complete') return room.mutate(complete, { key, part: change.part });
   if (change.type === 'update') return room.update(to, key, change.fields);
-  return room.publish(to, { key, value: change.type === 'set' ? change.value : null });
+  return room.publish(...publishingOf(change, to));
 }
 
 function setOnline({ site, device }: Step, isOnline: boolean): true | undefined {
@@ -162,10 +90,9 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     12,
     async ({ site, device, random, id }) => {
       const isKnown = device.isOnline || device.queries.every(({ isCurrent }) => isCurrent);
-      const [key] = random.shuffled([...device.shown().keys()]);
-      const type = random.pick(TYPES);
-      if (!key || !isKnown || (device.isEarlier && type === 'complete')) return undefined;
-      const change = changeOf(random, id * BURST_MAX, key, type);
+      const change = changeByPage(random, id * BURST_MAX, device.shown());
+      if (!change || !isKnown) return undefined;
+      if (device.isEarlier && ['complete', 'visit'].includes(change.type)) return undefined;
       device.outbox.push({ id, change });
       site.send();
       void (await site.world.result(write(device, change)))
@@ -230,6 +157,40 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       const person = await changeRole(site, device);
       if (person && device.isOnline) await expectCleanStorage(site, device);
       return person;
+    },
+  ],
+  erasure: [
+    1,
+    async ({ site, device, random }) => {
+      const user = random.pick(NAMES);
+      const decide = ({ author }: { author: string | null }) =>
+        author === user ? 'erase' : 'keep';
+      const keys = erase(site.firm, user);
+      site.show();
+      const rows = {
+        orders: decide,
+        'orders/customers': decide,
+        'orders/visits': decide,
+        'orders/parts': 'keep',
+        'orders/audit': 'keep',
+      } as const;
+      await site.world.result(site.server.eraseAuthor(user, { rows }));
+      if (device.isOnline) await expectCleanStorage(site, device);
+      return keys.length > 0 ? [user, keys] : undefined;
+    },
+  ],
+  restore: [
+    1,
+    async (step) => {
+      const { site, random, id } = step;
+      const restore = await site.backUp();
+      const lost = await burst(step);
+      await site.settle();
+      const isAway = random.happens(0.5) && setOnline(step, false);
+      await restore();
+      // These may get the offsets of the lost writes.
+      const later = random.happens(0.5) && (await burst({ ...step, id: id + SPARE_IDS }));
+      return { lost, isAway, later };
     },
   ],
   'cut connection': [3, ({ device, random }) => (device.bytesUntilCut = random.below(3000))],

@@ -1,11 +1,15 @@
 /** Compares each reader of a firm with the model. */
 import { count, preloadedQuery, type RoomMessage } from '@odradek/rooms';
 import { expect } from 'vitest';
+import { groupsOf } from '../groups.ts';
+import type { Row } from '../questions.ts';
 import { featuresOf } from '../refinements.ts';
-import { ask, audit, orders, parts } from './app.ts';
+import { featuresOfTree, plainTreeOf, treeOf, type Tree } from '../relations.ts';
+import { TABLES, ask, audit, orders, parts } from './app.ts';
+import { optionsOf } from './asking.ts';
 import type { Device } from './device.ts';
-import { INDEXES, answerTo, apply, secretsOf, seenBy, windowOf } from './model.ts';
-import type { Person, Question } from './model.ts';
+import { INDEXES, answerTo, apply, secretsOf, seenBy, tablesOf, windowOf } from './model.ts';
+import type { Firm, Person, Question } from './model.ts';
 import type { Site } from './site.ts';
 
 /** By then a page has asked about the copies that it does not use. */
@@ -17,11 +21,25 @@ const GONE_MS = 15_000;
 const pairsOf = <V>(rows: Iterable<Pick<RoomMessage<V>, 'key' | 'value'>>): [string, V][] =>
   Array.from(rows, ({ key, value }) => [key!, value]);
 
+const treesOf = (rows: readonly Row[], question: Question, firm: Firm): Tree[] =>
+  rows.map((row) => treeOf(row, question.with, tablesOf(firm)));
+
+function featuresOfAnswer(question: Question, rows: readonly Row[], firm: Firm): string[] {
+  const { index, where, grouping, with: relations = {} } = question;
+  const fields = index && INDEXES[index].filter((it) => !it.startsWith('words('));
+  return [
+    ...featuresOf(question, fields),
+    ...(where?.['words'] ? ['search'] : []),
+    ...(grouping ? ['totals'] : []),
+    ...new Set(rows.flatMap((row) => featuresOfTree(row, relations, tablesOf(firm)))),
+  ];
+}
+
 /** Returns the features of each answer with rows that it has compared. */
 export function expectPage(device: Device): string[][] {
   const { person, room, isOnline, outbox } = device;
   const firm = structuredClone(device.copy);
-  for (const { change } of outbox) apply(firm, change, person, true);
+  for (const { change } of outbox) apply(firm, change, person);
   const who = `${person.id}${isOnline ? '' : ' offline'}`;
   expect(device.page.errors.map(String), `for ${who}`).toEqual([]);
   if (device.hasAll)
@@ -42,7 +60,7 @@ export function expectPage(device: Device): string[][] {
     `for ${who}`,
   ).toMatchObject(firm.audit.slice(-3).reverse());
   expect(count(room, audit).getSnapshot().count, `for ${who}`).toBe(firm.audit.length);
-  const compared = device.queries.filter(({ question, limit, previous, ...stores }) => {
+  return device.queries.flatMap(({ question, limit, previous, ...stores }) => {
     const subject = `${who}, ${JSON.stringify(question)} up to ${limit} and ${previous} back`;
     const { rows: right, hasMore, hasPrevious } = windowOf(question, firm.orders, limit, previous);
     const all = answerTo(question, firm.orders);
@@ -54,16 +72,21 @@ export function expectPage(device: Device): string[][] {
         hasMore,
         ...(question.start && { hasPrevious }),
       });
-    if (state.isComplete) expect(pairsOf(rows), `for ${subject}`).toEqual(right);
+    if (state.isComplete)
+      expect(rows.map(plainTreeOf), `for ${subject}`).toEqual(treesOf(right, question, firm));
     expect(stores.count.getSnapshot(), `for ${subject}`).toMatchObject({
       count: all.length,
       isComplete: true,
     });
-    return state.isComplete && all.length > 0;
+    if (stores.totals) {
+      const { groups, isComplete } = stores.totals.getSnapshot();
+      expect([isComplete, ...groups], `totals for ${subject}`).toEqual([
+        true,
+        ...groupsOf(question.grouping!, all),
+      ]);
+    }
+    return state.isComplete && all.length > 0 ? [featuresOfAnswer(question, right, firm)] : [];
   });
-  return compared.map(({ question }) =>
-    featuresOf(question, question.index && INDEXES[question.index]),
-  );
 }
 
 export async function expectServer(
@@ -72,30 +95,39 @@ export async function expectServer(
   user: Person,
 ): Promise<void> {
   const subject = `${user.id}, ${JSON.stringify(question)}`;
-  const all = answerTo(question, firm.orders);
-  const seen = answerTo(question, seenBy(user, firm).orders);
-  const [asked, forUser] = [question as never, { ...question, user } as never];
+  const options = optionsOf(question, TABLES);
+  const { grouping, limit } = question;
+  const read = async (as: object) => ({
+    rows: (await room.query(orders, { ...options.query, ...as })).map(plainTreeOf),
+    count: await room.count(orders, { ...options.count, ...as }),
+    groups: grouping && [...(await room.totals(orders, { ...options.totals, ...as }))],
+  });
+  function answerIn(visible: Firm) {
+    const all = answerTo(question, visible.orders);
+    return {
+      rows: treesOf(all.slice(0, limit), question, visible),
+      count: all.length,
+      groups: grouping && groupsOf(grouping, all),
+    };
+  }
+  const all = answerIn(firm);
+  const seen = answerIn(seenBy(user, firm));
+  const asked = options.query as never;
   const preloaded = await room.preload(orders, { user, query: asked });
   const first = preloadedQuery(undefined, orders, preloaded, asked).getSnapshot();
   expect(
     {
-      code: {
-        rows: pairsOf(await room.query(orders, asked)),
-        count: await room.count(orders, asked),
-      },
+      code: await read({}),
       mutation: (await room.mutate(ask, question, { user })).value,
-      forUser: {
-        rows: pairsOf(await room.query(orders, forUser)),
-        count: await room.count(orders, forUser),
-      },
-      preload: { rows: pairsOf(first.rows), hasMore: first.hasMore },
+      forUser: await read({ user }),
+      preload: { rows: first.rows.map(plainTreeOf), hasMore: first.hasMore },
     },
     `for ${subject}`,
   ).toEqual({
-    code: { rows: all.slice(0, question.limit), count: all.length },
-    mutation: { rows: all.slice(0, question.limit), count: all.length },
-    forUser: { rows: seen.slice(0, question.limit), count: seen.length },
-    preload: { rows: seen.slice(0, question.limit), hasMore: seen.length > question.limit },
+    code: all,
+    mutation: { rows: all.rows, count: all.count },
+    forUser: seen,
+    preload: { rows: seen.rows, hasMore: seen.count > limit },
   });
 }
 

@@ -2,12 +2,25 @@
 import type { ServerRoom } from '@odradek/rooms';
 import type { RoomServer } from '@odradek/rooms/server';
 import { hostJobs } from '@odradek/simulator/testing';
-import { RoomsWorld, type SeededRandom, type StoreOptions } from '@odradek/simulator/testing/rooms';
+import {
+  RoomsWorld,
+  backUp,
+  type SeededRandom,
+  type StoreOptions,
+} from '@odradek/simulator/testing/rooms';
 import { LAYOUTS } from '../site.ts';
 import { SHARED_LAYOUTS } from '../troubles.ts';
 import { ROOM, appOf } from './app.ts';
 import { Device, type EarlierClient } from './device.ts';
-import { apply, emptyFirm, secretsOf, seenBy, type Change, type Person } from './model.ts';
+import {
+  apply,
+  emptyFirm,
+  isAllowed,
+  secretsOf,
+  seenBy,
+  type Change,
+  type Person,
+} from './model.ts';
 
 /** The first is always in the office. The last has the earlier client. */
 export const NAMES = ['olga', 'tim', 'tara', 'otto'];
@@ -74,6 +87,7 @@ export class Site {
   show(): void {
     for (const device of this.devices.filter(({ isOnline }) => isOnline)) {
       device.copy = seenBy(device.person, this.firm);
+      device.recent.push(device.copy);
       for (const secret of secretsOf(device.copy)) device.allowed.add(secret);
       for (const open of device.queries) open.isCurrent = true;
     }
@@ -84,7 +98,10 @@ export class Site {
     this.show();
     for (const { isOnline, outbox, person } of this.devices)
       for (const { id, change } of isOnline ? outbox.splice(0) : [])
-        this.outcomes.model.set(id, this.apply(change, person));
+        this.outcomes.model.set(
+          id,
+          isAllowed(this.firm, change, person) && this.apply(change, person),
+        );
   }
 
   async settle(): Promise<void> {
@@ -101,5 +118,26 @@ export class Site {
       await this.world.wait(QUIET_MS);
     }
     for (const device of online) device.isCutOff = false;
+    for (const device of this.devices) device.recent = device.isOnline ? [device.copy] : [];
+  }
+
+  /** Returns the function that restores the product and the model. No page may write in between, because it would send that again. */
+  async backUp(): Promise<() => Promise<void>> {
+    const firm = structuredClone(this.firm);
+    await this.#closeServers();
+    const restore = await backUp(this.world);
+    return async () => {
+      await this.#closeServers();
+      this.firm = firm;
+      this.show();
+      await restore();
+    };
+  }
+
+  async #closeServers(): Promise<void> {
+    const { world } = this;
+    for (const device of this.devices) device.isCutOff = true;
+    await world.result(Promise.all(world.servers.map(({ server }) => server?.close())));
+    for (const gateway of world.gateways) gateway.kill();
   }
 }
