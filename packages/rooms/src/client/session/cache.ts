@@ -82,6 +82,8 @@ export class Cache {
   #bytes = 0;
   /** As in `Stamp`. */
   #connection: number;
+  /** The first number of the present or the last connection. Each copy that the server resets gives it a further one. */
+  #connectedAt = Infinity;
 
   constructor({ storage, copies, head: { epoch } }: Opened, host: ChoreHost, budgetBytes: number) {
     this.#storage = storage;
@@ -155,8 +157,9 @@ export class Cache {
   }
 
   /** The offsets that servers name from now on may be those of other records than before. */
-  renewStamps(): void {
+  renewStamps(isNewConnection = false): void {
     this.#connection++;
+    if (isNewConnection) this.#connectedAt = this.#connection;
   }
 
   stampAt(offset: number, ownSequence: number): Stamp {
@@ -170,11 +173,17 @@ export class Cache {
     position,
     live,
   }: CopyName & Pick<CopyHead, 'position' | 'live'>): number {
-    const head =
-      live && this.heads.get(copyKeyOf({ kind: 'rows', room, topic: headOf(baseOf(topic)) }));
-    const headOffset =
-      head?.live?.connection === live?.connection ? head?.position?.offset : undefined;
+    const head = live && this.headOfAnswers({ room, topic });
+    const one = head?.live?.connection ?? -1;
+    const other = live?.connection ?? -1;
+    const isSame = one === other || Math.min(one, other) >= this.#connectedAt;
+    const headOffset = isSame ? head?.position?.offset : undefined;
     return Math.max(position?.offset ?? -1, live?.until ?? headOffset ?? -1);
+  }
+
+  /** Of the copy that tells how far all answers of this topic have come. */
+  headOfAnswers({ room, topic }: Pick<CopyName, 'room' | 'topic'>): CopyHead | undefined {
+    return this.heads.get(copyKeyOf({ kind: 'rows', room, topic: headOf(baseOf(topic)) }));
   }
 
   /** Undefined if no digest stands for the stored rows of a copy. */

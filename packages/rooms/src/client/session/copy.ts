@@ -200,10 +200,13 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
 
   /** While the connection lasts, the other copies go on without this one. */
   #fallBehind(): void {
-    const { server } = this.context;
+    const { server, cache } = this.context;
     const isLeft = this.phase === 'live' && server.status.connection === 'online';
     this.phase = 'behind';
-    if (!isLeft || !this.#live) return;
+    if (!this.#live) return;
+    // After a reset, the numbers would not tell a later reader that it has kept up with the head.
+    const { connection } = cache.headOfAnswers(this.name)?.live ?? this.#live;
+    if (!isLeft && connection === this.#live.connection) return;
     this.#live = { connection: this.#live.connection, until: this.#heardOffset() };
     this.save();
   }

@@ -263,7 +263,7 @@ export class RoomSession {
     this.#connection = connection;
     for (const each of this.#whileOnline) each.stop();
     this.#delays.clear();
-    this.#cache.renewStamps();
+    this.#cache.renewStamps(connection === 'online');
     this.#cache.verified.clear();
     this.#rooms.connectionChanged();
     if (connection === 'online') for (const each of this.#whileOnline) each.start();

@@ -120,6 +120,9 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
       this.room.outdated(error.reason, this.#indexName);
     else if (rank === Infinity) this.room.served(this.#indexName);
     const isAnswered = completeAtMs !== undefined;
+    // A restore may have undone what it has shown, and no later answer need ever reach that offset.
+    if (rank === Infinity && answers.floors.restoredAt !== undefined && !this.beginning)
+      this.seenOffset = Math.min(this.seenOffset, answers.marks.lastOffset);
     this.seenOffset = Math.max(this.seenOffset, marks.lastOffset);
     if (own && latest) this.#keepSearches(own, marks.lastOffset, rank === Infinity);
     const isRead = !!own?.isRead && !answers.searches.isSearching(name);
