@@ -241,6 +241,46 @@ describe('a query', () => {
     expect(keysOf(first())).toBe('k1,k9');
   });
 
+  it('searches behind its window only once if the connection is lost in front of the head', async () => {
+    const { world, server, page, room, ready } = await start();
+    room.leave();
+    page.crash();
+    let framesLeft = Infinity;
+    page.onConnection = (connection) => {
+      const frames = new FrameReader({ messageBytes: Infinity, bodyBytes: Infinity });
+      const begin = connection.start.bind(connection);
+      connection.start = (handler) =>
+        begin({
+          onDrain: () => handler.onDrain(),
+          onClose: (...reason) => handler.onClose(...reason),
+          onBytes(bytes) {
+            frames.add(bytes, false);
+            for (let frame; framesLeft > 0 && (frame = frames.next());) {
+              const message = frame.message as Parameters<typeof frameHead>[0];
+              if (!('isPartial' in message)) framesLeft--;
+              handler.onBytes(frameHead(message, frame.body.length), false);
+              handler.onBytes(frame.body, false);
+            }
+          },
+        });
+    };
+    const front = page.front();
+    const attach = front.attach.bind(front);
+    let sendsLeft = 200;
+    // An endless exchange would freeze the test.
+    front.attach = (send) => attach((messages) => void (--sendsLeft > 0 && send(messages)));
+    await page.lead();
+    const first = await ready(query(front.room(name), cards, FIRST));
+    await world.wait(1000);
+    framesLeft = 1;
+    await world.result(server.publish(cards, { key: 'k1', value: { n: 1.5 } }));
+    await world.until(() => framesLeft === 0);
+    page.setOffline(true);
+    void front.room(name).publish(cards, { key: 'k0', value: null });
+    await world.wait(3000);
+    expect([keysOf(first()), sendsLeft > 0]).toEqual(['k1', true]);
+  });
+
   it('does not delay the rows of a topic at a server that knows no head', async () => {
     const { world, server, page, room, ready } = await start();
     page.crash();

@@ -232,7 +232,8 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     const isWindow = selection.limit > 0 && selection.limit < Infinity;
     // Other stored answers may be later than its own.
     const mayFind = isAnswered ? loading.isReady && selection.limit > 0 : isWindow || !isOnline;
-    if (isLive) largest.isShort = false;
+    // An answer that waits for its head still counts as live offline, and each render would begin the search again.
+    if (isLive && isOnline) largest.isShort = false;
     if ((isServed && !largest.isShort) || (isOnline && loading.error)) endSearch(largest);
     else if (mayFind)
       largest.endSearch ??= searches.use(selection, isAnswered ? lastOffset : -Infinity);
