@@ -19,6 +19,8 @@ import {
   type Question,
 } from './model.ts';
 
+const SECRET_LENGTH_MAX = 20;
+
 /** The client of an earlier version. */
 export type EarlierClient = ClientPage['client'] & {
   topic(name: string, options: object): typeof orders;
@@ -148,16 +150,18 @@ export class Device {
       for (const chunk of chunks) frames.sent(chunk);
       return send(chunks);
     };
-    let [received, found, isCut] = ['', 0, false];
+    let tail = '';
+    let isCut = false;
     connection.start = (handler) =>
       start({
         onDrain: () => handler.onDrain(),
         onClose: (...reason) => handler.onClose(...reason),
         onBytes: (bytes) => {
           if (isCut) return;
-          const secrets = secretsIn((received += Buffer.from(bytes).toString('latin1')));
-          for (const secret of secrets.slice(found)) if (!this.allowed.has(secret)) report(secret);
-          found = secrets.length;
+          const text = tail + Buffer.from(bytes).toString('latin1');
+          for (const secret of secretsIn(text)) if (!this.allowed.has(secret)) report(secret);
+          // The next bytes may end a secret that has begun here.
+          tail = text.slice(-SECRET_LENGTH_MAX).match(/[\w.-]*$/)![0];
           frames.received(bytes);
           handler.onBytes(bytes.subarray(0, this.bytesUntilCut), false);
           if ((this.bytesUntilCut -= bytes.length) >= 0) return;

@@ -20,6 +20,8 @@ export interface Step {
 const BURST_MAX = 10;
 /** No step has so high a number. */
 export const SPARE_IDS = 100;
+/** By then a page has compared all its copies with a restored server. */
+const REPAIR_MS = 8000;
 const SERVER = { id: 'server', isOffice: true };
 
 /** The table and the new value, for a change that is a `publish`. */
@@ -190,6 +192,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       await restore();
       // These may get the offsets of the lost writes.
       const later = random.happens(0.5) && (await burst({ ...step, id: id + SPARE_IDS }));
+      await site.world.wait(REPAIR_MS);
       return { lost, isAway, later };
     },
   ],
