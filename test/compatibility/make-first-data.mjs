@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-storage|folder-address|gaps|handler-ids|hidden-default|high-time|identities|indexes|jms|journal|kept-writes|last-cancel|long-index|made-at|mutations|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|servers|sqlite-blocks|stored-answers|streams|taking-back|unfinished|unsent-defaults|users|versions CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-storage|folder-address|gaps|handler-ids|hidden-default|high-time|identities|indexes|jms|journal|kept-writes|last-cancel|long-index|made-at|mutations|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|previous|relations|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|servers|sqlite-blocks|stored-answers|streams|taking-back|totals|unfinished|unsent-defaults|users|versions|words CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -15,6 +15,7 @@ import { clientDataMakers } from './client-data/make.mjs';
 import { bundled, commandOf, fillBrowser, startBroker, takeFiles } from './earlier-version.mjs';
 import { makeHighTime } from './high-time/make.mjs';
 import { makeIndexes } from './indexes/make.mjs';
+import { issueMakers } from './issues/make.mjs';
 import { makePaths } from './paths/make.mjs';
 import { makeRoomState } from './room-state/make.mjs';
 import { makePeerTalk } from './servers/make-talk.mjs';
@@ -527,6 +528,7 @@ const MAKERS = {
   'room-state': () => makeRoomState(writeProgram),
   'high-time': () => makeHighTime(writeProgram),
   paths: () => makePaths(writeProgram),
+  ...issueMakers(writeProgram),
   indexes: () => makeIndexes(writeProgram),
 
   'peer-talk': () => makePeerTalk(writeProgram),
