@@ -13,27 +13,31 @@ const app = defineApp({
   rooms: { team: { read: () => true } },
 });
 
-it.each([0, 1, 9])('is complete after the restore and %i writes to another table', async (writes) => {
-  const world = await startBoard(app);
-  const server = () => world.servers[0]!.server!.room('team');
-  const page = new ClientPage(world, 'ann');
-  await world.result(server().publish(issues, { key: 'a', value: { n: 0 } }));
-  await page.lead();
-  const room = page.front().room('team');
-  const total = childCount(comments, { index: 'byIssue' });
-  const plain = watched(query(room, issues, { limit: 5 }));
-  const related = watched(query(room, issues, { limit: 4, with: { total } }));
-  const restore = await backUp(world);
-  for (const n of [1, 2, 3]) await world.result(server().publish(issues, { key: 'a', value: { n } }));
-  await world.until(() => related().rows[0]?.value.n === 3);
-  await restore();
-  await world.until(() => related().rows[0]?.value.n === 0 && plain().rows[0]?.value.n === 0);
-  await world.wait(8000);
-  for (let number = 0; number < writes; number++)
-    await world.result(server().publish(comments, { key: `c${number}`, value: { issue: 'a' } }));
-  await world.wait(1000);
-  page.setOffline(true);
-  await world.wait(1000);
-  expect(related().rows[0]!.related.total).toBe(writes);
-  expect([plain().isComplete, related().isComplete]).toEqual([true, true]);
-});
+it.each([0, 1, 9])(
+  'is complete after the restore and %i writes to another table',
+  async (writes) => {
+    const world = await startBoard(app);
+    const server = () => world.servers[0]!.server!.room('team');
+    const page = new ClientPage(world, 'ann');
+    await world.result(server().publish(issues, { key: 'a', value: { n: 0 } }));
+    await page.lead();
+    const room = page.front().room('team');
+    const total = childCount(comments, { index: 'byIssue' });
+    const plain = watched(query(room, issues, { limit: 5 }));
+    const related = watched(query(room, issues, { limit: 4, with: { total } }));
+    const restore = await backUp(world);
+    for (const n of [1, 2, 3])
+      await world.result(server().publish(issues, { key: 'a', value: { n } }));
+    await world.until(() => related().rows[0]?.value.n === 3);
+    await restore();
+    await world.until(() => related().rows[0]?.value.n === 0 && plain().rows[0]?.value.n === 0);
+    await world.wait(8000);
+    for (let number = 0; number < writes; number++)
+      await world.result(server().publish(comments, { key: `c${number}`, value: { issue: 'a' } }));
+    await world.wait(1000);
+    page.setOffline(true);
+    await world.wait(1000);
+    expect(related().rows[0]!.related.total).toBe(writes);
+    expect([plain().isComplete, related().isComplete]).toEqual([true, true]);
+  },
+);
