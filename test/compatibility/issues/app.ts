@@ -48,7 +48,7 @@ export function appOf(product: typeof Product, kind: Kind) {
   function withRelations(): never {
     const { childCount, children, parent } = product;
     const index = 'byIssue';
-    const writer = parent(people, 'by');
+    const writer = parent(people, 'by') as never;
     const related = {
       owner: parent(people, 'owner'),
       total: childCount(comments, { index }),

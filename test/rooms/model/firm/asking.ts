@@ -11,7 +11,8 @@ function relationOf(relation: Relation, tables: Descriptions): unknown {
   const of = tables[relation.table] as never;
   const inner = withOf(relation.with, tables);
   if (kind === 'parent') return parent(of, field!, inner as never);
-  return (kind === 'count' ? childCount : children)(of, { ...question, ...inner } as never);
+  const options = { ...question, ...inner } as never;
+  return kind === 'count' ? childCount(of, options) : children(of, options);
 }
 
 function withOf(relations: Relations | undefined, tables: Descriptions): object {

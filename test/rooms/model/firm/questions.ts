@@ -114,7 +114,7 @@ const WAYS: Readonly<Record<string, readonly (readonly [table: string, fieldOrIn
 function childrenOf(random: SeededRandom, table: string, index: string): AnyQuestion {
   if (table === 'customers' || random.happens(0.6)) return { index };
   const isOrder = table === 'orders';
-  const material = isOrder
+  const material: Omit<Material, 'row'> = isOrder
     ? materialOf(random)
     : { fields: { day: RANKS, price: PRICES }, lists: {} };
   if (random.happens(0.5)) return { index, filter: filterOf(random, material, 1) };
