@@ -8,7 +8,7 @@ import { FEATURES } from '../refinements.ts';
 import { BUFFER_BYTES } from '../store-faults.ts';
 import type { EarlierClient } from './device.ts';
 import { OPERATIONS, SHARED_OPERATIONS, SPARE_IDS, burst } from './operations.ts';
-import { questionOf } from './questions.ts';
+import { broadQuestionOf, questionOf } from './questions.ts';
 import { expectPage, expectPresence, expectServer, watchRenders } from './readers.ts';
 import { Site } from './site.ts';
 
@@ -16,7 +16,7 @@ const IS_SHARED = process.env['TEST_SHARED'] === '1';
 const { seeds, rounds, report } = campaign(IS_SHARED ? 'query-model-shared' : 'query-model', 3);
 const [first, ...failed] = seeds;
 const STRIDE = 100_003;
-const STEPS = 90;
+const STEPS = 50;
 const FIRST_WRITES = 30;
 
 /** Each must have been compared in each of these circumstances, in an answer that has rows. */
@@ -50,13 +50,18 @@ beforeAll(async () => {
   earlier = (await import(`data:text/javascript;base64,${files['client.mjs']}`)) as EarlierClient;
 });
 
-async function run(seed: number, isShared = IS_SHARED): Promise<void> {
+async function run(
+  seed: number,
+  isShared = IS_SHARED,
+  wanted = process.env['TEST_ENGINE'],
+): Promise<void> {
   const operations = isShared ? SHARED_OPERATIONS : OPERATIONS;
   const names = Object.entries(operations).flatMap(([name, [weight]]) =>
     Array.from({ length: weight }, () => name),
   );
   const random = new SeededRandom(seed, 'firm');
-  const engine = random.pick(Object.keys(ENGINES));
+  const drawn = random.pick(Object.keys(ENGINES));
+  const engine = wanted ?? drawn;
   const newStorage = await ENGINES[engine]!();
   add(engine);
   const site = new Site(
@@ -74,7 +79,7 @@ async function run(seed: number, isShared = IS_SHARED): Promise<void> {
     watchRenders(site, devices[0]!);
     await burst({ site, device: devices[0]!, random, id: 2 * SPARE_IDS }, FIRST_WRITES);
     for (const device of devices.filter(({ isEarlier }) => !isEarlier))
-      device.open(questionOf(random));
+      device.open(broadQuestionOf(random));
     await site.settle();
     for (let id = 1; id <= STEPS + devices.length; id++) {
       const device = devices[id - STEPS - 1] ?? random.pick(devices);
@@ -108,7 +113,7 @@ async function run(seed: number, isShared = IS_SHARED): Promise<void> {
         await world.result(expectServer(site, questionOf(random), device.person));
     }
   } catch (error) {
-    const replay = `${isShared ? 'TEST_SHARED=1 ' : ''}TEST_SEED=${seed} TEST_ROUNDS=1 npx vitest run --project system model/firm`;
+    const replay = `${isShared ? 'TEST_SHARED=1 ' : ''}TEST_ENGINE=${engine} TEST_SEED=${seed} TEST_ROUNDS=1 npx vitest run --project system model/firm`;
     (error as Error).message = [...lines, (error as Error).message, `Replay: ${replay}`].join('\n');
     throw error;
   } finally {
@@ -136,7 +141,10 @@ describe('queries, tables and views agree with their model', () => {
           'answers',
           'predicted answers',
         ].filter((name) => !counts[name]);
-      for (let seed = 1; seed <= 20 && missing().length > 0; seed++) await run(seed, isShared);
+      for (let seed = 1; seed <= 20 && missing().length > 0; seed++) {
+        const engine = missing().some((it) => it.endsWith('edge')) ? 'edge' : undefined;
+        await run(seed, isShared, engine);
+      }
       expect(missing()).toEqual([]);
       if (isShared) report(counts);
     },

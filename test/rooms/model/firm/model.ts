@@ -148,13 +148,16 @@ export function isAllowed(firm: Firm, change: Change, by: Person): boolean {
   const { key, type } = change;
   const seen = seenBy(by, firm);
   const written = 'value' in change ? change.value : 'fields' in change ? change.fields : null;
-  if (!by.isOffice && Object.keys(written ?? {}).some(isHidden)) return false;
+  // A technician sees only a part of each row, and so cannot delete it. A new row may have any field.
+  const exists = [firm.orders, firm.customers, firm.visits].some((rows) => rows.has(key));
+  const touchesHidden = written ? Object.keys(written).some(isHidden) : type !== 'complete';
+  if (!by.isOffice && exists && touchesHidden) return false;
   if (type === 'customer') return seen.customers.has(key) || !firm.customers.has(key);
   if (type === 'visit') {
     if (firm.visits.has(key) && !seen.visits.has(key)) return false;
     return change.value === null || seen.orders.has(change.value.order);
   }
-  if (!by.isOffice) return seen.orders.has(key) && type !== 'delete';
+  if (!by.isOffice) return seen.orders.has(key);
   // A new order would become the parent of the visits that an earlier one has left.
   const hasVisits = [...firm.visits.values()].some(({ order }) => order === key);
   return type !== 'set' || firm.orders.has(key) || !hasVisits;

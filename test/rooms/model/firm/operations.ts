@@ -115,7 +115,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
   'closed query': [
     3,
     ({ device }) => {
-      const open = device.isOnline ? device.queries.shift() : undefined;
+      const open = device.isOnline ? device.queries.splice(1, 1)[0] : undefined;
       open?.close();
       return open?.question;
     },
@@ -143,7 +143,14 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       return [open.question, more];
     },
   ],
-  offline: [3, (step) => setOnline(step, false)],
+  offline: [
+    3,
+    async (step) => {
+      if (!setOnline(step, false)) return undefined;
+      await step.site.settle();
+      return [step.random.happens(0.6) && (await OPERATIONS['write of a page']![1](step))];
+    },
+  ],
   online: [5, (step) => setOnline(step, true) && expectCleanStorage(step.site, step.device)],
   reload: [
     3,
@@ -162,7 +169,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     },
   ],
   erasure: [
-    1,
+    2,
     async ({ site, device, random }) => {
       const user = random.pick(NAMES);
       const decide = ({ author }: { author: string | null }) =>
@@ -182,7 +189,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     },
   ],
   restore: [
-    1,
+    2,
     async (step) => {
       const { site, random, id } = step;
       const restore = await site.backUp();

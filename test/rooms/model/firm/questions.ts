@@ -64,9 +64,9 @@ export function questionOf(random: SeededRandom): Question {
   ]);
   return {
     ...(refinementsOf(random, materialOf(random)) as Partial<Question>),
-    ...(random.happens(0.25) ? searchOf(random) : filter),
+    ...(random.happens(0.3) ? searchOf(random) : filter),
     ...(random.happens(0.45) && { with: relationsOf(random, 'orders') }),
-    ...(random.happens(0.35) && { grouping: groupingOf(random) }),
+    ...(random.happens(0.5) && { grouping: groupingOf(random) }),
     order: random.pick(['asc', 'desc'] as const),
     limit: random.pick([1, 2, 3, 20]),
   };
@@ -145,5 +145,25 @@ function groupingOf(random: SeededRandom): Grouping {
   return {
     ...(by && { by }),
     sum: [...TRACED, ...new Set(someOf(random, ['due', 'price', 'site.floor']))],
+  };
+}
+
+/** Most generated questions find few rows. So each page keeps one of these open, which meets all that happens. */
+export function broadQuestionOf(random: SeededRandom): Question {
+  const question = { index: 'byOrder' };
+  const order = random.pick(['asc', 'desc'] as const);
+  return {
+    index: 'byText',
+    where: { words: random.pick(['c', 'l']) },
+    with: {
+      any: relationOf(random, 'orders', 1),
+      visits: random.pick<Relation>([
+        { kind: 'count', table: 'visits', question },
+        { kind: 'children', table: 'visits', question: { ...question, order, limit: 1 } },
+      ]),
+    },
+    grouping: groupingOf(random),
+    order,
+    limit: random.pick([3, 20]),
   };
 }
