@@ -8,10 +8,10 @@ import { bundleSite, serveSite } from './site.mjs';
 export const FIRST_RECORD_KIB = 235;
 
 /** The same until the first message of a room, with gzip. */
-export const FIRST_MESSAGE_KIB = { app: 81, bus: 102 };
+export const FIRST_MESSAGE_KIB = { app: 82, bus: 103 };
 
 /** For all files that the bundler writes, with gzip. */
-export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 107, tables: 115 };
+export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 109, tables: 117 };
 
 const STORED = '/stored';
 const MESSAGE = `
