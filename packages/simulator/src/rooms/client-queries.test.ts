@@ -4,6 +4,7 @@ import {
   defineApp,
   keepOffline,
   mutation,
+  parent,
   preloadedQuery,
   preloadedRows,
   query,
@@ -270,7 +271,8 @@ describe('a query', () => {
     // An endless exchange would freeze the test.
     front.attach = (send) => attach((messages) => void (--sendsLeft > 0 && send(messages)));
     await page.lead();
-    const first = await ready(query(front.room(name), cards, FIRST));
+    const related = { ...FIRST, with: { all: parent(totals, 'n') } };
+    const first = await ready(query(front.room(name), cards, related as never));
     await world.wait(1000);
     framesLeft = 1;
     await world.result(server.publish(cards, { key: 'k1', value: { n: 1.5 } }));
