@@ -1,7 +1,9 @@
 /** What compiles of queries, tables and views, and what does not. The type check is the test. */
 import {
+  children,
   count,
   mutation,
+  parent,
   query,
   table,
   topic,
@@ -84,6 +86,30 @@ expectTypeOf(searched).toEqualTypeOf<RowsTopic<unknown>>();
 expectTypeOf(untypedTable).toEqualTypeOf<Table<unknown, unknown>>();
 // @ts-expect-error -- a type that is given still checks the paths
 topic<{ labels: string[] }>('typed', { keep: 'latest', indexes: { byTag: ['tags[]'] } });
+
+// Rows without a type may have further fields than those of their indexes.
+const notes = table(untyped, 'notes', { indexes: { byPerson: ['person', 'at'] } });
+export const declared: RowsTopic<{ age: number }> = topic('declared', {
+  keep: 'latest',
+  indexes: { byAge: ['age'] },
+});
+
+export function withoutTypes(room: Room): void {
+  const people = query(room, untyped, {
+    index: 'byAge',
+    filter: { OR: [{ name: 'Ann' }, { tags: { has: 'new' } }] },
+    with: {
+      boss: parent(untyped, 'boss'),
+      notes: children(notes, { index: 'byPerson', filter: { isRead: false }, limit: 3 }),
+    },
+  });
+  const { value, related } = people.getSnapshot().rows[0]!;
+  expectTypeOf(value).toExtend<{ age: number }>();
+  expectTypeOf(related.notes[0]!.value['text']).toBeAny();
+  room.rows(notes).get('n1');
+}
+
+mutation('note', { topic: notes, run: (tx) => tx.set('n1', { person: 'a', at: 1, text: 'Hi' }) });
 
 // @ts-expect-error -- the state is no list
 topic('orders', { keep: 'latest', value: Order, indexes: { byState: ['state[]'] } });

@@ -4,7 +4,7 @@
  */
 import type { Format, ReceivedAs, SentAs, Topic, Versions } from '@odradek/client';
 import { topic as anyTopic } from '@odradek/client/topic';
-import type { Indexes, IndexesWithPaths } from '../queries/api.ts';
+import type { Indexes, IndexesWithPaths, UntypedRow } from '../queries/api.ts';
 import { defineApp as anyApp } from './define-app.ts';
 import type { AnyTopic, App, AppOptions, FirstPass, UninferredUser, User } from './rules.ts';
 
@@ -169,6 +169,11 @@ export function topic<Name extends string, Field extends string>(
   name: string,
   options: RowsOptions & { readonly indexes: IndexesWithPaths<Name, Field> },
 ): RowsTopic<unknown>;
+/** Describes a topic of rows in JSON that have no type, with indexes over plain fields. */
+export function topic<Name extends string, Field extends string, V = UntypedRow<Field>>(
+  name: string,
+  options: RowsOptions & { readonly indexes: Readonly<Record<Name, readonly Field[]>> },
+): RowsTopic<V>;
 /** Describes a topic of rows in JSON by their type. Nothing checks the values at run time. */
 export function topic<V = unknown>(
   name: string,

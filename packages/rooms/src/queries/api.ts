@@ -56,6 +56,9 @@ export type IndexesWithPaths<Name extends string, Field extends string> = Readon
     [Extract<Field, Words | `${string}${'.' | '[]'}${string}`>] extends [never] ? never : unknown
   >;
 
+/** A row that has no type, except that it has the fields of its indexes. */
+export type UntypedRow<Field extends string> = Record<Field, Unchecked> & Record<string, Unchecked>;
+
 /** What an index can order. A date counts as its ISO text. */
 export type IndexValue = string | number | boolean | null | Date;
 
@@ -115,17 +118,18 @@ export type RelationFilter<Field extends string = string> = {
 };
 
 /** Conditions on any fields, which must all hold. No condition holds for a missing field, so `NOT` finds the rows that lack one. */
-export type RowFilter<V = unknown, More = unknown> = unknown extends V
-  ? Readonly<Record<string, unknown>>
-  : {
-      readonly [P in PathOf<V>]?:
-        | ([ValueOf<V, P>] extends [never] ? never : Condition<ValueOf<V, P>>)
-        | ([ValueOf<V, `${P}[]`>] extends [never] ? never : ListCondition<ValueOf<V, `${P}[]`>>);
-    } & {
-      readonly AND?: readonly RowFilter<V, More>[];
-      readonly OR?: readonly RowFilter<V, More>[];
-      readonly NOT?: RowFilter<V, More>;
-    } & More;
+export type RowFilter<V = unknown, More = unknown> =
+  string extends FieldOf<V>
+    ? Readonly<Record<string, unknown>>
+    : {
+        readonly [P in PathOf<V>]?:
+          | ([ValueOf<V, P>] extends [never] ? never : Condition<ValueOf<V, P>>)
+          | ([ValueOf<V, `${P}[]`>] extends [never] ? never : ListCondition<ValueOf<V, `${P}[]`>>);
+      } & {
+        readonly AND?: readonly RowFilter<V, More>[];
+        readonly OR?: readonly RowFilter<V, More>[];
+        readonly NOT?: RowFilter<V, More>;
+      } & More;
 
 /** Which rows are meant: those of an index, or without one those with some keys, or all. */
 export type Filter<V = unknown, I extends Indexes = Indexes, More = unknown> = (
@@ -187,7 +191,7 @@ export interface Queryable<In, Out = In, I extends Indexes = Indexes> extends To
   readonly holds?: 'rows';
 }
 
-// oxlint-disable-next-line typescript/no-explicit-any -- a table does not depend on the rows of its topic
+// oxlint-disable-next-line typescript/no-explicit-any -- for rows without a type, and a table does not depend on the rows of its topic
 type Unchecked = any;
 
 /** A result of `table()`. Its `name` is `TOPIC/TABLE`. */

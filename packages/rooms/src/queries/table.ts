@@ -2,7 +2,7 @@ import type { Format, ReceivedAs, SentAs } from '@odradek/client';
 import { topic as describe, TOPIC_OPTIONS } from '@odradek/client/topic';
 import { checkOptions, pickOptions, type OptionTable } from '@odradek/ports/options';
 import { rowsIn } from '../client/front/queries/table-rows.ts';
-import type { Indexes, IndexesWithPaths, Table, TableOptions } from './api.ts';
+import type { Indexes, IndexesWithPaths, Table, TableOptions, UntypedRow } from './api.ts';
 import { wholeTable } from './selection.ts';
 import { TABLE_NAME, joinName } from './tables.ts';
 import { nameOf } from './virtual-topic.ts';
@@ -27,6 +27,12 @@ export function table<Name extends string, Field extends string>(
   name: string,
   options: TableOptions & { readonly indexes: IndexesWithPaths<Name, Field> },
 ): Table<unknown, unknown>;
+/** Describes a table whose rows have no type, with indexes over plain fields. */
+export function table<Name extends string, Field extends string, V = UntypedRow<Field>>(
+  topic: Table['topic'],
+  name: string,
+  options: TableOptions & { readonly indexes: Readonly<Record<Name, readonly Field[]>> },
+): Table<V, V, Indexes<V>>;
 /** Describes a table by the type of its rows. Nothing checks the values at run time. */
 export function table<V = unknown>(
   topic: Table['topic'],
