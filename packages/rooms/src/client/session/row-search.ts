@@ -4,6 +4,7 @@
  */
 import { messageOf } from '@odradek/client/client-errors';
 import { mayHaveRowsOf } from '../../queries/overlap.ts';
+import type { Selection } from '../../queries/selection.ts';
 import { SUMMARY_KEY, headOf, nameOf, selectionIn } from '../../queries/virtual-topic.ts';
 import { STAMPED_MIN } from '../../records/room-record.ts';
 import type { SearchedCopy } from '../link.ts';
@@ -38,6 +39,8 @@ export class RowSearch extends Part<'search'> {
   readonly #due = new Set<Searcher>();
   /** Where each searcher's last result has come from. */
   readonly #results = new WeakMap<Searcher, readonly Source[]>();
+  /** Of the answers that hold no rows of the set, such as counts. Each search looks at all of them. */
+  readonly #selections = new WeakMap<StoredHead, Selection>();
   /** Searches by key have a lane of their own, so that they never wait for a pass over a table. */
   readonly #running = new Set<'keys' | 'table'>();
 
@@ -193,7 +196,7 @@ export class RowSearch extends Part<'search'> {
         continue;
       const holder = cache.sets.shares.get(key)?.holder;
       if (holder && isIrrelevant?.(listed, holder)) continue;
-      const selection = holder?.selection ?? selectionIn(name);
+      const selection = holder?.selection ?? this.#selectionOf(listed);
       const isAskedFor =
         selection.limit > 0 || searchers.some((it) => it.want.earlierName === name);
       const { position, ownSequence = 0, completeAtMs } = listed;
@@ -214,6 +217,11 @@ export class RowSearch extends Part<'search'> {
       sources.push({ key, head: listed, copy, unsaved, holder: unsaved ? undefined : holder });
     }
     return sources;
+  }
+
+  #selectionOf(head: StoredHead): Selection {
+    if (!this.#selections.has(head)) this.#selections.set(head, selectionIn(head.topic));
+    return this.#selections.get(head)!;
   }
 
   async #read(

@@ -4,7 +4,6 @@
  */
 import { whenKnown, type MaybePromise } from '@odradek/client/maybe-promise';
 import type { Table as Described } from '../../../queries/api.ts';
-import { isSameIndex } from '../../../queries/overlap.ts';
 import { wholeTable, type Selection } from '../../../queries/selection.ts';
 import { tableOfKey } from '../../../queries/tables.ts';
 import { nameOf } from '../../../queries/virtual-topic.ts';
@@ -22,14 +21,13 @@ import { Answers } from './answers.ts';
 import { covers, isSettled, sinceOf, type Known } from './coverage.ts';
 import { checkAndFloorRows } from './floored-rows.ts';
 import { LastPredictions } from './last-predictions.ts';
-import { LocalIndex } from './local-index.ts';
+import type { LocalIndex } from './local-index.ts';
+import { LocalIndexes } from './local-indexes.ts';
 import { Proofs } from './proofs.ts';
+import { RenderPause } from './render-pause.ts';
 
 /** If the pending calls need more searches, one for each whole table serves the rest. */
 const SEARCHES_MAX = 64;
-
-/** Each filter has an index of its own, and a filter bar makes many. */
-const SPARE_INDEXES_MAX = 64;
 
 export interface Reader {
   readonly selection: Selection;
@@ -42,7 +40,8 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
   readonly readers = new Set<Reader>();
   /** The answers that `table` has come from. */
   known: ReadonlyMap<string, Known> = new Map();
-  #indexes: LocalIndex[] = [];
+  #indexes = new LocalIndexes();
+  readonly #pause = new RenderPause(this.room.clock, () => this.invalidate());
   /** The searches for the rows that predictions lack, by name, each with its release. */
   readonly #sought = new Map<string, () => void>();
   #isLacking = false;
@@ -56,7 +55,7 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
 
   constructor({ presence }: FrontRoom, topic: AnyTopic) {
     super(presence.room, topic);
-    this.answers = new Answers(this.room, topic, () => this.invalidate());
+    this.answers = new Answers(this.room, topic, () => this.#pause.request());
     const confirmed = (key: string): CopiedRecord | undefined => this.store.confirmed(key);
     this.#lastPredictions = new LastPredictions(this.answers.floors, confirmed);
   }
@@ -88,12 +87,7 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
   }
 
   indexOf(described: AnyTopic, selection: Selection): LocalIndex {
-    let index = this.#indexes.find((it) => isSameIndex(it.selection, selection));
-    if (!index) {
-      if (this.#indexes.length >= this.readers.size + SPARE_INDEXES_MAX) this.#dropUnusedIndexes();
-      index = new LocalIndex(described, selection);
-      this.#indexes.push(index);
-    }
+    const index = this.#indexes.of(described, selection);
     index.update(this.table);
     return index;
   }
@@ -162,6 +156,7 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
   refreshReaders(): void {
     if (this.#refreshedFor === this.shown) return;
     this.#refreshedFor = this.shown;
+    this.#indexes.trim();
     for (const reader of this.readers) {
       const tell = reader.refresh();
       if (tell) this.#untold.set(reader, tell);
@@ -179,6 +174,7 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
     this.#untold.clear();
     for (const tell of untold) tell();
     super.changed();
+    this.#pause.begin(this.answers.all.size);
   }
 
   /** At `leave` the last reader ends it, because a listener may open another meanwhile. */
@@ -225,16 +221,9 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
     this.#endSearches();
     this.answers.clear();
     this.known = new Map();
-    this.#indexes = [];
+    this.#indexes = new LocalIndexes();
     this.#refreshedFor = undefined;
     this.#untold.clear();
-  }
-
-  #dropUnusedIndexes(): void {
-    const used = [...this.readers].map(({ selection }) => selection);
-    this.#indexes = this.#indexes.filter(({ selection }) =>
-      used.some((it) => isSameIndex(it, selection)),
-    );
   }
 
   #endSearches(): void {

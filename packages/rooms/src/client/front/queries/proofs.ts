@@ -2,9 +2,9 @@
  * An answer has all rows in the ranges that it covers. So if a later answer lacks a row that would lie there, that version of the
  * row is *disproved*: it has changed or gone since. How late an answer or a row is, its *rank* tells, which is an offset.
  */
-import { isSameIndex } from '../../../queries/overlap.ts';
+import { includesIndex, isSameIndex } from '../../../queries/overlap.ts';
 import { placeIn } from '../../../queries/selected-rows.ts';
-import type { Selection } from '../../../queries/selection.ts';
+import { wholeTable, type Selection } from '../../../queries/selection.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import { isNewer, type AnyTopic } from '../messages.ts';
 import { coveredBy, type Known } from './coverage.ts';
@@ -36,15 +36,15 @@ export class Proofs {
   readonly #topic: AnyTopic;
   /** The proofs of each index are in the order of `from`. */
   readonly #indexes: { readonly selection: Selection; readonly proofs: Proof[] }[] = [];
-  /** The answers of relations, which have too many ranges to list them for each render. */
-  readonly #related: Ranked[] = [];
+  /** The answers of relations, which have too many ranges to list them for each render. `order` is their index without a filter. */
+  readonly #related: { readonly order: Selection; readonly answers: Ranked[] }[] = [];
   #rankMax = -Infinity;
 
   constructor(topic: AnyTopic, answers: Iterable<Ranked>) {
     this.#topic = topic;
     for (const { known, rank } of answers) {
       if (known.related && !known.isForeign && known.loading.completeAtMs !== undefined)
-        this.#related.push({ known, rank });
+        this.#relatedLike(known.related.covered).push({ known, rank });
       for (const [from, to] of coveredBy(known)) {
         const { selection } = known;
         let index = this.#indexes.find((it) => isSameIndex(it.selection, selection));
@@ -74,10 +74,27 @@ export class Proofs {
       for (let at = count - 1; at >= 0 && place < proofs[at]!.reach; at--)
         if (place < proofs[at]!.to && proofs[at]!.rank > rank) return proofs[at]!.rank;
     }
-    return this.#related.find(({ known: { related }, rank: own }) => {
-      const place = own > rank && placeOf(this.#topic, related!.covered, row);
-      return place && related!.covers(place);
-    })?.rank;
+    for (const { order, answers } of this.#related) {
+      const later = answers.filter((it) => it.rank > rank);
+      const place = later.length > 0 && placeOf(this.#topic, order, row);
+      for (const { known, rank: own } of place ? later : [])
+        if (
+          known.related!.covers(place as string) &&
+          placeOf(this.#topic, known.related!.covered, row)
+        )
+          return own;
+    }
+    return undefined;
+  }
+
+  #relatedLike(selection: Selection): Ranked[] {
+    let group = this.#related.find(({ order }) => includesIndex(order, selection));
+    if (!group) {
+      const { table, fields, indexing, prefixes } = selection;
+      group = { order: { ...wholeTable(table), fields, indexing, prefixes }, answers: [] };
+      this.#related.push(group);
+    }
+    return group.answers;
   }
 }
 

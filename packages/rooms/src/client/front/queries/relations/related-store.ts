@@ -24,6 +24,9 @@ interface Followed {
   readonly release: (isSuperseded?: boolean) => void;
 }
 
+/** By `HeldRows.known`, so that all stores of a render share them. */
+const usableByRender = /*@__PURE__*/ new WeakMap<object, Map<number, readonly Known[]>>();
+
 export const isLive = (known: Known | undefined): boolean => known?.span[1] === Infinity;
 
 export class RelatedStore<V> extends QueryStore<V> {
@@ -160,21 +163,31 @@ export class RelatedStore<V> extends QueryStore<V> {
     latest: readonly (Known | undefined)[],
     readers: readonly RelationReader[],
   ): boolean {
-    const { known, answers } = this.held;
-    const all = [...known.values()];
-    const sources = own ? [own, ...latest] : all;
+    const sources = own ? [own, ...latest] : [...this.held.known.values()];
     const since = Math.max(this.seenOffset, ...readers.map((it) => it.since));
     const moment = sources.some(isLive)
       ? Infinity
       : Math.max(since, ...sources.map((it) => it?.span[0] ?? -1));
-    const isSearched = ({ selection }: Known): boolean =>
-      answers.searches.foundFor(this.#nameOf(selection.table))?.isPartial === false;
-    const usable = all
-      .filter((it) => !it.isLate && includesMoment(it.span, moment))
-      .map((it) => (it.hasLater && isSearched(it) ? { ...it, hasLater: false } : it));
+    const usable = this.#usableAt(moment);
     return (
       this.hasOwnRows(own, moment, usable) && readers.every((it) => it.isCompleteAt(moment, usable))
     );
+  }
+
+  /** The answers that were right at a moment. */
+  #usableAt(moment: number): readonly Known[] {
+    const { known, answers } = this.held;
+    const byMoment = usableByRender.get(known) ?? new Map<number, readonly Known[]>();
+    usableByRender.set(known, byMoment);
+    const isSearched = ({ selection }: Known): boolean =>
+      answers.searches.foundFor(this.#nameOf(selection.table))?.isPartial === false;
+    const usable =
+      byMoment.get(moment) ??
+      [...known.values()]
+        .filter((it) => !it.isLate && includesMoment(it.span, moment))
+        .map((it) => (it.hasLater && isSearched(it) ? { ...it, hasLater: false } : it));
+    byMoment.set(moment, usable);
+    return usable;
   }
 
   /** Undefined while a schema is at work. */

@@ -139,13 +139,15 @@ export class RelationReader {
   /** Whether what it has found is all that there was at a moment. `usable` are the answers that were right then. */
   isCompleteAt(moment: number, usable: readonly Known[]): boolean {
     const isWhole = (it: Known): boolean => !it.lacksRow && !it.hasLater && !it.isForeign;
-    const holds = ({ related }: Known): boolean =>
-      usable.some((it) => it.related === related && isWhole(it));
+    const isRight = ({ span, isLate, lacksRow }: Known): boolean =>
+      includesMoment(span, moment) && !isLate && !lacksRow;
+    // In `usable`, a search may have made up for `hasLater`.
+    const holds = (own: Known): boolean =>
+      isRight(own) &&
+      (isWhole(own) || usable.some((it) => it.related === own.related && isWhole(it)));
     const doubted = [...this.#covering].every(holds) ? [] : this.#answered;
     const needed = [...this.#unanswered, ...doubted].flatMap((it) => it.needed);
     const all = { ...this.#branch.step, ranges: ALL_KEYS };
-    const isRight = ({ span, isLate, lacksRow }: Known): boolean =>
-      includesMoment(span, moment) && !isLate && !lacksRow;
     return (
       (needed.length === 0 || areCovered(coveredPartOf(usable, all), needed)) &&
       [...this.#counted].every(isRight) &&
