@@ -1,7 +1,16 @@
 /** Tests several tables of Postgres in the tables of one topic. */
 import { readFileSync } from 'node:fs';
 import { postgres } from '@odradek/postgres';
-import { childOf, defineApp, mutation, refuse, table, topic } from '@odradek/rooms/strict';
+import {
+  childCount,
+  childOf,
+  defineApp,
+  mutation,
+  parent,
+  refuse,
+  table,
+  topic,
+} from '@odradek/rooms/strict';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
@@ -19,6 +28,8 @@ const parts = table(work, 'parts', {
 });
 const audit = table(work, 'audit', { value: z.object({ n: z.number() }), events: true });
 const notes = table<{ order: string }>(work, 'notes', { indexes: { byOrder: ['order'] } });
+type Step = Record<'id' | 'previous' | 'first', number | string | null>;
+const steps = table<Step>(work, 'steps', { indexes: { byPrevious: ['previous'] } });
 const complete = mutation('complete', { topic: work, args: z.number(), run() {} });
 
 let server: PostgresServer;
@@ -49,7 +60,7 @@ async function start() {
     return n < 0 ? refuse('negative') : undefined;
   });
   const app = defineApp({
-    topics: { work, parts, audit, notes },
+    topics: { work, parts, audit, notes, steps },
     authenticate: () => undefined,
     rooms: {
       'firm/:id': { read: () => true, mutations: [inSql], view: { notes: childOf(work, 'order') } },
@@ -145,4 +156,33 @@ it('refuses events until it has replaced the `publish` of an earlier release', a
   await Promise.all([db.install(), db.install()]);
   await room.mutate(complete, 2);
   expect(await valuesOf(audit)).toEqual([{ n: 2 }]);
+});
+
+it('joins rows by integer foreign keys, also by those that arrive as texts', async () => {
+  const { pool, db, bridge, room } = await start();
+  await pool.query(`
+    create table steps (id bigint primary key, previous bigint references steps, first int);
+    insert into steps values (7, null, null), (9007199254740993, 7, 7), (8, 9007199254740993, 7)`);
+  await db.syncTable('steps', { topic: steps, room: `'${ROOM}'` });
+  await bridge.caughtUp();
+  const rows = await room.query(steps, {
+    limit: 3,
+    with: {
+      first: parent(steps, 'first'),
+      previous: parent(steps, 'previous'),
+      next: childCount(steps, { index: 'byPrevious', keyType: 'number' }),
+    },
+  });
+  expect(
+    rows.map(({ value, related: { first, previous, next } }) => [
+      value,
+      first?.key,
+      previous?.key,
+      next,
+    ]),
+  ).toEqual([
+    [{ id: 7, previous: null, first: null }, undefined, undefined, 1],
+    [{ id: 8, previous: '9007199254740993', first: 7 }, '7', '9007199254740993', 0],
+    [{ id: '9007199254740993', previous: 7, first: 7 }, '7', '7', 1],
+  ]);
 });

@@ -6,6 +6,7 @@ import { lifted, withVersion, type Valued } from '@odradek/client/versions';
 import { RoomError } from '../client/errors.ts';
 import type { QueryOptions } from '../queries/api.ts';
 import { splitWith } from '../queries/relations/option.ts';
+import type { LinkChecks } from '../queries/relations/steps.ts';
 import { selectedOf } from '../queries/selected-rows.ts';
 import { QUERY_OPTIONS } from '../queries/option-tables.ts';
 import { selectionOf, type Selection } from '../queries/selection.ts';
@@ -30,6 +31,7 @@ export interface StoredRows {
     skipped: { has(key: string): boolean },
   ): Promise<ReadonlyMap<string, Valued>> | ReadonlyMap<string, Valued>;
   count(selection: Selection): Promise<number> | number;
+  readonly links?: LinkChecks | undefined;
 }
 
 /** What the tables of one run share. */
@@ -174,13 +176,13 @@ export function draftOf(
     const selection = selectionOf(table, own, Infinity);
     const plan = planFor(selection);
     if (plan?.mismatch) throw new RangeError(plan.mismatch);
-    const sieved = plan?.code.readSieved?.(plan, table, selection, select, relatedIn(run));
+    const sieved = plan?.code.readSieved?.(plan, table, selection, select, relatedIn(run), stored);
     const rows = new Map<string, unknown>();
     for (const [key, row] of await (sieved ?? select(selection))) {
       steps.spend(1);
       rows.set(keyInTable(key), await codec.decode(key, current(key, row)!));
     }
-    return plan?.code.readRelated(plan, rows, relatedIn(run)) ?? rows;
+    return plan?.code.readRelated(plan, rows, relatedIn(run), stored) ?? rows;
   }
 
   async function count(options?: QueryOptions): Promise<number> {

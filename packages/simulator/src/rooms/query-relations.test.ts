@@ -307,7 +307,10 @@ const REFUSED: [string, object][] = [
     "issue is the parent's key",
     { with: childrenBy({ index: 'byIssue', limit: 1, where: { issue: 'a' } }) },
   ],
-  ['cannot be compared with a string', { with: childrenBy({ index: 'byAt', limit: 1 }) }],
+  [
+    'cannot be compared with a string',
+    { with: childrenBy({ index: 'byAt', limit: 1, keyType: 'string' }) },
+  ],
   ['same topic', { with: { it: parent(topic('others', { keep: 'latest' }), 'issue') } }],
   ['needs results of parent()', { with: { it: { from: people } } }],
   ['needs a `limit`, unless', { limit: undefined, with: nested(1) }],

@@ -27,10 +27,6 @@ export const Row = z.object({
 });
 export type Row = z.infer<typeof Row>;
 const indexes = { byAt: ['at'], byIssue: ['issue', 'at'] } as const;
-export const issues = topic('issues', { keep: 'latest', value: Row, indexes });
-export const comments = table(issues, 'comments', { value: Row, indexes });
-export const people = table(issues, 'people', { value: Row });
-const TABLES = { i: issues, c: comments, p: people } as unknown as Record<string, typeof issues>;
 
 /** A query of the issues with a limit of 3, and what it must give, in the form of `plain`. */
 export interface Case {
@@ -41,26 +37,47 @@ export interface Case {
 export type Write = [key: string, value: Row | null];
 export type Rows = Map<string, Row>;
 
-export const change = mutation('change', {
-  topic: issues,
-  args: z.any(),
-  async run(tx, writes: Write[]) {
-    for (const [key, value] of writes) {
-      const rows = tx.table(TABLES[key[0]!]!);
-      await (value ? rows.set(key, value) : rows.delete(key));
-    }
-  },
-});
-const askFor = (options: object) =>
-  mutation('ask', {
-    topic: issues,
+/** `storedAs` turns a write of the model into what the tables get. It must keep the order of the keys. */
+export function boardOf(schema: typeof Row | undefined, storedAs = (write: Write): Write => write) {
+  const format = (schema && { value: schema }) as { value: typeof Row };
+  const own = topic('issues', { keep: 'latest', ...format, indexes });
+  const tables = {
+    issues: own,
+    comments: table(own, 'comments', { ...format, indexes }),
+    people: table(own, 'people', { ...format }),
+  };
+  const byLetter = { i: own, c: tables.comments, p: tables.people } as unknown as Record<
+    string,
+    typeof own
+  >;
+  const changeRows = mutation('change', {
+    topic: own,
     args: z.any(),
     async run(tx, writes: Write[]) {
-      for (const [key, value] of writes) await tx.table(TABLES[key[0]!]!).set(key, value!);
+      for (const write of writes) {
+        const rows = tx.table(byLetter[write[0][0]!]!);
+        const [key, value] = storedAs(write);
+        await (value ? rows.set(key, value) : rows.delete(key));
+      }
+    },
+  });
+  return { ...tables, change: changeRows };
+}
+export type Board = ReturnType<typeof boardOf>;
+
+const WITH_TEXTS = boardOf(Row);
+export const { issues, comments, people, change } = WITH_TEXTS;
+
+const askFor = (board: Board, options: object) =>
+  mutation('ask', {
+    topic: board.issues,
+    args: z.any(),
+    async run(tx, writes: Write[]) {
+      await board.change.run(tx, writes);
       const entries = [...(await tx.query(options as { limit: number })).values()];
       const rows = 'with' in options ? entries : entries.map((value) => ({ value }));
       const found = JSON.stringify(plain(rows));
-      await tx.table(people).set('answer', { text: found, at: 0, rank: 0, isOpen: true });
+      await tx.table(board.people).set('answer', { text: found, at: 0, rank: 0, isOpen: true });
       return found;
     },
   });
@@ -90,6 +107,7 @@ export function plain(found: unknown): unknown {
 
 export interface Setup {
   readonly seed?: number;
+  readonly board?: Board;
   readonly hasViews?: boolean;
   readonly hasPeers?: boolean;
   /** Of the query that the mutation `ask` makes. */
@@ -98,11 +116,12 @@ export interface Setup {
 
 export async function start({
   seed = 1,
+  board = WITH_TEXTS,
   hasViews = false,
   hasPeers = false,
   options = {},
 }: Setup = {}) {
-  const ask = askFor(options);
+  const ask = askFor(board, options);
   const state = { level: hasViews ? 2 : undefined, rows: new Map() as Rows, frames: '', views: 0 };
   const userOf = () => ({ id: 'ann', level: state.level! });
   type User = ReturnType<typeof userOf>;
@@ -111,17 +130,17 @@ export async function start({
     return value.rank <= level;
   };
   const app = defineApp({
-    topics: { issues, comments, people },
+    topics: { issues: board.issues, comments: board.comments, people: board.people },
     authenticate: userOf,
     rooms: {
       team: {
         read: () => true,
-        mutations: [change, ask],
+        mutations: [board.change, ask],
         ...(hasViews && {
           view: {
             issues: (user: User, row: { value: Row }) =>
               row.value.rank === user.level ? { except: ['person' as const] } : sees(user, row),
-            comments: childOf(issues, 'issue', sees as never) as never,
+            comments: childOf(board.issues, 'issue', sees as never) as never,
             people: sees,
           },
         }),
@@ -173,7 +192,7 @@ export async function start({
   const owner = server.room('team');
   async function write(writes: Write[]): Promise<void> {
     note(writes);
-    await world.result(owner.mutate(change, writes, { user: userOf() }));
+    await world.result(owner.mutate(board.change, writes, { user: userOf() }));
   }
   await write(KEYS.map((key) => [key, rowFor(key)]));
   const page = new ClientPage(world, 'ann');
@@ -218,11 +237,12 @@ export const SEEDS = Number(
 /** Runs seeded actions, and compares after each. */
 export async function compareWithLoops(setup: Setup, { options, expected }: Case): Promise<void> {
   const asked = options as { readonly limit: number };
+  const { board = WITH_TEXTS } = setup;
   const test = await start({ ...setup, options });
   const { world, server, owner, page, state, userOf, below, someWrites, write, shown } = test;
   let { room } = test;
   let limit = 3;
-  let store = query(room, issues, asked);
+  let store = query(room, board.issues, asked);
   let seen = watched(store);
   const right = (): unknown => expected(shown(), limit);
   async function reconnect(): Promise<void> {
@@ -245,7 +265,7 @@ export async function compareWithLoops(setup: Setup, { options, expected }: Case
     async storm() {
       const writes = numbers(6).map(someWrites);
       writes.forEach(test.note);
-      const calls = writes.map((it) => owner.mutate(change, it, { user: userOf() }));
+      const calls = writes.map((it) => owner.mutate(board.change, it, { user: userOf() }));
       store.loadMore(1);
       limit++;
       await world.result(Promise.all([...calls, server.recheck({ user: 'ann' })]));
@@ -256,7 +276,7 @@ export async function compareWithLoops(setup: Setup, { options, expected }: Case
     async pending() {
       const writes = someWrites();
       test.note(writes);
-      void room.mutate(change, writes);
+      void room.mutate(board.change, writes);
     },
     async offlineWrite() {
       await goOffline();
@@ -281,7 +301,7 @@ export async function compareWithLoops(setup: Setup, { options, expected }: Case
       await page.lead();
       room = page.front().room('team');
       limit = 3;
-      store = query(room, issues, asked);
+      store = query(room, board.issues, asked);
       seen = watched(store);
       await world.wait(3000);
       if (stored) expect([plain(seen().rows), seen().isComplete]).toEqual([stored, true]);
@@ -309,11 +329,13 @@ export async function compareWithLoops(setup: Setup, { options, expected }: Case
     async serverCode() {
       const user = userOf();
       const first = expected(shown());
-      expect(plain(await world.result(owner.query(issues, { ...asked, user })))).toEqual(first);
-      const preloaded = await world.result(owner.preload(issues, { user, query: asked }));
+      expect(plain(await world.result(owner.query(board.issues, { ...asked, user })))).toEqual(
+        first,
+      );
+      const preloaded = await world.result(owner.preload(board.issues, { user, query: asked }));
       const { rows, isComplete } = preloadedQuery(
         undefined,
-        issues,
+        board.issues,
         preloaded,
         asked,
       ).getSnapshot();

@@ -60,7 +60,15 @@ export type ChildFilter<V = unknown, I extends Indexes = Indexes> = {
     /** For the fields behind the first. */
     readonly where?: Where<Exclude<V, null>, Behind<I[Name]>>;
   };
-}[keyof I] & { readonly filter?: RowFilter<Exclude<V, null>> | undefined };
+}[keyof I] & {
+  readonly filter?: RowFilter<Exclude<V, null>> | undefined;
+  /**
+   * Whether the children hold the key '7' as that text, or as the number 7.
+   *
+   * @defaultValue 'number' if the schema gives the field numbers and no texts, and otherwise 'string'
+   */
+  readonly keyType?: 'string' | 'number' | undefined;
+};
 
 /** The options of `children`. */
 export type ChildOptions<V = unknown, I extends Indexes = Indexes> = ChildFilter<V, I> & {

@@ -19,6 +19,7 @@ export const CHILD_FILTER_OPTIONS = {
   index: 'any',
   where: 'any',
   filter: 'any',
+  keyType: 'any',
   '*': 'refused',
 } as const;
 
@@ -34,7 +35,7 @@ export function declare(
   return { kind, of, options, field, code, toJSON } as never;
 }
 
-/** For `with`: the row of `of` whose key is in a row's `field`. It is undefined if the user sees no such row. */
+/** For `with`: the row of `of` whose key is in a row's `field`, as a text or an integer. It is undefined if the user sees no such row. */
 export function parent<
   In,
   Out,

@@ -3,6 +3,7 @@ import type { AnyTopic } from '../../client/front/messages.ts';
 import type { TableTransaction } from '../../mutations/api.ts';
 import { childOptionsOf, linkOfDecoded, withRelated } from './plan.ts';
 import type { DecodedRow, Plan, PlannedBranch } from './plan.ts';
+import type { LinkChecks } from './steps.ts';
 
 type Found = readonly DecodedRow[] | number;
 
@@ -13,6 +14,7 @@ export async function readRelated(
   { branches }: Plan,
   own: ReadonlyMap<string, unknown>,
   tableOf: (of: AnyTopic) => TableTransaction<unknown>,
+  { links: checks }: { readonly links?: LinkChecks | undefined },
 ): Promise<Map<string, unknown>> {
   const named = branches.filter(({ name }) => name !== undefined);
   if (named.length === 0) return new Map(own);
@@ -23,10 +25,11 @@ export async function readRelated(
     const byLink = new Map<string, Found>();
     const rows = branch.above < 0 ? roots : [...found[branch.above]!.values()].flat();
     for (const row of rows as DecodedRow[]) {
-      const link = linkOfDecoded(branch.step, row);
+      const link = linkOfDecoded(branch.step, row, checks);
       if (link !== undefined && !byLink.has(link))
         byLink.set(link, await read(table, branch, link));
     }
+    if (byLink.size > 0) checks?.checkChildren(branch.step);
     found.push(byLink);
   }
   const rows = withRelated(branches, roots, (at, link) => found[at]!.get(link)!);
@@ -35,12 +38,12 @@ export async function readRelated(
 
 async function read(
   table: TableTransaction<unknown>,
-  { relation }: PlannedBranch,
+  branch: PlannedBranch,
   link: string,
 ): Promise<Found> {
-  if (relation.kind === 'count') return table.count(childOptionsOf(relation, link));
-  if (relation.kind === 'children')
-    return listOf(await table.query(childOptionsOf(relation, link)));
+  const { kind } = branch.relation;
+  if (kind === 'count') return table.count(childOptionsOf(branch, link));
+  if (kind === 'children') return listOf(await table.query(childOptionsOf(branch, link)));
   const value = await table.get(link);
   return value === undefined ? [] : [{ key: link, value }];
 }

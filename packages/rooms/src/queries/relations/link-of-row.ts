@@ -3,7 +3,7 @@ import { jsonOf } from '../index-key.ts';
 import { valueAt } from '../paths.ts';
 import { outputOf, type RowsDescription } from '../row-keys.ts';
 import { keyInTable } from '../tables.ts';
-import { asLink, type Step } from './steps.ts';
+import { asLink, type LinkChecks, type Step } from './steps.ts';
 
 export interface KeyedRow extends Valued {
   /** The stored key. */
@@ -11,9 +11,14 @@ export interface KeyedRow extends Valued {
 }
 
 /** Takes a row of `table` as its user sees it, so a hidden field leads nowhere. */
-export function linkOfRow(table: RowsDescription, shown: KeyedRow, step: Step): string | undefined {
+export function linkOfRow(
+  table: RowsDescription,
+  shown: KeyedRow,
+  step: Step,
+  checks?: LinkChecks,
+): string | undefined {
   const { field } = step;
   if (field === undefined) return keyInTable(shown.key!);
   const json = jsonOf(table, shown);
-  return json && asLink(step, valueAt(outputOf(table, [field], json, shown), field));
+  return json && asLink(step, valueAt(outputOf(table, [field], json, shown), field), checks);
 }

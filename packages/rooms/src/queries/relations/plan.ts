@@ -9,11 +9,14 @@ import { checkedSelectionOf, wholeTable, type Indexed, type Selection } from '..
 import { splitName } from '../tables.ts';
 import type { Relation } from './api.ts';
 import {
+  SAMPLE_LINK,
   asLink,
   chainOf,
   excessOf,
+  valueOfLink,
   whyTooLarge,
   type Branch,
+  type LinkChecks,
   type Sieve,
   type Step,
 } from './steps.ts';
@@ -21,7 +24,10 @@ import {
 /** What the helpers make. */
 export interface Declared extends Relation {
   readonly of: AnyTopic;
-  readonly options: Omit<QueryOptions, 'key'> & { readonly with?: object | undefined };
+  readonly options: Omit<QueryOptions, 'key'> & {
+    readonly with?: object | undefined;
+    readonly keyType?: unknown;
+  };
 }
 
 export interface PlannedBranch extends Branch {
@@ -84,11 +90,15 @@ export function planOf(
   return { branches, mismatch };
 }
 
+const whyNotHeld = (of: Indexed, field: string, value: string | number): string | undefined =>
+  problemOfValue(of.value, 'output', field, value);
+
 /** Why this field of a table cannot hold a key. */
-export function whyNoLink({ name, value: format }: Indexed, field: string): string | undefined {
+export function whyNoLink(of: Indexed, field: string): string | undefined {
   const problem =
-    whyUnusable(format, [field], 'filter') ?? problemOfValue(format, 'output', field, 'key');
-  return problem && `a query of ${name}: ${problem}`;
+    whyUnusable(of.value, [field], 'filter') ??
+    (whyNotHeld(of, field, +SAMPLE_LINK) && whyNotHeld(of, field, SAMPLE_LINK));
+  return problem && `a query of ${of.name}: ${problem}`;
 }
 
 function stepToParent(from: Indexed, { of, field, options }: Declared): [Step, string | undefined] {
@@ -106,29 +116,40 @@ function stepToChildren(relation: Declared): [Step, string | undefined] {
   check(of, Array.isArray(fields), `there is no index ${options?.index}`);
   check(of, !fields!.some(isList), 'children cannot be found by an index over a list');
   check(of, isCount || options.limit !== undefined, 'children need a `limit`');
-  const { where = {} } = options;
+  const first = fields![0]!;
+  const hasOnlyNumbers = whyNotHeld(of, first, SAMPLE_LINK) && !whyNotHeld(of, first, +SAMPLE_LINK);
+  const { where = {}, keyType = hasOnlyNumbers ? 'number' : 'string' } = options;
+  check(of, keyType === 'string' || keyType === 'number', "`keyType` must be 'string' or 'number'");
   check(of, where instanceof Object, '`where` must be an object');
-  check(
-    of,
-    !(fields![0]! in where),
-    `${fields![0]} is the parent's key, and cannot be in \`where\``,
-  );
-  const sample = 'key';
-  const asked = childOptionsOf(relation, sample);
+  check(of, !(first in where), `${first} is the parent's key, and cannot be in \`where\``);
+  // A step with texts has no such property, which would change the names of its answers.
+  const typed = keyType === 'number' ? ({ isNumeric: true } as const) : {};
+  const sample = valueOfLink(typed, SAMPLE_LINK);
+  const asked = optionsWith(relation, sample);
   const { selection, mismatch } = checkedSelectionOf(of, asked, isCount ? 0 : Infinity);
   check(of, !selection.prefixes, 'children cannot be found by this kind of index');
   const { length } = partOf(sample)!;
   const ranges = selection.ranges.map(
     ([from, to]) => [from.slice(length), to.slice(length)] as const,
   );
-  return [{ ...selection, ranges }, mismatch];
+  return [{ ...selection, ranges, ...typed }, mismatch];
+}
+
+const firstFieldOf = ({ of, options }: Declared): string =>
+  (of as Indexed).indexes![options.index!]![0]!;
+
+/** `condition` is for the first field of the index. */
+function optionsWith(relation: Declared, condition: unknown): QueryOptions {
+  const { with: _with, keyType: _keyType, where, ...rest } = relation.options;
+  return { ...rest, where: { [firstFieldOf(relation)]: condition, ...where } } as QueryOptions;
 }
 
 /** The ordinary query for the children of one row. */
-export function childOptionsOf({ of, options }: Declared, link: string): QueryOptions {
-  const { with: _, where, ...rest } = options;
-  const first = (of as Indexed).indexes![options.index!]![0]!;
-  return { ...rest, where: { [first]: link, ...where } } as QueryOptions;
+export function childOptionsOf({ relation, step }: PlannedBranch, link: string): QueryOptions {
+  const value = valueOfLink(step, link);
+  // A key that spells no integer has no children in a field of numbers, and a query for that text would throw.
+  const hasNone = step.isNumeric && whyNotHeld(relation.of, firstFieldOf(relation), value);
+  return optionsWith(relation, hasNone ? { in: [] } : value);
 }
 
 export interface DecodedRow {
@@ -136,8 +157,12 @@ export interface DecodedRow {
   readonly value: unknown;
 }
 
-export const linkOfDecoded = (step: Step, { key, value }: DecodedRow): string | undefined =>
-  step.field === undefined ? key! : asLink(step, valueAt(value, step.field));
+export const linkOfDecoded = (
+  step: Step,
+  { key, value }: DecodedRow,
+  checks?: LinkChecks,
+): string | undefined =>
+  step.field === undefined ? key! : asLink(step, valueAt(value, step.field), checks);
 
 /** The named relations that start from the rows of another, each with its position. */
 export const branchesBelow = (

@@ -7,7 +7,7 @@ import { jsonOf } from '../index-key.ts';
 import { indexKeyOfJson, type RowsDescription } from '../row-keys.ts';
 import { keyInTable } from '../tables.ts';
 import { linkOfRow, type KeyedRow } from './link-of-row.ts';
-import type { Rule, Sieve } from './steps.ts';
+import type { LinkChecks, Rule, Sieve } from './steps.ts';
 
 /** All that a rule needs of a candidate. */
 export interface Facts {
@@ -36,12 +36,17 @@ export const tooManyCandidates = (): string =>
   );
 
 /** Takes a row of `table` as its user sees it. */
-export function factsOf(table: RowsDescription, { filters, steps }: Sieve, shown: KeyedRow): Facts {
+export function factsOf(
+  table: RowsDescription,
+  { filters, steps }: Sieve,
+  shown: KeyedRow,
+  checks?: LinkChecks,
+): Facts {
   const json = filters.length > 0 ? jsonOf(table, shown) : undefined;
   const key = keyInTable(shown.key!);
   return {
     own: filters.map((it) => indexKeyOfJson(table, it, key, json, shown) !== undefined),
-    links: steps.map((step) => linkOfRow(table, shown, step)),
+    links: steps.map((step) => linkOfRow(table, shown, step, checks)),
   };
 }
 

@@ -1,6 +1,7 @@
 /**
  * Relations as plain data, on which pages and servers agree. A *step* leads from a row to its related rows. What it takes
  * from that row is a *link*: the row's key, which its children have, or the field that has the key of its parent.
+ * A link is always a text. A field may hold it as an integer.
  */
 import { describeExcess } from '@odradek/ports/errors';
 import { problemOfKey } from '../../records/keys.ts';
@@ -13,7 +14,20 @@ import { storedKeyOf, tableOfKey } from '../tables.ts';
 export interface Step extends Selection {
   /** Set if it leads to a parent. */
   readonly field?: string;
+  /** Set if it leads to children that hold an integer where that spells their parent's key. */
+  readonly isNumeric?: true;
 }
+
+/** With these, a server finds the rows that no link can reach. A page has none. */
+export interface LinkChecks {
+  /** The step's `field` has this value in a row. */
+  onNoKey(step: Step, value: unknown): void;
+  /** Takes any step whose index has been read. */
+  checkChildren(step: Step): void;
+}
+
+/** It has the form of any link, also as a number. */
+export const SAMPLE_LINK = '1';
 
 /** 'not' holds unless all of its members do. A number is a position in `filters` for 'own', and in `steps` for 'exists'. */
 export type Rule =
@@ -92,17 +106,33 @@ export function selectionOfChain(via: Chain): Selection {
 }
 
 /** Takes the value of a step's `field`. What no row can have as its key is no link. */
-export function asLink({ table }: Step, value: unknown): string | undefined {
-  if (typeof value !== 'string' || value === '') return undefined;
-  const storedKey = storedKeyOf(table, value);
-  return problemOfKey(storedKey) || tableOfKey(storedKey) !== table ? undefined : value;
+export function asLink(step: Step, value: unknown, checks?: LinkChecks): string | undefined {
+  if (value == null || value === '') return undefined;
+  // Only a page meets a bigint. For such an output of a schema, a server takes the stored value.
+  if (Number.isSafeInteger(value) || typeof value === 'bigint') return `${value}`;
+  if (typeof value === 'string') {
+    const storedKey = storedKeyOf(step.table, value);
+    if (!problemOfKey(storedKey) && tableOfKey(storedKey) === step.table) return value;
+  }
+  checks?.onNoKey(step, value);
+  return undefined;
 }
 
+/** Whether it is the decimal text of a safe integer, as `7` is and `07` is not. */
+export const isIntegerText = (text: string): boolean =>
+  Number.isSafeInteger(+text) && `${+text}` === text;
+
+/** What the children of a link hold. Other keys stay texts, as the large integers from Postgres do. */
+export const valueOfLink = (
+  { isNumeric }: Pick<Step, 'isNumeric'>,
+  link: string,
+): string | number => (isNumeric && isIntegerText(link) ? +link : link);
+
 /** The beginning of the index keys of a link's rows. */
-export const partOfLink = ({ field }: Step, link: string): string =>
-  field === undefined ? partOf(link)! : partOfKey(link);
+export const partOfLink = (step: Step, link: string): string =>
+  step.field === undefined ? partOf(valueOfLink(step, link))! : partOfKey(link);
 
 export function selectionOfLink(step: Step, link: string): Selection {
-  const { field: _, ...selection } = step;
+  const { field: _field, isNumeric: _isNumeric, ...selection } = step;
   return { ...selection, ranges: withPrefixes([partOfLink(step, link)], step.ranges) };
 }

@@ -6,18 +6,20 @@ import { RoomError } from '../../client/errors.ts';
 import { linkOfRow } from '../../queries/relations/link-of-row.ts';
 import { factsOf, verdictOf } from '../../queries/relations/sieve.ts';
 import { partOfLink, selectionOfLink } from '../../queries/relations/steps.ts';
-import type { Branch, LinkSummary, Root } from '../../queries/relations/steps.ts';
+import type { Branch, LinkChecks, LinkSummary, Root } from '../../queries/relations/steps.ts';
 import type { Selection } from '../../queries/selection.ts';
 import { joinName, splitName } from '../../queries/tables.ts';
 import { readBy } from '../../queries/virtual-topic.ts';
 import type { Position } from '../../records/room-record.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
 import type { View } from '../admission/views.ts';
+import { LinkWarnings } from '../link-warnings.ts';
 import { IndexCursor, type PlacedRow } from '../log/index-cursor.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import { ROUND_SILENCE_MS_MAX } from '../log/open-rounds.ts';
 import { ROWS_PER_STEP, whenIndexed } from '../log/select-rows.ts';
 import type { Services } from '../services.ts';
+import { warnOfAbsentTypes } from './held-types.ts';
 import { positionOf } from './queries/made-records.ts';
 import { checkRight, viewFor, waitForRound } from './select-once.ts';
 
@@ -56,8 +58,9 @@ export async function selectRelated(
   const selections = [...readBy([selection]), ...branches.map(({ step }) => step)];
   if (user) await checkRight(services, user, room);
   const account = user && services.accounts.enter(user.id);
+  const links = new LinkWarnings(services.warnings, partition, room);
   const readOnce = (store: RoomStore): RelatedRows & { readonly position: Position } => {
-    const read = new RelatedRead(services, request, store);
+    const read = new RelatedRead(services, request, store, links);
     try {
       return { ...read.all(), position: positionOf(partition) };
     } finally {
@@ -83,6 +86,8 @@ export async function selectRelated(
     });
     // Once more, so that nothing is included that was written after the user has lost the right.
     if (user) await checkRight(services, user, room);
+    warnOfAbsentTypes(services, partition, room, table, selection);
+    for (const step of selections.slice(1)) links.checkChildren(step);
     return answer;
   } finally {
     if (account) services.accounts.leave(account);
@@ -100,8 +105,10 @@ class RelatedRead {
   readonly #services: Services;
   readonly #request: RelatedRequest;
   readonly #store: RoomStore;
+  readonly #checks: LinkChecks;
 
-  constructor(services: Services, request: RelatedRequest, store: RoomStore) {
+  constructor(services: Services, request: RelatedRequest, store: RoomStore, checks: LinkChecks) {
+    this.#checks = checks;
     this.#services = services;
     this.#request = request;
     this.#store = store;
@@ -116,7 +123,7 @@ class RelatedRead {
     for (const [at, { step, above }] of branches.entries()) {
       const { table } = sources[above] ?? first;
       const rows = (related[above] ?? [own]).flatMap((it) => it.rows);
-      const links = new Set(rows.flatMap((row) => linkOfRow(table, row, step) ?? []));
+      const links = new Set(rows.flatMap((row) => linkOfRow(table, row, step, this.#checks) ?? []));
       const groupOf = (link: string): Group =>
         this.#read(sources[at]!, selectionOfLink(step, link), link, partOfLink(step, link));
       related.push([...links].sort().map(groupOf));
@@ -142,7 +149,7 @@ class RelatedRead {
       known[at]!.set(link, found);
       return found;
     };
-    return (row) => verdictOf(sieve.rule, factsOf(table, sieve, row), exists)!;
+    return (row) => verdictOf(sieve.rule, factsOf(table, sieve, row, this.#checks), exists)!;
   }
 
   #hasRow({ table, view }: Source, selection: Selection): boolean {

@@ -8,6 +8,7 @@ import { argumentsOf, type Call } from '../../../mutations/call.ts';
 import { failureOf, guardedRun, runDraft, type DraftRefused } from '../../../mutations/draft.ts';
 import type { GuardedOutsideCall } from '../../../mutations/outside-call.ts';
 import { CallFailures, isOutage } from '../../failure-policy.ts';
+import { LinkWarnings } from '../../link-warnings.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
 import { logIdOf } from '../../log/log-id.ts';
 import type { Services } from '../../services.ts';
@@ -90,7 +91,8 @@ export class CallRunner {
     const { app, clock, warnings, refusalGuard } = this.#services;
     const { mutation } = this;
     const { room, user, author, acceptedMs } = calling;
-    const read = (this.read = new ReadRows(app, this.#partition, room));
+    const links = new LinkWarnings(warnings, this.#partition, room);
+    const read = (this.read = new ReadRows(app, this.#partition, room, links));
     const params = app.rulesOf(room)?.params ?? {};
     this.#hasAppended = false;
     let eventKeys: ReturnType<typeof eventKeysOf> | undefined;

@@ -5,6 +5,7 @@ import { tableOf } from '../../../app/tables.ts';
 import { RoomError } from '../../../client/errors.ts';
 import type { StoredRows } from '../../../mutations/draft.ts';
 import { ABOVE } from '../../../queries/index-key.ts';
+import type { LinkChecks } from '../../../queries/relations/steps.ts';
 import { QUERY_ROWS_MAX, type Selection } from '../../../queries/selection.ts';
 import { joinName, tableOfKey } from '../../../queries/tables.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
@@ -33,6 +34,7 @@ export class ReadRows implements StoredRows {
   bytes = 0;
   /** The work so far, in rows. */
   reads = 0;
+  readonly links: LinkChecks | undefined;
   readonly #app: App;
   readonly #partition: FollowedPartition;
   readonly #topic: string;
@@ -44,7 +46,8 @@ export class ReadRows implements StoredRows {
   #keyCount = 0;
   #filteredCount = 0;
 
-  constructor(app: App, partition: FollowedPartition, room: string) {
+  constructor(app: App, partition: FollowedPartition, room: string, links?: LinkChecks) {
+    this.links = links;
     this.#app = app;
     this.#partition = partition;
     this.#topic = partition.client.topic;

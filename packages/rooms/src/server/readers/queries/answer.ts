@@ -3,6 +3,7 @@
  * applies each change to the part that it has read. So it needs no snapshot, and ends also under steady writes.
  */
 import type { AnyTopic } from '../../../app/rules.ts';
+import type { LinkChecks } from '../../../queries/relations/steps.ts';
 import { indexKeyOfRow } from '../../../queries/row-keys.ts';
 import type { IndexRange, Selection } from '../../../queries/selection.ts';
 import { keyInTable } from '../../../queries/tables.ts';
@@ -43,6 +44,8 @@ export interface Outlet {
   /** These two are as in `Query`. */
   readonly isPlain: boolean;
   readonly viewedTables?: readonly string[] | undefined;
+  /** Only a relation that a page follows has them. */
+  readonly links?: LinkChecks | undefined;
   readonly maySend: boolean;
   /** Only a loop under a view has it, and none of an earlier release. */
   readonly history?: LoopHistory | undefined;

@@ -4,6 +4,7 @@ import { tableOf, tablesOf } from '../../../app/tables.ts';
 import { mismatchIn } from '../../../queries/comparisons.ts';
 import { whyNoLink } from '../../../queries/relations/plan.ts';
 import {
+  SAMPLE_LINK,
   selectionOfChain,
   selectionOfLink,
   whyTooLarge,
@@ -116,7 +117,7 @@ export function queryIn(
       services,
       room,
       topic,
-      at === 0 ? index : selectionOfLink(index, 'key'),
+      at === 0 ? index : selectionOfLink(index, SAMPLE_LINK),
     );
     if (problem) return problem;
     const { field } = index as Step;

@@ -4,6 +4,7 @@ import { hashOfText } from '../../../records/digest.ts';
 import type { Position } from '../../../records/room-record.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { FromServer, MessageOf } from '../../../wire/messages.ts';
+import { LinkWarnings } from '../../link-warnings.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import type { RoomAccess } from '../recipient.ts';
@@ -53,6 +54,7 @@ export class QuerySender implements Outlet {
   readonly isViewed: boolean;
   readonly isPlain: boolean;
   readonly viewedTables: Query['viewedTables'];
+  readonly links: Outlet['links'];
   readonly history: LoopHistory | undefined;
   readonly shownKeys: ShownKeys | undefined;
   /** Set for a whole table in a page that does not know views. */
@@ -102,6 +104,8 @@ export class QuerySender implements Outlet {
     this.isViewed = isViewed;
     this.isPlain = isPlain;
     this.viewedTables = viewedTables;
+    this.links =
+      viewedTables && new LinkWarnings(membership.page.services.warnings, partition, this.room);
     if (isViewed && wishes.changes === false && wishes.views)
       this.history = LoopHistory.of(membership.page, membership.room, name);
     else if (isViewed && wishes.changes === false)

@@ -24,8 +24,8 @@ function knownLinksOf(step: Step, links: readonly LinkSummary[]): KnownLinks {
   };
   const byLink = new Map(links as [string, number | string | undefined][]);
   function covers(indexKey: string): boolean {
-    const link = valueOfPart(partsOf(indexKey)[0]!);
-    if (typeof link !== 'string') return false;
+    // A value of another type than the link's lies outside of that link's ranges.
+    const link = `${valueOfPart(partsOf(indexKey)[0]!)}`;
     // The part of a long text does not tell the whole text.
     if (link.length > TEXT_LENGTH_MAX) return isWithin(covered.ranges, indexKey);
     return byLink.has(link) && isWithin(rangesOf(step, [[link, byLink.get(link)!]]), indexKey);

@@ -115,7 +115,11 @@ export class RelatedAnswer implements Answer {
   }
 
   #scan(store: RoomStore, count: number): number {
-    if (this.#levels.length === 0) this.#levels = this.#chain.map((_, at) => this.#levelAt(at));
+    if (this.#levels.length === 0) {
+      this.#levels = this.#chain.map((_, at) => this.#levelAt(at));
+      // Each other step is the last one of another answer.
+      if (this.#chain.length > 1) this.#outlet.links?.checkChildren(this.#chain.at(-1)!);
+    }
     let cost = 0;
     let isAboveWhole = true;
     for (const level of this.#levels) {
@@ -132,7 +136,8 @@ export class RelatedAnswer implements Answer {
   #levelAt(at: number): ChainLevel {
     const onRow = (key: string, row: LogRecord | undefined): void => {
       const below = this.#levels[at + 1] as Level | undefined;
-      if (below) below.setLink(key, row && linkOfRow(level.table, row, below.step));
+      if (below)
+        below.setLink(key, row && linkOfRow(level.table, row, below.step, this.#outlet.links));
       else this.#copy.want(key, row);
     };
     const maySend = (): boolean => this.#copy.hasRoom;

@@ -223,7 +223,7 @@ export class SievedLevel implements ChainLevel {
   #put({ indexKey, row }: PlacedRow): void {
     const key = row.key!;
     const before = this.#byKey.get(key);
-    const facts = factsOf(this.table, this.#sieve, row);
+    const facts = factsOf(this.table, this.#sieve, row, this.#host.outlet.links);
     const ownVerdict = ownVerdictOf(this.#sieve.rule, facts);
     if (ownVerdict === false) return this.#remove(before);
     // A candidate that passes by its own fields needs no probes.

@@ -57,7 +57,8 @@ function isByKey({ indexing: _indexing, filter: _filter, ...rest }: Selection): 
   return sorted(rest) === sorted({ ...wholeTable(rest.table), limit: 1 });
 }
 
-function isStep({ field, ...selection }: Step): boolean {
+function isStep({ field, isNumeric, ...selection }: Step): boolean {
+  if (isNumeric !== undefined && (isNumeric !== true || field !== undefined)) return false;
   if (!isValid(selection) || isWords(selection.fields[0])) return false;
   if (field === undefined) return selection.fields.length > 0 && selection.prefixes === undefined;
   return (
