@@ -120,6 +120,24 @@ describe('the weight of a page with rooms', () => {
     },
   );
 
+  it('has the code of relations, text search and totals only if it imports them', async () => {
+    const TEXTS = {
+      children: 'children need a `limit`',
+      hasChild: 'relationsPerFilter',
+      words: 'the lists of a search may have',
+      totals: 'takes a field, and',
+    };
+    async function partsWith(name: string): Promise<string[]> {
+      const source = `export { count, mutation, openRooms, query, table, topic, ${name} } from 'odradek/app';`;
+      const code = [...(await bundleSite(INSTALLED, source)).values()].join();
+      return Object.entries(TEXTS).flatMap(([part, text]) => (code.includes(text) ? part : []));
+    }
+    expect(await partsWith('refuse')).toEqual([]);
+    expect(await partsWith('hasChild')).toEqual(['children', 'hasChild']);
+    for (const name of ['children', 'words', 'totals'])
+      expect(await partsWith(name)).toEqual([name]);
+  });
+
   it("includes neither the broker nor Kafka's client, also beside React and Yjs", async () => {
     const OF_BROKER = ['new Worker', 'odradekModules'];
     const OF_CLIENT = ['ApiVersions', 'ListOffsets'];
