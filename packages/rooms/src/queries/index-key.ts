@@ -21,6 +21,10 @@ export const TEXT_LENGTH_MAX = 256;
 /** Each item has an entry that repeats the other fields. So a server refuses a write with more. */
 export const ITEMS_MAX = 1000;
 
+/** A row can come past that check. With more items it has one index key, which has `ANY_ITEM` as the part of its list. */
+export const ENTERED_ITEMS_MAX = 4000;
+export const ANY_ITEM = '4';
+
 /** Made at its first use, so that a page without queries does not have it. */
 let scratch: DataView | undefined;
 
@@ -75,6 +79,25 @@ export function valueOfPart(part: string): null | boolean | number | string {
 /** Separates the index keys of a row that has several. No part has this character. */
 const BETWEEN_KEYS = '\n';
 
+export interface ListOptions {
+  /** By default `ENTERED_ITEMS_MAX`. */
+  readonly itemsMax?: number | undefined;
+  /** With them, a list with more items gives the keys for those of its items that the prefixes name. */
+  readonly prefixes?: readonly string[] | undefined;
+}
+
+/** `at` is the position of the list among the fields. */
+function partsOfList(
+  list: readonly unknown[],
+  at: number,
+  { itemsMax = ENTERED_ITEMS_MAX, prefixes }: ListOptions,
+): (string | undefined)[] {
+  if (list.length <= itemsMax) return list.map(partOf);
+  if (!prefixes) return [ANY_ITEM];
+  const named = new Set(prefixes.map((it) => partsOf(it)[at]));
+  return list.map(partOf).filter((it) => named.has(it));
+}
+
 /**
  * `key` is the one within the table. Undefined if the row lacks the first field, which keeps it out of the index. A value
  * without an order counts as missing. In an index over a list, the result has one key for each item, and `eachKeyIn` splits it.
@@ -83,13 +106,14 @@ export function indexKeyOf(
   fields: readonly string[],
   key: string,
   values: unknown,
+  options: ListOptions = {},
 ): string | undefined {
   let parts = '';
   let front = '';
   let items: Set<string | undefined> | undefined;
   for (const field of fields) {
     if (isList(field)) {
-      items = new Set(valuesAt(values, field).map(partOf));
+      items = new Set(partsOfList(valuesAt(values, field), fields.indexOf(field), options));
       front = parts;
       parts = '';
       continue;
@@ -108,7 +132,7 @@ export const eachKeyIn = (indexKeys: string | undefined): string[] =>
   indexKeys?.split(BETWEEN_KEYS) ?? [];
 
 /** Splits a result of `indexKeyOf`. The last part is the row's key. */
-export const partsOf = (indexKey: string): string[] => indexKey.match(/[/0]|1.|[23][^ ]* /g)!;
+export const partsOf = (indexKey: string): string[] => indexKey.match(/[/04]|1.|[23][^ ]* /g)!;
 
 export const lacksField = (indexKey: string): boolean =>
   indexKey.includes(MISSING) && partsOf(indexKey).includes(MISSING);

@@ -28,19 +28,25 @@ export const testsIn = (predicate: Predicate): FieldTest[] =>
       ? []
       : (predicate.slice(1) as Predicate[]).flatMap(testsIn);
 
-/** `row` has the values that an index would have, and `json` has the stored ones. */
-export function holdsFor(predicate: Predicate, row: object, json: object = row): boolean {
+/** `row` has the values that an index would have, and `json` has the stored ones. `known` has the parts of the fields so far. */
+export function holdsFor(
+  predicate: Predicate,
+  row: object,
+  json: object = row,
+  known: Map<string, (string | undefined)[]> = new Map(),
+): boolean {
   if (predicate[0] === 'words') return installed.search!.holdsFor(predicate, json);
   if (isTest(predicate)) {
-    const [operator, field, ...parts] = predicate;
-    return valuesAt(row, field).some((value) => {
-      const part = partOf(value);
+    const [operator, field] = predicate;
+    const parts = predicate.slice(2);
+    if (!known.has(field)) known.set(field, valuesAt(row, field).map(partOf));
+    return known.get(field)!.some((part) => {
       if (part === undefined) return false;
       if (operator === 'range') return parts[0]! <= part && part < parts[1]!;
       return parts[countInFront(parts, (it) => it < part)] === part;
     });
   }
   const [operator, ...members] = predicate;
-  const holds = (member: Predicate): boolean => holdsFor(member, row, json);
+  const holds = (member: Predicate): boolean => holdsFor(member, row, json, known);
   return operator === 'or' ? members.some(holds) : members.every(holds) === (operator === 'and');
 }

@@ -10,6 +10,7 @@ import {
   lacksField,
   partOfKey,
   partsOf,
+  type ListOptions,
 } from './index-key.ts';
 import { IndexedField } from './indexed-field.ts';
 import { holdsFor, testsIn, type Predicate } from './predicate.ts';
@@ -73,15 +74,16 @@ export function outputOf(
 /** Takes a result of `jsonOf`. Without `prefixes`, the result is as that of `indexKeyOf`. */
 export function indexKeyOfJson(
   table: RowsDescription,
-  { fields, indexing, prefixes, filter }: IndexOrder,
+  order: IndexOrder & ListOptions,
   key: string,
   json: object | undefined,
   shown?: Valued,
 ): string | undefined {
+  const { fields, indexing, prefixes, filter } = order;
   const names = (): string[] => [...fields, ...(filter ? testsIn(filter) : []).map((it) => it[1])];
   const values = json && indexing === 'output' ? outputOf(table, names(), json, shown) : json;
   if (filter && !(values && holdsFor(filter, values, json))) return undefined;
-  const indexKey = indexKeyOf(fields, key, values);
+  const indexKey = indexKeyOf(fields, key, values, order);
   if (indexKey && indexing === undefined && lacksField(indexKey)) return undefined;
   if (!prefixes) return indexKey;
   for (const each of eachKeyIn(indexKey)) {

@@ -6,6 +6,7 @@ import { lacksField, partsOf } from '../../queries/index-key.ts';
 import {
   hiddenPlacesOf,
   hideableIn,
+  indexKeyOfJson,
   indexKeyOfRow,
   type RowsDescription,
 } from '../../queries/row-keys.ts';
@@ -13,12 +14,17 @@ import { wordsTestIn } from '../../queries/search/words.ts';
 import { isWithin, type IndexRange } from '../../queries/selection.ts';
 import { keyInTable } from '../../queries/tables.ts';
 import type { Scanned, ScanStep } from '../../store/state/indexes.ts';
+import { PrefixMerge } from '../../store/state/prefix-merge.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
 import { FilterCost } from './filter-cost.ts';
 import { LogRecord } from './log-record.ts';
+import { ParsedRow } from './parsed-row.ts';
 
 /** To pass over so many entries of an index costs as much as to read one row. */
 export const KEYS_PER_ROW = 10;
+
+/** With fewer prefixes it costs little to seek behind all of them in each step. */
+const KEPT_PREFIXES_MIN = 8;
 
 /** A filter is wasteful if it has refused so many rows, and this many for each one that has passed. */
 const REFUSED_MIN = 1000;
@@ -62,6 +68,8 @@ export class IndexCursor {
   readonly #order: Scanned;
   readonly #table: RowsDescription | undefined;
   readonly #filterCost: FilterCost | undefined;
+  /** Holds only while the cursor stays where its last step has ended. */
+  #merge: PrefixMerge | undefined;
   #refused = 0;
   #passed = 0;
 
@@ -71,7 +79,12 @@ export class IndexCursor {
     this.#selection = selection;
     this.#order = selection.filter ? { ...selection, filter: undefined } : selection;
     this.#table = table;
-    this.#filterCost = selection.filter && new FilterCost(table!, selection.filter);
+    this.#filterCost = selection.filter && new FilterCost(table!, selection);
+  }
+
+  /** What it holds between two steps. */
+  get bytes(): number {
+    return this.#merge?.bytes ?? 0;
   }
 
   /** Whether another index would spare it most of its work. */
@@ -93,7 +106,7 @@ export class IndexCursor {
     const count = Math.ceil(rowsMax);
     const bytes = this.#filterCost?.stepBytes;
     const options = { after: this.edge, count, bytes, hasHiddenPlaces: viewer !== undefined };
-    const step = indexes.scan(room, this.#selection, options);
+    const step = indexes.scan(room, this.#selection, { ...options, merge: this.#keptMerge() });
     const place = (whole: LogRecord, ownKey: string | undefined): PlacedRow | undefined =>
       this.#placed(whole, ownKey, viewer);
     const passes = (placed: PlacedRow): boolean => {
@@ -110,7 +123,7 @@ export class IndexCursor {
       }
     }
     const { cost, keys } = this.#pass(step, step.rows.length);
-    return { cost: cost + (this.#filterCost?.of(step.rows) ?? 0), keys, rows: rows() };
+    return { cost: cost + (this.#filterCost?.ofStep(step.rows) ?? 0), keys, rows: rows() };
   }
 
   /** Counts rows for a price of about `costMax`. Without a view or a filter it need not read them. */
@@ -123,7 +136,7 @@ export class IndexCursor {
       const { rows, ...step } = this.read(store, costMax, viewer);
       return { ...step, count: [...rows].length };
     }
-    const options = { after: this.edge, count: costMax * KEYS_PER_ROW };
+    const options = { after: this.edge, count: costMax * KEYS_PER_ROW, merge: this.#keptMerge() };
     const step = store.indexes.count(this.#room, this.#selection, options);
     return { ...this.#pass(step, 0), count: step.count };
   }
@@ -134,9 +147,9 @@ export class IndexCursor {
     entered: string | undefined,
     viewer?: Viewer,
   ): PlacedRow | undefined {
-    if (!whole?.value || entered === undefined) return undefined;
+    if (!whole?.value || entered === undefined || this.ranges.length === 0) return undefined;
     const { fields, indexing, prefixes } = this.#selection;
-    const ownKey = prefixes ? this.#keyOf(this.#order, whole) : entered;
+    const ownKey = prefixes ? this.#keyOfChanged(this.#order, whole) : entered;
     if (ownKey === undefined) return undefined;
     const merged = prefixes ? partsOf(prefixes[0]!).length : 0;
     const hideable = (viewer && indexing ? hideableIn(viewer.table.value, fields) : []).flatMap(
@@ -144,7 +157,10 @@ export class IndexCursor {
     );
     const passed = [ownKey, ...hiddenPlacesOf(ownKey, hideable)].filter((it) => this.covers(it));
     const placed = passed.length > 0 ? this.#placed(whole, ownKey, viewer) : undefined;
-    return placed && passed.includes(placed.indexKey) && this.#passes(placed) ? placed : undefined;
+    if (!placed || !passed.includes(placed.indexKey)) return undefined;
+    if (!this.#selection.filter) return placed;
+    if (placed.row !== whole) return this.#passes(placed) ? placed : undefined;
+    return this.#keyOfChanged(this.#selection, whole) === undefined ? undefined : placed;
   }
 
   /**
@@ -165,6 +181,7 @@ export class IndexCursor {
   /** Undefined is the end. */
   moveTo(edge: string | undefined): void {
     const { ranges, isDescending } = this.#selection;
+    if (edge === undefined || edge !== this.edge) this.#merge = undefined;
     this.edge = edge;
     this.isAll = edge === undefined;
     this.ranges = ranges;
@@ -193,12 +210,24 @@ export class IndexCursor {
     return indexKeyOfRow(this.#table!, order, keyInTable(row.key!), row);
   }
 
+  #keyOfChanged(order: Scanned, whole: LogRecord): string | undefined {
+    const { json } = ParsedRow.ofChange(this.#table!, whole);
+    return indexKeyOfJson(this.#table!, order, keyInTable(whole.key!), json, whole);
+  }
+
+  #keptMerge(): PrefixMerge | undefined {
+    const { length = 0 } = this.#selection.prefixes ?? [];
+    if (length >= KEPT_PREFIXES_MIN) this.#merge ??= new PrefixMerge();
+    return this.#merge;
+  }
+
   /** The filter gets the row as it is shown, so it cannot tell a hidden value. */
   #passes({ row }: PlacedRow): boolean {
     return !this.#selection.filter || this.#keyOf(this.#selection, row) !== undefined;
   }
 
   #pass({ isAll, reached, scanned, seeks }: ScanStep, rowsRead: number): CursorStep {
+    this.edge = reached;
     this.moveTo(isAll ? undefined : reached);
     return {
       cost: rowsRead + seeks + (scanned - rowsRead) / KEYS_PER_ROW,

@@ -1,12 +1,13 @@
 /** Answers a query once, in steps. What it has passed is kept current, so the answer is that of its last moment. */
-import { jsonOf } from '../../queries/index-key.ts';
 import { indexKeyOfJson, type RowsDescription } from '../../queries/row-keys.ts';
 import type { Selection } from '../../queries/selection.ts';
 import { keyInTable, tableOfKey } from '../../queries/tables.ts';
 import { Tally, type PackedGroup } from '../../queries/totals/tally.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
+import { FilterCost } from './filter-cost.ts';
 import { IndexCursor, type RowView, type Viewer } from './index-cursor.ts';
 import { LogRecord } from './log-record.ts';
+import { ParsedRow } from './parsed-row.ts';
 import { ROWS_PER_STEP } from './select-rows.ts';
 
 export interface ChangeReceiver {
@@ -61,6 +62,9 @@ export class SelectionRead {
   readonly #request: ReadRequest;
   readonly #changes: ReturnType<ChangeSource>;
   readonly #viewer: Viewer | undefined;
+  readonly #filterCost: FilterCost | undefined;
+  /** What the tests of changed rows have cost since its last step. */
+  #owed = 0;
   /** By index key. */
   readonly #rows = new Map<string, LogRecord>();
   /** The index keys of the same rows, by their stored keys. A view may place a row elsewhere the next time. */
@@ -76,6 +80,7 @@ export class SelectionRead {
     this.#store = store;
     this.#request = request;
     this.#viewer = request.view && { table: request.table, view: request.view };
+    this.#filterCost = FilterCost.of(request.table, request.selection);
     this.#cursor = this.#newCursor();
     this.#tally = this.#newTally();
     this.#deletedAt = store.rooms.get(request.room).deletedAt;
@@ -107,7 +112,8 @@ export class SelectionRead {
     this.#changes.settle?.();
     if (deletedAt !== this.#deletedAt) this.#startAgain();
     this.#deletedAt = deletedAt;
-    this.cost = 1;
+    this.cost = 1 + Math.floor(this.#owed);
+    this.#owed = 0;
     if (!this.#isDone) this.cost += this.#scan();
     if (!this.#isDone) return undefined;
     const keys = this.#sortedKeys().slice(0, selection.limit);
@@ -168,9 +174,10 @@ export class SelectionRead {
     const key = row?.key ?? '';
     if (!row?.value || tableOfKey(key) !== selection.table || keyInTable(key) === '') return;
     const { fields, indexing } = selection;
-    const json = fields.length > 0 ? jsonOf(table, row) : undefined;
+    const json = fields.length > 0 ? ParsedRow.ofChange(table, row).json : undefined;
     const ownKey = indexKeyOfJson(table, { fields, indexing }, keyInTable(key), json);
     const placed = this.#cursor.find(row, ownKey, this.#viewer);
+    this.#owed += this.#filterCost?.ofChange(row) ?? 0;
     if (placed) this.#tally?.add(placed.row, sign);
     if (selection.limit === 0) this.#count += placed ? sign : 0;
     else if (placed && sign > 0) this.#put(placed.indexKey, placed.row);

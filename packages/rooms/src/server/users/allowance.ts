@@ -2,8 +2,11 @@
 import type { Clock } from '@odradek/ports';
 import type { Rates } from '../../app/limits.ts';
 
-/** `work` is what judging a write costs beyond its own bytes. It has the rate of records. */
-export type RateName = Exclude<keyof Rates, 'rooms'> | 'work';
+/**
+ * `work` is what judging a write costs beyond its own bytes. It has the rate of records. `testedChanges` is what the filters
+ * of open queries cost at writes. It has the rate of scans, but a short burst, because nothing else runs meanwhile.
+ */
+export type RateName = Exclude<keyof Rates, 'rooms'> | 'work' | 'testedChanges';
 
 /** A larger record counts as several, so that the rate of records also limits the bytes. */
 export const BYTES_PER_RECORD = 16 * 1024;
@@ -15,6 +18,7 @@ const RATES: Readonly<Record<RateName, { limit: keyof Rates; burstMs: number; at
   requestsPerSecond: { limit: 'requestsPerSecond', burstMs: 10_000, at: 4 },
   scannedRowsPerSecond: { limit: 'scannedRowsPerSecond', burstMs: 10_000, at: 6 },
   work: { limit: 'recordsPerSecond', burstMs: 10_000, at: 8 },
+  testedChanges: { limit: 'scannedRowsPerSecond', burstMs: 1000, at: 10 },
 };
 
 const RATE_NAMES = /* @__PURE__ */ Object.keys(RATES) as readonly RateName[];
@@ -35,7 +39,7 @@ export class Allowance {
   readonly #clock: Clock;
   readonly #ofUser: Allowance | undefined;
   /** For each rate, its debt in milliseconds and the time at which it had that debt. V8 would box fields with fractions. */
-  readonly #debts: number[] = [0, NEVER, 0, NEVER, 0, NEVER, 0, NEVER, 0, NEVER];
+  readonly #debts: number[] = [0, NEVER, 0, NEVER, 0, NEVER, 0, NEVER, 0, NEVER, 0, NEVER];
 
   constructor(rates: Rates, clock: Clock, ofUser?: Allowance) {
     this.#rates = rates;

@@ -1,7 +1,9 @@
 /** Keeps the entries of the app's indexes in step with the rows: it builds new indexes, and removes dropped ones. */
 import { versionOf } from '@odradek/client/versions';
-import { eachKeyIn, indexKeyOf, jsonOf, partOfKey } from '../../queries/index-key.ts';
-import { hiddenPlacesOf, indexKeyOfJson } from '../../queries/row-keys.ts';
+import { ANY_ITEM, eachKeyIn, indexKeyOf, jsonOf } from '../../queries/index-key.ts';
+import { partOfKey, partsOf } from '../../queries/index-key.ts';
+import { isList } from '../../queries/paths.ts';
+import { hiddenPlacesOf, indexKeyOfJson, indexKeyOfRow } from '../../queries/row-keys.ts';
 import { isWords } from '../../queries/search/hook.ts';
 import { termsOf } from '../../queries/search/terms.ts';
 import { installSearch } from '../../queries/search/words.ts';
@@ -9,10 +11,11 @@ import type { Selection } from '../../queries/selection.ts';
 import { keyInTable, splitName, tableOfKey } from '../../queries/tables.ts';
 import type { RoomRecord } from '../../records/room-record.ts';
 import { BYTES, integersCodec, jsonCodec, type Codec } from '../table/codecs.ts';
-import { endOfNumber, keysUnder, numberKey, textKey } from '../table/keys.ts';
+import { endOfNumber, keyAfter, keysUnder, numberKey, textKey } from '../table/keys.ts';
 import type { Steps } from '../table/lists.ts';
 import { BlockWriter, encodeTerms } from '../terms/block-writer.ts';
 import { ANY_TERM } from '../terms/block.ts';
+import { EntryChanges } from './entry-changes.ts';
 import {
   carriedOver,
   dependsOnFunctions,
@@ -21,6 +24,7 @@ import {
   hashOfDefaults,
   hashOfMigrations,
   hideableOf,
+  itemsMaxOf,
   schemeOf,
   type IndexedTable,
 } from './index-versions.ts';
@@ -40,6 +44,8 @@ import type { Room } from './rooms.ts';
 import { decodeRow } from './row-format.ts';
 
 const ROWS_PER_STEP = 128;
+/** A step of a build ends with the row by which its entries have so many bytes. */
+const BUILT_BYTES_PER_STEP = 256 * 1024;
 const PRESENT = Uint8Array.of(1);
 /** One text stands for both of the `RowKeys`. */
 const NOTE = jsonCodec<string | RowKeys>();
@@ -70,6 +76,8 @@ export interface IndexTraits {
   readonly isConverted: boolean;
   /** The positions of the fields for which it has hidden places. */
   readonly hideable: readonly number[];
+  /** As in `ListOptions`. */
+  readonly itemsMax: number;
   /** The entries of the rows below this offset may have been made by functions that have changed since (index-checks.ts). */
   readonly uncheckedBefore: number;
 }
@@ -85,6 +93,12 @@ function entriesOf({ stored, output }: RowKeys, { hideable }: IndexTraits): Entr
   const places = new Set(entries.flatMap(([, indexKey]) => hiddenPlacesOf(indexKey, hideable)));
   for (const place of places) entries.push([OF_INDEX.hidden, place]);
   return entries;
+}
+
+/** Takes a result of `indexKeyOf`. */
+export function hasAnyItem(fields: readonly string[], indexKeys: string | undefined): boolean {
+  const at = fields.findIndex(isList);
+  return at >= 0 && !!indexKeys && partsOf(indexKeys.split('\n', 1)[0]!)[at] === ANY_ITEM;
 }
 
 export type IndexName = Pick<Selection, 'table' | 'fields'>;
@@ -109,6 +123,7 @@ const storedJsonOf = (name: string, row: RoomRecord): object | undefined =>
   jsonOf({ name, value: {}, version: versionOf(row) }, row);
 
 export class IndexEntries {
+  readonly changes: EntryChanges = new EntryChanges();
   readonly #shared: Shared;
   /** Those with indexes. */
   readonly #tables = new Map<string, IndexedTable>();
@@ -152,6 +167,7 @@ export class IndexEntries {
         this.#traits.set(index.id, {
           isConverted: fieldsOf(described, fields).some(({ isConverted }) => isConverted),
           hideable: hideableOf(described, fields),
+          itemsMax: itemsMaxOf(described, fields),
           uncheckedBefore: kept && dependsOnFunctions(kept, described) ? header.end : 0,
         });
       }
@@ -196,6 +212,13 @@ export class IndexEntries {
     );
     const hasSameTerms = terms === undefined || `${terms}` === `${termsIn(index, json)}`;
     return stored === now.stored && output === now.output && hasSameTerms;
+  }
+
+  /** For a row that has one entry for its whole list: whether it has an item that the prefixes name. */
+  hasNamedItem(selection: Omit<Selection, 'limit'>, row: RoomRecord): boolean {
+    const { table, fields, indexing, prefixes } = selection;
+    const order = { fields, indexing, prefixes };
+    return indexKeyOfRow(this.#tables.get(table)!, order, keyInTable(row.key!), row) !== undefined;
   }
 
   get unbuilt(): StoredIndex[] {
@@ -254,14 +277,21 @@ export class IndexEntries {
         if (bytes !== undefined) this.#setTerms(index, prefix, key, entries, bytes);
       }
       if (keepsEntries) continue;
-      for (const [space, indexKey] of entriesOf(earlier, traits))
+      const { fields, hasAnyItems } = index;
+      if (!hasAnyItems && (hasAnyItem(fields, now.stored) || hasAnyItem(fields, now.output)))
+        this.#update(index.id, { hasAnyItems: true });
+      for (const [space, indexKey] of entriesOf(earlier, traits)) {
         table.delete(prefix + space + textKey(indexKey));
-      for (const [space, indexKey] of entriesOf(now, traits))
+        this.changes.note(prefix, indexKey);
+      }
+      for (const [space, indexKey] of entriesOf(now, traits)) {
         table.put(
           prefix + space + textKey(indexKey),
           [indexKey.length - partOfKey(key).length],
           ENTRY,
         );
+        this.changes.note(prefix, indexKey);
+      }
     }
   }
 
@@ -330,22 +360,26 @@ export class IndexEntries {
     indexes: readonly StoredIndex[],
   ): string | undefined {
     const range = { from, to: OF_ROOM.rows + numberKey(end + 1) };
-    const { entries, rest } = this.#shared.table.page(range, BYTES, ROWS_PER_STEP);
+    const { table } = this.#shared;
+    const { entries, rest } = table.page(range, BYTES, ROWS_PER_STEP);
+    const bytesMax = table.bufferedBytes + BUILT_BYTES_PER_STEP;
     for (const [key, bytes] of entries) {
       const { record } = decodeRow(bytes);
       const roomKey = key.slice(1, endOfNumber(key, 1));
       if (record.offset < start) return OF_ROOM.rows + roomKey + numberKey(start);
       if (record.offset >= end) return keysUnder(OF_ROOM.rows + roomKey).to;
       if (this.covers(record.key!)) this.change(roomKey, undefined, record, indexes);
+      if (table.bufferedBytes >= bytesMax) return keyAfter(key);
     }
     return rest?.from;
   }
 
   #keysOf(index: StoredIndex, key: string, json: object | undefined): RowKeys {
     const { table, fields } = index;
-    const stored = indexKeyOf(fields, key, json);
-    if (!this.traitsOf(index).isConverted) return { stored, output: stored };
-    const order = { fields, indexing: 'output' } as const;
+    const traits = this.traitsOf(index);
+    const stored = indexKeyOf(fields, key, json, traits);
+    if (!traits.isConverted) return { stored, output: stored };
+    const order = { fields, indexing: 'output', itemsMax: traits.itemsMax } as const;
     return { stored, output: indexKeyOfJson(this.#tables.get(table)!, order, key, json) };
   }
 
@@ -390,7 +424,8 @@ export class IndexEntries {
       if (note !== undefined)
         return typeof note === 'string' ? { stored: note, output: note } : note;
     }
-    const stored = isAsStored ? indexKeyOf(index.fields, keyInTable(row.key!), json) : undefined;
+    if (!isAsStored) return NO_KEYS;
+    const stored = indexKeyOf(index.fields, keyInTable(row.key!), json, this.traitsOf(index));
     return { stored, output: stored };
   }
 

@@ -1,7 +1,8 @@
 /** Decides whether the entries of an index still hold for the present version and schema of its table. */
 import { changesTo, type Versioned } from '@odradek/client/versions';
+import { ENTERED_ITEMS_MAX } from '../../queries/index-key.ts';
 import { IndexedField } from '../../queries/indexed-field.ts';
-import { isPath, rootOf } from '../../queries/paths.ts';
+import { isList, isPath, rootOf } from '../../queries/paths.ts';
 import { hideableIn, type RowsDescription } from '../../queries/row-keys.ts';
 import { isWords } from '../../queries/search/hook.ts';
 import { WORDS_VERSION } from '../../queries/search/text.ts';
@@ -9,6 +10,9 @@ import { searchedFieldsOf } from '../../queries/search/words.ts';
 import type { Indexed } from '../../queries/selection.ts';
 import { hashOfText } from '../../records/digest.ts';
 import { OF_ROOM, type StoredIndex } from './layout.ts';
+
+/** Of a row in one index, with its hidden places. A write through rooms may not have more (server/admission/gate.ts). */
+const ENTRIES_MAX = 8000;
 
 /** A topic of rows, or a table. It `isViewed` if it has a view in any room. */
 export type IndexedTable = Indexed & RowsDescription & { readonly isViewed?: boolean };
@@ -20,13 +24,20 @@ export const fieldsOf = ({ value }: IndexedTable, fields: readonly string[]): In
 export const hideableOf = (table: IndexedTable, fields: readonly string[]): number[] =>
   table.isViewed ? hideableIn(table.value, fields) : [];
 
+/** A row with more items in the list of the index has one entry for all of them. Stored entries depend on this number. */
+export function itemsMaxOf(table: IndexedTable, fields: readonly string[]): number {
+  const others = hideableOf(table, fields).filter((at) => !isList(fields[at]!));
+  return Math.min(ENTERED_ITEMS_MAX, Math.floor(ENTRIES_MAX / 2 ** others.length));
+}
+
 /** Undefined for an index of one field that the schema leaves alone. Earlier releases make the same entries for that. */
 export function schemeOf(table: IndexedTable, fields: readonly string[]): string | undefined {
   const effects = fieldsOf(table, fields).map((field) =>
     field.isConverted ? field.fingerprint + (field.hasChangingDefault ? '!' : '') : '',
   );
   // Release 0.3.0 takes a path for the name of a field, and makes other entries.
-  const paths = fields.some(isPath) ? ';paths' : '';
+  const items = fields.some(isList) ? `;items${itemsMaxOf(table, fields)}` : '';
+  const paths = fields.some(isPath) ? `;paths${items}` : '';
   const mark = isWords(fields[0]) ? `${paths};words${WORDS_VERSION};blocks` : paths;
   if (fields.length === 1 && effects[0] === '' && !mark) return undefined;
   return `${effects.join()};${hideableOf(table, fields).join()}${mark}`;

@@ -1,5 +1,6 @@
 /** Reads a room's rows in the order of an index. Each step is bounded, and sees one moment. */
-import { lacksField, partOfKey } from '../../queries/index-key.ts';
+import { ANY_ITEM, lacksField, partOfKey, partsOf } from '../../queries/index-key.ts';
+import { isList } from '../../queries/paths.ts';
 import { soughtTermsOf } from '../../queries/search/terms.ts';
 import { wordsTestIn } from '../../queries/search/words.ts';
 import { wholeTable, type IndexRange, type Selection } from '../../queries/selection.ts';
@@ -10,9 +11,10 @@ import { EVERYTHING, textIn, textKey, type KeyRange } from '../table/keys.ts';
 import type { Steps } from '../table/lists.ts';
 import { TermSearch } from '../terms/term-search.ts';
 import { IndexChecks } from './index-checks.ts';
-import { ENTRY, prefixOf, prefixOfBlocks, type IndexEntries } from './index-entries.ts';
+import { ENTRY, hasAnyItem, prefixOf, prefixOfBlocks, type IndexEntries } from './index-entries.ts';
 import { endOfTable, lowestKeyFrom } from './key-order.ts';
 import { OF_INDEX, type Shared, type StoredIndex } from './layout.ts';
+import { PrefixMerge, type Place } from './prefix-merge.ts';
 import type { Rooms } from './rooms.ts';
 import type { StoredRow } from './row-format.ts';
 import type { Rows } from './rows.ts';
@@ -20,6 +22,10 @@ import { IndexDisagrees } from './stale-indexes.ts';
 
 /** A step passes over about so many deleted rows at most. */
 const SKIPPED_MAX = 512;
+/** And over about so many further entries of rows that lie behind several prefixes. */
+const REPEATS_MAX = 8192;
+/** To look for items in so many bytes of a row costs as much as a seek. */
+const LIST_BYTES_PER_SEEK = 256;
 /** A step of a search ends at the next block once it has made so many reads, besides those for its first place. */
 const SEARCH_READS_MAX = 128;
 /** At a start, so many rows are checked at each end of a room and of its part of an index, in so many rooms. */
@@ -39,10 +45,14 @@ export interface ScanOptions {
   readonly bytes?: number | undefined;
   /** Whether a row also comes at its hidden places (queries/row-keys.ts). */
   readonly hasHiddenPlaces?: boolean;
+  /** The same one for all steps of a scan with prefixes. Without it each step seeks behind all of them. */
+  readonly merge?: PrefixMerge | undefined;
 }
 
 interface WalkOptions extends ScanOptions {
   readonly search: TermSearch | undefined;
+  /** Of the step so far. */
+  readonly work: { seeks: number; repeats: number };
 }
 
 export interface ScanStep {
@@ -52,7 +62,7 @@ export interface ScanStep {
   readonly reached: string | undefined;
   /** How many entries were read, with those of deleted rows. */
   readonly scanned: number;
-  /** How often it has looked for the place behind a prefix or a term. */
+  /** Its other work, in reads: for the place behind a prefix or a term, in empty ranges, and for the items of long lists. */
   readonly seeks: number;
 }
 
@@ -62,9 +72,6 @@ export interface IndexedRow {
   /** If so, this is not the index key of the whole row. */
   readonly isHiddenPlace: boolean;
 }
-
-/** `keyAt` is where the row's key begins. It is undefined for a place in the order that has no row. */
-type Place = readonly [indexKey: string, keyAt?: number | undefined, isHiddenPlace?: boolean];
 
 export class Indexes {
   readonly #shared: Shared;
@@ -100,6 +107,12 @@ export class Indexes {
   isBeingChecked(room: string, selection: Scanned): boolean {
     const index = this.#entries.find(selection);
     return index !== undefined && this.#checks.isRunning(index, this.#rooms.get(room));
+  }
+
+  /** As in `ListOptions`. */
+  itemsMaxIn(selection: Scanned): number | undefined {
+    const index = this.#entries.find(selection);
+    return index && this.#entries.traitsOf(index).itemsMax;
   }
 
   /** The positions of the fields for which the index has hidden places. */
@@ -202,13 +215,17 @@ export class Indexes {
     const { bytes: bytesMax = SCAN_BYTES } = options;
     let bytes = 0;
     const step = this.#walk(room, selection, options, (indexKey, keyAt, isHiddenPlace) => {
-      const key = storedKeyOf(selection.table, lowestKeyFrom(indexKey.slice(keyAt))!);
-      const row = this.#rows.get(room, key);
-      if (row === undefined) throw new DamagedStore('the row of an entry in an index is missing');
+      const row = this.#rowAt(room, selection, indexKey, keyAt);
       bytes += row.encoded.length;
       return rows.push({ indexKey, row, isHiddenPlace }) < options.count && bytes < bytesMax;
     });
     return { ...step, rows };
+  }
+
+  #rowAt(room: string, { table }: Scanned, indexKey: string, keyAt: number): StoredRow {
+    const row = this.#rows.get(room, storedKeyOf(table, lowestKeyFrom(indexKey.slice(keyAt))!));
+    if (row === undefined) throw new DamagedStore('the row of an entry in an index is missing');
+    return row;
   }
 
   /** `take` returns whether it wants more. */
@@ -220,18 +237,25 @@ export class Indexes {
   ): ScanStep {
     const { after, count } = scanOptions;
     const search = this.#searchFor(selection);
-    const options = { ...scanOptions, search };
+    const work = { seeks: 0, repeats: 0 };
+    const options = { ...scanOptions, search, work };
     const ranges = rangesBehind(selection, after);
     let reached = after;
     let scanned = 0;
+    let listBytes = 0;
     let searchReadsMax: number | undefined;
-    let seeks = 0;
     const ended = (isAll: boolean): ScanStep => ({
       isAll,
       reached,
-      scanned: Math.max(scanned, search?.entries ?? 0),
-      seeks: seeks + (search?.seeks ?? 0),
+      scanned: Math.max(scanned + work.repeats, search?.entries ?? 0),
+      seeks: work.seeks + (search?.seeks ?? 0) + Math.ceil(listBytes / LIST_BYTES_PER_SEEK),
     });
+    const hasNamedItem = (indexKey: string, keyAt: number): boolean => {
+      const { record, encoded } = this.#rowAt(room, selection, indexKey, keyAt);
+      listBytes += encoded.length;
+      work.seeks++;
+      return this.#entries.hasNamedItem(selection, record);
+    };
     for (const range of ranges) {
       const places =
         selection.fields.length === 0
@@ -239,19 +263,20 @@ export class Indexes {
           : selection.prefixes
             ? this.#behindPrefixes(room, selection, range, options)
             : this.#byFields(room, selection, range, options);
-      seeks += selection.prefixes?.length ?? 0;
-      for (const [indexKey, keyAt, isHiddenPlace = false] of places) {
+      const scannedBefore = scanned;
+      for (const [indexKey, keyAt, isHiddenPlace = false, isOfAnyItem] of places) {
         reached = indexKey;
         scanned++;
         const searchReads = search?.seeks ?? 0;
         searchReadsMax ??= searchReads + SEARCH_READS_MAX;
-        if (
-          keyAt === undefined
-            ? scanned >= count + SKIPPED_MAX || searchReads >= searchReadsMax
-            : !take(indexKey, keyAt, isHiddenPlace)
-        )
-          return ended(false);
+        const hasRow = keyAt !== undefined && (!isOfAnyItem || hasNamedItem(indexKey, keyAt));
+        const isFull = hasRow
+          ? !take(indexKey, keyAt, isHiddenPlace)
+          : scanned >= count + SKIPPED_MAX || searchReads >= searchReadsMax;
+        if (isFull || work.repeats >= REPEATS_MAX || listBytes >= SCAN_BYTES) return ended(false);
       }
+      // A range with rows is paid for by these, and the first one by the step.
+      if (scanned === scannedBefore && range !== ranges[0] && !selection.prefixes) work.seeks++;
     }
     return ended(true);
   }
@@ -265,31 +290,50 @@ export class Indexes {
   #behindPrefixes(
     room: string,
     of: Scanned,
-    [from, to]: IndexRange,
+    range: IndexRange,
     options: WalkOptions,
   ): Iterable<Place> {
+    const { search, work, hasHiddenPlaces } = options;
     const prefixes = of.prefixes!;
-    const shared = { ...options, count: Math.ceil(options.count / prefixes.length) };
-    const lists = prefixes.map((prefix) =>
-      shortened(this.#byFields(room, of, [prefix + from, prefix + to], shared), prefix.length),
-    );
-    for (let at = 0; at + 1 < lists.length; at += 2)
-      lists.push(merged(lists[at]!, lists[at + 1]!, of.isDescending));
-    return lists.at(-1) ?? [];
+    const ofRoom = this.#prefixOf(room, of);
+    const { hasAnyItems } = this.#entries.find(of)!;
+    const listAt = of.fields.findIndex(isList);
+    const spaces = this.#spacesOf(of, options).length;
+    // The merge needs the head behind the last place that it takes.
+    const share = Math.ceil(options.count / prefixes.length) + 1;
+    // The changes of a search's blocks are not noted.
+    const kept = search ? undefined : options.merge;
+    return (kept ?? new PrefixMerge()).places({
+      changes: kept && this.#entries.changes,
+      ofRoom,
+      variant: `${hasHiddenPlaces} ${hasAnyItems}`,
+      prefixes: () => (hasAnyItems ? withAnyItem(prefixes, listAt) : prefixes),
+      range,
+      isDescending: of.isDescending,
+      open: (prefix, [from, to], count) => {
+        const shared = { ...options, count: Math.max(share, count) };
+        work.seeks += spaces;
+        const places = this.#byFields(room, of, [prefix + from, prefix + to], shared);
+        return shortened(places, prefix.length, !!hasAnyItems && hasAnyItem(of.fields, prefix));
+      },
+      onRepeat: () => work.repeats++,
+    });
+  }
+
+  /** The letters of `OF_INDEX` under which the reader's entries lie. */
+  #spacesOf(of: Scanned, { hasHiddenPlaces }: ScanOptions): string[] {
+    const spaces: string[] = [OF_INDEX.entries];
+    if (this.#entries.traitsOf(this.#entries.find(of)!).isConverted)
+      spaces.push(of.indexing === 'output' ? OF_INDEX.output : OF_INDEX.stored);
+    if (hasHiddenPlaces && this.hideableIn(of).length > 0) spaces.push(OF_INDEX.hidden);
+    return spaces;
   }
 
   #byFields(room: string, of: Scanned, range: IndexRange, options: WalkOptions): Iterable<Place> {
     const prefix = this.#prefixOf(room, of);
-    const inSpace = (space: string): Generator<Place> =>
-      this.#inSpace(prefix, space, of, range, options);
-    let places = inSpace(OF_INDEX.entries);
-    const mergeWith = (space: string): void => {
-      places = merged(places, inSpace(space), of.isDescending);
-    };
-    if (this.#entries.traitsOf(this.#entries.find(of)!).isConverted)
-      mergeWith(of.indexing === 'output' ? OF_INDEX.output : OF_INDEX.stored);
-    if (options.hasHiddenPlaces && this.hideableIn(of).length > 0) mergeWith(OF_INDEX.hidden);
-    return places;
+    return this.#spacesOf(of, options)
+      .map((space) => this.#inSpace(prefix, space, of, range, options))
+      .reduce((places, more) => merged(places, more, of.isDescending));
   }
 
   *#inSpace(
@@ -352,9 +396,22 @@ export class Indexes {
   }
 }
 
-function* shortened(places: Iterable<Place>, length: number): Generator<Place> {
-  for (const [indexKey, keyAt, isHiddenPlace = false] of places)
-    yield [indexKey.slice(length), keyAt === undefined ? keyAt : keyAt - length, isHiddenPlace];
+/** Adds the prefixes behind which the rows lie that have one entry for their whole list. */
+function withAnyItem(prefixes: readonly string[], listAt: number): string[] {
+  const replaced = (part: string, at: number): string => (at === listAt ? ANY_ITEM : part);
+  const more = new Set(prefixes.map((it) => partsOf(it).map(replaced).join('')));
+  return [...prefixes, ...more].sort();
+}
+
+function* shortened(
+  places: Iterable<Place>,
+  length: number,
+  isOfAnyItem: boolean,
+): Generator<Place> {
+  for (const [indexKey, keyAt, isHiddenPlace = false] of places) {
+    const shortKeyAt = keyAt === undefined ? keyAt : keyAt - length;
+    yield [indexKey.slice(length), shortKeyAt, isHiddenPlace, isOfAnyItem];
+  }
 }
 
 /** Takes two lists in the same order. Of two places with one index key, it gives the first that has a row. */

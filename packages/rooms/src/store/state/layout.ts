@@ -99,6 +99,8 @@ export interface StoredIndex {
   readonly scheme?: string | undefined;
   /** A hash of the defaults of its fields, once a row has lacked one or the schema has changed the key of a row. */
   readonly defaults?: number | undefined;
+  /** Set once a row has had one entry for its whole list (`ANY_ITEM` in queries/index-key.ts). */
+  readonly hasAnyItems?: true | undefined;
   readonly build?: IndexBuild | undefined;
 }
 

@@ -18,7 +18,6 @@ import {
 
 /** Counts once, and then adds the differences. */
 export class CountAnswer implements Answer {
-  readonly bytes = 0;
   readonly digest: number = EMPTY_DIGEST;
   readonly #outlet: Outlet;
   readonly #selection: Selection;
@@ -36,6 +35,10 @@ export class CountAnswer implements Answer {
 
   get ranges(): readonly IndexRange[] {
     return this.#cursor.ranges;
+  }
+
+  get bytes(): number {
+    return this.#cursor.bytes;
   }
 
   get isWasteful(): boolean {

@@ -63,6 +63,15 @@ export class IntervalTree<Value> {
   collect(key: string, found: Set<Value>): void {
     collect(this.#root, key, found);
   }
+
+  collectAll(found: Set<Value>): void {
+    for (const open = [this.#root]; open.length > 0;) {
+      const node = open.pop();
+      if (node === undefined) continue;
+      found.add(node.value);
+      open.push(node.right, node.left);
+    }
+  }
 }
 
 function collect<Value>(node: Node<Value> | undefined, key: string, found: Set<Value>): void {

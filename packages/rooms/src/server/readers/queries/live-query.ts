@@ -16,6 +16,7 @@ import type { ReadFailure } from '../room-read.ts';
 import type { QueryWishes, SavedAnswer, SavedRequest } from '../saved-request.ts';
 import { SHOW_ALL, type Answer, type Beginning, type PastState, type RowChange } from './answer.ts';
 import { AnswerTools, type ToolsOwner } from './answer-tools.ts';
+import { ChangePrice } from './change-price.ts';
 import type { AncestorNews, ChildQuery } from './child-queries.ts';
 import { NO_ANSWER, actorViewOf, createAnswer, viewFor } from './create-answer.ts';
 import type { HiddenNotice } from './hidden-notice.ts';
@@ -60,6 +61,7 @@ export class LiveQuery
   readonly #holdings: QueryHoldings;
   readonly #viewer: QueryViewer;
   readonly #tools: AnswerTools;
+  readonly #changePrice: ChangePrice | undefined;
 
   constructor(parts: ReadParts, query: Query, start: Start, hiddenNotice: HiddenNotice) {
     super(parts);
@@ -90,6 +92,7 @@ export class LiveQuery
     };
     this.#viewer = new QueryViewer(shared, this);
     this.#tools = new AnswerTools(shared, this.#viewer, this);
+    this.#changePrice = selection && ChangePrice.of(parts, selection);
     this.#holdings.charge(query.bytes);
     if (start.offer) sender.takeOffer(start.offer);
     const resume = (store: RoomStore): void => {
@@ -351,6 +354,7 @@ export class LiveQuery
       // A page that cannot compare takes the rows of a whole table only in the order of the log.
       if (this.kind === 'table' && !this.#sender.isComparable) return this.doubtView();
     }
+    if (this.#changePrice?.tryPay(change) === false) return this.#letGo(state);
     this.#page?.touch(this);
     this.#answer.apply(change);
     // The page may have the row in other copies, too.
@@ -378,6 +382,19 @@ export class LiveQuery
   get #tracksParentsInDoubt(): boolean {
     if (this.#state.phase !== 'doubting' || this.kind !== 'table') return false;
     return this.#sender.isComparable && this.#sender.wishes.changes !== false;
+  }
+
+  /** The user cannot pay for the test of a change. The answer stops listening, and is read again at the pace of a scan. */
+  #letGo(state: QueryState): void {
+    this.#answer.doubt();
+    this.#holdings.listenTo(this.#answer.ranges);
+    if (!('view' in state)) return;
+    if (this.#query.isViewed) {
+      // The changes that it misses may hide rows of the page.
+      this.#copy.doubt();
+      this.#hiddenNotice.request();
+    }
+    this.#work({ phase: 'doubting' });
   }
 
   #askForAnotherPass(view: View): void {

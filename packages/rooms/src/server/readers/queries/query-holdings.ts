@@ -15,6 +15,15 @@ import { indexesOf, type Query } from './query-names.ts';
 import type { Listen } from './relations/level.ts';
 import { RoomQueries, type RangeListener } from './room-queries.ts';
 
+/**
+ * A selection with more ranges listens to all of them, also beyond the edge of its answer. Otherwise each move of that edge
+ * would replace all its intervals.
+ */
+const MOVED_INTERVALS_MAX = 32;
+
+const hasManyRanges = ({ ranges, prefixes }: Selection): boolean =>
+  ranges.length * (prefixes?.length ?? 1) > MOVED_INTERVALS_MAX;
+
 type Holder = Member & RangeListener & ChildQuery;
 
 export class QueryHoldings {
@@ -90,12 +99,19 @@ export class QueryHoldings {
   }
 
   /** For the answer of a relation, which has ranges in several indexes. */
-  readonly listenIn: Listen = (index, old, ranges) =>
-    this.#trees!.get(index)!.replace(old, ranges, this.#holder);
+  readonly listenIn: Listen = (index, old, ranges) => {
+    const { prefixes } = index;
+    const isWide = prefixes && ranges.length >= prefixes.length && hasManyRanges(index);
+    const entered = isWide ? withPrefixes(prefixes, index.ranges) : ranges;
+    return this.#trees!.get(index)!.replace(old, entered, this.#holder);
+  };
 
-  listenTo(ranges: readonly IndexRange[]): void {
-    if (!this.#tree || ranges === this.#ranges) return;
-    const entered = withPrefixes(this.#query.selection!.prefixes, ranges);
+  listenTo(wanted: readonly IndexRange[]): void {
+    if (!this.#tree) return;
+    const selection = this.#query.selection!;
+    const ranges = wanted.length > 0 && hasManyRanges(selection) ? selection.ranges : wanted;
+    if (ranges === this.#ranges) return;
+    const entered = withPrefixes(selection.prefixes, ranges);
     this.#ranges = ranges;
     this.#intervals = this.#tree.replace(this.#intervals, entered, this.#holder);
   }

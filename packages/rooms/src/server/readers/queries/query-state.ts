@@ -13,6 +13,7 @@ import type { ResetCause } from './query-sender.ts';
  * - idle: changes are passed on. One that leaves work leads to 'scanning'.
  *
  * A recheck leads from the last two to 'doubting'. If the answer persists (persistence.ts), that waits for the end of its pass.
+ * A change that the user cannot pay for (change-price.ts) leads there at once.
  */
 export type QueryState =
   | { readonly phase: 'starting'; readonly after?: number | undefined; readonly cause?: ResetCause }

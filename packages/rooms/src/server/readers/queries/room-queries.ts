@@ -7,6 +7,7 @@ import { isWords } from '../../../queries/search/hook.ts';
 import { wordsTestIn } from '../../../queries/search/words.ts';
 import type { Selection } from '../../../queries/selection.ts';
 import { keyInTable, tableOfKey } from '../../../queries/tables.ts';
+import { hasAnyItem } from '../../../store/state/index-entries.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { StoredRow } from '../../../store/state/row-format.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
@@ -31,6 +32,8 @@ export interface RangeListener {
 interface WatchedIndex extends IndexOrder {
   /** The positions of the fields for which it has hidden places. */
   readonly hideable: readonly number[];
+  /** As in `ListOptions`. */
+  readonly itemsMax: number | undefined;
   readonly tree: IntervalTree<RangeListener>;
   /** Set for an index over words. `tree` then has only the queries without any. */
   readonly searches: SearchTrees<RangeListener> | undefined;
@@ -120,7 +123,15 @@ export class RoomQueries implements RoomListener {
     const hideable = this.#store.indexes.hideableIn(selection);
     if (!indexes.has(name)) {
       const searches = isWords(fields[0]) ? new SearchTrees<RangeListener>(fields[0]!) : undefined;
-      indexes.set(name, { fields, indexing, hideable, tree: new IntervalTree(), searches });
+      const itemsMax = this.#store.indexes.itemsMaxIn(selection);
+      indexes.set(name, {
+        fields,
+        indexing,
+        hideable,
+        itemsMax,
+        tree: new IntervalTree(),
+        searches,
+      });
     }
     const { tree, searches } = indexes.get(name)!;
     const test = wordsTestIn(selection.filter);
@@ -176,6 +187,8 @@ export class RoomQueries implements RoomListener {
       const to = after && indexKeyOfJson(table.described, index, ownKey, values?.[1]);
       const touched = new Set<RangeListener>();
       const trees = searches ? [tree, ...searches.treesOf(values!)] : [tree];
+      if (hasAnyItem(fields, from) || hasAnyItem(fields, to))
+        for (const each of trees) each.collectAll(touched);
       for (const ownPlace of [...eachKeyIn(from), ...(from === to ? [] : eachKeyIn(to))])
         for (const place of [ownPlace, ...hiddenPlacesOf(ownPlace, hideable)])
           for (const each of trees) each.collect(place, touched);

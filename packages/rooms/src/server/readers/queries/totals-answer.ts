@@ -39,7 +39,7 @@ export class TotalsAnswer implements Answer {
   get bytes(): number {
     const { size = 0, characters = 0 } = this.#tally ?? {};
     const numbers = size * (1 + this.#selection.grouping!.sums.length);
-    return BYTES_PER_NUMBER * numbers + BYTES_PER_CHARACTER * characters;
+    return BYTES_PER_NUMBER * numbers + BYTES_PER_CHARACTER * characters + this.#cursor.bytes;
   }
 
   get isWasteful(): boolean {

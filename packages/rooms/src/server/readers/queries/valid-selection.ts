@@ -1,6 +1,6 @@
 /** Checks the form of a selection that a page has sent. */
 import { VALUES_MAX } from '../../../queries/conditions.ts';
-import { MISSING, partsOf } from '../../../queries/index-key.ts';
+import { ANY_ITEM, MISSING, partsOf } from '../../../queries/index-key.ts';
 import { isList } from '../../../queries/paths.ts';
 import { CONDITIONS_MAX, type Predicate } from '../../../queries/predicate.ts';
 import { isWords } from '../../../queries/search/hook.ts';
@@ -75,6 +75,7 @@ function arePrefixes(prefixes: readonly string[], fields: readonly string[]): bo
     (parts, at) =>
       parts.join('') === prefixes[at] &&
       !parts.includes(MISSING) &&
+      !parts.includes(ANY_ITEM) &&
       parts.length === all[0]!.length &&
       parts.length <= fields.length &&
       !fields.slice(parts.length).some(isList),

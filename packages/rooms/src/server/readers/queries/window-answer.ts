@@ -74,7 +74,7 @@ export class WindowAnswer implements Answer {
   }
 
   get bytes(): number {
-    return this.#placeBytes + (this.#snapshot?.bytes ?? 0);
+    return this.#placeBytes + this.#cursor.bytes + (this.#snapshot?.bytes ?? 0);
   }
 
   get isWasteful(): boolean {
