@@ -88,9 +88,8 @@ it('does the same for the filters of relations', async () => {
   const sieved = ann.keys({ filter: hasChild(notes, related as never) });
   await world.wait(1000);
   const find = vi.spyOn(IndexCursor.prototype, 'find');
-  await world.result(
-    server.publish(notes, { key: 'n', value: { item: 'b', list: numbers(2000) } }),
-  );
+  const value = { item: 'b', list: numbers(2000) };
+  await world.result(server.publish(notes, { key: 'n', value }));
   await world.wait(20_000);
   expect(find).not.toHaveBeenCalled();
   expect(sieved()).toBe('b');
