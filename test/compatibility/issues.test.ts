@@ -1,4 +1,4 @@
-/** Opens the data of the first commits with an index over words, relations, totals and previous rows (issues/make.mjs). */
+/** Opens the data of the first commits with an index over words, relations, sieves, totals and previous rows (issues/make.mjs). */
 import { expect, it, onTestFinished } from 'vitest';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { fileStorage } from '../../packages/node/src/entries/storage.ts';
@@ -86,6 +86,20 @@ it('the relations of 9478f0fd show when they are preloaded or stored, and catch 
   await expect.poll(stored, SOON).toMatchObject({ rows: [a, b], isComplete: true, hasMore: true });
   const live = watched(product.query(await openDevice(true), issues, withRelations()));
   await expect.poll(live, SOON).toMatchObject({ rows: [b, c], isComplete: true, hasMore: false });
+});
+
+it('the sieves of 032a2831 show when they are preloaded or stored, and catch up', async () => {
+  const { issues, comments, withSieve, openDevice, server, preloaded } = await start('sieves', '032a2831');
+  const row = (key: string, name: string) => ({ key, related: { owner: { value: { name } } } });
+  const before = { rows: [row('a', 'Ann'), row('c', 'Ann')], isComplete: true, hasMore: false };
+  const first = product.preloadedQuery(undefined, issues, preloaded, withSieve());
+  expect(first.getSnapshot()).toMatchObject(before);
+
+  await server.publish(comments, { key: 'y', value: { issue: 'b', n: 2, by: 'bob' } } as never);
+  const stored = watched(product.query(await openDevice(false), issues, withSieve()));
+  await expect.poll(stored, SOON).toMatchObject(before);
+  const live = watched(product.query(await openDevice(true), issues, withSieve()));
+  await expect.poll(live, SOON).toMatchObject({ ...before, rows: [row('b', 'Bob'), row('c', 'Ann')] });
 });
 
 it('the totals of 0ecadb0e are complete offline, and catch up', async () => {

@@ -1,7 +1,7 @@
 /** The apps of make.mjs, for any version of the product. Each uses only what the first commit of its kind has. */
 import type * as Product from '../../../packages/rooms/src/entry.ts';
 
-export type Kind = 'words' | 'relations' | 'totals' | 'previous';
+export type Kind = 'words' | 'relations' | 'sieves' | 'totals' | 'previous';
 
 export const ISSUES = {
   a: { n: 1, title: 'Crash at LOGIN', owner: 'ann' },
@@ -57,7 +57,16 @@ export function appOf(product: typeof Product, kind: Kind) {
     return { limit: 2, with: related } as never;
   }
 
+  /** The issues on which Bob has commented, and the late ones that are not his. */
+  function withSieve(): never {
+    const { hasChild, hasParent, parent } = product;
+    const byBob = hasChild(comments, { index: 'byIssue', filter: { by: 'bob' } } as never);
+    const isBobs = hasParent(people, 'owner', { filter: { name: 'Bob' } } as never);
+    const filter = { OR: [byBob, { n: { gte: 2 }, NOT: isBobs }] };
+    return { limit: 2, filter, with: { owner: parent(people, 'owner') } } as never;
+  }
+
   const search = (words: string): never => ({ index: 'byText', where: { words } }) as never;
   const byOwner = { by: 'owner', sum: ['n'] } as never;
-  return { app, issues: issues as never, calls, fill, withRelations, search, byOwner };
+  return { app, issues: issues as never, comments: comments as never, calls, fill, withRelations, withSieve, search, byOwner };
 }

@@ -24,7 +24,7 @@ async function makeIssues(writeProgram, kind) {
   // The first commit with `words` does not export it yet.
   const product = { words, ...entry };
   const dataDir = await mkdtemp(join(tmpdir(), 'server-'));
-  const { app, issues, calls, fill, withRelations, search, byOwner } = appOf(product, kind);
+  const { app, issues, calls, fill, withRelations, withSieve, search, byOwner } = appOf(product, kind);
   const broker = await startBroker({ app, port: 0, dataDir });
   await fill(broker.room('team'));
   if (kind === 'previous') {
@@ -40,17 +40,17 @@ async function makeIssues(writeProgram, kind) {
   const folder = await mkdtemp(join(tmpdir(), 'device-'));
   const rooms = await openRooms({ name: 'issues', user: 'ann', url, storage: fileStorage(folder) });
   const room = rooms.room('team');
+  const query = { relations: withRelations, sieves: withSieve }[kind]?.();
   const stores = {
     words: () => Object.keys(SEARCHES).map((it) => product.query(room, issues, search(it))),
-    relations: () => [product.query(room, issues, withRelations())],
+    relations: () => [product.query(room, issues, query)],
+    sieves: () => [product.query(room, issues, query)],
     totals: () => [product.totals(room, issues, byOwner)],
   }[kind]();
   for (const store of stores) store.subscribe(() => {});
   while (!stores.every((it) => it.getSnapshot().isComplete)) await pause(50);
   const preloaded =
-    kind === 'relations'
-      ? await broker.room('team').preload(issues, { user: { id: 'ann' }, query: withRelations() })
-      : undefined;
+    query && (await broker.room('team').preload(issues, { user: { id: 'ann' }, query }));
   await rooms.close();
   await broker.stop();
   site.close();
@@ -59,7 +59,7 @@ async function makeIssues(writeProgram, kind) {
 
 export const issueMakers = (writeProgram) =>
   Object.fromEntries(
-    ['words', 'relations', 'totals', 'previous'].map((kind) => [
+    ['words', 'relations', 'sieves', 'totals', 'previous'].map((kind) => [
       kind,
       () => makeIssues(writeProgram, kind),
     ]),
