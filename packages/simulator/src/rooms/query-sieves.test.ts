@@ -348,6 +348,59 @@ it('answers from a start in both directions, behind many rows that fail', async 
   expect(seen()).toMatchObject({ isComplete: true, hasMore: true, hasPrevious: true });
 });
 
+const SLOW = { scannedRowsPerSecond: 50 };
+/** In front of the three. They have no owner, so `hasParent` reads nothing for them. */
+const MANY_ISSUES = numbers(400).map((n): Write => [`i-${n}`, rowAt(100 + n)]);
+const MANY_COMMENTS = numbers(400).map((n): Write => [
+  `c-${n}`,
+  rowAt(4, { issue: 'ia', isOpen: false }),
+]);
+
+it.each([
+  ['candidates', MANY_ISSUES, openOwner],
+  ['related rows', MANY_COMMENTS, lateOpen],
+])('charges the %s that it scans to the user', async (_, writes, filter) => {
+  const { world, room, write } = await startWithThree(SLOW);
+  async function simulatedMsFor(limit: number): Promise<number> {
+    const startMs = world.scheduler.nowMs;
+    const seen = watched(query(room, issues, { ...THREE, limit, filter }));
+    await world.until(() => seen().isComplete);
+    expect(seen().rows).toEqual([]);
+    seen.stop();
+    return world.scheduler.nowMs - startMs;
+  }
+  await world.wait(1000);
+  expect(await simulatedMsFor(1)).toBeLessThan(1000);
+  await world.wait(3000);
+  await write(writes);
+  expect(await simulatedMsFor(2)).toBeGreaterThan(5000);
+});
+
+it('is not complete with a stored answer that lacks the effect of an accepted write', async () => {
+  const { world, page, room, write } = await startWithThree(SLOW);
+  await write(MANY_COMMENTS);
+  const options = { ...THREE, filter: lateOpen };
+  watched(query(room, people));
+  const earlier = watched(query(room, issues, options));
+  await world.until(() => earlier().isComplete);
+  earlier.stop();
+  await world.wait(3000);
+
+  const seen = watched(query(room, issues, options));
+  await world.wait(500);
+  // The tab lacks the issue that this lets pass.
+  const call = await world.result(room.mutate(change, [['cb', rowAt(5, { issue: 'ib' })]]));
+  expect(await world.result(call.settled())).toMatchObject({ state: 'sent' });
+  const from = seen.all.length;
+  await world.wait(500);
+  page.setOffline(true);
+  await world.wait(2000);
+  expect([keysOf(seen()), seen().isComplete]).toEqual([[], false]);
+  page.setOffline(false);
+  await world.until(() => seen().isComplete);
+  for (const it of seen.all.slice(from)) if (it.isComplete) expect(keysOf(it)).toEqual(['ib']);
+});
+
 it('fails with the name of the limit when it has to test too many rows', async () => {
   const options = { ...NEWEST, filter: commented };
   const { ask, world, owner, room, userOf, write } = await start({ options });

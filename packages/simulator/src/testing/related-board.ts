@@ -92,6 +92,7 @@ export interface Setup {
   readonly seed?: number;
   readonly hasViews?: boolean;
   readonly hasPeers?: boolean;
+  readonly scannedRowsPerSecond?: number;
   /** Of the query that the mutation `ask` makes. */
   readonly options?: object;
 }
@@ -100,6 +101,7 @@ export async function start({
   seed = 1,
   hasViews = false,
   hasPeers = false,
+  scannedRowsPerSecond,
   options = {},
 }: Setup = {}) {
   const ask = askFor(options);
@@ -113,6 +115,7 @@ export async function start({
   const app = defineApp({
     topics: { issues, comments, people },
     authenticate: userOf,
+    ...(scannedRowsPerSecond && { limits: { user: { scannedRowsPerSecond } } }),
     rooms: {
       team: {
         read: () => true,
