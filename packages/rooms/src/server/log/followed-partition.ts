@@ -66,6 +66,8 @@ export class FollowedPartition {
   readonly #position: ReadPosition;
   readonly #reader: RecordReader;
   readonly #end: LogEnd;
+  /** The last proof of the log's end that it has read up to. */
+  #proven = { number: 0, end: Infinity };
   readonly #check: StoreCheck;
   readonly #keeper: StoreKeeper;
   readonly #follower: LogFollower;
@@ -244,15 +246,24 @@ export class FollowedPartition {
     }
   }
 
+  get proofCount(): number {
+    return this.#end.proofCount;
+  }
+
   /**
    * Waits for an offset that a page has from some server, which may be ahead of this one. Resolves with false only if
-   * the log certainly did not have it.
+   * the log certainly did not have it. With the `proofCount` of the time when the page named the offset, any later proof
+   * serves. Otherwise requests that wait for their turn would each need a new one, and there is only one in a second.
    */
-  async reach(offset: number): Promise<boolean> {
+  async reach(offset: number, proofCount = Infinity): Promise<boolean> {
+    if (this.#proven.number > proofCount && offset >= this.#proven.end && offset >= this.nextOffset)
+      return false;
     if (offset >= this.nextOffset) await this.sync();
     if (offset < this.nextOffset) return true;
+    const number = this.proofCount + 1;
     const end = await this.#end.prove();
     await this.#readUpTo(end);
+    this.#proven = { number, end };
     return offset < end;
   }
 

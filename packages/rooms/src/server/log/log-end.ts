@@ -9,6 +9,8 @@ const INTERVAL_MS = 1000;
 export class LogEnd {
   /** Resolves with the answer of a request that was sent after the call. */
   readonly ask: () => Promise<number> = sharingRuns(() => this.#client.offsetAt('end'));
+  /** How many marks `prove` has sent. */
+  proofCount = 0;
   readonly #client: PartitionClient;
   readonly #changes: Changes;
   #sentMs = -Infinity;
@@ -32,6 +34,7 @@ export class LogEnd {
     const { clock } = this.#client.cluster.host;
     await this.#changes.pause(Math.max(0, this.#sentMs + INTERVAL_MS - clock.monotonicMs()));
     [this.#next, this.#sentMs] = [undefined, clock.monotonicMs()];
+    this.proofCount++;
     return this.#client.append([emptyMark(clock.wallTimeMs())]);
   }
 }

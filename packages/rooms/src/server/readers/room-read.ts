@@ -49,12 +49,15 @@ export abstract class RoomRead implements Request {
   protected readonly parts: ReadParts;
   /** Set in the topic of durable actors, whose records a page does not get as they are. */
   protected readonly actorKind: ReturnType<typeof kindOfTopic>;
+  /** That of its partition, when the request came. */
+  protected readonly proofCount: number;
   #attempt = 0;
   /** Set while a step waits for its turn. */
   #leaveLine: ((error: Error) => void) | undefined;
 
   constructor(parts: ReadParts) {
     this.parts = parts;
+    this.proofCount = parts.partition.proofCount;
     this.actorKind = kindOfTopic(parts.membership.page.services.app, parts.partition.client.topic);
   }
 

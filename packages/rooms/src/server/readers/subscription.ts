@@ -222,7 +222,7 @@ export class Subscription extends RoomRead implements RoomListener {
 
   async #whyUnusable({ offset, timestampMs }: Position): Promise<ResetCause | undefined> {
     const { membership, partition } = this.parts;
-    if (!(await partition.reach(offset))) return 'changed';
+    if (!(await partition.reach(offset, this.proofCount))) return 'changed';
     const [{ deletedAt, changedAt, erasedAt }, isThere] = await partition.ask(
       ({ rooms, events }) =>
         [rooms.get(membership.room), events.has(membership.room, offset, timestampMs)] as const,

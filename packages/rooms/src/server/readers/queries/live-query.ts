@@ -433,7 +433,7 @@ export class LiveQuery
     const isInLog =
       after === undefined ||
       after < partition.nextOffset ||
-      (await attempt.step(() => partition.reach(after)));
+      (await attempt.step(() => partition.reach(after, this.proofCount)));
     const user = isViewed ? await page.user() : undefined;
     const unviewed = this.actorKind ? actorViewOf(await this.showing!) : SHOW_ALL;
     const plain = user ? viewFor(page.services, user, this.#sender, selection!) : unviewed;
