@@ -89,7 +89,10 @@ it('the relations of 9478f0fd show when they are preloaded or stored, and catch 
 });
 
 it('the sieves of 032a2831 show when they are preloaded or stored, and catch up', async () => {
-  const { issues, comments, withSieve, openDevice, server, preloaded } = await start('sieves', '032a2831');
+  const { issues, comments, withSieve, openDevice, server, preloaded } = await start(
+    'sieves',
+    '032a2831',
+  );
   const row = (key: string, name: string) => ({ key, related: { owner: { value: { name } } } });
   const before = { rows: [row('a', 'Ann'), row('c', 'Ann')], isComplete: true, hasMore: false };
   const first = product.preloadedQuery(undefined, issues, preloaded, withSieve());
@@ -99,7 +102,9 @@ it('the sieves of 032a2831 show when they are preloaded or stored, and catch up'
   const stored = watched(product.query(await openDevice(false), issues, withSieve()));
   await expect.poll(stored, SOON).toMatchObject(before);
   const live = watched(product.query(await openDevice(true), issues, withSieve()));
-  await expect.poll(live, SOON).toMatchObject({ ...before, rows: [row('b', 'Bob'), row('c', 'Ann')] });
+  await expect
+    .poll(live, SOON)
+    .toMatchObject({ ...before, rows: [row('b', 'Bob'), row('c', 'Ann')] });
 });
 
 it('the totals of 0ecadb0e are complete offline, and catch up', async () => {

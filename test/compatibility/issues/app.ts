@@ -68,5 +68,15 @@ export function appOf(product: typeof Product, kind: Kind) {
 
   const search = (words: string): never => ({ index: 'byText', where: { words } }) as never;
   const byOwner = { by: 'owner', sum: ['n'] } as never;
-  return { app, issues: issues as never, comments: comments as never, calls, fill, withRelations, withSieve, search, byOwner };
+  return {
+    app,
+    issues: issues as never,
+    comments: comments as never,
+    calls,
+    fill,
+    withRelations,
+    withSieve,
+    search,
+    byOwner,
+  };
 }

@@ -24,7 +24,10 @@ async function makeIssues(writeProgram, kind) {
   // The first commit with `words` does not export it yet.
   const product = { words, ...entry };
   const dataDir = await mkdtemp(join(tmpdir(), 'server-'));
-  const { app, issues, calls, fill, withRelations, withSieve, search, byOwner } = appOf(product, kind);
+  const { app, issues, calls, fill, withRelations, withSieve, search, byOwner } = appOf(
+    product,
+    kind,
+  );
   const broker = await startBroker({ app, port: 0, dataDir });
   await fill(broker.room('team'));
   if (kind === 'previous') {

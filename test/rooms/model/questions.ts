@@ -1,8 +1,7 @@
 /**
  * What a query answers, by plain loops over arrays. The models of a firm and of a device share it. It imports nothing of the product.
  *
- * A new kind of filter joins `passes`. One that looks at other tables finds its rows with `rowsRelatedTo` of relations.ts,
- * which computes the included rows from `answerTo`, as groups.ts does the totals.
+ * A new kind of filter joins `passes`. Those that look at other tables are in firm/sieves.ts.
  */
 import { isFound, searchedBy } from './words.ts';
 
@@ -63,7 +62,7 @@ function hasField(row: object, path: string, condition: Condition & ListConditio
   return values.some((it) => meets(it, condition));
 }
 
-function passes(row: object, { AND = [], OR, NOT, ...fields }: RowFilter): boolean {
+export function passes(row: object, { AND = [], OR, NOT, ...fields }: RowFilter): boolean {
   return (
     AND.every((it) => passes(row, it)) &&
     (OR?.some((it) => passes(row, it)) ?? true) &&

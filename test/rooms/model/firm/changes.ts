@@ -23,7 +23,7 @@ export const WORDS = [
   '京都',
   'Wasserpumpenzangenhalterung',
 ];
-const CUSTOMERS = ['acme', 'bell', 'cole', 'dunn', 'eyre'];
+export const CUSTOMERS = ['acme', 'bell', 'cole', 'dunn', 'eyre'];
 
 export const orderKeyOf = (random: SeededRandom): string => keyOf(random.below(KEYS));
 

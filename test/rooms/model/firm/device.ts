@@ -8,7 +8,7 @@ import { storedRecords } from '../../../../packages/simulator/src/testing/stored
 import { plainTreeOf, type Tree } from '../relations.ts';
 import { ROOM, TABLES, audit, orders, parts } from './app.ts';
 import { optionsOf } from './asking.ts';
-import { watchFrames } from './frames.ts';
+import { sieveNameOf, watchFrames } from './frames.ts';
 import {
   emptyFirm,
   secretsIn,
@@ -18,6 +18,7 @@ import {
   type Person,
   type Question,
 } from './model.ts';
+import type { Sieve } from './sieves.ts';
 
 const SECRET_LENGTH_MAX = 20;
 
@@ -63,10 +64,17 @@ export class Device {
   readonly allowed = new Set<string>();
   /** Each state that it could see since it has last caught up. */
   recent: Firm[] = [];
+  /** Each state of which it may have stored answers. */
+  past: Firm[] = [];
+  /** The states that a restore has undone. It must show none of them once it has been online. */
+  readonly undone = new Set<Firm>();
+  /** The questions of the queries that it has closed. */
+  readonly closed: Question[] = [];
   /** So many more bytes arrive before its connection is lost. */
   bytesUntilCut = Infinity;
   /** From such a loss until it has caught up, its answers may differ in age. */
   isCutOff = false;
+  readonly #sieves = new Map<string, Sieve>();
 
   constructor(world: RoomsWorld, person: Person, hasAll: boolean, earlier?: EarlierClient) {
     this.page = new ClientPage(world, person.id, person.id);
@@ -106,6 +114,7 @@ export class Device {
 
   open(question: Question, isCurrent = false): void {
     const options = optionsOf(question, TABLES);
+    if (question.sieve) this.#sieves.set(sieveNameOf(question), question.sieve);
     const rows = query(this.room, orders, options.query as never);
     if (this.queries.some((it) => it.rows.loadMore === rows.loadMore)) return;
     const stores = {
@@ -145,7 +154,7 @@ export class Device {
     const send = connection.send.bind(connection);
     const report = (leak: string): void =>
       this.page.world.violate(`a frame to ${this.person.id} has ${leak}`);
-    const frames = watchFrames(() => this.recent, report);
+    const frames = watchFrames(() => this.recent, this.#sieves, report);
     connection.send = (chunks) => {
       for (const chunk of chunks) frames.sent(chunk);
       return send(chunks);

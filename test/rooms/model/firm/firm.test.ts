@@ -8,8 +8,15 @@ import { FEATURES } from '../refinements.ts';
 import { BUFFER_BYTES } from '../store-faults.ts';
 import type { EarlierClient } from './device.ts';
 import { OPERATIONS, SHARED_OPERATIONS, SPARE_IDS, burst } from './operations.ts';
-import { broadQuestionOf, questionOf } from './questions.ts';
-import { expectPage, expectPresence, expectServer, watchRenders } from './readers.ts';
+import { broadQuestionOf, broadSieveOf, questionOf } from './questions.ts';
+import {
+  expectPage,
+  expectPresence,
+  expectServer,
+  expectStoredAnswers,
+  watchRenders,
+} from './readers.ts';
+import { SIEVE_FEATURES } from './sieves.ts';
 import { Site } from './site.ts';
 
 const IS_SHARED = process.env['TEST_SHARED'] === '1';
@@ -20,7 +27,7 @@ const STEPS = 50;
 const FIRST_WRITES = 30;
 
 /** Each must have been compared in each of these circumstances, in an answer that has rows. */
-const KINDS = ['relations', 'search', 'totals'];
+const KINDS = ['relations', 'search', 'totals', 'sieve'];
 const CIRCUMSTANCES = [
   'edge',
   'under a view',
@@ -30,6 +37,7 @@ const CIRCUMSTANCES = [
   'other role',
   'erasure',
   'restore',
+  'server code',
 ];
 const OF_RELATIONS = [
   'parent',
@@ -79,7 +87,7 @@ async function run(
     watchRenders(site, devices[0]!);
     await burst({ site, device: devices[0]!, random, id: 2 * SPARE_IDS }, FIRST_WRITES);
     for (const device of devices.filter(({ isEarlier }) => !isEarlier))
-      device.open(broadQuestionOf(random));
+      for (const make of [broadQuestionOf, broadSieveOf]) device.open(make(random));
     await site.settle();
     for (let id = 1; id <= STEPS + devices.length; id++) {
       const device = devices[id - STEPS - 1] ?? random.pick(devices);
@@ -108,9 +116,14 @@ async function run(
             for (const it of [isShared ? 'shared' : 'alone', ...circumstances])
               add(`${kind}, ${it}`);
         }
+      for (const each of devices) add('stored answers', expectStoredAnswers(each));
+      if (name === 'restore' && (done as { reopened?: object }).reopened)
+        add('reopened after a restore');
       if (isShared) await expectPresence(site);
-      if (random.happens(0.2))
-        await world.result(expectServer(site, questionOf(random), device.person));
+      if (!random.happens(0.25)) continue;
+      const question = random.pick([questionOf, questionOf, broadQuestionOf, broadSieveOf])(random);
+      for (const it of await world.result(expectServer(site, question, device.person)))
+        if (KINDS.includes(it)) add(`${it}, server code`);
     }
   } catch (error) {
     const replay = `${isShared ? 'TEST_SHARED=1 ' : ''}TEST_ENGINE=${engine} TEST_SEED=${seed} TEST_ROUNDS=1 npx vitest run --project system model/firm`;
@@ -136,10 +149,13 @@ describe('queries, tables and views agree with their model', () => {
           ...Object.keys(operations),
           ...FEATURES,
           ...OF_RELATIONS,
+          ...SIEVE_FEATURES,
           ...KINDS.flatMap((kind) => [layout, ...CIRCUMSTANCES].map((it) => `${kind}, ${it}`)),
           ...Object.keys(ENGINES),
           'answers',
           'predicted answers',
+          'stored answers',
+          'reopened after a restore',
         ].filter((name) => !counts[name]);
       for (let seed = 1; seed <= 20 && missing().length > 0; seed++) {
         const engine = missing().some((it) => it.endsWith('edge')) ? 'edge' : undefined;

@@ -4,24 +4,63 @@
  */
 import { FrameReader, decodeRecords, lenderIdOf } from '@odradek/rooms/wire';
 import type { FromPage, FromServer } from '@odradek/rooms/wire';
+import { splitSieve } from '../../../../packages/rooms/src/queries/relations/sieve-plan.ts';
+import type { Root } from '../../../../packages/rooms/src/queries/relations/steps.ts';
+import { wholeTable } from '../../../../packages/rooms/src/queries/selection.ts';
 import { chainIn, selectionIn } from '../../../../packages/rooms/src/queries/virtual-topic.ts';
 import type { Summary } from '../../../../packages/rooms/src/queries/virtual-topic.ts';
 import { keyInTable } from '../../../../packages/rooms/src/queries/tables.ts';
 import { valuesOf, type Row } from '../questions.ts';
+import type { Tables } from '../relations.ts';
 import { hasWord } from '../words.ts';
-import { TRACED, keysInSum, tablesOf, type Firm } from './model.ts';
+import { TABLES, orders } from './app.ts';
+import { optionsOf } from './asking.ts';
+import { TRACED, keysInSum, tablesOf, type Firm, type Question } from './model.ts';
+import { passesSieve, testsIn, witnessesOf, type Sieve } from './sieves.ts';
 
 type Selection = ReturnType<typeof selectionIn>;
 
-/** Each version of each row of a table that the user may have got. The table without a name has the orders. */
-type Visible = (table: string) => Row[];
+/** What the user may know. */
+interface Visible {
+  readonly states: readonly Tables[];
+  /** The sieves of the page's questions, by `sieveNameOf`. */
+  readonly sieves: ReadonlyMap<string, Sieve>;
+}
+
+/** How the name of an answer has the question's sieve. */
+export function sieveNameOf(question: Question): string {
+  const [, plan] = splitSieve(orders as never, optionsOf(question, TABLES).query, undefined);
+  return JSON.stringify(plan({ ...wholeTable(''), limit: 1 }).sieve);
+}
+
+/** Each version of each row of its table that the user may have got, and that may pass its sieve. The table without a name has the orders. */
+function versionsOf({ table, sieve }: Root, { states, sieves }: Visible): Row[] {
+  const rows = states.flatMap((it) => [...it[table || 'orders']!.rows]);
+  const meant = sieve && sieves.get(JSON.stringify(sieve))!;
+  return sieve ? rows.filter((row) => passesSieve(row, meant!, states)) : rows;
+}
+
+function* leaksOfWitness(selection: Selection, key: string, visible: Visible): Iterable<string> {
+  const [root, ...steps] = chainIn(selection)!;
+  if (!root.sieve?.steps.some((it) => JSON.stringify([it]) === JSON.stringify(steps))) return;
+  const tests = testsIn(visible.sieves.get(JSON.stringify(root.sieve))!);
+  const isWitnessFor = (row: Row): boolean =>
+    visible.states.some((tables) =>
+      tests.some((test) => witnessesOf(row, test, tables).some(([it]) => it === key)),
+    );
+  if (!versionsOf(root, visible).some(isWitnessFor))
+    yield `${key}, which is a witness only by a hidden field`;
+}
 
 function* leaksOfRow(selection: Selection, key: string, visible: Visible): Iterable<string> {
-  const versions = visible(selection.table).filter(([it]) => it === key);
-  if (versions.length === 0) return yield `the hidden row ${key}`;
-  if (chainIn(selection)?.at(-1)?.fields.length === 0) yield* leaksOfLink(selection, key, visible);
+  const chain = chainIn(selection);
+  const own = chain?.at(-1) ?? selection;
+  const versions = versionsOf(own, visible).filter(([it]) => it === key);
+  if (versions.length === 0) return yield `${key}, which is hidden or passes by hidden data`;
+  if ('field' in own) yield* leaksOfLink(selection, key, visible);
+  if (chain) yield* leaksOfWitness(selection, key, visible);
 
-  const { filter } = selection;
+  const { filter } = own;
   const test = filter?.[0] === 'and' ? filter[1] : filter;
   if (test?.[0] !== 'words') return;
   const [, field, ...needles] = test;
@@ -38,7 +77,7 @@ function* leaksOfLink(selection: Selection, link: string, visible: Visible): Ite
   const [above, { field }] = chainIn(selection)!.slice(-2) as [Selection, { field?: string }];
   const leadsThere = ([key, row]: Row): boolean =>
     link === (field === undefined ? key : valuesOf(row, field)[0]);
-  if (!visible(above.table).some(leadsThere)) yield `the hidden link ${link}`;
+  if (!versionsOf(above, visible).some(leadsThere)) yield `the hidden link ${link}`;
 }
 
 function* leaksOfSummary(
@@ -50,24 +89,25 @@ function* leaksOfSummary(
     yield* leaksOfLink(selection, link, visible);
     if (typeof count !== 'number') continue;
     const [field] = chainIn(selection)!.at(-1)!.fields;
-    const rows = visible(selection.table).filter(([, row]) => valuesOf(row, field!)[0] === link);
+    const rows = versionsOf(selection, visible).filter(
+      ([, row]) => valuesOf(row, field!)[0] === link,
+    );
     if (count > new Map(rows).size) yield `${count} children of ${link}, with hidden ones`;
   }
   for (const [, , ...sums] of groups)
     for (const [at, field] of selection.grouping!.sums.entries())
       for (const key of TRACED.includes(field) ? keysInSum(sums[at]!) : [])
-        if (!visible('').some(([it, row]) => it === key && field in row))
+        if (!versionsOf(selection, visible).some(([it, row]) => it === key && field in row))
           yield `a sum with the hidden ${field} of ${key}`;
 }
 
 /** For one connection. `states` returns all that the user has been allowed to see since the page last caught up. */
 export function watchFrames(
   states: () => readonly Firm[],
+  sieves: Visible['sieves'],
   onLeak: (leak: string) => void,
 ): Record<'sent' | 'received', (bytes: Uint8Array) => void> {
   const names = new Map<number, string>();
-  const visible: Visible = (table) =>
-    states().flatMap((it) => [...tablesOf(it)[table || 'orders']!.rows]);
 
   function see(message: FromPage | FromServer, body?: Uint8Array): void {
     if (message.type === 'hello') for (const it of message.early ?? []) see(it);
@@ -77,6 +117,7 @@ export function watchFrames(
     if (!name.includes('?[')) return;
     const selection = selectionIn(name);
     if (selection.table === 'parts' || selection.table === 'audit') return;
+    const visible = { states: states().map(tablesOf), sieves };
     for (const record of decodeRecords(body!)) {
       const { key, value } = record;
       if (key === null || (value === null && lenderIdOf(record) === undefined)) continue;

@@ -2,6 +2,7 @@
 import type { Grouping } from '../groups.ts';
 import { modelOf, type Question as AnyQuestion } from '../questions.ts';
 import type { Relations, Tables } from '../relations.ts';
+import { passesSieve, type Sieve } from './sieves.ts';
 
 export interface Order {
   readonly state: 'open' | 'done';
@@ -110,8 +111,15 @@ export interface Question extends AnyQuestion {
   readonly order: 'asc' | 'desc';
   readonly limit: number;
   readonly with?: Relations;
+  /** It is only for the rows. Their count and their totals cannot have one. */
+  readonly sieve?: Sieve;
   /** With it, the totals of the same rows are asked for, too. */
   readonly grouping?: Grouping;
+}
+
+export function sievedOrders({ sieve }: Question, firm: Firm): Map<string, Order> {
+  const states = [tablesOf(firm)];
+  return new Map([...firm.orders].filter((row) => !sieve || passesSieve(row, sieve, states)));
 }
 
 export const emptyFirm = (): Firm => ({

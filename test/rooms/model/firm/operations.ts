@@ -5,7 +5,7 @@ import { TROUBLES, beginTrouble } from '../troubles.ts';
 import { complete, customers, orders, visits } from './app.ts';
 import { changeByPage, changeByServer } from './changes.ts';
 import type { Device } from './device.ts';
-import { erase, type Change } from './model.ts';
+import { erase, type Change, type Question } from './model.ts';
 import { questionOf } from './questions.ts';
 import { expectCleanStorage, watchRenders } from './readers.ts';
 import { NAMES, type Site } from './site.ts';
@@ -20,8 +20,6 @@ export interface Step {
 const BURST_MAX = 10;
 /** No step has so high a number. */
 export const SPARE_IDS = 100;
-/** By then a page has compared all its copies with a restored server. */
-const REPAIR_MS = 8000;
 const SERVER = { id: 'server', isOffice: true };
 
 /** The table and the new value, for a change that is a `publish`. */
@@ -84,6 +82,21 @@ async function changeRole(site: Site, device: Device): Promise<Device['person'] 
   return person;
 }
 
+/** The first query stays open. */
+function closeQuery({ device, random }: Step): Question | undefined {
+  if (!device.isOnline || device.queries.length < 2) return undefined;
+  const [open] = device.queries.splice(1 + random.below(device.queries.length - 1), 1);
+  open!.close();
+  device.closed.push(open!.question);
+  return open!.question;
+}
+
+function reopen({ device }: Step): Question | undefined {
+  const question = device.closed.pop();
+  if (question) device.open(question);
+  return question;
+}
+
 type Operation = readonly [weight: number, run: (step: Step) => unknown];
 
 export const OPERATIONS: Readonly<Record<string, Operation>> = {
@@ -112,14 +125,8 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       return [question, step.random.happens(0.3) && (await burst(step))];
     },
   ],
-  'closed query': [
-    3,
-    ({ device }) => {
-      const open = device.isOnline ? device.queries.splice(1, 1)[0] : undefined;
-      open?.close();
-      return open?.question;
-    },
-  ],
+  'closed query': [3, closeQuery],
+  'reopened query': [2, reopen],
   'more rows': [
     3,
     ({ device, random }) => {
@@ -195,12 +202,17 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       const restore = await site.backUp();
       const lost = await burst(step);
       await site.settle();
+      const closed = random.happens(0.4) && closeQuery(step);
+      if (closed) await site.settle();
       const isAway = random.happens(0.5) && setOnline(step, false);
       await restore();
       // These may get the offsets of the lost writes.
       const later = random.happens(0.5) && (await burst({ ...step, id: id + SPARE_IDS }));
-      await site.world.wait(REPAIR_MS);
-      return { lost, isAway, later };
+      if (!closed) return { lost, isAway, later };
+      await site.settle();
+      setOnline(step, false);
+      await site.settle();
+      return { lost, isAway, later, reopened: reopen(step) };
     },
   ],
   'cut connection': [3, ({ device, random }) => (device.bytesUntilCut = random.below(3000))],

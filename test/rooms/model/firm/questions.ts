@@ -1,16 +1,18 @@
-/** Generates the questions about a firm's orders, with their searches, relations and totals. */
+/** Generates the questions about a firm's orders, with their searches, relations, sieves and totals. */
 import type { SeededRandom } from '@odradek/simulator/testing/rooms';
 import type { Grouping } from '../groups.ts';
 import type { Question as AnyQuestion } from '../questions.ts';
 import { filterOf, refinementsOf, someOf, type Material } from '../refinements.ts';
 import type { Relation, Relations } from '../relations.ts';
-import { ITEMS, RANKS, WORDS, orderKeyOf, orderOf } from './changes.ts';
+import { CUSTOMERS, ITEMS, RANKS, WORDS, orderKeyOf, orderOf } from './changes.ts';
 import { TRACED, type Question } from './model.ts';
+import type { Sieve, Test } from './sieves.ts';
 import { NAMES } from './site.ts';
 
 const STATES = ['open', 'done'];
 const PRICES = [50, 200, 500];
 const LEVELS_MAX = 2;
+const SIEVE_DEPTH_MAX = 2;
 
 const materialOf = (random: SeededRandom): Material => ({
   fields: {
@@ -66,6 +68,7 @@ export function questionOf(random: SeededRandom): Question {
     ...(refinementsOf(random, materialOf(random)) as Partial<Question>),
     ...(random.happens(0.3) ? searchOf(random) : filter),
     ...(random.happens(0.45) && { with: relationsOf(random, 'orders') }),
+    ...(random.happens(0.4) && { sieve: sieveOf(random) }),
     ...(random.happens(0.5) && { grouping: groupingOf(random) }),
     order: random.pick(['asc', 'desc'] as const),
     limit: random.pick([1, 2, 3, 20]),
@@ -84,10 +87,7 @@ function searchOf(random: SeededRandom): Partial<Question> {
   ]);
 }
 
-/**
- * By table, where a relation can lead from its rows: by a field to a parent, or by an index to children. A filter on
- * the existence of a related row can take its relation from `relationOf`, and join the others in `questionOf`.
- */
+/** By table, where a relation can lead from its rows: by a field to a parent, or by an index to children. */
 const WAYS: Readonly<Record<string, readonly (readonly [table: string, fieldOrIndex: string])[]>> =
   {
     orders: [
@@ -140,6 +140,26 @@ function relationsOf(random: SeededRandom, from: string, level = 1): Relations {
   return Object.fromEntries(names.map((name) => [name, relationOf(random, from, level)]));
 }
 
+function testOf(random: SeededRandom): Test {
+  const [table, name] = random.pick(WAYS['orders']!);
+  if (name.startsWith('by'))
+    return { kind: 'children', table, question: childrenOf(random, table, name) };
+  const material = { fields: { 'group.head': CUSTOMERS, payer: CUSTOMERS }, lists: {} };
+  const filter = random.happens(0.5) && { filter: filterOf(random, material, 1) };
+  return { kind: 'parent', table, field: name, ...filter };
+}
+
+/** It has at least one test. */
+function sieveOf(random: SeededRandom, depth = 0): Sieve {
+  const inner = (): Sieve => sieveOf(random, depth + 1);
+  const kind = depth < SIEVE_DEPTH_MAX ? random.pick(['has', 'NOT', 'OR', 'AND']) : 'has';
+  if (kind === 'has') return { has: testOf(random) };
+  if (kind === 'NOT') return { NOT: inner() };
+  const other = random.happens(0.5) ? inner() : { own: filterOf(random, materialOf(random), 1) };
+  const members = random.shuffled([inner(), other]);
+  return kind === 'OR' ? { OR: members } : { AND: members };
+}
+
 function groupingOf(random: SeededRandom): Grouping {
   const by = random.pick(['state', 'due', 'labels[]', 'site.city', 'payer', 'costs[].centre', '']);
   return {
@@ -167,3 +187,11 @@ export function broadQuestionOf(random: SeededRandom): Question {
     limit: random.pick([3, 20]),
   };
 }
+
+/** The same for sieves. */
+export const broadSieveOf = (random: SeededRandom): Question => ({
+  index: 'byState',
+  sieve: sieveOf(random, random.below(SIEVE_DEPTH_MAX)),
+  order: random.pick(['asc', 'desc'] as const),
+  limit: random.pick([2, 20]),
+});

@@ -1,4 +1,5 @@
 /** Compares each reader of a firm with the model. */
+import { isDeepStrictEqual } from 'node:util';
 import { count, preloadedQuery, type RoomMessage } from '@odradek/rooms';
 import { expect } from 'vitest';
 import { groupsOf } from '../groups.ts';
@@ -8,8 +9,18 @@ import { featuresOfTree, plainTreeOf, treeOf, type Tree } from '../relations.ts'
 import { TABLES, ask, audit, orders, parts } from './app.ts';
 import { optionsOf } from './asking.ts';
 import type { Device } from './device.ts';
-import { INDEXES, answerTo, apply, secretsOf, seenBy, tablesOf, windowOf } from './model.ts';
+import {
+  INDEXES,
+  answerTo,
+  apply,
+  secretsOf,
+  seenBy,
+  sievedOrders,
+  tablesOf,
+  windowOf,
+} from './model.ts';
 import type { Firm, Person, Question } from './model.ts';
+import { featuresOfSieve } from './sieves.ts';
 import type { Site } from './site.ts';
 
 /** By then a page has asked about the copies that it does not use. */
@@ -25,21 +36,50 @@ const treesOf = (rows: readonly Row[], question: Question, firm: Firm): Tree[] =
   rows.map((row) => treeOf(row, question.with, tablesOf(firm)));
 
 function featuresOfAnswer(question: Question, rows: readonly Row[], firm: Firm): string[] {
-  const { index, where, grouping, with: relations = {} } = question;
+  const { index, where, grouping, sieve, with: relations = {} } = question;
   const fields = index && INDEXES[index].filter((it) => !it.startsWith('words('));
   return [
     ...featuresOf(question, fields),
     ...(where?.['words'] ? ['search'] : []),
     ...(grouping ? ['totals'] : []),
+    ...(sieve ? featuresOfSieve(sieve, answerTo(question, firm.orders), tablesOf(firm)) : []),
     ...new Set(rows.flatMap((row) => featuresOfTree(row, relations, tablesOf(firm)))),
   ];
+}
+
+function predicted({ outbox, person }: Device, state: Firm): Firm {
+  if (outbox.length === 0) return state;
+  const firm = structuredClone(state);
+  for (const { change } of outbox) apply(firm, change, person);
+  return firm;
+}
+
+/** Offline, a query that is complete shows a state that the page has seen. Returns how many it has compared. */
+export function expectStoredAnswers(device: Device): number {
+  if (device.queries.every(({ isCurrent }) => isCurrent)) return 0;
+  const states = device.past.map((it) => predicted(device, it));
+  const complete = device.queries.filter(({ rows }) => rows.getSnapshot().isComplete);
+  for (const { question, limit, previous, rows } of complete) {
+    const answerIn = (firm: Firm): Tree[] =>
+      treesOf(
+        windowOf(question, sievedOrders(question, firm), limit, previous).rows,
+        question,
+        firm,
+      );
+    const shown = rows.getSnapshot().rows.map(plainTreeOf);
+    const state = states.findLast((it) => isDeepStrictEqual(answerIn(it), shown));
+    const subject = `${JSON.stringify(question)} up to ${limit} and ${previous} back`;
+    expect(shown, `for ${device.person.id} at any time, ${subject}`).toEqual(
+      answerIn(state ?? states.at(-1)!),
+    );
+  }
+  return complete.length;
 }
 
 /** Returns the features of each answer with rows that it has compared. */
 export function expectPage(device: Device): string[][] {
   const { person, room, isOnline, outbox } = device;
-  const firm = structuredClone(device.copy);
-  for (const { change } of outbox) apply(firm, change, person);
+  const firm = predicted(device, device.copy);
   const who = `${person.id}${isOnline ? '' : ' offline'}`;
   expect(device.page.errors.map(String), `for ${who}`).toEqual([]);
   if (device.hasAll)
@@ -62,7 +102,11 @@ export function expectPage(device: Device): string[][] {
   expect(count(room, audit).getSnapshot().count, `for ${who}`).toBe(firm.audit.length);
   return device.queries.flatMap(({ question, limit, previous, ...stores }) => {
     const subject = `${who}, ${JSON.stringify(question)} up to ${limit} and ${previous} back`;
-    const { rows: right, hasMore, hasPrevious } = windowOf(question, firm.orders, limit, previous);
+    const {
+      rows: right,
+      hasMore,
+      hasPrevious,
+    } = windowOf(question, sievedOrders(question, firm), limit, previous);
     const all = answerTo(question, firm.orders);
     const { rows, ...state } = stores.rows.getSnapshot();
     if (outbox.length === 0)
@@ -85,15 +129,16 @@ export function expectPage(device: Device): string[][] {
         ...groupsOf(question.grouping!, all),
       ]);
     }
-    return state.isComplete && all.length > 0 ? [featuresOfAnswer(question, right, firm)] : [];
+    return state.isComplete && right.length > 0 ? [featuresOfAnswer(question, right, firm)] : [];
   });
 }
 
+/** Returns the features of the user's answer. */
 export async function expectServer(
   { firm, room }: Site,
   question: Question,
   user: Person,
-): Promise<void> {
+): Promise<string[]> {
   const subject = `${user.id}, ${JSON.stringify(question)}`;
   const options = optionsOf(question, TABLES);
   const { grouping, limit } = question;
@@ -102,16 +147,19 @@ export async function expectServer(
     count: await room.count(orders, { ...options.count, ...as }),
     groups: grouping && [...(await room.totals(orders, { ...options.totals, ...as }))],
   });
+  const windowIn = (visible: Firm) => windowOf(question, sievedOrders(question, visible), limit);
   function answerIn(visible: Firm) {
     const all = answerTo(question, visible.orders);
     return {
-      rows: treesOf(all.slice(0, limit), question, visible),
+      rows: treesOf(windowIn(visible).rows, question, visible),
       count: all.length,
       groups: grouping && groupsOf(grouping, all),
     };
   }
   const all = answerIn(firm);
-  const seen = answerIn(seenBy(user, firm));
+  const shown = seenBy(user, firm);
+  const seen = answerIn(shown);
+  const { rows, hasMore } = windowIn(shown);
   const asked = options.query as never;
   const preloaded = await room.preload(orders, { user, query: asked });
   const first = preloadedQuery(undefined, orders, preloaded, asked).getSnapshot();
@@ -127,8 +175,9 @@ export async function expectServer(
     code: all,
     mutation: { rows: all.rows, count: all.count },
     forUser: seen,
-    preload: { rows: seen.rows, hasMore: seen.count > limit },
+    preload: { rows: seen.rows, hasMore },
   });
+  return rows.length > 0 ? featuresOfAnswer(question, rows, shown) : [];
 }
 
 export async function expectPresence({ world, devices }: Site): Promise<void> {

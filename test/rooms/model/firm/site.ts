@@ -88,6 +88,7 @@ export class Site {
     for (const device of this.devices.filter(({ isOnline }) => isOnline)) {
       device.copy = seenBy(device.person, this.firm);
       device.recent.push(device.copy);
+      device.past.push(device.copy);
       for (const secret of secretsOf(device.copy)) device.allowed.add(secret);
       for (const open of device.queries) open.isCurrent = true;
     }
@@ -117,18 +118,24 @@ export class Site {
       before = dials();
       await this.world.wait(QUIET_MS);
     }
-    for (const device of online) device.isCutOff = false;
+    for (const device of online) {
+      device.isCutOff = false;
+      device.past = device.past.filter((it) => !device.undone.has(it));
+    }
     for (const device of this.devices) device.recent = device.isOnline ? [device.copy] : [];
   }
 
   /** Returns the function that restores the product and the model. No page may write in between, because it would send that again. */
   async backUp(): Promise<() => Promise<void>> {
     const firm = structuredClone(this.firm);
+    const kept = new Set(this.devices.flatMap(({ past }) => past));
     await this.#closeServers();
     const restore = await backUp(this.world);
     return async () => {
       await this.#closeServers();
       this.firm = firm;
+      for (const { past, undone } of this.devices)
+        for (const state of past) if (!kept.has(state)) undone.add(state);
       this.show();
       await restore();
     };
