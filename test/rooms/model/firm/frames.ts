@@ -33,9 +33,13 @@ export function sieveNameOf(question: Question): string {
   return JSON.stringify(plan({ ...wholeTable(''), limit: 1 }).sieve);
 }
 
-/** Each version of each row of its table that the user may have got, and that may pass its sieve. The table without a name has the orders. */
-function versionsOf({ table, sieve }: Root, { states, sieves }: Visible): Row[] {
-  const rows = states.flatMap((it) => [...it[table || 'orders']!.rows]);
+/** Each version of the wanted rows of its table that the user may have got, and that may pass its sieve. The table without a name has the orders. */
+function versionsOf(
+  { table, sieve }: Root,
+  { states, sieves }: Visible,
+  isWanted: (row: Row) => boolean,
+): Row[] {
+  const rows = states.flatMap((it) => [...it[table || 'orders']!.rows].filter(isWanted));
   const meant = sieve && sieves.get(JSON.stringify(sieve))!;
   return sieve ? rows.filter((row) => passesSieve(row, meant!, states)) : rows;
 }
@@ -44,18 +48,23 @@ function* leaksOfWitness(selection: Selection, key: string, visible: Visible): I
   const [root, ...steps] = chainIn(selection)!;
   if (!root.sieve?.steps.some((it) => JSON.stringify([it]) === JSON.stringify(steps))) return;
   const tests = testsIn(visible.sieves.get(JSON.stringify(root.sieve))!);
+  const table = selection.table;
+  const alone = visible.states.map((it): Tables => {
+    const rows = new Map([...it[table]!.rows].filter(([other]) => other === key));
+    return { [table]: { ...it[table]!, rows } };
+  });
   const isWitnessFor = (row: Row): boolean =>
-    visible.states.some((tables) =>
-      tests.some((test) => witnessesOf(row, test, tables).some(([it]) => it === key)),
+    alone.some((tables) =>
+      tests.some((test) => test.table === table && witnessesOf(row, test, tables).length > 0),
     );
-  if (!versionsOf(root, visible).some(isWitnessFor))
+  if (versionsOf(root, visible, isWitnessFor).length === 0)
     yield `${key}, which is a witness only by a hidden field`;
 }
 
 function* leaksOfRow(selection: Selection, key: string, visible: Visible): Iterable<string> {
   const chain = chainIn(selection);
   const own = chain?.at(-1) ?? selection;
-  const versions = versionsOf(own, visible).filter(([it]) => it === key);
+  const versions = versionsOf(own, visible, ([it]) => it === key);
   if (versions.length === 0) return yield `${key}, which is hidden or passes by hidden data`;
   if ('field' in own) yield* leaksOfLink(selection, key, visible);
   if (chain) yield* leaksOfWitness(selection, key, visible);
@@ -77,7 +86,7 @@ function* leaksOfLink(selection: Selection, link: string, visible: Visible): Ite
   const [above, { field }] = chainIn(selection)!.slice(-2) as [Selection, { field?: string }];
   const leadsThere = ([key, row]: Row): boolean =>
     link === (field === undefined ? key : valuesOf(row, field)[0]);
-  if (!versionsOf(above, visible).some(leadsThere)) yield `the hidden link ${link}`;
+  if (versionsOf(above, visible, leadsThere).length === 0) yield `the hidden link ${link}`;
 }
 
 function* leaksOfSummary(
@@ -89,15 +98,13 @@ function* leaksOfSummary(
     yield* leaksOfLink(selection, link, visible);
     if (typeof count !== 'number') continue;
     const [field] = chainIn(selection)!.at(-1)!.fields;
-    const rows = versionsOf(selection, visible).filter(
-      ([, row]) => valuesOf(row, field!)[0] === link,
-    );
+    const rows = versionsOf(selection, visible, ([, row]) => valuesOf(row, field!)[0] === link);
     if (count > new Map(rows).size) yield `${count} children of ${link}, with hidden ones`;
   }
   for (const [, , ...sums] of groups)
     for (const [at, field] of selection.grouping!.sums.entries())
       for (const key of TRACED.includes(field) ? keysInSum(sums[at]!) : [])
-        if (!versionsOf(selection, visible).some(([it, row]) => it === key && field in row))
+        if (versionsOf(selection, visible, ([it, row]) => it === key && field in row).length === 0)
           yield `a sum with the hidden ${field} of ${key}`;
 }
 
