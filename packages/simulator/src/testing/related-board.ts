@@ -110,6 +110,7 @@ export interface Setup {
   readonly board?: Board;
   readonly hasViews?: boolean;
   readonly hasPeers?: boolean;
+  readonly scannedRowsPerSecond?: number;
   /** Of the query that the mutation `ask` makes. */
   readonly options?: object;
 }
@@ -119,6 +120,7 @@ export async function start({
   board = WITH_TEXTS,
   hasViews = false,
   hasPeers = false,
+  scannedRowsPerSecond,
   options = {},
 }: Setup = {}) {
   const ask = askFor(board, options);
@@ -132,6 +134,7 @@ export async function start({
   const app = defineApp({
     topics: { issues: board.issues, comments: board.comments, people: board.people },
     authenticate: userOf,
+    ...(scannedRowsPerSecond && { limits: { user: { scannedRowsPerSecond } } }),
     rooms: {
       team: {
         read: () => true,
