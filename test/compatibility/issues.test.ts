@@ -1,4 +1,4 @@
-/** Opens the data of the first commits with an index over words, relations, sieves, totals and previous rows (issues/make.mjs). */
+/** Opens the data of the first commits with an index over words, relations, sieves, integers as links, totals and previous rows (issues/make.mjs). */
 import { expect, it, onTestFinished } from 'vitest';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { fileStorage } from '../../packages/node/src/entries/storage.ts';
@@ -105,6 +105,25 @@ it('the sieves of 032a2831 show when they are preloaded or stored, and catch up'
   await expect
     .poll(live, SOON)
     .toMatchObject({ ...before, rows: [row('b', 'Bob'), row('c', 'Ann')] });
+});
+
+it('the children by integers of 57f611d6 show when they are preloaded or stored, and catch up', async () => {
+  const { issues, comments, withIntegers, openDevice, server, preloaded } = await start(
+    'integers',
+    '57f611d6',
+  );
+  const having = (...keys: string[]) => ({
+    rows: [{ key: '7', related: { all: keys.map((key) => ({ key })) } }],
+    isComplete: true,
+  });
+  const first = product.preloadedQuery(undefined, issues, preloaded, withIntegers());
+  expect(first.getSnapshot()).toMatchObject(having('w'));
+
+  await server.publish(comments, { key: 'v', value: { issue: 7, n: 2, by: 'bob' } } as never);
+  const stored = watched(product.query(await openDevice(false), issues, withIntegers()));
+  await expect.poll(stored, SOON).toMatchObject(having('w'));
+  const live = watched(product.query(await openDevice(true), issues, withIntegers()));
+  await expect.poll(live, SOON).toMatchObject(having('w', 'v'));
 });
 
 it('the totals of 0ecadb0e are complete offline, and catch up', async () => {

@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-storage|folder-address|gaps|handler-ids|hidden-default|high-time|identities|indexes|jms|journal|kept-writes|last-cancel|long-index|made-at|mutations|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|previous|relations|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|totals|unfinished|unsent-defaults|users|versions|word-blocks|words CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-storage|folder-address|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|long-index|long-lists|made-at|mutations|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|previous|relations|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|totals|unfinished|unsent-defaults|users|versions|word-blocks|words CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -16,7 +16,7 @@ import { bundled, commandOf, fillBrowser, startBroker, takeFiles } from './earli
 import { makeHighTime } from './high-time/make.mjs';
 import { makeIndexes } from './indexes/make.mjs';
 import { issueMakers } from './issues/make.mjs';
-import { makePaths } from './paths/make.mjs';
+import { makeLongLists, makePaths } from './paths/make.mjs';
 import { makeRoomState } from './room-state/make.mjs';
 import { makePeerTalk } from './servers/make-talk.mjs';
 import { makeServers } from './servers/make.mjs';
@@ -529,6 +529,7 @@ const MAKERS = {
   'room-state': () => makeRoomState(writeProgram),
   'high-time': () => makeHighTime(writeProgram),
   paths: () => makePaths(writeProgram),
+  'long-lists': () => makeLongLists(writeProgram),
   'word-blocks': () => makeWords(writeProgram),
   ...issueMakers(writeProgram),
   indexes: () => makeIndexes(writeProgram),

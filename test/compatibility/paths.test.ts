@@ -47,8 +47,27 @@ async function earlierModule<T>(name: string, file: string): Promise<T> {
   return (await import(`data:text/javascript;base64,${files[file]}`)) as T;
 }
 
+it('the one entry that 4937a8d9 has made for a very long list finds its row, without a new build', async () => {
+  await using folder = await temporaryFolder();
+  await unpack((await storedData<Data>('long-lists-4937a8d9')).server, folder.path);
+  const log: string[] = [];
+  const logger = createNodeLogger({ write: (line) => log.push(line) });
+  await using broker = await startBroker({ app, dataDir: folder.path, logger });
+  const room = broker.room('team');
+  const having = async (labels: string): Promise<string> =>
+    keysOf(await room.query(issues, { index: 'byLabel', where: { labels } }));
+  expect(await Promise.all(['bug', 'ui', 'label 77'].map(having))).toEqual([
+    'ablong',
+    'ac',
+    'long',
+  ]);
+  await room.publish(issues, { key: 'long', value: { n: 4, labels: ['ui'] } });
+  expect(await Promise.all(['bug', 'ui', 'label 77'].map(having))).toEqual(['ab', 'aclong', '']);
+  expect(log.join()).not.toMatch(/indexes are being built|the store of rooms is built again/);
+});
+
 describe('the data of 1f6cfbdf', () => {
-  it('gives a server its indexes over paths without a new build', async () => {
+  it('gives a server its indexes over paths, and only that over a list is built again', async () => {
     await using folder = await temporaryFolder();
     await unpack((await storedData<Data>('paths-1f6cfbdf')).server, folder.path);
     const log: string[] = [];
@@ -60,7 +79,9 @@ describe('the data of 1f6cfbdf', () => {
     expect(await answers()).toEqual(Object.values(RIGHT));
     await room.publish(issues, { key: 'a', value: { n: 1, labels: ['ui'] } });
     expect(await answers()).toEqual(['b', 'b', 'b', 'c', 'bc']);
-    expect(log.join()).not.toMatch(/indexes are being built|the store of rooms is built again/);
+    const built = log.map((line) => JSON.parse(line).indexes).filter(Boolean);
+    expect(new Set(built)).toEqual(new Set(['(labels[], n)']));
+    expect(log.join()).not.toContain('the store of rooms is built again');
   });
 
   it('gives a device complete answers offline', async () => {

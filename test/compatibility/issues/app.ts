@@ -1,7 +1,7 @@
 /** The apps of make.mjs, for any version of the product. Each uses only what the first commit of its kind has. */
 import type * as Product from '../../../packages/rooms/src/entry.ts';
 
-export type Kind = 'words' | 'relations' | 'sieves' | 'totals' | 'previous';
+export type Kind = 'words' | 'relations' | 'sieves' | 'integers' | 'totals' | 'previous';
 
 export const ISSUES = {
   a: { n: 1, title: 'Crash at LOGIN', owner: 'ann' },
@@ -14,6 +14,10 @@ const COMMENTS = {
   y: { issue: 'a', n: 2, by: 'bob' },
   z: { issue: 'b', n: 3, by: 'ann' },
 };
+
+/** For the kind 'integers': a further issue, with a comment that has its key as a number. */
+const NUMBERED = { 7: { n: 7, title: 'Seven', owner: 'bob' } };
+const OF_NUMBERED = { w: { issue: 7, n: 1, by: 'ann' } };
 
 /** By its text, the keys that each search finds. */
 export const SEARCHES = { crash: 'ab', logi: 'ac', 'cafe cr': 'b', 京都: 'c' };
@@ -39,6 +43,8 @@ export function appOf(product: typeof Product, kind: Kind) {
       [issues, ISSUES],
       [people, PEOPLE],
       [comments, COMMENTS],
+      [issues, kind === 'integers' ? NUMBERED : {}],
+      [comments, kind === 'integers' ? OF_NUMBERED : {}],
     ] as const;
     for (const [to, rows] of tables)
       for (const [key, value] of Object.entries(rows))
@@ -66,6 +72,11 @@ export function appOf(product: typeof Product, kind: Kind) {
     return { limit: 2, filter, with: { owner: parent(people, 'owner') } } as never;
   }
 
+  function withIntegers(): never {
+    const all = product.children(comments, { index: 'byIssue', keyType: 'number', limit: 5 });
+    return { key: '7', with: { all } } as never;
+  }
+
   const search = (words: string): never => ({ index: 'byText', where: { words } }) as never;
   const byOwner = { by: 'owner', sum: ['n'] } as never;
   return {
@@ -76,6 +87,7 @@ export function appOf(product: typeof Product, kind: Kind) {
     fill,
     withRelations,
     withSieve,
+    withIntegers,
     search,
     byOwner,
   };

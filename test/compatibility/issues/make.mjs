@@ -24,10 +24,8 @@ async function makeIssues(writeProgram, kind) {
   // The first commit with `words` does not export it yet.
   const product = { words, ...entry };
   const dataDir = await mkdtemp(join(tmpdir(), 'server-'));
-  const { app, issues, calls, fill, withRelations, withSieve, search, byOwner } = appOf(
-    product,
-    kind,
-  );
+  const { app, issues, calls, fill, withRelations, withSieve, withIntegers, search, byOwner } =
+    appOf(product, kind);
   const broker = await startBroker({ app, port: 0, dataDir });
   await fill(broker.room('team'));
   if (kind === 'previous') {
@@ -43,11 +41,12 @@ async function makeIssues(writeProgram, kind) {
   const folder = await mkdtemp(join(tmpdir(), 'device-'));
   const rooms = await openRooms({ name: 'issues', user: 'ann', url, storage: fileStorage(folder) });
   const room = rooms.room('team');
-  const query = { relations: withRelations, sieves: withSieve }[kind]?.();
+  const query = { relations: withRelations, sieves: withSieve, integers: withIntegers }[kind]?.();
   const stores = {
     words: () => Object.keys(SEARCHES).map((it) => product.query(room, issues, search(it))),
     relations: () => [product.query(room, issues, query)],
     sieves: () => [product.query(room, issues, query)],
+    integers: () => [product.query(room, issues, query)],
     totals: () => [product.totals(room, issues, byOwner)],
   }[kind]();
   for (const store of stores) store.subscribe(() => {});
@@ -62,7 +61,7 @@ async function makeIssues(writeProgram, kind) {
 
 export const issueMakers = (writeProgram) =>
   Object.fromEntries(
-    ['words', 'relations', 'sieves', 'totals', 'previous'].map((kind) => [
+    ['words', 'relations', 'sieves', 'integers', 'totals', 'previous'].map((kind) => [
       kind,
       () => makeIssues(writeProgram, kind),
     ]),

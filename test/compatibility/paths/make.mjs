@@ -40,3 +40,26 @@ export async function makePaths(writeProgram) {
   site.close();
   return { device: await takeFiles(folder), server: await takeFiles(dataDir) };
 }
+
+/** The files of a server whose row `long` is older than the indexes, and has more labels than an index has entries for. */
+export async function makeLongLists(writeProgram) {
+  const { ROWS, appOf, product, startBroker } = await import(
+    await writeProgram(`
+      export * from ${JSON.stringify(fileURLToPath(new URL('app.ts', import.meta.url)))};
+      export { startBroker } from './packages/node/src/entries/broker.ts';
+      export * as product from './packages/rooms/src/entry.ts';
+    `)
+  );
+  const dataDir = await mkdtemp(join(tmpdir(), 'long-lists-'));
+  const labels = [...Array.from({ length: 5000 }, (_, n) => `label ${n}`), 'bug'];
+  const topic = (name, options) => product.topic(name, { ...options, indexes: {} });
+  const earlier = await startBroker({ app: appOf({ ...product, topic }).app, port: 0, dataDir });
+  for (const [key, value] of Object.entries({ ...ROWS, long: { n: 4, labels } }))
+    await earlier.room('team').publish('issues', { key, value });
+  await earlier.stop();
+  const { app, issues } = appOf(product);
+  const broker = await startBroker({ app, port: 0, dataDir });
+  await broker.room('team').query(issues, { index: 'byLabel', where: { labels: 'bug' } });
+  await broker.stop();
+  return { server: await takeFiles(dataDir) };
+}
