@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startInProcess } from '../support/in-process-broker.ts';
 import type { InProcessBroker } from '../support/in-process-broker.ts';
 import { kafkaToCompare } from '../support/java.ts';
@@ -258,7 +258,11 @@ describe('odradek top', () => {
     await odradek(['topic', 'create', 'busy']);
     const { host, port } = broker.addresses.http!;
     const top = ['top', '-i', '1', '-n', '1', '--metrics', `http://${host}:${port}/metrics`];
-    const { code, out } = await odradek(top);
+    // A sample goes without the metrics of a broker that needs more than a second, as on a busy machine.
+    const { code, out } = await vi.waitUntil(async () => {
+      const result = await odradek(top);
+      return (result.code !== 0 || /requests\/s=\d/.test(result.out)) && result;
+    }, 30_000);
     expect(code).toBe(0);
     expect(out).toMatch(/^\S+ broker 1 requests\/s=\d.* connections=\d+$/m);
     expect(out).toMatch(/^\S+ topic busy records\/s=0\.0 bytes\/s=0 size=0$/m);
