@@ -1,8 +1,17 @@
-import { query } from '@odradek/rooms/strict';
+import { hasChild, query } from '@odradek/rooms/strict';
 import { expect, it } from 'vitest';
 import { backUp } from '../testing/backups.ts';
 import { watched } from '../testing/client-page.ts';
-import { change, issues, rowAt, start, type Setup, type Write } from '../testing/related-board.ts';
+import {
+  change,
+  comments,
+  issues,
+  people,
+  rowAt,
+  start,
+  type Setup,
+  type Write,
+} from '../testing/related-board.ts';
 import { numbers } from '../testing/test-app.ts';
 
 const STEP_MS = 50;
@@ -46,4 +55,41 @@ it('calls lost rows complete only while the answers wait for each other, however
   const { shownMs, completeMs } = await restoreUnderManyQueries({ scannedRowsPerSecond: 2 });
   expect(shownMs).toBeGreaterThan(5000);
   expect(completeMs).toBeLessThan(1500);
+});
+
+it.each([
+  ['a range', { where: { at: { gte: 100 } } }],
+  ['a sieve', { where: { at: { gte: 99 } }, filter: hasChild(comments, { index: 'byIssue' }) }],
+])('shows no lost row offline in %s that was closed before a restore', async (_, more) => {
+  const { world, page, room, userOf, write } = await start();
+  const options = { index: 'byAt', limit: 5, ...more } as const;
+  await write([['ia', rowAt(99)]]);
+  watched(query(room, people));
+  const restore = await backUp(world);
+  const lost: Write[] = [
+    ['ib', rowAt(100)],
+    ['ca', rowAt(1, { issue: 'ia' })],
+  ];
+  await world.result(
+    world.servers[0]!.server!.room('team').mutate(change, lost, { user: userOf() }),
+  );
+  const earlier = watched(query(room, issues, options));
+  await world.until(() => earlier().isComplete && earlier().rows.length === 1);
+  earlier.stop();
+  await world.wait(3000);
+
+  page.setOffline(true);
+  await restore();
+  page.received.length = 0;
+  page.setOffline(false);
+  await world.until(() => page.received.includes('live'));
+  // The page has yet to ask about the copies that nobody uses.
+  await world.wait(200);
+  page.setOffline(true);
+  for (const tab of [room, page.front().room('team')]) {
+    const seen = watched(query(tab, issues, options));
+    await world.wait(2000);
+    expect(seen().isReady).toBe(true);
+    expect(seen.all.flatMap(({ rows }) => rows)).toEqual([]);
+  }
 });
