@@ -401,6 +401,45 @@ it('is not complete with a stored answer that lacks the effect of an accepted wr
   for (const it of seen.all.slice(from)) if (it.isComplete) expect(keysOf(it)).toEqual(['ib']);
 });
 
+it.each([
+  ['hasParent', openOwner, ['pa', rowAt(0, { isOpen: false })]],
+  ['hasChild', commented, ['cc', null]],
+])(
+  'heeds a pending write after a reload, also beside later stored answers: %s',
+  async (_, filter, pending) => {
+    const { world, page, room, write } = await startWithThree();
+    await write([
+      ['pa', rowAt(0, { isOpen: true })],
+      ['pb', rowAt(0, { isOpen: true })],
+      ['ia', rowAt(93, { person: 'pb' })],
+      ['ic', rowAt(91, { person: 'pa' })],
+    ]);
+    const options = { ...THREE, filter };
+    const first = watched(query(room, issues, options));
+    watched(query(room, people, { key: 'pz' }));
+    watched(query(room, comments, { key: 'cz' }));
+    await world.until(() => first().isComplete);
+    await write([
+      ['pz', rowAt(0)],
+      ['cz', rowAt(0)],
+    ]);
+    await world.wait(3000);
+    page.setOffline(true);
+    await world.wait(1000);
+    expect(keysOf(first())).toEqual(['ia', 'ic']);
+    await world.result(room.mutate(change, [pending]));
+    await world.wait(1000);
+    expect(keysOf(first())).toEqual(['ia']);
+
+    page.crash();
+    await page.lead();
+    const again = watched(query(page.front().room('team'), issues, options));
+    await world.wait(3000);
+    expect(keysOf(again())).toEqual(['ia']);
+    expect(again.all.flatMap(keysOf)).not.toContain('ic');
+  },
+);
+
 it('fails with the name of the limit when it has to test too many rows', async () => {
   const options = { ...NEWEST, filter: commented };
   const { ask, world, owner, room, userOf, write } = await start({ options });

@@ -1,10 +1,11 @@
 /** Applies a sieve to the rows of the tab, for one render. The tab may lack related rows, so a verdict can be unknown. */
 import { partsOf } from '../../../../queries/index-key.ts';
-import { ALL_KEYS, isWithin } from '../../../../queries/ranges.ts';
+import { ALL_KEYS, isWithin, type IndexRange } from '../../../../queries/ranges.ts';
 import type { PlannedBranch } from '../../../../queries/relations/plan.ts';
 import { verdictOf } from '../../../../queries/relations/sieve.ts';
 import type { Facts, Verdict } from '../../../../queries/relations/sieve.ts';
 import { selectionOfLink, type Rule } from '../../../../queries/relations/steps.ts';
+import { storedKeyOf } from '../../../../queries/tables.ts';
 import type { CopiedRecord } from '../../../storage/format.ts';
 import { coveredPartOf, type Known } from '../coverage.ts';
 import type { HeldRows } from '../held-rows.ts';
@@ -29,12 +30,18 @@ export function judgeBy(
 ): (facts: Facts) => Verdict {
   const readers = branches.map(({ relation, step }) => {
     const index = held.indexOf(relation.of, step);
-    const covered = evidence && coveredPartOf(evidence.answers, { ...step, ranges: ALL_KEYS });
+    let covered: readonly IndexRange[] | undefined;
     return (link: string): Verdict => {
       const { ranges } = selectionOfLink(step, link);
       const [first] = index.scan(ranges, false, 1);
       if (evidence === FACE_VALUE) return first !== undefined;
-      if (first === undefined) return areCovered(covered!, ranges) ? false : undefined;
+      if (first === undefined) {
+        // There is only one row that could be the witness of a parent.
+        const parent = step.field && held.store.confirmed(storedKeyOf(step.table, link));
+        if (parent && evidence.trusts(parent)) return false;
+        covered ??= coveredPartOf(evidence.answers, { ...step, ranges: ALL_KEYS });
+        return areCovered(covered, ranges) ? false : undefined;
+      }
       const isTrusted = ([, row]: typeof first): boolean => evidence.trusts(row);
       return isTrusted(first) || index.scan(ranges).some(isTrusted) || undefined;
     };

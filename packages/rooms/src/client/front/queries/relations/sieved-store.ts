@@ -164,7 +164,10 @@ export class SievedStore<V> extends RelatedStore<V> {
     const since = isLive(served) ? Infinity : (served?.span[0] ?? -1);
     const trusts = (row: CopiedRecord): boolean =>
       row.offset < 0 || held.isPending(row.key!) || held.answers.spanOf(row)[1] >= since;
-    const answers = [...held.known.values()].filter(({ span }) => span[1] >= since);
+    // That later answers may have further witnesses is as true of the server's verdict. `hasOwnRows` heeds it.
+    const answers = [...held.known.values()]
+      .filter(({ span }) => span[1] >= since)
+      .map((it) => (it.hasLater ? { ...it, hasLater: false } : it));
     const byEvidence = this.#judgeBy({ answers, trusts });
     const atFaceValue = this.#judgeBy(FACE_VALUE);
     const isFinal = isLive(served) && !this.#witnesses.some((it) => changesWitnesses(held, it));
