@@ -39,8 +39,8 @@ export class RowSearch extends Part<'search'> {
   readonly #due = new Set<Searcher>();
   /** Where each searcher's last result has come from. */
   readonly #results = new WeakMap<Searcher, readonly Source[]>();
-  /** Of the answers that hold no rows of the set, such as counts. Each search looks at all of them. */
-  readonly #selections = new WeakMap<StoredHead, Selection>();
+  /** By the name of a stored answer. Each search looks at all of them. */
+  readonly #selections = new Map<string, Selection>();
   /** Searches by key have a lane of their own, so that they never wait for a pass over a table. */
   readonly #running = new Set<'keys' | 'table'>();
 
@@ -196,7 +196,7 @@ export class RowSearch extends Part<'search'> {
         continue;
       const holder = cache.sets.shares.get(key)?.holder;
       if (holder && isIrrelevant?.(listed, holder)) continue;
-      const selection = holder?.selection ?? this.#selectionOf(listed);
+      const selection = holder?.selection ?? this.#selectionOf(name);
       const isAskedFor =
         selection.limit > 0 || searchers.some((it) => it.want.earlierName === name);
       const { position, ownSequence = 0, completeAtMs } = listed;
@@ -219,9 +219,11 @@ export class RowSearch extends Part<'search'> {
     return sources;
   }
 
-  #selectionOf(head: StoredHead): Selection {
-    if (!this.#selections.has(head)) this.#selections.set(head, selectionIn(head.topic));
-    return this.#selections.get(head)!;
+  #selectionOf(name: string): Selection {
+    const selections = this.#selections;
+    if (selections.size > 2 * this.context.cache.heads.size) selections.clear();
+    if (!selections.has(name)) selections.set(name, selectionIn(name));
+    return selections.get(name)!;
   }
 
   async #read(

@@ -169,12 +169,11 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
 
   override changed(): void {
     this.#refreshedFor = undefined;
-    this.refreshReaders();
+    this.#pause.after(this.answers.all.size, () => this.refreshReaders());
     const untold = [...this.#untold.values()];
     this.#untold.clear();
     for (const tell of untold) tell();
     super.changed();
-    this.#pause.begin(this.answers.all.size);
   }
 
   /** At `leave` the last reader ends it, because a listener may open another meanwhile. */

@@ -7,15 +7,19 @@ import { Timer } from '../../timer.ts';
 
 /** With fewer answers there is no pause. */
 const ANSWERS_MIN = 64;
-/** The pause has a millisecond for so many. */
+/** The pause has a millisecond for so many, or this multiple of the time that the render has taken. */
 const ANSWERS_PER_MS = 20;
+const RENDER_TIMES = 4;
+const PAUSE_MAX_MS = 200;
 
 export class RenderPause {
+  readonly #clock: Clock;
   readonly #timer: Timer;
   readonly #render: () => void;
   #hasNews = false;
 
   constructor(clock: Clock, render: () => void) {
+    this.#clock = clock;
     this.#timer = new Timer(clock);
     this.#render = render;
   }
@@ -25,9 +29,16 @@ export class RenderPause {
     if (!this.#hasNews) this.#render();
   }
 
-  /** Follows a render. */
-  begin(answers: number): void {
-    if (answers >= ANSWERS_MIN && !this.#timer.isSet)
-      this.#timer.set(Math.ceil(answers / ANSWERS_PER_MS), () => this.#hasNews && this.request());
+  /** Runs the part of a render that costs by the number of the answers, and begins the pause. */
+  after(answers: number, work: () => void): void {
+    if (answers < ANSWERS_MIN || this.#timer.isSet) return work();
+    const startMs = this.#clock.monotonicMs();
+    work();
+    const tookMs = this.#clock.monotonicMs() - startMs;
+    const pauseMs = Math.max(answers / ANSWERS_PER_MS, RENDER_TIMES * tookMs);
+    this.#timer.set(
+      Math.min(Math.ceil(pauseMs), PAUSE_MAX_MS),
+      () => this.#hasNews && this.request(),
+    );
   }
 }
