@@ -2,11 +2,13 @@
 import {
   children,
   count,
+  hasParent,
   mutation,
   parent,
   query,
   table,
   topic,
+  totals,
   words,
   type Room,
   type RowsTopic,
@@ -89,6 +91,7 @@ topic<{ labels: string[] }>('typed', { keep: 'latest', indexes: { byTag: ['tags[
 
 // Rows without a type may have further fields than those of their indexes.
 const notes = table(untyped, 'notes', { indexes: { byPerson: ['person', 'at'] } });
+const teams = table(untyped, 'teams');
 export const declared: RowsTopic<{ age: number }> = topic('declared', {
   keep: 'latest',
   indexes: { byAge: ['age'] },
@@ -106,7 +109,10 @@ export function withoutTypes(room: Room): void {
   const { value, related } = people.getSnapshot().rows[0]!;
   expectTypeOf(value).toExtend<{ age: number }>();
   expectTypeOf(related.notes[0]!.value['text']).toBeAny();
-  room.rows(notes).get('n1');
+  query(room, notes, {
+    filter: hasParent(teams, 'team', { filter: { isPaid: true } }),
+  });
+  totals(room, listed, { by: 'state', sum: ['n'] });
 }
 
 mutation('note', { topic: notes, run: (tx) => tx.set('n1', { person: 'a', at: 1, text: 'Hi' }) });

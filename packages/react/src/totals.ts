@@ -23,7 +23,7 @@ export function useTotals<
   In,
   I extends Indexes,
   Out = unknown,
-  const Sum extends PathOf<NonNullable<Out>> = never,
+  const Sum extends PathOf<Exclude<Out, null>> = never,
 >(
   room: Room | undefined,
   of: Queryable<In, Out, I>,

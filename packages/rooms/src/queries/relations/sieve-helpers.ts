@@ -36,7 +36,9 @@ export function hasParent<In, Out, I extends Indexes, const Field extends string
   of: Queryable<In, Out, I>,
   field: Field,
   options: {
-    readonly filter?: NoInfer<RowFilter<NonNullable<In>> | RowFilter<NonNullable<Out>>> | undefined;
+    readonly filter?:
+      | NoInfer<RowFilter<Exclude<In, null>> | RowFilter<Exclude<Out, null>>>
+      | undefined;
   } = {},
 ): RelationFilter<NoInfer<Field>> {
   checkOptions('hasParent', options, PARENT_FILTER_OPTIONS);

@@ -152,7 +152,7 @@ export interface ServerRoom {
     Out,
     I extends Indexes,
     U extends User,
-    const Sum extends PathOf<NonNullable<Out>> = never,
+    const Sum extends PathOf<Exclude<Out, null>> = never,
   >(
     of: Queryable<In, Out, I> | string,
     options?: TotalsOptions<NoInfer<Out>, NoInfer<I>, Sum> & ServerQueryOptions<U>,

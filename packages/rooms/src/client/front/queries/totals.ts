@@ -49,7 +49,7 @@ export function totals<
   In,
   I extends Indexes,
   Out = unknown,
-  const Sum extends PathOf<NonNullable<Out>> = never,
+  const Sum extends PathOf<Exclude<Out, null>> = never,
 >(
   room: Room,
   of: Queryable<In, Out, I>,
