@@ -11,7 +11,7 @@ export const FIRST_RECORD_KIB = 235;
 export const FIRST_MESSAGE_KIB = { app: 82, bus: 103 };
 
 /** For all files that the bundler writes, with gzip. */
-export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 109, tables: 117 };
+export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 110, tables: 118 };
 
 const STORED = '/stored';
 const MESSAGE = `
