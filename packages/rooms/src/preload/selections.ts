@@ -66,7 +66,8 @@ export function withBeginning<Snapshot extends Loading>(
     // Under a view, an answer with the same offset has to learn first what the preloaded one knows (ties.ts).
     const awaitsTie = !!answer && hasView(records) && !(isNoted && store.hasBeginning);
     const isLive = store.isLive && !store.isTrailing;
-    const isReached = store.seenOffset >= lastOffset + (awaitsTie ? 1 : 0);
+    // `seenOffset` may be of an earlier use, whose last changes the storage has lost.
+    const isReached = store.seenOffset >= lastOffset + (awaitsTie ? 1 : 0) && store.hasBeginning;
     const isBetter = isLive || (isReached && beginning !== undefined && !undoes());
     const isAnswered = snapshot.isReady && snapshot.completeAtMs !== undefined && isBetter;
     const { state } = room.getSnapshot();
