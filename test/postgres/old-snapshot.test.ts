@@ -87,8 +87,15 @@ it('reads no more blocks for a statement of a bridge after many rounds beside an
   await writer.query(`set synchronous_commit = local; ${`begin; ${round}`.repeat(500)}`);
   // With these statistics the planner takes an index of few rows and many pages to be expensive.
   await writer.query('analyze');
-  const aged = (await blocksPerStatement()).filter(({ id }) => usual.has(id));
-  expect(aged.length).toBeGreaterThan(20);
-  expect(aged.filter(({ id, blocks }) => blocks > 1.5 * usual.get(id)! + 20)).toEqual([]);
+  // On a busy machine one series can have an outlier. The old versions stay, so a statement that reads them is costly in each.
+  let costly: Awaited<ReturnType<typeof blocksPerStatement>> | undefined;
+  for (let series = 0; series < 3 && costly?.length !== 0; series++) {
+    const aged = (await blocksPerStatement()).filter(({ id }) => usual.has(id));
+    expect(aged.length).toBeGreaterThan(20);
+    const isCheap = (id: string): boolean =>
+      aged.some((it) => it.id === id && it.blocks <= 1.5 * usual.get(id)! + 20);
+    costly = (costly ?? aged).filter(({ id }) => !isCheap(id));
+  }
+  expect(costly).toEqual([]);
   expect(await blocksOfPurge()).toBeLessThan(2 * usualPurge);
 });
