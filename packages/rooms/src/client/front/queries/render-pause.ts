@@ -7,8 +7,9 @@ import { Timer } from '../../timer.ts';
 
 /** With fewer answers there is no pause. */
 const ANSWERS_MIN = 64;
-/** The pause has a millisecond for so many, or this multiple of the time that the render has taken. */
+/** The pause lasts at least a millisecond for every so many answers. */
 const ANSWERS_PER_MS = 20;
+/** It also lasts at least so many times as long as the render before it. */
 const RENDER_TIMES = 4;
 const PAUSE_MAX_MS = 200;
 

@@ -164,7 +164,7 @@ export class SievedStore<V> extends RelatedStore<V> {
     const since = isLive(served) ? Infinity : (served?.span[0] ?? -1);
     const trusts = (row: CopiedRecord): boolean =>
       row.offset < 0 || held.isPending(row.key!) || held.answers.spanOf(row)[1] >= since;
-    // That later answers may have further witnesses is as true of the server's verdict. `hasOwnRows` heeds it.
+    // Later stored answers may have further witnesses, but the server's verdict lacks those too. So they matter only to `isComplete`.
     const answers = [...held.known.values()]
       .filter(({ span }) => span[1] >= since)
       .map((it) => (it.hasLater ? { ...it, hasLater: false } : it));
