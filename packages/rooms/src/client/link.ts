@@ -172,6 +172,7 @@ export interface Seed {
   /** As in `Preloaded`. */
   readonly changedAt?: number | undefined;
   readonly highMs?: number | undefined;
+  readonly boundMs?: number | undefined;
   /** When they were read, by the server's clock. A front of an earlier version does not tell. */
   readonly atMs?: number | undefined;
 }

@@ -2,16 +2,18 @@
  * Tells a restore of the server from an old page. The *high time* of a state is the latest time at which a server has accepted
  * any record up to its offset. Within one history of the log it can only grow, however wrong the clocks are. So if preloaded records
  * have a later high time than a state of the device, and yet have not come as far, a restore has *undone* that state.
+ *
+ * A state knows a *time bound*: its high time is in that second or in the second of its position at the latest. The server names
+ * the bound (server/log/high-time.ts), so neither the device's clock nor the delay of a connection has a part in the proof.
  */
 import { STAMPED_MIN, STAMPS, type Position } from '../records/room-record.ts';
-
-/** For the lead that a server does not tell (server/log/high-time.ts), and for the error in `serverTimeOf`. */
-const MARGIN_MS = 5000;
 
 /** A position, and a time by which the server had reached it. The time is Infinity if it is unknown. */
 export interface Reached extends Position {
   readonly atMs: number;
-  /** Of preloaded records, it is their high time. Of a copy, it is an upper bound for that, where the other times are none. */
+  /** Without it, nothing can prove that the state is undone. */
+  readonly boundMs?: number | undefined;
+  /** Only preloaded records have it. */
   readonly highMs?: number | undefined;
 }
 
@@ -20,7 +22,7 @@ export const secondOf = ({ timestampMs }: Position): number =>
   Math.floor(timestampMs < STAMPED_MIN ? timestampMs / 1000 : (timestampMs - STAMPED_MIN) / STAMPS);
 
 export const isClearlyBefore = (state: Reached, { highMs = 0 }: Reached): boolean =>
-  Math.max(state.atMs, state.highMs ?? 0, secondOf(state) * 1000) + MARGIN_MS < highMs;
+  Math.max(state.boundMs ?? Infinity, secondOf(state) * 1000) < highMs;
 
 /** With one offset, the room has merely stayed as it was if the two positions are those of one record. */
 export const isUndone = (state: Reached, preloaded: Reached): boolean =>
@@ -50,10 +52,12 @@ export const isOfOtherHistory = (row: Position, standing: Standing | undefined):
 export const reachedOf = (
   position: Position | undefined,
   atMs = Infinity,
+  boundMs?: number,
   highMs?: number,
 ): Reached => ({
   offset: position?.offset ?? -1,
   timestampMs: position?.timestampMs ?? 0,
   atMs,
+  boundMs,
   highMs,
 });

@@ -17,6 +17,8 @@ export interface Preloaded {
   readonly atMs?: number;
   /** Their high time (client/undone.ts). */
   readonly highMs?: number;
+  /** Their time bound (client/undone.ts). */
+  readonly boundMs?: number;
   /** Set if events of the room were edited or removed. A page's copy may lack that, so these records replace it. */
   readonly hasChanges?: boolean;
   /** They have all changes up to this offset. It is set if the last one has left no record here, as a deletion does. */

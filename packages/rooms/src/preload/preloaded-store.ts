@@ -125,10 +125,11 @@ export class PreloadedStore<Snapshot extends Loading> implements Store<Snapshot>
       count: 0,
       fill: 'loading',
     });
-    const { user, hasChanges, changedAt, atMs, highMs } = this.start.preloaded;
+    const { user, hasChanges, changedAt, atMs, highMs, boundMs } = this.start.preloaded;
+    const times = { changedAt, atMs, highMs, boundMs };
     if (records.length > 0)
-      view.seed = { user: unescaped(user), records, hasOlder, hasChanges, changedAt, atMs, highMs };
-    else view.emptySeed = { changedAt, atMs, highMs };
+      view.seed = { user: unescaped(user), records, hasOlder, hasChanges, ...times };
+    else view.emptySeed = times;
   }
 }
 

@@ -85,8 +85,8 @@ export function withBeginning<Snapshot extends Loading>(
   };
   const subscribe = subscribeOf(getSnapshot, (listener) => {
     if (getSnapshot() === beginning && answer) {
-      const { atMs, highMs } = preloaded;
-      store.seed = { user, records, hasOlder: false, atMs, highMs };
+      const { atMs, highMs, boundMs } = preloaded;
+      store.seed = { user, records, hasOlder: false, atMs, highMs, boundMs };
       watchForRestore(store.held, preloaded);
       claim = addClaim(store.held, preloaded, records, false);
       store.beginning ??= {

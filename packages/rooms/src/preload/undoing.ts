@@ -8,7 +8,7 @@ import { offsetOf, type Preloaded } from './format.ts';
 
 export function reachedBy(preloaded: Preloaded): Reached {
   const position = { offset: offsetOf(preloaded), timestampMs: preloaded.records.at(-1)?.[1] ?? 0 };
-  return reachedOf(position, preloaded.atMs, preloaded.highMs);
+  return reachedOf(position, preloaded.atMs, preloaded.boundMs, preloaded.highMs);
 }
 
 /** The lowest offset of the undone states. Undefined if there is none, or if the tab has also had a later state than the records. */

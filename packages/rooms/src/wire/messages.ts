@@ -243,6 +243,8 @@ export type FromServer =
       app?: AppIdentity;
       /** The time by the server's clock. */
       nowMs?: number;
+      /** The first time bound (client/undone.ts). A server that names it names the further ones with its records. */
+      highMs?: number | undefined;
       /** All topics of the app. */
       topics?: readonly string[];
       /** If the app has mutations: its patterns of rooms in their order, with the topics and tables that have a view. */
@@ -297,7 +299,7 @@ export type FromServer =
       /** The first load of a loop that names `differs` begins with this. Rows up to this offset are older than the request. */
       pastUpTo?: number;
       ownSequence?: number;
-      /** Some records are ahead of the server's clock, but none is later than this. It holds for all requests, until the next one. */
+      /** A higher time bound (client/undone.ts), for all requests. It is left out if the record's own time tells it. */
       highMs?: number;
     }
   /**

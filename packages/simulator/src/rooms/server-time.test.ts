@@ -21,8 +21,8 @@ interface Shown {
 type Open = (room: Room, preloaded?: Preloaded) => Store<Shown>;
 
 const DAY_MS = 86_400_000;
-/** Longer than the margin by which two times must differ. */
-const LATER_MS = 7000;
+/** Times are compared by their seconds. */
+const LATER_MS = 1000;
 const name = 'team';
 const plain = topic<Job>('plain', { keep: 'latest' });
 const viewed = topic<Job>('viewed', { keep: 'latest' });

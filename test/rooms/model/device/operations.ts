@@ -326,8 +326,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       await site.flush();
       setOnline(step, false);
       site.restore = undefined;
-      // A restore takes some time.
-      if (restore) await site.world.wait(7000);
+      if (restore) await site.world.wait(site.restoreMs);
       if (restore) await site.jump(restore, true);
       else await site.backUp();
       const written = restore && (await writeOnServer(step));

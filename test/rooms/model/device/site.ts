@@ -24,6 +24,8 @@ export const SMALL_BUDGET_BYTES = 50_000;
  * operations with which it has once found a bug. To add a feature, begin a further range above the seeds that are known by then.
  */
 export const FIRST_RICH_SEED = 25_000_000;
+/** From this seed on, a restore takes one second, so that no margin of time can hide a fault. */
+const FIRST_QUICK_SEED = 40_000_000;
 
 const DAY_MS = 86_400_000;
 const CLOCKS_AHEAD_MS = [0, DAY_MS, 0, -DAY_MS];
@@ -54,6 +56,8 @@ export class Site {
   restore: (() => Promise<void>) | undefined;
   /** Set from a change of the leading tab until the next rest online. Open stores may then show more than the storage has. */
   mayBeAhead = false;
+  /** How long the server is away for a restore. */
+  readonly restoreMs: number;
   wasRestored = false;
   readonly ownVersions = new Set<number>();
   /** Set while the stores are compared with the present state. */
@@ -75,6 +79,7 @@ export class Site {
 
   constructor(seed: number, random: SeededRandom) {
     this.isRich = seed >= FIRST_RICH_SEED;
+    this.restoreMs = seed >= FIRST_QUICK_SEED ? 1000 : 7000;
     this.layout = random.pick(LAYOUTS);
     this.hasView = random.happens(0.4);
     this.mayEvict = random.happens(0.3);

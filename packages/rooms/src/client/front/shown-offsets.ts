@@ -84,7 +84,7 @@ export class ShownOffsets {
         ...state,
         offset: Math.max(offset, it.offset),
         atMs: Math.max(state.atMs, it.atMs),
-        highMs: Math.max(state.highMs ?? 0, it.highMs ?? 0),
+        boundMs: Math.max(state.boundMs ?? Infinity, it.boundMs ?? Infinity),
       };
     setLatest(this.#reached, lane, [...others, state]);
   }

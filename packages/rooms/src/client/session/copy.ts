@@ -55,7 +55,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   #completeAtMs: number | undefined;
   /** As in `CopyHead`. */
   #knownAtMs: number | undefined;
-  #highMs: number | undefined;
+  #boundMs: number | undefined;
   /** Whether the server has left out rows. The copy is then stored as one that has never been complete. */
   #hasGaps = false;
   #following: OpenRequest | undefined;
@@ -225,6 +225,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.#discardedAt = this.#live?.connection ?? Infinity;
     stored.draft = this.position = this.digest = this.#completeAtMs = this.#live = undefined;
     this.#knownAtMs = this.context.server.timeMs();
+    this.#boundMs = this.context.server.boundMs;
     this.phase = 'replacing';
     this.#isAdopted = false;
     for (const interest of this.interests) this.stale.add(interest);
@@ -242,7 +243,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
         digest,
         completeAtMs,
         knownAtMs: this.#knownAtMs,
-        highMs: this.#highMs,
+        boundMs: this.#boundMs,
         usedAtMs,
         live: this.#live,
         ...this.name,
@@ -302,7 +303,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.ownSequence = head?.ownSequence ?? 0;
     this.#completeAtMs = head?.completeAtMs;
     this.#knownAtMs = head?.knownAtMs;
-    this.#highMs = head?.highMs;
+    this.#boundMs = head?.boundMs;
     this.#live = head?.live;
     this.save();
     this.restart();
@@ -425,7 +426,9 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   #commit({ ownSequence = 0 }: { readonly ownSequence?: number }, seed?: Seed): CopiedRecord[] {
     const records = this.commit();
     this.#knownAtMs = seed ? seed.atMs : this.context.server.timeMs();
-    this.#highMs = seed ? seed.highMs : this.context.server.highMs;
+    const { boundMs } = seed ?? this.context.server;
+    // The position may be from a server that was further than this one.
+    this.#boundMs = boundMs && Math.max(boundMs, this.#boundMs ?? 0);
     this.ownSequence = Math.max(this.ownSequence, ownSequence);
     if (this.name.kind !== 'rows') return records;
     this.stored.stamp = this.context.cache.stampAt(this.position?.offset ?? -1, this.ownSequence);
@@ -510,7 +513,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
         reached: reachedOf(
           this.position,
           isLive ? context.server.timeMs() : this.#knownAtMs,
-          this.#highMs,
+          this.#boundMs,
         ),
         liveAt: this.#live?.connection,
         restoredAt: this.#restoredAt,

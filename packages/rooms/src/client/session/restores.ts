@@ -36,7 +36,7 @@ export function endUndoneCopies(
 ): void {
   const preloaded = seed?.records.at(-1)!.key === null ? reachedBy(seed) : undoneBy;
   if (preloaded === undefined) return;
-  const stateOf = (it: CopyHead): Reached => reachedOf(it.position, it.knownAtMs, it.highMs);
+  const stateOf = (it: CopyHead): Reached => reachedOf(it.position, it.knownAtMs, it.boundMs);
   const earlier = [...cache.heads.values()].filter(
     (it) =>
       it.kind === 'rows' &&

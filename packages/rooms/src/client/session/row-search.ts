@@ -211,7 +211,7 @@ export class RowSearch extends Part<'search'> {
         heardOffset: cache.heardOffsetOf(listed),
         ownSequence,
         completeAtMs,
-        reached: reachedOf(position, listed.knownAtMs, listed.highMs),
+        reached: reachedOf(position, listed.knownAtMs, listed.boundMs),
         hasView: hasView(listed),
       };
       sources.push({ key, head: listed, copy, unsaved, holder: unsaved ? undefined : holder });

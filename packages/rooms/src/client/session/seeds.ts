@@ -8,7 +8,7 @@ import type { Records } from './stored-copy.ts';
 
 export function reachedBy({ records, atMs, highMs, changedAt = -1 }: Partial<Seed>): Reached {
   const { offset = -1, timestampMs = 0 } = records?.at(-1) ?? {};
-  return reachedOf({ offset: Math.max(offset, changedAt), timestampMs }, atMs, highMs);
+  return reachedOf({ offset: Math.max(offset, changedAt), timestampMs }, atMs, undefined, highMs);
 }
 
 /**

@@ -60,8 +60,8 @@ interface Attempt {
   liveness?: Liveness;
   helloAtMs?: number;
   serverTimeMs?: () => number;
-  /** The highest that the server has named with its records. */
-  highMs?: number;
+  /** The highest time bound that the server has named (client/undone.ts). */
+  boundMs?: number | undefined;
   onlineAtMs?: number;
   /** A problem that has not ended the connection. */
   lastError?: string;
@@ -132,8 +132,8 @@ export class ServerLink {
     return this.#attempt?.serverTimeMs?.();
   }
 
-  get highMs(): number | undefined {
-    return this.#attempt?.highMs;
+  get boundMs(): number | undefined {
+    return this.#attempt?.boundMs;
   }
 
   get status(): Status {
@@ -304,8 +304,8 @@ export class ServerLink {
       return;
     }
     if (!('id' in message)) return this.#options.onMessage(message);
-    if (message.type === 'records' && message.highMs! > (attempt.highMs ?? 0))
-      attempt.highMs = message.highMs!;
+    if (message.type === 'records' && message.highMs! > attempt.boundMs!)
+      attempt.boundMs = message.highMs;
     const onAnswer = this.#requests.get(message.id);
     if (LAST_ANSWERS.has(message.type)) this.#requests.delete(message.id);
     if (onAnswer) onAnswer(message, body);
@@ -314,6 +314,7 @@ export class ServerLink {
 
   async #welcomed(attempt: Attempt, welcome: Welcome): Promise<void> {
     const { admit, onOtherUser, clock } = this.#options;
+    attempt.boundMs = welcome.highMs;
     if (welcome.nowMs)
       attempt.serverTimeMs = serverTimeOf(clock, welcome.nowMs, attempt.helloAtMs!);
     try {

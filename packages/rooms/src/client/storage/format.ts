@@ -200,8 +200,8 @@ export interface CopyHead extends CopyName {
   readonly completeAtMs?: number | undefined;
   /** When a server has last vouched for the position, by the server's clock. Earlier releases drop it when they move the position. */
   readonly knownAtMs?: number | undefined;
-  /** Set if records up to the position may have later times than that (client/undone.ts). */
-  readonly highMs?: number | undefined;
+  /** The time bound of the position (client/undone.ts). */
+  readonly boundMs?: number | undefined;
   /** Of the rows. */
   readonly digest?: number | undefined;
   /**

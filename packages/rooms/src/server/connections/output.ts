@@ -49,9 +49,8 @@ export class Outputs {
   }
 
   /** As `HighTime.boundMs`. It looks at the clock once in a turn. */
-  get highMs(): number {
-    if (this.#due.length === 0) this.#highTime.check();
-    return this.#highTime.boundMs;
+  get boundMs(): number {
+    return this.#highTime.boundMs(this.#due.length === 0);
   }
 
   flushSoon(output: Output): void {
@@ -74,7 +73,8 @@ export class Output {
   #bytes = 0;
   #isMoreExpected = false;
   #isTogether = false;
-  #toldHighMs = 0;
+  /** In seconds, which need no object of their own. */
+  #toldBound = 0;
 
   constructor(connection: Outlet, shared: Outputs) {
     this.#connection = connection;
@@ -100,7 +100,8 @@ export class Output {
     const { encoded } = record;
     const own =
       record.writer === this.writer ? [[record.offset, record.sequence] as const] : undefined;
-    this.#add(this.#recordsHead(id, own, isPartial), encoded.length, encoded);
+    const highMs = this.newBoundMs(isPartial ? undefined : record.timestampMs);
+    this.#add(this.#recordsHead(id, own, isPartial, highMs), encoded.length, encoded);
   }
 
   sendRecords(id: number, records: readonly SentRecord[], isPartial?: true): void {
@@ -112,15 +113,27 @@ export class Output {
       if (writer === this.writer) (own ??= []).push([offset, sequence]);
     }
     this.together(() => {
-      this.#add(this.#recordsHead(id, own, isPartial), bodyBytes, undefined);
+      this.#add(this.#recordsHead(id, own, isPartial, this.newBoundMs()), bodyBytes, undefined);
       for (const { encoded } of records) this.#add(undefined, 0, encoded);
     });
   }
 
   complete(id: number, last: LogRecord | undefined, ownSequence: number | undefined): void {
-    const highMs = this.#newHighMs();
+    const highMs = this.newBoundMs();
     const text = JSON.stringify({ type: 'records', id, ownSequence, highMs } satisfies FromServer);
     this.#add(text, last?.encoded.length ?? 0, last?.encoded);
+  }
+
+  /**
+   * The time bound, which the caller must send. Undefined if the page knows it, or can read it from the time of its new position,
+   * as it nearly always can from a live record.
+   */
+  newBoundMs(positionMs = 0): number | undefined {
+    const { boundMs } = this.#shared;
+    const second = Math.floor(boundMs / 1000);
+    if (second <= this.#toldBound || second === Math.floor(positionMs / 1000)) return undefined;
+    this.#toldBound = second;
+    return boundMs;
   }
 
   together(send: () => void): void {
@@ -164,20 +177,12 @@ export class Output {
     id: number,
     own: readonly (readonly [number, number])[] | undefined,
     isPartial: boolean | undefined,
+    highMs: number | undefined,
   ): Piece['head'] {
-    const highMs = this.#newHighMs();
     const shared = own || isPartial || highMs ? undefined : this.#shared.recordHeads[id];
     return (
       shared ?? JSON.stringify({ type: 'records', id, own, isPartial, highMs } satisfies FromServer)
     );
-  }
-
-  /** Undefined if the page knows it. */
-  #newHighMs(): number | undefined {
-    const { highMs } = this.#shared;
-    if (highMs === this.#toldHighMs) return undefined;
-    this.#toldHighMs = highMs;
-    return highMs;
   }
 
   #add(head: Piece['head'], bodyBytes: number, bytes: Uint8Array | undefined): void {

@@ -45,7 +45,7 @@ const SILENCE_MS_MAX = 60_000;
 type Hello = MessageOf<FromPage, 'hello'>;
 type Welcome = MessageOf<FromServer, 'welcome'>;
 /** The fields of the welcome that differ from page to page. */
-type Personal = 'type' | 'user' | 'member' | 'app' | 'nowMs';
+type Personal = 'type' | 'user' | 'member' | 'app' | 'nowMs' | 'highMs';
 
 /** The other fields in JSON, from the comma in front of them to the closing brace. */
 export function welcomeEndOf({ app, pageLimits }: Services): string {
@@ -408,6 +408,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
       member: this.memberId,
       app: this.#app(),
       nowMs: this.services.clock.wallTimeMs(),
+      highMs: this.output.newBoundMs(),
     };
     this.output.send(JSON.stringify(personal).slice(0, -1) + this.#pages.welcomeEnd);
   }

@@ -71,6 +71,7 @@ export async function preload(services: Services, request: PreloadRequest): Prom
     ...(deletedAt > (content.changedAt ?? -1) && { changedAt: deletedAt }),
     atMs,
     highMs,
+    boundMs: services.logs.highTime.boundMs(),
   };
 }
 

@@ -35,7 +35,8 @@ export interface TableLender {
 }
 
 /** A record, or a reference to one. */
-export type SentRecord = Pick<LogRecord, 'encoded' | 'offset' | 'writer' | 'sequence'>;
+export type SentRecord = Pick<LogRecord, 'encoded' | 'offset' | 'writer' | 'sequence'> &
+  Partial<Pick<LogRecord, 'timestampMs'>>;
 
 export interface RecordOutput {
   /** The key of the page's writer. */
