@@ -1,4 +1,4 @@
-/** Commit 5763fda5 is the first to store `highMs`, in the head of a copy and in the checkpoint of a store (high-time/make.mjs). */
+/** Commit 5763fda5 is the first to store `highMs` in the checkpoint of a store, and 636b1260 `boundMs` in the head of a copy (high-time/make.mjs). */
 import { expect, it } from 'vitest';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { fileStorage } from '../../packages/node/src/entries/storage.ts';
@@ -20,10 +20,14 @@ async function expectBothRows(store: product.Store<product.RowsSnapshot<unknown>
   end();
 }
 
-it.each(['device', 'server'])(
-  'the files of a %s keep a page from taking a wrong clock for a restore',
-  async (whose) => {
-    const { server, device, preloaded } = await storedData<Data>('high-time-5763fda5');
+it.each([
+  ['device', '5763fda5'],
+  ['server', '5763fda5'],
+  ['device', '636b1260'],
+])(
+  'the files of a %s of %s keep a page from taking a wrong clock for a restore',
+  async (whose, commit) => {
+    const { server, device, preloaded } = await storedData<Data>(`high-time-${commit}`);
     await using dataDir = await temporaryFolder();
     await using folder = await temporaryFolder();
     await unpack(server, dataDir.path);
