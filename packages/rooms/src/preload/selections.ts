@@ -16,7 +16,7 @@ import { addClaim, type Claim } from './claims.ts';
 import { offsetOf, unescaped, unpacked, type Preloaded, type PreloadedRecord } from './format.ts';
 import { isRefuted, refute } from './refuted.ts';
 import type { PreloadedRelations } from './relations.ts';
-import { isFromBeforeRestore, reachedBy, undoingOf, watchForRestore } from './undoing.ts';
+import { isFromBeforeRestore, lossOf, reachedBy, undoingOf, watchForRestore } from './undoing.ts';
 
 /** By the room's ordinary store. */
 const stores = /*@__PURE__*/ new WeakMap<object, readonly [Preloaded, LiveStore<unknown>]>();
@@ -42,6 +42,7 @@ export function withBeginning<Snapshot extends Loading>(
   const answer = records.length > 0 ? answerOf(store.selection, records, preloaded) : undefined;
   const { answers, lane } = store.held;
   const undoes = undoingOf(store.held, preloaded);
+  const isLost = lossOf(store.held, preloaded, records);
   const isPassed = (): boolean =>
     store.seenOffset > lastOffset ||
     store.hasRowsAfter(lastOffset) ||
@@ -75,6 +76,7 @@ export function withBeginning<Snapshot extends Loading>(
     if (
       (isPast && beginning !== undefined && !(isNoted && mayBeUndone(store, preloaded))) ||
       (!isNoted && isFromBeforeRestore(store.room, lane, preloaded)) ||
+      (beginning !== undefined && isLost()) ||
       showsMore ||
       snapshot.error ||
       state === 'left' ||
@@ -95,6 +97,7 @@ export function withBeginning<Snapshot extends Loading>(
         hasView: hasView(records),
         isOutdated,
         undoes,
+        isLost,
         give,
         countOf: relations?.countOf,
       };

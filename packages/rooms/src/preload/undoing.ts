@@ -1,10 +1,11 @@
 /** Orders preloaded records and the states that the tab has had, if a restore lies between them (client/undone.ts). */
 import type { Lane } from '../client/front/lanes.ts';
 import type { RoomContext } from '../client/front/lazy-store.ts';
+import type { Answer } from '../client/front/queries/answer.ts';
 import type { HeldRows } from '../client/front/queries/held-rows.ts';
 import { isUndone, reachedOf, secondOf, type Reached } from '../client/undone.ts';
 import { STAMPED_MIN } from '../records/room-record.ts';
-import { offsetOf, type Preloaded } from './format.ts';
+import { offsetOf, type Preloaded, type PreloadedRecord } from './format.ts';
 
 export function reachedBy(preloaded: Preloaded): Reached {
   const position = { offset: offsetOf(preloaded), timestampMs: preloaded.records.at(-1)?.[1] ?? 0 };
@@ -69,4 +70,33 @@ export function isFromBeforeRestore(
   const { offset, atMs } = reachedBy(preloaded);
   const isLater = (it: Reached): boolean => it.offset < offset && secondOf(it) * 1000 > atMs;
   return shownOffsets.reachedIn(lane).some(isLater);
+}
+
+/**
+ * The result tells whether the tab has met a restore since this call, and the server's later answers show that these preloaded
+ * records are from before it. Their list must then not wait for its own answer, beside other lists that show the restored rows.
+ */
+export function lossOf(
+  { answers }: HeldRows,
+  preloaded: Preloaded,
+  records: readonly PreloadedRecord[],
+): () => boolean {
+  const { restoredAt } = answers.floors;
+  const lastOffset = offsetOf(preloaded);
+  const contradicts = (answer: Answer): boolean =>
+    answer.rank === Infinity &&
+    answer.boundMs > (preloaded.boundMs ?? Infinity) &&
+    (answers.marks.lastOffset < lastOffset ||
+      records.some(({ key, offset }) => {
+        const liveOffset = answer.rows.get(key!)?.offset ?? offset;
+        return liveOffset !== offset && liveOffset <= lastOffset;
+      }));
+  // A new query can be answered before the server has reported the restore for the stored ones.
+  const isAheadOfServer = ({ rank, wasLive }: Answer): boolean =>
+    wasLive && rank < Infinity && rank > answers.marks.lastOffset;
+  return () => {
+    const all = [...answers.all.values()];
+    const isRestored = answers.floors.restoredAt !== restoredAt || all.some(isAheadOfServer);
+    return isRestored && all.some(contradicts);
+  };
 }

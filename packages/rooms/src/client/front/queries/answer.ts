@@ -162,6 +162,11 @@ export class Answer {
     return this.#viewedAtMs;
   }
 
+  /** As in `Reached`, or 0. */
+  get boundMs(): number {
+    return this.#reached?.boundMs ?? 0;
+  }
+
   get knownAtMs(): number {
     return this.#reached?.atMs ?? Infinity;
   }

@@ -39,6 +39,8 @@ export interface Beginning {
   isOutdated(): boolean;
   /** Whether it is from after a restore that has undone the tab's answers, whose offsets then mean nothing. */
   undoes(): boolean;
+  /** Whether the server has shown that a restore has lost it. */
+  isLost(): boolean;
   /** Adds its rows to those of the tab, until the result is called. */
   give(): () => void;
   /** Its number for a link of the relation at this position. */
@@ -167,7 +169,7 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     const isTie = beginning.hasView && rank === beginning.lastOffset;
     const isTrailing = rank === Infinity && !isAskedAnew && this.#trails(beginning);
     const isReached = rank >= (undoes ? Infinity : beginning.lastOffset) && !isTie && !isTrailing;
-    const isOver = isReached || wasEmptied || !!known.loading.error;
+    const isOver = isReached || wasEmptied || !!known.loading.error || beginning.isLost();
     if (isOver || (this.room.user()?.id ?? beginning.user) !== beginning.user) {
       this.#endBeginning();
       return false;
