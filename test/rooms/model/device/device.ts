@@ -63,6 +63,11 @@ export class Device extends ClientPage {
   }
 
   #disturb(connection: Connection): void {
+    // The device has gone offline while it was dialling. The history relies on it not to write then.
+    if (!this.isOnline) {
+      connection.destroy();
+      throw new Error('offline');
+    }
     const start = connection.start.bind(connection);
     const destroy = connection.destroy.bind(connection);
     const inTurn = this.#queue();
