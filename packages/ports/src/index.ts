@@ -6,6 +6,7 @@ export type * from './async-context.ts';
 export * from './async-dispose.ts';
 export * from './async-iterator.ts';
 export * from './backoff.ts';
+export type * from './blob-store.ts';
 export * from './buffer-pool.ts';
 export * from './checksum.ts';
 export * from './clock.ts';

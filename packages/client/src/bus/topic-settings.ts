@@ -35,6 +35,7 @@ export const OF_TOPIC = {
     'tombstones',
     'merge',
     'indexes',
+    'files',
     'version',
     'migrate',
     'hasSets',

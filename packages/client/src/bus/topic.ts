@@ -91,9 +91,11 @@ export interface TopicOptions<
   readonly merge?: 'fields' | undefined;
   /** For the queries of rooms: by name, the fields by which an index orders the rows. */
   readonly indexes?: Readonly<Record<string, readonly string[]>>;
+  /** In rooms: the fields that refer to files, such as `photo`, `images[]` or `cover.image`. */
+  readonly files?: readonly string[];
 }
 
-/** `checkSettings` checks the counts and `keep`, and `defineApp` checks `merge` and `migrate`. */
+/** `checkSettings` checks the counts and `keep`, and `defineApp` checks `merge`, `files` and `migrate`. */
 export const TOPIC_OPTIONS: OptionTable<TopicOptions<Format, Format, undefined>> = {
   key: ['string', 'object', 'function'],
   value: ['string', 'object', 'function'],
@@ -102,6 +104,7 @@ export const TOPIC_OPTIONS: OptionTable<TopicOptions<Format, Format, undefined>>
   tombstones: 'truthy',
   merge: 'any',
   indexes: 'record',
+  files: 'any',
   version: 'number',
   migrate: 'any',
 };
@@ -121,6 +124,8 @@ export interface TypedTopicOptions extends TopicSettings, Versions {
   readonly merge?: 'fields' | undefined;
   /** For the queries of rooms: by name, the fields by which an index orders the rows. */
   readonly indexes?: Readonly<Record<string, readonly string[]>>;
+  /** In rooms: the fields that refer to files, such as `photo`, `images[]` or `cover.image`. */
+  readonly files?: readonly string[];
 }
 
 /** Converts keys or values between bytes and the types of the program. */
@@ -144,6 +149,7 @@ export interface Topic<KIn = unknown, VIn = unknown, KOut = KIn, VOut = VIn>
   readonly tombstones: boolean;
   readonly merge?: 'fields' | undefined;
   readonly indexes?: Readonly<Record<string, readonly string[]>>;
+  readonly files?: readonly string[];
   /** The options with which `topic` was called. */
   readonly options?: object;
   /** Whether the rows of a room are sets of uniquely named fields: `update` creates a missing row, and deletes an empty one. */
@@ -241,6 +247,7 @@ export function topic(
     partitions,
     ...(merge && { merge }),
     ...(options.indexes && { indexes: options.indexes }),
+    ...(options.files && { files: options.files }),
     ...((version ?? migrate) && { version, migrate }),
   };
 }

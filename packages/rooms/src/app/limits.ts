@@ -29,6 +29,10 @@ export interface Limits {
   readonly signalBytes: number;
   /** The bytes of a room's events and rows, in all topics. No limit by default. */
   readonly roomStoredBytes: number;
+  /** The bytes of one file that a user attaches. */
+  readonly fileBytes: number;
+  /** How long a file stays after the last record has stopped referring to it. */
+  readonly unusedFileMs: number;
   /** How deeply JSON may be nested. */
   readonly jsonDepth: number;
   /** How many calls of one rule, or of `authenticate`, may run at once. One user gets at most a quarter of them. */
@@ -64,6 +68,8 @@ const DEFAULTS: Limits = {
   recordBytes: 256 * 1024,
   signalBytes: 4096,
   roomStoredBytes: Infinity,
+  fileBytes: 100 * 1024 * 1024,
+  unusedFileMs: 30 * 86_400_000,
   jsonDepth: 64,
   ruleCalls: 64,
   ruleTimeoutMs: 5000,

@@ -138,6 +138,8 @@ export interface EventsOptions extends Versions {
   readonly keep?: 'forever' | { readonly ms: number };
   /** The number of partitions. It cannot be changed later. */
   readonly partitions?: number;
+  /** The fields that refer to files, such as `photo`, `images[]` or `cover.image`. */
+  readonly files?: readonly string[];
 }
 
 /** The options of a topic of rows. */

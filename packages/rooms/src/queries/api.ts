@@ -212,4 +212,6 @@ export interface TableOptions<I extends Indexes = Indexes> extends Versions {
   readonly events?: boolean;
   /** As in a topic. */
   readonly merge?: 'fields';
+  /** As in a topic. */
+  readonly files?: readonly string[];
 }

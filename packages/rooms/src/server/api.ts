@@ -1,6 +1,6 @@
 /** What a host needs to run a room server, and what the app's own server code can do with it. */
 import type { Cluster } from '@odradek/client';
-import type { AsyncContext, Connection, LocalBroker, Logger } from '@odradek/ports';
+import type { AsyncContext, BlobStore, Connection, LocalBroker, Logger } from '@odradek/ports';
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { App } from '../app/rules.ts';
 import type { Stores } from '../store/open-stores.ts';
@@ -40,6 +40,8 @@ export interface RoomServerOptions {
   readonly explainUnmatched?: ((room: string) => string | undefined) | undefined;
   /** The server closes them. */
   readonly stores: Stores;
+  /** For the bytes of files. All servers of an app with files need the same one. */
+  readonly blobs?: BlobStore | undefined;
   readonly logger: Logger;
   /** It tells which of several concurrent calls has called `refuse(…)` without `return`. By default stack traces do, less often. */
   readonly createAsyncContext?: (<Value>() => AsyncContext<Value> | undefined) | undefined;

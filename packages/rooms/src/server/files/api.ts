@@ -1,0 +1,60 @@
+/** The two halves of files on a server. The log says who refers to a file, and a `BlobStore` has its bytes. */
+import type { ByteRange } from '@odradek/ports';
+import type { User } from '../../app/rules.ts';
+import type { FileRef } from '../../files/reference.ts';
+
+/** Answers from the store of rooms, on whichever server has the room. Each call rejects if it cannot tell. */
+export interface FileReferences {
+  /** A reference to this file that the user may see now. It asks the read rule and the views. */
+  visibleTo(user: User, room: string, key: string): Promise<FileRef | undefined>;
+  /** A reference in any present record of the room. It has seen all writes that were acknowledged before the call. */
+  find(room: string, key: string): Promise<FileRef | undefined>;
+}
+
+export type StoredState =
+  | { readonly status: 'ready' | 'gone' }
+  /** `offset` bytes are stored. */
+  | { readonly status: 'pending'; readonly offset: number };
+
+/** A file of which the `BlobStore` has anything. */
+export interface StoredFile {
+  readonly room: string;
+  readonly id: string;
+  readonly status: StoredState['status'];
+  /** When its last bytes have arrived. */
+  readonly modifiedMs: number;
+  /** When it was marked as unused. */
+  readonly unusedMs: number | undefined;
+}
+
+/** The files of one app in a `BlobStore`. It knows no rights. Several servers can use it at once. */
+export interface FileContents {
+  stateOf(room: string, file: FileRef): Promise<StoredState>;
+  /** Adds bytes at `offset`, and keeps those that have arrived if `body` fails. With the last byte it verifies the hash. */
+  append(
+    room: string,
+    file: FileRef,
+    offset: number,
+    body: AsyncIterable<Uint8Array>,
+  ): Promise<StoredState>;
+  /** Stores a file whose size and hash are not known yet. */
+  write(
+    room: string,
+    file: Pick<FileRef, 'id' | 'name' | 'type'>,
+    body: AsyncIterable<Uint8Array>,
+  ): Promise<FileRef>;
+  /** Undefined unless the file is ready. The loop throws if bytes are missing. */
+  read(
+    room: string,
+    file: FileRef,
+    range?: ByteRange,
+  ): Promise<AsyncIterable<Uint8Array> | undefined>;
+  /** Those of one room, or of all. */
+  list(room?: string): AsyncIterable<StoredFile>;
+  /** Undefined takes the mark away. */
+  markUnused(room: string, id: string, sinceMs: number | undefined): Promise<void>;
+  /** Removes the bytes, also those of an upload that is under way, and leaves a mark by which the file is 'gone'. */
+  erase(room: string, id: string): Promise<void>;
+  /** Removes the bytes and all marks. */
+  remove(room: string, id: string): Promise<void>;
+}
