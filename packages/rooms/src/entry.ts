@@ -8,6 +8,7 @@ export type {
   App,
   AppOptions,
   AppRequest,
+  Attaching,
   ChildRow,
   Edit,
   ChangeHandler,
@@ -58,6 +59,7 @@ export type {
   TableTransaction,
   TransactionOf,
 } from './mutations/api.ts';
+export { isFileRef, type FileRef } from './files/reference.ts';
 export { mutation } from './mutations/mutation.ts';
 export type {
   Condition,

@@ -6,6 +6,7 @@ import { match } from '../records/patterns.ts';
 import { parentLinkOf } from './child-of.ts';
 import { checkedKinds, kindOf, writeRuleOf } from './actor-rules.ts';
 import { checkParents } from './ancestry.ts';
+import { checkFiles, declaresFiles } from './check-files.ts';
 import { checkedHandlers, checkedRetired } from './check-handlers.ts';
 import { checkIndexes } from './check-indexes.ts';
 import { checkedMutations } from './check-mutations.ts';
@@ -97,13 +98,26 @@ export function defineApp(options: AppOptions<User, Topics, string>): App {
     retiredHandlers: checkedRetired(options.retiredHandlers ?? []),
     backendKeys,
     hasStreams: patterns.some(({ rules }) => rules.streams !== undefined),
+    hasFiles: [...stored, ...tables].some(declaresFiles),
     patterns: Object.keys(options.rooms),
     rulesOf(room) {
       for (const { parts, rules } of patterns) {
         const params = match(parts, room);
         if (params === undefined) continue;
         const { read, view, write, edit, remove, mutations, presence, signals, streams } = rules;
-        return { read, view, write, edit, remove, mutations, presence, signals, streams, params };
+        return {
+          read,
+          view,
+          write,
+          edit,
+          remove,
+          attach: rules.attach,
+          mutations,
+          presence,
+          signals,
+          streams,
+          params,
+        };
       }
       return undefined;
     },
@@ -140,6 +154,7 @@ function checkTopic(topic: AnyTopic): void {
     throw new RangeError(`${topic.name}: the keys of a topic with rooms must be strings`);
   checkVersions(topic);
   checkIndexes(topic);
+  checkFiles(topic);
   const hasFields = topic.keep === 'latest' && topic.value.format?.serde === 'json';
   if (topic.merge !== undefined && (topic.merge !== 'fields' || !hasFields))
     throw new RangeError(
@@ -166,7 +181,7 @@ function checkedRules(
 ): Omit<MatchedRules, 'params'> {
   const subject = `rooms['${pattern}']`;
   checkOptions(subject, rules, ROOM_RULES);
-  const { read, write = {}, send, presence = false, signals = presence } = rules;
+  const { read, write = {}, send, attach, presence = false, signals = presence } = rules;
   checkNames(`${subject}.write`, write, [...topics.keys()]);
   if ([read, ...Object.values(write)].some((rule) => typeof rule !== 'function'))
     throw new RangeError(`${subject}: \`read\` and the rules in \`write\` must be functions`);
@@ -174,6 +189,8 @@ function checkedRules(
     throw new RangeError(
       `${subject}: \`presence\` must be true or false, \`signals\` that or a rule`,
     );
+  if (attach !== undefined && typeof attach !== 'function')
+    throw new RangeError(`${subject}: \`attach\` must be a function`);
   const ofEvents = Object.keys(write).find((name) => isEventTable(topics.get(name)!));
   if (ofEvents !== undefined)
     throw new RangeError(
@@ -202,6 +219,7 @@ function checkedRules(
     write: new Map(byTopic),
     edit,
     remove,
+    attach,
     mutations,
     presence,
     signals,

@@ -26,6 +26,7 @@ export const ROOM_RULES: OptionTable<RoomRules<User, Params<string>, Topics>> = 
   write: 'record',
   edit: 'any',
   remove: 'any',
+  attach: 'any',
   mutations: 'any',
   send: 'any',
   presence: 'any',

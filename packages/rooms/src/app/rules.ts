@@ -1,5 +1,6 @@
 /** The types of what an app's author writes: who a user is, and what the user may do in a room. */
 import type { Topic } from '@odradek/client';
+import type { FileRef } from '../files/reference.ts';
 import type { Mutation } from '../mutations/api.ts';
 import type { FieldOf, Table } from '../queries/api.ts';
 import type { ServerRoom } from '../server/server-code/room-api.ts';
@@ -99,6 +100,13 @@ export interface Removal<Value, P> {
 /** What a rule for editing an event decides about. */
 export interface Edit<Value, P> extends Removal<Value, P> {
   readonly value: Value;
+}
+
+/** What a rule for files decides about. */
+export interface Attaching<P> {
+  readonly room: string;
+  readonly params: P;
+  readonly file: FileRef;
 }
 
 /** An event for a durable actor. A page can send any fields, so they have no types: the rule has to check them. */
@@ -226,6 +234,8 @@ export interface RoomRules<U, P, T extends Topics> {
   readonly edit?: ChangeRules<U, P, T, never>;
   /** A rule for each topic whose events pages may remove. */
   readonly remove?: ChangeRules<U, P, T, 'value'>;
+  /** Which new files users may bring into the room, in addition to what `write` or a mutation decides. By default, any. */
+  readonly attach?: Rule<U, Attaching<P>>;
   /** The mutations that readers may call. Each decides by itself: the rules in `write` do not apply to its rows. */
   readonly mutations?: readonly MutationFor<U>[];
   /** Which events pages may send to the durable actor of this room. The pattern must begin with the name of its kind. */
@@ -442,6 +452,7 @@ export interface MatchedRules {
   readonly view?: ReadonlyMap<string, ViewRule<User, Params<string>>> | undefined;
   readonly edit?: ReadonlyMap<string, Rule<User, Edit<unknown, Params<string>>>> | undefined;
   readonly remove?: ReadonlyMap<string, Rule<User, Edit<unknown, Params<string>>>> | undefined;
+  readonly attach?: Rule<User, Attaching<Params<string>>> | undefined;
   /** Their names. */
   readonly mutations?: ReadonlySet<string>;
   readonly presence: boolean;
@@ -475,6 +486,8 @@ export interface App {
   readonly backendKeys?: readonly string[];
   /** Whether any pattern has `streams`. */
   readonly hasStreams?: boolean;
+  /** Whether any topic or table has `files`. */
+  readonly hasFiles?: boolean;
   readonly patterns?: readonly string[];
   /** Undefined if no pattern matches. */
   rulesOf(room: string): MatchedRules | undefined;

@@ -27,6 +27,7 @@ export { count, query } from '../client/front/queries/query.ts';
 export { totals } from '../client/front/queries/totals.ts';
 export { sharedIdOf } from '../client/shared-id.ts';
 export { svelteStore } from '../client/svelte-store.ts';
+export { isFileRef, type FileRef } from '../files/reference.ts';
 export { mutation } from '../mutations/mutation.ts';
 export type {
   Condition,
@@ -86,6 +87,7 @@ export type {
   App,
   AppOptions,
   AppRequest,
+  Attaching,
   Edit,
   ChangeHandler,
   HandledChange,

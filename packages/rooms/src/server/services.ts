@@ -3,6 +3,7 @@ import type { Clock, Logger, Random } from '@odradek/ports';
 import type { App } from '../app/rules.ts';
 import type { RefusalGuard } from '../refusals/refusal-guard.ts';
 import type { PageLimits } from '../wire/messages.ts';
+import type { Files } from './files/api.ts';
 import type { StoreWaits } from './log/store-waits.ts';
 import type { FollowedRows } from './log/followed-databases.ts';
 import type { FormerIndexes } from './log/former-indexes.ts';
@@ -55,6 +56,8 @@ export interface Services {
   readonly refusalGuard: RefusalGuard;
   /** Undefined if the app has none. */
   readonly quotas: Quotas | undefined;
+  /** Undefined if the app has none. */
+  readonly files?: Files | undefined;
   /** Refuses a user's write if the room's stream is closed. Undefined at once if the room is no stream. */
   readonly whyClosed: (topic: string, room: string) => Promise<Refused | undefined> | undefined;
 }

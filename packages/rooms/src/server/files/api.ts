@@ -2,6 +2,7 @@
 import type { ByteRange } from '@odradek/ports';
 import type { User } from '../../app/rules.ts';
 import type { FileRef } from '../../files/reference.ts';
+import type { Refused } from '../log/writes/write.ts';
 
 /** Answers from the store of rooms, on whichever server has the room. Each call rejects if it cannot tell. */
 export interface FileReferences {
@@ -9,6 +10,16 @@ export interface FileReferences {
   visibleTo(user: User, room: string, key: string): Promise<FileRef | undefined>;
   /** A reference in any present record of the room. It has seen all writes that were acknowledged before the call. */
   find(room: string, key: string): Promise<FileRef | undefined>;
+  /**
+   * Asks the limits, the rule `attach` and the quotas before a user's bytes are taken. `file` is a result of `find`, which server
+   * code or a database may have written without these checks.
+   */
+  whyNoUpload(user: User, room: string, file: FileRef): Promise<Refused | undefined>;
+}
+
+export interface Files {
+  readonly references: FileReferences;
+  readonly contents: FileContents;
 }
 
 export type StoredState =
