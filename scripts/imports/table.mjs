@@ -29,7 +29,16 @@ export const PACKAGES = {
   rooms: { imports: ['client', ...BASE], uses: ['libraries'] },
   actors: { imports: ['rooms', 'client', ...BASE], uses: ['libraries'] },
   simulator: {
-    imports: ['actors', 'rooms', 'broker', 'client', 'storage/memory', 'storage/journal', ...BASE],
+    imports: [
+      'actors',
+      'rooms',
+      'broker',
+      'client',
+      'storage/memory',
+      'storage/journal',
+      'storage/blobs/memory',
+      ...BASE,
+    ],
     uses: ['libraries'],
   },
   storage: { imports: ['ports'], uses: ['libraries', 'node'] },

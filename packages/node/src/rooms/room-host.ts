@@ -236,6 +236,9 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
     const { app, logger } = this.#options;
     try {
       this.#folder = await openStoreFolder(place, this.#handover, logger);
+      const blobs = app.hasFiles
+        ? await (await import('./blobs/open-blobs.ts')).openBlobs(place)
+        : undefined;
       const peers = await this.#openPeers();
       const stores = openStores({
         engine: this.#folder.engine,
@@ -249,6 +252,7 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
         cluster,
         localBroker,
         stores,
+        blobs,
         logger,
         createAsyncContext: createNodeAsyncContext,
         replicationFactor,

@@ -1,6 +1,8 @@
 /** A cluster with room servers in it or in front of it, in virtual time. */
 import type { App } from '@odradek/rooms/app';
+import { createMemoryBlobStore, type MemoryBlobStore } from '@odradek/storage/blobs/memory';
 import { ClusterWorld, type ClusterWorldOptions } from '../cluster-world.ts';
+import { WALL_ORIGIN_MS } from '../time/virtual-clock.ts';
 import { ServerNode, type SharingOptions, type StoreOptions } from './server-node.ts';
 
 interface Host {
@@ -26,6 +28,8 @@ export class RoomsWorld extends ClusterWorld {
   /** Those in brokers come first. */
   readonly servers: readonly ServerNode[];
   readonly gateways: readonly ServerNode[];
+  /** The bytes of files, which all servers share. */
+  readonly blobs: MemoryBlobStore;
   #nameCount = 0;
 
   constructor({
@@ -48,6 +52,10 @@ export class RoomsWorld extends ClusterWorld {
       nodeOn(`${options.beside?.prefix ?? ''}s${index + 1}`),
     );
     this.servers = [...own, ...this.gateways];
+    this.blobs = createMemoryBlobStore(
+      () => WALL_ORIGIN_MS + Math.floor(this.environment.scheduler.nowMs),
+    );
+    for (const node of this.servers) node.blobs = this.blobs;
     if (sharesPartitions)
       for (const node of this.servers)
         node.sharing = sharesPartitions === true ? {} : sharesPartitions;

@@ -1,7 +1,7 @@
 /** A room server on a machine of its own, or in a broker. A token is a user's id. */
 import type { Broker } from '@odradek/broker';
 import { localBrokerOf } from '@odradek/broker/local-broker';
-import type { LocalBroker } from '@odradek/ports';
+import type { BlobStore, LocalBroker } from '@odradek/ports';
 import type { App, AppRequest } from '@odradek/rooms/app';
 import {
   sharingWith,
@@ -41,6 +41,8 @@ export class ServerNode implements SimulatedClient {
   readonly time: MachineTime = { ...EXACT_TIME };
   /** For its next start. */
   app: App;
+  /** For its next start. */
+  blobs: BlobStore | undefined;
   /** For its next start. Undefined if it has no peers. */
   sharing: SharingOptions | undefined;
   /** The peers to which its new connections are refused, as by a firewall that lets theirs through. */
@@ -142,6 +144,7 @@ export class ServerNode implements SimulatedClient {
       cluster,
       localBroker,
       stores,
+      blobs: app.hasFiles ? this.blobs : undefined,
       logger,
       replicationFactor: Math.min(3, bootstrap.length),
       peers:

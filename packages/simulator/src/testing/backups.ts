@@ -11,11 +11,13 @@ export async function whileStopped(world: RoomsWorld, work: () => Promise<void>)
   await world.start();
 }
 
-/** Returns the function that restores the backup. As the command does, that deletes the store of rooms. */
+/** Returns the function that restores the backup. As the command does, that deletes the store of rooms, and keeps newer files. */
 export async function backUp(world: RoomsWorld): Promise<() => Promise<void>> {
   const { disk } = world.brokers[0]!;
   const files = new Map<string, Uint8Array>();
+  const blobs: typeof world.blobs.objects = new Map();
   await whileStopped(world, async () => {
+    for (const [key, object] of world.blobs.objects) blobs.set(key, object);
     const volume = disk.memory.mount();
     for (const { name } of await volume.list('')) files.set(name, (await volume.readSmall(name))!);
     await volume.close();
@@ -24,6 +26,7 @@ export async function backUp(world: RoomsWorld): Promise<() => Promise<void>> {
     whileStopped(world, async () => {
       for (const node of world.brokers) node.disk.replace();
       for (const { store } of world.servers) store.lose();
+      for (const [key, object] of blobs) world.blobs.objects.set(key, object);
       const volume = disk.memory.mount();
       for (const [name, bytes] of files) await volume.replace(name, bytes);
       await volume.close();

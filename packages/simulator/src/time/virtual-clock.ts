@@ -7,7 +7,7 @@ import type { PlannedEvent, Process } from './process.ts';
 import type { Scheduler } from './scheduler.ts';
 
 /** 2025-10-09, the wall time at which every simulation starts. */
-const WALL_ORIGIN_MS = 1_760_000_000_000;
+export const WALL_ORIGIN_MS = 1_760_000_000_000;
 
 /** The shortest delay of a timer in Node. */
 const TIMER_MS_MIN = 1;
