@@ -36,19 +36,26 @@ export interface StoredFile {
   readonly modifiedMs: number;
   /** When it was marked as unused. */
   readonly unusedMs: number | undefined;
+  /** It is gone, but a crash has left some of its bytes. Another `erase` removes them. */
+  readonly hasRemains?: boolean;
 }
 
 /** The files of one app in a `BlobStore`. It knows no rights. Several servers can use it at once. */
 export interface FileContents {
   stateOf(room: string, file: FileRef): Promise<StoredState>;
-  /** Adds bytes at `offset`, and keeps those that have arrived if `body` fails. With the last byte it verifies the hash. */
+  /**
+   * Adds bytes at `offset`, and keeps those that have arrived if `body` fails. With the last byte it verifies the hash.
+   * It does not read `body` if the file is ready or gone.
+   *
+   * @throws FileError 'Conflict', 'TooLarge' or 'Mismatch'
+   */
   append(
     room: string,
     file: FileRef,
     offset: number,
     body: AsyncIterable<Uint8Array>,
   ): Promise<StoredState>;
-  /** Stores a file whose size and hash are not known yet. */
+  /** Stores a file whose size and hash are not known yet. Its id must be new. */
   write(
     room: string,
     file: Pick<FileRef, 'id' | 'name' | 'type'>,

@@ -1,0 +1,149 @@
+/** Keeps each file as parts that never change, and a manifest that names them once they are verified. */
+import { sha256 as portableSha256 } from '@noble/hashes/sha2.js';
+import type { BlobStore, ByteRange, SubtleCryptoLike } from '@odradek/ports';
+import { hashOfBlocks } from '../../../files/identity.ts';
+import type { FileRef } from '../../../files/reference.ts';
+import type { FileContents } from '../api.ts';
+import { FileError, fileIsGone } from './errors.ts';
+import { FileFolder, isMark, type Standing } from './file-folder.ts';
+import { GONE, prefixOfApp, prefixOfFile, prefixOfRoom, tagOf, type Part } from './layout.ts';
+import { PartCutter, type Cut, type Sha256 } from './part-cutter.ts';
+import { hasAll, progressOf, type Progress } from './progress.ts';
+import { storedFiles } from './stored-files.ts';
+import { Upload, putPart } from './upload.ts';
+
+export interface FileContentsOptions {
+  readonly blobs: BlobStore;
+  readonly appName: string;
+  /** Without it, hashing is many times slower, and holds up the thread. */
+  readonly subtleCrypto?: Pick<SubtleCryptoLike, 'digest'> | undefined;
+}
+
+/** The parts of `write` are stored before their tag is known. */
+const WRITTEN = { tag: 'written', attempt: 0 };
+
+export function createFileContents(options: FileContentsOptions): FileContents {
+  const { blobs, appName, subtleCrypto } = options;
+  const sha256: Sha256 = async (bytes) =>
+    subtleCrypto
+      ? new Uint8Array(await subtleCrypto.digest('SHA-256', bytes))
+      : portableSha256(bytes);
+  const folderOf = (room: string, id: string): FileFolder =>
+    new FileFolder(blobs, prefixOfFile(appName, room, id));
+  return {
+    async stateOf(room, file) {
+      const folder = folderOf(room, file.id);
+      const { status } = await standingOf(folder, file);
+      if (status !== 'pending') return { status };
+      return { status, offset: (await progressIn(folder, file)).offset };
+    },
+    async append(room, file, offset, body) {
+      const folder = folderOf(room, file.id);
+      const { status } = await standingOf(folder, file);
+      if (status !== 'pending') return { status };
+      const progress = await progressIn(folder, file);
+      if (offset !== progress.offset)
+        throw new FileError('Conflict', `the upload is at offset ${progress.offset}`);
+      return new Upload(folder, file, progress, sha256).run(body);
+    },
+    write: async (room, file, body) => write(folderOf(room, file.id), file, body, sha256),
+    async read(room, file, range = { start: 0, end: file.size }) {
+      const { start, end } = range;
+      if (![start, end].every(Number.isInteger) || start < 0 || start > end || end > file.size)
+        throw new RangeError(`a range needs whole numbers with 0 <= start <= end <= ${file.size}`);
+      const folder = folderOf(room, file.id);
+      const standing = await standingOf(folder, file);
+      return standing.status === 'ready' ? read(folder, standing.parts, range) : undefined;
+    },
+    list(room) {
+      const prefix = room === undefined ? prefixOfApp(appName) : prefixOfRoom(appName, room);
+      return storedFiles(appName, blobs.list(prefix));
+    },
+    async markUnused(room, id, sinceMs) {
+      const folder = folderOf(room, id);
+      await folder.delete((await folder.entries()).filter(({ kind }) => kind === 'unused'));
+      if (sinceMs !== undefined)
+        await folder.put({ kind: 'unused', sinceMs: Math.max(0, Math.ceil(sinceMs)) });
+    },
+    async erase(room, id) {
+      const folder = folderOf(room, id);
+      await folder.put(GONE).catch(async (error: unknown) => {
+        if (!isFull(error)) throw error;
+        await folder.deleteBytes();
+        await folder.put(GONE);
+      });
+      await folder.deleteBytes();
+    },
+    async remove(room, id) {
+      const folder = folderOf(room, id);
+      await folder.deleteBytes();
+      await folder.delete((await folder.entries()).filter(isMark));
+    },
+  };
+}
+
+export const isFull = (error: unknown): boolean =>
+  (error as { code?: unknown } | null | undefined)?.code === 'ENOSPC';
+
+/** An empty file needs no upload. A client of tus would not send one. */
+async function standingOf(folder: FileFolder, file: FileRef): Promise<Standing> {
+  const standing = await folder.standingOf(tagOf(file));
+  const isEmpty = file.size === 0 && file.hash === hashOfBlocks([]);
+  return isEmpty && standing.status === 'pending' ? { status: 'ready', parts: [] } : standing;
+}
+
+const progressIn = async (folder: FileFolder, file: FileRef): Promise<Progress> =>
+  progressOf(await folder.entries(), { tag: tagOf(file), size: file.size });
+
+async function write(
+  folder: FileFolder,
+  { id, name, type }: Pick<FileRef, 'id' | 'name' | 'type'>,
+  body: AsyncIterable<Uint8Array>,
+  sha256: Sha256,
+): Promise<FileRef> {
+  if ((await folder.entries()).length > 0)
+    throw new FileError('Conflict', 'a file with this id exists');
+  const parts: Part[] = [];
+  const digests: Uint8Array[] = [];
+  const store = async (cut: Cut): Promise<void> => {
+    parts.push(await putPart(folder, WRITTEN, cut));
+    digests.push(...cut.digests);
+    if (await folder.isGone()) throw fileIsGone();
+  };
+  const cutter = new PartCutter({ start: 0, size: Infinity, sha256, store });
+  try {
+    for await (const chunk of body) await cutter.add(chunk);
+    const rest = await cutter.finish();
+    if (rest.end > rest.start) await store(rest);
+    const file = { id, name, type, size: rest.end, hash: hashOfBlocks(digests) };
+    await folder.putManifest(tagOf(file), parts);
+    if ((await folder.isGone()) || !hasAll(await folder.entries(), parts)) throw fileIsGone();
+    return file;
+  } catch (error) {
+    // The first error says most. What stays behind is collected, because nothing refers to it.
+    await cutter.finish().catch(() => {});
+    await folder.deleteBytes().catch(() => {});
+    throw error;
+  }
+}
+
+async function* read(
+  folder: FileFolder,
+  parts: readonly Part[],
+  range: ByteRange,
+): AsyncIterable<Uint8Array> {
+  let offset = range.start;
+  for (const part of parts) {
+    const end = Math.min(part.end, range.end);
+    if (offset < part.start) break;
+    if (offset >= end) continue;
+    const chunks = await folder.get(part, { start: offset - part.start, end: end - part.start });
+    for await (const chunk of chunks ?? []) {
+      offset += chunk.length;
+      yield chunk;
+    }
+  }
+  if (offset === range.end) return;
+  if (await folder.isGone()) throw fileIsGone();
+  throw new FileError('Damaged', `the store lacks the bytes of a file from offset ${offset} on`);
+}
