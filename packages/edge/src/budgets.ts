@@ -62,6 +62,9 @@ export const EDGE_BUDGETS = {
     recentBytes: MIB,
     chunkBytes: 2 * MIB,
     serverWriteBytes: 8 * MIB,
+    uploads: 4,
+    downloads: 32,
+    fileWaitMs: 1000,
   },
   /** `memoryBytes` of the stores of rooms. Half of it is written in one transaction, which holds the thread. */
   storeBytes: MIB / 2,

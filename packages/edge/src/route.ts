@@ -8,7 +8,7 @@ export const DEFAULT_PATH = '/bus';
 const ROUTE_OPTIONS: OptionTable<RouteOptions> = { tenant: 'function', path: 'string' };
 
 /**
- * Passes the requests of pages and streams to the object of their tenant. Returns undefined for all other requests.
+ * Passes the requests of pages, streams and files to the object of their tenant. Returns undefined for all other requests.
  *
  * @example
  * ```js
@@ -28,7 +28,7 @@ export function route<Id>(
   checkOptions('route', options, ROUTE_OPTIONS);
   const { tenant, path = DEFAULT_PATH } = options;
   const { pathname } = new URL(request.url);
-  if (pathname !== path && !servedBelow(path)(pathname)) return undefined;
+  if (pathname !== path && !servedBelow(path, true)(pathname)) return undefined;
   return Promise.resolve(tenant(request)).then((name) =>
     typeof name === 'string' && name !== ''
       ? objects.get(objects.idFromName(name)).fetch(request)

@@ -1,28 +1,36 @@
-/** What the front gives to the parts that serve `/streams` and `/pages`, and what they return. */
+/** What the front gives to the parts that serve its paths, and what they return. */
 import type { Identity } from '@odradek/rooms/server';
 import type { RequestHead } from './identify.ts';
 
 /** A request whose origin is allowed. The room server is serving. */
 export interface Call extends RequestHead {
-  /** GET, HEAD, POST, PUT or DELETE. */
+  /** GET, HEAD, POST, PUT or DELETE, and for uploads also PATCH. */
   readonly method: string;
   readonly query: URLSearchParams;
   readonly address: string | undefined;
+  /** From `Authorization: Bearer` or `?access_token=`. */
+  readonly token: string | undefined;
   /** `name` is in lower case. */
   header(name: string): string | undefined;
   /**
-   * Asks `authenticate`, with the cookies and the token of `Authorization: Bearer` or of `?access_token=`. Each call asks
+   * Asks `authenticate`, with the cookies and the token, which is by default that of the request. Each call asks
    * again, as a recheck needs it. The user is valid and stays the same, and the token has not expired.
    *
    * @throws HttpError 401, 429 when the user has too many open requests, or 503
    */
-  identify(): Promise<Identity>;
+  identify(token?: string): Promise<Identity>;
   /**
    * Reads the whole body, which counts against the budget until the call is over.
    *
    * @throws HttpError 408, 413, 415 for a compressed body, or 503 when the budget is used up
    */
   readBody(bytesMax: number): Promise<Uint8Array>;
+  /**
+   * The body, as fast as it is taken. The caller limits its size, its memory and its time.
+   *
+   * @throws HttpError 415 for a compressed body
+   */
+  streamBody(): AsyncIterable<Uint8Array>;
   /**
    * Waits until the budget has room for a response. The bytes count until the call is over, or until the returned
    * function is called. With a number, that function makes them count as so many.
@@ -44,6 +52,8 @@ export interface Call extends RequestHead {
 
 export interface Reply {
   readonly status: number;
+  /** Whether a page of any origin may show it, as in an `<img>`. */
+  readonly isEmbeddable?: boolean;
   /** Names in lower case. The front adds CORS, the security headers, the length, and by default `cache-control: no-store`. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
   /**
@@ -68,3 +78,11 @@ export class HttpError extends Error {
 
 export const unavailable = (reason: string): HttpError =>
   new HttpError(503, reason, { 'retry-after': '1' });
+
+export function decoded(part: string, subject = 'the path'): string {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    throw new HttpError(400, `${subject} has an invalid percent-encoding`);
+  }
+}

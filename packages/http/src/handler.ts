@@ -4,7 +4,10 @@ import { baseOf } from '@odradek/transport/http';
 import type { HttpHandler, HttpHandlerOptions } from './api.ts';
 import { serveAction } from './backend/actions.ts';
 import { checkKey } from './backend/keys.ts';
-import { HttpError, unavailable, type Reply } from './call.ts';
+import { HttpError, decoded, unavailable, type Reply } from './call.ts';
+import { FileRoutes } from './files/index.ts';
+import { ticketIn } from './files/tickets.ts';
+import { TUS_HEADERS } from './files/uploads.ts';
 import { Budget } from './front/budget.ts';
 import type { Exchange } from './front/exchange.ts';
 import { FetchExchange } from './front/fetch-exchange.ts';
@@ -17,6 +20,8 @@ import { createStreams, type Streams } from './streams/index.ts';
 
 const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'DELETE'];
 const ALLOW = METHODS.join(', ');
+const UPLOAD_ALLOW = 'HEAD, PATCH, POST';
+const FILE_ROUTE = /^(?:status(?:$|\?)|uploads\/|content\/)/;
 const START_TIMEOUT_MS = 10_000;
 const WAITING_MAX = 10_000;
 /** Whose share of the handler's memory the backends use. No user's id is empty. */
@@ -24,9 +29,13 @@ const BACKENDS = '';
 const STOPPING = 'the server is stopping';
 
 /** Returns a test of whether the handler at `path` serves a path, which may have a query. All others stay the app's. */
-export function servedBelow(path: string): (target: string) => boolean {
+export function servedBelow(path: string, hasFiles = false): (target: string) => boolean {
   const parts = ['streams', 'pages', 'backend'].map((part) => `${baseOf(path)}/${part}/`);
-  return (target) => parts.some((part) => target.startsWith(part));
+  const files = `${baseOf(path)}/files/`;
+  const isOfFiles = (target: string): boolean =>
+    target.startsWith(files) && FILE_ROUTE.test(target.slice(files.length));
+  return (target) =>
+    parts.some((part) => target.startsWith(part)) || (hasFiles && isOfFiles(target));
 }
 
 export function createHttpHandler(
@@ -36,7 +45,8 @@ export function createHttpHandler(
   const { server, verify, clock, logger } = options;
   const { app } = server;
   const base = baseOf(options.path);
-  const isServed = servedBelow(options.path);
+  const files = server.files && new FileRoutes(server.files, clock);
+  const isServed = servedBelow(options.path, files !== undefined);
   const refusalOf = createRequestCheck(app.origins, options.allowedHosts);
   const logRefusal = createRefusalLog(logger, clock);
   const onInvalidToken = (reason: string): void => logRefusal(`a token is invalid: ${reason}`);
@@ -66,22 +76,24 @@ export function createHttpHandler(
         404,
         `streams are at ${base}/streams/TOPIC/ROOM, and this is no such path`,
       );
-    const refusal = refusalOf(exchange);
+    const [part, name = '', ...rest] = target
+      .split('?', 1)[0]!
+      .slice(base.length + 1)
+      .split('/');
+    const fileRoute = part === 'files' ? name : undefined;
+    const refusal = refusalOf(exchange, fileRoute === 'content' && ticketIn(call) !== undefined);
     if (refusal === undefined) responder.origin = exchange.header('origin');
     else logRefusal(`a request was refused: ${refusal}`, { remoteAddress: exchange.address });
     // Without the header that allows its origin, a browser does not go on.
-    if (method === 'OPTIONS') return preflight(exchange);
+    if (method === 'OPTIONS') return preflight(exchange, fileRoute === 'uploads');
     if (refusal !== undefined) throw new HttpError(403, refusal);
-    if (!METHODS.includes(method))
+    if (fileRoute === undefined && !METHODS.includes(method))
       throw new HttpError(405, `the methods are ${ALLOW}`, { allow: ALLOW });
     if (isClosed) throw unavailable(STOPPING);
     const starting = (): HttpError => unavailable('the rooms are starting');
     if (!isReady && !(await call.waitFor(() => started, START_TIMEOUT_MS, starting)))
       throw unavailable('the rooms cannot start');
-    const [part, name = '', ...rest] = target
-      .split('?', 1)[0]!
-      .slice(base.length + 1)
-      .split('/');
+    if (fileRoute !== undefined) return files!.serve(call, fileRoute, rest);
     if (part === 'pages') return pages.serve(call, [name, ...rest].join('/'));
     if (part === 'backend') return serveBackend(server, call, [name, ...rest].join('/'));
     return streams.serve(call, decoded(name), decoded(rest.join('/')));
@@ -140,20 +152,13 @@ function serveBackend(server: RoomServer, call: OpenCall, action: string): Promi
 }
 
 /** An allowed page may send any header, because `authenticate` may ask for any. */
-const preflight = (exchange: Exchange): Reply => ({
+const preflight = (exchange: Exchange, isOfUpload: boolean): Reply => ({
   status: 204,
   headers: {
-    allow: ALLOW,
-    'access-control-allow-methods': ALLOW,
+    ...(isOfUpload && TUS_HEADERS),
+    allow: isOfUpload ? UPLOAD_ALLOW : ALLOW,
+    'access-control-allow-methods': isOfUpload ? UPLOAD_ALLOW : ALLOW,
     'access-control-allow-headers': exchange.header('access-control-request-headers') ?? '',
     'access-control-max-age': '7200',
   },
 });
-
-function decoded(part: string): string {
-  try {
-    return decodeURIComponent(part);
-  } catch {
-    throw new HttpError(400, 'the path has an invalid percent-encoding');
-  }
-}

@@ -16,6 +16,7 @@ import type { Listener, Logger } from '@odradek/ports';
 import { listenError } from '@odradek/transport/tcp';
 import type { ServerTls } from '@odradek/transport/tls';
 import { createHostCheck } from '@odradek/transport/websocket';
+import { isUploading } from './rooms/request-body.ts';
 
 export interface HttpRequest {
   readonly method: 'GET' | 'HEAD';
@@ -119,6 +120,7 @@ export async function createHttpServer(options: HttpServerOptions): Promise<List
     else options.onUpgrade(request, socket as Socket, head);
   });
   server.on('clientError', ({ code = '' }: NodeJS.ErrnoException, socket) => {
+    if (code === 'ERR_HTTP_REQUEST_TIMEOUT' && isUploading(socket)) return;
     // Browsers open connections ahead. They would take an answer on an unused one for that of their next request.
     if (socket.writable && code !== 'ECONNRESET' && (socket as Socket).bytesRead > 0)
       socket.end(

@@ -21,6 +21,8 @@ export interface Exchange extends RequestHead {
   start(listener: ExchangeListener): void;
   /** Passes the body to `onChunk`, which keeps the chunks, until that returns false. Then `onEnd` is not called. */
   read(onChunk: (chunk: Uint8Array) => boolean, onEnd: () => void): void;
+  /** In place of `read`, for a body that is too large to keep. Throws if the app has read it already. */
+  openBody(): BodyReader;
   /** Sends a whole response. */
   respond(status: number, headers: ResponseHeaders, body: string | Uint8Array | undefined): void;
   /** Begins a response whose body follows. */
@@ -32,6 +34,13 @@ export interface Exchange extends RequestHead {
   abort(): void;
   /** The server is closing, so the connection must end with this response. */
   makeLast(): void;
+}
+
+export interface BodyReader {
+  /** Undefined at the end. */
+  next(): Promise<Uint8Array | undefined>;
+  /** The rest is not needed. */
+  release(): void;
 }
 
 export interface ExchangeListener {

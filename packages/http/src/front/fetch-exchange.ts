@@ -1,4 +1,4 @@
-import type { Exchange, ExchangeListener, ResponseHeaders } from './exchange.ts';
+import type { BodyReader, Exchange, ExchangeListener, ResponseHeaders } from './exchange.ts';
 
 /** An exchange for a host that has `Request` and `Response`. */
 export class FetchExchange implements Exchange {
@@ -56,6 +56,15 @@ export class FetchExchange implements Exchange {
     readAll().catch(() => this.#listener.onGone());
   }
 
+  openBody(): BodyReader {
+    const reader = this.#request.body?.getReader();
+    return {
+      next: async () => (await reader?.read())?.value,
+      // Some hosts end the connection when a body is cancelled, and then the answer is lost.
+      release() {},
+    };
+  }
+
   respond(status: number, headers: ResponseHeaders, body: string | Uint8Array | undefined): void {
     this.#resolve(new Response((body ?? null) as BodyInit | null, { status, headers }));
   }
@@ -69,7 +78,7 @@ export class FetchExchange implements Exchange {
         this.#listener.onGone();
       },
     });
-    this.#resolve(new Response(body, { status, headers }));
+    this.#resolve(new Response(withLength(body, headers['content-length']), { status, headers }));
   }
 
   write(chunk: Uint8Array): boolean {
@@ -88,4 +97,15 @@ export class FetchExchange implements Exchange {
   }
 
   makeLast(): void {}
+}
+
+declare const FixedLengthStream: (new (length: number) => TransformStream) | undefined;
+
+/** Cloudflare's runtime drops the header Content-Length, unless the stream itself has that length. */
+function withLength(body: ReadableStream, length: string | undefined): ReadableStream {
+  if (length === undefined || typeof FixedLengthStream === 'undefined') return body;
+  const { readable, writable } = new FixedLengthStream(Number(length));
+  // Each end learns of the other's failure through the pipe.
+  body.pipeTo(writable).catch(() => {});
+  return readable;
 }

@@ -5,7 +5,7 @@ import { HttpError, unavailable, type Call } from '../call.ts';
 import { identify, type Identification } from '../identify.ts';
 import type { RefusalLog } from '../refusal-log.ts';
 import type { Budget, Holder } from './budget.ts';
-import type { Exchange } from './exchange.ts';
+import type { BodyReader, Exchange } from './exchange.ts';
 
 /** Requests that wait for the start of the rooms or for `authenticate`. Anybody can send them. */
 export const STRANGERS_MAX = 2_048;
@@ -66,6 +66,11 @@ export class OpenCall implements Call {
     return (this.#query ??= new URLSearchParams(at < 0 ? '' : target.slice(at + 1)));
   }
 
+  get token(): string | undefined {
+    const bearer = BEARER.exec(this.header('authorization') ?? '')?.[1];
+    return bearer ?? this.query.get('access_token') ?? undefined;
+  }
+
   header(name: string): string | undefined {
     return this.#exchange.header(name);
   }
@@ -98,13 +103,9 @@ export class OpenCall implements Call {
     }
   }
 
-  async identify(): Promise<Identity> {
+  async identify(token: string | undefined = this.token): Promise<Identity> {
     const { identification, clock, logRefusal } = this.#front;
     const { ruleTimeoutMs } = identification.app.limits;
-    const token =
-      BEARER.exec(this.header('authorization') ?? '')?.[1] ??
-      this.query.get('access_token') ??
-      undefined;
     const ask = async (): Promise<Identity | undefined> => {
       try {
         return await identify(this.method, this.#exchange, token, identification);
@@ -145,8 +146,7 @@ export class OpenCall implements Call {
     const tooLarge = (): HttpError =>
       new HttpError(413, `the body may have at most ${bytesMax} bytes`);
     if (Number(this.header('content-length')) > bytesMax) throw tooLarge();
-    if ((this.header('content-encoding') ?? 'identity') !== 'identity')
-      throw new HttpError(415, 'the body must not be compressed');
+    this.#checkEncoding();
     const { budget } = this.#front;
     const holder = this.#account ?? this.#front.ofStrangers;
     let body: Uint8Array = new Uint8Array(0);
@@ -172,6 +172,18 @@ export class OpenCall implements Call {
       };
       this.#exchange.read(add, () => resolve(body.subarray(0, length)));
     });
+  }
+
+  streamBody(): AsyncIterable<Uint8Array> {
+    this.#checkEncoding();
+    const reader = this.#exchange.openBody();
+    this.onOver(() => reader.release());
+    return chunksOf(reader);
+  }
+
+  #checkEncoding(): void {
+    if ((this.header('content-encoding') ?? 'identity') !== 'identity')
+      throw new HttpError(415, 'the body must not be compressed');
   }
 
   async reserve(bytes: number): Promise<(bytes?: number) => void> {
@@ -237,6 +249,10 @@ export class OpenCall implements Call {
       if (timer !== undefined) clock.clearTimeout(timer);
     });
   }
+}
+
+async function* chunksOf(reader: BodyReader): AsyncIterable<Uint8Array> {
+  for (let chunk = await reader.next(); chunk; chunk = await reader.next()) yield chunk;
 }
 
 function grown(bytes: Uint8Array, length: number): Uint8Array {

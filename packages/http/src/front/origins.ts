@@ -35,22 +35,24 @@ export function createUpgradeCheck(
  *   and `Cross-Origin-Resource-Policy` keeps the answer from the page.
  * - Those of a page with the same origin, whose name may be rebound to this server. Such a page looks like a program,
  *   and can set `X-Forwarded-Proto`. But it has no TLS, so it cannot send `Sec-Fetch-Site`.
+ *
+ * Both pass if they have a ticket for a file, which only an allowed page can get. The route verifies it.
  */
 export function createRequestCheck(
   origins: readonly string[],
   allowedHosts: readonly string[],
-): (request: Head) => string | undefined {
+): (request: Head, hasTicket?: boolean) => string | undefined {
   const checkOrigin = createAppOriginCheck(origins, allowedHosts);
   const checkListed = createOriginCheck(origins, { mustBeListed: true });
   const checkHost = createHostCheck('localhost', allowedHosts);
-  return (request) => {
+  return (request, hasTicket = false) => {
     const { method, host } = request;
     const headers = headersOf(request, (name) => request.header(name));
     const ofOrigin = checkOrigin(headers);
     if (!ofOrigin.allowed) return ofOrigin.reason;
     if (RUNS.test(request.header('sec-fetch-dest') ?? request.header('service-worker') ?? ''))
       return 'a stream cannot be loaded as a script or a style';
-    if (headers.origin !== undefined) return undefined;
+    if (headers.origin !== undefined || hasTicket) return undefined;
     const site = request.header('sec-fetch-site');
     if (site !== undefined)
       return site === 'same-origin' || site === 'none'

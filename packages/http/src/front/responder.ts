@@ -9,7 +9,7 @@ const PART_BYTES = 64 * 1024;
 export const STALL_TIMEOUT_MS = 60_000;
 
 const EXPOSED =
-  'stream-next-offset, stream-cursor, stream-up-to-date, stream-closed, stream-ttl, stream-expires-at, stream-sse-data-encoding, producer-epoch, producer-seq, producer-expected-seq, producer-received-seq, odradek-version, etag, location, retry-after';
+  'stream-next-offset, stream-cursor, stream-up-to-date, stream-closed, stream-ttl, stream-expires-at, stream-sse-data-encoding, producer-epoch, producer-seq, producer-expected-seq, producer-received-seq, odradek-version, etag, location, retry-after, tus-resumable, tus-version, upload-offset, upload-length, accept-ranges, content-range, content-disposition';
 
 const encoder = /* @__PURE__ */ new TextEncoder();
 
@@ -52,9 +52,10 @@ export class Responder implements ExchangeListener {
   }
 
   /** Throws if a header is invalid, and then another reply can be sent. Rejects if the body's iterable does. */
-  send({ status, headers: own, body }: Reply): Promise<void> | undefined {
+  send({ status, headers: own, body, isEmbeddable }: Reply): Promise<void> | undefined {
     if (this.#state !== 'unanswered') return undefined;
     const headers = this.#headersWith(own);
+    if (isEmbeddable) headers['cross-origin-resource-policy'] = 'cross-origin';
     if (this.#exchange.method === 'HEAD' || status === 204 || status === 304) body = undefined;
     if (typeof body === 'object' && Symbol.asyncIterator in body)
       return this.#begin(status, headers, body);
@@ -85,12 +86,13 @@ export class Responder implements ExchangeListener {
 
   #begin(status: number, headers: ResponseHeaders, chunks: Chunks): Promise<void> {
     this.#exchange.begin(status, headers);
-    this.#state = 'resting';
-    return this.#pump(chunks);
+    // A body of a known length must not seem complete when it is cut off.
+    return this.#pump(chunks, 'content-length' in headers ? 'sending' : 'resting');
   }
 
-  async #pump(chunks: Chunks): Promise<void> {
+  async #pump(chunks: Chunks, betweenChunks: 'sending' | 'resting'): Promise<void> {
     const call = this.#call;
+    this.#state = betweenChunks;
     try {
       for await (const chunk of chunks) {
         if (call.isOver) return;
@@ -99,8 +101,9 @@ export class Responder implements ExchangeListener {
         for (let at = 0; at < bytes.length && !call.isOver; at += PART_BYTES)
           if (!this.#exchange.write(bytes.subarray(at, at + PART_BYTES))) await this.#drained();
         if (call.isOver) return;
-        this.#state = 'resting';
+        this.#state = betweenChunks;
       }
+      if (!call.isOver) this.#state = 'resting';
     } catch (error) {
       if (call.isOver) return;
       this.#state = 'sending';

@@ -43,7 +43,7 @@ export const FETCH_OPTIONS: OptionTable<FetchOptions> = {
 export interface HostedRooms {
   /**
    * Serves pages and streams on the port of the app's HTTP server: the WebSocket at `/bus`, and the requests below
-   * `/bus/streams/`, `/bus/pages/` and `/bus/backend/`. Other requests and WebSockets are left to the app. Closing the server
+   * `/bus/streams/`, `/bus/pages/`, `/bus/files/` and `/bus/backend/`. Other requests and WebSockets are left to the app. Closing the server
    * disconnects the pages, and so does the returned function, which undoes the call.
    *
    * @throws TypeError when `server` is not a server of Node, but for example an Express app
@@ -51,7 +51,7 @@ export interface HostedRooms {
    */
   attach(server: AttachableServer, options?: AttachOptions): () => void;
   /**
-   * Answers a request below `/bus/streams/`, `/bus/pages/` or `/bus/backend/`, in a server that has `Request` and `Response`: that of Bun,
+   * Answers a request below `/bus/streams/`, `/bus/pages/`, `/bus/files/` or `/bus/backend/`, in a server that has `Request` and `Response`: that of Bun,
    * Deno, Hono or Next.js. Other paths get a 404. It opens no WebSocket, so pages use HTTP.
    *
    * @throws RangeError when `options.path` is invalid

@@ -1,6 +1,13 @@
 /** Gives a request of `node:http` or `node:http2` to the HTTP handler, without a `Request` or a `Response`. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Exchange, ExchangeListener, RequestHead, ResponseHeaders } from '@odradek/http';
+import type {
+  BodyReader,
+  Exchange,
+  ExchangeListener,
+  RequestHead,
+  ResponseHeaders,
+} from '@odradek/http';
+import { RequestBody } from './request-body.ts';
 
 const hostOf = ({ headers }: IncomingMessage): string =>
   headers.host ?? (headers[':authority'] as string | undefined) ?? '';
@@ -67,6 +74,10 @@ export class NodeExchange implements Exchange {
     const onData = (chunk: Uint8Array): unknown =>
       onChunk(chunk) || request.off('data', onData).off('end', onEnd);
     request.on('data', onData).on('end', onEnd);
+  }
+
+  openBody(): BodyReader {
+    return new RequestBody(this.#request);
   }
 
   respond(status: number, headers: ResponseHeaders, body: string | Uint8Array | undefined): void {

@@ -123,7 +123,7 @@ export function acceptingRequests(
 ): RequestAcceptor {
   let handler: HttpHandler | undefined;
   return {
-    takes: servedBelow(path),
+    takes: servedBelow(path, options.app.hasFiles),
     handle(request, response, isClosing = false) {
       const server = options.server();
       if (server === undefined || isClosing) {

@@ -11,6 +11,7 @@ import type { SavedPage } from './connections/saved-page.ts';
 import type { AuthorErasure, EraseOptions } from './erasure/api.ts';
 import type { ServerRoom } from './server-code/room-api.ts';
 import type { ServerShares, SharesParts } from './peers/shares/server-shares.ts';
+import type { RoomFiles } from './files/access/api.ts';
 import type { RoomStreams } from './streams/api.ts';
 import type { SavedDebts } from './users/accounts.ts';
 import type { RoomBudgets } from './log/budgets.ts';
@@ -107,6 +108,8 @@ export interface RoomServer {
   sendAway(isLeaving: (connection: Connection) => boolean): void;
   /** The rooms as streams, for the handler of HTTP. */
   readonly streams: RoomStreams;
+  /** Uploads and downloads, for the handler of HTTP. Undefined in an app without files. */
+  readonly files: RoomFiles | undefined;
   /** Throws RangeError for an invalid name. */
   room(name: string): ServerRoom;
   /**

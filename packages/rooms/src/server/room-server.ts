@@ -6,6 +6,7 @@ import { limitsOf } from '../app/limits.ts';
 import type { RecheckOptions, RoomServer, RoomServerOptions } from './api.ts';
 import { bridgesOf } from './bridges/bridge-port.ts';
 import { createServices } from './create-services.ts';
+import { FileAccess } from './files/access/file-access.ts';
 import { Handlers } from './handlers/handlers.ts';
 import { RECHECK_OPTIONS } from './server-code/option-tables.ts';
 import { roomLister } from './readers/list-rooms.ts';
@@ -50,6 +51,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     recheck(selection) {
       pages.recheck(selection);
       streams.recheck(selection);
+      files?.recheck(selection);
     },
     onGap() {
       pages.disconnectAll('the server reads a log again');
@@ -57,6 +59,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     },
   });
   const { logs, presence, rechecks, serverWriter, warnings } = services;
+  const files = services.files && new FileAccess(services, options.budgets);
   const listRooms = roomLister(services);
   const lookups = lookupsOf(services, listRooms);
   const desk = new QuestionDesk(channel, services, (it) => answer(pages, lookups, server, it));
@@ -68,17 +71,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
   // `recheck` needs only the control topic, so it does not wait until the store is built.
   const topicsExist = whenTopicsExist(options, channel.changes, warnings);
   const serving = topicsExist.then(async (topics) => {
-    void channel.run(() => createControlTopic(options));
-    const first = isAlone ? 0 : channel.send();
-    const state = topics.find(({ name }) => name === stateTopicOf(app.name))!;
-    const own = topics.filter(({ name }) => app.topics.has(name));
-    await logs.open(state, own);
-    services.formerIndexes.open();
-    await services.followedRows.open();
-    if (shares) await shares.open(topics.find(({ name }) => name === sharesTopicOf(app.name))!);
-    await handlers.open();
-    await channel.changes.until(() => channel.confirmed.number >= first);
-    if (services.followedRows.mayExist) await services.holds.open();
+    await openParts(options, { services, channel, shares }, handlers, topics);
     desk.isReady = true;
     services.calls?.open();
   });
@@ -104,6 +97,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     if (shares) await shares.handOver();
     pages.close();
     streams.close();
+    if (files) await files.close();
     const lastCalls = handlers.close();
     if (lastCalls !== undefined) await lastCalls;
     services.calls?.close();
@@ -118,7 +112,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     await ready.catch(() => {});
     await Promise.all([stores.close(), stopped]);
   };
-  const measured = [handlers, bridges, shares];
+  const measured = [handlers, bridges, shares, files];
   let closing: Promise<void> | undefined;
   const server: RoomServer = {
     app,
@@ -126,6 +120,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     serving,
     hasTopics: topicsExist,
     streams,
+    files,
     accept: (...page) => void pages.accept(...page),
     acceptPeer: (connection) => (shares ? shares.links.accept(connection) : connection.destroy()),
     sendAway: (isLeaving) => pages.sendAway(isLeaving),
@@ -142,6 +137,26 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     close: () => (closing ??= close()),
   };
   return server;
+}
+
+async function openParts(
+  options: RoomServerOptions,
+  { services, channel, shares }: ReturnType<typeof createServices>,
+  handlers: Handlers,
+  topics: readonly TopicFacts[],
+): Promise<void> {
+  const { app, logs } = services;
+  void channel.run(() => createControlTopic(options));
+  const first = options.isAlone ? 0 : channel.send();
+  const state = topics.find(({ name }) => name === stateTopicOf(app.name))!;
+  const own = topics.filter(({ name }) => app.topics.has(name));
+  await logs.open(state, own);
+  services.formerIndexes.open();
+  await services.followedRows.open();
+  if (shares) await shares.open(topics.find(({ name }) => name === sharesTopicOf(app.name))!);
+  await handlers.open();
+  await channel.changes.until(() => channel.confirmed.number >= first);
+  if (services.followedRows.mayExist) await services.holds.open();
 }
 
 function sayFarewell(channel: ControlChannel): Promise<boolean> {

@@ -43,6 +43,9 @@ export interface StoredFile {
 /** The files of one app in a `BlobStore`. It knows no rights. Several servers can use it at once. */
 export interface FileContents {
   stateOf(room: string, file: FileRef): Promise<StoredState>;
+  /** Cheaper than `stateOf`. */
+  statusOf(room: string, file: FileRef): Promise<StoredState['status']>;
+  isGone(room: string, id: string): Promise<boolean>;
   /**
    * Adds bytes at `offset`, and keeps those that have arrived if `body` fails. With the last byte it verifies the hash.
    * It does not read `body` if the file is ready or gone.
@@ -55,6 +58,8 @@ export interface FileContents {
     offset: number,
     body: AsyncIterable<Uint8Array>,
   ): Promise<StoredState>;
+  /** Tells of each file that `append` completes on this server. Returns a function that removes the listener. */
+  onArrival(listener: (room: string, key: string) => void): () => void;
   /** Stores a file whose size and hash are not known yet. Its id must be new. */
   write(
     room: string,

@@ -1,11 +1,12 @@
 /**
  * - Invalid: the request makes no sense.
  * - Unauthenticated: nobody is signed in, or another user.
+ * - NotAllowed: the rule `attach` refuses the file.
  * - Missing: there is no such file, or the user may not know of it.
  * - Pending: the bytes have yet to arrive.
  * - Gone: the bytes were erased.
  * - Conflict: the upload is at another offset.
- * - TooLarge: there are more bytes than the reference says.
+ * - TooLarge: there are more bytes than the reference says, or than a limit allows.
  * - Mismatch: the bytes do not fit the hash.
  * - Damaged: the store has lost bytes of a verified file.
  * - Full: the store has no space.
@@ -14,6 +15,7 @@
 export type FileProblem =
   | 'Invalid'
   | 'Unauthenticated'
+  | 'NotAllowed'
   | 'Missing'
   | 'Pending'
   | 'Gone'

@@ -1,7 +1,7 @@
 /** Keeps each file as parts that never change, and a manifest that names them once they are verified. */
 import { sha256 as portableSha256 } from '@noble/hashes/sha2.js';
 import type { BlobStore, ByteRange, SubtleCryptoLike } from '@odradek/ports';
-import { hashOfBlocks } from '../../../files/identity.ts';
+import { fileKeyOf, hashOfBlocks } from '../../../files/identity.ts';
 import type { FileRef } from '../../../files/reference.ts';
 import type { FileContents } from '../api.ts';
 import { FileError, fileIsGone } from './errors.ts';
@@ -30,6 +30,7 @@ export function createFileContents(options: FileContentsOptions): FileContents {
       : portableSha256(bytes);
   const folderOf = (room: string, id: string): FileFolder =>
     new FileFolder(blobs, prefixOfFile(appName, room, id));
+  const listeners = new Set<(room: string, key: string) => void>();
   return {
     async stateOf(room, file) {
       const folder = folderOf(room, file.id);
@@ -37,6 +38,8 @@ export function createFileContents(options: FileContentsOptions): FileContents {
       if (status !== 'pending') return { status };
       return { status, offset: (await progressIn(folder, file)).offset };
     },
+    statusOf: async (room, file) => (await standingOf(folderOf(room, file.id), file)).status,
+    isGone: async (room, id) => folderOf(room, id).isGone(),
     async append(room, file, offset, body) {
       const folder = folderOf(room, file.id);
       const { status } = await standingOf(folder, file);
@@ -44,7 +47,14 @@ export function createFileContents(options: FileContentsOptions): FileContents {
       const progress = await progressIn(folder, file);
       if (offset !== progress.offset)
         throw new FileError('Conflict', `the upload is at offset ${progress.offset}`);
-      return new Upload(folder, file, progress, sha256).run(body);
+      const state = await new Upload(folder, file, progress, sha256).run(body);
+      if (state.status === 'ready')
+        for (const listener of listeners) listener(room, fileKeyOf(file));
+      return state;
+    },
+    onArrival(listener) {
+      listeners.add(listener);
+      return () => void listeners.delete(listener);
     },
     write: async (room, file, body) => write(folderOf(room, file.id), file, body, sha256),
     async read(room, file, range = { start: 0, end: file.size }) {

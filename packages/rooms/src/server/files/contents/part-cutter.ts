@@ -12,9 +12,6 @@ export interface Cut {
   readonly digests: readonly Uint8Array[];
 }
 
-/** The most memory that a cutter needs. */
-export const CUTTER_BYTES: number = 2 * PART_BYTES;
-
 export interface CutterOptions {
   /** The start of a part. */
   readonly start: number;

@@ -60,7 +60,8 @@ export class Upload {
     } catch (error) {
       const state = await this.#tidy();
       const isOvertaken = error instanceof FileError && error.problem === 'Conflict';
-      if (isOvertaken && state.status !== 'pending') return state;
+      // A request can also fail behind its last byte.
+      if (state.status === 'ready' || (isOvertaken && state.status === 'gone')) return state;
       throw error;
     }
     return this.#tidy();

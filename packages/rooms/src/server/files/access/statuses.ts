@@ -1,0 +1,101 @@
+/** Tells a user the status of some files, and waits for a change if they know it already. */
+import { idInFileKey } from '../../../files/identity.ts';
+import {
+  STATUS_FILES_MAX,
+  STATUS_WAIT_MS_MAX,
+  type FileStatus,
+  type StatusRequest,
+} from '../../../files/protocol.ts';
+import type { FileRef } from '../../../files/reference.ts';
+import { FileError } from '../contents/errors.ts';
+import type { FilePlace } from './api.ts';
+import { isOwn, ownFile, visibleFile } from './lookups.ts';
+import { textOf } from './parts.ts';
+import type { Visitor } from './visitor.ts';
+
+const LOOKUPS_AT_ONCE = 6;
+/** Only the store tells of an upload at another server. A bucket charges for each question. */
+const POLL_MS_MIN = 1000;
+const POLL_MS_PER_FILE = 100;
+
+interface Found {
+  readonly place: FilePlace;
+  readonly status: FileStatus;
+  readonly file?: FileRef;
+}
+
+export async function statusesOf(
+  visitor: Visitor,
+  { files, waitMs = 0 }: StatusRequest,
+): Promise<readonly FileStatus[]> {
+  if (files.length > STATUS_FILES_MAX)
+    throw new FileError('Invalid', `a request may name at most ${STATUS_FILES_MAX} files`);
+  if (files.length > 1) visitor.pay(files.length - 1);
+  const arrived = new Set<string>();
+  const named = new Set(files.map(textOf));
+  const unlisten = visitor.parts.contents.onArrival((room, key) => {
+    if (!named.has(textOf({ room, key }))) return;
+    arrived.add(textOf({ room, key }));
+    visitor.changes.notify();
+  });
+  const lookUpAll = (): Promise<Found[]> =>
+    visitor.ask(() => inGroups(files, (place) => lookUp(visitor, place)));
+  try {
+    let found = await lookUpAll();
+    const isKnown = found.every(({ status }, at) => status === files[at]!.status);
+    if (isKnown && waitMs > 0 && visitor.beginWaiting()) {
+      // The time of the answer must not tell of a file that the user cannot see.
+      const open = found.filter(
+        ({ status, place }) =>
+          status === 'pending' || (status === 'unknown' && isOwn(visitor, place)),
+      );
+      const hasArrived = (): boolean => open.some(({ place }) => arrived.has(textOf(place)));
+      await waitForChange(visitor, open, hasArrived, Math.min(waitMs, STATUS_WAIT_MS_MAX));
+      found = await lookUpAll();
+    }
+    return found.map(({ status }) => status);
+  } finally {
+    unlisten();
+  }
+}
+
+async function lookUp(visitor: Visitor, place: FilePlace): Promise<Found> {
+  const { contents } = visitor.parts;
+  const isOwner = isOwn(visitor, place);
+  const file = await (isOwner ? ownFile : visibleFile)(visitor, place);
+  if (file !== undefined) return { place, file, status: await contents.statusOf(place.room, file) };
+  // The owner's device may still have bytes that it must erase, too.
+  const isGone = isOwner && (await contents.isGone(place.room, idInFileKey(place.key)));
+  return { place, status: isGone ? 'gone' : 'unknown' };
+}
+
+async function waitForChange(
+  visitor: Visitor,
+  open: readonly Found[],
+  hasArrived: () => boolean,
+  waitMs: number,
+): Promise<void> {
+  const { services, contents, uploads, idleWaitMs } = visitor.parts;
+  const startMs = services.clock.monotonicMs();
+  const pollMs = Math.max(POLL_MS_MIN, open.length * POLL_MS_PER_FILE);
+  const hasChanged = async ({ place, file }: Found): Promise<boolean> =>
+    file === undefined
+      ? (await ownFile(visitor, place)) !== undefined
+      : (await contents.statusOf(place.room, file)) !== 'pending';
+  const leftMs = (): number => {
+    const isArriving = open.some(({ place }) => uploads.has(textOf(place)));
+    const allowedMs = isArriving ? waitMs : Math.min(waitMs, idleWaitMs);
+    return Math.floor(startMs + allowedMs - services.clock.monotonicMs());
+  };
+  while (leftMs() > 0) {
+    if (await visitor.changes.until(hasArrived, Math.min(pollMs, leftMs()))) return;
+    if (leftMs() > 0 && (await inGroups(open, hasChanged)).includes(true)) return;
+  }
+}
+
+async function inGroups<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
+  const results: R[] = [];
+  for (let at = 0; at < items.length; at += LOOKUPS_AT_ONCE)
+    results.push(...(await Promise.all(items.slice(at, at + LOOKUPS_AT_ONCE).map(work))));
+  return results;
+}
