@@ -19,15 +19,17 @@ export interface Limits {
     readonly connections: number;
     /** The memory for the user's rooms, subscriptions, queries and presence. Waiting writes and reads each get a quarter more. */
     readonly memoryBytes: number;
-    /** The bytes of the events and rows whose author the user is. No limit by default. */
+    /** The bytes of the events and rows whose author the user is, and of the user's files. No limit by default. */
     readonly storedBytes: number;
+    /** The bytes of the files that the user has attached. A file counts until `unusedFileMs` after its last reference. */
+    readonly storedFileBytes: number;
   };
   readonly connection: Rates;
   /** The bytes of a record's key, value and headers. */
   readonly recordBytes: number;
   /** The bytes of the JSON of a signal or a presence. */
   readonly signalBytes: number;
-  /** The bytes of a room's events and rows, in all topics. No limit by default. */
+  /** The bytes of a room's events, rows and files, in all topics. No limit by default. */
   readonly roomStoredBytes: number;
   /** The bytes of one file that a user attaches. */
   readonly fileBytes: number;
@@ -52,6 +54,7 @@ const DEFAULTS: Limits = {
     connections: 50,
     memoryBytes: 32 * 1024 * 1024,
     storedBytes: Infinity,
+    storedFileBytes: 10 * 1024 * 1024 * 1024,
     rooms: 5000,
     recordsPerSecond: 200,
     signalsPerSecond: 120,

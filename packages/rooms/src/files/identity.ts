@@ -10,19 +10,24 @@ export const BLOCK_BYTES: number = 2 ** 20;
 
 const NONCE_BYTES = 12;
 const TAG_DIGITS = 32;
+const GROUP_DIGITS = 3;
 
 const tagOf = (...parts: readonly unknown[]): string =>
   bytesToHex(sha256(utf8Encode(JSON.stringify(parts)))).slice(0, TAG_DIGITS);
 
+/** All ids of an owner begin with this, and so do those of one in 4,096 others. A store finds a user's files by it. */
+export const idPrefixOf = (owner: string | null): string =>
+  FILE_ID_PREFIX + tagOf('group', owner).slice(0, GROUP_DIGITS);
+
 const idOf = (nonce: string, owner: string | null): string =>
-  FILE_ID_PREFIX + nonce + tagOf('owner', nonce, owner);
+  idPrefixOf(owner) + nonce + tagOf('owner', nonce, owner);
 
 /** The *owner* is the user who attaches the file, or null for server code. Nobody can make an id that fits two owners. */
 export const newFileId = (random: Pick<Random, 'bytes'>, owner: string | null): string =>
-  idOf(bytesToHex(random.bytes(NONCE_BYTES)), owner);
+  idOf(bytesToHex(random.bytes(NONCE_BYTES)).slice(GROUP_DIGITS), owner);
 
 export const isOwnerOf = (owner: string | null, id: string): boolean =>
-  id === idOf(id.slice(FILE_ID_PREFIX.length, -TAG_DIGITS), owner);
+  id === idOf(id.slice(FILE_ID_PREFIX.length + GROUP_DIGITS, -TAG_DIGITS), owner);
 
 /** Takes the SHA-256 of each block. An empty file has no block. */
 export function hashOfBlocks(digests: Iterable<Uint8Array>): string {

@@ -75,6 +75,7 @@ export function createServices(
   const presence = new Presence(channel, { clock, warnings, rechecks, isSharing });
   const heardIds = (): readonly string[] => presence.peerIds;
   const serverWriter = new ServerWriter(serverId, clock, budgets?.serverWriteBytes);
+  const needsQuotas = hasQuotas(app) || app.hasFiles;
   const logs: RoomLogs = new RoomLogs({
     ...{ brokers, stores, budgets, logger, warnings, writerOf, serverWriter },
     counters,
@@ -89,14 +90,16 @@ export function createServices(
       quotas?.doubtAll();
       onGap();
     },
-    onSized: hasQuotas(app) ? (record, hasRows) => quotas!.applied(record, hasRows) : undefined,
+    hasQuotas: hasQuotas(app),
+    unusedFileMs: app.hasFiles ? app.limits.unusedFileMs : undefined,
+    onSized: needsQuotas ? (record, hasRows) => quotas!.applied(record, hasRows) : undefined,
     rightOfWay: new RightOfWay(channel, clock, heardIds),
   });
   const otherTopics = new OtherTopics(app, cluster, logs);
   const common = { app, serverId, cluster, clock, random, logger, warnings, logs, otherTopics };
   const { shares, calls } =
     options.peers?.createPeers({ ...common, stores, channel, heardIds }) ?? {};
-  const quotas = hasQuotas(app) ? new Quotas({ app, logs, shares, calls }, clock) : undefined;
+  const quotas = needsQuotas ? new Quotas({ app, logs, shares, calls }, clock) : undefined;
   const services: Services = {
     ...common,
     ...{ presence, rechecks, holds, quotas, whyClosed },

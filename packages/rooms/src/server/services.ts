@@ -54,7 +54,7 @@ export interface Services {
   readonly accounts: Accounts;
   readonly ruleCalls: RuleCalls;
   readonly refusalGuard: RefusalGuard;
-  /** Undefined if the app has none. */
+  /** Undefined if the app has neither quotas nor files. */
   readonly quotas: Quotas | undefined;
   /** Undefined if the app has none. */
   readonly files?: Files | undefined;

@@ -37,6 +37,7 @@ export interface Stores {
     hasRows: boolean,
     hasQuotas?: boolean,
     tables?: StoreContent['tables'],
+    unusedFileMs?: StoreContent['unusedFileMs'],
   ): PartitionStore;
   /** Imports the index of an earlier version, if there is one. It comes before the first record is applied. */
   upgrade(store: PartitionStore, isValid: CheckpointTest): Promise<void>;
@@ -96,11 +97,11 @@ export function openStores(options: StoresOptions): Stores {
   }
 
   return {
-    storeOf(name, hasRows, hasQuotas = false, tables = []) {
+    storeOf(name, hasRows, hasQuotas = false, tables = [], unusedFileMs) {
       if (closed !== undefined) throw new Error('the stores of rooms are closed');
       assertFileName(name);
       if (name.includes('/')) throw new RangeError(`the name of the store ${name} contains "/"`);
-      const content = { hasRows, hasQuotas, tables };
+      const content = { hasRows, hasQuotas, tables, unusedFileMs };
       const open = (): Promise<Table> => engine.open(name, (damage) => store.fail(damage));
       const store: PartitionStore =
         stores.get(name) ?? new PartitionStore(parts, name, open, content);

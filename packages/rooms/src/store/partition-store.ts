@@ -36,6 +36,8 @@ export interface StoreParts {
 export interface StoreContent {
   readonly hasRows: boolean;
   readonly hasQuotas: boolean;
+  /** As in the app's limits. With it, the store has an index of files. */
+  readonly unusedFileMs?: number | undefined;
   /** The store has their indexes, and no others. */
   readonly tables: readonly IndexedTable[];
 }
@@ -74,6 +76,7 @@ export class PartitionStore implements Buffered {
   readonly #openTable: () => Promise<Table>;
   readonly #hasRows: boolean;
   readonly #hasQuotas: boolean;
+  readonly #unusedFileMs: number | undefined;
   /** The first `load` or `clear` that succeeds sets these. */
   #engineTable!: Table;
   #table!: BufferedTable;
@@ -97,6 +100,7 @@ export class PartitionStore implements Buffered {
     this.#openTable = open;
     this.#hasRows = content.hasRows;
     this.#hasQuotas = content.hasQuotas;
+    this.#unusedFileMs = content.unusedFileMs;
     this.tables = content.tables;
     this.staleIndexes = new StaleIndexes(parts.clock, parts.logger, name);
   }
@@ -111,12 +115,16 @@ export class PartitionStore implements Buffered {
     if (header === undefined && !written.hasKeysUnder('')) return this.#begin(this.#newHeader());
     if (header === undefined || !FORMATS.includes(header.version))
       throw new DamagedStore('its format is unknown');
+    const lacksFiles = this.#unusedFileMs !== undefined && (header.filesEnd ?? 0) < header.end;
+    // Only the log has the values of events.
+    if (lacksFiles && !this.#hasRows) throw new DamagedStore('it lacks the index of files');
     this.#begin(header);
     const stale = this.state.indexes.findStale();
     for (const index of stale) this.staleIndexes.note(index);
     if (stale.length > 0) this.#declareIndexes();
     header.hasRowBytes &&= this.#hasQuotas;
     if (this.#hasQuotas && !header.hasRowBytes) await this.#inSteps(this.state.rows.sumUp());
+    if (lacksFiles) await this.#inSteps(this.state.files!.catchUp());
     if (!header.needsErasure) return;
     if (header.hasGarbage) return this.requestErasure();
     // If this fails, the next write says why.
@@ -156,6 +164,7 @@ export class PartitionStore implements Buffered {
   takes(offset: number): boolean {
     if (offset < this.#header.end) return false;
     this.#header.end = offset + 1;
+    if (this.#unusedFileMs !== undefined) this.#header.filesEnd = offset + 1;
     return true;
   }
 
@@ -323,12 +332,16 @@ export class PartitionStore implements Buffered {
     void this.#parts.writeBehind.changed(this);
   }
 
-  /** Removes deleted rooms, dropped indexes, and rows that the log has lost. */
+  /** Removes deleted rooms, dropped indexes, and the rows and references that the log has lost. */
   #tidy(): void {
+    if (this.#tidying !== undefined || this.isRetired) return;
     const { hasGarbage, rowsStart, logStart } = this.#header;
-    const isDue = hasGarbage || (this.#hasRows && rowsStart < logStart);
-    if (!isDue || this.#tidying !== undefined || this.isRetired) return;
-    const steps = hasGarbage ? this.state.collectGarbage() : this.state.rows.followLogStart();
+    const { rows, files } = this.state;
+    let steps: Steps;
+    if (hasGarbage) steps = this.state.collectGarbage();
+    else if (this.#hasRows && rowsStart < logStart) steps = rows.followLogStart();
+    else if (files?.isBehindLogStart) steps = files.followLogStart();
+    else return;
     this.#tidying = this.#inBackground(steps).then(() => {
       this.#tidying = undefined;
       this.#tidy();
@@ -383,6 +396,7 @@ export class PartitionStore implements Buffered {
     this.#table = new BufferedTable(this.#engineTable);
     this.state = new RoomStore({
       ...{ table: this.#table, header, clock, slices, hasRows: this.#hasRows },
+      unusedFileMs: this.#unusedFileMs,
       hashes: new Hashes(header.hashKey),
       staleIndexes: this.staleIndexes,
       onIndexChecked: () => this.onBuildStep(),

@@ -7,7 +7,7 @@ import { BYTES_PER_RECORD } from '../users/allowance.ts';
 import { ServerOutdated, type Refused, type Write } from '../log/writes/write.ts';
 import type { Sender } from './authorize-write.ts';
 import { checkVersion } from './gate.ts';
-import { reserveSpace, type Replacement } from './metering.ts';
+import { reserveSpace, type FileGrowth, type Replacement } from './metering.ts';
 import type { ChangedRow } from './mutations/validate-rows.ts';
 import { refused, type SentWrite } from './validate-form.ts';
 
@@ -43,11 +43,13 @@ export async function authorizeCall(
       ...{ writer, sequence, room, author, allowance, user: await sender.user() },
       acceptedMs: write.acceptedMs,
       hasEnded: () => sender.hasEnded,
-      admit(rows, result, read) {
+      admitFiles: (files) => reserveSpace(sender, room, author!, [], 0, files),
+      admit(rows, result, read, files) {
         const resultBytes = resultBytesOf(result);
         const bytes = rows.reduce((sum, { value }) => sum + (value?.length ?? 0), resultBytes);
         allowance.take('work', Math.max(0, rows.length - 1) + bytes / BYTES_PER_RECORD);
-        return quotas && reserve(sender, rows, resultBytes, read);
+        const needsSpace = quotas?.limitsRecords || files !== undefined;
+        return needsSpace ? reserve(sender, rows, resultBytes, read, files) : undefined;
       },
     });
   } finally {
@@ -61,6 +63,7 @@ async function reserve(
   rows: readonly ChangedRow[],
   resultBytes: number,
   read: ReadRows,
+  files: FileGrowth | undefined,
 ): Promise<Refused | undefined> {
   const replacements: Replacement[] = [];
   for (const { key, value, version } of rows)
@@ -69,5 +72,5 @@ async function reserve(
       // A row that cannot be read is not credited.
       row: await read.get(key).catch(() => undefined),
     });
-  return reserveSpace(sender, sender.room, sender.author!, replacements, resultBytes);
+  return reserveSpace(sender, sender.room, sender.author!, replacements, resultBytes, files);
 }

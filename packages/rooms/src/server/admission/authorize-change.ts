@@ -34,7 +34,7 @@ export async function authorizeChange(
   allowance.take('work', 1 + event.sizeBytes / BYTES_PER_RECORD);
   const { key } = event;
   if (value !== null) {
-    const edited = { topic: topic.name, room, key, value, headers, defaults };
+    const edited = { topic: topic.name, room, key, value, headers, defaults, editedEvent: event };
     const asNew = await authorizeWrite(sender, plan, edited, undefined);
     if ('reason' in asNew) return asNew;
     value = asNew.value;

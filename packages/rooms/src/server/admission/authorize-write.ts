@@ -1,6 +1,7 @@
 /** Takes a user's write through the gate, the app's rule and the quotas. The rule sees it in the server's version. */
 import { withVersion, type Valued } from '@odradek/client/versions';
 import type { AnyTopic, User, Write } from '../../app/rules.ts';
+import type { FoundReference } from '../../files/find-references.ts';
 import { keyInTable } from '../../queries/tables.ts';
 import { EACH_ITEM } from '../../records/field-paths.ts';
 import { checkActorVersion } from './actor-version.ts';
@@ -11,6 +12,8 @@ import { whyRefused, type Asking, type RuleCaller } from '../users/rule-evaluato
 import { andThen, type MaybePromise } from '../waiting.ts';
 import { whyNoParent } from './authorize-child.ts';
 import { decoded, presentValue, uncheckedValue, type Decoded } from './decode.ts';
+import { addedReferences } from './files/added-references.ts';
+import { authorizeFiles } from './files/authorize-files.ts';
 import { FOLLOWS_TABLE } from '../log/followed-rows.ts';
 import {
   checkVersion,
@@ -21,7 +24,7 @@ import {
   type Validated,
 } from './gate.ts';
 import { validateUnderView } from './keep-unknown.ts';
-import { reserveSpace, workOf, type Payer } from './metering.ts';
+import { reserveSpace, workOf, type FileGrowth, type Payer } from './metering.ts';
 import { wouldAdopt } from './orphans.ts';
 import { mayFitWithoutDefaults, validateWithoutDefaults } from './page-defaults.ts';
 import {
@@ -258,17 +261,32 @@ function allowed(it: Authorization): Verdict {
     return FOLLOWS_TABLE;
   const { value, headers } = it.content;
   const isDeletion = value === null && topic.keep === 'latest';
-  const { quotas } = sender.services;
-  return quotas === undefined || isDeletion ? { value, headers } : reserve(it);
+  if (isDeletion) return { value, headers };
+  const { quotas, files } = sender.services;
+  if (files !== undefined) {
+    const added = addedReferences(topic, it.content, row ?? it.write.editedEvent);
+    if ('reason' in added) return added;
+    if (added.length > 0) return withFiles(it, added);
+  }
+  return quotas?.limitsRecords ? reserve(it) : { value, headers };
 }
 
-async function reserve({
-  sender,
-  write,
-  row,
-  userId,
-  content: { value, headers },
-}: Authorization): Promise<Accepted | Refused> {
+async function withFiles(
+  it: Authorization,
+  added: readonly FoundReference[],
+): Promise<Accepted | Refused> {
+  const { sender } = it;
+  const { room, topic } = it.write;
+  const write = { user: await sender.user(), room, topic, allowance: sender.allowance };
+  const growth = await authorizeFiles(sender, write, added);
+  return 'reason' in growth ? growth : reserve(it, growth);
+}
+
+async function reserve(
+  { sender, write, row, userId, content: { value, headers } }: Authorization,
+  files?: FileGrowth,
+): Promise<Accepted | Refused> {
   const content = { key: write.key, value, headers };
-  return (await reserveSpace(sender, write.room, userId, [{ content, row }])) ?? { value, headers };
+  const refusal = await reserveSpace(sender, write.room, userId, [{ content, row }], 0, files);
+  return refusal ?? { value, headers };
 }

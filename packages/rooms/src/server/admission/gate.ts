@@ -58,6 +58,8 @@ export interface Candidate extends Content {
   readonly defaults?: readonly string[] | undefined;
   /** Whether the topic's own codec has just made the value, or a database has made it as JSON for a topic of JSON. */
   readonly isEncoded?: boolean;
+  /** Set for an edit: the event with its present value. */
+  readonly editedEvent?: Valued;
 }
 
 export interface Validated {

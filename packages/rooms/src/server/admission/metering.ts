@@ -25,6 +25,12 @@ export interface Replacement {
   readonly row: LogRecord | undefined;
 }
 
+/** The bytes of the files that a write brings into a room, and of those among them that the writer owns. */
+export interface FileGrowth {
+  readonly roomBytes: number;
+  readonly ownBytes: number;
+}
+
 /** In records. */
 export const workOf = (topic: AnyTopic, value: Uint8Array): number =>
   value.length / BYTES_PER_RECORD + (isJson(topic) ? shapeOf(value).values / VALUES_PER_RECORD : 0);
@@ -50,9 +56,12 @@ export async function reserveSpace(
   userId: string,
   replacements: readonly Replacement[],
   resultBytes = 0,
+  files?: FileGrowth,
 ): Promise<Refused | undefined> {
   const { services, allowance } = payer;
-  let [roomBytes, userBytes] = [resultBytes, resultBytes];
+  const fileBytes = files?.ownBytes ?? 0;
+  let roomBytes = resultBytes + (files?.roomBytes ?? 0);
+  let userBytes = resultBytes + fileBytes;
   for (const { content, row } of replacements) {
     const bytes = content === undefined ? 0 : storedBytesOf(content);
     const freed = row === undefined ? 0 : storedBytesOf(row);
@@ -67,6 +76,7 @@ export async function reserveSpace(
     userId,
     roomBytes,
     userBytes,
+    fileBytes,
     allowance,
   });
   if ('reason' in reservation) return reservation;

@@ -26,9 +26,10 @@ export function applyRecord(store: PartitionStore, record: LogRecord, hasRows: b
     if (hasRows && (mark === 'deleted' || mark === 'erased') && state.rooms.get(room).id > 0)
       store.requestErasure();
     if (mark === 'deleted') state.rooms.delete(room, offset);
-    else if (mark !== undefined) applyMark(state, record);
+    else if (mark !== undefined) applyMark(state, record, hasRows);
     else {
-      state.rows.put(room, record.toRow(), storedBytesOf(record));
+      const replaced = state.rows.put(room, record.toRow(), storedBytesOf(record));
+      if (state.files) applyFiles(state, record, replaced);
       addContent(state, record);
     }
   } catch (error) {
@@ -41,6 +42,19 @@ function applyEvent(state: RoomStore, event: LogRecord, isRemembered: boolean): 
   state.eventQueue.add(event, isRemembered ? pageWriterOf(event) : null, storedBytesOf(event));
   if (isRemembered) rememberNotes(state.writes, event);
   if (event.headers.length > 0) addToOwner(state, event);
+  if (state.files) applyFiles(state, event, undefined);
+}
+
+function applyFiles(state: RoomStore, record: LogRecord, replaces: number | undefined): void {
+  const isFromPage = pageWriterOf(record) !== null && record.group?.source === undefined;
+  state.files!.apply({ room: record.room, record, replaces, isOfPage: isFromPage });
+}
+
+/** A change counts only if it has had its effect. An edit of a removed event has none. */
+function applyFilesOfChange(state: RoomStore, mark: LogRecord, eventOffset: number): void {
+  const expected = mark.value === null ? undefined : mark.offset;
+  if (state.events.valueAt(mark.room, eventOffset) === expected)
+    applyFiles(state, mark, eventOffset);
 }
 
 const pageWriterOf = ({ writer }: LogRecord): string | null =>
@@ -70,7 +84,7 @@ function rememberNotes(writes: Pick<RoomStore['writes'], 'add'>, record: LogReco
     writes.add(room, earlyChangesKeyOf(awaited.writer), awaited.sequence, offset);
 }
 
-function applyMark(state: RoomStore, mark: LogRecord): void {
+function applyMark(state: RoomStore, mark: LogRecord, hasRows: boolean): void {
   const trace = traceIn(mark);
   if (trace !== undefined) return applyTrace(state, trace, mark.offset);
   const event = eventNameIn(mark);
@@ -82,6 +96,8 @@ function applyMark(state: RoomStore, mark: LogRecord): void {
   if (change === undefined) return addContent(state, mark);
   const bytes = change.type === 'edited' ? storedBytesOf(mark) : 0;
   state.events.change(mark, change, ownerOf(mark), bytes);
+  if (state.files && !hasRows && change.type !== 'erased')
+    applyFilesOfChange(state, mark, change.offset);
   if (change.type === 'erased' || hasContent(mark)) addToAuthors(state, mark, bytes);
 }
 

@@ -34,6 +34,10 @@ export type RoomLogsOptions = Pick<
     readonly serverWriter: ServerWriter;
     /** Whether only the state topic is followed until `followOnly` is called. */
     readonly isShared?: boolean;
+    /** Whether the stores sum up the bytes of each author's rows. */
+    readonly hasQuotas?: boolean;
+    /** Set in an app with files. All its topics then have an index of files, also those of other versions. */
+    readonly unusedFileMs?: number | undefined;
     /** The topic and its tables, as far as the app has them. */
     readonly tablesOf: (topic: string) => readonly IndexedTable[];
   };
@@ -327,8 +331,9 @@ export class RoomLogs {
       const store = this.#options.stores.storeOf(
         storeNameOf(name, number),
         hasRows,
-        onSized !== undefined,
+        hasQuotas && this.#options.hasQuotas,
         hasRows ? this.#options.tablesOf(name) : [],
+        name === this.#stateTopic ? undefined : this.#options.unusedFileMs,
       );
       const client = new PartitionClient(this.#options.brokers, name, number);
       const options = { ...this.#options, client, store, hasRows, partitionCount, tombstonesMs };

@@ -22,7 +22,7 @@ interface Claim {
  * A claim is one call, which lasts as long as the write. So it needs no lease: it ends with a caller that dies, and is
  * repeated at the next keeper.
  */
-export function atKeeper(options: UsageOptions, reserve: Reserve): Reserve {
+export function atKeeper(options: UsageOptions, name: string, reserve: Reserve): Reserve {
   /** Returns the work that the caller has not paid yet. */
   async function keep({ userId, bytes, hold }: Claim): Promise<number> {
     let work = 0;
@@ -31,7 +31,7 @@ export function atKeeper(options: UsageOptions, reserve: Reserve): Reserve {
     await hold(work).finally(release);
     return 0;
   }
-  const claim = routed(options, 'claim bytes', keep, ({ userId }) => ({
+  const claim = routed(options, name, keep, ({ userId }) => ({
     to: { room: `user|${userId}` },
   }));
 

@@ -1,6 +1,7 @@
 /** Counts what a user has stored in all partitions, each on its owner. */
 import type { App } from '../../app/rules.ts';
 import { atAll, atPartition, type Calls, type InPartition } from '../peers/calls/api.ts';
+import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
 import type { Shares } from '../peers/shares/api.ts';
 
@@ -22,16 +23,23 @@ interface OfUser {
 
 const nameOf = ({ topic, partition }: InPartition): string => `${topic}/${partition}`;
 
-export function usageCounter(options: UsageOptions): (userId: string) => Promise<Usage[]> {
+export type UsageCounter = (userId: string) => Promise<Usage[]>;
+
+/** `name` tells the counters of a server apart. */
+export function usageCounter(
+  options: UsageOptions,
+  name: string,
+  countIn: (partition: FollowedPartition, userId: string) => Promise<Usage>,
+): UsageCounter {
   const { app, logs, shares } = options;
   const all = (): InPartition[] => [...app.topics.keys()].flatMap((it) => logs.allPartitionsOf(it));
   const count = (request: InPartition & OfUser): Promise<Usage> =>
-    logs.logAt(request).partition.ask(({ usage }) => usage.ofUser(request.userId));
+    countIn(logs.logAt(request).partition, request.userId);
   const isOwn = ({ topic, partition }: InPartition): boolean =>
     shares?.ownerOfPartition(partition) === 'self' &&
     logs.at(topic, partition)?.partition.isCurrent === true;
-  const countOne = atPartition(options, 'usage of partition', count);
-  const countOwn = atAll(options, 'usage', ({ userId }: OfUser) =>
+  const countOne = atPartition(options, `${name} of partition`, count);
+  const countOwn = atAll(options, name, ({ userId }: OfUser) =>
     Promise.all(
       all()
         .filter(isOwn)

@@ -33,6 +33,8 @@ export const OF_ROOM = {
   versions: 'v',
   /** A list (usage.ts). */
   results: 's',
+  /** By the key of a file and an offset: a record that refers to it (files.ts). */
+  references: 'f',
 } as const;
 
 /** The first letter of all other keys. */
@@ -55,6 +57,12 @@ export const SPACES = {
   results: 'S',
   /** By the id of an index, the id of a room, and a letter of `OF_INDEX` (index-entries.ts). */
   indexes: 'X',
+  /** By the hash of a room's name and the key of a file: what is known of the file (files.ts). */
+  files: 'F',
+  /** The same pairs in the opposite order, which keeps an owner's files together. */
+  fileOwners: 'O',
+  /** By offset: the files of a row or an event. */
+  referrers: 'R',
 } as const;
 
 export const OF_INDEX = {
@@ -137,6 +145,8 @@ export interface Header {
   droppedIndexes?: readonly number[] | undefined;
   /** Of the blocks of indexes over words. */
   lastBlockId?: number | undefined;
+  /** The index of files has the records below. It falls behind `end` while a server without files writes the store. */
+  filesEnd?: number | undefined;
   hasGarbage: boolean;
   /** Whether the engine's files may have something that must be erased. */
   needsErasure: boolean;
@@ -150,6 +160,8 @@ export interface Shared {
   readonly header: Header;
   readonly hashes: Hashes;
   readonly hasRows: boolean;
+  /** As in the app's limits. Undefined if the store has no index of files. */
+  readonly unusedFileMs?: number | undefined;
   readonly clock: Clock;
   readonly slices: WorkSlices;
   /** For when a change may have been made in part. */

@@ -3,6 +3,7 @@ import { EVERYTHING } from '../table/keys.ts';
 import type { Steps } from '../table/lists.ts';
 import { EventQueue } from './event-queue.ts';
 import { Events } from './events.ts';
+import { FileIndex } from './files.ts';
 import { History } from './history.ts';
 import { IndexEntries } from './index-entries.ts';
 import { Indexes } from './indexes.ts';
@@ -33,6 +34,8 @@ export class RoomStore {
   readonly history: History;
   readonly usage: Usage;
   readonly eventQueue: EventQueue;
+  /** Undefined in an app without files. */
+  readonly files: FileIndex | undefined;
   readonly #shared: Shared;
   /** Counts the calls of `requestErasure` that have left work for `collectGarbage`. */
   #erasureCount = 0;
@@ -48,6 +51,7 @@ export class RoomStore {
     this.writes = new Writes(shared);
     this.eventQueue = new EventQueue(shared, this);
     this.usage = new Usage(shared, this);
+    this.files = shared.unusedFileMs === undefined ? undefined : new FileIndex(shared, this);
   }
 
   /** Runs one step of a long read when it is its turn. */
@@ -95,13 +99,18 @@ export class RoomStore {
     yield* this.indexEntries.removeDropped();
     for (let served = -1; served < this.#erasureCount || table.hasKeysUnder(SPACES.garbage);) {
       yield* this.rooms.collectGarbage(
-        (roomKey) => this.rows.release(roomKey),
+        (roomKey) => this.#release(roomKey),
         (roomKey) => this.indexEntries.removeRoom(roomKey),
       );
       served = this.#erasureCount;
       yield* this.indexEntries.removeRemains();
     }
     header.hasGarbage = false;
+  }
+
+  *#release(roomKey: string): Steps {
+    yield* this.rows.release(roomKey);
+    if (this.files) yield* this.files.releaseRoom(roomKey);
   }
 
   /** Drops what is too old, or points to records that the log does not have any more. */
@@ -112,6 +121,7 @@ export class RoomStore {
     yield* this.history.expire(isCompacted);
     yield* this.writes.expire(sinceMs);
     yield* this.usage.expire();
+    if (this.files) yield* this.files.expire(sinceMs - this.#shared.unusedFileMs!);
     yield* this.rooms.expire();
     if (this.indexEntries.leavesRemains) this.#shared.header.hasGarbage = true;
   }

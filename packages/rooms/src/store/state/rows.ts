@@ -96,7 +96,8 @@ export class Rows {
     this.#history = history;
   }
 
-  put(name: string, row: StoredRow, bytes: number): void {
+  /** Returns the offset of the row or tombstone that it replaces. */
+  put(name: string, row: StoredRow, bytes: number): number | undefined {
     const { table, hashes, clock } = this.#shared;
     const { key, offset, timestampMs, author, value } = row.record;
     let room = this.#rooms.getOrCreate(name, offset);
@@ -119,6 +120,14 @@ export class Rows {
     table.insert(recordKeyOf(room.key, place), row.encoded, encodeNotes(row));
     this.#rooms.put(name, this.#counted(room, place, 1, offset));
     if (isFollowed) this.#changed(name, room.key, before, row);
+    return earlier?.[0];
+  }
+
+  /** Undefined unless a present row of the room has this offset. */
+  at(name: string, offset: number): StoredRow | undefined {
+    const key = OF_ROOM.rows + this.#rooms.get(name).key + numberKey(offset);
+    const bytes = this.#shared.table.get(key, BYTES);
+    return bytes && decodeRow(bytes);
   }
 
   /** Undefined if it is missing, or deleted unless `orTombstone` is set. */

@@ -2,6 +2,7 @@
 import { SchemaMismatch } from '@odradek/client';
 import type { User } from '../../../app/rules.ts';
 import { isEventTable, tableOfRecord, topicOrTable } from '../../../app/tables.ts';
+import type { FoundReference } from '../../../files/find-references.ts';
 import { splitName } from '../../../queries/tables.ts';
 import type { Mutation, OutsideFunction } from '../../../mutations/api.ts';
 import { argumentsOf, type Call } from '../../../mutations/call.ts';
@@ -24,6 +25,9 @@ import {
   type Write,
 } from '../../log/writes/write.ts';
 import { eventKeysOf } from '../event-keys.ts';
+import { authorizeFiles, type FileCaller } from '../files/authorize-files.ts';
+import { referencesOfArguments, referencesOfRows } from '../files/files-of-call.ts';
+import type { FileGrowth } from '../metering.ts';
 import { HAS_ORPHANS, wouldAdoptAny } from '../orphans.ts';
 import { orphanCheckOf } from '../outside-orphans.ts';
 import { MAY_NOT_WRITE, refused } from '../validate-form.ts';
@@ -49,7 +53,10 @@ export interface Calling extends Pick<Write, 'writer' | 'sequence' | 'room' | 'a
     rows: readonly ChangedRow[],
     result: string | undefined,
     read: ReadRows,
+    files: FileGrowth | undefined,
   ): Promise<Refused | undefined> | undefined;
+  /** May refuse the files in the arguments of a call that runs in a database. */
+  admitFiles?(files: FileGrowth): Promise<Refused | undefined>;
 }
 
 export type CallVerdict = Prepared | Outcome;
@@ -66,6 +73,8 @@ export class CallRunner {
   #hasAppended = false;
   #failures: CallFailures | undefined;
   #givenUpFor: Error | undefined;
+  /** It outlasts a run, because it counts the failures of the rule `attach`. */
+  #fileCaller: FileCaller | undefined;
 
   constructor(services: Services, partition: FollowedPartition, mutation: Mutation, call: Call) {
     this.mutation = mutation;
@@ -167,17 +176,42 @@ export class CallRunner {
       ? await rowsOfLostCall(this.#partition, { room, acceptedMs }, all, (key) => !unread.has(key))
       : all;
     if ('reason' in rows) return rows;
-    const refusal = await calling.admit?.(changed, stored.result, read);
+    let files: FileGrowth | Refused | undefined;
+    if (app.hasFiles && author !== null) {
+      const added = await referencesOfRows(app, mutation.topic.name, this.#call, changed, read);
+      if ('reason' in added) return this.#refusal(room, this.#withoutHidden(calling, added));
+      files = await this.#authorizeFiles(calling, added);
+    }
+    if (files !== undefined && 'reason' in files) return files;
+    const refusal = await calling.admit?.(changed, stored.result, read, files);
     if (refusal !== undefined) return refusal;
     return { records: recordsOfGroup(room, rows, groupCallOf(calling, stored.result)) };
+  }
+
+  #authorizeFiles(
+    { user, room, author, allowance }: Calling,
+    added: readonly FoundReference[],
+  ): Promise<FileGrowth | Refused> | undefined {
+    if (added.length === 0) return undefined;
+    this.#fileCaller ??= { services: this.#services, who: author };
+    const write = { user, room, topic: this.mutation.topic.name, allowance };
+    return authorizeFiles(this.#fileCaller, write, added);
+  }
+
+  async #whyArgumentsRefused(calling: Calling): Promise<Refused | undefined> {
+    const given = referencesOfArguments(this.#call);
+    const files = 'reason' in given ? given : await this.#authorizeFiles(calling, given);
+    return files === undefined || 'reason' in files ? files : calling.admitFiles?.(files);
   }
 
   /** The bridge appends the rows in the name of this call, which ends it. Then the verdict does not count. */
   async #decideOutside(calling: Calling): Promise<CallVerdict> {
     const { app, warnings } = this.#services;
     const { name } = this.mutation;
-    const { room } = calling;
-    const answer = await this.#ask(calling, (args) => this.#runOutside(calling, args));
+    const { room, author } = calling;
+    const refusal =
+      app.hasFiles && author !== null ? await this.#whyArgumentsRefused(calling) : undefined;
+    const answer = await this.#ask(calling, (args) => this.#runOutside(calling, args, refusal));
     if ('reason' in answer) return this.#refusal(room, answer);
     if (answer.relayed !== undefined) {
       // Unless the log has lost the call, this ends it.
@@ -192,10 +226,14 @@ export class CallRunner {
     throw new Error(`no bridge has brought the rows of ${name}`);
   }
 
-  /** What goes wrong is logged here, because nobody may wait for the answer any more. */
+  /**
+   * What goes wrong is logged here, because nobody may wait for the answer any more. `refusal` takes the place of the app's
+   * function, so it does not count if an earlier attempt has committed.
+   */
   async #runOutside(
     { room, user, writer, sequence, author, allowance }: Calling,
     args: unknown,
+    refusal: Refused | undefined,
   ): ReturnType<OutsideFunction<unknown>> {
     const { app, clock, warnings, ruleCalls, refusalGuard } = this.#services;
     const { topic, runOutside, name } = this.mutation;
@@ -206,7 +244,8 @@ export class CallRunner {
         timeoutMs: app.limits.ruleTimeoutMs,
         givenUpFor: this.#givenUpFor,
         logId: (source) => logIdOf(this.#services, source),
-        guarded: (run) => guardedRun(refusalGuard, this.mutation, run),
+        guarded: (run) =>
+          refusal ? Promise.resolve(refusal) : guardedRun(refusalGuard, this.mutation, run),
         orphans:
           author === null ? undefined : orphanCheckOf(this.#services, allowance !== undefined),
       };

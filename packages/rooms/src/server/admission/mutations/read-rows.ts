@@ -68,6 +68,11 @@ export class ReadRows implements StoredRows {
     });
   }
 
+  /** Those that were read so far. */
+  rows(): LogRecord[] {
+    return [...this.#rows.values()].filter((row) => row !== undefined);
+  }
+
   async get(key: string): Promise<LogRecord | undefined> {
     if (this.#rows.has(key)) return this.#rows.get(key);
     const table = this.#tableOf(tableOfKey(key));

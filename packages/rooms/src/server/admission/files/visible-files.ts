@@ -1,0 +1,112 @@
+/** Finds out whether a user who may read a room sees a reference to a file there. It runs on a server that follows the room. */
+import { lifted, type Valued } from '@odradek/client/versions';
+import { declaresFiles } from '../../../app/check-files.ts';
+import type { AnyTopic, App, User } from '../../../app/rules.ts';
+import { tableOf, tableOfRecord, tablesOf } from '../../../app/tables.ts';
+import { referencesIn } from '../../../files/find-references.ts';
+import type { FileRef } from '../../../files/reference.ts';
+import { splitName } from '../../../queries/tables.ts';
+import { firstReferrer } from '../../log/file-records.ts';
+import type { LogRecord } from '../../log/log-record.ts';
+import type { Services } from '../../services.ts';
+import { viewOf, type View } from '../views.ts';
+
+export interface FileQuestion {
+  readonly user: User;
+  readonly room: string;
+  readonly key: string;
+}
+
+export interface Sighting {
+  readonly file: FileRef;
+  readonly topic: string;
+  /** The stored key, if the record is a row. */
+  readonly rowKey: string | undefined;
+}
+
+/** The names of the topics that have `files`, or a table with `files`. */
+export const topicsWithFiles = (app: App): string[] =>
+  [...app.topics.values()]
+    .filter((topic) => [topic, ...tablesOf(app, topic.name)].some(declaresFiles))
+    .map(({ name }) => name);
+
+/** In the server's version. Null if it cannot be migrated. */
+export function liftedValue(table: AnyTopic, record: Valued | undefined): Uint8Array | null {
+  try {
+    return record === undefined ? null : lifted(table, record).value;
+  } catch {
+    return null;
+  }
+}
+
+export class FileSearch {
+  /** How many records it has looked at. */
+  reads = 0;
+  readonly #services: Services;
+  readonly #question: FileQuestion;
+  readonly #views = new Map<AnyTopic, View | undefined>();
+
+  constructor(services: Services, question: FileQuestion) {
+    this.#services = services;
+    this.#question = question;
+  }
+
+  async inPresentRecords(): Promise<Sighting | undefined> {
+    const { app, logs } = this.#services;
+    const { room, key } = this.#question;
+    const partitions = topicsWithFiles(app).map((topic) => logs.of(topic, room).partition);
+    // A store that is being built holds up only the files that no other store has.
+    partitions.sort((a, b) => Number(b.hasCaughtUp) - Number(a.hasCaughtUp));
+    for (const partition of partitions) {
+      const { topic } = partition.client;
+      const sighting = await firstReferrer(partition, room, key, (it) => this.inRecord(topic, it));
+      if (sighting !== undefined) return sighting;
+    }
+    return undefined;
+  }
+
+  /** Whether the user may see a record that has dropped the file within `unusedFileMs`. It comes after `inPresentRecords`. */
+  async isInFormerRecord(): Promise<boolean> {
+    const { app, logs, clock } = this.#services;
+    const { room, key } = this.#question;
+    const sinceMs = clock.wallTimeMs() - app.limits.unusedFileMs;
+    for (const topic of topicsWithFiles(app)) {
+      const { partition } = logs.of(topic, room);
+      const entry = partition.askNow(({ files }) => files!.entry(room, key));
+      const { deletedAt } = partition.askNow(({ rooms }) => rooms.get(room));
+      for (const { offset, table: name, endedMs } of entry?.former ?? []) {
+        const table = tableOf(app, topic, name);
+        if (endedMs <= sinceMs || offset < deletedAt || !table || !declaresFiles(table)) continue;
+        const [record] =
+          offset < partition.logStart ? [] : (await partition.read(room, [offset])).records;
+        // Once compaction has taken the record, no view can be asked about it.
+        if (record ? this.inRecord(topic, record) : this.#viewOf(table) === undefined) return true;
+      }
+    }
+    return false;
+  }
+
+  inRecord(topic: string, record: LogRecord): Sighting | undefined {
+    const { app, warnings } = this.#services;
+    this.reads++;
+    const table = tableOfRecord(app, topic, record.key);
+    if (table === undefined) return undefined;
+    const view = this.#viewOf(table);
+    const shown = liftedValue(table, view ? view(record) : record);
+    for (const { file, key, path } of referencesIn(shown)) {
+      if (key !== this.#question.key) continue;
+      if (table.files?.includes(path))
+        return { file, topic, rowKey: table.keep === 'latest' ? record.key! : undefined };
+      const message = 'a reference gives no access to its file, because `files` lacks its field';
+      warnings.warn(message, { topic: table.name, field: path.slice(0, 200) }, table.name);
+    }
+    return undefined;
+  }
+
+  #viewOf(table: AnyTopic): View | undefined {
+    const { user, room } = this.#question;
+    if (!this.#views.has(table))
+      this.#views.set(table, viewOf(this.#services, user, room, ...splitName(table.name)));
+    return this.#views.get(table);
+  }
+}

@@ -1,0 +1,111 @@
+/** Answers the questions about references on the server that has the room. */
+import type { User } from '../../../app/rules.ts';
+import { referencesIn } from '../../../files/find-references.ts';
+import { fileKeyOf } from '../../../files/identity.ts';
+import type { FileRef } from '../../../files/reference.ts';
+import { entriesOf, whyNotAttached } from '../../admission/files/authorize-files.ts';
+import {
+  FileSearch,
+  topicsWithFiles,
+  type FileQuestion,
+  type Sighting,
+} from '../../admission/files/visible-files.ts';
+import { firstReferrer } from '../../log/file-records.ts';
+import type { LogRecord } from '../../log/log-record.ts';
+import type { Refused } from '../../log/writes/write.ts';
+import { atRoom } from '../../peers/calls/api.ts';
+import type { Services } from '../../services.ts';
+import { whyUnreadable } from '../../users/rule-evaluator.ts';
+import type { FileReferences } from '../api.ts';
+
+const REMEMBERED_MAX = 2000;
+/** A search that has read more records is worth a shortcut. */
+const SHORT_SEARCH_READS = 8;
+
+type Named = Omit<FileQuestion, 'user'>;
+
+interface Upload {
+  readonly user: User;
+  readonly room: string;
+  readonly file: FileRef;
+}
+
+export function createFileReferences(services: Services): FileReferences {
+  const own = new OwnReferences(services);
+  const visibleTo = atRoom(services, 'visible file', (it: FileQuestion) => own.visibleTo(it));
+  const find = atRoom(services, 'find file', (it: Named) => own.find(it));
+  const whyNoUpload = atRoom(services, 'check upload', (it: Upload) => own.whyNoUpload(it));
+  return {
+    visibleTo: (user, room, key) => visibleTo({ user, room, key }),
+    find: (room, key) => find({ room, key }),
+    whyNoUpload: (user, room, file) => whyNoUpload({ user, room, file }),
+  };
+}
+
+class OwnReferences {
+  readonly #services: Services;
+  /** The rows at which long searches have ended. Each is judged anew, so an outdated one gives no access. */
+  readonly #shortcuts = new Map<string, Pick<Sighting, 'topic' | 'rowKey'>>();
+  /** The uploads that have passed the quotas, so that these are not counted for each piece. */
+  readonly #withinQuotas = new Set<string>();
+
+  constructor(services: Services) {
+    this.#services = services;
+  }
+
+  async visibleTo(question: FileQuestion): Promise<FileRef | undefined> {
+    const { user, room, key } = question;
+    const caller = { services: this.#services, who: user.id };
+    if ((await whyUnreadable(caller, { user: () => user }, room)) !== undefined) return undefined;
+    const search = new FileSearch(this.#services, question);
+    const name = JSON.stringify([user.id, room, key]);
+    const sighting =
+      (await this.#byShortcut(search, room, name)) ?? (await search.inPresentRecords());
+    if (sighting !== undefined && search.reads > SHORT_SEARCH_READS) {
+      if (this.#shortcuts.size >= REMEMBERED_MAX) this.#shortcuts.clear();
+      this.#shortcuts.set(name, { topic: sighting.topic, rowKey: sighting.rowKey });
+    }
+    return sighting?.file;
+  }
+
+  async find(named: Named): Promise<FileRef | undefined> {
+    const { app, otherTopics } = this.#services;
+    const likely = topicsWithFiles(app);
+    const found = await this.#findIn(likely, named);
+    if (found !== undefined) return found;
+    const others = (await otherTopics.followAll()).filter((topic) => !likely.includes(topic));
+    return this.#findIn(others, named);
+  }
+
+  async whyNoUpload({ user, room, file }: Upload): Promise<Refused | undefined> {
+    const services = this.#services;
+    const key = fileKeyOf(file);
+    const refusal = await whyNotAttached({ services, who: user.id }, user, room, file);
+    if (refusal !== undefined || this.#withinQuotas.has(key + room)) return refusal;
+    // What was written after an accepted file must not take its space.
+    if ((await entriesOf(services, room, key)).some((it) => it.isAdmitted)) return undefined;
+    const exceeded = await services.quotas!.whyExceeded(room, user.id);
+    if (this.#withinQuotas.size >= REMEMBERED_MAX) this.#withinQuotas.clear();
+    if (exceeded === undefined) this.#withinQuotas.add(key + room);
+    return exceeded;
+  }
+
+  async #byShortcut(search: FileSearch, room: string, name: string): Promise<Sighting | undefined> {
+    const { topic, rowKey } = this.#shortcuts.get(name) ?? {};
+    if (topic === undefined || rowKey === undefined) return undefined;
+    const { partition } = this.#services.logs.of(topic, room);
+    const row = await partition.whenSynced(() => partition.row(room, rowKey));
+    return row && search.inRecord(topic, row);
+  }
+
+  async #findIn(topics: readonly string[], { room, key }: Named): Promise<FileRef | undefined> {
+    const pick = ({ value }: LogRecord): FileRef | undefined =>
+      referencesIn(value).find((it) => it.key === key)?.file;
+    for (const topic of topics) {
+      const { partition } = this.#services.logs.of(topic, room);
+      const file = await firstReferrer(partition, room, key, pick);
+      if (file !== undefined) return file;
+    }
+    return undefined;
+  }
+}
