@@ -136,6 +136,8 @@ export interface RoomServer {
   /** Why a write could not be stored now. Empty if it could. Answers within two seconds, and never rejects. */
   writeProblems(): Promise<readonly string[]>;
   readonly suspension: Suspension;
+  /** When a host that sleeps has to run again to remove unused files. It is in the past meanwhile. Undefined without files. */
+  nextFileSweepMs(): number | undefined;
   /** Says goodbye to the pages, writes the stores, and closes the cluster. */
   close(): Promise<void>;
 }

@@ -4,7 +4,8 @@ import { storingTopicOf, tablesOf } from '../app/tables.ts';
 import { readViewedSchemas } from './admission/schema-fields.ts';
 import type { RecheckOptions, RoomServerOptions } from './api.ts';
 import { StoreWaits } from './log/store-waits.ts';
-import { controlTopicOf } from './log/create-topics.ts';
+import { createFiles } from './files/create-files.ts';
+import { RoomsConfigError, controlTopicOf } from './log/create-topics.ts';
 import { FollowedRows } from './log/followed-databases.ts';
 import { FormerIndexes } from './log/former-indexes.ts';
 import { LeaderWatch } from './log/leader-watch.ts';
@@ -50,6 +51,10 @@ export function createServices(
 } {
   const { app, cluster, localBroker, stores, logger, budgets, isAlone = false } = options;
   const { clock, random } = cluster.host;
+  if (app.hasFiles && options.blobs === undefined)
+    throw new RoomsConfigError(
+      'the app has topics with `files`, but this server has no store for their bytes: pass `blobs`',
+    );
   const described = [...app.topics.values(), ...(app.tables?.values() ?? [])];
   for (const { message, ...fields } of described.flatMap(slipsOfIndexes))
     logger.warn(message, fields);
@@ -129,5 +134,6 @@ export function createServices(
       app.limits.ruleTimeoutMs,
     ),
   };
+  if (app.hasFiles) Object.assign(services, { files: createFiles(services, options.blobs!) });
   return { services, channel, shares };
 }

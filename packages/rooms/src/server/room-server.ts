@@ -79,6 +79,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
   const ready = serving.then(() => (shares ? shares.whenCaughtUp() : logs.whenUpToDate()));
   // The host decides what a failed start means.
   ready.catch(() => {});
+  if (services.files) serving.then(() => services.files!.collector.run()).catch(() => {});
   const pages: Pages = new Pages(services, serverId, serving);
   const streams = new Streams(services, serving, options.budgets, peers?.forwardVisits);
   peers?.startRelay(pages, channel);
@@ -126,6 +127,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     sendAway: (isLeaving) => pages.sendAway(isLeaving),
     suspension: suspensionOf(pages, handlers, channel.changes),
     ...serverCodeOf(services, { serving, listRooms, recheck, handlers }),
+    nextFileSweepMs: () => services.files?.collector.nextSweepMs,
     bridgePort: () => bridges.port,
     metrics: () => roomMetrics(pages).concat(measured.flatMap((it) => it?.metrics() ?? [])),
     async writeProblems() {

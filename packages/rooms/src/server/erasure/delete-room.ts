@@ -1,5 +1,6 @@
 /** Deletes a room in every topic, and asks the cluster to erase its records. */
 import type { RoomLog } from '../log/writes/appender.ts';
+import { eraseFilesOfRoom } from './attachments.ts';
 import { removeActor } from './remove-actor.ts';
 import type { Services } from '../services.ts';
 import { erasesRows, requestErasure } from './files.ts';
@@ -25,7 +26,8 @@ export async function deleteRoom(
       return { topic: partition.client.topic, topicId: partition.topicId, offset };
     }),
   );
-  const deletion: RoomDeletion = { type: 'room', room, ends };
+  const beganMs = services.files && Math.ceil(services.clock.wallTimeMs());
+  const deletion: RoomDeletion = { type: 'room', room, ends, beganMs };
   return unfinished.during(deletion, () => finishDeletion(services, deletion, topics, false));
 }
 
@@ -37,7 +39,7 @@ export async function deleteRoom(
  */
 export async function finishDeletion(
   services: Services,
-  { room, ends }: RoomDeletion,
+  { room, ends, beganMs = 0 }: RoomDeletion,
   topics: readonly string[],
   isLate = true,
 ): Promise<{ readonly isErased: boolean }> {
@@ -51,12 +53,18 @@ export async function finishDeletion(
   });
   // A late attempt does all that it can before it reports a topic with newer records.
   if (isLate) await Promise.allSettled(deletions);
-  const erased = await Promise.all(deletions);
+  const eraseFiles = (): Promise<boolean> =>
+    eraseFilesOfRoom(services, topics, room, isLate ? beganMs : Infinity);
+  const erased = await Promise.all(deletions).catch(async (error: unknown) => {
+    if (services.files && error instanceof Overtaken) await eraseFiles();
+    throw error;
+  });
   const errors = await eraseErrors(services, (failure) => failure.room === room);
   if ((await eraseGivenOfRoom(services, topics, room)) > 0)
     erased.push(await requestErasure(services.cluster, services.logs.state.partition.client.topic));
   const mayHaveResults = topics.some((topic) => services.logs.of(topic, room).partition.hasRows);
   if (errors > 0 || mayHaveResults) erased.push(await erasesRows(services.cluster));
+  if (services.files) erased.push(await eraseFiles());
   // The stores come last, so that one that cannot be written leaves nothing in the log.
   const stores = all.map(({ partition }) => partition.whenErased());
   await services.storeWaits.unlessDiskHangs(Promise.all(stores));

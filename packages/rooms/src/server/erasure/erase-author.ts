@@ -9,6 +9,7 @@ import { ownerOf } from '../log/change-marks.ts';
 import { topicOfFailure, type StoredFailure } from '../log/handler-rows.ts';
 import type { Services } from '../services.ts';
 import type { AuthorErasure, EraseOptions } from './api.ts';
+import { ownedFileEraser, type EraseFilesOfOwner } from './attachments.ts';
 import { eraseFromFiles } from './files.ts';
 import { eraseGivenOfAuthor, type ErasedRows } from './given-versions.ts';
 import {
@@ -41,6 +42,8 @@ const DOUBTS = {
 interface Parts {
   readonly services: Services;
   readonly eraseStores: EraseStores;
+  /** Undefined in an app without files. */
+  readonly eraseFiles: EraseFilesOfOwner | undefined;
   readonly erase: Call<PartitionErasure, ErasedPartition | undefined>;
   readonly whenErased: Call<InPartition, void>;
   readonly writeAt: Call<
@@ -77,6 +80,7 @@ export function authorEraser(
   const parts: Parts = {
     services,
     eraseStores,
+    eraseFiles: services.files && ownedFileEraser(services),
     erase: atPartition(services, 'erase author', (it) => erasePartition(services, it)),
     whenErased: atPartition(services, 'erase store', (it) =>
       storeWaits.unlessDiskHangs(logs.logAt(it).partition.whenErased()),
@@ -139,7 +143,7 @@ async function eraseAuthor(
   );
   const erasure: ErasureOfAuthor = { type: 'author', author, except: spared, rows, lastOffsets };
   return begin(erasure, async () => {
-    const remaining = await eraseEverywhere(parts, erasure, chosen, plans);
+    const remaining = await eraseEverywhere(parts, erasure, chosen, plans, policies);
     return { isErased: remaining.length === 0, records, remaining };
   });
 }
@@ -149,6 +153,7 @@ async function eraseEverywhere(
   { author, except: spared }: ErasureOfAuthor,
   chosen: readonly string[],
   plans: readonly Plan[],
+  policies: ReadonlyMap<string, RowPolicy>,
 ): Promise<Remaining[]> {
   const { services } = parts;
   await inSteps(chosen, (topic) => noteErasure(services.logs, topic, author));
@@ -165,6 +170,14 @@ async function eraseEverywhere(
   const { topic } = services.logs.state.partition.client;
   const until = inState > 0 ? await eraseFromFiles(services.cluster, topic, true) : undefined;
   if (until !== undefined) remaining.push({ topic, records: inState, until });
+  const tables = [...policies.keys()].filter((name) => policies.get(name) !== 'erase');
+  const files = parts.eraseFiles && (await parts.eraseFiles(author, { topics: spared, tables }));
+  if (files)
+    remaining.push({
+      topic: '(files)',
+      records: files,
+      until: 'you erase again in a store of files that no other copy has claimed',
+    });
   // The stores come last, so that one that cannot be written leaves nothing in the log.
   const changed = plans.filter(({ keys }) => keys.size > 0);
   await inSteps(changed, (it) => parts.whenErased({ topic: it.topic, partition: it.partition }));

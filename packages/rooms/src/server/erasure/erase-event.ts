@@ -1,4 +1,5 @@
 /** Erases one event with its edits. Readers hear only of its removal. Each step can be repeated. */
+import { referencesIn } from '../../files/find-references.ts';
 import { findEvent, type EventName } from '../admission/event-lookup.ts';
 import { changeMark, eventNameIn } from '../log/change-marks.ts';
 import { purgeMark } from '../log/erased-events.ts';
@@ -9,8 +10,9 @@ import { recordOrTrace } from '../log/record-or-trace.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
 import type { Accepted } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
+import { eraseUnreferenced } from './attachments.ts';
 import { erasesEvents, requestErasure } from './files.ts';
-import { inSteps } from './steps.ts';
+import { inSteps, visitAt } from './steps.ts';
 import { eraseErrors } from './stored-errors.ts';
 import type { UnfinishedErasures } from './unfinished.ts';
 
@@ -55,11 +57,14 @@ async function eraseFound(
   const canErase = await erasesEvents(cluster);
   if (isShown) await append(changeMark(event, { value: null, headers: [] }));
   const edits = await partition.despiteDamage(() => editsOf(partition, event));
+  const offsets = new Set([event.offset, ...edits.offsets]);
+  // Once the records are erased, a later attempt could not tell which files they had.
+  const areFilesErased =
+    !services.files || (await eraseFilesAt(services, partition, room, offsets));
   // The event's mark comes last, because it would take the edits without their traces.
   await inSteps(edits.marks, append);
   await append(purgeMark(event));
   const requests = [await requestErasure(cluster, topic)];
-  const offsets = new Set([event.offset, ...edits.offsets]);
   const errors = await eraseErrors(
     services,
     (it) => it.room === room && topicOfFailure(it) === topic && offsets.has(it.offset),
@@ -69,7 +74,20 @@ async function eraseFound(
     requests.push(await requestErasure(cluster, state.client.topic));
     await services.storeWaits.unlessDiskHangs(state.whenErased());
   }
-  return { isFound: true, isErased: canErase && requests.every(Boolean) };
+  return { isFound: true, isErased: canErase && areFilesErased && requests.every(Boolean) };
+}
+
+async function eraseFilesAt(
+  services: Services,
+  partition: FollowedPartition,
+  room: string,
+  offsets: ReadonlySet<number>,
+): Promise<boolean> {
+  const ids = new Set<string>();
+  await visitAt(partition, offsets, ({ value }) => {
+    for (const { file } of referencesIn(value)) ids.add(file.id);
+  });
+  return eraseUnreferenced(services, room, ids);
 }
 
 /** As `findEvent`. A handler gets a removal with the offset of its event, but with a later time. */

@@ -24,6 +24,8 @@ export interface RoomDeletion {
   readonly room: string;
   /** Where the room's partition of each topic ended when the deletion began. */
   readonly ends: readonly { topic: string; topicId: string; offset: number }[];
+  /** When it began. Only an app with files notes that. */
+  readonly beganMs?: number | undefined;
 }
 
 export interface EventErasure {

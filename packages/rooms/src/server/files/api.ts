@@ -17,7 +17,20 @@ export interface FileReferences {
   whyNoUpload(user: User, room: string, file: FileRef): Promise<Refused | undefined>;
 }
 
+/** Whether other copies of the app have used the same `BlobStore`, and if so, whether this one was there before them. */
+export type StoreClaim = 'only' | 'first' | 'later';
+
+/** Removes the files to which nothing has referred for `limits.unusedFileMs`. */
+export interface FileCollector {
+  /** When a host that sleeps has to run again. It is in the past during a sweep. */
+  readonly nextSweepMs: number;
+  /** Runs until the server closes, and then rejects. The server must be serving. */
+  run(): Promise<never>;
+}
+
 export interface Files {
+  readonly collector: FileCollector;
+  readonly claim: () => Promise<StoreClaim>;
   readonly references: FileReferences;
   readonly contents: FileContents;
 }

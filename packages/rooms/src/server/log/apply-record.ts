@@ -4,6 +4,7 @@ import type { RoomStore } from '../../store/state/room-store.ts';
 import { changeIn, eventNameIn, ownerOf } from './change-marks.ts';
 import { TRACES_KEY, traceIn } from './erased-events.ts';
 import {
+  SERVER_WRITER,
   STREAM_STATE_KEY,
   earlyChangesKeyOf,
   firstPositionKeyOf,
@@ -46,7 +47,8 @@ function applyEvent(state: RoomStore, event: LogRecord, isRemembered: boolean): 
 }
 
 function applyFiles(state: RoomStore, record: LogRecord, replaces: number | undefined): void {
-  const isFromPage = pageWriterOf(record) !== null && record.group?.source === undefined;
+  const { writer = SERVER_WRITER, group } = record;
+  const isFromPage = !writer.startsWith(SERVER_WRITER) && group?.source === undefined;
   state.files!.apply({ room: record.room, record, replaces, isOfPage: isFromPage });
 }
 

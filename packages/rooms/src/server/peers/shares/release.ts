@@ -16,6 +16,7 @@ export function releaseOf(app: App, build: string): string {
   const definition = {
     build,
     topics: topics.map((it) => [it.name, it.version, it.migrate, it.keep, it.merge, it.indexes]),
+    files: app.hasFiles ? topics.map((it) => it.files) : undefined,
     // A pattern, read as the name of a room, matches itself, or else an earlier pattern that takes all its rooms.
     rooms: app.patterns?.map((pattern) => [pattern, app.rulesOf(pattern)]),
     links: app.links,

@@ -1,0 +1,136 @@
+/**
+ * Erases the files that records refer to, in an app with files. Each step can be repeated. The index names the files whose upload
+ * has stored nothing yet, and the list of stored files those that the index has forgotten.
+ */
+import { idInFileKey, isOwnerOf } from '../../files/identity.ts';
+import { joinName, tableOfKey } from '../../queries/tables.ts';
+import { firstReferrer, isReferenced } from '../log/file-records.ts';
+import type { LogRecord } from '../log/log-record.ts';
+import { atPartition, atRoom, type InPartition } from '../peers/calls/api.ts';
+import type { Services } from '../services.ts';
+import { inSteps } from './steps.ts';
+
+interface NamedFile {
+  readonly room: string;
+  readonly id: string;
+}
+
+/** The records whose files outlast the erasure of their owner. */
+export interface Kept {
+  /** Topics with all their tables. */
+  readonly topics: readonly string[];
+  /** Names of topics, or `TOPIC/TABLE`. */
+  readonly tables: readonly string[];
+}
+
+/** Resolves with the number of files that stay because the store belongs to another copy of the app. */
+async function eraseAll(
+  services: Services,
+  files: readonly NamedFile[],
+  isNeeded: (file: NamedFile) => Promise<boolean>,
+): Promise<number> {
+  const { contents, claim } = services.files!;
+  if (files.length === 0 || (await claim()) === 'later') return files.length;
+  await inSteps(files, async (file) => {
+    if (!(await isNeeded(file))) await contents.erase(file.room, file.id);
+  });
+  return 0;
+}
+
+/** Erases those of the files to which no record refers. Resolves with false if it may not. */
+export async function eraseUnreferenced(
+  services: Services,
+  room: string,
+  ids: ReadonlySet<string>,
+): Promise<boolean> {
+  const topics = await services.otherTopics.followAll();
+  const isNeeded = async ({ id }: NamedFile): Promise<boolean> => {
+    for (const topic of topics) {
+      const { partition } = services.logs.of(topic, room);
+      if (await partition.whenSynced(() => isReferenced(partition, room, id))) return true;
+    }
+    return false;
+  };
+  const files = Array.from(ids, (id) => ({ room, id }));
+  return (await eraseAll(services, files, isNeeded)) === 0;
+}
+
+/**
+ * Comes after the room's deletion marks, and spares the files to which later records have referred. A file that no record is known
+ * to have referred to goes if it was stored up to `storedUpToMs`.
+ */
+export async function eraseFilesOfRoom(
+  services: Services,
+  topics: readonly string[],
+  room: string,
+  storedUpToMs: number,
+): Promise<boolean> {
+  const ids = new Set<string>();
+  const newer = new Set<string>();
+  for await (const { id, modifiedMs } of services.files!.contents.list(room))
+    if (modifiedMs <= storedUpToMs) ids.add(id);
+  for (const topic of topics) {
+    const { partition } = services.logs.of(topic, room);
+    await partition.whenSynced(() =>
+      partition.ask(({ files, rooms }) =>
+        files!.ofRoom(room, (_, { key, lastOffset }) => {
+          (lastOffset > rooms.get(room).deletedAt ? newer : ids).add(idInFileKey(key));
+        }),
+      ),
+    );
+  }
+  for (const id of newer) ids.delete(id);
+  return eraseUnreferenced(services, room, ids);
+}
+
+/** Resolves as `eraseAll` does. */
+export type EraseFilesOfOwner = (owner: string, kept: Kept) => Promise<number>;
+
+export function ownedFileEraser(services: Services): EraseFilesOfOwner {
+  const { logs, otherTopics } = services;
+  const ownedIn = atPartition(services, 'files of owner', (it: InPartition & { owner: string }) =>
+    indexedFilesOf(services, it, it.owner),
+  );
+  const isNeeded = atRoom(services, 'is file kept', (it: NamedFile & Kept) => isKept(services, it));
+  return async (owner, kept) => {
+    const files = new Map<string, NamedFile>();
+    const add = ({ room, id }: NamedFile): void => void files.set(id + room, { room, id });
+    for (const topic of await otherTopics.followAll())
+      for (const place of logs.allPartitionsOf(topic))
+        (await ownedIn({ ...place, owner })).forEach(add);
+    for await (const file of services.files!.contents.list())
+      if (isOwnerOf(owner, file.id)) add(file);
+    return eraseAll(services, [...files.values()], (file) => isNeeded({ ...file, ...kept }));
+  };
+}
+
+async function indexedFilesOf(
+  { logs }: Services,
+  place: InPartition,
+  owner: string,
+): Promise<NamedFile[]> {
+  const { partition } = logs.logAt(place);
+  const found: NamedFile[] = [];
+  await partition.whenSynced(() =>
+    partition.ask(({ files }) =>
+      files!.ofOwner(owner, (room, { key }) => found.push({ room, id: idInFileKey(key) })),
+    ),
+  );
+  return found;
+}
+
+/** It goes by the call's options, because after a crash nothing tells any more which of the rows the author had written. */
+async function isKept(
+  { logs, otherTopics }: Services,
+  { room, id, topics, tables }: NamedFile & Kept,
+): Promise<boolean> {
+  for (const topic of await otherTopics.followAll()) {
+    const { partition } = logs.of(topic, room);
+    const isSpared = topics.includes(topic);
+    const pick = ({ key }: LogRecord): true | undefined =>
+      isSpared || tables.includes(joinName(topic, tableOfKey(key))) || undefined;
+    if ((isSpared || partition.hasRows) && (await firstReferrer(partition, room, id, pick)))
+      return true;
+  }
+  return false;
+}
