@@ -59,6 +59,7 @@ export type {
   TableTransaction,
   TransactionOf,
 } from './mutations/api.ts';
+export { FileError, type FileProblem } from './server/files/contents/errors.ts';
 export { isFileRef, type FileRef } from './files/reference.ts';
 export { mutation } from './mutations/mutation.ts';
 export type {
@@ -105,6 +106,10 @@ export type {
   ServerQueryOptions,
   ServerRecord,
   RoomReadOptions,
+  AttachFileOptions,
+  FileSource,
+  FileStream,
+  ReadFileOptions,
   UnfitRecord,
   ServerRoom,
   ServerWriteOptions,

@@ -29,6 +29,7 @@ export type { ListedRoom } from './readers/api.ts';
 export type { RecheckOptions } from './rechecks/api.ts';
 export type { RoomBudgets } from './log/budgets.ts';
 export type * from './erasure/api.ts';
+export type * from './server-code/file-api.ts';
 export type * from './server-code/room-api.ts';
 
 export interface RoomServerOptions {

@@ -158,9 +158,9 @@ export class FailedWrites implements HandlerFailures {
 }
 
 /** Undefined if the write was erased. */
-async function recordOf(
+export async function recordOf(
   partition: FollowedPartition,
-  failure: StoredFailure,
+  failure: Omit<StoredFailure, 'error' | 'failedMs'> & { readonly error?: string },
 ): Promise<LogRecord | undefined> {
   const { id, room, offset, key, error } = failure;
   if (topicOfFailure(failure) === partition.client.topic) {

@@ -2,7 +2,7 @@
 import { storingTopicOf } from '../../app/tables.ts';
 import { deleteIn } from '../erasure/delete-room.ts';
 import { givenRoomOf, roomsOn, shelvesIn } from '../log/given-versions.ts';
-import { FAILURES_ROOM, PROGRESS_ROOM } from '../log/handler-rows.ts';
+import { DEFERRED_ROOM, FAILURES_ROOM, PROGRESS_ROOM } from '../log/handler-rows.ts';
 import type { Services } from '../services.ts';
 import { ProgressRow, backlogOf, type Progress } from './progress.ts';
 import { countRows, readRows } from '../log/room-rows.ts';
@@ -28,20 +28,23 @@ export async function settleFormerHandlers(services: Services): Promise<number> 
     );
     // A handler that has moved to another topic keeps its failures.
     const hasMoved = handlers.some((handler) => handler.name === name);
+    const deferred = await countRows(logs.state.partition, DEFERRED_ROOM + name);
     if (heir !== undefined) {
       for (const each of left)
         if (each.topic === storingTopicOf(heir.topic).name)
           await handOver(services, each, heir.name);
-      await copyFailures(services, name, heir.name);
+      for (const prefix of [FAILURES_ROOM, DEFERRED_ROOM])
+        await copyRows(services, prefix + name, prefix + heir.name);
     }
     if (heir !== undefined || retiredHandlers.includes(name)) {
       // The progress goes last, because the next start finds the rest by it.
       if (!hasMoved) await deleteIn(services, logs.state, FAILURES_ROOM + name);
+      if (!hasMoved && deferred > 0) await deleteIn(services, logs.state, DEFERRED_ROOM + name);
       for (const { row } of left) await row.remove();
       continue;
     }
     const failures = hasMoved ? 0 : await countRows(logs.state.partition, FAILURES_ROOM + name);
-    let records = 0;
+    let records = deferred;
     for (const { row, ends } of left) records += backlogOf(await row.read(), ends);
     if (records + failures === 0) continue;
     abandoned += records + failures;
@@ -104,11 +107,11 @@ function merged(former: Progress, own: Progress): Progress | undefined {
   return { ...own, start: 0, next: Math.min(place.next, start), open, handled, parked: undefined };
 }
 
-async function copyFailures({ logs }: Services, from: string, to: string): Promise<void> {
-  const rows = await readRows(logs.state.partition, FAILURES_ROOM + from);
+async function copyRows({ logs }: Services, from: string, to: string): Promise<void> {
+  const rows = await readRows(logs.state.partition, from);
   await Promise.all(
     rows.map(({ key, value }) =>
-      logs.changeState(FAILURES_ROOM + to, key!, (own) => (own ? undefined : utf8Decode(value!))),
+      logs.changeState(to, key!, (own) => (own ? undefined : utf8Decode(value!))),
     ),
   );
 }

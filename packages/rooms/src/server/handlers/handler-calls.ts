@@ -13,6 +13,7 @@ import { decodeOwnValue } from '../../records/own-value.ts';
 import { keyInTable, splitName, tableOfKey } from '../../queries/tables.ts';
 import { RESERVED_HEADERS } from '../../records/keys.ts';
 import { isOutage } from '../failure-policy.ts';
+import { awaitedBy } from '../files/contents/errors.ts';
 import { changeIn, eventDigestIn, ownerOf, rewriteIn } from '../log/change-marks.ts';
 import { recordOrTrace } from '../log/record-or-trace.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
@@ -27,6 +28,9 @@ import { timelyRooms } from './timely-rooms.ts';
 
 /** How often a call out of order is repeated because its value has changed meanwhile. */
 const ROUNDS_MAX = 10;
+/** A service may answer one write with status 500 for ever. */
+export const OUTAGE_MS_MAX = 86_400_000;
+export const BACKOFF = { firstMs: 1000, maxMs: 60_000, jitter: 0.25 };
 
 const LOST = { previous: undefined, isPreviousLost: true } as const;
 type PreviousFields =
@@ -62,7 +66,7 @@ export class HandlerCalls {
   readonly handler: CheckedHandler;
   /** The name of the topic, also for a handler of one of its tables. */
   readonly topic: string;
-  readonly outcomes: Tally<'Returned' | 'Error' | 'Timeout'> = new Tally([
+  readonly outcomes: Tally<'Returned' | 'Error' | 'Timeout' | 'Deferred'> = new Tally([
     'Returned',
     'Error',
     'Timeout',
@@ -276,7 +280,8 @@ export class HandlerCalls {
       if (isLate && previous && !isErasure(shown)) this.onLateEnd(attempt.partition, shown);
     })();
     if (await this.#changes.until(() => hasEnded, timeoutMs)) {
-      this.outcomes.add(failure === undefined ? 'Returned' : 'Error');
+      if (failure === undefined) this.outcomes.add('Returned');
+      else this.outcomes.add(awaitedBy(failure.error) ? 'Deferred' : 'Error');
       return failure;
     }
     isLate = true;

@@ -47,6 +47,14 @@ export function handlerMetrics(
         value: failures.count,
       })),
     ),
+    gauge(
+      'odradek_rooms_handler_deferred_writes',
+      'Writes for which a handler waits until a file has been uploaded',
+      all.map(({ calls, deferred }) => ({
+        labels: { handler: calls.handler.name },
+        value: deferred?.count ?? 0,
+      })),
+    ),
     counter(
       'odradek_rooms_handler_calls_total',
       'Calls of a handler on this server, by outcome',

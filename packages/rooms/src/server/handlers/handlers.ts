@@ -5,6 +5,7 @@ import type { HandlerFailures } from './api.ts';
 import type { Services } from '../services.ts';
 import { Turns } from '../users/turns.ts';
 import { Changes } from '../waiting.ts';
+import { DeferredWrites } from './deferred-writes.ts';
 import { FailedWrites } from './failed-writes.ts';
 import { dropUnusedShelves, settleFormerHandlers } from './former-handlers.ts';
 import { HandlerCalls } from './handler-calls.ts';
@@ -52,18 +53,25 @@ export class Handlers {
       const failures = new FailedWrites(services, calls, host.ready);
       const parts = { services, calls, failures, turns: new Turns(handler.concurrency) };
       calls.onLateEnd = (partition, shown) => void repairLateCall(parts, partition, shown);
-      return parts;
+      return {
+        ...parts,
+        deferred: services.files && new DeferredWrites(parts, this.#changes, host.ready),
+      };
     });
   }
 
   get areIdle(): boolean {
-    return [...this.#running].every(({ isIdle }) => isIdle);
+    return (
+      [...this.#running].every(({ isIdle }) => isIdle) &&
+      this.#parts.every(({ deferred }) => deferred?.isIdle ?? true)
+    );
   }
 
   /** The logs must be open. */
   async open(): Promise<void> {
     this.#abandoned = await settleFormerHandlers(this.#services);
     for (const { failures } of this.#parts) await failures.open();
+    for (const { deferred } of this.#parts) if (deferred) await deferred.open();
     for (const parts of this.#parts) await this.#fixPlaces(parts);
     this.#services.shares?.onChange(() => this.#runOwn());
     this.#runOwn();

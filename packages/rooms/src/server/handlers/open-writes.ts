@@ -8,8 +8,10 @@ import type { LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
 import type { Turns } from '../users/turns.ts';
 import { Changes } from '../waiting.ts';
+import { awaitedBy } from '../files/contents/errors.ts';
+import type { DeferredWrites } from './deferred-writes.ts';
 import type { FailedWrites } from './failed-writes.ts';
-import type { Failure, HandlerCalls } from './handler-calls.ts';
+import { BACKOFF, OUTAGE_MS_MAX, type Failure, type HandlerCalls } from './handler-calls.ts';
 import { eventOffsetOf } from './present-state.ts';
 import type { Progress } from './progress.ts';
 
@@ -18,9 +20,6 @@ const WRITES_MAX = 1000;
 const BYTES_MAX = 8 * 1024 * 1024;
 /** So long may parked rooms keep all others waiting. That gives a rolling deploy time to bring a newer server. */
 const BLOCKED_MS_MAX = 60_000;
-/** A service may answer one write with status 500 for ever. */
-const OUTAGE_MS_MAX = 86_400_000;
-const BACKOFF = { firstMs: 1000, maxMs: 60_000, jitter: 0.25 };
 
 /** What the partitions of one handler share. */
 export interface HandlerParts {
@@ -28,6 +27,8 @@ export interface HandlerParts {
   readonly calls: HandlerCalls;
   readonly failures: FailedWrites;
   readonly turns: Turns;
+  /** Undefined in an app without files. */
+  readonly deferred?: DeferredWrites | undefined;
 }
 
 export class OpenWrites {
@@ -154,7 +155,7 @@ export class OpenWrites {
 
   /** If it has to leave the write to a newer server, it returns the version of that. */
   async #handle(record: LogRecord): Promise<number | undefined> {
-    const { services, calls, failures, turns } = this.#parts;
+    const { services, calls, failures, turns, deferred } = this.#parts;
     const { name: handler, attempts } = calls.handler;
     const fields = { handler, room: record.room, id: idOf(this.#partition, record) };
     const patientUntilMs = services.clock.monotonicMs() + OUTAGE_MS_MAX;
@@ -170,10 +171,13 @@ export class OpenWrites {
           });
           return version;
         }
+        const awaited = awaitedBy(error);
+        if (awaited && (await deferred?.add(this.#partition, record, awaited)))
+          return void this.#finish(record);
         this.#retried.add(record.offset);
         attempt++;
         if (!isOutage(error) || services.clock.monotonicMs() > patientUntilMs) counted++;
-        if (isFinal || version !== undefined || counted >= attempts) {
+        if (isFinal || awaited || version !== undefined || counted >= attempts) {
           await failures.add(this.#partition, record, failure);
           services.logger.error('a handler has given up a write: see `failures`', {
             ...fields,

@@ -5,6 +5,8 @@ import { utf8Decode } from '@odradek/protocol/core';
 export const PROGRESS_ROOM = '\u0000handlers';
 /** The handler's name follows. The keys are the ids of writes. */
 export const FAILURES_ROOM = '\u0000failed/';
+/** The same for the writes that wait for a file. */
+export const DEFERRED_ROOM = '\u0000deferred/';
 export const ERASED_ERROR = 'the text of this error was erased';
 
 /** Earlier versions have stored none of the optional fields. Their ids begin with `TOPIC/`. */
@@ -21,7 +23,8 @@ export interface StoredFailure {
   readonly authors?: readonly (string | null)[];
 }
 
-export const topicOfFailure = ({ topic, id }: StoredFailure): string => topic ?? id.split('/')[0]!;
+export const topicOfFailure = ({ topic, id }: Pick<StoredFailure, 'topic' | 'id'>): string =>
+  topic ?? id.split('/')[0]!;
 
 export const parseFailure = (value: Uint8Array): StoredFailure =>
   JSON.parse(utf8Decode(value)) as StoredFailure;

@@ -4,8 +4,10 @@ import type { OptionTable } from '@odradek/ports/options';
 import type { QueryOptions } from '../../queries/api.ts';
 import { QUERY_OPTIONS } from '../../queries/option-tables.ts';
 import type {
+  AttachFileOptions,
   MutateOptions,
   PreloadOptions,
+  ReadFileOptions,
   RecheckOptions,
   RoomReadOptions,
   RoomServer,
@@ -40,6 +42,18 @@ export const PRELOAD_OPTIONS: OptionTable<PreloadOptions & { query: object }> = 
   user: 'any',
   last: 'any',
   query: 'record',
+};
+
+export const ATTACH_FILE_OPTIONS: OptionTable<AttachFileOptions> = {
+  name: 'any',
+  type: 'any',
+  owner: 'any',
+};
+
+export const READ_FILE_OPTIONS: OptionTable<ReadFileOptions> = {
+  range: 'record',
+  user: 'any',
+  waitMs: 'any',
 };
 
 export const LIST_OPTIONS: OptionTable<NonNullable<Parameters<RoomServer['listRooms']>[1]>> = {

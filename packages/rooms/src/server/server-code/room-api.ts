@@ -1,12 +1,14 @@
 /** A room as the app's own server code uses it. */
 import type { OutgoingMessage, Topic } from '@odradek/client';
 import type { User } from '../../app/user.ts';
+import type { FileRef } from '../../files/reference.ts';
 import type { Mutation } from '../../mutations/api.ts';
 import type { Preloaded } from '../../preload/format.ts';
 import type { Filter, Indexes, PathOf, QueryOptions, Queryable } from '../../queries/api.ts';
 import type { Groups, TotalsOptions } from '../../queries/totals/api.ts';
 import type { Related, Relations, WithOption } from '../../queries/relations/api.ts';
 import type { PublicUser } from '../../wire/messages.ts';
+import type { AttachFileOptions, FileSource, FileStream, ReadFileOptions } from './file-api.ts';
 
 /** What all writes of the app's server code may have. */
 export interface ServerWriteOptions {
@@ -193,6 +195,13 @@ export interface ServerRoom {
     of: Topic<never, never, unknown, unknown> | string,
     event: { readonly offset: number },
   ): Promise<{ readonly isFound: boolean; readonly isErased: boolean }>;
+  /** Stores a file, and resolves with the reference to write into a record of this room. No limit applies. */
+  attach(body: FileSource, options: AttachFileOptions): Promise<FileRef>;
+  /**
+   * Rejects with a `FileError` whose `problem` is 'Pending', 'Gone' or 'Missing'. A handler that lets 'Pending' pass is
+   * called again when the file has arrived, and its room goes on meanwhile.
+   */
+  readFile<U extends User = User>(file: FileRef, options?: ReadFileOptions<U>): Promise<FileStream>;
   /** As `members()`, if the `read` rule lets the user in. Otherwise it rejects as `preload` does. */
   members<U extends User>(options: { readonly user: U }): Promise<OnlineMember[]>;
   /** Who shows their presence here, on any server. */

@@ -31,6 +31,8 @@ const LOCATE: Readonly<Record<RoomMethod, Locate>> = {
   edit: inTopic,
   remove: inTopic,
   erase: inTopic,
+  attach: () => ({}),
+  readFile: () => ({}),
   delete: () => ({}),
 };
 

@@ -6,6 +6,7 @@ import { checkNoOptions, checkOptions } from '@odradek/ports/options';
 import type { AnyTopic, User } from '../../app/rules.ts';
 import { decodeOwnValue } from '../../records/own-value.ts';
 import { isEventTable, storingTopicOf, topicOrTable } from '../../app/tables.ts';
+import type { FileRef } from '../../files/reference.ts';
 import type { Mutation } from '../../mutations/api.ts';
 import type { Preloaded } from '../../preload/format.ts';
 import { callOf } from '../../mutations/call.ts';
@@ -35,9 +36,11 @@ import type {
   UpdateOptions,
 } from '../api.ts';
 import {
+  ATTACH_FILE_OPTIONS,
   MESSAGE_OPTIONS,
   MUTATE_OPTIONS,
   PRELOAD_OPTIONS,
+  READ_FILE_OPTIONS,
   READ_OPTIONS,
   UPDATE_OPTIONS,
   USER_OPTIONS,
@@ -52,6 +55,8 @@ import { shapeOf } from '../peers/calls/same-topic.ts';
 import type { Written } from '../log/writes/server-writer.ts';
 import type { Accepted } from '../log/writes/write.ts';
 import { convertInSteps, readRoom } from './owner-reads.ts';
+import type { AttachFileOptions, FileSource, FileStream, ReadFileOptions } from './file-api.ts';
+import { attachFile, readFile } from './room-files.ts';
 import { checkRoomName } from './room-calls.ts';
 import type { NamedEvent, RoomOwner } from './room-owner.ts';
 
@@ -450,6 +455,18 @@ export class TrustedRoom implements ServerRoom {
     await this.#parts.ready;
     const timestampMs = typeof named.timestampMs === 'number' ? named.timestampMs : undefined;
     return { room: this.name, topic: topic.name, offset: named.offset, timestampMs };
+  }
+
+  async attach(body: FileSource, options: AttachFileOptions): Promise<FileRef> {
+    checkOptions('room.attach', options, ATTACH_FILE_OPTIONS, this.#services.warnings);
+    return attachFile(this.#services, this.name, body, options);
+  }
+
+  async readFile(file: FileRef, options: ReadFileOptions = {}): Promise<FileStream> {
+    checkOptions('room.readFile', options, READ_FILE_OPTIONS, this.#services.warnings);
+    const user = userIn(options);
+    await this.#parts.ready;
+    return readFile(this.#services, this.name, file, options, user);
   }
 
   members(options: { readonly user: User }): Promise<OnlineMember[]>;

@@ -45,3 +45,22 @@ export class FileError extends Error {
 }
 
 export const fileIsGone = (): FileError => new FileError('Gone', 'the file has been erased');
+
+/** A handler that throws this is called again when the file has arrived. */
+export class FilePending extends FileError {
+  readonly awaited: { readonly room: string; readonly key: string };
+
+  constructor(awaited: FilePending['awaited']) {
+    super('Pending', 'the file has not been uploaded yet');
+    this.awaited = awaited;
+  }
+}
+
+const CAUSES_MAX = 16;
+
+/** The file for which a handler has failed, also if it has wrapped the error. */
+export function awaitedBy(error: unknown): FilePending['awaited'] | undefined {
+  for (let depth = 0; depth < CAUSES_MAX && error instanceof Error; depth++, error = error.cause)
+    if (error instanceof FilePending) return error.awaited;
+  return undefined;
+}

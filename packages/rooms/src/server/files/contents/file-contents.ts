@@ -111,8 +111,6 @@ async function write(
   body: AsyncIterable<Uint8Array>,
   sha256: Sha256,
 ): Promise<FileRef> {
-  if ((await folder.entries()).length > 0)
-    throw new FileError('Conflict', 'a file with this id exists');
   const parts: Part[] = [];
   const digests: Uint8Array[] = [];
   const store = async (cut: Cut): Promise<void> => {
@@ -122,6 +120,7 @@ async function write(
   };
   const cutter = new PartCutter({ start: 0, size: Infinity, sha256, store });
   try {
+    // Nothing is awaited before this. A stream of Node that fails without a reader ends the process.
     for await (const chunk of body) await cutter.add(chunk);
     const rest = await cutter.finish();
     if (rest.end > rest.start) await store(rest);
