@@ -95,6 +95,12 @@ const ENTRIES = [
     intro: "An app's rooms, streams and actors in Cloudflare's Durable Objects.",
   },
   {
+    title: 'odradek/files',
+    file: 'files.md',
+    path: PAGE_ENTRIES.files,
+    intro: 'Attaches files to the records of rooms, and shows them, also offline.',
+  },
+  {
     title: 'odradek/storage',
     file: 'storage.md',
     path: PAGE_ENTRIES.storage,

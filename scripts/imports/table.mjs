@@ -66,7 +66,7 @@ export const PACKAGES = {
     uses: ['libraries', 'node'],
   },
   state: { imports: ['rooms', 'client', 'ports'], uses: ['libraries'] },
-  react: { imports: ['rooms', 'ports'], uses: ['libraries'] },
+  react: { imports: ['rooms', 'web/files', 'ports'], uses: ['libraries'] },
   yjs: { imports: ['rooms', 'client', ...BASE], uses: ['libraries'] },
   postgres: { imports: ['rooms', ...BASE], uses: ['libraries'] },
   console: { imports: ['actors', 'rooms', 'client', 'web', 'ports'], uses: ['libraries'] },

@@ -281,18 +281,23 @@ function ofActors({ node, bus }) {
 async function ofPages({ bus }) {
   const page = await exportsOf(
     PAGE_ENTRIES,
-    'index app broker broker-host bus cluster kafkajs-socket shared-broker',
+    'index app broker broker-host bus cluster files kafkajs-socket shared-broker',
   );
   const { TabBus } = await load('packages/web/src/bus/tab-bus.ts');
   const { UserData } = await load('packages/web/src/users/user-data.ts');
   return {
     ...functionsOf(page, {
+      attach: [undefined, undefined],
       createClientHost: [],
       createWebSocketClientHost: [],
+      file: [undefined, undefined],
       hostBroker: [],
+      keepFile: [undefined, undefined],
       openBus: [],
       openChannel: [bus, 'a'],
       openRooms: [],
+      readFile: [undefined, undefined],
+      setFileCache: [undefined],
       shareBroker: [],
       startBroker: [],
       startCluster: [],
@@ -345,7 +350,7 @@ async function ofLibraries({ node, notes, broker, inTransaction }) {
       functionsOf(
         node,
         Object.fromEntries(
-          ['useCount', 'useQuery', 'useRows', 'useTimeline', 'useTotals'].map((name) => [
+          ['useCount', 'useFile', 'useQuery', 'useRows', 'useTimeline', 'useTotals'].map((name) => [
             name,
             [undefined, notes],
           ]),

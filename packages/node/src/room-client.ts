@@ -8,8 +8,11 @@ import { dialWithFallback, transportOf } from '@odradek/transport/fallback';
 import { toConnectionOptions, type ClientTls } from '@odradek/transport/tcp';
 import { dialRoomServer } from '@odradek/transport/to-the-edge';
 import { loadNodeWebSocket } from '@odradek/transport/websocket';
+import { fileFetchOf } from './file-fetch.ts';
 import { createNodeClock, createNodeRandom } from './host.ts';
 import { TLS_OPTIONS } from './tls-options.ts';
+
+export { fileFetchOf };
 
 /** The options of `connect` for a room server that only Node has. */
 export interface NodeRoomOptions {
@@ -38,6 +41,7 @@ export async function connectInNode(
     clock: createNodeClock(),
     random: createNodeRandom(),
     dial: await dialerInNode(address, options),
+    files: { address, credentials: options.credentials, fetch: fileFetchOf(options) },
     // oxlint-disable-next-line no-console -- the application has named no other place
     onError: options.onError ?? ((error) => console.error(error)),
   });

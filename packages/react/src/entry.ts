@@ -2,6 +2,7 @@
 export { useBus, useConnection, useUnsent } from './bus.ts';
 export type { OpenedBus, RoomsBus } from './bus.ts';
 export { useDraft } from './draft.ts';
+export { useFile } from './file.ts';
 export { useRefused } from './refused.ts';
 export {
   usePendingWrites,

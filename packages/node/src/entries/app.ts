@@ -16,6 +16,7 @@ interface Options extends NodeRoomOptions {
       options: Options,
       dial: Dial,
       dialAt: (url: string) => Promise<unknown>,
+      fetch: unknown,
     ): Promise<unknown>;
   };
 }
@@ -26,9 +27,9 @@ export async function openRooms(options?: Options): Promise<unknown> {
     throw new Error(
       'openRooms needs a browser, or as `storage` a result of fileStorage() or defineStorage() of `odradek/storage`. In a page, call it after the first rendering. On a server, use `room` of the broker, or connect() of `odradek`.',
     );
-  const { dialerInNode } = await import('../room-client.ts');
+  const { dialerInNode, fileFetchOf } = await import('../room-client.ts');
   const { headers: _headers, tls: _tls, ...others } = options;
   const dial = await dialerInNode(options.url ?? '/bus', options);
   const dialAt = async (url: string): Promise<unknown> => (await dialerInNode(url, options))();
-  return options.storage.openRooms(others, dial, dialAt);
+  return options.storage.openRooms(others, dial, dialAt, fileFetchOf(options));
 }

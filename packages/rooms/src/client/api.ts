@@ -369,7 +369,7 @@ export interface RoomClient extends LiveStore<RoomsSnapshot>, AsyncDisposable {
   flush(options?: WaitOptions): Promise<void>;
   /** Connects at once, for example after the user has signed in again. */
   resume(): void;
-  /** Waits up to `closeTimeoutMs` for the pending writes, and closes. Writes that are left are reported to `onError`. */
+  /** Waits up to `closeTimeoutMs` for the pending writes and uploads, and closes. Those that are left are reported to `onError`. */
   close(): Promise<void>;
 }
 

@@ -66,7 +66,7 @@ export async function connectToRooms(options: RoomConnectOptions): Promise<RoomC
     signal?.removeEventListener('abort', close);
     await new Promise<void>((resolve) => {
       timer.set(front.getSnapshot().stalled === undefined ? closeTimeoutMs : 0, resolve);
-      front.flush().then(resolve, () => resolve());
+      (front.files.part ?? front).flush().then(resolve, () => resolve());
     });
     timer.clear();
     unwatch?.();
@@ -74,6 +74,10 @@ export async function connectToRooms(options: RoomConnectOptions): Promise<RoomC
     const { pending } = await front.outbox.unsent();
     if (pending > 0)
       onError(new OutcomeUnknown(`the client has closed, and ${pending} writes may not be sent`));
+    const unsent = front.files.part?.unsent();
+    const files = unsent && unsent.pending + unsent.refused;
+    if (files)
+      onError(new OutcomeUnknown(`the client has closed, and ${files} files may not be uploaded`));
   };
   signal?.addEventListener('abort', close);
   return {

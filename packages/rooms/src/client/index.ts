@@ -3,6 +3,8 @@ export type * from './api.ts';
 export { connectToRooms, linkDirectly } from './connect.ts';
 export type { RoomConnectOptions } from './connect.ts';
 export { RoomError } from './errors.ts';
+export { countUnsentFiles } from './files/hook.ts';
+export type { FileHome } from './files/hook.ts';
 export { RoomFront } from './front/front.ts';
 export type { FrontOptions } from './front/front.ts';
 export type { FrontRoom } from './front/room.ts';

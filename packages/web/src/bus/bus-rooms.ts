@@ -3,7 +3,7 @@ import type { PageSnapshot } from '../rooms/page-api.ts';
 import type { PageRooms } from '../rooms/page-rooms.ts';
 import type { UplinkSnapshot } from './uplink.ts';
 
-export { PageRooms, countUnsentIn } from '../rooms/page-rooms.ts';
+export { PageRooms, countFilesOf, countUnsentIn } from '../rooms/page-rooms.ts';
 export { earlyCalls } from './stand-in.ts';
 
 const TOPICS_MAX = 100;

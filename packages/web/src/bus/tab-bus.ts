@@ -346,8 +346,8 @@ export class TabBus extends LateBus {
       ? await this.open().then(() => this.broker!.unsent(this.cluster))
       : [];
     if (this.#rooms || !(await hasDatabase(database))) return ofTopics;
-    const { countUnsentIn } = await loaded('rooms', import('./bus-rooms.ts'));
-    return [...ofTopics, await countUnsentIn(database)];
+    const { countFilesOf, countUnsentIn } = await loaded('rooms', import('./bus-rooms.ts'));
+    return [...ofTopics, await countUnsentIn(database), ...(await countFilesOf(name))];
   }
 
   #uplinked(): Uplink {

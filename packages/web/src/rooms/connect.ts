@@ -27,6 +27,7 @@ export async function connectInPage<Bus>(
   try {
     return await connectToRooms({
       ...{ ...options, address, onError, ...host, watchNetwork },
+      files: { address, credentials: options.credentials },
       async dial() {
         const connection = await dial();
         isRoomServer = true;

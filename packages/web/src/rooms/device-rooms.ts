@@ -1,7 +1,9 @@
 /** `openRooms` with the option `storage`. That option brings this code along, so other pages do not load it. */
 import { AuthenticationFailed } from '@odradek/client/client-errors';
 import type { Dial } from '@odradek/ports';
+import { countUnsentFiles } from '@odradek/rooms/client';
 import type { ClosableStorage, StorageAdapter } from '@odradek/rooms/client';
+import { AdapterFiles } from '../files/adapter-files.ts';
 import { toConsole } from '../listeners.ts';
 import { openStore } from '../users/open-store.ts';
 import { UserData } from '../users/user-data.ts';
@@ -13,8 +15,13 @@ import { StoredRegister } from './stored-register.ts';
 
 /** What a `DeviceStorage` hides. */
 export interface RoomsOpener {
-  /** The two functions are as in `OwnDial`. */
-  openRooms(options: OpenRoomsOptions, dial?: Dial, dialAt?: OwnDial['dialAt']): Promise<Rooms>;
+  /** The functions are as in `OwnDial`. */
+  openRooms(
+    options: OpenRoomsOptions,
+    dial?: Dial,
+    dialAt?: OwnDial['dialAt'],
+    fetch?: OwnDial['fetch'],
+  ): Promise<Rooms>;
 }
 
 const NAME = /^\w[\w.-]{0,99}$/;
@@ -27,9 +34,9 @@ export function defineStorage(adapter: StorageAdapter): DeviceStorage {
     isDeviceStorage: true,
     open: (name) => adapter.open(name),
     erase: (name) => adapter.erase(name),
-    async openRooms(options, dial, dialAt) {
+    async openRooms(options, dial, dialAt, fetch) {
       check(options);
-      const own = dial && { dial, dialAt };
+      const own = dial && { dial, dialAt, fetch };
       // A component opens the rooms of the next user without waiting for the end of the last one's.
       const opening = Promise.resolve(latest.get(options.name))
         .then((earlier) => earlier?.giveWay())
@@ -74,12 +81,13 @@ class DeviceRooms extends PageRooms {
     const claim = claimOf(host);
     const register = await StoredRegister.open(options.name, adapter);
     let storage: ClosableStorage | undefined;
+    let files: AdapterFiles | undefined;
     let guard: UserGuard | undefined;
     let rooms: DeviceRooms | undefined;
     const release = async (): Promise<void> => {
       guard?.close();
       try {
-        await storage?.close();
+        await Promise.resolve(files?.close()).finally(() => storage?.close());
         if (guard?.lockout?.reason === 'signedOut') await register.finishSignOuts();
       } finally {
         await register.close();
@@ -92,14 +100,19 @@ class DeviceRooms extends PageRooms {
       storage = await adapter.open(chosen.store.storageName);
       await assertOwnApp(storage, claim);
       const data = new UserData((guard = new UserGuard(who, chosen)));
-      const opened = (rooms = new DeviceRooms(options, data, storage, host, claim));
+      files = new AdapterFiles(adapter, chosen.store.storageName, storage);
+      const home = { storage: files, fetch: own?.fetch };
+      const opened = (rooms = new DeviceRooms(options, data, storage, host, claim, home));
       opened.#release = release;
       await opened.runAlone(() => void opened.giveWay());
       // Its first snapshot then counts the stored writes.
       await opened.front.outbox.unsent();
       if (guard.lockout !== undefined) throw new AuthenticationFailed(guard.lockout.message);
       data.parts.push({
-        unsent: async () => [await opened.front.outbox.unsent()],
+        unsent: async () => [
+          await opened.front.outbox.unsent(),
+          ...((await home.storage.exists()) ? [await countUnsentFiles(home.storage)] : []),
+        ],
         stop: () => opened.stop(),
       });
       return opened;

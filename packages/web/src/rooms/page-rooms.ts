@@ -5,17 +5,19 @@ import { MemoryStorage, RoomError, RoomFront, RoomSession } from '@odradek/rooms
 import {
   claimStorage,
   countUnsent,
+  countUnsentFiles,
   linkDirectly,
   madeAtOf,
   observerOf,
 } from '@odradek/rooms/client';
-import type { Claim, MadeAt, RoomStorage, SessionOptions } from '@odradek/rooms/client';
+import type { Claim, FileHome, MadeAt, RoomStorage, SessionOptions } from '@odradek/rooms/client';
 import type { BusNetwork } from '../bus/bus-network.ts';
+import { announceClient } from '../files/open-clients.ts';
 import { createBrowserClock, createBrowserRandom } from '../host.ts';
 import { Composed, toConsole } from '../listeners.ts';
 import { watchPageCache } from '../tabs/page-cache.ts';
 import { within } from '../timing.ts';
-import { roomDatabaseOf, storageOfPage } from '../users/page-storage.ts';
+import { fileDatabaseOf, roomDatabaseOf, storageOfPage } from '../users/page-storage.ts';
 import { hasDatabase } from '../users/register-database.ts';
 import type { Unsent, UserData } from '../users/user-data.ts';
 import { LastWrites } from './last-writes.ts';
@@ -42,6 +44,7 @@ type Host = Claim & Pick<SessionOptions, 'random' | 'dialAt'>;
 export interface OwnDial {
   readonly dial: Dial;
   readonly dialAt?: SessionOptions['dialAt'];
+  readonly fetch?: FileHome['fetch'];
 }
 
 /** Throws RangeError for an invalid address or transport. */
@@ -96,9 +99,15 @@ async function problemWith(database: RoomDatabase, claim: PageClaim): Promise<un
 }
 
 /** Counts the writes in a database that this tab does not use. */
-export function countUnsentIn(name: string): Promise<Unsent> {
+export function countUnsentIn(name: string, count = countUnsent): Promise<Unsent> {
   const database = new RoomDatabase(name);
-  return countUnsent(database).finally(() => database.close());
+  return count(database).finally(() => database.close());
+}
+
+/** Counts the files that are not uploaded. It does not create their database. */
+export async function countFilesOf(storageName: string): Promise<Unsent[]> {
+  const name = fileDatabaseOf(storageName);
+  return (await hasDatabase(name)) ? [await countUnsentIn(name, countUnsentFiles)] : [];
 }
 
 export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
@@ -144,6 +153,7 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
       lack === undefined ? database : new MemoryStorage(),
       host,
       claim,
+      lack === undefined ? { storageName } : {},
     );
     if (lack === undefined) await soon(rooms.#share(database));
     else await rooms.#goAlone(lack);
@@ -153,6 +163,9 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
       ...(lack && !register.failure && (await hasDatabase(name))
         ? [await countUnsentIn(name)]
         : []),
+      ...(register.failure ? [] : await countFilesOf(storageName)),
+      // Without a storage, this tab's files are in its memory.
+      ...(lack && rooms.front.files.part ? [rooms.front.files.part.unsent()] : []),
     ];
     data.parts.push({ unsent, stop: () => rooms.stop() });
     return rooms;
@@ -164,6 +177,7 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     storage: RoomStorage,
     host: Host,
     claim: PageClaim,
+    files: Partial<FileHome>,
   ) {
     const { name, network } = options;
     this.name = name;
@@ -178,6 +192,15 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
       onError: (error) => this.#report(error),
       keepUnstored: (unstored) => this.#lastWrites?.keep({ ...unstored, address: address.address }),
       madeAt: (isDoubted) => (isDoubted ? address : claim.unconfirmed),
+      files: {
+        ...files,
+        address: host.address,
+        credentials: options.credentials && data.guard.credentials,
+        async isOwnApp() {
+          if (claim.unconfirmed) await assertOwnApp(storage, claim, true);
+          return !claim.unconfirmed;
+        },
+      },
     });
     this.#confirmOnceOnline(claim);
     this.#observe = observerOf(options.debug, this.front);
@@ -185,7 +208,7 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     data.subscribe(this.#status.changed);
     // The leader may be hidden, with slow timers, when the user returns to this tab.
     const resume = (): void => this.front.resume();
-    this.#cleanUps = [watchNetwork(resume), network?.subscribe(resume)];
+    this.#cleanUps = [watchNetwork(resume), network?.subscribe(resume), announceClient(this.front)];
   }
 
   readonly room: Rooms['room'] = (name) => this.front.room(name);

@@ -1,6 +1,7 @@
 /** The register of an app's users (users/register.ts), in a storage of the app. */
 import { ClientClosed } from '@odradek/client/client-errors';
 import type { ClosableStorage, StorageAdapter, StorageTransaction } from '@odradek/rooms/client';
+import { fileStorageOf } from '../files/adapter-files.ts';
 import { BusRegister } from '../users/register-database.ts';
 import { firstRegister, markErased } from '../users/register.ts';
 import type { Decision, Register } from '../users/register.ts';
@@ -46,6 +47,7 @@ export class StoredRegister extends BusRegister {
     const [{ signedOut }] = await this.decide((register) => [register, undefined]);
     for (const { storageName } of signedOut.filter(({ isErased }) => !isErased)) {
       await this.#adapter.erase(storageName);
+      await this.#adapter.erase(fileStorageOf(storageName));
       await this.decide((register) => [markErased(register, storageName), undefined]);
     }
   }

@@ -7,7 +7,7 @@ import { eraseDatabase, eraseIndexedDbVolume } from '@odradek/storage/erase-inde
 import { eraseOpfsVolume } from '@odradek/storage/erase-opfs';
 import { whenAborted } from '../tabs/tab-channel.ts';
 import { pause, within } from '../timing.ts';
-import { notePrefixesOf, roomDatabaseOf, storageOfPage } from './page-storage.ts';
+import { fileDatabaseOf, notePrefixesOf, roomDatabaseOf, storageOfPage } from './page-storage.ts';
 import { allRegisters, decideOn } from './register-database.ts';
 import { markErased } from './register.ts';
 
@@ -29,6 +29,7 @@ export async function eraseStore(name: string, storageName: string): Promise<boo
     // The snapshots of collections and views.
     eraseDatabase(`odradek.state/${storageName}`),
     eraseDatabase(roomDatabaseOf(storageName)),
+    eraseDatabase(fileDatabaseOf(storageName)),
   ]);
   // A tab that still has the bus open, for example a frozen one, can create the storage again when it continues.
   if (isUnused && isFolderGone && databases.every((each) => each === 'deleted'))

@@ -1,6 +1,9 @@
 /** The IndexedDB database with the outbox and the copies of a store's rooms. */
 export const roomDatabaseOf = (storageName: string): string => `odradek.rooms/${storageName}`;
 
+/** The IndexedDB database with a store's files. */
+export const fileDatabaseOf = (storageName: string): string => `odradek.files/${storageName}`;
+
 /** How the keys in localStorage begin that have writes on their way to that database (rooms/last-writes.ts). */
 export const notePrefixesOf = (storageName: string): readonly [running: string, ended: string] => [
   `${roomDatabaseOf(storageName)}#`,

@@ -30,9 +30,9 @@ export interface SignedOut {
 export class UnsentRecords extends ClientError {
   override readonly name = 'UnsentRecords';
   readonly retriable = false;
-  /** The number of records that wait for the server. */
+  /** The number of records and files that wait for the server. */
   readonly pending: number;
-  /** The number of records that the server has refused, and that were neither sent again nor discarded. */
+  /** The number of records and files that the server has refused, and that were neither sent again nor discarded. */
   readonly refused: number;
   /** The sum of `pending` and `refused`. */
   readonly count: number;

@@ -5,6 +5,7 @@ import { listen, notify, subscribeOf } from '@odradek/ports';
 import { problemOfRoom } from '../../records/keys.ts';
 import type { ConnectionStatus, RefusedWrite, Room, RoomsSnapshot, Store } from '../api.ts';
 import { RoomError } from '../errors.ts';
+import type { FileHome, FilesHook } from '../files/hook.ts';
 import type { LinkEnd, ToFront, ToSession } from '../link.ts';
 import type { AnyTopic } from './messages.ts';
 import { OutboxMirror } from './outbox-mirror.ts';
@@ -21,11 +22,13 @@ import type { Table } from '../../queries/api.ts';
 export interface FrontOptions extends PublisherOptions {
   /** Gets the errors that no call can reject with. */
   readonly onError: (error: unknown) => void;
+  readonly files?: FileHome | undefined;
 }
 
 export class RoomFront implements Store<RoomsSnapshot> {
   /** The topics of the app, if a server has named them. */
   topics: readonly string[] | undefined;
+  readonly files: FilesHook;
   readonly #context: FrontContext;
   /** A room lives while the program has it or any of its stores, and while it wants something of the session. */
   readonly #rooms = new WeakValues<FrontRoom>();
@@ -60,7 +63,9 @@ export class RoomFront implements Store<RoomsSnapshot> {
         report(new RoomError({ errorName: 'StorageCleared', reason }));
       },
     });
-    const publisher = new Publisher(options, mirror, wants);
+    this.files = { home: options.files, random: options.random, outbox: options.storage };
+    const onFull = (): void => this.files.part?.makeSpace();
+    const publisher = new Publisher({ ...options, onFull }, mirror, wants);
     const topicOf = (name: string): AnyTopic | undefined => this.#describedTopics.get(name);
     const outdated = (reason: string, lacking = ''): void => {
       if (this.#outdated.has(lacking)) return;
@@ -79,6 +84,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
     });
     this.#context = {
       ...{ clock, wants, mirror, publisher, refusals, report },
+      files: this.files,
       shownOffsets: new ShownOffsets(),
       status: () => this.#status,
       user: () => this.#status.user,
@@ -156,6 +162,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
     this.#status = { ...this.#status, connection: 'closed', transport: undefined };
     refusals.close();
     for (const room of this.#rooms.values()) room.leave();
+    this.files.part?.close();
     this.#changed();
     // After the rooms, so that their listeners can still store what they have held back.
     await publisher.close();
@@ -173,6 +180,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
   }
 
   #receive(message: ToFront): void {
+    this.files.part?.hear(message);
     switch (message.type) {
       case 'status':
         this.#context.wants.greet(message.version ?? 1);

@@ -37,6 +37,8 @@ export interface PublisherOptions {
    * an earlier confirmation does not count, because the storage may belong to another app by now.
    */
   readonly madeAt?: ((isDoubted: boolean) => MadeAt | undefined) | undefined;
+  /** A write has met a full quota, and is repeated after a pause. */
+  readonly onFull?: () => void;
 }
 
 /** Tells that something need not be kept any more, because it is stored or because storing it has failed. */
@@ -374,6 +376,7 @@ export class Publisher {
           storageFailed(error);
         onRetry?.();
         this.#wants.send({ type: 'stored', isFull: true });
+        this.#options.onFull?.();
         await new Promise<void>((resolve) => clock.setTimeout(resolve, pauseMs));
       }
   }

@@ -5,6 +5,7 @@ import type { Mutation } from '../../mutations/api.ts';
 import type { PublicUser } from '../../wire/messages.ts';
 import { QUERY_OPTIONS } from '../../queries/option-tables.ts';
 import type * as api from '../api.ts';
+import type { FilesHook } from '../files/hook.ts';
 import { FOLLOW_OPTIONS, MESSAGE_OPTIONS, TIMELINE_OPTIONS } from '../option-tables.ts';
 import { FollowLoop, lastOf } from './follow.ts';
 import { LazyStore } from './lazy-store.ts';
@@ -25,6 +26,7 @@ import { splitName } from '../../queries/tables.ts';
 export interface FrontContext extends Omit<RoomContext, 'name' | 'begin' | 'ended'> {
   readonly publisher: Publisher;
   readonly refusals: Refusals;
+  readonly files: FilesHook;
   isClosed(): boolean;
   /** Returns the same description for the same name. */
   topicOf(topic: api.Readable<unknown> | api.Writable<never>): AnyTopic;

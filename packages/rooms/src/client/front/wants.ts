@@ -22,6 +22,8 @@ export interface Wanted {
 export class Wants {
   /** The `LINK_VERSION` of the session. It is 0 until a session has told its status. */
   version = 0;
+  /** The room of each want that a session was told, by its id. */
+  readonly rooms = new Map<number, string>();
   readonly #wanters = new Map<number, Wanter>();
   #link: Batcher<ToSession> | undefined;
   #lastId = 0;
@@ -38,6 +40,7 @@ export class Wants {
     return {
       refresh: () => this.#tell(id),
       release: () => {
+        this.rooms.delete(id);
         if (this.#wanters.delete(id)) this.send({ type: 'release', id });
       },
     };
@@ -79,6 +82,9 @@ export class Wants {
   #tell(id: number): void {
     const wanter = this.#wanters.get(id);
     if (wanter === undefined || this.version < (wanter.since ?? 0)) return;
-    this.#link?.add({ type: 'want', id, want: wanter.want() });
+    if (this.#link === undefined) return;
+    const want = wanter.want();
+    this.rooms.set(id, want.room);
+    this.#link.add({ type: 'want', id, want });
   }
 }

@@ -1,0 +1,124 @@
+/** The entries of the storage. Each tab has all of them in memory, but decides each change in a transaction. */
+import type { Clock } from '@odradek/ports';
+import type { Failure } from '../errors.ts';
+import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
+import { entryMachine, type EntryEvent } from './entry.machine.ts';
+import { CACHED, blocksTableOf, tableOf, type Entry } from './format.ts';
+import { UNSENT } from './hook.ts';
+import type { News } from './ports.ts';
+
+export interface CatalogOptions {
+  readonly clock: Clock;
+  readonly storage: RoomStorage;
+  /** Reaches the other tabs. */
+  post(news: News): void;
+  onChange(path: string, before: Entry | undefined, event: EntryEvent | undefined): void;
+}
+
+/** Returns the entry that it was given to change nothing, and undefined to remove the file. */
+type Decide = (
+  before: Entry | undefined,
+  transaction: StorageTransaction,
+) => Promise<Entry | undefined> | Entry | undefined;
+
+const readEntry = async (it: StorageTransaction, path: string): Promise<Entry | undefined> =>
+  ((await it.get(UNSENT, path)) ?? (await it.get(CACHED, path))) as Entry | undefined;
+
+export class Catalog {
+  readonly #options: CatalogOptions;
+  readonly #entries = new Map<string, Entry>();
+  #loading: Promise<void> | undefined;
+  #last: Promise<unknown> = Promise.resolve();
+
+  constructor(options: CatalogOptions) {
+    this.#options = options;
+  }
+
+  get(path: string): Entry | undefined {
+    return this.#entries.get(path);
+  }
+
+  /** Oldest first. */
+  list(matches: (entry: Entry) => boolean): Entry[] {
+    return [...this.#entries.values()]
+      .filter(matches)
+      .toSorted((a, b) => a.addedAtMs - b.addedAtMs);
+  }
+
+  unsent(): Entry[] {
+    return this.list(({ state }) => state !== 'cached');
+  }
+
+  loaded(): Promise<void> {
+    return this.#loading ?? this.reload();
+  }
+
+  /** Another tab may have ended between a change and its news. */
+  reload(event?: EntryEvent): Promise<void> {
+    this.#loading = this.#inOrder(async () => {
+      const tables = await this.#options.storage.transact('read', (it) =>
+        Promise.all([it.list(UNSENT), it.list(CACHED)]),
+      );
+      const stored = new Map((tables.flat() as Entry[]).map((entry) => [entry.path, entry]));
+      for (const path of new Set([...this.#entries.keys(), ...stored.keys()]))
+        this.#note(path, stored.get(path), event);
+    });
+    this.#loading.catch(() => (this.#loading = undefined));
+    return this.#loading;
+  }
+
+  refresh(path: string, event?: EntryEvent): Promise<void> {
+    return this.#inOrder(async () => {
+      const entry = await this.#options.storage.transact('read', (it) => readEntry(it, path));
+      this.#note(path, entry, event);
+    });
+  }
+
+  /** Applies an event of entry.machine.ts, unless the file has left the state in which the caller has seen it. */
+  send(seen: Entry, event: EntryEvent, failure?: Failure): Promise<void> {
+    const state = entryMachine.states[seen.state].on![event];
+    if (state === 'ignored') return Promise.resolve();
+    const decide: Decide = (entry) => {
+      if (entry?.state !== seen.state || (event === 'space.needed' && entry.isKept)) return entry;
+      if (state === 'removed') return undefined;
+      return { ...entry, state, failure, usedAtMs: this.#options.clock.wallTimeMs() };
+    };
+    return this.change(seen.path, 'strict', decide, event);
+  }
+
+  change(
+    path: string,
+    mode: 'strict' | 'relaxed',
+    decide: Decide,
+    event?: EntryEvent,
+  ): Promise<void> {
+    return this.#inOrder(async () => {
+      const entry = await this.#options.storage.transact(mode, async (transaction) => {
+        const before = await readEntry(transaction, path);
+        const after = await decide(before, transaction);
+        if (after === before) return after;
+        if (before) transaction.delete(tableOf(before), path);
+        if (after) transaction.put(tableOf(after), path, after);
+        else transaction.clear(blocksTableOf(before!.body));
+        return after;
+      });
+      this.#options.post({ type: 'entry', path, event });
+      this.#note(path, entry, event);
+    });
+  }
+
+  /** Keeps the result of an earlier read from replacing that of a later change. */
+  #inOrder(work: () => Promise<void>): Promise<void> {
+    const result = this.#last.then(work);
+    this.#last = result.catch(() => {});
+    return result;
+  }
+
+  #note(path: string, entry: Entry | undefined, event?: EntryEvent): void {
+    const before = this.#entries.get(path);
+    if (entry) this.#entries.set(path, entry);
+    else this.#entries.delete(path);
+    if (before?.state !== entry?.state || before?.body !== entry?.body)
+      this.#options.onChange(path, before, event);
+  }
+}

@@ -1,0 +1,24 @@
+import type { Clock, Random } from '@odradek/ports';
+import type { RoomStorage } from '../storage/storage.ts';
+import type { Catalog } from './catalog.ts';
+import type { Blobs, FileServer, News, Tabs } from './ports.ts';
+
+/** What the parts of one client's files share. */
+export interface FilesContext {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly blobs: Blobs;
+  readonly server: FileServer;
+  readonly storage: RoomStorage;
+  readonly outbox: RoomStorage;
+  readonly catalog: Catalog;
+  readonly tabs: Tabs;
+  user(): string | undefined;
+  isOnline(): boolean;
+  isLeading(): boolean;
+  /** Reaches all tabs. */
+  tell(news: News): void;
+  report(error: unknown): void;
+  /** As in `Work`, for work that nobody waits for. */
+  onFailure(error: unknown, failures: number): void;
+}

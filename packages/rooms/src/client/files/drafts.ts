@@ -1,0 +1,83 @@
+/** Decides what becomes of drafts: they are queued when a record refers to them, or the app discards them. */
+import type { AbortSignalLike } from '@odradek/ports';
+import type { FileStatus } from '../../files/protocol.ts';
+import type { FilesContext } from './context.ts';
+import type { EntryEvent } from './entry.machine.ts';
+import type { Entry } from './format.ts';
+import { idsInWrites } from './mentions.ts';
+import { askStatus, type Question, type StatusWatch } from './status-watch.ts';
+
+export const EVENT_OF_STATUS: Readonly<Record<FileStatus, EntryEvent>> = {
+  ready: 'server.has',
+  pending: 'server.awaits',
+  gone: 'file.erased',
+  unknown: 'reference.lost',
+};
+
+/** It matters only if the app's backend writes a reference that no tab gets. */
+const INTERVAL_MS_MAX = 5 * 60_000;
+
+export class Drafts {
+  readonly #context: FilesContext;
+  readonly #watch: StatusWatch;
+  /** By path. Only the leading tab asks. */
+  readonly #drafts = new Map<string, Question>();
+
+  constructor(context: FilesContext, watch: StatusWatch) {
+    this.#context = context;
+    this.#watch = watch;
+  }
+
+  get size(): number {
+    return this.#drafts.size;
+  }
+
+  leadChanged(): void {
+    for (const question of this.#drafts.values())
+      if (this.#context.isLeading()) this.#watch.ask(question);
+      else this.#watch.forget(question);
+  }
+
+  entryChanged(path: string): void {
+    const { catalog, report } = this.#context;
+    const earlier = this.#drafts.get(path);
+    if (earlier) this.#watch.forget(earlier);
+    this.#drafts.delete(path);
+    const entry = catalog.get(path);
+    if (entry?.state !== 'draft') return;
+    const question: Question = {
+      file: entry,
+      intervalMsMax: INTERVAL_MS_MAX,
+      onAnswer: ({ status }) => void catalog.send(entry, EVENT_OF_STATUS[status]).catch(report),
+    };
+    this.#drafts.set(path, question);
+    if (this.#context.isLeading()) this.#watch.ask(question);
+  }
+
+  /** Asks the server now. Those that are still drafts afterwards had no record. */
+  async check(drafts: readonly Entry[], signal: AbortSignalLike): Promise<void> {
+    const answers = await askStatus(this.#context, drafts, signal);
+    for (const [at, entry] of drafts.entries())
+      await this.#context.catalog.send(entry, EVENT_OF_STATUS[answers[at]!.status]);
+  }
+
+  /** Resolves with false if the file stays, because a write or a record may need its bytes. */
+  async discard(path: string, signal: AbortSignalLike): Promise<boolean> {
+    const { catalog } = this.#context;
+    await catalog.refresh(path);
+    const entry = catalog.get(path);
+    if (entry === undefined) return true;
+    if (entry.state === 'draft' && (await this.#mayBeNeeded(entry, signal))) return false;
+    await catalog.send(entry, 'file.unwanted');
+    return catalog.get(path) === undefined;
+  }
+
+  /** The writes come first: one that is accepted meanwhile then shows in the server's answer. */
+  async #mayBeNeeded(draft: Entry, signal: AbortSignalLike): Promise<boolean> {
+    const { outbox, catalog } = this.#context;
+    if ((await idsInWrites(outbox, 'unsent')).has(draft.ref.id)) return true;
+    if (!this.#context.isOnline()) return (await idsInWrites(outbox, 'all')).has(draft.ref.id);
+    await this.check([draft], signal);
+    return catalog.get(draft.path)?.state === 'uploading';
+  }
+}

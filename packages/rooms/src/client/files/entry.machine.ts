@@ -1,0 +1,49 @@
+/** A file of which a device has all bytes. The state is stored with the file, and each event is a transaction, so all tabs agree. */
+import type { Machine } from '@odradek/client/lifecycle';
+
+const always = {
+  'server.awaits': 'ignored',
+  'server.has': 'cached',
+  'reference.lost': 'ignored',
+  'upload.refused': 'ignored',
+  'retry.requested': 'ignored',
+  'file.erased': 'removed',
+  'file.unwanted': 'removed',
+  'space.needed': 'ignored',
+  'storage.cleared': 'removed',
+} as const;
+
+export type EntryState = 'draft' | 'uploading' | 'failed' | 'cached' | 'removed';
+export type EntryEvent = keyof typeof always;
+
+export const entryMachine: Machine<EntryState, EntryEvent> = {
+  id: 'deviceFile',
+  initial: 'draft',
+  states: {
+    /** The file was attached here. As far as the device knows, the server has no record that refers to it. */
+    draft: { on: { ...always, 'server.awaits': 'uploading' } },
+    /** A record refers to the file, and the leading tab sends its bytes whenever it is online. */
+    uploading: {
+      on: {
+        ...always,
+        'reference.lost': 'draft',
+        'upload.refused': 'failed',
+        'file.unwanted': 'ignored',
+      },
+    },
+    /** The server has refused the bytes. They stay until the app retries or discards the file. */
+    failed: { on: { ...always, 'retry.requested': 'uploading' } },
+    /** The server has the file. A download begins here. If a restore loses the file, its owner uploads it again. */
+    cached: {
+      on: {
+        ...always,
+        'server.awaits': 'uploading',
+        'server.has': 'ignored',
+        'reference.lost': 'removed',
+        'space.needed': 'removed',
+      },
+    },
+    /** The entry and its bytes are deleted. */
+    removed: { type: 'final' },
+  },
+};

@@ -1,0 +1,41 @@
+import { ClientClosed } from '@odradek/client/client-errors';
+import type { AbortSignalLike } from '@odradek/ports';
+import { RoomError } from '../errors.ts';
+import type { RoomFile } from './format.ts';
+
+/** A client that cannot log in also has the status 401, although it has sent nothing. */
+export class HttpFailure extends Error {
+  readonly status: number;
+
+  constructor(status: number, reason: string) {
+    super(`${reason} (status ${status})`);
+    this.status = status;
+  }
+}
+
+export const statusOf = (error: unknown): number | undefined =>
+  error instanceof HttpFailure ? error.status : undefined;
+
+export const isFull = (error: unknown): boolean =>
+  (error as Error | undefined)?.name === 'QuotaExceededError';
+
+export const hasName = (error: unknown, errorName: string): error is RoomError =>
+  error instanceof RoomError && error.errorName === errorName;
+
+export const fileError = ({ room, ref }: RoomFile, errorName: string, reason: string): RoomError =>
+  new RoomError({ errorName, reason: `${JSON.stringify(ref.name)}: ${reason}` }, room);
+
+export const closedError = (): ClientClosed => new ClientClosed('the client is closed');
+
+export function throwIfAborted(signal: AbortSignalLike): void {
+  if (signal.aborted) throw signal.reason;
+}
+
+/** For a failure to store a file. */
+export function storageError(cause: unknown, room: string): Error {
+  if (cause instanceof ClientClosed || cause instanceof RoomError) return cause;
+  const failure = isFull(cause)
+    ? { errorName: 'DeviceFull', reason: 'this device has no space for the file' }
+    : { errorName: 'StorageFailed', reason: `the file cannot be stored: ${String(cause)}` };
+  return Object.assign(new RoomError(failure, room), { cause });
+}

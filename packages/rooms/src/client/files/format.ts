@@ -1,0 +1,51 @@
+/** What the storage of files contains. Devices keep this across versions of Odradek. */
+import { fileKeyOf } from '../../files/identity.ts';
+import type { FileRef } from '../../files/reference.ts';
+import type { Failure } from '../errors.ts';
+import type { EntryState } from './entry.machine.ts';
+import { UNSENT } from './hook.ts';
+
+/** `Entry` by its path. The entries in other states than 'cached' are in `UNSENT`. */
+export const CACHED = 'cached';
+/** `OpenBody` by its name. */
+export const OPEN_BODIES = 'open bodies';
+/** Has one number: the budget of the cache, in bytes. */
+export const BUDGET = 'budget';
+/** A *body* is one copy of a file's bytes. Its table has the blocks as `Uint8Array`, by their numbers. */
+export const blocksTableOf = (body: string): string => `blocks|${body}`;
+
+export interface RoomFile {
+  readonly room: string;
+  readonly ref: FileRef;
+  /** A result of `fileKeyOf`. */
+  readonly key: string;
+  /** Names the file on the device, and in the server's URLs. */
+  readonly path: string;
+}
+
+/** A file of which the device has all bytes. */
+export interface Entry extends RoomFile {
+  readonly state: Exclude<EntryState, 'removed'>;
+  readonly body: string;
+  /** When it was stored or last opened, or has last changed its state. */
+  readonly usedAtMs: number;
+  readonly addedAtMs: number;
+  /** Whether the cache must not evict it. */
+  readonly isKept: boolean;
+  readonly failure?: Failure | undefined;
+}
+
+/** A body that is being written, or whose writer has crashed. */
+export interface OpenBody {
+  readonly body: string;
+  readonly writtenAtMs: number;
+}
+
+export const tableOf = ({ state }: Entry): string => (state === 'cached' ? CACHED : UNSENT);
+
+/** It copies the reference, which may be a framework's proxy that no storage can clone. */
+export function roomFileOf(room: string, { id, name, type, size, hash }: FileRef): RoomFile {
+  const ref = { id, name, type, size, hash };
+  const key = fileKeyOf(ref);
+  return { room, ref, key, path: `${encodeURIComponent(room)}/${key}` };
+}

@@ -1,0 +1,57 @@
+/** All that the rest of the client knows about files. Every page downloads this module, and none of the others in this folder. */
+import type { Random } from '@odradek/ports';
+import type { ToFront } from '../link.ts';
+import type { RoomStorage } from '../storage/storage.ts';
+
+/** Where a client sends and stores its files. Without `storageName` and `storage`, they stay in memory. */
+export interface FileHome {
+  /** That of the WebSocket. */
+  readonly address: string;
+  readonly credentials?: (() => Promise<string>) | undefined;
+  /** Replaces the global `fetch`, whose type this package does not know. */
+  readonly fetch?: unknown;
+  /** Whether the address is known to lead to the app that the storage belongs to. */
+  readonly isOwnApp?: () => Promise<boolean>;
+  /** The name of the user's data in this browser, which the tabs share. */
+  readonly storageName?: string | undefined;
+  /** A storage of the app. Its first transaction creates it. */
+  readonly storage?: RoomStorage & { exists(): Promise<boolean> };
+}
+
+export interface UnsentFiles {
+  readonly pending: number;
+  readonly refused: number;
+}
+
+/** The files of a client, as its front sees them. */
+export interface FilesPart {
+  /** Gets each message of the session before the front applies it. */
+  hear(message: ToFront): void;
+  /** The outbox has met a full quota. */
+  makeSpace(): void;
+  flush(): Promise<void>;
+  /** It also works after `close`. */
+  unsent(): UnsentFiles;
+  close(): void;
+}
+
+export interface FilesHook {
+  readonly home: FileHome | undefined;
+  readonly random: Random;
+  /** The storage with the writes. */
+  readonly outbox: RoomStorage;
+  /** Set when files are first used. */
+  part?: FilesPart;
+}
+
+/** The table with the files that are not uploaded (format.ts). */
+export const UNSENT = 'unsent';
+
+export async function countUnsentFiles(storage: RoomStorage): Promise<UnsentFiles> {
+  return countEntries((await storage.transact('read', (it) => it.list(UNSENT))) as []);
+}
+
+export function countEntries(entries: readonly { readonly state: string }[]): UnsentFiles {
+  const refused = entries.filter(({ state }) => state === 'failed').length;
+  return { pending: entries.length - refused, refused };
+}

@@ -1,0 +1,17 @@
+export { USER_HEADER } from '../../files/protocol.ts';
+export type { StatusReply, StatusRequest } from '../../files/protocol.ts';
+export { FILE_NAME_LENGTH_MAX, isFileRef } from '../../files/reference.ts';
+export type { FileRef } from '../../files/reference.ts';
+export type { FrontContext } from '../front/room.ts';
+export { WeakValues } from '../front/weak-values.ts';
+export { Timer } from '../timer.ts';
+export type * from './api.ts';
+export { DeviceFiles } from './device-files.ts';
+export { HttpFailure, closedError } from './failures.ts';
+export { roomFileOf } from './format.ts';
+export type { RoomFile } from './format.ts';
+export type * from './ports.ts';
+export { LOADING } from './reading.ts';
+export { FileStore, UploadsStore } from './stores.ts';
+export { SMALL_BYTES_MAX } from './turns.ts';
+export { sha256 } from '@noble/hashes/sha2.js';

@@ -1,0 +1,98 @@
+/** Keeps the cache within its budget, and frees space on a full device. Unsent and kept files are never evicted. */
+import type { FilesContext } from './context.ts';
+import { isFull } from './failures.ts';
+import { BUDGET, OPEN_BODIES, blocksTableOf, type Entry, type OpenBody } from './format.ts';
+
+/** Each cached file costs memory in all tabs, and a question to the server in each review. */
+const CACHED_FILES_MAX = 2_000;
+const FREED_BYTES_MIN = 8 * 2 ** 20;
+/** A browser takes a moment until it counts what was deleted. */
+const FULL_PAUSES_MS = [100, 200, 400, 800, 1600];
+/** A body that has got no block for so long has lost its writer. */
+const ABANDONED_BODY_MS = 10 * 60_000;
+
+export class Space {
+  readonly #context: FilesContext;
+  readonly #defaultBudget: number;
+
+  constructor(context: FilesContext, defaultBudget: number) {
+    this.#context = context;
+    this.#defaultBudget = defaultBudget;
+  }
+
+  async budget(): Promise<number> {
+    const stored = await this.#context.storage.transact('read', (it) => it.get(BUDGET, 0));
+    return (stored as number | undefined) ?? this.#defaultBudget;
+  }
+
+  /** It is stored, because uploads go on after a reload before the app can name it again. */
+  async setBudget(bytes: number): Promise<void> {
+    const { storage, catalog } = this.#context;
+    await catalog.loaded();
+    await this.insist(() => storage.transact('relaxed', async (it) => it.put(BUDGET, 0, bytes)));
+    await this.trim();
+  }
+
+  async trim(): Promise<void> {
+    const budget = await this.budget();
+    let bytes = 0;
+    let count = 0;
+    for (const entry of this.#evictable().toReversed()) {
+      // A file that can never fit must not push out the others.
+      const fits = entry.ref.size <= budget;
+      if (fits) bytes += entry.ref.size;
+      if (!fits || bytes > budget || ++count > CACHED_FILES_MAX)
+        await this.#context.catalog.send(entry, 'space.needed');
+    }
+  }
+
+  /** Repeats a write that has met a full quota, until nothing is left to evict. */
+  async insist(write: () => Promise<void>): Promise<void> {
+    const pausesMs = [...FULL_PAUSES_MS];
+    for (let bytes = FREED_BYTES_MIN; ; bytes *= 2)
+      try {
+        return await write();
+      } catch (error) {
+        if (!isFull(error)) throw error;
+        const pauseMs = (await this.free(bytes)) ? FULL_PAUSES_MS[0] : pausesMs.shift();
+        if (pauseMs === undefined) throw error;
+        await new Promise<void>((resolve) => this.#context.clock.setTimeout(resolve, pauseMs));
+      }
+  }
+
+  /** Resolves with false if the cache was empty. */
+  async free(bytes = FREED_BYTES_MIN): Promise<boolean> {
+    await this.removeAbandonedBodies();
+    const entries = this.#evictable();
+    let freed = 0;
+    for (const entry of entries) {
+      if (freed >= bytes) break;
+      await this.#context.catalog.send(entry, 'space.needed');
+      freed += entry.ref.size;
+    }
+    return entries.length > 0;
+  }
+
+  /** Resolves with whether younger open bodies are left. */
+  removeAbandonedBodies(): Promise<boolean> {
+    const { storage, clock } = this.#context;
+    return storage.transact('relaxed', async (transaction) => {
+      const open = (await transaction.list(OPEN_BODIES)) as OpenBody[];
+      const abandoned = open.filter(
+        ({ writtenAtMs }) => Math.abs(clock.wallTimeMs() - writtenAtMs) > ABANDONED_BODY_MS,
+      );
+      for (const { body } of abandoned) {
+        transaction.clear(blocksTableOf(body));
+        transaction.delete(OPEN_BODIES, body);
+      }
+      return open.length > abandoned.length;
+    });
+  }
+
+  /** The least recently used comes first. */
+  #evictable(): Entry[] {
+    return this.#context.catalog
+      .list(({ state, isKept }) => state === 'cached' && !isKept)
+      .toSorted((a, b) => a.usedAtMs - b.usedAtMs);
+  }
+}

@@ -1,0 +1,153 @@
+/** Asks the server about all files that a tab waits for, with one request at a time. */
+import type { AbortSignalLike } from '@odradek/ports';
+import { STATUS_FILES_MAX, STATUS_WAIT_MS_MAX } from '../../files/protocol.ts';
+import type { StatusReply, StatusRequest } from '../../files/protocol.ts';
+import type { FilesContext } from './context.ts';
+import { HttpFailure, throwIfAborted } from './failures.ts';
+import type { RoomFile } from './format.ts';
+import { Job } from './job.ts';
+
+export type Answer = StatusReply['files'][number];
+
+export interface Question {
+  readonly file: RoomFile;
+  readonly wantsTicket?: boolean;
+  /** The longest time between two requests, while the file is pending or unknown. */
+  readonly intervalMsMax: number;
+  /** Gets the first answer after `ask`, and each later one that has another status. */
+  onAnswer(answer: Answer): void;
+  onProblem?(error: unknown): void;
+}
+
+interface Asked {
+  readonly question: Question;
+  readonly sinceMs: number;
+  status?: Answer['status'];
+}
+
+const INTERVAL_MS_MIN = 500;
+/** The interval is this part of the time that the file has been waited for. */
+const INTERVAL_SHARE = 0.25;
+
+/** Takes any number of files. The answers are in their order. */
+export async function askStatus(
+  { server, user }: FilesContext,
+  files: StatusRequest['files'],
+  signal: AbortSignalLike,
+  waitMs?: number,
+): Promise<Answer[]> {
+  const answers: Answer[] = [];
+  for (let start = 0; start < files.length; start += STATUS_FILES_MAX) {
+    const batch = files
+      .slice(start, start + STATUS_FILES_MAX)
+      .map(({ room, key, status, wantsTicket }) => ({ room, key, status, wantsTicket }));
+    const reply = await server.status({ files: batch, waitMs }, signal);
+    throwIfAborted(signal);
+    if (reply.files?.length !== batch.length) throw new Error('the answer is not of a room server');
+    if (reply.user !== user()) throw new HttpFailure(401, 'another user is signed in');
+    answers.push(...reply.files);
+  }
+  return answers;
+}
+
+export class StatusWatch {
+  readonly #context: FilesContext;
+  readonly #job: Job;
+  readonly #asked = new Map<Question, Asked>();
+  /** That of the request which the server may hold back. */
+  #longPoll: AbortSignalLike | undefined;
+
+  constructor(context: FilesContext) {
+    this.#context = context;
+    this.#job = new Job(context, {
+      step: (signal) => this.#step(signal),
+      onFailure: (error, failures) => {
+        for (const { question } of this.#open()) question.onProblem?.(error);
+        context.onFailure(error, failures);
+      },
+    });
+  }
+
+  get size(): number {
+    return this.#asked.size;
+  }
+
+  connectionChanged(): void {
+    this.#job.setRunning(this.#context.isOnline());
+    this.askAgain(() => true);
+  }
+
+  /** An answer that is already on its way does not count. */
+  ask(question: Question): void {
+    this.#asked.set(question, { question, sinceMs: this.#context.clock.monotonicMs() });
+    this.#interrupt();
+  }
+
+  askAgain(matches: (file: RoomFile, status: Answer['status'] | undefined) => boolean): void {
+    for (const { question, status } of this.#asked.values())
+      if (matches(question.file, status)) this.ask(question);
+  }
+
+  forget(question: Question): void {
+    if (this.#asked.delete(question) && this.#open().length === 0) this.#interrupt();
+  }
+
+  #interrupt(): void {
+    if (this.#longPoll?.aborted === false) this.#job.setRunning(true);
+    else this.#job.wake();
+  }
+
+  #open(): Asked[] {
+    return [...this.#asked.values()].filter(
+      ({ status }) => status !== 'ready' && status !== 'gone',
+    );
+  }
+
+  async #step(signal: AbortSignalLike): Promise<number | void> {
+    const { clock } = this.#context;
+    const open = this.#open();
+    if (open.length === 0) return undefined;
+    const startMs = clock.monotonicMs();
+    const unanswered = open.filter(({ status }) => status === undefined);
+    // A backlog of drafts is not asked about again for each new question.
+    const due = open.length > STATUS_FILES_MAX && unanswered.length > 0 ? unanswered : open;
+    // All tabs share six connections to a host, so only one of them keeps a request open.
+    const mayWait =
+      this.#context.isLeading() &&
+      unanswered.length === 0 &&
+      open.length <= STATUS_FILES_MAX &&
+      this.#intervalMs() <= STATUS_WAIT_MS_MAX;
+    const answers = await this.#request(due, mayWait, signal);
+    for (const [at, asked] of due.entries()) {
+      const answer = answers[at]!;
+      if (this.#asked.get(asked.question) !== asked || asked.status === answer.status) continue;
+      asked.status = answer.status;
+      asked.question.onAnswer(answer);
+    }
+    return startMs + this.#intervalMs() - clock.monotonicMs();
+  }
+
+  async #request(due: Asked[], mayWait: boolean, signal: AbortSignalLike): Promise<Answer[]> {
+    const files = due.map(({ question: { file, wantsTicket }, status }) => ({
+      ...file,
+      status,
+      wantsTicket,
+    }));
+    if (!mayWait) return askStatus(this.#context, files, signal);
+    this.#longPoll = signal;
+    try {
+      return await askStatus(this.#context, files, signal, STATUS_WAIT_MS_MAX);
+    } finally {
+      if (this.#longPoll === signal) this.#longPoll = undefined;
+    }
+  }
+
+  /** Infinity if nothing is waited for. */
+  #intervalMs(): number {
+    const nowMs = this.#context.clock.monotonicMs();
+    let shortestMs = Infinity;
+    for (const { sinceMs, question } of this.#open())
+      shortestMs = Math.min(shortestMs, question.intervalMsMax, (nowMs - sinceMs) * INTERVAL_SHARE);
+    return Math.max(INTERVAL_MS_MIN, shortestMs);
+  }
+}

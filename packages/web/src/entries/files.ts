@@ -1,0 +1,20 @@
+/** The entry point `odradek/files`, for pages and for Node. */
+export type {
+  AttachOptions,
+  FileCacheOptions,
+  FileOptions,
+  FileRef,
+  FileSnapshot,
+  FileState,
+  Upload,
+  Uploads,
+} from '@odradek/rooms/client/files';
+export {
+  attach,
+  discardFile,
+  file,
+  keepFile,
+  readFile,
+  setFileCache,
+  uploads,
+} from '../files/functions.ts';

@@ -1,0 +1,49 @@
+/** The port `FileServer` over HTTP. */
+import type { AbortSignalLike } from '@odradek/ports';
+import type { FileServer, RoomFile, StatusReply } from '@odradek/rooms/client/files';
+import { Exchange, type Requests } from './requests.ts';
+import { upload } from './tus.ts';
+
+export const fileServerOf = (requests: Requests): FileServer => ({
+  async status(request, signal) {
+    const headers = { 'content-type': 'application/json' };
+    const body = JSON.stringify(request);
+    const { text } = await requests.ask({ method: 'POST', route: 'status', headers, body }, signal);
+    return JSON.parse(text) as StatusReply;
+  },
+  upload: (file, source, signal) => upload(requests, file, source, signal),
+  download: (file, offset, signal) => download(requests, file, offset, signal),
+  streamUrlOf: ({ path }, ticket) =>
+    requests.urlOf(
+      `content/${path}`,
+      'no-store',
+      ticket ? `ticket=${encodeURIComponent(ticket)}` : '',
+    ),
+});
+
+async function* download(
+  requests: Requests,
+  { path }: RoomFile,
+  offset: number,
+  signal: AbortSignalLike,
+): AsyncIterable<Uint8Array> {
+  const exchange = new Exchange(requests.clock, signal);
+  try {
+    const headers: Record<string, string> = offset > 0 ? { range: `bytes=${offset}-` } : {};
+    const response = await requests.send(
+      { method: 'GET', route: `content/${path}`, headers },
+      exchange,
+    );
+    const reader = response.body!.getReader();
+    // A proxy may ignore the range.
+    let surplus = response.status === 206 ? 0 : offset;
+    for (;;) {
+      const { done, value } = await exchange.expect(reader.read());
+      if (done) return;
+      yield value.subarray(surplus);
+      surplus = Math.max(0, surplus - value.length);
+    }
+  } finally {
+    exchange.end();
+  }
+}

@@ -1,0 +1,83 @@
+/** Starts the files of a client: at their first use, or as soon as the client is open if its device has files. */
+import type { FrontRoom, RoomFront } from '@odradek/rooms/client';
+import { DeviceFiles, closedError } from '@odradek/rooms/client/files';
+import type { FilePorts, FrontContext, TabListener } from '@odradek/rooms/client/files';
+import { eraseDatabase } from '@odradek/storage/erase-indexeddb';
+import { RoomDatabase } from '../rooms/room-database.ts';
+import { TabChannel } from '../tabs/tab-channel.ts';
+import { fileDatabaseOf } from '../users/page-storage.ts';
+import { allRegisters, hasDatabase } from '../users/register-database.ts';
+import { BLOBS } from './blobs.ts';
+import { fileServerOf } from './file-server.ts';
+import { FileTabs, channelOf } from './file-tabs.ts';
+import { openClients } from './open-clients.ts';
+import { Requests } from './requests.ts';
+
+function start(front: FrontContext): DeviceFiles {
+  if (front.files.part) return front.files.part as DeviceFiles;
+  if (front.isClosed()) throw closedError();
+  const { home } = front.files;
+  if (!home) throw new RangeError('this client has no address for files: use `connect`');
+  const files = new DeviceFiles(front, {
+    blobs: BLOBS,
+    server: fileServerOf(new Requests(home, front.clock, () => front.user()!.id)),
+    storage: home.storage,
+    joinTabs: undefined,
+    ...(home.storageName !== undefined && sharedPorts(front, home.storageName)),
+  });
+  front.files.part = files;
+  return files;
+}
+
+function sharedPorts(
+  front: FrontContext,
+  storageName: string,
+): Pick<FilePorts, 'storage' | 'joinTabs'> {
+  let listener: TabListener;
+  const storage = new RoomDatabase(fileDatabaseOf(storageName), () => listener.onCleared());
+  return {
+    storage,
+    joinTabs(given) {
+      listener = given;
+      return new FileTabs(front.clock, storageName, storage, listener);
+    },
+  };
+}
+
+/** It creates no storage on a device that has never had a file. */
+async function resume(front: FrontContext): Promise<void> {
+  const { storage, storageName } = front.files.home!;
+  const startIfOpen = (): void => void (front.isClosed() || start(front));
+  if (storageName === undefined) return (await storage?.exists()) ? startIfOpen() : undefined;
+  // Another tab may attach the device's first file, and be closed before the upload.
+  const channel = new TabChannel(channelOf(storageName), () => {
+    startIfOpen();
+    channel.close();
+  });
+  front.mirror.lanes.listeners.add(() => {
+    if (front.isClosed() || front.files.part) channel.close();
+  });
+  if (await hasDatabase(fileDatabaseOf(storageName))) startIfOpen();
+  return eraseLeftovers();
+}
+
+/** A sign-out in a release that knows no files leaves their database. */
+async function eraseLeftovers(): Promise<void> {
+  const existing = new Set((await indexedDB.databases?.())?.map(({ name }) => name));
+  for (const { signedOut } of (await allRegisters()).values())
+    for (const name of signedOut.map(({ storageName }) => fileDatabaseOf(storageName)))
+      if (existing.has(name)) await eraseDatabase(name);
+}
+
+function resumeAll(): typeof start {
+  openClients.onOpen = (client: RoomFront): void => {
+    // To name a room does not join it.
+    const { front } = client.room('any') as FrontRoom;
+    resume(front).catch((error: unknown) => (front.isClosed() ? undefined : front.report(error)));
+  };
+  for (const client of openClients.fronts) openClients.onOpen(client);
+  return start;
+}
+
+/** A bundler keeps this call exactly if the page uses a function of `odradek/files`. Such a page needs no set-up. */
+export const filesOf: typeof start = /*@__PURE__*/ resumeAll();
