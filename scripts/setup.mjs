@@ -7,7 +7,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { oneAtATime } from './one-at-a-time.mjs';
 import { referToSources } from './package/checkout.mjs';
-import { provideSiteGenerator } from './setup/site-generator.mjs';
+import { provideSeaweedFs } from './setup/seaweedfs.mjs';
+import { provideMiniflare, provideSiteGenerator } from './setup/separate-packages.mjs';
 import { provideSystemTools } from './setup/system-tools.mjs';
 import { buildIsStale, root } from './tree.mjs';
 
@@ -28,7 +29,8 @@ if (!isInstalled() || needsBuild())
     () => print('waiting for another process that sets up this checkout'),
   );
 referToSources();
-if (isForAllTests) await provideSiteGenerator();
+if (isForAllTests) {await provideSiteGenerator();
+await provideMiniflare();}
 
 function checkNode() {
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
@@ -76,7 +78,7 @@ function build() {
 
 function provideTestTools() {
   const mayInstall = process.argv.includes('--install') || process.env.CI === 'true';
-  const missing = provideSystemTools(mayInstall, print);
+  const missing = provideSystemTools(mayInstall, print) ?? provideSeaweedFs(mayInstall, print);
   if (missing !== undefined) fail(missing);
 }
 

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { build as buildWithVite, preview } from 'vite';
-import { provideSiteGenerator, siteGeneratorFolder } from './setup/site-generator.mjs';
+import { provideSiteGenerator, siteGeneratorFolder } from './setup/separate-packages.mjs';
 import { allowAnyPath } from './site/any-path.mjs';
 import { deadLinksIn } from './site/dead-links.mjs';
 import { writeSources } from './site/sources.mjs';

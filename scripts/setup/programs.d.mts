@@ -18,3 +18,4 @@ export function findFirefox(machine?: Machine): string | undefined;
 export function findWebKit(machine?: Machine): string | undefined;
 export function findInitdb(machine?: Machine): string | undefined;
 export function findNginx(): string | undefined;
+export function findSeaweedFs(machine?: Machine): string | undefined;

@@ -3,6 +3,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { posix, win32 } from 'node:path';
+import { fileURLToPath } from 'node:url';
 
 /** @type {import('./programs.mjs').Machine} */
 const THIS_MACHINE = {
@@ -59,6 +60,11 @@ export const findInitdb = (machine = THIS_MACHINE) =>
     .list('/usr/lib/postgresql')
     .map((version) => `/usr/lib/postgresql/${version}/bin/initdb`)
     .findLast(machine.isFile);
+
+export const SEAWEEDFS_FOLDER = fileURLToPath(new URL('../../.cache/seaweedfs', import.meta.url));
+
+export const findSeaweedFs = (machine = THIS_MACHINE) =>
+  [`${SEAWEEDFS_FOLDER}/bin/weed`].find(machine.isFile) ?? findProgram('weed', machine);
 
 export const findWholeChromium = (machine = THIS_MACHINE) => findBrowser(CHROMIUM, machine);
 

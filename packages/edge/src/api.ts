@@ -1,14 +1,19 @@
 /** What an app passes to `defineObject` and `route`, and what it gets. */
 import type { Durable } from '@odradek/actors/on-demand';
-import type { Logger } from '@odradek/ports';
+import type { BlobStore, Logger } from '@odradek/ports';
 import type { App, User } from '@odradek/rooms/app';
 import type { OnlineMember, RoomServer, ServerRoom } from '@odradek/rooms/server';
+import type { R2BucketLike } from '@odradek/storage/blobs/r2';
 import type { KafkaEntrance } from './kafka-entrance.ts';
 
 /** The options of an object. */
 export interface ObjectOptions {
   /** The result of `defineApp`. */
   readonly app: App;
+  /** A binding to R2, such as `env.FILES`. An app with files needs it. Each object keeps its files below its own id. */
+  readonly bucket?: R2BucketLike;
+  /** A store of your own, in place of `bucket`. */
+  readonly blobs?: BlobStore;
   /** The kinds of durable actors that the object runs. By default those of the app. */
   readonly actors?: readonly Durable[];
   /**

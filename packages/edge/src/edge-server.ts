@@ -18,6 +18,7 @@ import type { EdgeRoom, EdgeRooms, ObjectOptions } from './api.ts';
 import { consoleLogger } from './console-logger.ts';
 import { kafkaEntranceOf } from './kafka-entrance.ts';
 import { Notes } from './notes.ts';
+import { blobsOf } from './object-blobs.ts';
 import { OBJECT_OPTIONS } from './object-options.ts';
 import { discard, summaryOf } from './pages/attachments.ts';
 import { closeSocket } from './pages/page-socket.ts';
@@ -74,6 +75,7 @@ export class EdgeServer {
       state,
       settings,
       identification,
+      blobs: blobsOf(state, options),
       actors,
       path,
       sleepAfterMs,

@@ -3,6 +3,8 @@ import type { ObjectOptions } from './api.ts';
 
 export const OBJECT_OPTIONS: OptionTable<ObjectOptions> = {
   app: 'any',
+  bucket: 'any',
+  blobs: 'any',
   actors: 'list',
   path: 'string',
   config: 'record',

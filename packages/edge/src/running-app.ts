@@ -5,7 +5,7 @@ import { localBrokerOf } from '@odradek/broker/local-broker';
 import { runUpkeep } from '@odradek/broker/upkeep';
 import { Admin, Cluster } from '@odradek/client';
 import { createHttpHandler, type HttpHandler, type Identification } from '@odradek/http';
-import type { Connection } from '@odradek/ports';
+import type { BlobStore, Connection } from '@odradek/ports';
 import { startRoomServer, type RoomServer } from '@odradek/rooms/server';
 import { openStores } from '@odradek/rooms/store';
 import { openDurableObjectVolume } from '@odradek/storage/durable-object';
@@ -30,6 +30,7 @@ export interface RunningAppOptions {
   readonly state: ObjectState;
   readonly settings: Settings;
   readonly identification: Identification;
+  readonly blobs: BlobStore | undefined;
   readonly actors: readonly Durable[];
   readonly path: string;
   readonly sleepAfterMs: number;
@@ -167,6 +168,7 @@ export class RunningApp implements Wakeful {
         memoryBytes: EDGE_BUDGETS.storeBytes,
         isWorthStoring: (logBytes) => !waking.isLight || logBytes > STRETCH_BYTES,
       }),
+      blobs: this.#options.blobs,
       logger,
       createAsyncContext: createEdgeAsyncContext,
       isAlone: true,

@@ -9,6 +9,7 @@ const NOT_IN_DURABLE_OBJECT: readonly (readonly [prefix: string, reason: string]
   ['odradek.peer.', 'it accepts no other brokers'],
   ['odradek.schema.', 'it serves no console'],
   ['odradek.gateway.', 'it is not a gateway'],
+  ['odradek.files.', 'it keeps files in its option `bucket`'],
   [ROOMS_ONLY, 'it has no rooms'],
 ];
 

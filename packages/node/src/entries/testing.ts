@@ -4,6 +4,7 @@ import { checkConfiguration } from '../check-configuration.ts';
 import { startBroker, type BrokerOptions, type EmbeddedBroker } from './broker.ts';
 
 export { storageContract, type StorageTest } from '@odradek/rooms/adapters/contract';
+export { blobStoreContract, type BlobStoreTest } from '@odradek/storage/blobs/contract';
 export type { BrokerOptions, EmbeddedBroker } from './broker.ts';
 
 /** A group starts at once instead of waiting for more members. */

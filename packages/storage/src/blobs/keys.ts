@@ -1,5 +1,5 @@
 /** Checks the arguments of a `BlobStore`. A key becomes part of a path or a URL, so no store takes one unchecked. */
-import type { ByteRange } from '@odradek/ports';
+import type { BlobStore, ByteRange } from '@odradek/ports';
 
 /** The limit of S3 and R2. That of a part is the limit of common file systems. */
 const KEY_LENGTH_MAX = 1024;
@@ -25,4 +25,12 @@ export function checkRange(range: ByteRange | undefined): void {
   const { start, end } = range;
   if (!Number.isSafeInteger(start) || !Number.isSafeInteger(end) || start < 0 || end < start)
     throw new RangeError(`${start} to ${end} is no range of bytes`);
+}
+
+/** For the option `blobs`. A bucket of R2 has methods of the same names, which take other arguments. */
+export function checkBlobStore(store: BlobStore): void {
+  const methods = ['put', 'get', 'list', 'delete'] as const;
+  if (methods.some((name) => typeof store?.[name] !== 'function'))
+    throw new RangeError(`\`blobs\` must be a BlobStore, with the methods ${methods.join(', ')}`);
+  if ('resumeMultipartUpload' in store) throw new RangeError('pass a bucket of R2 as `bucket`');
 }
