@@ -29,8 +29,10 @@ if (!isInstalled() || needsBuild())
     () => print('waiting for another process that sets up this checkout'),
   );
 referToSources();
-if (isForAllTests) {await provideSiteGenerator();
-await provideMiniflare();}
+if (isForAllTests) {
+  await provideSiteGenerator();
+  await provideMiniflare();
+}
 
 function checkNode() {
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);

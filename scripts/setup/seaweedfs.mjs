@@ -2,7 +2,17 @@
 import { spawnSync } from 'node:child_process';
 import { SEAWEEDFS_FOLDER, findProgram, findSeaweedFs } from './programs.mjs';
 
-const ARGUMENTS = ['create', '-y', '-q', '-p', SEAWEEDFS_FOLDER, '--override-channels', '-c', 'conda-forge', 'seaweedfs=4.18'];
+const ARGUMENTS = [
+  'create',
+  '-y',
+  '-q',
+  '-p',
+  SEAWEEDFS_FOLDER,
+  '--override-channels',
+  '-c',
+  'conda-forge',
+  'seaweedfs=4.18',
+];
 
 /** Returns a message for the user if it is still missing. */
 export function provideSeaweedFs(mayInstall, print) {

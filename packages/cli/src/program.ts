@@ -14,6 +14,7 @@ import { addClusterCommand } from './commands/cluster/definition.ts';
 import { addCompletionCommands } from './commands/completion/definition.ts';
 import { addConfigCommands } from './commands/config/definition.ts';
 import { addDoctorCommand } from './commands/doctor/definition.ts';
+import { addFilesCommands } from './commands/files/definition.ts';
 import { addGatewayCommand } from './commands/gateway/definition.ts';
 import { addGroupCommands } from './commands/group/definition.ts';
 import { addLinkCommands } from './commands/link/definition.ts';
@@ -82,6 +83,7 @@ const COMMANDS: ReadonlyMap<string, AddCommands> = new Map<string, AddCommands>(
   ['tail', addTailCommand],
   ['group', addGroupCommands],
   ['room', addRoomCommands],
+  ['files', addFilesCommands],
   ['actor', addActorCommands],
   ['cluster', addClusterCommand],
   ['gateway', addGatewayCommand],

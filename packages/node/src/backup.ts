@@ -6,6 +6,7 @@ import { access, open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Crc32c } from '@odradek/ports';
 import { LENGTH_OVERHEAD_BYTES, MalformedBatch, batchesIn, isCrcValid } from '@odradek/protocol';
+import { isOutdatedByRestore, isWorthCopying } from '@odradek/rooms/operator/files';
 import {
   BackupError,
   DATA_FOLDER,
@@ -18,6 +19,7 @@ import type {
   RestoreOptions,
   RestoredBackup,
 } from '@odradek/storage/node-backup';
+import { readElsewhereNote } from './files/elsewhere-note.ts';
 import { createNodeCrc32c } from './host.ts';
 
 export { BackupError, verifyBackup } from '@odradek/storage/node-backup';
@@ -39,7 +41,8 @@ export async function backUpBroker(
     throw new BackupError(
       `${directory} is not the data folder of a broker: name that folder with --data-dir`,
     );
-  return createBackup(directory, target, signal);
+  const externalStore = await readElsewhereNote(directory);
+  return createBackup(directory, target, signal, { isWanted: isWorthCopying, externalStore });
 }
 
 export async function restoreBroker(
@@ -48,7 +51,7 @@ export async function restoreBroker(
   options: RestoreOptions,
 ): Promise<RestoredBackup> {
   await refuseCluster(directory);
-  return restoreBackup(backup, directory, options);
+  return restoreBackup(backup, directory, { ...options, isOutdated: isOutdatedByRestore });
 }
 
 /** The folder of `odradek up --brokers` has no lock of its own that would show running brokers. */

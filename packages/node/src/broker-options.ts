@@ -2,7 +2,7 @@
  * The options of `startBroker`, for `checkOptions`. They have their own file, because the plugin for Vite checks them
  * before it loads the broker.
  */
-import type { Logger } from '@odradek/ports';
+import type { BlobStore, Logger } from '@odradek/ports';
 import type { OptionTable } from '@odradek/ports/options';
 import type { App } from '@odradek/rooms/app';
 
@@ -10,6 +10,8 @@ import type { App } from '@odradek/rooms/app';
 export interface BrokerOptions {
   /** A result of `defineApp` of `odradek/app`. The broker then runs its rooms. */
   readonly app?: App;
+  /** A store of your own for the bytes of the app's files, in place of the key `odradek.files.store`. */
+  readonly blobs?: BlobStore;
   /**
    * The folder for the data. It is created if necessary, and only one broker at a time can use it: the start waits
    * up to 30 s for another process to stop. Without it all data is in memory, and is lost when the broker stops.
@@ -44,6 +46,7 @@ export interface BrokerOptions {
 
 export const BROKER_OPTIONS: OptionTable<BrokerOptions> = {
   app: 'any',
+  blobs: 'object',
   dataDir: 'string',
   host: 'string',
   port: 'numeric',

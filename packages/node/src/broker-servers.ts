@@ -15,7 +15,7 @@ export interface Servers {
 /** Opens nothing yet. */
 export async function createServers(
   parts: Omit<BrokerAmqpOptions, 'peerClients'> & PeerClientsOptions,
-  { app, roomsLogger: logger = parts.logger }: StartBrokerOptions,
+  { app, blobs, roomsLogger: logger = parts.logger }: StartBrokerOptions,
 ): Promise<Servers> {
   const { parsed, entrances } = parts;
   const servers: Servers = {};
@@ -33,7 +33,7 @@ export async function createServers(
     );
   if (app !== undefined) {
     const { RoomHost } = await import('./rooms/room-host.ts');
-    servers.rooms = new RoomHost({ app, parsed, server: 'broker', logger });
+    servers.rooms = new RoomHost({ app, blobs, parsed, server: 'broker', logger });
   }
   return servers;
 }

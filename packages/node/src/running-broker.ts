@@ -3,7 +3,7 @@
  * `startBroker`.
  */
 import type { ConfigEntry } from '@odradek/broker';
-import type { Dial, Endpoint, Logger, Volume } from '@odradek/ports';
+import type { BlobStore, Dial, Endpoint, Logger, Volume } from '@odradek/ports';
 import type { JournalOptions } from '@odradek/storage/node';
 import type { App } from '@odradek/rooms/app';
 import type { Monitored } from './monitor.ts';
@@ -22,6 +22,8 @@ export interface StartBrokerOptions {
   readonly logger: Logger;
   /** Runs the rooms of this app. */
   readonly app?: App | undefined;
+  /** The app's own store for the bytes of files. */
+  readonly blobs?: BlobStore | undefined;
   /** For the rooms, in place of `logger`. */
   readonly roomsLogger?: Logger | undefined;
   /** Gets the warnings that the data folder is missing, in use or full, in place of `logger`. */

@@ -46,7 +46,11 @@ export async function startSeaweedFs(): Promise<SeaweedFs> {
     for (const port of ['port', 'port.grpc']) flags[`${part}.${port}`] = await freePort();
   const child = spawn(
     program,
-    ['-logtostderr', 'server', ...Object.entries(flags).map(([name, value]) => `-${name}=${value}`)],
+    [
+      '-logtostderr',
+      'server',
+      ...Object.entries(flags).map(([name, value]) => `-${name}=${value}`),
+    ],
     { cwd: folder.path, env: { HOME: folder.path }, stdio: ['ignore', 'ignore', 'pipe'] },
   );
   let output = '';

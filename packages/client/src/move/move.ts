@@ -40,6 +40,8 @@ export interface MoveOptions {
 export class Move {
   /** Whether an app with rooms moves. */
   readonly hasApp: boolean;
+  /** Where the files of the moved rooms stay. */
+  readonly fileStores: readonly string[];
   readonly #source: Cluster;
   readonly #target: Cluster;
   readonly #options: MoveOptions;
@@ -90,6 +92,7 @@ export class Move {
     partitions: readonly TopicPartition[],
   ) {
     const index = new OffsetIndex(target, name);
+    this.fileStores = options.fileStores;
     this.hasApp = options.hasApp;
     this.#source = source;
     this.#target = target;

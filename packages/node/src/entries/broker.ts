@@ -6,7 +6,7 @@ import type { Bus, ConnectOptions, SaslOptions } from '@odradek/client';
 import { connect } from '@odradek/client';
 import { connectOptions } from '@odradek/client/bus';
 import { SASL_OPTIONS } from '@odradek/client/sasl-options';
-import { silentLogger, type Endpoint, type Logger } from '@odradek/ports';
+import { silentLogger, type BlobStore, type Endpoint, type Logger } from '@odradek/ports';
 import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import type { App } from '@odradek/rooms/app';
 import { DERIVED_FOLDER } from '@odradek/storage/node';
@@ -21,6 +21,7 @@ import type { HostedRooms } from '../rooms/api.ts';
 import { startBroker as startConfigured } from '../start-broker.ts';
 import { TLS_OPTIONS } from '../tls-options.ts';
 
+export type { BlobInfo, BlobStore, ByteRange } from '@odradek/ports';
 export { BrokerConfigError } from '../running-broker.ts';
 export { createNodeLogger } from '../logger.ts';
 export type { LogLevel, NodeLoggerOptions } from '../logger.ts';
@@ -76,7 +77,7 @@ const LOOPBACK = '127.0.0.1';
  */
 export const startBroker = async (options: BrokerOptions = {}): Promise<EmbeddedBroker> => {
   checkConfiguration('startBroker', options, BROKER_OPTIONS);
-  const { app, dataDir, host, port, httpPort, config = {}, logger } = options;
+  const { app, blobs, dataDir, host, port, httpPort, config = {}, logger } = options;
   const origin = 'startBroker';
   const entries = Object.entries(config).map(([key, value]) => ({
     key,
@@ -90,6 +91,7 @@ export const startBroker = async (options: BrokerOptions = {}): Promise<Embedded
     memory: dataDir === undefined,
     logger: logger ?? silentLogger,
     app,
+    blobs,
     roomsLogger: app && (logger ?? warningsLogger()),
     warnAboutFolder: (message) => (logger ?? warningsLogger()).warn(message),
   });
@@ -146,13 +148,15 @@ export interface GatewayOptions {
   readonly brokers: ConnectOptions['brokers'];
   /** A result of `defineApp` of `odradek/app`. */
   readonly app: App;
+  /** A store of your own for the bytes of the app's files, in place of the key `odradek.files.store`. */
+  readonly blobs?: BlobStore;
   /** The folder for the store of the rooms. Without it, each start reads the app's topics into a temporary folder. */
   readonly dataDir?: string;
   /** The login at the cluster. It needs the rights to create, describe, read and write the app's topics. */
   readonly sasl?: SaslOptions;
   /** Connects to the cluster over TLS, as with `connect`. */
   readonly tls?: boolean | ClientTls;
-  /** A broker's keys for tokens (`sasl.oauthbearer.*`) and peers (`odradek.rooms.peers.*`), `max.connections` and `default.replication.factor`. */
+  /** A broker's keys for tokens (`sasl.oauthbearer.*`), files (`odradek.files.*`) and peers (`odradek.rooms.peers.*`), `max.connections` and `default.replication.factor`. */
   readonly config?: Readonly<Record<string, string | number | boolean>>;
   /** The log. Without it, warnings and errors go to standard error. */
   readonly logger?: Logger;
@@ -161,6 +165,7 @@ export interface GatewayOptions {
 const GATEWAY_OPTIONS: OptionTable<GatewayOptions> = {
   brokers: ['string', 'list'],
   app: 'any',
+  blobs: 'object',
   dataDir: 'string',
   sasl: SASL_OPTIONS,
   tls: ['truthy', TLS_OPTIONS],

@@ -39,7 +39,8 @@ export function odradek(options: VitePluginOptions = {}): VitePlugin {
   refuseBareApp('the plugin odradek', options);
   checkOptions('the plugin odradek', options, pluginOptions(), options?.logger);
   const dataDir = resolve(options.dataDir ?? '.odradek');
-  const isData = isWithin(dataDir);
+  const store = String(options.config?.['odradek.files.store'] ?? '');
+  const folders = store === '' || store.startsWith('s3:') ? [dataDir] : [dataDir, resolve(store)];
   const serve = async (server: ViteServer): Promise<void> => {
     // Vitest reads the same configuration, often while the development server has the folder.
     const isTest = server.config.plugins.some(({ name }) => name === 'vitest');
@@ -48,8 +49,9 @@ export function odradek(options: VitePluginOptions = {}): VitePlugin {
   const plugin = {
     name: 'odradek',
     config: ({ server }: { readonly server?: { readonly watch?: unknown } }) =>
-      server?.watch === null ? {} : { server: { watch: { ignored: [isData] } } },
-    configResolved: (config: ResolvedViteConfig) => hideFromFileServer(config, dataDir),
+      server?.watch === null ? {} : { server: { watch: { ignored: folders.map(isWithin) } } },
+    configResolved: (config: ResolvedViteConfig) =>
+      folders.forEach((folder) => hideFromFileServer(config, folder)),
     configureServer: serve,
     configurePreviewServer: serve,
   };

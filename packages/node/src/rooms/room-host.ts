@@ -12,7 +12,7 @@ import {
 import { localBrokerOf } from '@odradek/broker/local-broker';
 import type { Cluster } from '@odradek/client';
 import type { HttpHandler } from '@odradek/http';
-import type { LocalBroker, Logger } from '@odradek/ports';
+import type { BlobStore, LocalBroker, Logger } from '@odradek/ports';
 import { messageOf } from '@odradek/ports/errors';
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import { checkOptions } from '@odradek/ports/options';
@@ -56,6 +56,7 @@ export const ROOMS_CLIENT_ID = 'odradek-rooms';
 
 export interface RoomHostOptions {
   readonly app: App;
+  readonly blobs?: BlobStore | undefined;
   readonly parsed: ParsedBrokerConfig;
   /** Undefined if the process has no listeners of its own. */
   readonly server: ServerKind | undefined;
@@ -236,9 +237,7 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
     const { app, logger } = this.#options;
     try {
       this.#folder = await openStoreFolder(place, this.#handover, logger);
-      const blobs = app.hasFiles
-        ? await (await import('./blobs/open-blobs.ts')).openBlobs(place)
-        : undefined;
+      const files = app.hasFiles ? await this.#openFiles(place) : undefined;
       const peers = await this.#openPeers();
       const stores = openStores({
         engine: this.#folder.engine,
@@ -252,7 +251,7 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
         cluster,
         localBroker,
         stores,
-        blobs,
+        ...files,
         logger,
         createAsyncContext: createNodeAsyncContext,
         replicationFactor,
@@ -272,6 +271,18 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
       },
     );
     this.ready.catch(() => {});
+  }
+
+  async #openFiles(place: StorePlace): Promise<Pick<RoomServerOptions, 'blobs' | 'blobsPlace'>> {
+    const { app, blobs, parsed, logger } = this.#options;
+    return (await import('../files/server-store.ts')).openServerStore({
+      appName: app.name,
+      blobs,
+      config: parsed.config,
+      dataDir: typeof place === 'string' ? undefined : place.dataDir,
+      isStandalone: this.#isStandalone,
+      logger,
+    });
   }
 
   async #openPeers(): Promise<RoomServerOptions['peers']> {

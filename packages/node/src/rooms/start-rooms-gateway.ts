@@ -8,7 +8,7 @@ import { monitorOf } from '../monitor.ts';
 import { ROOMS_CLIENT_ID, RoomHost } from './room-host.ts';
 
 export async function startRoomsGateway(
-  { brokers, app, dataDir, sasl, tls = false, config = {} }: GatewayOptions,
+  { brokers, app, blobs, dataDir, sasl, tls = false, config = {} }: GatewayOptions,
   logger: Logger,
 ): Promise<EmbeddedGateway> {
   const entries = Object.entries(config).map(([key, value]) => ({
@@ -17,7 +17,7 @@ export async function startRoomsGateway(
     origin: 'startGateway',
   }));
   const parsed = checkConfig({ entries, logger, app }, 'gateway');
-  const rooms = new RoomHost({ app, parsed, server: undefined, logger });
+  const rooms = new RoomHost({ app, blobs, parsed, server: undefined, logger });
   const { cluster } = await connect({
     brokers,
     host: createClientHost({ tls }),

@@ -1,6 +1,7 @@
 /** What the command and the console do with the rooms of an app. It needs only Kafka's protocol. */
 import type { Cluster } from '@odradek/client';
 import type { AbortSignalLike } from '@odradek/ports';
+import type { StoreClaim } from '../files/store-claim.ts';
 import { splitName } from '../queries/tables.ts';
 import { problemOfRoom } from '../records/keys.ts';
 import { Questioner } from './questioner.ts';
@@ -44,6 +45,11 @@ export class RoomOperator {
 
   async topics(): Promise<readonly AppTopic[]> {
     return (await this.#questioner.call()).topics;
+  }
+
+  /** Undefined if the app has no files, or keeps them in memory or at the edge. */
+  async fileStore(): Promise<StoreClaim | undefined> {
+    return (await this.#questioner.call()).fileStore;
   }
 
   /** Up to `count` rooms that have records, in no particular order. With `isOnline`, those with members, by name. */

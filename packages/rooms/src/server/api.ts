@@ -22,6 +22,7 @@ import type { EndOfTurn, Identify, SuspendedPage } from './connections/api.ts';
 import type { PeerCallsParts } from './peers/calls/peer-calls.ts';
 import type { forwardVisits } from './streams/forwarded-visit.ts';
 import type { Calls } from './peers/calls/api.ts';
+import type { BlobsPlace } from './files/claimed-store.ts';
 
 export type { Identity, Identify, SuspendedPage } from './connections/api.ts';
 export type { FailedWrite, HandlerFailures } from './handlers/api.ts';
@@ -44,6 +45,8 @@ export interface RoomServerOptions {
   readonly stores: Stores;
   /** For the bytes of files. All servers of an app with files need the same one. */
   readonly blobs?: BlobStore | undefined;
+  /** With it, the server uses `blobs` only if that is the store which the app has used so far. */
+  readonly blobsPlace?: BlobsPlace | undefined;
   readonly logger: Logger;
   /** It tells which of several concurrent calls has called `refuse(…)` without `return`. By default stack traces do, less often. */
   readonly createAsyncContext?: (<Value>() => AsyncContext<Value> | undefined) | undefined;

@@ -1,4 +1,5 @@
 /** Copies the disk of a world's only broker, and puts the copy back. */
+import { isOutdatedByRestore, isWorthCopying } from '@odradek/rooms/operator/files';
 import type { RoomsWorld } from '../rooms/rooms-world.ts';
 
 /** Stops the broker and the room servers, and starts them again after the work. */
@@ -11,13 +12,16 @@ export async function whileStopped(world: RoomsWorld, work: () => Promise<void>)
   await world.start();
 }
 
+const folderOf = (key: string): string => key.slice(0, key.lastIndexOf('/'));
+
 /** Returns the function that restores the backup. As the command does, that deletes the store of rooms, and keeps newer files. */
 export async function backUp(world: RoomsWorld): Promise<() => Promise<void>> {
   const { disk } = world.brokers[0]!;
   const files = new Map<string, Uint8Array>();
   const blobs: typeof world.blobs.objects = new Map();
   await whileStopped(world, async () => {
-    for (const [key, object] of world.blobs.objects) blobs.set(key, object);
+    for (const [key, object] of world.blobs.objects)
+      if (isWorthCopying(key)) blobs.set(key, object);
     const volume = disk.memory.mount();
     for (const { name } of await volume.list('')) files.set(name, (await volume.readSmall(name))!);
     await volume.close();
@@ -26,6 +30,9 @@ export async function backUp(world: RoomsWorld): Promise<() => Promise<void>> {
     whileStopped(world, async () => {
       for (const node of world.brokers) node.disk.replace();
       for (const { store } of world.servers) store.lose();
+      const restored = new Set(Array.from(blobs.keys(), folderOf));
+      for (const key of world.blobs.objects.keys())
+        if (isOutdatedByRestore(key, restored.has(folderOf(key)))) world.blobs.objects.delete(key);
       for (const [key, object] of blobs) world.blobs.objects.set(key, object);
       const volume = disk.memory.mount();
       for (const [name, bytes] of files) await volume.replace(name, bytes);

@@ -17,7 +17,11 @@ async function all<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
   return found;
 }
 
-async function read(store: BlobStore, key: string, range?: ByteRange): Promise<Uint8Array | undefined> {
+async function read(
+  store: BlobStore,
+  key: string,
+  range?: ByteRange,
+): Promise<Uint8Array | undefined> {
   const body = await store.get(key, range);
   return body && copyOf(await all(body));
 }
@@ -46,13 +50,19 @@ export const blobStoreContract: readonly BlobStoreTest[] = [
   {
     name: 'joins many chunks to an object of several MiB',
     async run(store) {
-      const whole = new Uint8Array(1500 * 3001).map((_, at) => at % 251);
-      const chunks = Array.from({ length: 1500 }, (_, at) => whole.subarray(at * 3001, (at + 1) * 3001));
+      const whole = new Uint8Array(1500 * 3001);
+      for (let at = 0; at < whole.length; at++) whole[at] = at % 251;
+      const chunks = Array.from({ length: 1500 }, (_, at) =>
+        whole.subarray(at * 3001, (at + 1) * 3001),
+      );
       await store.put('large', [new Uint8Array(0), ...chunks]);
       for await (const chunk of (await store.get('large'))!) if (chunk.length > 0) break;
       const found = (await read(store, 'large'))!;
       same(found.length, whole.length);
-      same(found.findIndex((byte, at) => byte !== whole[at]), -1);
+      same(
+        found.findIndex((byte, at) => byte !== whole[at]),
+        -1,
+      );
     },
   },
   {

@@ -1,5 +1,5 @@
-/** The settings with which the servers of an app share its rooms. Apache Kafka does not have these settings. */
-import { between, boolean, int, password, string } from '../key.ts';
+/** The settings with which the servers of an app share its rooms and keep its files. Apache Kafka does not have these settings. */
+import { atLeast, between, boolean, int, long, password, string } from '../key.ts';
 
 export const roomsKeys = {
   'odradek.rooms.peers.port': int(null, {
@@ -24,5 +24,21 @@ export const roomsKeys = {
   'odradek.rooms.peers.standbys': int(1, {
     valid: between(0, 8),
     doc: "Number of servers that follow a partition besides its owner, to take over without reading it first. The highest of the servers' values applies.",
+  }),
+  'odradek.files.store': string(null, {
+    doc: "Where the bytes of an app's files lie: a folder, or s3://BUCKET/PREFIX?region=REGION&endpoint=URL. Gateways and the brokers of a cluster need one that they share. The default is ~files in the data folder.",
+  }),
+  'odradek.files.store.adopt': boolean(false, {
+    doc: 'Takes the store although the app has used another one, or although it belongs to another log. Set it for one start only.',
+  }),
+  'odradek.files.reserve.bytes': long(null, {
+    valid: atLeast(0),
+    doc: 'Space that files leave free on the disk of their folder. The default is a twentieth of the disk, between 8 MiB and 1 GiB.',
+  }),
+  'odradek.files.s3.access.key.id': password({
+    doc: 'Id of the access key for S3. The default is AWS_ACCESS_KEY_ID.',
+  }),
+  'odradek.files.s3.secret.access.key': password({
+    doc: 'Secret of the access key for S3. The default is AWS_SECRET_ACCESS_KEY.',
   }),
 } as const;

@@ -26,6 +26,7 @@ export const backup = (world: World, folder: string, options: BackupOptions): Pr
     const manifest = made?.manifest ?? (await verifyBackup(folder, signal));
     const damaged = await damagedLogs(folder, manifest, signal);
     if (made?.warning !== undefined) await printMessage(world, `warning: ${made.warning}`);
+    await warnOfExternalStore(world, manifest);
     if (damaged.length > 0) {
       await printMessage(
         world,
@@ -48,6 +49,7 @@ export const restore = (world: World, folder: string, options: RestoreOptions): 
       signal,
     });
     await printMessage(world, `restored ${directory}: ${describe(manifest)}`);
+    await warnOfExternalStore(world, manifest);
     if (replacedFolder !== undefined)
       await printMessage(
         world,
@@ -66,7 +68,16 @@ const untilSignal = (
     }),
   );
 
-function describe({ files, createdAt }: Manifest): string {
+async function warnOfExternalStore(world: World, { externalStore }: Manifest): Promise<void> {
+  if (externalStore === undefined) return;
+  await printMessage(
+    world,
+    `warning: the backup lacks the files of rooms, which are in ${externalStore} (docs/operating/files.md)`,
+  );
+}
+
+function describe({ files, objects, createdAt }: Manifest): string {
   const bytes = files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-  return `${plural(files.length, 'file')}, ${formatBytes(bytes)}, as of ${createdAt}`;
+  const ofRooms = objects ? `, and ${formatBytes(objects.sizeBytes)} of files in rooms` : '';
+  return `${plural(files.length, 'file')}, ${formatBytes(bytes)}${ofRooms}, as of ${createdAt}`;
 }

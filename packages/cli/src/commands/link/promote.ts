@@ -17,6 +17,8 @@ export interface PromoteOptions extends ClientOptions {
 }
 
 const POLL_INTERVAL_MS = 300;
+const FILES_NOTE =
+  'a link copies no files of rooms: if the app has some, give its servers their store or a copy (docs/operating/files.md)';
 
 export const promote = (
   world: World,
@@ -37,6 +39,8 @@ export const promote = (
         else
           await printMessage(world, `promoted ${plural(topics.length, 'topic')} of link ${name}`);
         if (!json && reason !== undefined) await printMessage(world, `warning: ${reason}`);
+        if (topics.some(({ topic }) => topic.startsWith('odradek.rooms.')))
+          await printMessage(world, FILES_NOTE);
         return EXIT_OK;
       }
       if (state !== 'finishing') {

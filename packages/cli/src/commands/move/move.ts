@@ -155,11 +155,15 @@ async function printNextSteps(
   or: odradek gateway --app FILE --brokers ${to}`
     : `Stop the broker at ${host}:${port} now, and start a gateway at its address:
   odradek gateway --brokers ${to} --host ${host} --port ${port} --http-port 9094`;
+  const ofFiles = moving.fileStores.map(
+    (store) => `The files of the rooms are still in ${store}: do not delete it.
+Give the new servers that store, or a copy from \`odradek files copy\`, as odradek.files.store.`,
+  );
   await printMessage(
     world,
     `All records and ${plural(moving.groupCount, 'group')} are at ${to}.
 
-${steps}
+${[steps, ...ofFiles].join('\n\n')}
 
 To stay with the old broker instead, for each topic:
   odradek topic alter TOPIC --unset odradek.paused`,

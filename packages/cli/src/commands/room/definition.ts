@@ -25,6 +25,8 @@ const EXAMPLES = [
   'odradek room check ./app.js',
 ];
 
+const STORE = "the servers' store of files (default: ODRADEK_FILES_STORE, or their folder)";
+
 const work = () => import('./room.ts');
 
 export function addRoomCommands(program: Command, world: World, action: Action): void {
@@ -76,6 +78,8 @@ export function addRoomCommands(program: Command, world: World, action: Action):
     .description('print the rows and events of rooms as JSON lines, for `room import`')
     .option('--all', 'export all rooms')
     .option('-t, --topic <topic>', 'export only this topic, or TOPIC/TABLE')
+    .option('--files <folder>', 'write the files to which the records refer into this folder')
+    .option('--store <location>', STORE)
     .action((names: readonly string[], options: ExportOptions) =>
       action(async () => (await import('./transfer/export.ts')).exportRooms(world, names, options)),
     );
@@ -118,6 +122,9 @@ const withImportOptions = (command: Command): Command =>
     .option('--dry-run', 'check the file and print what would be written')
     .option('--room <room>', 'write into this room, also an export of another one')
     .option('-t, --topic <topic>', 'topic, or TOPIC/TABLE, for a file that is no export')
+    .option('--files <folder>', 'folder with the files of an export')
+    .option('--allow-missing-files', 'also write records whose files are missing')
+    .option('--store <location>', STORE)
     .option('--key-field <field>', 'field with the key (default for rows: id, key or _id)')
     .option('--room-field <field>', 'field with the room')
     .option('--author-field <field>', "field with the author's id")

@@ -14,6 +14,7 @@ import { FILE_MODE } from '../../node/small-files.ts';
 import { copyOf, sizeOf, storeFull } from '../chunks.ts';
 import { checkKey, checkPrefix, checkRange } from '../keys.ts';
 import { FreeSpace } from './free-space.ts';
+import { beforeDelete, beforePut, removeAbandonedHolds } from './holds.ts';
 import { foldersOf, ignoreMissing, objectsIn, removeEmptyFolders } from './tree.ts';
 
 export { objectsIn };
@@ -40,6 +41,7 @@ export async function openFolderBlobStore(options: FolderBlobStoreOptions): Prom
   const drafts = join(root, DRAFTS_FOLDER);
   await createFolderDurably(createIo(nodeFs), drafts);
   for (const name of await readdir(drafts)) await unlink(join(drafts, name)).catch(ignoreMissing);
+  await removeAbandonedHolds(root);
   return new FolderBlobStore(root, new FreeSpace(root, options.reserveBytes));
 }
 
@@ -70,12 +72,14 @@ class FolderBlobStore implements BlobStore {
   async *list(prefix: string): AsyncIterable<BlobInfo> {
     checkPrefix(prefix);
     await this.#checkPresent();
+    await removeAbandonedHolds(this.#root);
     yield* objectsIn(this.#root, prefix, (folder) => removeEmptyFolders(this.#root, folder));
   }
 
   async delete(keys: readonly string[]): Promise<void> {
     keys.forEach(checkKey);
     await this.#checkPresent();
+    await beforeDelete(this.#root, keys);
     for (const key of keys) await unlink(join(this.#root, key)).catch(ignoreMissing);
     const changed = new Set<string>();
     for (const folder of new Set(keys.map((key) => foldersOf(key)[0]!)))
@@ -89,6 +93,7 @@ class FolderBlobStore implements BlobStore {
       const draft = join(this.#root, DRAFTS_FOLDER, randomUUID());
       try {
         await writeDurably(draft, chunks);
+        await beforePut(this.#root, key);
         await mkdir(dirname(path), { recursive: true, mode: FOLDER_MODE });
         await rename(draft, path);
         break;

@@ -48,3 +48,6 @@ export async function removeEmptyFolders(root: string, key: string): Promise<str
   }
   return '';
 }
+
+export const exists = async (path: string): Promise<boolean> =>
+  (await stat(path).catch(ignoreMissing)) !== undefined;

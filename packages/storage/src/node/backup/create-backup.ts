@@ -1,17 +1,25 @@
 /** Copies a volume's folder to a backup (manifest.ts), whether a process uses the folder or not. */
 import { mkdir, readdir, rename, rm, rmdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import type { Hold } from '../../blobs/folder/holds.ts';
 import { FOLDER_MODE, createFolderDurably } from '../create-folder.ts';
 import { isErrorOf } from '../io.ts';
 import { BackupError, explained } from './errors.ts';
 import { areNested, copyEach, plainIo, syncFolders } from './files.ts';
 import { DATA_FOLDER, verifyFiles, writeManifest } from './manifest.ts';
 import type { Manifest } from './manifest.ts';
+import { copyObjects, holdObjects } from './objects.ts';
 import { openSource } from './source.ts';
 import type { Source } from './source-types.ts';
 
 export interface CreatedBackup extends Pick<Source, 'pausedMs' | 'warning'> {
   readonly manifest: Manifest;
+}
+
+export interface ObjectChoice {
+  /** Which objects of the data folder's `BlobStore` are copied. By default all are. */
+  readonly isWanted?: (key: string) => boolean;
+  readonly externalStore?: string | undefined;
 }
 
 /** The files get their place only when they are verified, so that nobody starts a broker on a part of them. */
@@ -22,15 +30,23 @@ export async function createBackup(
   directory: string,
   target: string,
   signal?: AbortSignal,
+  { isWanted = () => true, externalStore }: ObjectChoice = {},
 ): Promise<CreatedBackup> {
   const location = resolve(directory);
   const backup = resolve(target);
   const unfinished = await claim(location, backup).catch((error: unknown) => {
     throw explained(error, backup);
   });
+  const failAtSource = (error: unknown): never => {
+    throw explained(error, location);
+  };
+  let hold: Hold | undefined;
   try {
-    const source = await openSource(location, signal).catch((error: unknown) => {
-      throw explained(error, location);
+    hold = await holdObjects(location).catch(failAtSource);
+    const source = await openSource(location, signal).catch(failAtSource);
+    await hold?.markMoment().catch(async (error: unknown) => {
+      await source.close();
+      failAtSource(error);
     });
     const createdAt = new Date().toISOString();
     const copied = await copyEach(source.files, async ({ name }, index) => ({
@@ -43,15 +59,24 @@ export async function createBackup(
       files.map(({ name }) => name),
     );
     await verifyFiles(unfinished, files, signal);
+    const objects = await copyObjects({ location, backup, unfinished, hold, isWanted, signal });
     await rename(unfinished, join(backup, DATA_FOLDER));
     await syncFolders(backup);
-    const manifest: Manifest = { format: 1, createdAt, files };
+    const manifest: Manifest = {
+      format: objects ? 2 : 1,
+      createdAt,
+      files,
+      ...(objects && { objects }),
+      ...(externalStore !== undefined && { externalStore }),
+    };
     await writeManifest(backup, manifest);
     return { manifest, pausedMs: source.pausedMs, warning: source.warning };
   } catch (error) {
     for (const name of await entriesOf(backup))
       await rm(join(backup, name), { recursive: true, force: true });
     throw explained(error, backup);
+  } finally {
+    await hold?.release();
   }
 }
 

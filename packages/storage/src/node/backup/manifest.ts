@@ -15,11 +15,22 @@ export interface BackedUpFile extends Digest {
   readonly name: string;
 }
 
+/** What a backup has of the data folder's `BlobStore` (objects.ts). */
+export interface BackedUpObjects {
+  readonly count: number;
+  readonly sizeBytes: number;
+  readonly list: Digest;
+}
+
 export interface Manifest {
-  readonly format: 1;
+  /** It is 2 if there are `objects`, which an earlier version would leave out. */
+  readonly format: 1 | 2;
   /** The moment that the backup shows, as ISO 8601. */
   readonly createdAt: string;
   readonly files: readonly BackedUpFile[];
+  readonly objects?: BackedUpObjects;
+  /** The location of a `BlobStore` that the broker uses, and that the backup lacks. */
+  readonly externalStore?: string;
 }
 
 export const DATA_FOLDER = 'data';
@@ -41,7 +52,7 @@ export async function readManifest(backup: string): Promise<Manifest> {
   if (text === undefined)
     throw new BackupError(`${backup} is no backup, or an unfinished one: it has no ${MANIFEST}`);
   const { sha256, ...manifest } = parsed(text);
-  if (typeof manifest.format === 'number' && manifest.format > 1)
+  if (typeof manifest.format === 'number' && manifest.format > 2)
     throw new BackupError(`${backup} was made by a later version of Odradek: use that version`);
   const isIntact =
     sha256 === checksumOf(manifest) &&
@@ -49,13 +60,6 @@ export async function readManifest(backup: string): Promise<Manifest> {
     manifest.files.every(({ name }: BackedUpFile) => isFileName(name));
   if (!isIntact) throw new BackupError(`${path} is damaged: use another backup`);
   return manifest as Manifest;
-}
-
-/** Reads every file. Rejects with `BackupError` unless the backup is whole and unchanged. */
-export async function verifyBackup(backup: string, signal?: AbortSignal): Promise<Manifest> {
-  const manifest = await readManifest(backup);
-  await verifyFiles(join(backup, DATA_FOLDER), manifest.files, signal);
-  return manifest;
 }
 
 export async function verifyFiles(

@@ -3,7 +3,8 @@
  *
  * 1. The folder is locked, and gets the file that keeps brokers from opening it.
  * 2. The files are copied to a folder within it, and compared with the manifest.
- * 3. The earlier files are moved aside. They are never deleted, but what was derived from them is.
+ * 3. The earlier files are moved aside. They are never deleted, but what was derived from them is. Only the objects of
+ *    a `BlobStore` stay, and those of the backup are added to them.
  * 4. The copies are moved into place, and the file of step 1 is removed.
  */
 import { mkdir, mkdtemp, readdir, rename, rm } from 'node:fs/promises';
@@ -27,10 +28,12 @@ import {
 } from './files.ts';
 import { DATA_FOLDER, checked, readManifest } from './manifest.ts';
 import type { Manifest } from './manifest.ts';
+import { contentsOf, mergeObjects, type IsOutdated } from './objects.ts';
 
 export interface RestoreOptions {
   /** Whether the folder may have files. */
   readonly mayReplace: boolean;
+  readonly isOutdated?: IsOutdated;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -56,8 +59,7 @@ export async function restoreBackup(
       throw new BackupError(`${backup} and the data folder lie within each other: move the backup`);
     const lock = await acquireLock(plainIo(), location, LOCK_FILE_DEFAULT);
     try {
-      const data = join(backup, DATA_FOLDER);
-      return { manifest, replacedFolder: await restore(data, manifest, location, lock, options) };
+      return { manifest, replacedFolder: await restore(backup, manifest, location, lock, options) };
     } finally {
       await lock.release();
     }
@@ -67,11 +69,11 @@ export async function restoreBackup(
 }
 
 async function restore(
-  data: string,
-  { files }: Manifest,
+  backup: string,
+  manifest: Manifest,
   location: string,
   lock: FolderLock,
-  { mayReplace, signal }: RestoreOptions,
+  { mayReplace, isOutdated = () => false, signal }: RestoreOptions,
 ): Promise<string | undefined> {
   const entries = await readdir(location);
   const earlier = entries.filter(
@@ -88,17 +90,19 @@ async function restore(
     await syncFolders(location);
     await rm(copies, { recursive: true, force: true });
     await mkdir(copies, FOLDER_MODE);
-    await copyEach(files, (file) =>
-      checked(data, file, (path) =>
-        withFile(path, 'r', (it) =>
-          copyTo(it, file.sizeBytes + 1, join(copies, file.name), signal),
+    for await (const files of contentsOf(backup, manifest)) {
+      await copyEach(files, (file) =>
+        checked(join(backup, DATA_FOLDER), file, (path) =>
+          withFile(path, 'r', (it) =>
+            copyTo(it, file.sizeBytes + 1, join(copies, file.name), signal),
+          ),
         ),
-      ),
-    );
-    await syncFolders(
-      copies,
-      files.map(({ name }) => name),
-    );
+      );
+      await syncFolders(
+        copies,
+        files.map(({ name }) => name),
+      );
+    }
   } catch (error) {
     await rm(copies, { recursive: true, force: true });
     // Untouched data can be used as before. An empty folder stays closed, or a broker would start there without data.
@@ -110,6 +114,7 @@ async function restore(
   await rm(join(location, DERIVED_FOLDER), { recursive: true, force: true });
   const aside = earlier.length === 0 ? undefined : await mkdtemp(join(location, '~replaced-'));
   if (aside !== undefined) await moveAll(earlier, location, aside);
+  await mergeObjects({ location, copies, aside, isOutdated });
   await moveAll(await readdir(copies), copies, location);
   await rm(copies, { recursive: true });
   await rm(marker);

@@ -6,15 +6,17 @@ import {
   type RoomSummary,
 } from '@odradek/rooms/operator';
 import { ACTOR_TOPICS } from '@odradek/rooms/records/actors';
-import { EXIT_OK, UsageError, type World } from '../../../host/world.ts';
+import { EXIT_FAILURE, EXIT_OK, UsageError, type World } from '../../../host/world.ts';
 import { plural, printMessage } from '../../../output/messages.ts';
 import { Progress } from '../../../output/progress.ts';
 import { checkRoom, withOperator, type AppOptions } from '../operator.ts';
+import type { FilesOptions } from './attached-files.ts';
+import { FilesExport } from './export-files.ts';
 import { FIRST_LINE, LAST_LINE, lineOf } from './record-line.ts';
 
 const ROOMS_PER_PAGE = 200;
 
-export interface ExportOptions extends AppOptions {
+export interface ExportOptions extends AppOptions, FilesOptions {
   readonly all?: boolean;
   readonly topic?: string;
 }
@@ -32,6 +34,7 @@ export function exportRooms(
     const rooms = options.all ? allRooms(operator, wanted) : await named(operator, names, wanted);
     const reader = new WholeRooms(cluster, app);
     const progress = new Progress(world);
+    const files = new FilesExport({ world, operator, appName: app }, options);
     const leftOut = new Set<string>();
     let [roomCount, count] = [0, 0];
     await world.stdout.write(FIRST_LINE);
@@ -48,6 +51,7 @@ export function exportRooms(
               carriedOf(room, it, hasRows ? undefined : it.offset),
             );
             await world.stdout.write(carried.map(lineOf).join(''));
+            await files.add(carried);
             count += records.length;
             if (!world.stdout.isTerminal) progress.update(() => `exported ${count} records`);
           }
@@ -68,7 +72,8 @@ export function exportRooms(
       world,
       `exported ${plural(count, 'record')} of ${plural(roomCount, 'room')}`,
     );
-    return EXIT_OK;
+    await files.report();
+    return files.hasDamage ? EXIT_FAILURE : EXIT_OK;
   });
 }
 

@@ -1,4 +1,5 @@
 import type { AppOptions } from '../operator.ts';
+import type { FilesOptions } from './attached-files.ts';
 
 /** How the file writes what could be read in several ways. */
 export interface Conventions {
@@ -10,8 +11,9 @@ export interface Conventions {
   readonly allowFallbacks?: boolean;
 }
 
-export interface ImportOptions extends AppOptions, Conventions {
+export interface ImportOptions extends AppOptions, Conventions, FilesOptions {
   readonly appFile: string;
+  readonly allowMissingFiles?: boolean;
   readonly dryRun?: boolean;
   readonly maybeEdited?: 'skip' | 'add';
   readonly room?: string;

@@ -25,6 +25,7 @@ import { checkOptions } from './check-options.ts';
 import { checkFormat, isOfDocument, partsOfDocument } from './documents.ts';
 import { ExportDoubts } from './export-doubts.ts';
 import { fileRecordsOf, type FileRecord, type Place } from './file-records.ts';
+import { importFiles } from './import-files.ts';
 import type { ImportOptions } from './import-options.ts';
 import { inputTextOf } from './input-text.ts';
 import { Ledger, type Effect } from './ledger.ts';
@@ -66,6 +67,7 @@ export async function importRooms(
       await run.check(file === '-' ? world.stdin : createReadStream(file), check);
       await run.compare(rooms);
       await run.checkDoubts();
+      await importFiles({ world, operator, appName: name }, app, run.records(), options);
       await run.write();
     } finally {
       await Promise.all([run.close(), rooms.close()]);
@@ -153,6 +155,10 @@ class Import {
         'if these lines were imported before, pass --maybe-edited skip. If they are new, pass --maybe-edited add. If only some are new, delete the others from the file, and pass --maybe-edited add',
       );
     this.#throwIfRefused();
+  }
+
+  *records(): Iterable<CarriedRecord> {
+    for (const group of this.#spool.groups()) for (const { record } of group) yield record;
   }
 
   /** One group at a time, so that an interruption leaves the beginning of each room's records, without a gap. */

@@ -1,0 +1,136 @@
+/**
+ * Keeps a server from using the wrong store. Uploads to it would be missing on the other servers, and the collector would remove
+ * the files of another installation. Each call waits until the store is known to have the log's claim (files/store-claim.ts).
+ */
+import { bytesToHex } from '@noble/hashes/utils.js';
+import { ClientClosed } from '@odradek/client';
+import type { BlobInfo, BlobStore, ByteRange, Clock, Logger, Random } from '@odradek/ports';
+import { messageOf } from '@odradek/ports/errors';
+import { utf8Decode } from '@odradek/protocol/core';
+import { claimKeyOf, hasObject, type StoreClaim } from '../../files/store-claim.ts';
+import type { RoomLogs } from '../log/room-logs.ts';
+
+export interface BlobsPlace {
+  readonly location: string;
+  /** Whether it is in the log's data folder, where it cannot be another installation's. */
+  readonly isBesideLog: boolean;
+  /** The operator has decided that this is the app's store, whatever the claims say. */
+  readonly isAdopted: boolean;
+}
+
+interface Parts {
+  readonly app: { readonly name: string };
+  readonly logs: RoomLogs;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+/** A room of the state topic that no page can name. `odradek move` reads the row, too. */
+const ROOM = '\u0000files';
+const KEY = 'store';
+/** In place of an id. This object is written after the row, so it is never that of a server which starts at the same time. */
+const TAKEN = 'taken';
+const RETRY_MS = 2000;
+const ADOPT = 'start once with odradek.files.store.adopt=true (docs/operating/files.md)';
+
+/** To be called when the state topic has been read. */
+export function claimIn({ state }: RoomLogs): StoreClaim | undefined {
+  const value = state.partition.peek(({ rows }) => rows.get(ROOM, KEY))?.record.value;
+  return value ? (JSON.parse(utf8Decode(value)) as StoreClaim) : undefined;
+}
+
+export class ClaimedStore implements BlobStore {
+  readonly #blobs: BlobStore;
+  readonly #place: BlobsPlace;
+  readonly #whenServing: () => Promise<Parts>;
+  #check: Promise<void> | undefined;
+  /** After a failed check, when the next one may begin. */
+  #retryAtMs = Infinity;
+  #reported: string | undefined;
+
+  constructor(blobs: BlobStore, place: BlobsPlace, whenServing: () => Promise<Parts>) {
+    this.#blobs = blobs;
+    this.#place = place;
+    this.#whenServing = whenServing;
+  }
+
+  /** Checks in the background and logs a failure, so rooms are served while the store is down. */
+  open(): void {
+    this.#checked().catch(() => {});
+  }
+
+  async put(key: string, chunks: readonly Uint8Array[]): Promise<void> {
+    return (await this.#checked()).put(key, chunks);
+  }
+
+  async get(key: string, range?: ByteRange): Promise<AsyncIterable<Uint8Array> | undefined> {
+    return (await this.#checked()).get(key, range);
+  }
+
+  async *list(prefix: string): AsyncIterable<BlobInfo> {
+    yield* (await this.#checked()).list(prefix);
+  }
+
+  async delete(keys: readonly string[]): Promise<void> {
+    return (await this.#checked()).delete(keys);
+  }
+
+  async #checked(): Promise<BlobStore> {
+    const parts = await this.#whenServing();
+    const { clock, logger } = parts;
+    if (this.#check === undefined || clock.monotonicMs() >= this.#retryAtMs) {
+      this.#retryAtMs = Infinity;
+      this.#check = this.#verify(parts).catch((cause: unknown) => {
+        this.#retryAtMs = clock.monotonicMs() + RETRY_MS;
+        if (cause instanceof ClientClosed) throw cause;
+        const message = `this server cannot use ${this.#place.location} for files: ${messageOf(cause)}`;
+        if (message !== this.#reported) logger.error(`NO FILES: ${message}`);
+        this.#reported = message;
+        throw new Error(message, { cause });
+      });
+    }
+    await this.#check;
+    return this.#blobs;
+  }
+
+  async #verify(parts: Parts): Promise<void> {
+    const { app, logs, logger } = parts;
+    const { location, isBesideLog, isAdopted } = this.#place;
+    const has = (id: string): Promise<boolean> => hasObject(this.#blobs, claimKeyOf(app.name, id));
+    const isTaken = await has(TAKEN);
+    await logs.state.partition.sync();
+    let claim = claimIn(logs);
+    if (claim === undefined && isTaken && !isBesideLog && !isAdopted)
+      throw new Error(
+        `it belongs to another log of the app ${app.name}. Give each installation its own store. To take it over, and lose the files to which this log does not refer, ${ADOPT}`,
+      );
+    if (claim === undefined || (isAdopted && !(await has(claim.id))))
+      claim = await this.#replace(parts, claim);
+    if (!(await has(claim.id)))
+      throw new Error(
+        `it is not the store that the app has used, which was at ${claim.location}. Give all servers that store, or bring its files here with \`odradek files copy\`. To go on without them, ${ADOPT}`,
+      );
+    if (!isTaken) await this.#blobs.put(claimKeyOf(app.name, TAKEN), []);
+    // The store from which this one was copied lacks the new claim, so no server goes back to it.
+    if (claim.location !== location)
+      await this.#replace(parts, claim).catch((error: unknown) => {
+        if (error instanceof ClientClosed) throw error;
+        logger.warn('the new place of the files cannot be noted', { error });
+      });
+  }
+
+  /** Returns the claim of another server, if that was faster. Earlier claims stay in the store, for restored logs. */
+  async #replace(
+    { app, logs, random }: Parts,
+    earlier: StoreClaim | undefined,
+  ): Promise<StoreClaim> {
+    const claim = { id: bytesToHex(random.bytes(16)), location: this.#place.location };
+    await this.#blobs.put(claimKeyOf(app.name, claim.id), []);
+    await logs.changeState(ROOM, KEY, (stored) =>
+      stored === JSON.stringify(earlier) ? JSON.stringify(claim) : undefined,
+    );
+    await logs.state.partition.sync();
+    return claimIn(logs)!;
+  }
+}
