@@ -83,7 +83,11 @@ export class RunningApp implements Wakeful {
     const { nextDueAtMs = Infinity, hasSessions } = await runUpkeep(this.broker);
     if (hasSessions || !(await this.rooms.suspension.isIdle())) return false;
     const actors: Record<string, Rest> = {};
-    let dueMs = Math.min(nextDueAtMs, (await this.rooms.streams.nextSweepMs()) ?? Infinity);
+    let dueMs = Math.min(
+      nextDueAtMs,
+      (await this.rooms.streams.nextSweepMs()) ?? Infinity,
+      this.rooms.nextFileSweepMs() ?? Infinity,
+    );
     for (const [name, host] of this.#hosts) {
       const rest = await host.rest();
       if (rest === undefined) return false;

@@ -21,7 +21,7 @@ export interface ByteRange {
 export interface BlobStore {
   /** Creates or replaces an object, atomically. When it resolves, the object is durable and the store has let go of `chunks`. */
   put(key: string, chunks: readonly Uint8Array[]): Promise<void>;
-  /** Undefined if there is no such object. The caller owns the chunks, and must read them to the end or leave the loop. */
+  /** Undefined if there is no such object. A range ends with the object. The caller owns the chunks, and must read them to the end or leave the loop. */
   get(key: string, range?: ByteRange): Promise<AsyncIterable<Uint8Array> | undefined>;
   /** All objects below a prefix that is empty or ends with a slash, in the order of their keys. */
   list(prefix: string): AsyncIterable<BlobInfo>;

@@ -10,6 +10,11 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { until } from '../../support/until.ts';
 
 export const CREDENTIALS = { accessKeyId: 'id-of-the-test', secretAccessKey: 'secret-of-the-test' };
+/** Its writes would create a missing bucket. */
+const ADMIN = { accessKeyId: 'admin', secretAccessKey: 'secret-of-the-admin' };
+
+const identityOf = ({ accessKeyId, secretAccessKey }: typeof ADMIN, actions: string[]) => ({
+  name: accessKeyId, credentials: [{ accessKey: accessKeyId, secretKey: secretAccessKey }], actions });
 
 export interface SeaweedFs extends AsyncDisposable {
   /** The bucket `files` exists. */
@@ -20,12 +25,8 @@ export async function startSeaweedFs(): Promise<SeaweedFs> {
   const program = findSeaweedFs();
   if (program === undefined) throw new Error('SeaweedFS is missing: npm run setup -- --install');
   const folder = await temporaryFolder();
-  const identity = {
-    name: 'test',
-    credentials: [{ accessKey: CREDENTIALS.accessKeyId, secretKey: CREDENTIALS.secretAccessKey }],
-    actions: ['Admin', 'Read', 'Write', 'List'],
-  };
-  await writeFile(join(folder.path, 's3.json'), JSON.stringify({ identities: [identity] }));
+  const identities = [identityOf(ADMIN, ['Admin']), identityOf(CREDENTIALS, ['Read', 'Write', 'List'])];
+  await writeFile(join(folder.path, 's3.json'), JSON.stringify({ identities }));
   const flags: Record<string, string | number | boolean> = {
     dir: folder.path,
     ip: '127.0.0.1',
@@ -51,7 +52,7 @@ export async function startSeaweedFs(): Promise<SeaweedFs> {
       'server',
       ...Object.entries(flags).map(([name, value]) => `-${name}=${value}`),
     ],
-    { cwd: folder.path, env: { HOME: folder.path }, stdio: ['ignore', 'ignore', 'pipe'] },
+    { cwd: folder.path, env: { HOME: folder.path, WEED_MASTER_VOLUME_GROWTH_COPY_1: '1' }, stdio: ['ignore', 'ignore', 'pipe'] },
   );
   let output = '';
   child.stderr.on('data', (text) => (output = (output + String(text)).slice(-4000)));
@@ -60,7 +61,7 @@ export async function startSeaweedFs(): Promise<SeaweedFs> {
     await folder[Symbol.asyncDispose]();
   };
   const endpoint = `http://127.0.0.1:${flags['s3.port']}`;
-  const client = new AwsClient({ ...CREDENTIALS, service: 's3', retries: 0 });
+  const client = new AwsClient({ ...ADMIN, service: 's3', retries: 0 });
   const put = async (path: string, body: string): Promise<boolean> => {
     if (child.exitCode !== null) throw new Error('it has ended');
     const answer = await client.fetch(endpoint + path, { method: 'PUT', body }).catch(() => {});

@@ -1,7 +1,7 @@
 /** Opens a store of files for a command. A server may be using it meanwhile. */
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { CLAIMS_PREFIX } from '@odradek/rooms/operator/files';
+import { LABELS_PREFIX } from '@odradek/rooms/operator/files';
 import { isFolder, openStore, type Environment, type OpenStore } from './open-store.ts';
 
 export { isFolder };
@@ -25,7 +25,7 @@ export async function openStoreForCommand(
 }
 
 async function checkFolder(folder: string, { writes, mayBeNew }: StoreUse): Promise<void> {
-  const status = await stat(join(folder, CLAIMS_PREFIX)).catch((error: NodeJS.ErrnoException) =>
+  const status = await stat(join(folder, LABELS_PREFIX)).catch((error: NodeJS.ErrnoException) =>
     error.code === 'ENOENT' ? undefined : Promise.reject(error),
   );
   if (status === undefined) {

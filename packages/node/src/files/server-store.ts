@@ -30,7 +30,7 @@ const ADOPT = 'odradek.files.store.adopt';
 export async function openServerStore(
   options: ServerStoreOptions,
 ): Promise<Pick<RoomServerOptions, 'blobs' | 'blobsPlace'>> {
-  const { appName, config, dataDir, isStandalone, logger } = options;
+  const { appName, config, dataDir, logger } = options;
   const store = await chosenStore(options).catch((cause: unknown) => {
     const message = `the store of files: ${messageOf(cause)} (docs/operating/files.md)`;
     throw new BrokerConfigError(message, { cause });
@@ -53,7 +53,7 @@ export async function openServerStore(
     logger.warn(`${ADOPT} lets this server take any store: remove it after this start`);
   return {
     blobs,
-    blobsPlace: { location, isAdopted, isBesideLog: isStandalone && isInDataFolder },
+    blobsPlace: { location, isAdopted },
   };
 }
 

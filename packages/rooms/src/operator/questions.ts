@@ -7,7 +7,7 @@
  *
  * The question about a user changes nothing and needs no ticket. All servers answer it, and name the others they know.
  */
-import type { StoreClaim } from '../files/store-claim.ts';
+import type { StoreLabel } from '../files/store-label.ts';
 import type { Adoption } from '../server/log/adopted-rows.ts';
 import type { FollowedSources } from '../server/log/followed-rows.ts';
 import type { PublicUser } from '../wire/messages.ts';
@@ -69,7 +69,7 @@ export interface Present {
   readonly topics: readonly AppTopic[];
   /** The other servers that it has heard lately. Older servers do not tell. */
   readonly peers?: readonly string[];
-  readonly fileStore?: StoreClaim | undefined;
+  readonly fileStore?: StoreLabel | undefined;
 }
 
 /** For each type of question, its fields and its answer. */

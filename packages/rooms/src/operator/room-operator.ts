@@ -1,7 +1,7 @@
 /** What the command and the console do with the rooms of an app. It needs only Kafka's protocol. */
 import type { Cluster } from '@odradek/client';
 import type { AbortSignalLike } from '@odradek/ports';
-import type { StoreClaim } from '../files/store-claim.ts';
+import type { StoreLabel } from '../files/store-label.ts';
 import { splitName } from '../queries/tables.ts';
 import { problemOfRoom } from '../records/keys.ts';
 import { Questioner } from './questioner.ts';
@@ -48,7 +48,7 @@ export class RoomOperator {
   }
 
   /** Undefined if the app has no files, or keeps them in memory or at the edge. */
-  async fileStore(): Promise<StoreClaim | undefined> {
+  async fileStore(): Promise<StoreLabel | undefined> {
     return (await this.#questioner.call()).fileStore;
   }
 

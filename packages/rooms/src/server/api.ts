@@ -22,7 +22,7 @@ import type { EndOfTurn, Identify, SuspendedPage } from './connections/api.ts';
 import type { PeerCallsParts } from './peers/calls/peer-calls.ts';
 import type { forwardVisits } from './streams/forwarded-visit.ts';
 import type { Calls } from './peers/calls/api.ts';
-import type { BlobsPlace } from './files/claimed-store.ts';
+import type { BlobsPlace } from './files/labelled-store.ts';
 
 export type { Identity, Identify, SuspendedPage } from './connections/api.ts';
 export type { FailedWrite, HandlerFailures } from './handlers/api.ts';

@@ -7,6 +7,7 @@ import type { RecheckOptions, RoomServer, RoomServerOptions } from './api.ts';
 import { bridgesOf } from './bridges/bridge-port.ts';
 import { createServices } from './create-services.ts';
 import { FileAccess } from './files/access/file-access.ts';
+import { labelledStoreOf } from './files/labelled-store.ts';
 import { Handlers } from './handlers/handlers.ts';
 import { RECHECK_OPTIONS } from './server-code/option-tables.ts';
 import { roomLister } from './readers/list-rooms.ts';
@@ -38,8 +39,10 @@ const FAILURES_BEFORE_WARNING = 8;
 const FAREWELL_MS = 500;
 
 export function startRoomServer(given: RoomServerOptions): RoomServer {
+  const labelled = labelledStoreOf(given, () => serving.then(() => services));
   // An app that an earlier version of this package has defined lacks the newer limits.
   const options = { ...given, app: { ...given.app, limits: limitsOf(given.app.limits) } };
+  if (labelled) options.blobs = labelled;
   const { app, cluster, stores, peers, isAlone = false } = options;
   const { random } = cluster.host;
   const serverId = uuidToBase64(uuidFromBytes(random.bytes(16))).slice(0, SERVER_ID_LENGTH);
@@ -80,6 +83,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
   // The host decides what a failed start means.
   ready.catch(() => {});
   if (services.files) serving.then(() => services.files!.collector.run()).catch(() => {});
+  labelled?.open();
   const pages: Pages = new Pages(services, serverId, serving);
   const streams = new Streams(services, serving, options.budgets, peers?.forwardVisits);
   peers?.startRelay(pages, channel);

@@ -29,7 +29,7 @@ export const roomsKeys = {
     doc: "Where the bytes of an app's files lie: a folder, or s3://BUCKET/PREFIX?region=REGION&endpoint=URL. Gateways and the brokers of a cluster need one that they share. The default is ~files in the data folder.",
   }),
   'odradek.files.store.adopt': boolean(false, {
-    doc: 'Takes the store although the app has used another one, or although it belongs to another log. Set it for one start only.',
+    doc: 'Takes the store although the app has used another one, whose files are then missing. Set it for one start only.',
   }),
   'odradek.files.reserve.bytes': long(null, {
     valid: atLeast(0),

@@ -1,7 +1,7 @@
 /** Copies what one store of files has and another lacks. It deletes nothing, and servers may use both stores meanwhile. */
 import { concatBytes } from '@noble/hashes/utils.js';
 import type { BlobInfo, BlobStore } from '@odradek/ports';
-import { CLAIMS_PREFIX } from '../../files/store-claim.ts';
+import { LABELS_PREFIX } from '../../files/store-label.ts';
 import { isWorthCopying, kindOf } from './marks.ts';
 
 const FILES_AT_ONCE = 8;
@@ -14,8 +14,8 @@ export async function copyStore(
   to: BlobStore,
   onCopied: (bytes: number) => void,
 ): Promise<void> {
-  const claims = await all(foldersOf(from.list(CLAIMS_PREFIX)));
-  if (claims.length === 0) throw new Error('no server has used the source as a store of files');
+  const labels = await all(foldersOf(from.list(LABELS_PREFIX)));
+  if (labels.length === 0) throw new Error('no server has used the source as a store of files');
   const folders = foldersOf(from.list(''));
   const work = async (): Promise<void> => {
     for await (const objects of folders)
@@ -24,7 +24,7 @@ export async function copyStore(
   for (const result of await Promise.allSettled(Array.from({ length: FILES_AT_ONCE }, work)))
     if (result.status === 'rejected') throw result.reason;
   // With these, servers accept the copy.
-  for (const objects of claims) await copyFolder(from, to, objects, onCopied);
+  for (const objects of labels) await copyFolder(from, to, objects, onCopied);
 }
 
 async function copyFolder(

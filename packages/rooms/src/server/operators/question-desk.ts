@@ -9,7 +9,7 @@ import {
   type Answer,
   type Present,
 } from '../../operator/questions.ts';
-import { claimIn } from '../files/claimed-store.ts';
+import { labelIn } from '../files/labelled-store.ts';
 import { isTooLarge } from '../log/log-port.ts';
 import type { Services } from '../services.ts';
 import type { ControlChannel } from '../log/control-channel.ts';
@@ -88,7 +88,7 @@ export class QuestionDesk {
       isReady: this.isReady,
       peers: this.#services.presence.peerIds,
       fileStore:
-        this.isReady && this.#services.app.hasFiles ? claimIn(this.#services.logs) : undefined,
+        this.isReady && this.#services.app.hasFiles ? labelIn(this.#services.logs) : undefined,
       topics: Array.from(this.#services.app.topics.values(), ({ name, keep, version }) => ({
         name,
         version,

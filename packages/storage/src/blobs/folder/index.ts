@@ -58,6 +58,7 @@ class FolderBlobStore implements BlobStore {
 
   async put(key: string, chunks: readonly Uint8Array[]): Promise<void> {
     checkKey(key);
+    await this.#checkPresent();
     await this.#writes.run(() => this.#space.spend(sizeOf(chunks), () => this.#put(key, chunks)));
   }
 
@@ -99,7 +100,6 @@ class FolderBlobStore implements BlobStore {
         break;
       } catch (error) {
         await unlink(draft).catch(ignoreMissing);
-        await this.#checkPresent();
         if (isErrorOf(error, 'ENOENT') && attempt < ATTEMPTS_MAX) continue;
         await removeEmptyFolders(this.#root, key);
         if (!isErrorOf(error, 'ENOSPC', 'EDQUOT')) throw error;

@@ -7,7 +7,7 @@ import { createFileContents, type FileContents } from '@odradek/rooms/file-conte
 import type { RoomOperator } from '@odradek/rooms/operator';
 import {
   BLOCK_BYTES,
-  claimKeyOf,
+  labelKeyOf,
   hasObject,
   hashOfBlocks,
   type FileRef,
@@ -31,23 +31,23 @@ export async function openContents(
   { world, operator, appName }: FilesAccess,
   { store, writes }: FilesOptions & { readonly writes: boolean },
 ): Promise<FileContents> {
-  const claim = await operator.fileStore();
-  if (claim === undefined)
+  const label = await operator.fileStore();
+  if (label === undefined)
     throw new Error(
       "the app's server names no store of files: it is still starting, has no topic with `files`, or keeps them in memory or at the edge",
     );
   const given = store || world.environment['ODRADEK_FILES_STORE'];
   // Credentials go only to an address that the user has named.
-  if (!given && !isFolder(claim.location))
-    throw new UsageError(`the files are in S3: pass --store '${oneLine(claim.location)}'`);
+  if (!given && !isFolder(label.location))
+    throw new UsageError(`the files are in S3: pass --store '${oneLine(label.location)}'`);
   const { blobs, location } = await openStoreForCommand(
-    given || claim.location,
+    given || label.location,
     world.environment,
     { writes },
   );
-  if (!(await hasObject(blobs, claimKeyOf(appName, claim.id))))
+  if (!(await hasObject(blobs, labelKeyOf(appName, label.id))))
     throw new Error(
-      `${location} is not the store that the app's servers have at ${oneLine(claim.location)}`,
+      `${location} is not the store that the app's servers have at ${oneLine(label.location)}`,
     );
   return createFileContents({ blobs, appName, subtleCrypto: subtle });
 }

@@ -3,7 +3,7 @@ import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { FileError, type FileContents } from '@odradek/rooms/file-contents';
 import type { CarriedRecord } from '@odradek/rooms/operator';
-import { fileKeyOf, referencesIn, type FileRef } from '@odradek/rooms/operator/files';
+import { fileKeyOf, type FileRef } from '@odradek/rooms/operator/files';
 import { plural, printMessage } from '../../../output/messages.ts';
 import {
   conditionOf,
@@ -12,6 +12,7 @@ import {
   type FilesAccess,
   type FilesOptions,
 } from './attached-files.ts';
+import { referencesIn } from './file-references.ts';
 
 const REASONS = {
   pending: 'its bytes have not arrived',

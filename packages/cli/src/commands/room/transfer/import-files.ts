@@ -4,10 +4,11 @@ import { join } from 'node:path';
 import { topicOrTable, type App } from '@odradek/rooms/app';
 import type { FileContents } from '@odradek/rooms/file-contents';
 import type { CarriedRecord } from '@odradek/rooms/operator';
-import { fileKeyOf, referencesIn, type FileRef } from '@odradek/rooms/operator/files';
+import { fileKeyOf, type FileRef } from '@odradek/rooms/operator/files';
 import { plural, printMessage } from '../../../output/messages.ts';
 import { Progress } from '../../../output/progress.ts';
 import { conditionOf, describeFile, openContents, type FilesAccess } from './attached-files.ts';
+import { referencesIn } from './file-references.ts';
 import type { ImportOptions } from './import-options.ts';
 
 /** Their references are in memory. */

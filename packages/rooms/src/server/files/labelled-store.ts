@@ -1,20 +1,18 @@
 /**
- * Keeps a server from using the wrong store. Uploads to it would be missing on the other servers, and the collector would remove
- * the files of another installation. Each call waits until the store is known to have the log's claim (files/store-claim.ts).
+ * Keeps a server from using the wrong store, which lacks the earlier files, and whose uploads the other servers would miss.
+ * Each call waits until the store is known to have the log's label (files/store-label.ts).
  */
 import { bytesToHex } from '@noble/hashes/utils.js';
 import { ClientClosed } from '@odradek/client';
 import type { BlobInfo, BlobStore, ByteRange, Clock, Logger, Random } from '@odradek/ports';
 import { messageOf } from '@odradek/ports/errors';
 import { utf8Decode } from '@odradek/protocol/core';
-import { claimKeyOf, hasObject, type StoreClaim } from '../../files/store-claim.ts';
+import { labelKeyOf, hasObject, type StoreLabel } from '../../files/store-label.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
 
 export interface BlobsPlace {
   readonly location: string;
-  /** Whether it is in the log's data folder, where it cannot be another installation's. */
-  readonly isBesideLog: boolean;
-  /** The operator has decided that this is the app's store, whatever the claims say. */
+  /** The operator has decided that this is the app's store, whatever the labels say. */
   readonly isAdopted: boolean;
 }
 
@@ -29,18 +27,26 @@ interface Parts {
 /** A room of the state topic that no page can name. `odradek move` reads the row, too. */
 const ROOM = '\u0000files';
 const KEY = 'store';
-/** In place of an id. This object is written after the row, so it is never that of a server which starts at the same time. */
-const TAKEN = 'taken';
 const RETRY_MS = 2000;
 const ADOPT = 'start once with odradek.files.store.adopt=true (docs/operating/files.md)';
 
 /** To be called when the state topic has been read. */
-export function claimIn({ state }: RoomLogs): StoreClaim | undefined {
+export function labelIn({ state }: RoomLogs): StoreLabel | undefined {
   const value = state.partition.peek(({ rows }) => rows.get(ROOM, KEY))?.record.value;
-  return value ? (JSON.parse(utf8Decode(value)) as StoreClaim) : undefined;
+  return value ? (JSON.parse(utf8Decode(value)) as StoreLabel) : undefined;
 }
 
-export class ClaimedStore implements BlobStore {
+export function labelledStoreOf(
+  {
+    blobs,
+    blobsPlace,
+  }: { readonly blobs?: BlobStore | undefined; readonly blobsPlace?: BlobsPlace | undefined },
+  whenServing: () => Promise<Parts>,
+): LabelledStore | undefined {
+  return blobs && blobsPlace && new LabelledStore(blobs, blobsPlace, whenServing);
+}
+
+export class LabelledStore implements BlobStore {
   readonly #blobs: BlobStore;
   readonly #place: BlobsPlace;
   readonly #whenServing: () => Promise<Parts>;
@@ -96,41 +102,37 @@ export class ClaimedStore implements BlobStore {
 
   async #verify(parts: Parts): Promise<void> {
     const { app, logs, logger } = parts;
-    const { location, isBesideLog, isAdopted } = this.#place;
-    const has = (id: string): Promise<boolean> => hasObject(this.#blobs, claimKeyOf(app.name, id));
-    const isTaken = await has(TAKEN);
+    const { location, isAdopted } = this.#place;
+    const has = (id: string): Promise<boolean> => hasObject(this.#blobs, labelKeyOf(app.name, id));
+    // A read comes first, because a write makes some servers of S3 create a misspelt bucket.
+    await has('probe');
     await logs.state.partition.sync();
-    let claim = claimIn(logs);
-    if (claim === undefined && isTaken && !isBesideLog && !isAdopted)
+    let label = labelIn(logs);
+    if (label === undefined || (isAdopted && !(await has(label.id))))
+      label = await this.#replace(parts, label);
+    if (!(await has(label.id)))
       throw new Error(
-        `it belongs to another log of the app ${app.name}. Give each installation its own store. To take it over, and lose the files to which this log does not refer, ${ADOPT}`,
+        `it is not the store that the app has used, which was at ${label.location}. Give all servers that store, or bring its files here with \`odradek files copy\`. To go on without them, ${ADOPT}`,
       );
-    if (claim === undefined || (isAdopted && !(await has(claim.id))))
-      claim = await this.#replace(parts, claim);
-    if (!(await has(claim.id)))
-      throw new Error(
-        `it is not the store that the app has used, which was at ${claim.location}. Give all servers that store, or bring its files here with \`odradek files copy\`. To go on without them, ${ADOPT}`,
-      );
-    if (!isTaken) await this.#blobs.put(claimKeyOf(app.name, TAKEN), []);
-    // The store from which this one was copied lacks the new claim, so no server goes back to it.
-    if (claim.location !== location)
-      await this.#replace(parts, claim).catch((error: unknown) => {
+    // The store from which this one was copied lacks the new label, so no server goes back to it.
+    if (label.location !== location)
+      await this.#replace(parts, label).catch((error: unknown) => {
         if (error instanceof ClientClosed) throw error;
         logger.warn('the new place of the files cannot be noted', { error });
       });
   }
 
-  /** Returns the claim of another server, if that was faster. Earlier claims stay in the store, for restored logs. */
+  /** Returns the label of another server, if that was faster. Earlier labels stay in the store, for restored logs. */
   async #replace(
     { app, logs, random }: Parts,
-    earlier: StoreClaim | undefined,
-  ): Promise<StoreClaim> {
-    const claim = { id: bytesToHex(random.bytes(16)), location: this.#place.location };
-    await this.#blobs.put(claimKeyOf(app.name, claim.id), []);
+    earlier: StoreLabel | undefined,
+  ): Promise<StoreLabel> {
+    const label = { id: bytesToHex(random.bytes(16)), location: this.#place.location };
+    await this.#blobs.put(labelKeyOf(app.name, label.id), []);
     await logs.changeState(ROOM, KEY, (stored) =>
-      stored === JSON.stringify(earlier) ? JSON.stringify(claim) : undefined,
+      stored === JSON.stringify(earlier) ? JSON.stringify(label) : undefined,
     );
     await logs.state.partition.sync();
-    return claimIn(logs)!;
+    return labelIn(logs)!;
   }
 }

@@ -1,16 +1,16 @@
-/** A *claim* ties an app's log to the store of its files. It is a row in the state topic, and an empty object in the store. */
+/** A *label* ties an app's log to the store of its files. It is a row in the state topic, and an empty object in the store. */
 import type { BlobStore } from '@odradek/ports';
 
-export interface StoreClaim {
+export interface StoreLabel {
   readonly id: string;
   /** A folder, an address of S3, or a description. It has no secret. */
   readonly location: string;
 }
 
-export const CLAIMS_PREFIX = '_store/';
+export const LABELS_PREFIX = '_store/';
 
-export const claimKeyOf = (appName: string, id: string): string =>
-  `${CLAIMS_PREFIX}${appName}/${id}`;
+export const labelKeyOf = (appName: string, id: string): string =>
+  `${LABELS_PREFIX}${appName}/${id}`;
 
 export async function hasObject(blobs: BlobStore, key: string): Promise<boolean> {
   const body = await blobs.get(key);

@@ -1,12 +1,11 @@
 /** Finds the references in a stored value without its schema, which an export does not have. */
-import { utf8Decode } from '@odradek/protocol/core';
-import { FILE_ID_PREFIX, isFileRef, type FileRef } from '../../files/reference.ts';
+import { FILE_ID_PREFIX, isFileRef, type FileRef } from '@odradek/rooms/operator/files';
 
 export function referencesIn(value: Uint8Array | null): FileRef[] {
-  const text = value === null ? '' : utf8Decode(value);
-  if (!text.includes(FILE_ID_PREFIX)) return [];
+  const bytes = value && Buffer.from(value.buffer, value.byteOffset, value.length);
+  if (!bytes?.includes(FILE_ID_PREFIX)) return [];
   const found: FileRef[] = [];
-  const open = [parsed(text)];
+  const open = [parsed(bytes.toString())];
   while (open.length > 0) {
     const item = open.pop();
     if (isFileRef(item)) found.push(item);
