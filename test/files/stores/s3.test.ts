@@ -47,7 +47,15 @@ it('a server without its bucket says so, serves rooms, and shows no credentials'
   const broker = await brokerWith({ config: configAt('missing') });
   await expect.poll(broker.log, SOON).toMatch(/NO FILES.*NoSuchBucket/);
   await expect(broker.add()).rejects.toThrow('has got 503');
-  const { out } = await odradek(['config', 'describe', '--all', '-b', broker.brokers]);
+  const { out } = await odradek([
+    'config',
+    'print',
+    '--broker',
+    '1',
+    '--all',
+    '-b',
+    broker.brokers,
+  ]);
   expect(out).toContain('odradek.files.s3.secret.access.key');
   expect(out + broker.log()).not.toContain('of-the-test');
 });

@@ -14,7 +14,10 @@ export const CREDENTIALS = { accessKeyId: 'id-of-the-test', secretAccessKey: 'se
 const ADMIN = { accessKeyId: 'admin', secretAccessKey: 'secret-of-the-admin' };
 
 const identityOf = ({ accessKeyId, secretAccessKey }: typeof ADMIN, actions: string[]) => ({
-  name: accessKeyId, credentials: [{ accessKey: accessKeyId, secretKey: secretAccessKey }], actions });
+  name: accessKeyId,
+  credentials: [{ accessKey: accessKeyId, secretKey: secretAccessKey }],
+  actions,
+});
 
 export interface SeaweedFs extends AsyncDisposable {
   /** The bucket `files` exists. */
@@ -25,7 +28,10 @@ export async function startSeaweedFs(): Promise<SeaweedFs> {
   const program = findSeaweedFs();
   if (program === undefined) throw new Error('SeaweedFS is missing: npm run setup -- --install');
   const folder = await temporaryFolder();
-  const identities = [identityOf(ADMIN, ['Admin']), identityOf(CREDENTIALS, ['Read', 'Write', 'List'])];
+  const identities = [
+    identityOf(ADMIN, ['Admin']),
+    identityOf(CREDENTIALS, ['Read', 'Write', 'List']),
+  ];
   await writeFile(join(folder.path, 's3.json'), JSON.stringify({ identities }));
   const flags: Record<string, string | number | boolean> = {
     dir: folder.path,
@@ -52,7 +58,11 @@ export async function startSeaweedFs(): Promise<SeaweedFs> {
       'server',
       ...Object.entries(flags).map(([name, value]) => `-${name}=${value}`),
     ],
-    { cwd: folder.path, env: { HOME: folder.path, WEED_MASTER_VOLUME_GROWTH_COPY_1: '1' }, stdio: ['ignore', 'ignore', 'pipe'] },
+    {
+      cwd: folder.path,
+      env: { HOME: folder.path },
+      stdio: ['ignore', 'ignore', 'pipe'],
+    },
   );
   let output = '';
   child.stderr.on('data', (text) => (output = (output + String(text)).slice(-4000)));

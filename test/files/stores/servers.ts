@@ -15,10 +15,14 @@ import {
   startBroker,
   startGateway,
   type BrokerOptions,
+  type EmbeddedBroker,
+  type EmbeddedGateway,
 } from '../../../packages/node/src/entries/broker.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { app } from './app.ts';
 import { visitorOf } from './visitor.ts';
+
+type Visited = ReturnType<typeof visitorOf> & { readonly log: () => string };
 
 export const SOON = { timeout: 60_000 };
 
@@ -36,7 +40,7 @@ function recording(): { readonly logger: Logger; readonly log: () => string } {
   return { logger, log: () => lines.join('\n') };
 }
 
-export async function brokerWith(options: BrokerOptions) {
+export async function brokerWith(options: BrokerOptions): Promise<EmbeddedBroker & Visited> {
   const { logger, log } = recording();
   const broker = await startBroker({ app, httpPort: 0, logger, ...options });
   onTestFinished(broker.stop);
@@ -49,7 +53,10 @@ export async function bareBroker(): Promise<string> {
   return broker.brokers;
 }
 
-export async function gatewayWith(brokers: string, config: Record<string, string | boolean>) {
+export async function gatewayWith(
+  brokers: string,
+  config: Record<string, string | boolean>,
+): Promise<EmbeddedGateway & Visited> {
   const { logger, log } = recording();
   const gateway = await startGateway({ app, brokers, config, logger });
   const server = createServer();
