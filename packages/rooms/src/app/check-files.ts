@@ -1,4 +1,5 @@
 /** Checks the option `files` of a topic or a table at the start. */
+import { outputTypesOf } from '../queries/field-types.ts';
 import { IndexedField } from '../queries/indexed-field.ts';
 import type { AnyTopic } from './rules.ts';
 
@@ -17,6 +18,12 @@ export function checkFiles({ name, value, files }: AnyTopic): void {
       `${name}: \`files\` must list at most ${PATHS_MAX} fields, such as ['photo', 'images[]', 'cover.image']`,
     );
   if (value.format?.serde !== 'json') throw new RangeError(`${name}: \`files\` needs JSON values`);
+  const list = files.find((path) => {
+    const types = outputTypesOf(value, path);
+    return types?.includes('array') && !types.includes('object');
+  });
+  if (list !== undefined)
+    throw new RangeError(`${name}: \`files\` has ${list}, which is a list: write ${list}[]`);
   const missing = files.find((path) => IndexedField.of(value, path).effect === 'dropped');
   if (missing !== undefined)
     throw new RangeError(

@@ -37,6 +37,7 @@ export class Partition {
   readonly hasRows: boolean;
   /** For the next `open`. */
   tables: IndexedTable[] = [];
+  unusedFileMs: number | undefined;
   stores!: Stores;
   store!: PartitionStore;
   table!: Table;
@@ -60,7 +61,13 @@ export class Partition {
     const logger = { ...silentLogger, info: log, warn: log, error: log };
     const { engine, clock } = this;
     this.stores = openStores({ engine, clock, random: seededRandom(1), logger, memoryBytes });
-    this.store = this.stores.storeOf('t-0', this.hasRows, hasQuotas, this.tables);
+    this.store = this.stores.storeOf(
+      't-0',
+      this.hasRows,
+      hasQuotas,
+      this.tables,
+      this.unusedFileMs,
+    );
     await this.store.load();
     this.table = await engine.open('t-0');
     return this;

@@ -35,7 +35,7 @@ export interface FileEntry {
   readonly lastOffset: number;
   /** When a reference has last ended, or 0. */
   readonly releasedMs: number;
-  /** Whether a page of its owner has written a reference, which has then passed the quotas. */
+  /** Whether a page of its owner has written the first reference, which has then passed the quotas. */
   readonly isAdmitted: boolean;
   /** The latest come first. */
   readonly former: readonly FormerReference[];
@@ -119,7 +119,7 @@ export class FileIndex {
         count: (known?.count ?? 0) + 1,
         lastOffset: record.offset,
         releasedMs: known?.releasedMs ?? 0,
-        isAdmitted: known?.isAdmitted || (isOfPage && isOwnerOf(record.author, file.id)),
+        isAdmitted: known?.isAdmitted ?? (isOfPage && isOwnerOf(record.author, file.id)),
         former: known?.former ?? [],
       });
     }

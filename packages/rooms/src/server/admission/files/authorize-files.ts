@@ -15,9 +15,6 @@ import type { FileGrowth } from '../metering.ts';
 import { refused } from '../validate-form.ts';
 import { FileSearch, topicsWithFiles } from './visible-files.ts';
 
-/** To read so many small rows takes about as long as a small write. */
-const READS_PER_RECORD = 16;
-
 /** It does not tell whether the file exists. */
 const NOT_VISIBLE: Refused = {
   errorName: 'NotAllowed',
@@ -128,6 +125,6 @@ async function whyNotVisible(
     return NOT_VISIBLE;
   const search = new FileSearch(caller.services, { user, room, key });
   const isVisible = (await search.inPresentRecords()) ?? (await search.isInFormerRecord());
-  allowance?.take('work', search.reads / READS_PER_RECORD);
+  allowance?.take('work', search.cost);
   return isVisible ? undefined : NOT_VISIBLE;
 }

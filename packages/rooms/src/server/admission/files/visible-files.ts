@@ -11,6 +11,9 @@ import type { LogRecord } from '../../log/log-record.ts';
 import type { Services } from '../../services.ts';
 import { viewOf, type View } from '../views.ts';
 
+/** To read so many small rows takes about as long as a small write or request. */
+const READS_PER_COST = 16;
+
 export interface FileQuestion {
   readonly user: User;
   readonly room: string;
@@ -40,8 +43,8 @@ export function liftedValue(table: AnyTopic, record: Valued | undefined): Uint8A
 }
 
 export class FileSearch {
-  /** How many records it has looked at. */
-  reads = 0;
+  /** Its work so far, in small writes or requests. */
+  cost = 0;
   readonly #services: Services;
   readonly #question: FileQuestion;
   readonly #views = new Map<AnyTopic, View | undefined>();
@@ -88,7 +91,7 @@ export class FileSearch {
 
   inRecord(topic: string, record: LogRecord): Sighting | undefined {
     const { app, warnings } = this.#services;
-    this.reads++;
+    this.cost += 1 / READS_PER_COST;
     const table = tableOfRecord(app, topic, record.key);
     if (table === undefined) return undefined;
     const view = this.#viewOf(table);

@@ -19,8 +19,6 @@ import { whyUnreadable } from '../../users/rule-evaluator.ts';
 import type { FileReferences } from '../api.ts';
 
 const REMEMBERED_MAX = 2000;
-/** A search that has read more records is worth a shortcut. */
-const SHORT_SEARCH_READS = 8;
 
 type Named = Omit<FileQuestion, 'user'>;
 
@@ -61,7 +59,11 @@ class OwnReferences {
     const name = JSON.stringify([user.id, room, key]);
     const sighting =
       (await this.#byShortcut(search, room, name)) ?? (await search.inPresentRecords());
-    if (sighting !== undefined && search.reads > SHORT_SEARCH_READS) {
+    if (search.cost < 1) return sighting?.file;
+    const account = this.#services.accounts.enter(user.id);
+    account.allowance.take('requestsPerSecond', search.cost);
+    this.#services.accounts.leave(account);
+    if (sighting !== undefined) {
       if (this.#shortcuts.size >= REMEMBERED_MAX) this.#shortcuts.clear();
       this.#shortcuts.set(name, { topic: sighting.topic, rowKey: sighting.rowKey });
     }
