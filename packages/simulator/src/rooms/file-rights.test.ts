@@ -1,4 +1,5 @@
 /** Tests who may read a file, who may refer to it, and how much users may attach. */
+import { Admin } from '@odradek/client';
 import { utf8Encode } from '@odradek/protocol/core';
 import { topic } from '@odradek/rooms';
 import { defineApp, type AnyTopic, type App } from '@odradek/rooms/app';
@@ -18,6 +19,7 @@ import { backUp } from '../testing/backups.ts';
 import { watched } from '../testing/client-page.ts';
 import { TestStream, outcomeOf } from '../testing/stream-world.ts';
 import { numbers } from '../testing/test-app.ts';
+import { startClient } from '../workload/client-host.ts';
 
 const NOT_VISIBLE = /^NotAllowed: you may refer only/;
 const PEERS = { servers: 3, sharesPartitions: true };
@@ -198,6 +200,27 @@ describe('writing', () => {
     await world.wait(UNUSED_MS + 1000);
     expect(await write({ photo })).toMatch(NOT_VISIBLE);
     expect(await write({ photo }, await open('ann'))).toMatch('attach it again');
+  });
+
+  it.each([
+    ['without a view', appWith(cards), /^sent/],
+    ['under a view', appOf(), NOT_VISIBLE],
+  ])('decides about a file whose former row was compacted, %s', async (_, app, expected) => {
+    const settings = { 'log.cleaner.backoff.ms': '500' };
+    const { world, run, open, verdict, stored, put, restart } = await startAttachments(app, {
+      settings,
+    });
+    const admin = new Admin(startClient(world.environment, 'admin', 'admin').cluster);
+    const lags = { 'min.compaction.lag.ms': '0', 'max.compaction.lag.ms': '500' };
+    await run(admin.alterConfig({ topic: 'cards' }, lags));
+    const photo = await stored('a');
+    for (const other of numbers(3)) {
+      await put('a', { other });
+      await world.wait(2000);
+    }
+    await restart();
+    const bob = await open('bob');
+    expect(await verdict(bob.publish(cards, { key: 'a', value: { photo } }))).toMatch(expected);
   });
 
   it('accepts a write that is sent again after a restore', async () => {

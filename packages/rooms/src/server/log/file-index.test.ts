@@ -32,14 +32,15 @@ describe.each([true, false])('with rows: %s', (hasRows) => {
       const files = all.filter(() => below(3) === 0);
       const value = below(5) === 0 ? null : bytes(JSON.stringify({ files }));
       const event = partition.log.at(-1 - below(10));
-      if (below(40) === 0) {
+      const choice = below(40);
+      if (choice === 0) {
         partition.add({ room, mark: 'deleted', value: null });
         drop((record) => record.room === room);
-      } else if (below(40) === 0) {
+      } else if (choice === 1) {
         logStart = partition.nextOffset - 5;
         partition.store.setLogStart(logStart);
         drop((record) => record.offset < logStart);
-      } else if (!hasRows && below(30) === 0) {
+      } else if (!hasRows && choice === 2) {
         partition.add({ room, author, ...erasureMark(undefined) });
         drop((record) => record.room === room && record.author === author);
       } else if (!hasRows && event && !event.mark && below(2) === 0) {

@@ -1,0 +1,11 @@
+import type * as Rooms from 'odradek/rooms';
+
+export const appOf = ({ defineApp, topic }: typeof Rooms) =>
+  defineApp({
+    topics: [
+      topic('cards', { keep: 'latest', partitions: 1, files: ['photo'] }),
+      topic('notes', { keep: 'forever', partitions: 1, files: ['photo'] }),
+    ],
+    authenticate: () => undefined,
+    rooms: { ':name': { read: () => true } },
+  });

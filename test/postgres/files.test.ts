@@ -1,0 +1,69 @@
+/** Tests that rows which follow Postgres can refer to files. */
+import { postgres } from '@odradek/postgres';
+import { defineApp, isFileRef, mutation, topic, type FileRef } from '@odradek/rooms/strict';
+import { expect, it } from 'vitest';
+import { z } from 'zod';
+import { startBroker } from '../../packages/node/src/entries/broker.ts';
+import { quietLogger } from '../support/broker-logs.ts';
+import { freePort } from '../support/free-port.ts';
+import { poolOf, startPostgres } from '../support/postgres-server.ts';
+
+const file = z.custom<FileRef>(isFileRef);
+const Issue = z.object({ id: z.string(), secret: z.boolean(), photo: file.nullable() });
+const issues = topic('issues', { keep: 'latest', value: Issue, files: ['photo'] });
+const create = mutation('create', { topic: issues, args: Issue, run() {} });
+
+it('takes the rights of a file from a jsonb column, and judges the arguments of a call', async () => {
+  await using server = await startPostgres(await freePort());
+  const pool = poolOf(server.urlOf());
+  await using _pool = { [Symbol.asyncDispose]: () => pool.end() };
+  await pool.query('create table issues (id text primary key, secret boolean, photo jsonb)');
+  const db = postgres(pool);
+  await db.syncTable('issues', { topic: issues, room: "'team'" });
+  const insert = db.mutation(create, async (tx, { id, secret, photo }) => {
+    await tx.query('insert into issues values ($1, $2, $3)', [id, secret, photo]);
+  });
+  const app = defineApp({
+    topics: { issues },
+    authenticate: () => undefined,
+    rooms: {
+      team: {
+        read: () => true,
+        view: { issues: ({ id }, { value }) => id === 'ann' || !value.secret },
+        attach: (_, it) => it.file.type === 'text/plain',
+        mutations: [insert],
+      },
+    },
+  });
+  await using broker = await startBroker({ app, port: 0, logger: quietLogger('files') });
+  const bridge = db.bridge(broker);
+  await using _bridge = { [Symbol.asyncDispose]: () => bridge.stop() };
+  await bridge.caughtUp();
+
+  const room = broker.room('team');
+  const attach = (type: string) =>
+    room.attach(Buffer.from('hello'), { name: 'ä "b".txt', type, owner: 'ann' });
+  const photo = await attach('text/plain');
+  const call = (user: string, id: string, given = photo) =>
+    room.mutate(create, { id, secret: true, photo: given }, { user: { id: user } });
+  async function readAs(id: string): Promise<string> {
+    let text = '';
+    for await (const chunk of await room.readFile(photo, { user: { id } }))
+      text += Buffer.from(chunk);
+    return text;
+  }
+  const change = (sql: string) => pool.query(sql).then(() => bridge.caughtUp());
+
+  await call('ann', 'a');
+  expect(await readAs('ann')).toBe('hello');
+  await expect(readAs('bob')).rejects.toMatchObject({ problem: 'Missing' });
+  await expect(call('bob', 'b')).rejects.toThrow('you may refer only');
+  await expect(call('ann', 'c', await attach('text/html'))).rejects.toThrow('may not attach');
+  expect((await pool.query('select id from issues')).rows).toEqual([{ id: 'a' }]);
+
+  await change('update issues set secret = false');
+  expect(await readAs('bob')).toBe('hello');
+  await call('bob', 'd');
+  await change('update issues set photo = null');
+  await expect(readAs('ann')).rejects.toMatchObject({ problem: 'Missing' });
+});
