@@ -48,7 +48,7 @@ export async function authorizeCall(
         const resultBytes = resultBytesOf(result);
         const bytes = rows.reduce((sum, { value }) => sum + (value?.length ?? 0), resultBytes);
         allowance.take('work', Math.max(0, rows.length - 1) + bytes / BYTES_PER_RECORD);
-        const needsSpace = quotas?.limitsRecords || files !== undefined;
+        const needsSpace = quotas !== undefined && (!quotas.areOnlyForFiles || files !== undefined);
         return needsSpace ? reserve(sender, rows, resultBytes, read, files) : undefined;
       },
     });

@@ -268,7 +268,7 @@ function allowed(it: Authorization): Verdict {
     if ('reason' in added) return added;
     if (added.length > 0) return withFiles(it, added);
   }
-  return quotas?.limitsRecords ? reserve(it) : { value, headers };
+  return quotas === undefined || quotas.areOnlyForFiles ? { value, headers } : reserve(it);
 }
 
 async function withFiles(

@@ -67,8 +67,8 @@ export const hasQuotas = ({ limits }: App): boolean =>
   Math.min(limits.roomStoredBytes, limits.user.storedBytes) < Infinity;
 
 export class Quotas {
-  /** False if only files have a quota. */
-  readonly limitsRecords: boolean;
+  /** Then a write without files needs no reservation. */
+  readonly areOnlyForFiles: boolean;
   readonly #app: App;
   readonly #logs: RoomLogs;
   readonly #clock: Clock;
@@ -106,7 +106,7 @@ export class Quotas {
     };
     this.#reserveForUser = reserverOf('claim bytes', ownerOfUser, storedBytes, this.#allOf);
     this.#reserveForFiles = reserverOf('claim files', ownerOfFiles, storedFileBytes, this.#filesOf);
-    this.limitsRecords = hasQuotas(app);
+    this.areOnlyForFiles = !hasQuotas(app);
     // A tally misses what is written while its room or user is elsewhere.
     shares?.onChange(() => {
       for (const tally of this.#tallies.values()) tally.countedMs = Infinity;
@@ -122,7 +122,7 @@ export class Quotas {
     if (mark === 'deleted' || mark === 'erased') return this.doubtAll();
     if (mark !== undefined && mark !== 'edited' && mark !== 'called') return;
     if (this.#app.hasFiles) this.#addFiles(record);
-    if (!this.limitsRecords) return;
+    if (this.areOnlyForFiles) return;
     for (const owner of [ownerOfRoom(record.room), record.author && ownerOfUser(record.author)]) {
       const tally = this.#tallies.get(owner ?? '');
       if (tally === undefined) continue;
