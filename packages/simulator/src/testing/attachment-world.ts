@@ -1,6 +1,6 @@
 /** An app with files in rows, tables and events, and short ways to write, upload and ask as a user. */
 import { createHash } from 'node:crypto';
-import { childOf, mutation, table, topic, type FileRef } from '@odradek/rooms';
+import { childOf, mutation, table, topic, type FileRef } from '@odradek/rooms/strict';
 import { defineApp, refuse, type App, type LimitOptions } from '@odradek/rooms/app';
 import type { RoomWrite } from '@odradek/rooms/client';
 import { fileKeyOf, hashOfBlocks, newFileId } from '@odradek/rooms/files/identity';
