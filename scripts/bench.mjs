@@ -54,6 +54,7 @@ const { outputFiles } = await build({
     'mutation-server',
     'mutation-load',
     'rows-server',
+    'file-server',
     'row-cost-step',
     'query-load',
     'related-load',

@@ -18,6 +18,7 @@ import { failover, replication, scale } from './cluster-scenario.ts';
 import { consume } from './consume-scenario.ts';
 import { deploys } from './deploy-scenario.ts';
 import { encryption } from './encryption-scenario.ts';
+import { files } from './files-scenario.ts';
 import { follow } from './follow-scenario.ts';
 import { idle } from './idle-scenario.ts';
 import { latency } from './latency-scenario.ts';
@@ -115,6 +116,7 @@ const SCENARIOS: Readonly<Record<string, (context: Context) => Promise<Measureme
   'open-relations': openRelations,
   streams,
   'streams-reads': streamsReads,
+  files,
   actors,
   'million-actors': millionActors,
   mutations,
