@@ -1,0 +1,157 @@
+/** Tests the bytes of files in a store, with cuts, crashes, and servers that race. */
+import { createHash } from 'node:crypto';
+import { setImmediate as turn } from 'node:timers/promises';
+import type { BlobStore } from '@odradek/ports';
+import { seededRandom } from '@odradek/ports/testing';
+import { FileError, createFileContents, type FileContents } from '@odradek/rooms/file-contents';
+import { createMemoryBlobStore } from '@odradek/storage/blobs/memory';
+import { expect, it } from 'vitest';
+import { MIB, bodyOf, bytesIn, noise, referenceTo } from './samples.ts';
+
+const ROOM = 'team/1';
+const bytes = noise(4 * MIB + 1000);
+const wrong = noise(bytes.length, 1);
+const file = referenceTo(bytes);
+
+/** Another thread would decide the order of the races. */
+const subtleCrypto = {
+  digest: async (_: string, block: Uint8Array) =>
+    Uint8Array.from(createHash('sha256').update(block).digest()).buffer,
+};
+
+function start() {
+  const store = createMemoryBlobStore(() => 5);
+  /** Another server, which awaits `before` in front of each call of the store. */
+  const server = (before: () => unknown = () => {}): FileContents => {
+    const blobs: BlobStore = {
+      put: async (...args) => (await before(), store.put(...args)),
+      get: async (...args) => (await before(), store.get(...args)),
+      delete: async (keys) => (await before(), store.delete(keys)),
+      async *list(prefix) {
+        await before();
+        yield* store.list(prefix);
+      },
+    };
+    return createFileContents({ blobs, appName: 'app', subtleCrypto });
+  };
+  const kinds = (): string[] =>
+    [...store.objects.keys()].map((key) => key.split('/').at(-1)!.split('-')[0]!).toSorted();
+  return { store, server, kinds, contents: server() };
+}
+
+async function resume(contents: FileContents, sent = bytes): Promise<void> {
+  const state = await contents.stateOf(ROOM, file);
+  if (state.status === 'pending')
+    await contents.append(ROOM, file, state.offset, bodyOf(sent.subarray(state.offset)));
+}
+
+const isIntact = async (contents: FileContents): Promise<boolean> =>
+  bytes.equals(await bytesIn(await contents.read(ROOM, file)));
+
+function ignoreRefusal(error: unknown): void {
+  if (!(error instanceof FileError)) throw error;
+}
+
+it.each([1, MIB, 4 * MIB - 1, 4 * MIB, 4 * MIB + 1])(
+  'goes on after a cut at %i',
+  async (offset) => {
+    const { contents, server, kinds } = start();
+    const cut = bodyOf(bytes.subarray(0, offset), 'cut');
+    await expect(contents.append(ROOM, file, 0, cut)).rejects.toThrow('cut');
+    expect(await server().stateOf(ROOM, file)).toEqual({ status: 'pending', offset });
+    expect(await contents.read(ROOM, file)).toBeUndefined();
+    await resume(server());
+    expect(await isIntact(contents)).toBe(true);
+    expect(kinds()).toEqual(['manifest', 'part', 'part']);
+  },
+);
+
+it.each([0, 1, 4 * MIB, 13 * MIB + 1])('writes, appends and reads %i bytes', async (size) => {
+  const { contents } = start();
+  const own = noise(size);
+  const expected = referenceTo(own);
+  expect(await contents.write('a', expected, bodyOf(own))).toEqual(expected);
+  expect(await contents.append('b', expected, 0, bodyOf(own))).toEqual({ status: 'ready' });
+  const range = { start: size >> 2, end: size };
+  for (const room of ['a', 'b']) {
+    const read = await bytesIn(await contents.read(room, expected, range));
+    expect(read.equals(own.subarray(range.start))).toBe(true);
+  }
+});
+
+it('keeps few objects for many tiny requests, and for many wrong ones', async () => {
+  const { contents, kinds } = start();
+  const small = referenceTo(noise(100));
+  for (let at = 0; at < 99; at++) await contents.append(ROOM, small, at, bodyOf(Buffer.of(0)));
+  expect(kinds()).toEqual(['part']);
+  for (const offset of [99, ...Array<number>(30).fill(0)]) {
+    const appended = contents.append(ROOM, small, offset, bodyOf(Buffer.alloc(100 - offset)));
+    await expect(appended).rejects.toMatchObject({ problem: 'Mismatch' });
+  }
+  expect(kinds()).toEqual(Array(8).fill('rejected'));
+  expect(await contents.append(ROOM, small, 0, bodyOf(noise(100)))).toEqual({ status: 'ready' });
+});
+
+it('keeps a file when its id comes with another hash', async () => {
+  const { contents } = start();
+  await resume(contents);
+  await contents.append(ROOM, referenceTo(wrong, { id: file.id }), 0, bodyOf(wrong));
+  expect(await isIntact(contents)).toBe(true);
+});
+
+it('completes an upload whose server has died at any call of the store', async () => {
+  for (let calls = 0, hasDied = true; hasDied; calls++) {
+    const { contents, server } = start();
+    let left = calls;
+    const dying = server(() => left-- <= 0 && Promise.reject(new Error('dead')));
+    await resume(dying).catch(() => {});
+    hasDied = left < 0;
+    await resume(contents);
+    expect(await isIntact(contents), `after ${calls} calls`).toBe(true);
+  }
+});
+
+it.each(['a rival', 'an erasure', 'a removal'] as const)('races with %s', async (other) => {
+  const prepared = start();
+  await prepared.contents.append(ROOM, file, 0, bodyOf(bytes.subarray(0, 4 * MIB + 1)));
+  for (let seed = 1; seed <= 150; seed++) {
+    const { store, contents, server, kinds } = start();
+    for (const entry of prepared.store.objects) store.objects.set(...entry);
+    const random = seededRandom(seed);
+    const slow = server(async () => {
+      for (let turns = (random.uint32() % 5) ** 3; turns > 0; turns--) await turn();
+    });
+    let wasReady = false;
+    slow.onArrival(() => (wasReady = true));
+    const disturb = async (): Promise<void> => {
+      if (other === 'a rival') return resume(slow, wrong);
+      for (let turns = random.uint32() % 300; turns > 0; turns--) await turn();
+      await (other === 'an erasure' ? slow.erase : slow.remove)(ROOM, file.id);
+    };
+    await Promise.all([resume(slow), resume(slow), disturb()].map((it) => it.catch(ignoreRefusal)));
+    if (other === 'an erasure') expect(kinds(), `seed ${seed}`).toEqual(['gone']);
+    else if ((wasReady && other === 'a rival') || kinds().includes('manifest'))
+      expect(await isIntact(contents), `seed ${seed}`).toBe(true);
+  }
+});
+
+it('lists rooms by their names, whatever these contain', async () => {
+  const { contents } = start();
+  const rooms = ['..', '../a', 'a', 'A', 'a/b', 'x'.repeat(64), 'x'.repeat(255), '\uFEFFü😀'];
+  for (const room of rooms) await contents.write(room, file, bodyOf(Buffer.of(1)));
+  for (const room of rooms) {
+    await contents.markUnused(room, file.id, 7);
+    const found: unknown[] = [];
+    for await (const stored of contents.list(room)) found.push(stored);
+    expect(found).toEqual([{ room, id: file.id, status: 'ready', modifiedMs: 5, unusedMs: 7 }]);
+  }
+});
+
+it('throws for a lost part, and leaves nothing of a failed write', async () => {
+  const { contents, store, kinds } = start();
+  await expect(contents.write(ROOM, file, bodyOf(bytes, 'cut'))).rejects.toThrow('cut');
+  expect(kinds()).toEqual([]);
+  await resume(contents);
+  await store.delete([...store.objects.keys()].filter((key) => key.includes('-0-0-')));
+  await expect(isIntact(contents)).rejects.toMatchObject({ problem: 'Damaged' });
+});
