@@ -22,7 +22,7 @@ import { cpuMs, start, untilResting } from './processes.ts';
 const KINDS: readonly ServerKind[] = ['bare stream', 'bare with SHA-256', 'Odradek'];
 const BLOCKS = Math.ceil(1e9 / BLOCK_BYTES);
 const USER = 'ann';
-const UNITS = { upload: 'MB/s', download: 'MB/s', memory: 'MB', cpu: 'ms' } as const;
+const UNITS = { upload: 'MB/s', download: 'MB/s', both: 'MB/s', memory: 'MB', cpu: 'ms' } as const;
 
 type Figure = keyof typeof UNITS;
 type Sample = Readonly<Record<Figure, number>>;
@@ -67,7 +67,8 @@ async function measure({ tools, folder }: Context, kind: ServerKind): Promise<Sa
     const upload = await speedOf(() => send(base, large, block));
     const download = await speedOf(() => receive(base, large));
     const memory = Math.round((watch.stop() - before.bytes) / 1e6);
-    return { upload, download, memory, cpu: cpuMs(pid) - before.cpuMs };
+    const both = Math.round(2 / (1 / upload + 1 / download));
+    return { upload, download, both, memory, cpu: cpuMs(pid) - before.cpuMs };
   } finally {
     await server.stop();
   }

@@ -26,7 +26,7 @@ export interface Call extends RequestHead {
    */
   readBody(bytesMax: number): Promise<Uint8Array>;
   /**
-   * The body, as fast as it is taken. The caller limits its size, its memory and its time.
+   * The body, as fast as it is taken. A chunk is valid until the next is asked for. The caller limits the size and the time.
    *
    * @throws HttpError 415 for a compressed body
    */
@@ -52,6 +52,8 @@ export interface Call extends RequestHead {
 
 export interface Reply {
   readonly status: number;
+  /** Whether nobody else keeps the chunks of the body, so that the host may free them. */
+  readonly givesChunks?: boolean;
   /** Whether a page of any origin may show it, as in an `<img>`. */
   readonly isEmbeddable?: boolean;
   /** Names in lower case. The front adds CORS, the security headers, the length, and by default `cache-control: no-store`. */

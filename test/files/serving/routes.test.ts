@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { Upload } from 'tus-js-client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ROOM, TUS, pathOf, posts, startFileSite, type FileSite } from './file-site.ts';
-import { MIB, bodyOf, bytesIn, noise, referenceTo } from './samples.ts';
+import { MIB, bodyOf, bytesIn, fileKeyOf, noise, referenceTo } from './samples.ts';
 
 const large = noise(9 * MIB);
 const digits = Buffer.from('0123456789');
@@ -134,6 +134,25 @@ describe.each(['a socket', 'fetch'] as const)('through %s', (through) => {
     site.banned.add('dan');
     await site.broker.recheck({ user: 'dan' });
     await expect(response.arrayBuffer()).rejects.toThrow(/terminated|cut off/);
+  });
+
+  it('tells an owner who cannot see the record only that the file is pending', async () => {
+    const files = [await site.refer(digits), await site.store(digits)];
+    const body = JSON.stringify({ files: files.map((it) => ({ room: ROOM, key: fileKeyOf(it) })) });
+    site.banned.add('ann');
+    onTestFinished(() => void site.banned.delete('ann'));
+    const expected = {
+      ann: ['pending', 'unknown'],
+      bob: ['pending', 'ready'],
+      eve: ['unknown', 'unknown'],
+    };
+    for (const [user, statuses] of Object.entries(expected)) {
+      const response = await site.ask(user, 'status', { method: 'POST', body });
+      expect(await response.json()).toEqual({
+        user,
+        files: statuses.map((status) => ({ status })),
+      });
+    }
   });
 
   it('refuses a malformed request for the status', async () => {

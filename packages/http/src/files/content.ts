@@ -31,7 +31,7 @@ export async function serveContent(call: Call, { file, read }: ReadyFile): Promi
     ...(range && { 'content-range': `bytes ${range.start}-${range.end - 1}/${file.size}` }),
   };
   const body = call.method === 'GET' ? withHttpErrors(await read(range)) : undefined;
-  return { status: range ? 206 : 200, headers, body };
+  return { status: range ? 206 : 200, headers, body, givesChunks: true };
 }
 
 /** With its own type, a script or a style could be included by a page. An `<img>` needs the type of SVG, and runs nothing. */

@@ -27,8 +27,8 @@ export interface Exchange extends RequestHead {
   respond(status: number, headers: ResponseHeaders, body: string | Uint8Array | undefined): void;
   /** Begins a response whose body follows. */
   begin(status: number, headers: ResponseHeaders): void;
-  /** False asks to wait for `onDrain`. */
-  write(chunk: Uint8Array): boolean;
+  /** False asks to wait for `onDrain`. A chunk that `isGiven` may be freed when it has been sent. */
+  write(chunk: Uint8Array, isGiven?: boolean): boolean;
   end(): void;
   /** Ends a response so that the client sees that it is incomplete. */
   abort(): void;
@@ -37,7 +37,7 @@ export interface Exchange extends RequestHead {
 }
 
 export interface BodyReader {
-  /** Undefined at the end. */
+  /** Undefined at the end. A chunk is valid until the next call. */
   next(): Promise<Uint8Array | undefined>;
   /** The rest is not needed. */
   release(): void;

@@ -6,6 +6,8 @@ import type { OpenCall } from './open-call.ts';
 
 /** A larger body is sent in parts, so that it counts against the budget until the client has taken it. */
 const PART_BYTES = 64 * 1024;
+/** Only a chunk that is written in one piece can be freed. */
+const GIVEN_PART_BYTES = 256 * 1024;
 export const STALL_TIMEOUT_MS = 60_000;
 
 const EXPOSED =
@@ -52,13 +54,19 @@ export class Responder implements ExchangeListener {
   }
 
   /** Throws if a header is invalid, and then another reply can be sent. Rejects if the body's iterable does. */
-  send({ status, headers: own, body, isEmbeddable }: Reply): Promise<void> | undefined {
+  send({
+    status,
+    headers: own,
+    body,
+    isEmbeddable,
+    givesChunks,
+  }: Reply): Promise<void> | undefined {
     if (this.#state !== 'unanswered') return undefined;
     const headers = this.#headersWith(own);
     if (isEmbeddable) headers['cross-origin-resource-policy'] = 'cross-origin';
     if (this.#exchange.method === 'HEAD' || status === 204 || status === 304) body = undefined;
     if (typeof body === 'object' && Symbol.asyncIterator in body)
-      return this.#begin(status, headers, body);
+      return this.#begin(status, headers, body, givesChunks);
     if (body !== undefined && body.length > PART_BYTES) {
       const bytes = bytesOf(body);
       headers['content-length'] = String(bytes.length);
@@ -84,13 +92,23 @@ export class Responder implements ExchangeListener {
     return headers;
   }
 
-  #begin(status: number, headers: ResponseHeaders, chunks: Chunks): Promise<void> {
+  #begin(
+    status: number,
+    headers: ResponseHeaders,
+    chunks: Chunks,
+    areGiven = false,
+  ): Promise<void> {
     this.#exchange.begin(status, headers);
     // A body of a known length must not seem complete when it is cut off.
-    return this.#pump(chunks, 'content-length' in headers ? 'sending' : 'resting');
+    return this.#pump(chunks, 'content-length' in headers ? 'sending' : 'resting', areGiven);
   }
 
-  async #pump(chunks: Chunks, betweenChunks: 'sending' | 'resting'): Promise<void> {
+  async #pump(
+    chunks: Chunks,
+    betweenChunks: 'sending' | 'resting',
+    areGiven: boolean,
+  ): Promise<void> {
+    const partBytes = areGiven ? GIVEN_PART_BYTES : PART_BYTES;
     const call = this.#call;
     this.#state = betweenChunks;
     try {
@@ -98,8 +116,9 @@ export class Responder implements ExchangeListener {
         if (call.isOver) return;
         this.#state = 'sending';
         const bytes = bytesOf(chunk);
-        for (let at = 0; at < bytes.length && !call.isOver; at += PART_BYTES)
-          if (!this.#exchange.write(bytes.subarray(at, at + PART_BYTES))) await this.#drained();
+        for (let at = 0; at < bytes.length && !call.isOver; at += partBytes)
+          if (!this.#exchange.write(bytes.subarray(at, at + partBytes), areGiven))
+            await this.#drained();
         if (call.isOver) return;
         this.#state = betweenChunks;
       }

@@ -7,6 +7,7 @@ import type {
   RequestHead,
   ResponseHeaders,
 } from '@odradek/http';
+import { freeChunk } from './free-chunk.ts';
 import { RequestBody } from './request-body.ts';
 
 const hostOf = ({ headers }: IncomingMessage): string =>
@@ -94,8 +95,12 @@ export class NodeExchange implements Exchange {
     this.#response.on('drain', () => this.#listener.onDrain());
   }
 
-  write(chunk: Uint8Array): boolean {
-    return this.#response.write(chunk);
+  write(chunk: Uint8Array, isGiven = false): boolean {
+    const response = this.#response;
+    if (!isGiven || this.#request.httpVersionMajor > 1) return response.write(chunk);
+    return response.write(chunk, (error) => {
+      if (!error && !response.destroyed) freeChunk(chunk);
+    });
   }
 
   end(): void {

@@ -1,6 +1,7 @@
 /** Reads the body of a request only as fast as it is taken. */
 import type { IncomingMessage } from 'node:http';
 import type { BodyReader } from '@odradek/http';
+import { freeChunk } from './free-chunk.ts';
 
 const QUEUED_CHUNKS_MAX = 8;
 /** So long is the rest of a body read and dropped. If the connection ended at once, the client might not see the answer. */
@@ -15,29 +16,36 @@ export const isUploading = (socket: object): boolean => streamed.get(socket)?.co
 export class RequestBody implements BodyReader {
   readonly #request: IncomingMessage;
   readonly #chunks: Uint8Array[] = [];
+  /** Whether nobody else gets the chunks. Those of HTTP/2 share their memory. */
+  #ownsChunks: boolean;
+  #taken: Uint8Array | undefined;
   #wake: (() => void) | undefined;
 
   constructor(request: IncomingMessage) {
     if (request.readableDidRead) throw new Error('the app has read the body already');
     this.#request = request;
+    this.#ownsChunks = request.httpVersionMajor === 1;
     streamed.set(request.socket, request);
     const wake = (): void => this.#wake?.();
     request.on('data', this.#onData).on('end', wake).on('close', wake);
   }
 
   readonly #onData = (chunk: Uint8Array): void => {
+    this.#ownsChunks &&= this.#request.listenerCount('data') === 1;
     if (this.#chunks.push(chunk) >= QUEUED_CHUNKS_MAX) this.#request.pause();
     this.#wake?.();
   };
 
   async next(): Promise<Uint8Array | undefined> {
     const request = this.#request;
+    if (this.#taken && this.#ownsChunks) freeChunk(this.#taken);
     while (this.#chunks.length === 0 && !request.readableEnded) {
       if (request.destroyed) throw new Error('the request was cut off');
       request.resume();
       await new Promise<void>((resolve) => (this.#wake = resolve));
     }
-    return this.#chunks.shift();
+    this.#taken = this.#chunks.shift();
+    return this.#taken;
   }
 
   release(): void {

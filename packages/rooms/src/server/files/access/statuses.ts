@@ -46,8 +46,8 @@ export async function statusesOf(
     if (isKnown && waitMs > 0 && visitor.beginWaiting()) {
       // The time of the answer must not tell of a file that the user cannot see.
       const open = found.filter(
-        ({ status, place }) =>
-          status === 'pending' || (status === 'unknown' && isOwn(visitor, place)),
+        ({ status, place, file }) =>
+          status === 'pending' || (status === 'unknown' && !file && isOwn(visitor, place)),
       );
       const hasArrived = (): boolean => open.some(({ place }) => arrived.has(textOf(place)));
       await waitForChange(visitor, open, hasArrived, Math.min(waitMs, STATUS_WAIT_MS_MAX));
@@ -63,7 +63,12 @@ async function lookUp(visitor: Visitor, place: FilePlace): Promise<Found> {
   const { contents } = visitor.parts;
   const isOwner = isOwn(visitor, place);
   const file = await (isOwner ? ownFile : visibleFile)(visitor, place);
-  if (file !== undefined) return { place, file, status: await contents.statusOf(place.room, file) };
+  if (file !== undefined) {
+    const status = await contents.statusOf(place.room, file);
+    // Once the upload is complete, the owner has no more rights than others.
+    const isHidden = isOwner && status === 'ready' && !(await visibleFile(visitor, place));
+    return { place, file, status: isHidden ? 'unknown' : status };
+  }
   // The owner's device may still have bytes that it must erase, too.
   const isGone = isOwner && (await contents.isGone(place.room, idInFileKey(place.key)));
   return { place, status: isGone ? 'gone' : 'unknown' };

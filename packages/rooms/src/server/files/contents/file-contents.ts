@@ -3,6 +3,7 @@ import { sha256 as portableSha256 } from '@noble/hashes/sha2.js';
 import type { BlobStore, ByteRange, SubtleCryptoLike } from '@odradek/ports';
 import { fileKeyOf, hashOfBlocks } from '../../../files/identity.ts';
 import type { FileRef } from '../../../files/reference.ts';
+import { Turns } from '../../users/turns.ts';
 import type { FileContents } from '../api.ts';
 import { FileError, fileIsGone } from './errors.ts';
 import { FileFolder, isMark, type Standing } from './file-folder.ts';
@@ -19,14 +20,17 @@ export interface FileContentsOptions {
   readonly subtleCrypto?: Pick<SubtleCryptoLike, 'digest'> | undefined;
 }
 
+/** Node copies each block that waits for one of its four threads, and the log's flushes would wait behind them all. */
+const HASHES_AT_ONCE = 2;
 /** The parts of `write` are stored before their tag is known. */
 const WRITTEN = { tag: 'written', attempt: 0 };
 
 export function createFileContents(options: FileContentsOptions): FileContents {
   const { blobs, appName, subtleCrypto } = options;
+  const hashing = new Turns(HASHES_AT_ONCE);
   const sha256: Sha256 = async (bytes) =>
     subtleCrypto
-      ? new Uint8Array(await subtleCrypto.digest('SHA-256', bytes))
+      ? new Uint8Array(await hashing.run(undefined, () => subtleCrypto.digest('SHA-256', bytes)))
       : portableSha256(bytes);
   const folderOf = (room: string, id: string): FileFolder =>
     new FileFolder(blobs, prefixOfFile(appName, room, id));
