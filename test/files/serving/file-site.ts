@@ -1,7 +1,7 @@
 /** A broker whose app has files, and plain requests to it. A token is `USER:secret`, and a cookie `user=USER`. */
 import { createMemoryBlobStore } from '@odradek/storage/blobs/memory';
-import { startBroker } from 'odradek/broker';
-import { defineApp, topic, type FileRef } from 'odradek/rooms';
+import { startBroker } from '../../../packages/node/src/entries/broker.ts';
+import { defineApp, topic, type FileRef } from '@odradek/rooms';
 import { freePort } from '../../support/free-port.ts';
 import { logRecorder } from '../../support/log-recorder.ts';
 import { fileKeyOf, referenceTo } from './samples.ts';
