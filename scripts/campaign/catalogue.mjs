@@ -171,6 +171,11 @@ export const CAMPAIGNS = [
     rounds: 3,
   },
   {
+    name: 'slow-upload',
+    what: "an upload that takes longer than other requests may on the broker's port",
+    test: 'test/files/serving/slow-upload.campaign.ts',
+  },
+  {
     name: 'frameworks',
     what: 'rooms in Express, Fastify, Hono, Next.js and Vite, with the installed package',
     test: 'test/rooms/frameworks.campaign.ts',

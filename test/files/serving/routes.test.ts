@@ -17,9 +17,8 @@ describe.each(['a socket', 'fetch'] as const)('through %s', (through) => {
 
   it('takes over an upload from a silent connection', async () => {
     const file = await site.refer(large);
-    const before = site.blobs.objects.size;
     const silent = site.patch(file, bodyOf(large.subarray(0, 5 * MIB), 'silence'));
-    await expect.poll(() => site.blobs.objects.size).toBeGreaterThan(before);
+    await expect.poll(() => [...site.blobs.objects.keys()].join()).toContain(file.id);
     expect(await statusOf(site.ask('bob', pathOf('content', file)))).toBe(409);
     const head = await site.ask('ann', pathOf('uploads', file), { method: 'HEAD', headers: TUS });
     const offset = Number(head.headers.get('upload-offset'));
