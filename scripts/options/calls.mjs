@@ -244,6 +244,8 @@ async function ofRooms({ node, rooms, notes, broker, client, inTransaction, prob
       count: [notes],
       totals: [notes],
       preload: [notes],
+      attach: [new Uint8Array()],
+      readFile: [{}],
     }),
     'RowTransaction.query 0': (o) => withTransaction((tx) => tx.query(o)),
     'RowTransaction.count 0': (o) => withTransaction((tx) => tx.count(o)),

@@ -11,7 +11,7 @@ export const EXEMPTIONS = [
   },
   {
     reason: 'the constructor of an error must not throw another error',
-    type: /^(ClientErrorOptions|ErrorPlace)$/,
+    type: /^(ClientErrorOptions|ErrorPlace|FileErrorOptions)$/,
   },
   {
     reason: 'the program implements the function, and Odradek calls it',

@@ -8,7 +8,8 @@ import { beforeAll, expect, it } from 'vitest';
 import { createMachine } from 'xstate';
 import { durable, host } from '../../packages/actors/src/entry.ts';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
-import { teamApp } from '../rooms/hosting/team-site.ts';
+import { topic } from '../../packages/rooms/src/entry.ts';
+import { messages, tasks, teamApp } from '../rooms/hosting/team-site.ts';
 import { quietLogger } from '../support/broker-logs.ts';
 import { until } from '../support/until.ts';
 
@@ -28,7 +29,10 @@ let ofGroup = '';
 // Queues and quotas have samples only after they were used.
 beforeAll(async () => {
   const broker = await startBroker({
-    app: teamApp({ handlers: { mail: { topic: 'messages', handle() {} } } }),
+    app: teamApp({
+      topics: [messages, tasks, topic('photos', { files: ['photo'] })],
+      handlers: { mail: { topic: 'messages', handle() {} } },
+    }),
     httpPort: 0,
     logger: quietLogger('the broker'),
     config: {

@@ -8,7 +8,7 @@ import { fileKeyOf, referenceTo } from './samples.ts';
 
 export const ROOM = 'team/ü 1';
 export const TUS = { 'tus-resumable': '1.0.0', 'content-type': 'application/offset+octet-stream' };
-export const posts = topic<{ file: FileRef }>('posts', { keep: 'latest', files: ['file'] });
+export const posts = topic<string, { file: FileRef }>('posts', { keep: 'latest', files: ['file'] });
 
 export const pathOf = (route: string, file: FileRef, room = ROOM): string =>
   `${route}/${encodeURIComponent(room)}/${fileKeyOf(file)}`;

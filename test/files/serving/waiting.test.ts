@@ -7,7 +7,7 @@ import { startBoard } from '../../../packages/simulator/src/testing/test-board.t
 import { bodyOf, fileKeyOf, noise, referenceTo } from './samples.ts';
 
 const bytes = noise(100);
-const posts = topic<{ files: FileRef[] }>('posts', { keep: 'latest', files: ['files[]'] });
+const posts = topic<string, { files: FileRef[] }>('posts', { keep: 'latest', files: ['files[]'] });
 const placeOf = (file: FileRef) => ({ room: 'a', key: fileKeyOf(file) });
 
 async function start(sharesPartitions = false) {

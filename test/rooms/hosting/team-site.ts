@@ -12,7 +12,7 @@ export const tasks = topic('tasks', { keep: 'latest', merge: 'fields' });
 type Changes = Partial<
   Pick<
     AppOptions<User, Extract<Topics, readonly unknown[]>, string>,
-    'authenticate' | 'origins' | 'limits' | 'backendKeys' | 'handlers'
+    'authenticate' | 'origins' | 'limits' | 'backendKeys' | 'handlers' | 'topics'
   >
 >;
 

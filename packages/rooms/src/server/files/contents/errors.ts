@@ -1,4 +1,6 @@
 /**
+ * Why a server cannot store or read a file.
+ *
  * - Invalid: the request makes no sense.
  * - Unauthenticated: nobody is signed in, or another user.
  * - NotAllowed: the rule `attach` refuses the file.
@@ -27,17 +29,18 @@ export type FileProblem =
   | 'RateLimited'
   | 'Unavailable';
 
+interface FileErrorOptions {
+  readonly cause?: unknown;
+  readonly retryAfterMs?: number;
+}
+
 /** A server cannot store or read a file, and `problem` says why. */
 export class FileError extends Error {
   override readonly name = 'FileError';
   readonly problem: FileProblem;
   readonly retryAfterMs: number | undefined;
 
-  constructor(
-    problem: FileProblem,
-    message: string,
-    options: { readonly cause?: unknown; readonly retryAfterMs?: number } = {},
-  ) {
+  constructor(problem: FileProblem, message: string, options: FileErrorOptions = {}) {
     super(message, options);
     this.problem = problem;
     this.retryAfterMs = options.retryAfterMs;
