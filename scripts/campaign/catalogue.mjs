@@ -411,6 +411,12 @@ export const CAMPAIGNS = [
     rounds: 10,
   },
   {
+    name: 'photos',
+    what: '30 photos of 3 MB from Chromium, Firefox and WebKit, across a reload, cut links and a killed server',
+    test: 'test/page/files/photos.campaign.ts',
+    rounds: 30,
+  },
+  {
     name: 'upgrades',
     what: 'clusters that change from earlier commits to this one, broker by broker, and tabs of two versions; needs the git history and npm',
     test: ['test/compatibility/upgrades.campaign.ts', 'test/compatibility/tabs.campaign.ts'],

@@ -16,7 +16,7 @@ async function exportsOf(entries, names) {
 export async function startCalls() {
   const node = await exportsOf(
     NODE_ENTRIES,
-    'index broker debug kafkajs-socket outbox postgres react state tanstack-db testing transactions vite xstate yjs',
+    'index broker debug files kafkajs-socket outbox postgres react state tanstack-db testing transactions vite xstate yjs',
   );
   const { openRooms, ...rooms } = await load(NODE_ENTRIES.app);
   const notes = rooms.topic('notes', { keep: 'latest' });
@@ -211,6 +211,7 @@ async function ofRooms({ node, rooms, notes, broker, client, inTransaction, prob
     return probe.outcome;
   }
   return {
+    ...methodsOf('Uploads', node.uploads(room), { flush: [] }),
     ...functionsOf(rooms, {
       defineApp: [],
       topic: ['a'],

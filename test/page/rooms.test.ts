@@ -138,6 +138,18 @@ describe('the weight of a page with rooms', () => {
       expect(await partsWith(name)).toEqual([name]);
   });
 
+  it('has the code of files only if it imports a function or the hook for them', async () => {
+    const TEXTS = ['Tus-Resumable', 'open bodies', 'fileJob', 'odradek-user'];
+    async function textsWith(more: string): Promise<string[]> {
+      const source = `export { isFileRef, openRooms } from 'odradek/app'; export { useRows } from 'odradek/react'; ${more}`;
+      const code = [...(await bundleSite(INSTALLED, source)).values()].join();
+      return TEXTS.filter((text) => code.includes(text));
+    }
+    expect(await textsWith('')).toEqual([]);
+    expect(await textsWith("export { attach } from 'odradek/files';")).toEqual(TEXTS);
+    expect(await textsWith("export { useFile } from 'odradek/react';")).toEqual(TEXTS);
+  });
+
   it("includes neither the broker nor Kafka's client, also beside React and Yjs", async () => {
     const OF_BROKER = ['new Worker', 'odradekModules'];
     const OF_CLIENT = ['ApiVersions', 'ListOffsets'];

@@ -5,6 +5,7 @@ import { Exchange, type Requests } from './requests.ts';
 import { upload } from './tus.ts';
 
 export const fileServerOf = (requests: Requests): FileServer => ({
+  needsTickets: !requests.isLoginImplied,
   async status(request, signal) {
     const headers = { 'content-type': 'application/json' };
     const body = JSON.stringify(request);

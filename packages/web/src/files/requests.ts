@@ -60,6 +60,11 @@ export class Requests {
     this.#user = user;
   }
 
+  /** Whether each request of the page has the login, as with a cookie of its own origin. */
+  get isLoginImplied(): boolean {
+    return !this.#home.credentials && new URL(this.urlOf('')).origin === globalThis.origin;
+  }
+
   /** The query of the address stays, because it may have a token or a tenant. */
   urlOf(route: string, ...parameters: string[]): string {
     const { origin, pathname, search } = new URL(this.#home.address.replace(/^ws/, 'http'));

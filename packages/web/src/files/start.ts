@@ -1,6 +1,6 @@
 /** Starts the files of a client: at their first use, or as soon as the client is open if its device has files. */
 import type { FrontRoom, RoomFront } from '@odradek/rooms/client';
-import { DeviceFiles, closedError } from '@odradek/rooms/client/files';
+import { DeviceFiles, closedError, evictAll } from '@odradek/rooms/client/files';
 import type { FilePorts, FrontContext, TabListener } from '@odradek/rooms/client/files';
 import { eraseDatabase } from '@odradek/storage/erase-indexeddb';
 import { RoomDatabase } from '../rooms/room-database.ts';
@@ -17,7 +17,7 @@ function start(front: FrontContext): DeviceFiles {
   if (front.files.part) return front.files.part as DeviceFiles;
   if (front.isClosed()) throw closedError();
   const { home } = front.files;
-  if (!home) throw new RangeError('this client has no address for files: use `connect`');
+  if (!home) throw new RangeError('no topic of this app declares `files`');
   const files = new DeviceFiles(front, {
     blobs: BLOBS,
     server: fileServerOf(new Requests(home, front.clock, () => front.user()!.id)),
@@ -46,7 +46,8 @@ function sharedPorts(
 
 /** It creates no storage on a device that has never had a file. */
 async function resume(front: FrontContext): Promise<void> {
-  const { storage, storageName } = front.files.home!;
+  const { storage, storageName, fullStorageName } = front.files.home!;
+  if (fullStorageName !== undefined) return makeSpace(fileDatabaseOf(fullStorageName));
   const startIfOpen = (): void => void (front.isClosed() || start(front));
   if (storageName === undefined) return (await storage?.exists()) ? startIfOpen() : undefined;
   // Another tab may attach the device's first file, and be closed before the upload.
@@ -59,6 +60,13 @@ async function resume(front: FrontContext): Promise<void> {
   });
   if (await hasDatabase(fileDatabaseOf(storageName))) startIfOpen();
   return eraseLeftovers();
+}
+
+/** Lets the next visit use the storage again. */
+async function makeSpace(name: string): Promise<void> {
+  if (!(await hasDatabase(name))) return;
+  const database = new RoomDatabase(name);
+  await evictAll(database).finally(() => database.close());
 }
 
 /** A sign-out in a release that knows no files leaves their database. */

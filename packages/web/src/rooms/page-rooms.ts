@@ -147,13 +147,14 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
       ? (register.failure ?? (await problemWith(database, claim)))
       : 'tabs can share a storage only over https or on localhost';
     if (lack !== undefined) database.close();
+    const isFull = (lack as Error | undefined)?.name === 'QuotaExceededError';
     const rooms = new PageRooms(
       options,
       data,
       lack === undefined ? database : new MemoryStorage(),
       host,
       claim,
-      lack === undefined ? { storageName } : {},
+      lack === undefined ? { storageName } : { fullStorageName: isFull ? storageName : undefined },
     );
     if (lack === undefined) await soon(rooms.#share(database));
     else await rooms.#goAlone(lack);

@@ -3,6 +3,7 @@ import type { Clock } from '@odradek/ports';
 import type { Failure } from '../errors.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
 import { entryMachine, type EntryEvent } from './entry.machine.ts';
+import { isFull } from './failures.ts';
 import { CACHED, blocksTableOf, tableOf, type Entry } from './format.ts';
 import { UNSENT } from './hook.ts';
 import type { News } from './ports.ts';
@@ -21,12 +22,11 @@ type Decide = (
   transaction: StorageTransaction,
 ) => Promise<Entry | undefined> | Entry | undefined;
 
-const readEntry = async (it: StorageTransaction, path: string): Promise<Entry | undefined> =>
-  ((await it.get(UNSENT, path)) ?? (await it.get(CACHED, path))) as Entry | undefined;
-
 export class Catalog {
   readonly #options: CatalogOptions;
   readonly #entries = new Map<string, Entry>();
+  /** Drafts that count as 'uploading' in this tab, although a full device could not store that. */
+  readonly #queuedDrafts = new Set<string>();
   #loading: Promise<void> | undefined;
   #last: Promise<unknown> = Promise.resolve();
 
@@ -61,7 +61,7 @@ export class Catalog {
       );
       const stored = new Map((tables.flat() as Entry[]).map((entry) => [entry.path, entry]));
       for (const path of new Set([...this.#entries.keys(), ...stored.keys()]))
-        this.#note(path, stored.get(path), event);
+        this.#note(path, this.#asKnown(stored.get(path)), event);
     });
     this.#loading.catch(() => (this.#loading = undefined));
     return this.#loading;
@@ -69,7 +69,7 @@ export class Catalog {
 
   refresh(path: string, event?: EntryEvent): Promise<void> {
     return this.#inOrder(async () => {
-      const entry = await this.#options.storage.transact('read', (it) => readEntry(it, path));
+      const entry = await this.#options.storage.transact('read', (it) => this.#read(it, path));
       this.#note(path, entry, event);
     });
   }
@@ -83,7 +83,14 @@ export class Catalog {
       if (state === 'removed') return undefined;
       return { ...entry, state, failure, usedAtMs: this.#options.clock.wallTimeMs() };
     };
-    return this.change(seen.path, 'strict', decide, event);
+    return this.change(seen.path, 'strict', decide, event).catch((error: unknown) => {
+      // A device that is full of unsent files gets space only by uploading them.
+      if (isFull(error) && event === 'server.has' && !seen.isKept)
+        return this.change(seen.path, 'strict', () => undefined, 'space.needed');
+      if (!isFull(error) || event !== 'server.awaits') throw error;
+      this.#queuedDrafts.add(seen.path);
+      return this.refresh(seen.path, event);
+    });
   }
 
   change(
@@ -94,7 +101,7 @@ export class Catalog {
   ): Promise<void> {
     return this.#inOrder(async () => {
       const entry = await this.#options.storage.transact(mode, async (transaction) => {
-        const before = await readEntry(transaction, path);
+        const before = await this.#read(transaction, path);
         const after = await decide(before, transaction);
         if (after === before) return after;
         if (before) transaction.delete(tableOf(before), path);
@@ -102,9 +109,20 @@ export class Catalog {
         else transaction.clear(blocksTableOf(before!.body));
         return after;
       });
+      if (entry?.state !== 'uploading') this.#queuedDrafts.delete(path);
       this.#options.post({ type: 'entry', path, event });
       this.#note(path, entry, event);
     });
+  }
+
+  async #read(transaction: StorageTransaction, path: string): Promise<Entry | undefined> {
+    const stored = (await transaction.get(UNSENT, path)) ?? (await transaction.get(CACHED, path));
+    return this.#asKnown(stored as Entry | undefined);
+  }
+
+  #asKnown(stored: Entry | undefined): Entry | undefined {
+    const isQueued = stored?.state === 'draft' && this.#queuedDrafts.has(stored.path);
+    return isQueued ? { ...stored, state: 'uploading' } : stored;
   }
 
   /** Keeps the result of an earlier read from replacing that of a later change. */

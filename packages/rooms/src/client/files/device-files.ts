@@ -285,7 +285,10 @@ export class DeviceFiles implements FilesPart {
     for (const reading of this.#readings.get(path) ?? []) reading.entryChanged(event);
     this.#waiting.check();
     if (entry?.state === 'failed') report(this.uploads.get(path)!.error);
-    if (!entry && before?.state !== 'cached' && event === 'storage.cleared')
+    // A browser does not always announce that it has cleared the storage. The next step of the upload then finds no entry.
+    const isLoss =
+      event === 'storage.cleared' || event === 'server.awaits' || event === 'upload.refused';
+    if (!entry && before?.state !== 'cached' && isLoss)
       report(fileError(before!, 'StorageCleared', 'the storage was cleared before its upload'));
   }
 }

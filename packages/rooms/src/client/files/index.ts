@@ -12,6 +12,7 @@ export { roomFileOf } from './format.ts';
 export type { RoomFile } from './format.ts';
 export type * from './ports.ts';
 export { LOADING } from './reading.ts';
+export { evictAll } from './space.ts';
 export { FileStore, UploadsStore } from './stores.ts';
 export { SMALL_BYTES_MAX } from './turns.ts';
 export { sha256 } from '@noble/hashes/sha2.js';

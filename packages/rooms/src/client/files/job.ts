@@ -2,6 +2,7 @@
 import { AbortSource } from '@odradek/client/abort-source';
 import { Lifecycle } from '@odradek/client/lifecycle';
 import type { AbortSignalLike, Clock, Random } from '@odradek/ports';
+import { Waiting } from '../front/waiting.ts';
 import { Timer, retryMs } from '../timer.ts';
 import { jobMachine } from './job.machine.ts';
 
@@ -10,6 +11,14 @@ export interface Work {
   step(signal: AbortSignalLike): Promise<number | void>;
   /** `failures` counts those in a row, from 1. */
   onFailure(error: unknown, failures: number): void;
+}
+
+/** Rejects when `signal` is aborted. */
+export async function pause(clock: Clock, pauseMs: number, signal: AbortSignalLike): Promise<void> {
+  const timer = new Timer(clock);
+  const waiting = new Waiting();
+  timer.set(pauseMs, () => waiting.check());
+  await waiting.until(() => !timer.isSet || undefined, { signal }).finally(() => timer.clear());
 }
 
 export class Job {

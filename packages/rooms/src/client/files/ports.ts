@@ -29,6 +29,8 @@ export interface UploadSource {
 
 /** The routes of files/protocol.ts. Each call rejects if the link stalls, and with `HttpFailure` for a status that is no success. */
 export interface FileServer {
+  /** False if the request of a `<video>` has the login anyway. Its URL then never changes. */
+  readonly needsTickets: boolean;
   status(request: StatusRequest, signal: AbortSignalLike): Promise<StatusReply>;
   /** Goes on at the server's offset. Resolves with whether the server has the whole file. */
   upload(file: RoomFile, source: UploadSource, signal: AbortSignalLike): Promise<boolean>;

@@ -42,7 +42,8 @@ export const LOADING: FileSnapshot = {
   error: undefined,
 };
 
-const INTERVAL_MS_MAX = 10_000;
+/** An object at the edge can sleep in between. */
+const INTERVAL_MS_MAX = 30_000;
 /** A ticket is replaced after this part of its life. */
 const TICKET_SHARE = 0.9;
 const TICKET_MS_MIN = 1_000;
@@ -195,7 +196,7 @@ export class Reading {
   #ask(): void {
     this.#question = {
       file: this.#file,
-      wantsTicket: this.#purpose === 'stream',
+      wantsTicket: this.#purpose === 'stream' && this.#context.server.needsTickets,
       intervalMsMax: INTERVAL_MS_MAX,
       onAnswer: (answer) => {
         const nowMs = this.#context.clock.wallTimeMs();

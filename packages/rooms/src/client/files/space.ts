@@ -1,7 +1,8 @@
 /** Keeps the cache within its budget, and frees space on a full device. Unsent and kept files are never evicted. */
+import type { RoomStorage } from '../storage/storage.ts';
 import type { FilesContext } from './context.ts';
 import { isFull } from './failures.ts';
-import { BUDGET, OPEN_BODIES, blocksTableOf, type Entry, type OpenBody } from './format.ts';
+import { BUDGET, CACHED, OPEN_BODIES, blocksTableOf, type Entry, type OpenBody } from './format.ts';
 
 /** Each cached file costs memory in all tabs, and a question to the server in each review. */
 const CACHED_FILES_MAX = 2_000;
@@ -10,6 +11,16 @@ const FREED_BYTES_MIN = 8 * 2 ** 20;
 const FULL_PAUSES_MS = [100, 200, 400, 800, 1600];
 /** A body that has got no block for so long has lost its writer. */
 const ABANDONED_BODY_MS = 10 * 60_000;
+
+/** For a device that is too full to open its rooms. */
+export const evictAll = (storage: RoomStorage): Promise<void> =>
+  storage.transact('strict', async (transaction) => {
+    for (const { path, body, isKept } of (await transaction.list(CACHED)) as Entry[]) {
+      if (isKept) continue;
+      transaction.clear(blocksTableOf(body));
+      transaction.delete(CACHED, path);
+    }
+  });
 
 export class Space {
   readonly #context: FilesContext;

@@ -5,7 +5,7 @@ import type { StatusReply, StatusRequest } from '../../files/protocol.ts';
 import type { FilesContext } from './context.ts';
 import { HttpFailure, throwIfAborted } from './failures.ts';
 import type { RoomFile } from './format.ts';
-import { Job } from './job.ts';
+import { Job, pause } from './job.ts';
 
 export type Answer = StatusReply['files'][number];
 
@@ -26,18 +26,23 @@ interface Asked {
 }
 
 const INTERVAL_MS_MIN = 500;
+/** Each file in a request counts towards the user's rate of requests, which queries need too. */
+const MS_PER_FILE = 10;
+/** Drafts that have waited for long keep no request open. */
+const LONG_POLL_INTERVAL_MS_MAX = 30_000;
 /** The interval is this part of the time that the file has been waited for. */
 const INTERVAL_SHARE = 0.25;
 
 /** Takes any number of files. The answers are in their order. */
 export async function askStatus(
-  { server, user }: FilesContext,
+  { server, user, clock }: FilesContext,
   files: StatusRequest['files'],
   signal: AbortSignalLike,
   waitMs?: number,
 ): Promise<Answer[]> {
   const answers: Answer[] = [];
   for (let start = 0; start < files.length; start += STATUS_FILES_MAX) {
+    if (start > 0) await pause(clock, STATUS_FILES_MAX * MS_PER_FILE, signal);
     const batch = files
       .slice(start, start + STATUS_FILES_MAX)
       .map(({ room, key, status, wantsTicket }) => ({ room, key, status, wantsTicket }));
@@ -56,6 +61,8 @@ export class StatusWatch {
   readonly #asked = new Map<Question, Asked>();
   /** That of the request which the server may hold back. */
   #longPoll: AbortSignalLike | undefined;
+  /** When all open questions were last asked. */
+  #roundAtMs = 0;
 
   constructor(context: FilesContext) {
     this.#context = context;
@@ -107,16 +114,17 @@ export class StatusWatch {
     const { clock } = this.#context;
     const open = this.#open();
     if (open.length === 0) return undefined;
-    const startMs = clock.monotonicMs();
     const unanswered = open.filter(({ status }) => status === undefined);
-    // A backlog of drafts is not asked about again for each new question.
-    const due = open.length > STATUS_FILES_MAX && unanswered.length > 0 ? unanswered : open;
+    const leftMs = (): number => this.#roundAtMs + this.#intervalMs() - clock.monotonicMs();
+    // A new question is asked at once, and does not bring the others forward.
+    const due = leftMs() > 0 ? unanswered : open;
+    if (due === open) this.#roundAtMs = clock.monotonicMs();
     // All tabs share six connections to a host, so only one of them keeps a request open.
     const mayWait =
       this.#context.isLeading() &&
       unanswered.length === 0 &&
       open.length <= STATUS_FILES_MAX &&
-      this.#intervalMs() <= STATUS_WAIT_MS_MAX;
+      this.#intervalMs() <= LONG_POLL_INTERVAL_MS_MAX;
     const answers = await this.#request(due, mayWait, signal);
     for (const [at, asked] of due.entries()) {
       const answer = answers[at]!;
@@ -124,7 +132,7 @@ export class StatusWatch {
       asked.status = answer.status;
       asked.question.onAnswer(answer);
     }
-    return startMs + this.#intervalMs() - clock.monotonicMs();
+    return leftMs();
   }
 
   async #request(due: Asked[], mayWait: boolean, signal: AbortSignalLike): Promise<Answer[]> {
@@ -144,10 +152,13 @@ export class StatusWatch {
 
   /** Infinity if nothing is waited for. */
   #intervalMs(): number {
-    const nowMs = this.#context.clock.monotonicMs();
     let shortestMs = Infinity;
     for (const { sinceMs, question } of this.#open())
-      shortestMs = Math.min(shortestMs, question.intervalMsMax, (nowMs - sinceMs) * INTERVAL_SHARE);
-    return Math.max(INTERVAL_MS_MIN, shortestMs);
+      shortestMs = Math.min(
+        shortestMs,
+        question.intervalMsMax,
+        (this.#roundAtMs - sinceMs) * INTERVAL_SHARE,
+      );
+    return Math.max(INTERVAL_MS_MIN, this.#open().length * MS_PER_FILE, shortestMs);
   }
 }

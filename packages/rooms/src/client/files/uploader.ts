@@ -8,6 +8,7 @@ import { hasName, statusOf, throwIfAborted } from './failures.ts';
 import type { Entry } from './format.ts';
 import { Job } from './job.ts';
 import type { Space } from './space.ts';
+import { SMALL_BYTES_MAX } from './turns.ts';
 
 interface Attempts {
   /** The earliest time of the next attempt, which also orders the queue. */
@@ -24,8 +25,12 @@ const TURN_MS = 10_000;
 const CHUNK_BYTES_MIN = 64 * 1024;
 const CHUNK_BYTES_FIRST = 256 * 1024;
 const CHUNK_BYTES_MAX = 4 * 2 ** 20;
+/** For small files, so that a cut does not waste a whole photo. */
+const SMALL_CHUNK_BYTES_MAX = 2 ** 20;
 /** Chunks are sized to take about this long. That bounds what a cut wastes, and how long a write waits behind one on a slow link. */
 const CHUNK_MS = 1_000;
+/** After a failure the whole queue pauses, so that a server in trouble does not get a request for each file at once. */
+const FAILURE_PAUSE_MS = 500;
 const MISMATCHES_MAX = 2;
 /** The statuses from 400 to 499 after which another attempt can succeed. */
 const TEMPORARY = [401, 404, 408, 409, 423, 425, 429, 499];
@@ -70,13 +75,14 @@ export class Uploader {
     if (attempts.dueMs > nowMs) return attempts.dueMs - nowMs;
     try {
       if (await server.upload(entry, { next: this.#chunksOf(entry, attempts) }, signal)) {
-        await this.#space.insist(() => catalog.send(entry, 'server.has'));
+        await catalog.send(entry, 'server.has');
         await this.#space.trim();
       }
       attempts.dueMs = clock.monotonicMs();
     } catch (error) {
       throwIfAborted(signal);
       await this.#failed(entry, attempts, error);
+      return FAILURE_PAUSE_MS;
     }
     return 0;
   }
@@ -98,7 +104,11 @@ export class Uploader {
         if (tookMs > CHUNK_MS * 2) this.#resize(0.5);
         if (clock.monotonicMs() > endMs) return undefined;
       }
-      const chunk = await readBytes(this.#context, entry, offset, this.#chunkBytes);
+      const limit = entry.ref.size > SMALL_BYTES_MAX ? Infinity : SMALL_CHUNK_BYTES_MAX;
+      this.#chunkBytes = Math.min(this.#chunkBytes, limit);
+      // The server has the least work with chunks that end at round offsets.
+      const length = this.#chunkBytes - (offset % this.#chunkBytes);
+      const chunk = await readBytes(this.#context, entry, offset, length);
       this.#lastChunkBytes = chunk.length;
       sentAtMs = clock.monotonicMs();
       return chunk;
@@ -140,8 +150,6 @@ export class Uploader {
       path: entry.path,
       progress: { offset: attempts.offset, problem: reason },
     });
-    // The whole queue pauses too, so that a server in trouble does not get a request for each file.
-    if (attempts.failures === 1 || status === 401 || status === 429) throw error;
     return this.#context.onFailure(error, attempts.failures);
   }
 }

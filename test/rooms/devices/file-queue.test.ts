@@ -1,0 +1,243 @@
+/** Tests the queue and the cache of files through their ports, in virtual time. */
+import { beforeEach, describe, expect, it } from 'vitest';
+import { MIB, TestServer, openDevice } from './virtual-files.ts';
+import { HttpFailure } from '../../../packages/rooms/src/client/files/failures.ts';
+import type { RoomFile } from '../../../packages/rooms/src/client/files/format.ts';
+
+let server: TestServer;
+let ann: ReturnType<typeof openDevice>;
+let bob: typeof ann;
+beforeEach(() => {
+  server = new TestServer();
+  ann = openDevice(server, 'ann');
+  bob = openDevice(server, 'bob');
+});
+
+async function uploaded(size: number): Promise<RoomFile> {
+  const file = await ann.attach(size);
+  server.expect(file);
+  await server.pass(2);
+  return file;
+}
+
+function cutOnceBehind(bytes: number): void {
+  server.onChunk = (_, offset) => {
+    if (offset < bytes) return;
+    server.onChunk = () => {};
+    throw new Error('cut');
+  };
+}
+
+describe('an upload', () => {
+  it('waits for a record, and goes on at the offset of the server', async () => {
+    const file = await ann.attach(3 * MIB + 1);
+    const own = ann.show(file);
+    const other = bob.show(file);
+    await server.pass(60);
+    expect([own.snapshot.state, other.snapshot.state]).toEqual(['uploading', 'missing']);
+    const { url } = own.snapshot;
+    cutOnceBehind(MIB);
+    server.expect(file);
+    await server.pass(60);
+    expect(own.snapshot).toMatchObject({ state: 'ready', url });
+    expect(bob.urls.get(other.snapshot.url!)!.bytes.equals(ann.urls.get(url!)!.bytes)).toBe(true);
+    expect(server.counts).toMatchObject({ sent: file.ref.size, fetched: file.ref.size });
+  });
+
+  it.each([
+    [403, 'failed', 'UploadRefused'],
+    [413, 'failed', 'UploadRefused'],
+    [460, 'failed', 'FileDamaged'],
+    [507, 'uploading', 'Unavailable'],
+  ])(
+    'that gets %i holds up no other, is reported, and keeps its bytes',
+    async (status, state, errorName) => {
+      const bad = await ann.attach(MIB);
+      server.onChunk = ({ key }) =>
+        key === bad.key && Promise.reject(new HttpFailure(status, 'no'));
+      server.expect(bad);
+      await uploaded(10);
+      await server.pass(60);
+      expect(ann.files.uploads.list('a')).toMatchObject([{ state, error: { errorName } }]);
+      expect(ann.errors).toMatchObject([{ errorName }]);
+      server.onChunk = () => {};
+      await ann.files.uploads.get(bad.path)!.retry();
+      await server.pass(60);
+      expect(server.statuses.get(bad.key)).toBe('ready');
+    },
+  );
+
+  it('passes a proxy that limits the size of requests', async () => {
+    server.onChunk = (_file, _offset, length) =>
+      length > MIB / 2 && Promise.reject(new HttpFailure(413, 'no'));
+    const file = await uploaded(5 * MIB);
+    await server.pass(10);
+    expect(server.statuses.get(file.key)).toBe('ready');
+  });
+
+  it('gives way to a small file on a slow link', async () => {
+    server.onChunk = (_file, _offset, length) =>
+      new Promise<void>((resolve) => server.clock.setTimeout(resolve, length / 50));
+    const files = [await uploaded(4 * MIB), await uploaded(1000)];
+    await server.pass(20);
+    expect(files.map(({ key }) => server.statuses.get(key))).toEqual(['pending', 'ready']);
+  });
+
+  it('is repeated after a restore, also if the record returns later', async () => {
+    const early = await uploaded(10);
+    const late = await uploaded(20);
+    server.expect(early);
+    server.statuses.delete(late.key);
+    ann.reconnect();
+    await server.pass(20);
+    server.expect(late);
+    await server.pass(60);
+    expect(server.counts.sent).toBe(60);
+  });
+
+  it('trusts no answer that is for another user', async () => {
+    const cached = await uploaded(10);
+    server.otherUser = 'eve';
+    server.statuses.set(cached.key, 'gone');
+    await uploaded(20);
+    ann.reconnect();
+    await server.pass(120);
+    expect([server.counts.sent, ann.storage.bytes]).toEqual([10, 30]);
+  });
+});
+
+describe('a draft', () => {
+  it('goes after 30 days or when it is discarded, unless a write refers to it', async () => {
+    const written = await ann.attach(1);
+    await ann.attach(10);
+    void ann.room.publish('photos', { value: written.ref });
+    expect(await ann.files.discard(written)).toBe(false);
+    expect(await ann.files.discard(await ann.attach(100))).toBe(true);
+    for (const [days, bytes] of [
+      [29, 11],
+      [2, 1],
+    ] as const) {
+      server.clock.suspend(days * 86_400_000);
+      await server.pass(1);
+      expect(ann.storage.bytes).toBe(bytes);
+    }
+  });
+
+  it("is not discarded if the app's backend has just referred to it", async () => {
+    const file = await ann.attach(1);
+    await server.pass(60);
+    server.expect(file);
+    expect(await ann.files.discard(file)).toBe(false);
+  });
+
+  it('leaves nothing behind if its tab ends while it is stored', async () => {
+    const attaching = ann.attach(5 * MIB);
+    while (ann.storage.bytes === 0) await Promise.resolve();
+    void ann.front.close();
+    await expect(attaching).rejects.toThrow('closed');
+    expect(ann.storage.bytes).toBe(MIB);
+    openDevice(server, 'ann', ann.storage);
+    await server.pass(21 * 60);
+    expect(ann.storage.bytes).toBe(0);
+  });
+});
+
+describe('a full device', () => {
+  it('evicts its cache, then rejects, and still uploads what it has accepted', async () => {
+    await uploaded(2 * MIB);
+    ann.storage.quota = 3 * MIB;
+    const [accepted] = await Promise.all([ann.attach(2 * MIB), server.pass(10)]);
+    const [error] = await Promise.all([
+      ann.attach(2 * MIB).catch((cause: unknown) => cause),
+      server.pass(10),
+    ]);
+    expect(error).toMatchObject({ errorName: 'DeviceFull' });
+    expect(ann.storage.bytes).toBe(2 * MIB);
+    ann.storage.quota = 0;
+    server.expect(accepted);
+    await server.pass(30);
+    expect([server.statuses.get(accepted.key), ann.storage.bytes]).toEqual(['ready', 0]);
+  });
+
+  it('still shows files', async () => {
+    bob.storage.quota = 0;
+    const shown = bob.show(await uploaded(10));
+    await server.pass(10);
+    expect([shown.snapshot.state, bob.errors]).toEqual(['ready', []]);
+  });
+});
+
+describe('a download', () => {
+  it.each(['read', 'keep'] as const)('to %s goes on where it was cut', async (purpose) => {
+    const file = await uploaded(3 * MIB);
+    cutOnceBehind(MIB);
+    await Promise.all([bob.files.obtain(file, purpose), server.pass(5)]);
+    expect([server.counts.fetched, bob.storage.bytes]).toEqual([3 * MIB, 3 * MIB]);
+  });
+
+  it('neither shows nor stores wrong bytes', async () => {
+    const file = await uploaded(100);
+    server.contents.get(file.key)![50]! ^= 1;
+    const shown = bob.show(file);
+    await server.pass(60);
+    expect(shown.snapshot).toMatchObject({ state: 'failed', error: { errorName: 'FileDamaged' } });
+    expect([bob.urls.size, bob.storage.bytes, bob.errors.length]).toEqual([0, 0, 1]);
+  });
+
+  it('of 300 files needs two questions and two connections', async () => {
+    const files = await Promise.all(Array.from({ length: 300 }, () => ann.attach(10)));
+    server.expect(...files);
+    await server.pass(30);
+    let open = 0;
+    server.onChunk = () => new Promise(() => (open += 1));
+    server.counts.asked = 0;
+    for (const file of files) bob.show(file);
+    await server.pass(10);
+    expect([server.counts.asked, open]).toEqual([2, 2]);
+  });
+
+  it('of a stream keeps its URL until the ticket is about to expire', async () => {
+    const shown = bob.show(await uploaded(10), 'stream');
+    await server.pass(1);
+    const { url } = shown.snapshot;
+    bob.reconnect();
+    await server.pass(26 * 60);
+    expect(shown.snapshot.url).toBe(url);
+    await server.pass(2 * 60);
+    expect(shown.snapshot.url).toMatch(/^stream/);
+    expect(shown.snapshot.url).not.toBe(url);
+  });
+});
+
+describe('the cache', () => {
+  it('evicts what was least recently used, and nothing that is kept', async () => {
+    const files: RoomFile[] = [];
+    for (const size of [1000, 101, 102, 104, 500]) files.push(await uploaded(size));
+    await bob.files.space.setBudget(250);
+    await bob.files.obtain(files[0]!, 'keep');
+    for (const at of [1, 2, 1, 3, 4])
+      await Promise.all([bob.files.obtain(files[at]!, 'read'), server.pass(1)]);
+    bob.setOnline(false);
+    const shown = files.map((file) => bob.show(file));
+    await server.pass(1);
+    expect(shown.map(({ snapshot }) => snapshot.state).join()).toBe(
+      'ready,ready,offline,ready,offline',
+    );
+  });
+
+  it.each(['gone', 'unknown'] as const)(
+    'loses a file that is %s without any hint, and then has no timer',
+    async (status) => {
+      const file = await uploaded(10);
+      await bob.files.obtain(file, 'keep');
+      const shown = ann.show(file);
+      server.statuses.set(file.key, status);
+      await server.pass(10 * 60);
+      expect(shown.snapshot).toMatchObject({ state: 'missing', url: undefined });
+      expect([ann.storage.bytes, bob.storage.bytes, ann.urls.size]).toEqual([0, 0, 0]);
+      ann.files.endReading(file, shown);
+      await server.pass(10 * 60);
+      expect(server.clock.pendingTimers).toBe(0);
+    },
+  );
+});

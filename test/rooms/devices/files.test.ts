@@ -1,0 +1,133 @@
+/** Tests `odradek/files` in Node, with each kind of client. */
+import { once } from 'node:events';
+import { openAsBlob, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { connect } from 'odradek';
+import { openRooms } from 'odradek/app';
+import { attach, discardFile, file, readFile, setFileCache, uploads } from 'odradek/files';
+import { useFile } from 'odradek/react';
+import { defineApp, topic, type FileRef, type Room } from 'odradek/rooms';
+import { fileStorage } from 'odradek/storage';
+import { startTestBroker } from 'odradek/testing';
+import { createElement } from 'react';
+import { renderToString } from 'react-dom/server';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { serveSite } from '../../../scripts/first-record/site.mjs';
+import { createAuthority } from '../../support/certificates.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+
+const app = defineApp({
+  topics: [topic('messages', { keep: 'forever', partitions: 1, files: ['photo'] })],
+  authenticate: ({ headers }) =>
+    headers.has('cookie') ? { id: headers.get('cookie')! } : undefined,
+  rooms: {
+    open: { read: () => true, write: { messages: () => true } },
+    shut: { read: () => true },
+  },
+});
+const headers = { Cookie: 'ann' };
+
+let broker: Awaited<ReturnType<typeof startTestBroker>>;
+let site: Awaited<ReturnType<typeof serveSite>>;
+let url: string;
+let ofBob: Room;
+beforeAll(async () => {
+  broker = await startTestBroker({ app });
+  site = await serveSite(new Map());
+  broker.attach(site.server);
+  url = `${site.origin.replace('http', 'ws')}/bus`;
+  ofBob = (await broker.connectAs({ id: 'bob' })).room('open');
+});
+afterAll(async () => {
+  await broker.stop();
+  await site[Symbol.asyncDispose]();
+});
+
+async function send(room: Room, text: string): Promise<FileRef> {
+  const photo = await attach(room, new Blob([text]));
+  await room.publish('messages', { value: { photo } });
+  return photo;
+}
+
+const textOf = async (ref: FileRef, room = ofBob): Promise<string> =>
+  (await readFile(room, ref)).text();
+
+it('uploads before a client without storage closes, and reports what is left', async () => {
+  const errors: unknown[] = [];
+  const ann = await connect({ rooms: url, headers, onError: (error) => errors.push(error) });
+  const room = ann.room('open');
+  const refs = [await send(room, 'hello'), await send(room, '')];
+  await attach(room, new Blob(['never sent']));
+  await ann.close();
+  expect(await Promise.all(refs.map((ref) => textOf(ref)))).toEqual(['hello', '']);
+  expect(errors.join()).toContain('1 files may not be uploaded');
+  await expect(attach(room, new Blob([]))).rejects.toThrow('closed');
+});
+
+it('copies a file of the disk, uploads it after a restart for a reference of the backend, and signs out', async () => {
+  await using folder = await temporaryFolder();
+  const path = join(folder.path, 'note.txt');
+  const open = () =>
+    openRooms({ name: 'app', user: 'ann', url, headers, storage: fileStorage(folder.path) });
+  const first = await open();
+  writeFileSync(path, 'as attached');
+  const photo = await attach(first.room('open'), await openAsBlob(path));
+  writeFileSync(path, 'changed');
+  await first.close();
+  await using second = await open();
+  await expect(second.signOut()).rejects.toMatchObject({ name: 'UnsentRecords', count: 1 });
+  await broker.room('open').publish('messages', { value: { photo } });
+  expect(await textOf(photo)).toBe('as attached');
+  await uploads(second).flush();
+  await second.signOut();
+  expect(readdirSync(folder.path).toSorted()).toEqual(['app~users.odradek', 'note.txt']);
+});
+
+it('keeps the file of a refused write until that is discarded', async () => {
+  await using ann = await connect({ rooms: url, headers });
+  const room = ann.room('shut');
+  const refusal = new Promise<{ discard(): Promise<void> }>((resolve) => room.onRefused(resolve));
+  const ref = await send(room, 'refused');
+  const write = await refusal;
+  expect(await discardFile(room, ref)).toBe(false);
+  await write.discard();
+  expect(await discardFile(room, ref)).toBe(true);
+  await expect(readFile(room, ref)).rejects.toMatchObject({ errorName: 'FileUnknown' });
+});
+
+it("trusts the client's own authority", async () => {
+  await using authority = await createAuthority();
+  const issued = await authority.issue('server', '/CN=localhost');
+  await using server = createServer({
+    cert: readFileSync(issued.certificate),
+    key: readFileSync(issued.key),
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  broker.attach(server);
+  const rooms = `wss://127.0.0.1:${(server.address() as AddressInfo).port}/bus`;
+  await using ann = await connect({
+    rooms,
+    headers,
+    tls: { ca: readFileSync(authority.certificate, 'utf8') },
+  });
+  const up = await send(ann.room('open'), 'up');
+  const down = await send(ofBob, 'down');
+  await Promise.all([uploads(ann).flush(), uploads(ofBob).flush()]);
+  expect([await textOf(up), await textOf(down, ann.room('open'))]).toEqual(['up', 'down']);
+});
+
+it('renders on a server, and explains wrong arguments', async () => {
+  const ref = await send(ofBob, 'text');
+  const States = (): string => `${useFile(ofBob, ref).state} ${useFile(ofBob, undefined).state}`;
+  expect(renderToString(createElement(States))).toBe('loading loading');
+  expect(file(ofBob, { ...ref })).toBe(file(ofBob, ref));
+  expect(() => file(ofBob, Promise.resolve(ref) as never)).toThrow('needs a reference');
+  expect(() => uploads(undefined as never)).toThrow('needs a room');
+  await expect(attach(ofBob, 'text' as never)).rejects.toThrow('needs a Blob');
+  await expect(attach(ofBob, new Blob([]), { name: 'x'.repeat(256) })).rejects.toThrow(
+    'at most 255',
+  );
+  await expect(setFileCache({ room: () => ofBob }, { maxBytes: NaN })).rejects.toThrow('0 or more');
+});
