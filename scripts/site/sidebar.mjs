@@ -12,6 +12,7 @@ const FIRST = {
     'dividing-data',
     'rooms',
     'rooms-page',
+    'files-page',
     'rooms-hosts',
     'mutations',
     'queries',

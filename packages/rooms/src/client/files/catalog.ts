@@ -23,6 +23,8 @@ type Decide = (
 ) => Promise<Entry | undefined> | Entry | undefined;
 
 export class Catalog {
+  /** If it is set, the entries that the next `reload` misses are lost, and not removed by another tab. */
+  mayBeCleared = false;
   readonly #options: CatalogOptions;
   readonly #entries = new Map<string, Entry>();
   /** Drafts that count as 'uploading' in this tab, although a full device could not store that. */
@@ -54,11 +56,13 @@ export class Catalog {
   }
 
   /** Another tab may have ended between a change and its news. */
-  reload(event?: EntryEvent): Promise<void> {
+  reload(): Promise<void> {
     this.#loading = this.#inOrder(async () => {
       const tables = await this.#options.storage.transact('read', (it) =>
         Promise.all([it.list(UNSENT), it.list(CACHED)]),
       );
+      const event = this.mayBeCleared ? 'storage.cleared' : undefined;
+      this.mayBeCleared = false;
       const stored = new Map((tables.flat() as Entry[]).map((entry) => [entry.path, entry]));
       for (const path of new Set([...this.#entries.keys(), ...stored.keys()]))
         this.#note(path, this.#asKnown(stored.get(path)), event);

@@ -53,6 +53,8 @@ export class DeviceFiles implements FilesPart {
   readonly #drafts: Drafts;
   readonly #uploader: Uploader;
   readonly #review: Review;
+  /** A storage fails for a moment while the browser clears it. */
+  readonly #loading: Job;
   /** By path. */
   readonly #readings = new Map<string, Set<Reading>>();
   readonly #waiting = new Waiting();
@@ -79,9 +81,13 @@ export class DeviceFiles implements FilesPart {
       isConnecting: () => this.#connection === 'connecting',
       uploadOf: ({ path }) => this.uploads.get(path)!,
     };
+    this.#loading = new Job(context, {
+      step: () => context.catalog.reload(),
+      onFailure: context.onFailure,
+    });
+    this.#loading.setRunning(true);
     front.mirror.lanes.listeners.add(() => this.#frontChanged());
     this.#frontChanged();
-    context.catalog.loaded().catch(context.report);
   }
 
   async attach(attachment: Attachment): Promise<FileRef> {
@@ -179,6 +185,7 @@ export class DeviceFiles implements FilesPart {
   close(): void {
     this.#closed.abort(closedError());
     this.#frontChanged();
+    this.#loading.setRunning(false);
     this.#context.tabs.close();
     this.uploads.close();
   }
@@ -201,8 +208,11 @@ export class DeviceFiles implements FilesPart {
     const tabs = joinTabs({
       onNews: (news) => this.#receive(news),
       onLead: (isLeading) => this.#setLeading(isLeading),
-      onMissed: () => void catalog.reload().catch(report),
-      onCleared: () => void catalog.reload('storage.cleared').catch(report),
+      onMissed: () => this.#loading.wake(),
+      onCleared: () => {
+        catalog.mayBeCleared = true;
+        this.#loading.wake();
+      },
       onSuspended: (isSuspended) => {
         this.#isSuspended = isSuspended;
         this.#frontChanged();
@@ -261,8 +271,9 @@ export class DeviceFiles implements FilesPart {
   }
 
   #receive(news: News): void {
-    const { catalog, watch, report } = this.#context;
-    if (news.type === 'entry') catalog.refresh(news.path, news.event).catch(report);
+    const { catalog, watch } = this.#context;
+    if (news.type === 'entry')
+      catalog.refresh(news.path, news.event).catch(() => this.#loading.wake());
     else if (news.type === 'doubt') this.#review.doubt(news.room);
     else if (news.type === 'referred') {
       const ids = new Set(news.ids);
