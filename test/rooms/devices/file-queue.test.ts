@@ -69,7 +69,7 @@ describe('an upload', () => {
 
   it('passes a proxy that limits the size of requests', async () => {
     server.onChunk = (_file, _offset, length) =>
-      length > MIB / 2 && Promise.reject(new HttpFailure(413, 'no'));
+      length > MIB / 8 && Promise.reject(new HttpFailure(413, 'no'));
     const file = await uploaded(5 * MIB);
     await server.pass(10);
     expect(server.statuses.get(file.key)).toBe('ready');

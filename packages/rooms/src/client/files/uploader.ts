@@ -25,8 +25,8 @@ const TURN_MS = 10_000;
 const CHUNK_BYTES_MIN = 64 * 1024;
 const CHUNK_BYTES_FIRST = 256 * 1024;
 const CHUNK_BYTES_MAX = 4 * 2 ** 20;
-/** For small files, so that a cut does not waste a whole photo. */
-const SMALL_CHUNK_BYTES_MAX = 2 ** 20;
+/** For small files. A cut can waste a chunk twice, because a browser may repeat the request by itself. */
+const SMALL_CHUNK_BYTES_MAX = 512 * 1024;
 /** Chunks are sized to take about this long. That bounds what a cut wastes, and how long a write waits behind one on a slow link. */
 const CHUNK_MS = 1_000;
 /** After a failure the whole queue pauses, so that a server in trouble does not get a request for each file at once. */
