@@ -24,6 +24,7 @@ export interface SeaweedFs extends AsyncDisposable {
   addressOf(bucketAndPrefix: string): string;
 }
 
+/** It holds back large writes during its first 15 s. */
 export async function startSeaweedFs(): Promise<SeaweedFs> {
   const program = findSeaweedFs();
   if (program === undefined) throw new Error('SeaweedFS is missing: npm run setup -- --install');
