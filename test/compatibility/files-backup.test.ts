@@ -4,7 +4,9 @@ import { SOON, brokerWith, newPlace, odradek } from '../files/stores/servers.ts'
 import { storedData, unpack, type StoredFiles } from './stored-data.ts';
 
 it('restores the first backup with files, and knows its store by the label', async () => {
-  const { file, files } = await storedData<{ file: FileRef; files: StoredFiles }>('files-backup-c47b8411');
+  const { file, files } = await storedData<{ file: FileRef; files: StoredFiles }>(
+    'files-backup-c47b8411',
+  );
   const at = await newPlace();
   const dataDir = at('data');
   await unpack(files, at('backup'));

@@ -114,7 +114,7 @@ export async function syncFolders(root: string, names: readonly string[] = []): 
   for (const name of names)
     for (let folder = dirname(name); folder !== '.'; folder = dirname(folder)) folders.add(folder);
   const io = plainIo();
-  for (const folder of folders) await syncFolder(io, join(root, folder));
+  await copyEach([...folders], (folder) => syncFolder(io, join(root, folder)));
 }
 
 /** Whether one of two folders is the other one, or lies within it. Links and mounts may hide that in the paths. */

@@ -56,7 +56,7 @@ export async function copyObjects(copy: ObjectsCopy): Promise<BackedUpObjects | 
           unfinished,
           files.map(({ name }) => name),
         );
-        await verifyFiles(unfinished, files, signal);
+        await copyEach(files, (file) => verifyFiles(unfinished, [file], signal));
         await list.writeFile(files.map(lineOf).join(''));
         count += files.length;
         for (const file of files) sizeBytes += file.sizeBytes;
