@@ -20,6 +20,12 @@ const MARKUP = '<b>Ünï</b> & "quotes" 🧵';
 export const shows = (who: Teammate, ...columns: readonly (readonly string[])[]): Promise<void> =>
   expect.poll(() => who.board()).toEqual(columns);
 
+const showsImages = (
+  who: Teammate,
+  within: '.comment' | '.composer',
+  ...widths: readonly number[]
+): Promise<void> => expect.poll(() => who.imageWidths(within)).toEqual(widths);
+
 export async function planTogether({ ann, bob, look }: Scene): Promise<void> {
   await ann.page
     .getByRole('group', { name: 'Who is here' })
@@ -42,6 +48,9 @@ export async function planTogether({ ann, bob, look }: Scene): Promise<void> {
   await ann.choose('Priority', 'Urgent');
   await ann.label('bug', 'ui');
   await ann.field('Description').pressSequentially('Steps.');
+  await ann.addImage('drop', 'page.html', 100, 'text/html');
+  await ann.sees('page.html was not added');
+  await ann.addImage('drop', 'login.png', 300);
   await ann.comment(MARKUP);
   await bob.page.getByRole('link', { name: 'Inbox 2' }).waitFor();
   await bob.card('Login').getByRole('img', { name: 'Bob' }).waitFor();
@@ -49,6 +58,7 @@ export async function planTogether({ ann, bob, look }: Scene): Promise<void> {
   await bob.sees('Opened by Ann');
   await bob.sees('Steps.');
   await bob.sees(MARKUP);
+  await showsImages(bob, '.comment', 300);
   expect(await bob.panel.getByRole('button', { name: 'Edit comment' }).count()).toBe(0);
   for (const who of [ann, bob]) {
     await look(who, 'issue');
@@ -93,6 +103,7 @@ export async function workOffline({ ann, bob, link, server, look }: Scene): Prom
   await bob.open('Login');
   await bob.field('Description').press('Control+End');
   await bob.field('Description').pressSequentially(' Bob.');
+  await bob.addImage('paste', 'from the train.png', 240);
   await bob.comment('On it');
   await bob.click('Edit comment');
   await bob.field('Your comment').fill('Solved');
@@ -102,10 +113,17 @@ export async function workOffline({ ann, bob, link, server, look }: Scene): Prom
   await bob.click('1 minute');
   await bob.sees('Your inbox reminds you');
   await bob.field('New comment').fill('Half a thought');
+  await bob.addImage('paste', 'draft.png', 180);
+  await showsImages(bob, '.composer', 180);
 
   await bob.page.reload();
   for (const text of ['Steps. Bob.', 'Solved', 'Half a thought', 'Your inbox reminds you'])
     await bob.sees(text);
+  await showsImages(bob, '.comment', 300, 240);
+  await showsImages(bob, '.composer', 180);
+  await bob.page.getByRole('button', { name: 'Add images' }).scrollIntoViewIfNeeded();
+  await look(bob, 'images');
+  await bob.click('Remove draft.png');
   await bob.close();
   await shows(bob, ['#2 Export', 'New From the train'], [], ['#3 Search', '#1 Login'], []);
   await bob.card('Login').getByRole('img', { name: 'Bob' }).waitFor();
@@ -129,6 +147,7 @@ export async function workOffline({ ann, bob, link, server, look }: Scene): Prom
   for (const { page } of [ann, bob]) await page.evaluate("dispatchEvent(new Event('online'))");
 
   for (const text of ['Ann. Steps. Bob.', 'Solved', 'edited']) await ann.sees(text);
+  await showsImages(ann, '.comment', 300, 240);
   await ann.close();
   for (const who of [ann, bob]) {
     await shows(who, ['#5 From the train'], [], ['#3 Search', '#1 Login'], ['#4 Meanwhile']);

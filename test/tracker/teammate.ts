@@ -127,6 +127,35 @@ export class Teammate {
       .then((texts) => texts.map(Number));
   }
 
+  /** Brings a new picture of this width into the field for a comment. */
+  async addImage(
+    how: 'paste' | 'drop',
+    name: string,
+    width: number,
+    type = 'image/png',
+  ): Promise<void> {
+    await this.page.evaluate(`(async ([how, name, width, type]) => {
+      const canvas = new OffscreenCanvas(width, 200);
+      const pen = canvas.getContext('2d');
+      for (let x = 0; x < width; x += 20) {
+        pen.fillStyle = 'hsl(' + (x + width) + ' 60% 60%)';
+        pen.fillRect(x, 0, 20, 200);
+      }
+      const data = new DataTransfer();
+      data.items.add(new File([await canvas.convertToBlob()], name, { type }));
+      const init = { bubbles: true, cancelable: true, clipboardData: data, dataTransfer: data };
+      const event = how === 'paste' ? new ClipboardEvent(how, init) : new DragEvent(how, init);
+      document.querySelector('[aria-label="New comment"]').dispatchEvent(event);
+    })(${JSON.stringify([how, name, width, type])})`);
+  }
+
+  /** The widths of the pictures that the browser has decoded. */
+  imageWidths(within: '.comment' | '.composer'): Promise<number[]> {
+    return this.page.evaluate(
+      `[...document.querySelectorAll('${within} img')].map((it) => it.naturalWidth)`,
+    );
+  }
+
   async comment(text: string): Promise<void> {
     await this.field('New comment').fill(text);
     await this.click('Comment');

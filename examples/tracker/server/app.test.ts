@@ -117,7 +117,7 @@ test('an issue has each label once, and not too many', async () => {
 
 test('a guest sees, changes and discusses only their own issues', async () => {
   const comment = (id: string): Promise<string> =>
-    fateOf(gil.room(roomOfIssue(id)).publish(comments, { value: { text: 'hello' } }));
+    fateOf(gil.room(roomOfIssue(id)).publish(comments, { value: { text: 'hello', images: [] } }));
   const early = comment('reported');
   await create(ann, 'internal');
   await create(gil, 'reported');
@@ -172,7 +172,9 @@ test('an assignee archives an issue only if its creator has chosen them', async 
 
 test('comments to missing issues hold up no notice', { timeout: 60_000 }, async () => {
   const comment = (id: string): Promise<unknown> =>
-    broker.room(roomOfIssue(id)).publish(comments, { value: { text: 'hello' }, author: 'bob' });
+    broker
+      .room(roomOfIssue(id))
+      .publish(comments, { value: { text: 'hello', images: [] }, author: 'bob' });
   const cy = await broker.connectAs({ id: 'cy' });
   await create(cy, 'real');
   await Promise.all(Array.from({ length: 1100 }, (_, at) => comment(`missing-${at}`)));
@@ -207,14 +209,17 @@ test('a user cannot fill the disk', async () => {
 test('only its author changes a comment', async () => {
   await create(ann, 'discussed');
   const room = roomOfIssue('discussed');
-  await fateOf(ann.room(room).publish(comments, { value: { text: 'mine' } }));
+  await fateOf(ann.room(room).publish(comments, { value: { text: 'mine', images: [] } }));
   const comment = { ...(await broker.room(room).read(comments))[0]!, id: '' };
   assert.match(
-    await fateOf(bob.room(room).edit(comments, comment, { text: 'his' })),
+    await fateOf(bob.room(room).edit(comments, comment, { text: 'his', images: [] })),
     /only its author/,
   );
   assert.match(await fateOf(bob.room(room).remove(comments, comment)), /only its author/);
-  assert.equal(await fateOf(ann.room(room).edit(comments, comment, { text: 'hers' })), 'sent');
+  assert.equal(
+    await fateOf(ann.room(room).edit(comments, comment, { text: 'hers', images: [] })),
+    'sent',
+  );
 });
 
 test('a reminder reaches its owner when it is due, and nobody else', async () => {

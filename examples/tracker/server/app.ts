@@ -14,6 +14,7 @@ import {
   maySee,
   notices,
   people,
+  problemOfImage,
 } from '../shared/topics.ts';
 import type { Issue, Member } from '../shared/topics.ts';
 import { tellAssignee, tellFollowers } from './notices.ts';
@@ -52,7 +53,7 @@ export function appOf({
     topics: { issues, counters, people, formerPeople, comments, descriptions, notices },
     actors: [reminders],
     // A room takes far more than a user, so that nobody can fill the board alone.
-    limits: { user: { storedBytes: 50_000_000 }, roomStoredBytes: 1_000_000_000 },
+    limits: { user: { storedBytes: 500_000_000 }, roomStoredBytes: 10_000_000_000 },
     rooms: {
       [BOARD]: {
         read: () => true,
@@ -63,6 +64,10 @@ export function appOf({
       'issue/:id': {
         read: mayDiscuss,
         write: { comments: () => true, descriptions: () => true },
+        attach(_, { file }) {
+          const problem = problemOfImage(file);
+          return problem === undefined || refuse(problem);
+        },
         edit: { comments: byItsAuthor },
         remove: { comments: byItsAuthor },
         presence: true,

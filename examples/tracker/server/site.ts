@@ -6,7 +6,7 @@ import type { Accounts } from './accounts.ts';
 import type { Settings } from './settings.ts';
 
 const POLICY =
-  "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; frame-ancestors 'none'";
+  "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data: blob:; frame-ancestors 'none'";
 
 export async function createSite(
   { PROXIES, isDevelopment }: Settings,

@@ -1,5 +1,5 @@
 /** The app's data, for the page and the server. */
-import { table, topic, words } from 'odradek/app';
+import { isFileRef, table, topic, words, type FileRef } from 'odradek/app';
 import * as z from 'zod/mini';
 
 /** The room with `issues` and `people`. */
@@ -16,6 +16,9 @@ export const TITLE_LENGTH_MAX = 200;
 export const LABEL_LENGTH_MAX = 24;
 export const LABELS_MAX = 8;
 export const COMMENT_LENGTH_MAX = 4000;
+export const IMAGES_MAX = 10;
+export const IMAGE_TYPES = ['image/png', 'image/jpeg', 'image/gif', 'image/webp', 'image/avif'];
+const IMAGE_MEGABYTES_MAX = 10;
 
 export const Id = z.string().check(z.regex(/^[\w-]{1,64}$/));
 const text = (lengthMax: number): z.ZodMiniString<string> =>
@@ -53,7 +56,20 @@ export const maySee = (issue: Issue, user: Member): boolean =>
 
 const Person = z.strictObject({ name: z.string(), isGuest: z.optional(z.boolean()) });
 
-const Comment = z.strictObject({ text: text(COMMENT_LENGTH_MAX) });
+/** The page asks before it takes an image, and the server before it accepts the comment. */
+export function problemOfImage({ type, size }: Pick<FileRef, 'type' | 'size'>): string | undefined {
+  if (!IMAGE_TYPES.includes(type)) return 'use PNG, JPEG, GIF, WebP or AVIF';
+  return size > IMAGE_MEGABYTES_MAX * 1e6
+    ? `an image may have ${IMAGE_MEGABYTES_MAX} MB`
+    : undefined;
+}
+
+const Comment = z
+  .strictObject({
+    text: z.string().check(z.maxLength(COMMENT_LENGTH_MAX)),
+    images: z.array(z.custom<FileRef>(isFileRef)).check(z.maxLength(IMAGES_MAX)),
+  })
+  .check(z.refine((it) => /\S/.test(it.text) || it.images.length > 0, 'the comment is empty'));
 export type Comment = z.infer<typeof Comment>;
 
 const Notice = z.strictObject({
@@ -81,7 +97,13 @@ export const counters = table(issues, 'counters', { value: z.int() });
 export const people = table(issues, 'people', { value: Person });
 /** Earlier versions of the tracker kept the names here. The server copies them into `people`. */
 export const formerPeople = topic('people', { value: Person, keep: 'latest' });
-export const comments = topic('comments', { value: Comment, keep: 'forever' });
+export const comments = topic('comments', {
+  value: Comment,
+  keep: 'forever',
+  version: 2,
+  migrate: { 2: { add: { images: [] } } },
+  files: ['images[]'],
+});
 export const notices = topic('notices', { value: Notice, keep: 'forever' });
 /** The name of the topic in descriptions.ts. */
 export const DESCRIPTIONS = 'descriptions';

@@ -7,6 +7,8 @@ import { Avatar } from '../shell/avatar.tsx';
 import { Composer } from '../shell/composer.tsx';
 import { Time } from '../shell/time.tsx';
 import { useName, useTeam } from '../team.ts';
+import { Images } from './images.tsx';
+import { NewComment } from './new-comment.tsx';
 
 export function Comments({ room }: { room: Room }): ReactNode {
   const { messages, hasOlder, loadOlder, error } = useTimeline(room, comments);
@@ -18,15 +20,7 @@ export function Comments({ room }: { room: Room }): ReactNode {
       {messages.map((message) => (
         <OneComment key={message.id} room={room} message={message} />
       ))}
-      <Composer
-        name={room.name}
-        label="New comment"
-        action="Comment"
-        placeholder="Write a comment"
-        maxLength={COMMENT_LENGTH_MAX}
-        isMultiline
-        onSave={(text) => room.publish(comments, { value: { text } })}
-      />
+      <NewComment room={room} />
     </section>
   );
 }
@@ -70,13 +64,17 @@ function OneComment({ room, message }: { room: Room; message: RoomMessage<Commen
             initial={value.text}
             maxLength={COMMENT_LENGTH_MAX}
             isMultiline
+            mayBeEmpty={value.images.length > 0}
             autoFocus
-            onSave={(text) => room.edit(comments, message, { text }).then(() => setEditing(false))}
+            onSave={(text) =>
+              room.edit(comments, message, { ...value, text }).then(() => setEditing(false))
+            }
             onDismiss={() => setEditing(false)}
           />
         ) : (
           <p className="text">{value.text}</p>
         )}
+        <Images room={room} images={value.images} />
       </div>
     </article>
   );

@@ -9,6 +9,12 @@ interface Props extends ComponentProps<'textarea'> {
   readonly initial?: string;
   /** Enter then begins a new line, and Ctrl+Enter saves. */
   readonly isMultiline?: boolean;
+  /** Whether it can be saved without a text. */
+  readonly mayBeEmpty?: boolean;
+  /** It cannot be saved while this is set. */
+  readonly isBusy?: boolean;
+  /** Further buttons. */
+  readonly tools?: ReactNode;
   readonly onSave: (text: string) => Promise<unknown>;
   readonly onDismiss?: () => void;
 }
@@ -19,18 +25,22 @@ export function Composer({
   action,
   initial = '',
   isMultiline,
+  mayBeEmpty,
+  isBusy,
+  tools,
+  children,
   onSave,
   onDismiss,
   ...field
 }: Props): ReactNode {
   const [draft, setDraft] = useDraft(field.name);
   const text = draft ?? initial;
-  const isEmpty = text.trim() === '';
+  const maySave = !isBusy && (mayBeEmpty || text.trim() !== '');
   const ref = useRef<HTMLTextAreaElement>(null);
   useEffect(() => void (ref.current!.selectionStart = ref.current!.value.length), []);
 
   async function save(): Promise<void> {
-    if (isEmpty) return;
+    if (!maySave) return;
     ref.current!.focus();
     setDraft(null);
     try {
@@ -64,9 +74,11 @@ export function Composer({
         onChange={({ target }) => setDraft(target.value)}
         onKeyDown={onKeyDown}
       />
+      {children}
       <div className="row">
+        {tools}
         {onDismiss && <button onClick={cancel}>Cancel</button>}
-        <button className="primary" disabled={isEmpty} onClick={save}>
+        <button className="primary" disabled={!maySave} onClick={save}>
           {action}
         </button>
       </div>
