@@ -1,3 +1,4 @@
+import { uploads } from 'odradek/files';
 import { usePresence, useStore } from 'odradek/react';
 import type { ReactNode } from 'react';
 import { useTeam } from '../team.ts';
@@ -23,15 +24,14 @@ export function Toolbar({ title, children }: { title: string; children?: ReactNo
 }
 
 export function Connection(): ReactNode {
-  const {
-    connection = 'connecting',
-    pending = 0,
-    unauthenticated,
-  } = useStore(useTeam().rooms) ?? {};
+  const { rooms } = useTeam();
+  const images = useStore(uploads(rooms)) ?? [];
+  const { connection = 'connecting', pending = 0, unauthenticated } = useStore(rooms) ?? {};
+  const unsent = pending + images.filter(({ state }) => state === 'uploading').length;
   return (
     <p className="status grow" data-connection={connection}>
       <output>{unauthenticated ? 'Signed out' : CONNECTIONS[connection]}</output>
-      {pending > 0 && <span className="unsent">{pending} unsent</span>}
+      {unsent > 0 && <span className="unsent">{unsent} unsent</span>}
     </p>
   );
 }
