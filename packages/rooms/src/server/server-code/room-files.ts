@@ -1,4 +1,5 @@
 /** `attach` and `readFile` of the app's server code. */
+import { asyncIterator } from '@odradek/ports';
 import type { User } from '../../app/user.ts';
 import { fileKeyOf, newFileId } from '../../files/identity.ts';
 import {
@@ -59,7 +60,7 @@ function chunksOf(body: FileSource): Chunks {
   if (typeof body === 'object' && body !== null) {
     if ('byteLength' in body) return [new Uint8Array(body)];
     if ('getReader' in body) return chunksOfStream(body);
-    if (Symbol.asyncIterator in body) return body;
+    if (asyncIterator in body) return body;
     if (typeof body.stream === 'function') return chunksOfStream(body.stream());
   }
   throw new TypeError('a file must be bytes, a Blob or a stream');
@@ -126,10 +127,10 @@ export async function readFile(
 function streamOf(chunks: AsyncIterable<Uint8Array>, size: number): FileStream {
   let isUsed = false;
   const stream: FileStream = {
-    [Symbol.asyncIterator]() {
+    [asyncIterator]() {
       if (isUsed) throw new TypeError('the stream has been read: call `readFile` again');
       isUsed = true;
-      return chunks[Symbol.asyncIterator]();
+      return chunks[asyncIterator]();
     },
     async bytes() {
       const bytes = new Uint8Array(size);

@@ -1,4 +1,5 @@
 /** Takes the bytes of a file from its owner, while a record refers to it. */
+import { asyncIterator } from '@odradek/ports';
 import type { FileRef } from '../../../files/reference.ts';
 import { inTime } from '../../waiting.ts';
 import type { StoredState } from '../api.ts';
@@ -75,7 +76,7 @@ async function* received(
 ): AsyncIterable<Uint8Array> {
   const { clock } = visitor.parts.services;
   const traffic = visitor.parts.traffic.upload;
-  const chunks = body[Symbol.asyncIterator]();
+  const chunks = body[asyncIterator]();
   const turnEndsMs = clock.monotonicMs() + TURN_MS;
   for (;;) {
     const next = await nextInTime(visitor, chunks);
