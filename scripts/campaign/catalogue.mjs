@@ -280,6 +280,12 @@ export const CAMPAIGNS = [
     rounds: 100,
   },
   {
+    name: 'file-model',
+    what: 'generated references, uploads, erasures, crashes and restores, after each of which every user asks for every file',
+    test: 'test/rooms/model/files/files.test.ts',
+    rounds: 40,
+  },
+  {
     name: 'release-model',
     what: 'generated releases of an app that add, retire, rename and hide fields, with rollbacks, old pages and bursts of rechecks',
     test: 'test/rooms/model/releases/releases.test.ts',

@@ -1,6 +1,7 @@
 /** A device with files in virtual time. The test plays the session and the server. */
 import { createHash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
+import type { Random } from '@odradek/ports';
 import { ManualClock, seededRandom } from '@odradek/ports/testing';
 import type { FileStatus } from '../../../packages/rooms/src/files/protocol.ts';
 import { RoomFront } from '../../../packages/rooms/src/client/front/front.ts';
@@ -12,6 +13,7 @@ import { HttpFailure } from '../../../packages/rooms/src/client/files/failures.t
 import { roomFileOf, type RoomFile } from '../../../packages/rooms/src/client/files/format.ts';
 import type {
   BlobLike,
+  Blobs,
   FileServer,
   UploadSource,
 } from '../../../packages/rooms/src/client/files/ports.ts';
@@ -19,16 +21,29 @@ import type { Purpose } from '../../../packages/rooms/src/client/files/reading.t
 
 export const MIB = 2 ** 20;
 
-interface TestBlob extends BlobLike {
+export interface TestBlob extends BlobLike {
   readonly bytes: Buffer;
 }
 
 /** Node's own blobs answer in real time. */
-const blobOf = (bytes: Buffer, type = ''): TestBlob => ({
+export const blobOf = (bytes: Buffer, type = ''): TestBlob => ({
   ...{ bytes, type, size: bytes.length },
   slice: (start, end) => blobOf(bytes.subarray(start, end)),
   arrayBuffer: async () => new Uint8Array(bytes).buffer,
 });
+
+export const virtualBlobs = (random: Random, urls = new Map<string, TestBlob>()): Blobs => ({
+      sha256: async (bytes) => createHash('sha256').update(bytes).digest(),
+      join: (parts, type) =>
+        blobOf(Buffer.concat(parts.map((it) => (it as TestBlob).bytes ?? it)), type),
+      objectUrlOf(blob) {
+        const url = `blob:${random.uint32()}`;
+        urls.set(url, blob as TestBlob);
+        return url;
+      },
+      dataUrlOf: async (_, type) => `data:${type}`,
+      revoke: (url) => urls.delete(url),
+    });
 
 export class TestServer implements FileServer {
   readonly needsTickets = true;
@@ -148,18 +163,7 @@ export function openDevice(server: TestServer, user: string, storage = new Small
         user: server.otherUser ?? user,
       }),
     },
-    blobs: {
-      sha256: async (bytes) => createHash('sha256').update(bytes).digest(),
-      join: (parts, type) =>
-        blobOf(Buffer.concat(parts.map((it) => (it as TestBlob).bytes ?? it)), type),
-      objectUrlOf(blob) {
-        const url = `blob:${random.uint32()}`;
-        urls.set(url, blob as TestBlob);
-        return url;
-      },
-      dataUrlOf: async (_, type) => `data:${type}`,
-      revoke: (url) => urls.delete(url),
-    },
+    blobs: virtualBlobs(random, urls),
   });
   front.files.part = files;
   function setOnline(isOnline: boolean): void {

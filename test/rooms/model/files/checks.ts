@@ -1,0 +1,92 @@
+/** Compares what users get, and what the store of files has, with the model. */
+import { deepStrictEqual } from 'node:assert';
+import { isKeyOf } from './bucket.ts';
+import { USERS, isSurely, nameOf, type File, type Item, type Status } from './model.ts';
+import { problemOf } from './requests.ts';
+import type { Site } from './site.ts';
+
+export const PROMISES = {
+  access: 'no user gets a file without a visible reference',
+  keeping: 'no referenced file is collected',
+  erasure: 'after an erasure no copy is left',
+  service: 'a user can upload, read and refer to what the rules allow',
+  collection: 'an unused file goes',
+};
+
+export const labelOf = ({ ref, room, owner, statuses }: File): string =>
+  `${ref.name} of ${owner} in ${room} (${statuses.join(' or ')})`;
+
+export function check(promise: keyof typeof PROMISES, holds: boolean, finding: string): void {
+  if (!holds) throw new Error(`Broken: ${PROMISES[promise]}. ${finding}`);
+}
+
+/** Marks are empty, so they are left out. */
+const keysWithBytes = ({ world }: Site): string[] =>
+  [...world.blobs.objects].filter(([, { bytes }]) => bytes.length > 0).map(([key]) => key);
+
+export function checkBucket(site: Site): void {
+  const { files } = site.model;
+  const keys = keysWithBytes(site);
+  for (const key of keys) {
+    const owners = files.filter((file) => isKeyOf(file, key));
+    check('erasure', owners.some((it) => it.mayHaveBytes), `The store has ${key}: ${owners.map(labelOf).join()}`);
+  }
+  for (const file of files.filter((it) => isSurely(it, 'ready')))
+    check('keeping', keys.some((key) => isKeyOf(file, key)), `The store lacks ${labelOf(file)}`);
+}
+
+function checkStatus({ model }: Site, user: string, file: File, status: string): void {
+  const finding = `${user} hears '${status}' of ${labelOf(file)}`;
+  if (!model.sees(user, file)) {
+    // An owner's device must learn what to upload, and what to erase.
+    const own = model.isReferenced(file) ? ['pending', 'gone'] : ['gone'];
+    check('access', status === 'unknown' || (user === file.owner && own.includes(status)), finding);
+    if (status === 'unknown') return;
+  }
+  check('service', status !== 'unknown', finding);
+  const promise = file.statuses.includes('gone') ? 'erasure' : 'keeping';
+  check(promise, file.statuses.includes(status as Status), finding);
+}
+
+async function checkUser(site: Site, user: string): Promise<File[]> {
+  const { model } = site;
+  const requests = site.requestsOf(user);
+  const statuses = await requests.statuses(model.files);
+  const read: File[] = [];
+  const downloads = model.files.map(async (file, at) => {
+    const got = await requests.download(file).catch(problemOf);
+    const finding = `${user} gets ${typeof got === 'string' ? got : 'bytes'} for ${labelOf(file)}`;
+    model.age(site.nowMs);
+    checkStatus(site, user, file, statuses[at]!);
+    if (!model.sees(user, file)) {
+      check('access', got === 'Missing', finding);
+      if (isSurely(file, 'ready') && model.isReferenced(file)) site.count('hidden file');
+    } else if (typeof got === 'string') {
+      checkStatus(site, user, file, got.toLowerCase());
+      site.count(`${got.toLowerCase()} file`);
+    } else {
+      checkStatus(site, user, file, 'ready');
+      check('service', got.equals(file.bytes), `${finding}, but other ones`);
+      site.count('ready file');
+      read.push(file);
+    }
+  });
+  await Promise.all(downloads);
+  return read;
+}
+
+const byName = (items: readonly Item[]): object =>
+  Object.fromEntries(items.map((it) => [nameOf(it), it.value]));
+
+/** Each user asks for each file that has ever been made. */
+export async function checkAll(site: Site): Promise<void> {
+  const { model, world } = site;
+  deepStrictEqual(world.violation, undefined);
+  deepStrictEqual(byName(await site.storedItems()), byName(model.items));
+  model.age(site.nowMs);
+  model.noteUses(site.nowMs);
+  checkBucket(site);
+  const read = await world.result(Promise.all(USERS.map((user) => checkUser(site, user))));
+  // Whatever the collector was free to do before, a file that was read through a reference must now stay.
+  for (const file of read.flat()) file.statuses = ['ready'];
+}
