@@ -155,3 +155,22 @@ it('throws for a lost part, and leaves nothing of a failed write', async () => {
   await store.delete([...store.objects.keys()].filter((key) => key.includes('-0-0-')));
   await expect(isIntact(contents)).rejects.toMatchObject({ problem: 'Damaged' });
 });
+
+it('spares an upload that begins after the retirement of its file', async () => {
+  const { contents, kinds } = start();
+  await resume(contents);
+  const retirement = await contents.retire(ROOM, file.id);
+  await resume(contents);
+  await retirement.finish();
+  expect(await isIntact(contents)).toBe(true);
+  expect(kinds()).toEqual(['manifest', 'part', 'part']);
+});
+
+it('leaves no manifest without parts when one sweep reinstates what another removes', async () => {
+  const { contents, kinds } = start();
+  await resume(contents);
+  const retirement = await contents.retire(ROOM, file.id);
+  await contents.reinstate(ROOM, file.id);
+  await retirement.finish();
+  expect(kinds()).toEqual([]);
+});

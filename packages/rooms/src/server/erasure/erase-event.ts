@@ -1,5 +1,4 @@
 /** Erases one event with its edits. Readers hear only of its removal. Each step can be repeated. */
-import { referencesIn } from '../../files/find-references.ts';
 import { findEvent, type EventName } from '../admission/event-lookup.ts';
 import { changeMark, eventNameIn } from '../log/change-marks.ts';
 import { purgeMark } from '../log/erased-events.ts';
@@ -10,9 +9,9 @@ import { recordOrTrace } from '../log/record-or-trace.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
 import type { Accepted } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
-import { eraseUnreferenced } from './attachments.ts';
+import { eraseNotedFiles, noteFiles, type ErasedEvent } from './event-files.ts';
 import { erasesEvents, requestErasure } from './files.ts';
-import { inSteps, visitAt } from './steps.ts';
+import { inSteps } from './steps.ts';
 import { eraseErrors } from './stored-errors.ts';
 import type { UnfinishedErasures } from './unfinished.ts';
 
@@ -33,18 +32,23 @@ export async function eraseEvent(
   const shown = await partition.whenSynced(() => findEvent(partition, room, named));
   const event =
     shown ?? (await partition.despiteDamage(() => removedEvent(partition, room, named)));
-  if (event === undefined) return { isFound: false, isErased: false };
-  const work = (): Promise<Erased> => eraseFound(services, log, event, shown !== undefined);
+  const name: ErasedEvent = { topic: partition.client.topic, room, offset: named.offset };
+  if (event === undefined) {
+    // An earlier attempt may have left only the files.
+    if (services.files) await eraseNotedFiles(services, name);
+    return { isFound: false, isErased: false };
+  }
+  const work = (): Promise<Erased> => eraseFound(services, log, name, event, shown !== undefined);
   if (unfinished === undefined) return work();
   // With a time, the note cannot name another event that gets this offset after a restore.
-  const { offset, timestampMs = event.timestampMs } = named;
-  const { topic } = partition.client;
-  return unfinished.during({ type: 'event', topic, room, offset, timestampMs }, work);
+  const { timestampMs = event.timestampMs } = named;
+  return unfinished.during({ type: 'event', ...name, timestampMs }, work);
 }
 
 async function eraseFound(
   services: Services,
   log: RoomLog,
+  name: ErasedEvent,
   event: LogRecord,
   isShown: boolean,
 ): Promise<Erased> {
@@ -58,9 +62,7 @@ async function eraseFound(
   if (isShown) await append(changeMark(event, { value: null, headers: [] }));
   const edits = await partition.despiteDamage(() => editsOf(partition, event));
   const offsets = new Set([event.offset, ...edits.offsets]);
-  // Once the records are erased, a later attempt could not tell which files they had.
-  const areFilesErased =
-    !services.files || (await eraseFilesAt(services, partition, room, offsets));
+  if (services.files) await noteFiles(services, partition, name, offsets);
   // The event's mark comes last, because it would take the edits without their traces.
   await inSteps(edits.marks, append);
   await append(purgeMark(event));
@@ -74,20 +76,8 @@ async function eraseFound(
     requests.push(await requestErasure(cluster, state.client.topic));
     await services.storeWaits.unlessDiskHangs(state.whenErased());
   }
+  const areFilesErased = !services.files || (await eraseNotedFiles(services, name));
   return { isFound: true, isErased: canErase && areFilesErased && requests.every(Boolean) };
-}
-
-async function eraseFilesAt(
-  services: Services,
-  partition: FollowedPartition,
-  room: string,
-  offsets: ReadonlySet<number>,
-): Promise<boolean> {
-  const ids = new Set<string>();
-  await visitAt(partition, offsets, ({ value }) => {
-    for (const { file } of referencesIn(value)) ids.add(file.id);
-  });
-  return eraseUnreferenced(services, room, ids);
 }
 
 /** As `findEvent`. A handler gets a removal with the offset of its event, but with a later time. */

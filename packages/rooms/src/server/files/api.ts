@@ -51,6 +51,17 @@ export interface StoredFile {
   readonly unusedMs: number | undefined;
   /** It is gone, but a crash has left some of its bytes. Another `erase` removes them. */
   readonly hasRemains?: boolean;
+  /** Its removal has begun, and can still be undone. */
+  readonly isRetired?: boolean;
+}
+
+/** A removal that has made a file pending, but has deleted none of its bytes. */
+export interface Retirement {
+  /** Whether the file was ready until now, and the store has what a later `reinstate` needs. */
+  readonly canWait: boolean;
+  undo(): Promise<void>;
+  /** Deletes the objects that the file had at its retirement. */
+  finish(): Promise<void>;
 }
 
 /** The files of one app in a `BlobStore`. It knows no rights. Several servers can use it at once. */
@@ -91,6 +102,10 @@ export interface FileContents {
   markUnused(room: string, id: string, sinceMs: number | undefined): Promise<void>;
   /** Removes the bytes, also those of an upload that is under way, and leaves a mark by which the file is 'gone'. */
   erase(room: string, id: string): Promise<void>;
+  /** It can be repeated, as after a crash. */
+  retire(room: string, id: string): Promise<Retirement>;
+  /** Makes a retired file ready again, if its bytes are still there. */
+  reinstate(room: string, id: string): Promise<void>;
   /** Removes the bytes and all marks. */
   remove(room: string, id: string): Promise<void>;
 }

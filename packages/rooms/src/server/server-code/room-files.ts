@@ -9,8 +9,7 @@ import {
   type FileRef,
 } from '../../files/reference.ts';
 import type { Files } from '../files/api.ts';
-import { FileError, FilePending, fileIsGone } from '../files/contents/errors.ts';
-import { isFull } from '../files/contents/file-contents.ts';
+import { FileError, FilePending, fileIsGone, isFull } from '../files/contents/errors.ts';
 import type { Services } from '../services.ts';
 import type {
   AttachFileOptions,

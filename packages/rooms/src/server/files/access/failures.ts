@@ -1,6 +1,5 @@
 import { ClientClosed } from '@odradek/client';
-import { FileError } from '../contents/errors.ts';
-import { isFull } from '../contents/file-contents.ts';
+import { FileError, isFull } from '../contents/errors.ts';
 import type { Visitor } from './visitor.ts';
 
 /** Counts a failure, logs what an operator must know, and returns what the user may know. */

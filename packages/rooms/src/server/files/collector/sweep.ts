@@ -49,10 +49,12 @@ export class Sweeper {
       const isUnused = uses[at] !== 'now';
       const isMarked = file.unusedMs !== undefined;
       if (file.hasRemains) await contents.erase(room, file.id);
+      const isOver = this.#isOver(file, uses[at]!);
+      if (file.isRetired && !isOver) await contents.reinstate(room, file.id);
       if (isUnused !== isMarked) {
         const sinceMs = isUnused ? this.#services.clock.wallTimeMs() : undefined;
         await contents.markUnused(room, file.id, sinceMs);
-      } else if (this.#isOver(file, uses[at]!)) await this.#remove(file);
+      } else if (isOver) await this.#remove(file);
     }
   }
 
@@ -70,10 +72,15 @@ export class Sweeper {
     const lastUse = async (): Promise<LastUse> => (await this.#lastUses({ room, ids: [id] }))[0]!;
     // The files in front of this one may have taken long.
     if (!this.#isOver(file, await lastUse())) return;
-    await this.#contents.remove(room, id);
-    if ((await lastUse()) !== 'now') return;
-    const message = 'a record refers to a file that was just removed as unused, and is pending now';
-    this.#services.logger.error(message, { room, id });
+    const retirement = await this.#contents.retire(room, id);
+    // This answer has each reference that was written while the file was still ready.
+    const use = await lastUse().catch(async (error: unknown) => {
+      await retirement.undo();
+      throw error;
+    });
+    if (!this.#isOver(file, use)) await retirement.undo();
+    // The next sweep also sees the write of one who has found the file ready a moment ago.
+    else if (!retirement.canWait) await retirement.finish();
   }
 }
 

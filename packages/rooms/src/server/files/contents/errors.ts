@@ -47,6 +47,9 @@ export class FileError extends Error {
   }
 }
 
+export const isFull = (error: unknown): boolean =>
+  (error as { code?: unknown } | null | undefined)?.code === 'ENOSPC';
+
 export const fileIsGone = (): FileError => new FileError('Gone', 'the file has been erased');
 
 /** A handler that throws this is called again when the file has arrived. */

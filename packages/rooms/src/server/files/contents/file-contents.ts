@@ -5,11 +5,12 @@ import { fileKeyOf, hashOfBlocks } from '../../../files/identity.ts';
 import type { FileRef } from '../../../files/reference.ts';
 import { Turns } from '../../users/turns.ts';
 import type { FileContents } from '../api.ts';
-import { FileError, fileIsGone } from './errors.ts';
+import { FileError, fileIsGone, isFull } from './errors.ts';
 import { FileFolder, isMark, type Standing } from './file-folder.ts';
 import { GONE, prefixOfApp, prefixOfFile, prefixOfRoom, tagOf, type Part } from './layout.ts';
 import { PartCutter, type Cut, type Sha256 } from './part-cutter.ts';
 import { hasAll, progressOf, type Progress } from './progress.ts';
+import { reinstate, retire } from './retirement.ts';
 import { storedFiles } from './stored-files.ts';
 import { Upload, putPart } from './upload.ts';
 
@@ -88,6 +89,8 @@ export function createFileContents(options: FileContentsOptions): FileContents {
       });
       await folder.deleteBytes();
     },
+    retire: async (room, id) => retire(folderOf(room, id)),
+    reinstate: async (room, id) => reinstate(folderOf(room, id)),
     async remove(room, id) {
       const folder = folderOf(room, id);
       await folder.deleteBytes();
@@ -95,9 +98,6 @@ export function createFileContents(options: FileContentsOptions): FileContents {
     },
   };
 }
-
-export const isFull = (error: unknown): boolean =>
-  (error as { code?: unknown } | null | undefined)?.code === 'ENOSPC';
 
 /** An empty file needs no upload. A client of tus would not send one. */
 async function standingOf(folder: FileFolder, file: FileRef): Promise<Standing> {

@@ -90,7 +90,7 @@ export const isMark = (entry: Entry | undefined): boolean =>
 
 const isManifest = (name: string): boolean => entryOf(name)?.kind === 'manifest';
 
-function partsIn(manifest: Uint8Array): readonly Part[] {
+export function partsIn(manifest: Uint8Array): readonly Part[] {
   try {
     const stored = JSON.parse(utf8Decode(manifest)) as { version: number; parts: string[] };
     if (stored.version !== MANIFEST_VERSION) throw new Error(`it has version ${stored.version}`);

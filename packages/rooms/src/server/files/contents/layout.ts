@@ -24,6 +24,7 @@ export type Entry =
   | { readonly kind: 'gone' }
   | { readonly kind: 'manifest'; readonly tag: string }
   | { readonly kind: 'rejected'; readonly tag: string; readonly attempt: number }
+  | { readonly kind: 'retired'; readonly tag: string }
   | { readonly kind: 'unused'; readonly sinceMs: number };
 
 export const GONE: Entry = { kind: 'gone' };
@@ -40,6 +41,8 @@ export function nameOf(entry: Entry): string {
       return `part-${entry.tag}-${entry.attempt}-${entry.start}-${entry.end}-${entry.hash}`;
     case 'rejected':
       return `rejected-${entry.tag}-${entry.attempt}`;
+    case 'retired':
+      return `retired-${entry.tag}`;
     case 'unused':
       return `unused-${entry.sinceMs}`;
   }
@@ -53,6 +56,7 @@ export function entryOf(name: string): Entry | undefined {
     { kind: 'manifest', tag },
     { kind: 'part', tag, attempt: Number(attempt), start: Number(start), end: Number(end), hash },
     { kind: 'rejected', tag, attempt: Number(attempt) },
+    { kind: 'retired', tag },
     { kind: 'unused', sinceMs: Number(tag) },
   ];
   return candidates.find((entry) => entry.kind === kind && nameOf(entry) === name);

@@ -27,6 +27,9 @@ function including(file: StoredFile, entry: Entry | undefined, modifiedMs: numbe
     return { ...file, unusedMs: Math.max(file.unusedMs ?? 0, entry.sinceMs) };
   if (isMark(entry)) return { ...file, status: 'gone' };
   if (file.status === 'gone') return { ...file, hasRemains: true };
+  if (entry?.kind === 'retired') return { ...file, isRetired: true };
+  // The collector writes this mark, too.
+  if (entry?.kind === 'rejected') return file;
   const status = entry?.kind === 'manifest' ? 'ready' : file.status;
   return { ...file, status, modifiedMs: Math.max(file.modifiedMs, modifiedMs) };
 }
