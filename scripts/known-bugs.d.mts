@@ -5,6 +5,7 @@
 
 export const DEVICE_BUGS: readonly { readonly name: string; readonly seed: number }[];
 export const KNOWN_BUGS: readonly { readonly name: string }[];
+export const FILE_BUGS: readonly { readonly name: string; readonly seed: number }[];
 export const RELEASE_BUGS: readonly { readonly name: string; readonly seed: number }[];
 export const ROOM_BUGS: readonly {
   readonly name: string;

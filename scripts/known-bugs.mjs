@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { loadSources } from './generate/load.mjs';
 import { root } from './tree.mjs';
 
-const [{ ACTOR_BUGS, DEVICE_BUGS, KNOWN_BUGS, RELEASE_BUGS, ROOM_BUGS, applyEdits }] =
+const [{ ACTOR_BUGS, DEVICE_BUGS, FILE_BUGS, KNOWN_BUGS, RELEASE_BUGS, ROOM_BUGS, applyEdits }] =
   await loadSources(['packages/simulator/src/known-bugs/index.ts']);
-export { DEVICE_BUGS, KNOWN_BUGS, RELEASE_BUGS, ROOM_BUGS };
+export { DEVICE_BUGS, FILE_BUGS, KNOWN_BUGS, RELEASE_BUGS, ROOM_BUGS };
 
 /** Loads the modules at `paths` (relative to the root) and adds the bugs in `names`. Each call returns new modules. */
 export async function loadWithKnownBugs(paths, names) {
@@ -39,9 +39,14 @@ export async function loadWithKnownBugs(paths, names) {
 }
 
 function bugNamed(name) {
-  const bug = [...KNOWN_BUGS, ...ACTOR_BUGS, ...ROOM_BUGS, ...RELEASE_BUGS, ...DEVICE_BUGS].find(
-    (it) => it.name === name,
-  );
+  const bug = [
+    ...KNOWN_BUGS,
+    ...ACTOR_BUGS,
+    ...ROOM_BUGS,
+    ...RELEASE_BUGS,
+    ...DEVICE_BUGS,
+    ...FILE_BUGS,
+  ].find((it) => it.name === name);
   if (bug === undefined)
     throw new Error(
       `unknown bug "${name}": choose from ${KNOWN_BUGS.map((it) => it.name).join(', ')}`,

@@ -281,7 +281,7 @@ export const CAMPAIGNS = [
   },
   {
     name: 'file-model',
-    what: 'generated references, uploads, erasures, crashes and restores, after each of which every user asks for every file',
+    what: 'generated references, uploads, erasures, crashes and restores, between which users ask for files that they may and may not see',
     test: 'test/rooms/model/files/files.test.ts',
     rounds: 40,
   },

@@ -33,17 +33,17 @@ export const blobOf = (bytes: Buffer, type = ''): TestBlob => ({
 });
 
 export const virtualBlobs = (random: Random, urls = new Map<string, TestBlob>()): Blobs => ({
-      sha256: async (bytes) => createHash('sha256').update(bytes).digest(),
-      join: (parts, type) =>
-        blobOf(Buffer.concat(parts.map((it) => (it as TestBlob).bytes ?? it)), type),
-      objectUrlOf(blob) {
-        const url = `blob:${random.uint32()}`;
-        urls.set(url, blob as TestBlob);
-        return url;
-      },
-      dataUrlOf: async (_, type) => `data:${type}`,
-      revoke: (url) => urls.delete(url),
-    });
+  sha256: async (bytes) => createHash('sha256').update(bytes).digest(),
+  join: (parts, type) =>
+    blobOf(Buffer.concat(parts.map((it) => (it as TestBlob).bytes ?? it)), type),
+  objectUrlOf(blob) {
+    const url = `blob:${random.uint32()}`;
+    urls.set(url, blob as TestBlob);
+    return url;
+  },
+  dataUrlOf: async (_, type) => `data:${type}`,
+  revoke: (url) => urls.delete(url),
+});
 
 export class TestServer implements FileServer {
   readonly needsTickets = true;

@@ -14,6 +14,7 @@ import { SHARE_GROUP_BUGS } from './share-groups.ts';
 
 export { ACTOR_BUGS } from './actors.ts';
 export { DEVICE_BUGS } from './devices.ts';
+export { FILE_BUGS } from './files.ts';
 export { RELEASE_BUGS } from './releases.ts';
 export { ROOM_BUGS } from './rooms.ts';
 export { applyEdits, occurrencesOf } from './source-edits.ts';

@@ -6,6 +6,7 @@ import {
   KNOWN_BUGS,
   occurrencesOf,
   DEVICE_BUGS,
+  FILE_BUGS,
   RELEASE_BUGS,
   ROOM_BUGS,
 } from './index.ts';
@@ -36,16 +37,20 @@ Then check that the simulator still finds the bug: ${searchFor(bug)}
 `;
 
 describe('the source edits of the known bug', () => {
-  it.each([...KNOWN_BUGS, ...ACTOR_BUGS, ...ROOM_BUGS, ...RELEASE_BUGS, ...DEVICE_BUGS])(
-    '$name fit the production code',
-    ({ name, edits }) => {
-      expect(edits.length).toBeGreaterThan(0);
-      for (const { file, find } of edits) {
-        const count = occurrencesOf(find, sourceOf(file));
-        if (count !== 1) expect.unreachable(howToAdapt(name, file, find, count));
-      }
-    },
-  );
+  it.each([
+    ...KNOWN_BUGS,
+    ...ACTOR_BUGS,
+    ...ROOM_BUGS,
+    ...RELEASE_BUGS,
+    ...DEVICE_BUGS,
+    ...FILE_BUGS,
+  ])('$name fit the production code', ({ name, edits }) => {
+    expect(edits.length).toBeGreaterThan(0);
+    for (const { file, find } of edits) {
+      const count = occurrencesOf(find, sourceOf(file));
+      if (count !== 1) expect.unreachable(howToAdapt(name, file, find, count));
+    }
+  });
 });
 
 describe('a source edit', () => {

@@ -31,7 +31,7 @@ export const appOf = ({ managers, banned }: Pick<Model, 'managers' | 'banned'>):
     limits: { unusedFileMs: UNUSED_MS, user: { requestsPerSecond: 10_000 } },
     rooms: {
       'team/:id': {
-        read: ({ id }, { room }) => !banned.has(`${id} ${room}`),
+        read: (user, { id }) => !banned.has(`${user.id} team/${id}`),
         view: {
           cards: (user, { value }) => user.isManager || (!value.isPrivate && { except: ['scan'] }),
           comments: childOf(cards, 'card'),

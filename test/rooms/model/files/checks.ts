@@ -29,10 +29,18 @@ export function checkBucket(site: Site): void {
   const keys = keysWithBytes(site);
   for (const key of keys) {
     const owners = files.filter((file) => isKeyOf(file, key));
-    check('erasure', owners.some((it) => it.mayHaveBytes), `The store has ${key}: ${owners.map(labelOf).join()}`);
+    check(
+      'erasure',
+      owners.some((it) => it.mayHaveBytes),
+      `The store has ${key}: ${owners.map(labelOf).join()}`,
+    );
   }
   for (const file of files.filter((it) => isSurely(it, 'ready')))
-    check('keeping', keys.some((key) => isKeyOf(file, key)), `The store lacks ${labelOf(file)}`);
+    check(
+      'keeping',
+      keys.some((key) => isKeyOf(file, key)),
+      `The store lacks ${labelOf(file)}`,
+    );
 }
 
 function checkStatus({ model }: Site, user: string, file: File, status: string): void {
@@ -48,15 +56,26 @@ function checkStatus({ model }: Site, user: string, file: File, status: string):
   check(promise, file.statuses.includes(status as Status), finding);
 }
 
-async function checkUser(site: Site, user: string): Promise<File[]> {
+/** The files whose answer should have changed for this user, and some of the others. */
+function filesToAsk(site: Site, user: string, isChosen: () => boolean): File[] {
+  const { model, expectations } = site;
+  return model.files.filter((file, at) => {
+    const expected = [model.sees(user, file), model.isReferenced(file), file.statuses].join();
+    const hasChanged = expectations.get(`${user} ${at}`) !== expected;
+    expectations.set(`${user} ${at}`, expected);
+    return hasChanged || isChosen();
+  });
+}
+
+async function checkUser(site: Site, user: string, files: readonly File[]): Promise<File[]> {
   const { model } = site;
   const requests = site.requestsOf(user);
-  const statuses = await requests.statuses(model.files);
+  const statuses = await requests.statuses(files);
+  model.age(site.nowMs);
   const read: File[] = [];
-  const downloads = model.files.map(async (file, at) => {
+  const downloads = files.map(async (file, at) => {
     const got = await requests.download(file).catch(problemOf);
     const finding = `${user} gets ${typeof got === 'string' ? got : 'bytes'} for ${labelOf(file)}`;
-    model.age(site.nowMs);
     checkStatus(site, user, file, statuses[at]!);
     if (!model.sees(user, file)) {
       check('access', got === 'Missing', finding);
@@ -78,15 +97,15 @@ async function checkUser(site: Site, user: string): Promise<File[]> {
 const byName = (items: readonly Item[]): object =>
   Object.fromEntries(items.map((it) => [nameOf(it), it.value]));
 
-/** Each user asks for each file that has ever been made. */
-export async function checkAll(site: Site): Promise<void> {
+export async function checkAll(site: Site, isChosen: () => boolean): Promise<void> {
   const { model, world } = site;
   deepStrictEqual(world.violation, undefined);
   deepStrictEqual(byName(await site.storedItems()), byName(model.items));
   model.age(site.nowMs);
   model.noteUses(site.nowMs);
   checkBucket(site);
-  const read = await world.result(Promise.all(USERS.map((user) => checkUser(site, user))));
+  const checks = USERS.map((user) => checkUser(site, user, filesToAsk(site, user, isChosen)));
+  const read = await world.result(Promise.all(checks));
   // Whatever the collector was free to do before, a file that was read through a reference must now stay.
   for (const file of read.flat()) file.statuses = ['ready'];
 }

@@ -10,7 +10,13 @@ import { blobOf, virtualBlobs, type TestBlob } from '../../devices/virtual-files
 import { ROOMS, type File, type Reference } from './model.ts';
 import { Requests, bodyOf, problemOf } from './requests.ts';
 
-const HTTP_STATUSES: Record<string, number> = { Missing: 404, Pending: 409, Conflict: 409, Gone: 410, Mismatch: 460 };
+const HTTP_STATUSES: Record<string, number> = {
+  Missing: 404,
+  Pending: 409,
+  Conflict: 409,
+  Gone: 410,
+  Mismatch: 460,
+};
 
 export class Device {
   readonly user: string;

@@ -8,7 +8,13 @@ import type { Operation, Step } from './site.ts';
 import { anyOf, newFile, textOf } from './values.ts';
 import { asServer } from './writes.ts';
 
-export const COURSES = ['undisturbed', 'during an upload', 'with a crash', 'repeated after an outage', 'finished after an outage'] as const;
+export const COURSES = [
+  'undisturbed',
+  'during an upload',
+  'with a crash',
+  'repeated after an outage',
+  'finished after an outage',
+] as const;
 
 /** A server takes up an unfinished erasure within this time after its start. */
 const FINISH_MS = 5000;
@@ -36,7 +42,12 @@ const ofRoom: Plan = ({ site: { model }, room }) => ({
 const ofEvent: Plan = ({ site, random }, given) => {
   const { model, nowMs } = site;
   const all = [...model.items, ...model.formers].filter(({ table }) => table === 'events');
-  const event = given ?? anyOf(random, all.filter((it) => !model.obscureEvents.has(nameOf(it))));
+  const event =
+    given ??
+    anyOf(
+      random,
+      all.filter((it) => !model.obscureEvents.has(nameOf(it))),
+    );
   if (event === undefined) return undefined;
   const versions = all.filter((it) => nameOf(it) === nameOf(event));
   return {
@@ -52,7 +63,7 @@ const ofEvent: Plan = ({ site, random }, given) => {
 
 const ofAuthor: Plan = ({ site, random, device: { user } }) => {
   const { model, nowMs } = site;
-  const kept = random.pick([undefined, undefined, 'cards', 'comments', 'events']);
+  const kept = random.pick(['nothing', 'nothing', 'cards', 'comments', 'events']);
   const policyOf = (table: string): 'keep' | 'erase' => (table === kept ? 'keep' : 'erase');
   const options = {
     rows: { cards: policyOf('cards'), 'cards/comments': policyOf('comments') },
@@ -66,7 +77,8 @@ const ofAuthor: Plan = ({ site, random, device: { user } }) => {
       const left = new Set((await site.storedItems()).map(nameOf));
       for (const item of model.items)
         if (!left.has(nameOf(item))) model.set(item, null, site.since(nowMs));
-      for (const former of model.formers) if (!model.at(former)) model.obscureEvents.add(nameOf(former));
+      for (const former of model.formers)
+        if (!model.at(former)) model.obscureEvents.add(nameOf(former));
       const keeping = model.items.filter(({ table }) => table === kept);
       return model.files.filter((it) => it.owner === user && !model.isUsed(it, keeping));
     },
@@ -77,7 +89,11 @@ const ofAuthor: Plan = ({ site, random, device: { user } }) => {
 async function beginUpload(step: Step): Promise<{ event: Item; ended: Promise<unknown> }> {
   const { site, random, room, device } = step;
   const file = await newFile(step, 'requests');
-  const event = await asServer(site, { room, table: 'events', key: '', value: { photo: file.ref } }, device.user);
+  const event = await asServer(
+    site,
+    { room, table: 'events', key: '', value: { photo: file.ref } },
+    device.user,
+  );
   const delayMs = random.below(random.pick([50, 300, 1500]));
   async function* body(): AsyncIterable<Uint8Array> {
     file.mayHaveBytes = true;
@@ -85,14 +101,25 @@ async function beginUpload(step: Step): Promise<{ event: Item; ended: Promise<un
     await site.world.scheduler.sleep(delayMs);
     yield* bodyOf(file.bytes.subarray(10));
   }
-  const ended = site.requestsOf(device.user).append(file, 0, body()).then(() => (file.statuses = ['ready']), String);
+  const ended = site
+    .requestsOf(device.user)
+    .append(file, 0, body())
+    .then(() => (file.statuses = ['ready']), String);
   await site.world.until(() => file.mayHaveBytes);
   return { event, ended };
 }
 
-async function carryOut({ site, random }: Step, erasure: Erasure, course: (typeof COURSES)[number]): Promise<void> {
+async function carryOut(
+  { site, random }: Step,
+  erasure: Erasure,
+  course: (typeof COURSES)[number],
+): Promise<void> {
   const { world, bucket } = site;
-  const attempt = (): Promise<boolean> => erasure.call(site.anyServer()).then(({ isErased }) => isErased, () => false);
+  const attempt = (): Promise<boolean> =>
+    erasure.call(site.anyServer()).then(
+      ({ isErased }) => isErased,
+      () => false,
+    );
   if (course === 'with a crash') {
     void attempt();
     await world.wait(random.below(random.pick([30, 200])));
@@ -112,22 +139,24 @@ async function carryOut({ site, random }: Step, erasure: Erasure, course: (typeo
   check('erasure', result.isErased, `The result is ${textOf(result)}`);
 }
 
-const erasing = (plan: Plan): Operation[1] => async (step) => {
-  const { site, random } = step;
-  const { model, world } = site;
-  const course = random.pick(COURSES);
-  const upload = course === 'during an upload' ? await beginUpload(step) : undefined;
-  const erasure = plan(step, upload?.event);
-  if (erasure === undefined) return undefined;
-  const before = model.items;
-  await carryOut(step, erasure, course);
-  if (upload) await world.result(upload.ended);
-  model.age(site.nowMs);
-  for (const file of await erasure.apply()) model.erase(file, before);
-  model.doubtFormers();
-  site.count(course);
-  return `${erasure.text}, ${course}`;
-};
+const erasing =
+  (plan: Plan): Operation[1] =>
+  async (step) => {
+    const { site, random } = step;
+    const { model, world } = site;
+    const course = random.pick(COURSES);
+    const upload = course === 'during an upload' ? await beginUpload(step) : undefined;
+    const erasure = plan(step, upload?.event);
+    if (erasure === undefined) return undefined;
+    const before = model.items;
+    await carryOut(step, erasure, course);
+    if (upload) await world.result(upload.ended);
+    model.age(site.nowMs);
+    for (const file of await erasure.apply()) model.erase(file, before);
+    model.doubtFormers();
+    site.count(course);
+    return `${erasure.text}, ${course}`;
+  };
 
 export const ERASURES: Record<string, Operation> = {
   'the room is deleted': [1, erasing(ofRoom)],

@@ -41,10 +41,14 @@ async function awaitCollection({ site }: Step): Promise<string> {
 /** Server code refers to a file while the collector's first deletion is on its way to the store. */
 async function raceWithCollector({ site, random }: Step): Promise<string | undefined> {
   const { model, world, bucket } = site;
-  const file = anyOf(random, model.files.filter((it) => isSurely(it, 'ready') && !model.isUsed(it)));
+  const file = anyOf(
+    random,
+    model.files.filter((it) => isSurely(it, 'ready') && !model.isUsed(it)),
+  );
   if (file === undefined) return undefined;
   const held: (() => void)[] = [];
-  const hasBytes = (key: string): boolean => isKeyOf(file, key) && Boolean(world.blobs.objects.get(key)?.bytes.length);
+  const hasBytes = (key: string): boolean =>
+    isKeyOf(file, key) && Boolean(world.blobs.objects.get(key)?.bytes.length);
   bucket.beforeDeletion = async (keys) => {
     if (keys.some(hasBytes)) await new Promise<void>((resolve) => held.push(resolve));
   };
@@ -66,7 +70,12 @@ async function compact({ site }: Step): Promise<string> {
   const { world, model } = site;
   const { cluster } = startClient(world.environment, 'operator', world.newName('operator'));
   const setLag = (ms: number): Promise<unknown> =>
-    world.result(new Admin(cluster).alterConfig({ topic: 'cards' }, { 'min.compaction.lag.ms': `${ms}`, 'max.compaction.lag.ms': `${ms + 500}` }));
+    world.result(
+      new Admin(cluster).alterConfig(
+        { topic: 'cards' },
+        { 'min.compaction.lag.ms': `${ms}`, 'max.compaction.lag.ms': `${ms + 500}` },
+      ),
+    );
   await setLag(0);
   await world.wait(1000);
   // A segment is closed, and can be cleaned, only when a record follows.
@@ -121,7 +130,10 @@ async function restoreWithDevices(step: Step): Promise<string | undefined> {
 
 export const EVENTS: Record<string, Operation> = {
   'changes the role': [2, (step) => toggle(step, step.site.model.managers, step.device.user)],
-  'loses or regains the room': [2, (step) => toggle(step, step.site.model.banned, `${step.device.user} ${step.room}`)],
+  'loses or regains the room': [
+    2,
+    (step) => toggle(step, step.site.model.banned, `${step.device.user} ${step.room}`),
+  ],
   'a while passes': [2, waitAWhile],
   'unused files are collected': [1, awaitCollection],
   'a reference races with the collector': [1, raceWithCollector],

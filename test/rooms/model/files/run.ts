@@ -36,7 +36,9 @@ export async function runSeed({ seed, counts = {} }: RunOptions): Promise<void> 
   const random = new SeededRandom(seed, 'files');
   const site = new Site(seed, counts);
   const { world } = site;
-  const weighted = Object.entries(OPERATIONS).flatMap(([name, [weight]]) => Array<string>(weight).fill(name));
+  const weighted = Object.entries(OPERATIONS).flatMap(([name, [weight]]) =>
+    Array<string>(weight).fill(name),
+  );
   const names = [
     ...Array<string>(FIRST_WRITES).fill('server code writes'),
     ...Array.from({ length: STEPS }, () => random.pick(weighted)),
@@ -55,7 +57,8 @@ export async function runSeed({ seed, counts = {} }: RunOptions): Promise<void> 
       if (done === undefined) continue;
       lines.push(`${line} ${done}`);
       await world.wait(REST_MS);
-      await checkAll(site);
+      const share = name in EVENTS || name in ERASURES ? 0.5 : 0.05;
+      await checkAll(site, () => random.happens(share));
       site.count(name);
     }
     site.count(site.layout);

@@ -27,6 +27,8 @@ export class Site {
   readonly layout: keyof typeof ALL_LAYOUTS;
   readonly world: RoomsWorld;
   readonly bucket: Bucket;
+  /** By user and file, what the model has expected at the last check. */
+  readonly expectations = new Map<string, string>();
   devices: readonly Device[] = [];
   restore: (() => Promise<void>) | undefined;
   readonly #random: SeededRandom;

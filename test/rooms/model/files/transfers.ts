@@ -11,7 +11,10 @@ const REVIEW_MS = 3000;
 /** A file that waits for its owner's requests. */
 function awaitedFile({ site: { model }, random }: Step): File | undefined {
   const open = model.files.filter((it) => isSurely(it, 'pending') && model.isReferenced(it));
-  return anyOf(random, open.filter((it) => it.owner !== null && it.ref.size === it.bytes.length));
+  return anyOf(
+    random,
+    open.filter((it) => it.owner !== null && it.ref.size === it.bytes.length),
+  );
 }
 
 async function* cutOff(bytes: Uint8Array): AsyncIterable<Uint8Array> {
@@ -19,28 +22,32 @@ async function* cutOff(bytes: Uint8Array): AsyncIterable<Uint8Array> {
   throw new Error('the connection is lost');
 }
 
-const uploading = (kind: 'rest' | 'part' | 'wrong'): Operation[1] => async (step) => {
-  const { site, random } = step;
-  const file = awaitedFile(step);
-  if (file === undefined) return undefined;
-  const ask = (): Promise<number> => site.world.result(site.requestsOf(file.owner!).offset(file));
-  const start = await ask();
-  const rest = file.bytes.subarray(start);
-  const part = rest.subarray(0, random.below(rest.length));
-  const { body, answer, offset } = {
-    rest: { body: bodyOf(rest), answer: file.ref.size, offset: file.ref.size },
-    part: { body: cutOff(part), answer: 'Unavailable', offset: start + part.length },
-    wrong: { body: bodyOf(rest.map((byte) => byte ^ 1)), answer: 'Mismatch', offset: 0 },
-  }[kind];
-  const got = await site.world.result(site.requestsOf(file.owner!).append(file, start, body).catch(problemOf));
-  const reached = await ask();
-  const finding = `${labelOf(file)} from ${start}: ${got}, and then at ${reached}`;
-  check('service', got === answer && reached === offset, finding);
-  file.mayHaveBytes = true;
-  if (kind === 'rest') file.statuses = ['ready'];
-  if (kind === 'rest' && start > 0) site.count('resumed upload');
-  return finding;
-};
+const uploading =
+  (kind: 'rest' | 'part' | 'wrong'): Operation[1] =>
+  async (step) => {
+    const { site, random } = step;
+    const file = awaitedFile(step);
+    if (file === undefined) return undefined;
+    const ask = (): Promise<number> => site.world.result(site.requestsOf(file.owner!).offset(file));
+    const start = await ask();
+    const rest = file.bytes.subarray(start);
+    const part = rest.subarray(0, random.below(rest.length));
+    const { body, answer, offset } = {
+      rest: { body: bodyOf(rest), answer: file.ref.size, offset: file.ref.size },
+      part: { body: cutOff(part), answer: 'Unavailable', offset: start + part.length },
+      wrong: { body: bodyOf(rest.map((byte) => byte ^ 1)), answer: 'Mismatch', offset: 0 },
+    }[kind];
+    const got = await site.world.result(
+      site.requestsOf(file.owner!).append(file, start, body).catch(problemOf),
+    );
+    const reached = await ask();
+    const finding = `${labelOf(file)} from ${start}: ${got}, and then at ${reached}`;
+    check('service', got === answer && reached === offset, finding);
+    file.mayHaveBytes = true;
+    if (kind === 'rest') file.statuses = ['ready'];
+    if (kind === 'rest' && start > 0) site.count('resumed upload');
+    return finding;
+  };
 
 async function uploadIntoCrash(step: Step): Promise<string | undefined> {
   const { site, random } = step;
@@ -60,9 +67,14 @@ async function uploadIntoCrash(step: Step): Promise<string | undefined> {
 async function uploadWithoutRight({ site, random, device }: Step): Promise<string | undefined> {
   const { model, world } = site;
   const isForbidden = (it: File): boolean => it.owner !== device.user || !model.isReferenced(it);
-  const file = anyOf(random, model.files.filter((it) => isForbidden(it) || isSurely(it, 'gone')));
+  const file = anyOf(
+    random,
+    model.files.filter((it) => isForbidden(it) || isSurely(it, 'gone')),
+  );
   if (file === undefined) return undefined;
-  const got = await world.result(site.requestsOf(device.user).append(file, 0, bodyOf(file.bytes)).catch(problemOf));
+  const got = await world.result(
+    site.requestsOf(device.user).append(file, 0, bodyOf(file.bytes)).catch(problemOf),
+  );
   const finding = `The upload of ${labelOf(file)} gives ${got}`;
   if (isForbidden(file)) check('access', got === 'Missing', finding);
   else check('erasure', got === 'Gone', finding);
@@ -71,7 +83,9 @@ async function uploadWithoutRight({ site, random, device }: Step): Promise<strin
 
 async function readOnDevice({ site, device }: Step): Promise<string | undefined> {
   const { model, world } = site;
-  const files = model.files.filter((it) => it.source !== 'forgery' && isSurely(it, 'ready') && model.sees(device.user, it));
+  const files = model.files.filter(
+    (it) => it.source !== 'forgery' && isSurely(it, 'ready') && model.sees(device.user, it),
+  );
   if (!device.isOnline || files.length === 0) return undefined;
   for (const file of files) {
     const bytes = await world.result(device.read(file));
@@ -97,7 +111,11 @@ export async function reconnect(step: Step): Promise<string> {
   for (const file of copies) {
     const isErased = isSurely(file, 'gone');
     if (!isErased && (outcomes !== '' || !hidden.includes(file))) continue;
-    check(isErased ? 'erasure' : 'access', !device.hasCopyOf(file), `The device of ${user} keeps ${labelOf(file)}`);
+    check(
+      isErased ? 'erasure' : 'access',
+      !device.hasCopyOf(file),
+      `The device of ${user} keeps ${labelOf(file)}`,
+    );
     site.count(isErased ? 'erased copy of a device' : 'hidden copy of a device');
   }
   return outcomes;

@@ -16,7 +16,10 @@ export const anyOf = <T>(random: SeededRandom, all: readonly T[]): T | undefined
 export const textOf = (value: unknown): string =>
   JSON.stringify(value, (_, it: Partial<Reference> | null) => (it?.hash ? it.name : it));
 
-export async function newFile({ site, random, device, room }: Step, source: File['source']): Promise<File> {
+export async function newFile(
+  { site, random, device, room }: Step,
+  source: File['source'],
+): Promise<File> {
   const { model, world, nowMs } = site;
   const bytes = Buffer.from(random.bytes(20 + random.below(200)));
   const name = `${source}${model.files.length}`;
@@ -24,7 +27,11 @@ export async function newFile({ site, random, device, room }: Step, source: File
   const owner = source === 'server' ? random.pick([...USERS, null]) : device.user;
   const attach = async (): Promise<Reference> => {
     if (source === 'device') return device.attach(room, name, bytes);
-    if (source === 'server') return site.anyServer().room(room).attach(bytes, { name, type, ...(owner && { owner }) });
+    if (source === 'server')
+      return site
+        .anyServer()
+        .room(room)
+        .attach(bytes, { name, type, ...(owner && { owner }) });
     const hash = sha256(sha256(bytes)).toString('hex');
     return { id: newFileId(random, owner), name, type, size: bytes.length, hash };
   };
@@ -33,16 +40,22 @@ export async function newFile({ site, random, device, room }: Step, source: File
 
 function forged({ site, random, room }: Step, file: File): File {
   const { model } = site;
-  const change = file.room === room ? random.pick([{ size: file.ref.size - 1 }, { type: 'text/plain' }]) : {};
+  const change =
+    file.room === room ? random.pick([{ size: file.ref.size - 1 }, { type: 'text/plain' }]) : {};
   const ref = { ...file.ref, ...change, name: `forgery${model.files.length}-${file.ref.name}` };
-  return model.fileOf(room, ref) ?? model.add({ ...file, room, ref, source: 'forgery' }, file.usedMs);
+  return (
+    model.fileOf(room, ref) ?? model.add({ ...file, room, ref, source: 'forgery' }, file.usedMs)
+  );
 }
 
 export async function anyReference(step: Step, isOfServer = false): Promise<Reference> {
   const { site, random, room } = step;
   const { files } = site.model;
   if (files.length > 0 && random.happens(0.12)) return forged(step, random.pick(files)).ref;
-  const known = anyOf(random, files.filter((it) => it.room === room));
+  const known = anyOf(
+    random,
+    files.filter((it) => it.room === room),
+  );
   if (known && random.happens(0.55)) return known.ref;
   const usual = isOfServer ? 'server' : 'device';
   return (await newFile(step, random.happens(0.3) ? 'requests' : usual)).ref;

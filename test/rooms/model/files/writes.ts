@@ -26,14 +26,20 @@ interface Sent {
 
 const outboxes = new WeakMap<Device, readonly Sent[]>();
 
-
 async function send({ site, device }: Step, write: Write): Promise<RoomWrite> {
   const { kind, table, key, value, from } = write;
   const room = device.front.room(write.room);
   const { events } = TOPICS;
-  if (kind === 'move') return room.mutate(movePhoto, { from: from!, to: key, ...(value!.photo && { photo: value!.photo }) });
+  if (kind === 'move')
+    return room.mutate(movePhoto, {
+      from: from!,
+      to: key,
+      ...(value!.photo && { photo: value!.photo }),
+    });
   if (table !== 'events')
-    return kind === 'update' ? room.update(TOPICS[table], key, value!) : room.publish(TOPICS[table], { key, value });
+    return kind === 'update'
+      ? room.update(TOPICS[table], key, value!)
+      : room.publish(TOPICS[table], { key, value });
   if (key === NEW_EVENT) return room.publish(events, { value: value! });
   const all = await site.anyServer().room(write.room).read(events);
   const event = { ...all.find(({ offset }) => offset === Number(key))!, id: key };
@@ -85,7 +91,13 @@ export async function settle({ site, device }: Step, fromMs: number): Promise<st
   outboxes.delete(device);
   const outcomes = await world.result(Promise.all(all.map(({ handle }) => handle.settled())));
   const span = site.since(fromMs);
-  const drafts = model.files.filter((it) => device.hasCopyOf(it) && it.source === 'device' && !it.wasReferenced && isSurely(it, 'pending'));
+  const drafts = model.files.filter(
+    (it) =>
+      device.hasCopyOf(it) &&
+      it.source === 'device' &&
+      !it.wasReferenced &&
+      isSurely(it, 'pending'),
+  );
   // A write may be judged before the one in front of it is stored.
   const verdicts = all.map(() => new Set<boolean | undefined>());
   for (const [at, outcome] of outcomes.entries()) {
@@ -133,24 +145,42 @@ export async function asServer(site: Site, item: Item, author?: string): Promise
   const { model, world, nowMs } = site;
   const { room, table, key, value } = item;
   const message = { value, ...(table !== 'events' && { key }), ...(author && { author }) };
-  const { offset } = await world.result(site.anyServer().room(room).publish(TOPICS[table], message));
+  const { offset } = await world.result(
+    site.anyServer().room(room).publish(TOPICS[table], message),
+  );
   const stored = table === 'events' ? { ...item, key: `${offset}` } : item;
   model.set(stored, value, site.since(nowMs));
   return stored;
 }
 
-const placeIn = ({ room, random }: Step, table: Table): Place => ({ room, table, key: table === 'events' ? NEW_EVENT : random.pick(KEYS) });
+const placeIn = ({ room, random }: Step, table: Table): Place => ({
+  room,
+  table,
+  key: table === 'events' ? NEW_EVENT : random.pick(KEYS),
+});
 
-const publishing = (table: Table): Operation[1] => async (step) =>
-  asPage(step, { ...placeIn(step, table), kind: 'set', value: await anyValue(step, table) });
+const publishing =
+  (table: Table): Operation[1] =>
+  async (step) =>
+    asPage(step, { ...placeIn(step, table), kind: 'set', value: await anyValue(step, table) });
 
 /** Changes a record that the user sees. */
-const changing = (tables: readonly Table[], kind: Write['kind'], next: (step: Step, item: Item) => Promise<Value | null>): Operation[1] =>
+const changing =
+  (
+    tables: readonly Table[],
+    kind: Write['kind'],
+    next: (step: Step, item: Item) => Promise<Value | null>,
+  ): Operation[1] =>
   async (step) => {
     const { site, random, device } = step;
     const seen = site.model.items.filter((it) => site.model.shown(device.user, it));
-    const item = anyOf(random, seen.filter(({ table }) => tables.includes(table)));
-    return item && asPage(step, { ...item, kind, value: await next({ ...step, room: item.room }, item) });
+    const item = anyOf(
+      random,
+      seen.filter(({ table }) => tables.includes(table)),
+    );
+    return (
+      item && asPage(step, { ...item, kind, value: await next({ ...step, room: item.room }, item) })
+    );
   };
 
 async function writeAsServer(step: Step): Promise<string> {
@@ -173,7 +203,8 @@ async function undo(step: Step): Promise<string | undefined> {
   if (former === undefined) return undefined;
   const { room, table, key } = former;
   const { other: _, ...value } = former.value;
-  if (table !== 'events' && random.happens(0.5)) return asPage(step, { room, table, key, kind: 'set', value });
+  if (table !== 'events' && random.happens(0.5))
+    return asPage(step, { room, table, key, kind: 'set', value });
   const photo = random.pick(former.dropped);
   return asPage(step, { room, table: 'events', key: NEW_EVENT, kind: 'set', value: { photo } });
 }
@@ -182,8 +213,14 @@ export const WRITES: Record<string, Operation> = {
   'publishes a card': [6, publishing('cards')],
   'publishes a comment': [4, publishing('comments')],
   'publishes an event': [5, publishing('events')],
-  'updates a row': [4, changing(['cards', 'comments'], 'update', (step, it) => anyValue(step, it.table))],
-  'hides or shows a card': [3, changing(['cards'], 'update', async (_, it) => ({ isPrivate: !it.value.isPrivate }))],
+  'updates a row': [
+    4,
+    changing(['cards', 'comments'], 'update', (step, it) => anyValue(step, it.table)),
+  ],
+  'hides or shows a card': [
+    3,
+    changing(['cards'], 'update', async (_, it) => ({ isPrivate: !it.value.isPrivate })),
+  ],
   'edits an event': [4, changing(['events'], 'set', (step) => anyValue(step, 'events'))],
   'removes a record': [5, changing(TABLES, 'set', async () => null)],
   'calls a mutation': [4, move],
