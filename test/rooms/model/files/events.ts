@@ -11,7 +11,7 @@ import { asServer } from './writes.ts';
 
 /** By then the collector has removed a file that nothing refers to. */
 const COLLECTED_MS = 1.75 * UNUSED_MS;
-const RESENT_MS = 20_000;
+const RESENT_MS = 10_000;
 
 async function toggle({ site, device }: Step, set: Set<string>, member: string): Promise<string> {
   if (!set.delete(member)) set.add(member);

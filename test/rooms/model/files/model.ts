@@ -3,7 +3,7 @@ export const USERS = ['ann', 'bob', 'cy'];
 export const ROOMS = ['team/1', 'team/2'];
 export const TABLES = ['cards', 'comments', 'events'] as const;
 export const FIELDS = ['photo', 'images', 'scan'] as const;
-export const UNUSED_MS = 80_000;
+export const UNUSED_MS = 40_000;
 
 export type Table = (typeof TABLES)[number];
 export type Status = 'pending' | 'ready' | 'gone';
