@@ -1,6 +1,6 @@
 /** A user's page, with the product's outbox, queue of uploads and cache of files. */
 import { MemoryStorage, type RoomFront, type RoomStorage } from '@odradek/rooms/client';
-import { ClientPage, type RoomsWorld } from '@odradek/simulator/testing/rooms';
+import { ClientPage, SeededRandom, type RoomsWorld } from '@odradek/simulator/testing/rooms';
 import { DeviceFiles } from '../../../../packages/rooms/src/client/files/device-files.ts';
 import { HttpFailure } from '../../../../packages/rooms/src/client/files/failures.ts';
 import { roomFileOf } from '../../../../packages/rooms/src/client/files/format.ts';
@@ -37,7 +37,7 @@ export class Device {
       storage: this.#watchedStorage(),
       joinTabs: undefined,
       server: this.#serverBehind(new Requests(world, user, server)),
-      blobs: virtualBlobs(context.random),
+      blobs: virtualBlobs(new SeededRandom(1, user)),
     });
     this.front.files.part = this.#files;
   }

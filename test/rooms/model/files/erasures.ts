@@ -159,7 +159,7 @@ const erasing =
   };
 
 export const ERASURES: Record<string, Operation> = {
-  'the room is deleted': [1, erasing(ofRoom)],
-  'an event is erased': [3, erasing(ofEvent)],
+  'the room is deleted': [2, erasing(ofRoom)],
+  'an event is erased': [4, erasing(ofEvent)],
   'is erased': [2, erasing(ofAuthor)],
 };

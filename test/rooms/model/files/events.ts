@@ -136,7 +136,7 @@ export const EVENTS: Record<string, Operation> = {
   ],
   'a while passes': [2, waitAWhile],
   'unused files are collected': [1, awaitCollection],
-  'a reference races with the collector': [1, raceWithCollector],
+  'a reference races with the collector': [2, raceWithCollector],
   'the log is compacted': [2, compact],
   'a server dies': [1, ({ site }) => site.crash().then(() => '')],
   'a server loses its store': [2, ({ site }) => site.crash(true).then(() => '')],

@@ -37,7 +37,9 @@ export class Site {
   constructor(seed: number, counts: Record<string, number>) {
     this.#random = new SeededRandom(seed, 'site');
     this.#counts = counts;
-    this.layout = this.#random.pick(Object.keys(ALL_LAYOUTS) as Site['layout'][]);
+    // A run with peers takes several times as long.
+    const layouts = this.#random.happens(0.2) ? SHARED_LAYOUTS : LAYOUTS;
+    this.layout = this.#random.pick(Object.keys(layouts) as Site['layout'][]);
     this.world = new RoomsWorld({
       ...ALL_LAYOUTS[this.layout],
       seed,

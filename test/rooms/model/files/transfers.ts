@@ -3,18 +3,21 @@ import { check, labelOf } from './checks.ts';
 import { allow, isSurely, type File } from './model.ts';
 import { bodyOf, problemOf } from './requests.ts';
 import type { Operation, Step } from './site.ts';
-import { anyOf } from './values.ts';
-import { settle } from './writes.ts';
+import { anyOf, newFile } from './values.ts';
+import { asServer, settle } from './writes.ts';
 
 const REVIEW_MS = 3000;
 
 /** A file that waits for its owner's requests. */
-function awaitedFile({ site: { model }, random }: Step): File | undefined {
-  const open = model.files.filter((it) => isSurely(it, 'pending') && model.isReferenced(it));
-  return anyOf(
-    random,
-    open.filter((it) => it.owner !== null && it.ref.size === it.bytes.length),
-  );
+async function awaitedFile(step: Step): Promise<File> {
+  const { site, random, room } = step;
+  const open = site.model.files
+    .filter((it) => isSurely(it, 'pending') && site.model.isReferenced(it))
+    .filter((it) => it.owner !== null && it.ref.size === it.bytes.length);
+  if (open.length > 0) return random.pick(open);
+  const file = await newFile(step, 'requests');
+  await asServer(site, { room, table: 'events', key: '', value: { photo: file.ref } }, file.owner!);
+  return file;
 }
 
 async function* cutOff(bytes: Uint8Array): AsyncIterable<Uint8Array> {
@@ -26,8 +29,7 @@ const uploading =
   (kind: 'rest' | 'part' | 'wrong'): Operation[1] =>
   async (step) => {
     const { site, random } = step;
-    const file = awaitedFile(step);
-    if (file === undefined) return undefined;
+    const file = await awaitedFile(step);
     const ask = (): Promise<number> => site.world.result(site.requestsOf(file.owner!).offset(file));
     const start = await ask();
     const rest = file.bytes.subarray(start);
@@ -49,10 +51,9 @@ const uploading =
     return finding;
   };
 
-async function uploadIntoCrash(step: Step): Promise<string | undefined> {
+async function uploadIntoCrash(step: Step): Promise<string> {
   const { site, random } = step;
-  const file = awaitedFile(step);
-  if (file === undefined) return undefined;
+  const file = await awaitedFile(step);
   const requests = site.requestsOf(file.owner!);
   const start = await site.world.result(requests.offset(file));
   const sent = requests.append(file, start, bodyOf(file.bytes.subarray(start))).catch(String);
@@ -128,8 +129,8 @@ async function goOffline({ site, device }: Step): Promise<string | undefined> {
 }
 
 export const TRANSFERS: Record<string, Operation> = {
-  'uploads the rest': [6, uploading('rest')],
-  'uploads a part': [6, uploading('part')],
+  'uploads the rest': [4, uploading('rest')],
+  'uploads a part': [3, uploading('part')],
   'uploads wrong bytes': [2, uploading('wrong')],
   'uploads into a crash': [1, uploadIntoCrash],
   'uploads without a right': [2, uploadWithoutRight],
