@@ -110,7 +110,7 @@ export interface Exchanges {
     };
   };
   user: { question: { readonly user: string }; answer: UserOnServer };
-  delete: { question: { readonly room: string }; answer: { readonly isErased: boolean } };
+  delete: { question: { readonly room: string }; answer: DeletedRoom };
   recheck: {
     question: { readonly user?: string | undefined; readonly room?: string | undefined };
     answer: object;
@@ -127,4 +127,10 @@ export interface Answer {
   readonly id: string;
   readonly result?: unknown;
   readonly error?: string;
+}
+
+export interface DeletedRoom {
+  readonly isErased: boolean;
+  /** Whether its attached files stay until a version of the app with `files` runs. */
+  readonly leavesFiles?: boolean;
 }

@@ -6,6 +6,7 @@ import { splitName } from '../queries/tables.ts';
 import { problemOfRoom } from '../records/keys.ts';
 import { Questioner } from './questioner.ts';
 import {
+  type DeletedRoom,
   OFFSETS_PER_ANSWER_MAX,
   ROOMS_PER_ANSWER_MAX,
   type AppTopic,
@@ -139,9 +140,9 @@ export class RoomOperator {
   }
 
   /** As `delete` of the app's server code. After `OutcomeUnknown` it can be repeated. */
-  async delete(room: string): Promise<{ readonly isErased: boolean }> {
-    const { isErased } = await this.#questioner.ask('delete', named(room));
-    return { isErased };
+  async delete(room: string): Promise<DeletedRoom> {
+    const { isErased, leavesFiles } = await this.#questioner.ask('delete', named(room));
+    return { isErased, ...(leavesFiles && { leavesFiles }) };
   }
 
   async recheck(selection: Exchanges['recheck']['question']): Promise<void> {

@@ -1,5 +1,6 @@
 /** Tests when the bytes of a file go: by the collector, and by erasures. */
-import { defineApp } from '@odradek/rooms/app';
+import { defineApp, type App } from '@odradek/rooms/app';
+import { topic } from '@odradek/rooms/strict';
 import { describe, expect, it, vi } from 'vitest';
 import {
   ROOM,
@@ -16,6 +17,12 @@ import { numbers } from '../testing/test-app.ts';
 
 const LAYOUTS = [{}, { servers: 2 }, { servers: 3, sharesPartitions: true }];
 const LONG_MS = 1.5 * UNUSED_MS;
+
+const withoutFiles = defineApp({
+  topics: [topic('events', { keep: 'forever', partitions: 2 })],
+  authenticate: () => undefined,
+  rooms: { 'team/:id': { read: () => true } },
+});
 
 it('does not start without a store for the bytes', async () => {
   const { world, restart } = await startAttachments();
@@ -123,8 +130,8 @@ describe('an erasure', () => {
     const room = all.server().room(ROOM);
     const event = await all.run(room.publish(events, { value: { photo }, author: 'ann' }));
     const erasures = {
-      room: () => room.delete(),
-      event: () => room.erase(events, event),
+      room: () => all.server().room(ROOM).delete(),
+      event: () => all.server().room(ROOM).erase(events, event),
       author: () => all.server().eraseAuthor('ann'),
     };
     return { ...all, photo, room, event, erasures };
@@ -152,6 +159,29 @@ describe('an erasure', () => {
       resume!();
       await expect(run(uploading)).rejects.toThrow('erased');
       expect(hasBytes(photo)).toBe(false);
+    });
+
+    it('waits for a version with files', async () => {
+      const { world, run, upload, photo, erasures, stored, hasBytes } = await start(
+        kind === 'room' ? LAYOUTS[2] : {},
+      );
+      const deploy = (app: App) =>
+        whileStopped(world, async () => world.servers.forEach((node) => (node.app = app)));
+      await run(upload('ann', photo));
+      const other = await stored('a', 'bob', 'team/2');
+      await deploy(withoutFiles);
+      const { isErased } = await run(erasures[kind]());
+      expect([isErased, hasBytes(photo)]).toEqual([false, true]);
+
+      // The first attempts fail, so that the next one meets a newer file.
+      const outage = vi.spyOn(world.blobs, 'put').mockRejectedValue(new Error('the store is down'));
+      await deploy(appOf({ unusedFileMs: 100 * UNUSED_MS }));
+      await world.wait(5000);
+      outage.mockRestore();
+      const later = await stored('later');
+      expect(hasBytes(photo)).toBe(true);
+      await world.wait(65_000);
+      expect([photo, other, later].map(hasBytes)).toEqual([false, true, true]);
     });
 
     it('is finished after a kill, and spares later files', async () => {

@@ -83,8 +83,12 @@ export async function eraseFilesOfRoom(
   return eraseUnreferenced(services, room, ids);
 }
 
-/** Resolves as `eraseAll` does. */
-export type EraseFilesOfOwner = (owner: string, kept: Kept) => Promise<number>;
+/** Resolves as `eraseAll` does. With `storedUpToMs`, it takes only the files that had their last bytes by then. */
+export type EraseFilesOfOwner = (
+  owner: string,
+  kept: Kept,
+  storedUpToMs?: number,
+) => Promise<number>;
 
 export function ownedFileEraser(services: Services): EraseFilesOfOwner {
   const { logs, otherTopics } = services;
@@ -92,14 +96,14 @@ export function ownedFileEraser(services: Services): EraseFilesOfOwner {
     indexedFilesOf(services, it, it.owner),
   );
   const isNeeded = atRoom(services, 'is file kept', (it: NamedFile & Kept) => isKept(services, it));
-  return async (owner, kept) => {
+  return async (owner, kept, storedUpToMs = Infinity) => {
     const files = new Map<string, NamedFile>();
     const add = ({ room, id }: NamedFile): void => void files.set(id + room, { room, id });
-    for (const topic of await otherTopics.followAll())
+    for (const topic of storedUpToMs === Infinity ? await otherTopics.followAll() : [])
       for (const place of logs.allPartitionsOf(topic))
         (await ownedIn({ ...place, owner })).forEach(add);
     for await (const file of services.files!.contents.list())
-      if (isOwnerOf(owner, file.id)) add(file);
+      if (isOwnerOf(owner, file.id) && file.modifiedMs <= storedUpToMs) add(file);
     return eraseAll(services, [...files.values()], (file) => isNeeded({ ...file, ...kept }));
   };
 }

@@ -1,6 +1,7 @@
 /** Deletes a room in every topic, and asks the cluster to erase its records. */
 import type { RoomLog } from '../log/writes/appender.ts';
 import { eraseFilesOfRoom } from './attachments.ts';
+import { hasHadFiles, lacksItsFiles, postpone } from './postponed-files.ts';
 import { removeActor } from './remove-actor.ts';
 import type { Services } from '../services.ts';
 import { erasesRows, requestErasure } from './files.ts';
@@ -26,7 +27,9 @@ export async function deleteRoom(
       return { topic: partition.client.topic, topicId: partition.topicId, offset };
     }),
   );
-  const beganMs = services.files && Math.ceil(services.clock.wallTimeMs());
+  const beganMs = (await hasHadFiles(services))
+    ? Math.ceil(services.clock.wallTimeMs())
+    : undefined;
   const deletion: RoomDeletion = { type: 'room', room, ends, beganMs };
   return unfinished.during(deletion, () => finishDeletion(services, deletion, topics, false));
 }
@@ -53,10 +56,15 @@ export async function finishDeletion(
   });
   // A late attempt does all that it can before it reports a topic with newer records.
   if (isLate) await Promise.allSettled(deletions);
-  const eraseFiles = (): Promise<boolean> =>
-    eraseFilesOfRoom(services, topics, room, isLate ? beganMs : Infinity);
+  const eraseFiles = async (): Promise<boolean> => {
+    if (services.files)
+      return eraseFilesOfRoom(services, topics, room, isLate ? beganMs : Infinity);
+    if (!(await lacksItsFiles(services))) return true;
+    await postpone(services, { type: 'room', room, storedUpToMs: beganMs });
+    return false;
+  };
   const erased = await Promise.all(deletions).catch(async (error: unknown) => {
-    if (services.files && error instanceof Overtaken) await eraseFiles();
+    if (error instanceof Overtaken) await eraseFiles();
     throw error;
   });
   const errors = await eraseErrors(services, (failure) => failure.room === room);
@@ -64,7 +72,7 @@ export async function finishDeletion(
     erased.push(await requestErasure(services.cluster, services.logs.state.partition.client.topic));
   const mayHaveResults = topics.some((topic) => services.logs.of(topic, room).partition.hasRows);
   if (errors > 0 || mayHaveResults) erased.push(await erasesRows(services.cluster));
-  if (services.files) erased.push(await eraseFiles());
+  erased.push(await eraseFiles());
   // The stores come last, so that one that cannot be written leaves nothing in the log.
   const stores = all.map(({ partition }) => partition.whenErased());
   await services.storeWaits.unlessDiskHangs(Promise.all(stores));

@@ -9,7 +9,7 @@ import { ownerOf } from '../log/change-marks.ts';
 import { topicOfFailure, type StoredFailure } from '../log/handler-rows.ts';
 import type { Services } from '../services.ts';
 import type { AuthorErasure, EraseOptions } from './api.ts';
-import { ownedFileEraser, type EraseFilesOfOwner } from './attachments.ts';
+import type { EraseFilesOfOwner } from './attachments.ts';
 import { eraseFromFiles } from './files.ts';
 import { eraseGivenOfAuthor, type ErasedRows } from './given-versions.ts';
 import {
@@ -18,6 +18,7 @@ import {
   type Findings,
   type PartitionErasure,
 } from './partition-erasure.ts';
+import { UNTIL_FILES_RUN, lacksItsFiles, postpone } from './postponed-files.ts';
 import { judgeRow, type RowPolicy } from './row-judge.ts';
 import type { EraseStores } from './stores.ts';
 import { atPartition, type Call, type InPartition } from '../peers/calls/api.ts';
@@ -75,12 +76,13 @@ export function authorEraser(
   services: Services,
   eraseStores: EraseStores,
   unfinished: UnfinishedErasures,
+  eraseFiles?: EraseFilesOfOwner,
 ): AuthorEraser {
   const { logs, storeWaits } = services;
   const parts: Parts = {
     services,
     eraseStores,
-    eraseFiles: services.files && ownedFileEraser(services),
+    eraseFiles,
     erase: atPartition(services, 'erase author', (it) => erasePartition(services, it)),
     whenErased: atPartition(services, 'erase store', (it) =>
       storeWaits.unlessDiskHangs(logs.logAt(it).partition.whenErased()),
@@ -171,7 +173,13 @@ async function eraseEverywhere(
   const until = inState > 0 ? await eraseFromFiles(services.cluster, topic, true) : undefined;
   if (until !== undefined) remaining.push({ topic, records: inState, until });
   const tables = [...policies.keys()].filter((name) => policies.get(name) !== 'erase');
-  const files = parts.eraseFiles && (await parts.eraseFiles(author, { topics: spared, tables }));
+  const kept = { topics: spared, tables };
+  if (await lacksItsFiles(services)) {
+    const storedUpToMs = Math.ceil(services.clock.wallTimeMs());
+    await postpone(services, { type: 'owner', owner: author, kept, storedUpToMs });
+    remaining.push({ topic: '(files)', records: 0, until: UNTIL_FILES_RUN });
+  }
+  const files = parts.eraseFiles && (await parts.eraseFiles(author, kept));
   if (files)
     remaining.push({
       topic: '(files)',

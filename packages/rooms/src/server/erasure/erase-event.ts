@@ -11,6 +11,7 @@ import type { Accepted } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
 import { eraseNotedFiles, noteFiles, type ErasedEvent } from './event-files.ts';
 import { erasesEvents, requestErasure } from './files.ts';
+import { hasHadFiles } from './postponed-files.ts';
 import { inSteps } from './steps.ts';
 import { eraseErrors } from './stored-errors.ts';
 import type { UnfinishedErasures } from './unfinished.ts';
@@ -35,7 +36,7 @@ export async function eraseEvent(
   const name: ErasedEvent = { topic: partition.client.topic, room, offset: named.offset };
   if (event === undefined) {
     // An earlier attempt may have left only the files.
-    if (services.files) await eraseNotedFiles(services, name);
+    if (await hasHadFiles(services)) await eraseNotedFiles(services, name);
     return { isFound: false, isErased: false };
   }
   const work = (): Promise<Erased> => eraseFound(services, log, name, event, shown !== undefined);
@@ -62,7 +63,8 @@ async function eraseFound(
   if (isShown) await append(changeMark(event, { value: null, headers: [] }));
   const edits = await partition.despiteDamage(() => editsOf(partition, event));
   const offsets = new Set([event.offset, ...edits.offsets]);
-  if (services.files) await noteFiles(services, partition, name, offsets);
+  const mayHaveFiles = await hasHadFiles(services);
+  if (mayHaveFiles) await noteFiles(services, partition, name, offsets);
   // The event's mark comes last, because it would take the edits without their traces.
   await inSteps(edits.marks, append);
   await append(purgeMark(event));
@@ -76,7 +78,7 @@ async function eraseFound(
     requests.push(await requestErasure(cluster, state.client.topic));
     await services.storeWaits.unlessDiskHangs(state.whenErased());
   }
-  const areFilesErased = !services.files || (await eraseNotedFiles(services, name));
+  const areFilesErased = !mayHaveFiles || (await eraseNotedFiles(services, name));
   return { isFound: true, isErased: canErase && areFilesErased && requests.every(Boolean) };
 }
 

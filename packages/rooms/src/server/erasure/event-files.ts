@@ -7,6 +7,7 @@ import type { FollowedPartition } from '../log/followed-partition.ts';
 import { rowsIn } from '../log/room-rows.ts';
 import type { Services } from '../services.ts';
 import { eraseUnreferenced } from './attachments.ts';
+import { postpone } from './postponed-files.ts';
 import { inSteps, visitAt } from './steps.ts';
 import type { EventErasure } from './unfinished.ts';
 
@@ -44,7 +45,10 @@ export async function eraseNotedFiles(services: Services, event: ErasedEvent): P
       for (const { key } of rows) if (key?.startsWith(prefix)) ids.add(key.slice(prefix.length));
   });
   if (ids.size === 0) return true;
-  const isErased = await eraseUnreferenced(services, event.room, ids);
+  const { room } = event;
+  if (!services.files)
+    await inSteps([...ids], (id) => postpone(services, { type: 'file', room, id }));
+  const isErased = services.files !== undefined && (await eraseUnreferenced(services, room, ids));
   await inSteps([...ids], (id) => logs.changeState(NOTED, prefix + id, () => null));
   return isErased;
 }

@@ -24,7 +24,7 @@ export interface RoomDeletion {
   readonly room: string;
   /** Where the room's partition of each topic ended when the deletion began. */
   readonly ends: readonly { topic: string; topicId: string; offset: number }[];
-  /** When it began. Only an app with files notes that. */
+  /** When it began. Only an app that has had files notes that. */
   readonly beganMs?: number | undefined;
 }
 
@@ -61,8 +61,8 @@ export const reasonToStop = (finishing: Promise<unknown>): Promise<string | unde
 export type Erasure = RoomDeletion | EventErasure | ErasureOfAuthor;
 
 /** `isStillWanted` resolves with false if the erasure has ended, or another call has taken its place. The result is that of `reasonToStop`. */
-export type Finish = (
-  erasure: Erasure,
+export type Finish<Note = Erasure> = (
+  erasure: Note,
   isStillWanted: () => Promise<boolean>,
 ) => Promise<string | undefined>;
 
@@ -75,10 +75,13 @@ function keyOf(erasure: Erasure): string {
 
 export class UnfinishedErasures {
   readonly #services: Services;
+  readonly #room: string;
   /** The notes of the calls that are running on this server. */
   readonly #running = new Set<string>();
 
-  constructor(services: Services) {
+  /** `room` has the notes. */
+  constructor(services: Services, room: string = NOTES) {
+    this.#room = room;
     this.#services = services;
   }
 
@@ -89,7 +92,7 @@ export class UnfinishedErasures {
     const note = JSON.stringify({ ...erasure, id: random.uint32() });
     this.#running.add(note);
     try {
-      await logs.changeState(NOTES, keyOf(erasure), () => note);
+      await logs.changeState(this.#room, keyOf(erasure), () => note);
       const result = await work();
       await this.#remove(keyOf(erasure), note);
       return result;
@@ -99,11 +102,11 @@ export class UnfinishedErasures {
   }
 
   /** Runs until the server closes, and then rejects. The logs must be open. */
-  async watch(finish: Finish): Promise<never> {
+  async watch<Note>(finish: Finish<Note>): Promise<never> {
     const { partition } = this.#services.logs.state;
     const { changes } = partition;
     let hasNewNotes = false;
-    partition.listen(NOTES, {
+    partition.listen(this.#room, {
       onRecord: ({ value }) => void (hasNewNotes ||= value !== null),
     });
     let before = Infinity;
@@ -123,10 +126,13 @@ export class UnfinishedErasures {
   }
 
   /** Leaves out the notes from the offset `before` on, whose calls are probably still running. */
-  async #finishAll(finish: Finish, before: number): Promise<'done' | 'left' | 'failed'> {
+  async #finishAll<Note>(
+    finish: Finish<Note>,
+    before: number,
+  ): Promise<'done' | 'left' | 'failed'> {
     const { partition } = this.#services.logs.state;
-    if ((await countRows(partition, NOTES)) === 0) return 'done';
-    const notes = (await readRows(partition, NOTES)).filter(({ offset }) => offset < before);
+    if ((await countRows(partition, this.#room)) === 0) return 'done';
+    const notes = (await readRows(partition, this.#room)).filter(({ offset }) => offset < before);
     let outcome: 'left' | 'failed' = 'left';
     const attempts: Promise<void>[] = [];
     await inSteps(notes, async (row) => {
@@ -144,24 +150,24 @@ export class UnfinishedErasures {
       await partition.changes.until(() => hasEnded, HEAD_START_MS);
     });
     await Promise.all(attempts);
-    return (await countRows(partition, NOTES)) === 0 ? 'done' : outcome;
+    return (await countRows(partition, this.#room)) === 0 ? 'done' : outcome;
   }
 
-  async #finishOne(finish: Finish, { key, value, offset }: LogRecord): Promise<void> {
+  async #finishOne<Note>(finish: Finish<Note>, { key, value, offset }: LogRecord): Promise<void> {
     const { logs, logger } = this.#services;
     const { partition } = logs.state;
     const note = utf8Decode(value!);
     const isStillWanted = async (): Promise<boolean> =>
-      (await partition.whenSynced(() => partition.row(NOTES, key!)))?.offset === offset;
+      (await partition.whenSynced(() => partition.row(this.#room, key!)))?.offset === offset;
     if (this.#running.has(note) || !(await isStillWanted())) return;
-    const reason = await finish(JSON.parse(note) as Erasure, isStillWanted);
+    const reason = await finish(JSON.parse(note) as Note, isStillWanted);
     await this.#remove(key!, note);
     if (reason === undefined) logger.info('an interrupted erasure is finished', { erasure: key });
     else logger.error('an interrupted erasure stays incomplete', { erasure: key, reason });
   }
 
   #remove(key: string, note: string): Promise<void> {
-    return this.#services.logs.changeState(NOTES, key, (text) =>
+    return this.#services.logs.changeState(this.#room, key, (text) =>
       text === note ? null : undefined,
     );
   }

@@ -7,6 +7,7 @@ import {
 } from '../../operator/questions.ts';
 import type { RoomServer } from '../api.ts';
 import type { Pages } from '../connections/pages.ts';
+import { lacksItsFiles } from '../erasure/postponed-files.ts';
 import { topicOf } from '../server-code/server-room.ts';
 import type { Fields } from './question-desk.ts';
 import { listOnline, listStored, summariesOf } from './summaries.ts';
@@ -56,7 +57,10 @@ export async function answer(
     case 'user':
       return describeUser(pages, text('user') ?? '');
     case 'delete':
-      return room().delete();
+      return {
+        ...(await room().delete()),
+        ...((await lacksItsFiles(services)) && { leavesFiles: true }),
+      };
     case 'recheck': {
       const [user, name] = [text('user'), text('room')];
       await server.recheck({

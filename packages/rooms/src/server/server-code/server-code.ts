@@ -3,6 +3,8 @@ import { checkOptions } from '@odradek/ports/options';
 import type { RecheckOptions, RoomServer } from '../api.ts';
 import { CallTracer } from './call-errors.ts';
 import { CallOrder } from './call-order.ts';
+import { ownedFileEraser } from '../erasure/attachments.ts';
+import { erasePostponed } from '../erasure/postponed-files.ts';
 import { authorEraser } from '../erasure/erase-author.ts';
 import { storeEraser } from '../erasure/stores.ts';
 import { UnfinishedErasures, reasonToStop, type Finish } from '../erasure/unfinished.ts';
@@ -32,7 +34,8 @@ export function serverCodeOf(
   const tracer = new CallTracer();
   const eraseStores = storeEraser(services);
   const unfinished = new UnfinishedErasures(services);
-  const authors = authorEraser(services, eraseStores, unfinished);
+  const eraseFiles = services.files && ownedFileEraser(services);
+  const authors = authorEraser(services, eraseStores, unfinished, eraseFiles);
   const owner = roomOwner(services, eraseStores, unfinished);
   const roomParts = { services, owner, order, ready };
   const finish: Finish = (erasure, isStillWanted) => {
@@ -42,6 +45,7 @@ export function serverCodeOf(
   };
   // It rejects only if the server does not start, or when it closes.
   ready.then(() => unfinished.watch(finish)).catch(() => {});
+  if (eraseFiles) erasePostponed(services, eraseFiles, ready).catch(() => {});
   return {
     room: (name) => new TracedRoom(tracer, name, roomParts),
     listRooms: (topic, options = {}) =>

@@ -8,7 +8,7 @@ import type { FileCollector, Files } from '../api.ts';
 import { Sweeper, sweepIntervalOf } from './sweep.ts';
 
 /** A room of the state topic that no page can name. Its rows are by the app's identity, so a new copy claims its store at once. */
-const SWEEPS = '\u0000sweeps';
+export const SWEEPS = '\u0000sweeps';
 /** A sweep that has failed, or whose server has stopped, begins again after this time. */
 const RETRY_MS_MAX = 3_600_000;
 
