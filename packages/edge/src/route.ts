@@ -1,4 +1,4 @@
-import { servedBelow } from '@odradek/http';
+import { isFileRequest, servedBelow } from '@odradek/http';
 import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import type { ObjectNamespace, RouteOptions } from './api.ts';
 import { refusal } from './runtime.ts';
@@ -28,7 +28,8 @@ export function route<Id>(
   checkOptions('route', options, ROUTE_OPTIONS);
   const { tenant, path = DEFAULT_PATH } = options;
   const { pathname } = new URL(request.url);
-  if (pathname !== path && !servedBelow(path, true)(pathname)) return undefined;
+  if (pathname !== path && !servedBelow(path)(pathname) && !isFileRequest(path, request))
+    return undefined;
   return Promise.resolve(tenant(request)).then((name) =>
     typeof name === 'string' && name !== ''
       ? objects.get(objects.idFromName(name)).fetch(request)

@@ -1,6 +1,7 @@
 import { blobStoreContract } from '@odradek/storage/blobs/contract';
 import { createR2BlobStore } from '@odradek/storage/blobs/r2';
 import { defineObject, route } from 'odradek/edge';
+import { countsOf } from '../../edge/workers/watched.js';
 import { appWith } from './app.ts';
 
 const KEYS_PER_CALL = 4;
@@ -19,6 +20,7 @@ const actions = {
   contract: (env, at) =>
     blobStoreContract[at].run(createR2BlobStore(env[`EMPTY_${at}`], KEYS_PER_CALL)),
   delete: (env, tenant) => env.TENANTS.getByName(tenant).deleteRoom(),
+  isAsleep: async (_, tenant) => countsOf(tenant).timers === 0,
   async keys(env, tenant) {
     const { objects } = await env.FILES.list({ prefix: `${env.TENANTS.idFromName(tenant)}/app-` });
     return objects.map(({ key }) => key);

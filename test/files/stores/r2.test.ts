@@ -1,9 +1,14 @@
 /** Runs objects in workerd, with the R2 of Miniflare. `npm run setup` installs that. */
 import { createRequire } from 'node:module';
 import { blobStoreContract } from '@odradek/storage/blobs/contract';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { connect } from 'odradek';
+import { file as fileOf, readFile } from 'odradek/files';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { bundleWorker } from '../../edge/bundle-worker.ts';
-import { ROOM, visitorOf } from './visitor.ts';
+import { MIB, bodyOf, fileKeyOf } from '../serving/samples.ts';
+import { ROOM, newPhoto, visitorOf, type Photo } from './visitor.ts';
+
+const SOON = { timeout: 60_000, interval: 100 };
 
 let miniflare: { readonly ready: Promise<URL>; dispose(): Promise<void> };
 let origin: string;
@@ -47,15 +52,75 @@ it('each object stores, serves and erases its own files', async () => {
   expect(await second.download(photo)).toBe('same');
 });
 
-it('an object wakes by itself to collect an unused file', async () => {
+it('an object sleeps while a client shows a pending file, and wakes for the upload and the collector', async () => {
   const visitor = visitorAt('hasty');
-  const kept = await visitor.add();
+  const asleep = () => expect.poll(() => ask('isAsleep/hasty'), SOON).toBe(true);
+  const kept = newPhoto(1000);
+  await visitor.refer(kept);
+  const rooms = `${origin.replace('http', 'ws')}/bus`;
+  await using client = await connect({ rooms, headers: { 'x-tenant': 'hasty' } });
+  const shown = fileOf(client.room(ROOM), kept.file);
+  onTestFinished(shown.subscribe(() => {}));
+  await expect.poll(() => shown.getSnapshot().state, SOON).toBe('pending');
+  await asleep();
+  expect(await visitor.upload(kept)).toBe(204);
+  await expect.poll(() => shown.getSnapshot().state, SOON).toBe('ready');
+  expect(await (await readFile(client.room(ROOM), kept.file)).text()).toBe(String(kept.bytes));
+
   const keys = await ask('keys/hasty');
   await visitor.dropReference(await visitor.add());
-  await expect.poll(() => ask('keys/hasty'), { timeout: 60_000, interval: 200 }).toEqual(keys);
+  await asleep();
+  await expect.poll(() => ask('keys/hasty'), SOON).toEqual(keys);
   expect(await visitor.download(kept)).toBe('same');
 });
 
 it('an object without a bucket says so', async () => {
   expect(await ask('delete/forgetful')).toContain('the object needs a bucket');
+});
+
+const TENANT = { 'x-tenant': 'streams' };
+
+const pathOf = (route: string, { file }: Photo): string => `${route}/${ROOM}/${fileKeyOf(file)}`;
+const send = (path: string, headers = {}, init = {}): Promise<Response> =>
+  fetch(`${origin}/bus/files/${path}`, { ...init, headers: { ...TENANT, ...headers } });
+
+it('goes on with a cut upload, serves a range for a ticket, and lets go of cancelled downloads', async () => {
+  const visitor = visitorOf(origin, ROOM, TENANT);
+  const photo = newPhoto(13 * MIB);
+  await visitor.refer(photo);
+  const tus = { 'tus-resumable': '1.0.0', 'content-type': 'application/offset+octet-stream' };
+  const cutter = new AbortController();
+  const body = bodyOf(photo.bytes.subarray(0, 5 * MIB), 'silence');
+  const init = { method: 'PATCH', body, duplex: 'half', signal: cutter.signal };
+  const cut = send(pathOf('uploads', photo), { ...tus, 'upload-offset': '0' }, init);
+  await expect.poll(async () => (await fetch(`${origin}/keys/streams`)).text()).toContain('part-');
+  cutter.abort();
+  await expect(cut).rejects.toThrow('aborted');
+  const head = await send(pathOf('uploads', photo), tus, { method: 'HEAD' });
+  const offset = Number(head.headers.get('upload-offset'));
+  expect(offset).toBeGreaterThanOrEqual(4 * MIB);
+  expect(await visitor.upload(photo, 0, 4 * MIB)).toBe(409);
+  expect(await visitor.upload(photo, offset)).toBe(204);
+
+  const files = [{ room: ROOM, key: fileKeyOf(photo.file), wantsTicket: true }];
+  const status = await send(
+    'status',
+    { 'odradek-user': 'ann' },
+    { method: 'POST', body: JSON.stringify({ files }) },
+  );
+  const [ticket] = /odt1[^"]+/.exec(await status.text())!;
+  const range = await send(`${pathOf('content', photo)}?ticket=${ticket}`, { range: 'bytes=0-3' });
+  expect([range.status, range.headers.get('content-length'), await range.text()]).toEqual([
+    206,
+    '4',
+    'odf1',
+  ]);
+
+  // A user has 16 turns.
+  for (let count = 0; count < 17; count++) {
+    const response = await send(pathOf('content', photo));
+    expect(response.status).toBe(200);
+    await response.body!.cancel();
+  }
+  expect(await visitor.download(photo)).toBe('same');
 });

@@ -3,7 +3,7 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
 import type { Random } from '@odradek/ports';
 import { utf8Encode } from '@odradek/protocol/core';
-import { FILE_ID_PREFIX, type FileRef } from './reference.ts';
+import { FILE_ID_PREFIX, isFileId, type FileRef } from './reference.ts';
 
 /** A hash over blocks lets each host use its native SHA-256, which takes no stream in a browser, and lets an upload go on elsewhere. */
 export const BLOCK_BYTES: number = 2 ** 20;
@@ -41,3 +41,6 @@ export const fileKeyOf = ({ id, type, size, hash }: Omit<FileRef, 'name'>): stri
   `${id}-${tagOf('content', type, size, hash)}`;
 
 export const idInFileKey = (key: string): string => key.slice(0, -TAG_DIGITS - 1);
+
+export const isFileKey = (text: string): boolean =>
+  isFileId(idInFileKey(text)) && /-[\da-f]{32}$/.test(text);

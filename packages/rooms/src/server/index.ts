@@ -2,6 +2,7 @@ export { ParsedJson } from './admission/exact-numbers.ts';
 export type * from './api.ts';
 export { CallTracer, type CallPlace } from './server-code/call-errors.ts';
 export { RoomsConfigError, controlTopicOf, stateTopicOf } from './log/create-topics.ts';
+export { isFileKey } from '../files/identity.ts';
 export * from '../files/protocol.ts';
 export type * from './files/access/api.ts';
 export { FileError, type FileProblem } from './files/contents/errors.ts';

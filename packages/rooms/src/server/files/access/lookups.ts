@@ -1,13 +1,13 @@
 /** Finds the reference through which a user may read a file, or upload it. */
-import { idInFileKey, isOwnerOf } from '../../../files/identity.ts';
-import { isFileId, type FileRef } from '../../../files/reference.ts';
+import { idInFileKey, isFileKey, isOwnerOf } from '../../../files/identity.ts';
+import type { FileRef } from '../../../files/reference.ts';
 import { problemOfRoom } from '../../../records/keys.ts';
 import { FileError } from '../contents/errors.ts';
 import type { FilePlace } from './api.ts';
 import type { Visitor } from './visitor.ts';
 
 const isValid = ({ room, key }: FilePlace): boolean =>
-  problemOfRoom(room) === undefined && isFileId(idInFileKey(key)) && /-[\da-f]{32}$/.test(key);
+  problemOfRoom(room) === undefined && isFileKey(key);
 
 export const isOwn = ({ user }: Visitor, place: FilePlace): boolean =>
   isValid(place) && isOwnerOf(user.id, idInFileKey(place.key));
