@@ -54,7 +54,7 @@ it('odradek link creates, lists, describes, promotes and deletes links', async (
   expect(described.out + json).not.toContain('secret');
   expect(await odradek('promote', 'orders')).toMatchObject({
     code: 0,
-    err: expect.stringContaining('promoted 1 topic of link orders'),
+    err: expect.stringMatching(/promoted 1 topic of link orders.*copies no files/s),
   });
   await here.send('orders', { value: 'two' });
   expect((await odradek('delete', 'orders')).err).toBe('deleted orders\n');

@@ -1,5 +1,6 @@
 /** Chooses where an object keeps the bytes of its files. */
 import type { BlobStore } from '@odradek/ports';
+import { isolated } from '@odradek/storage/blobs/isolated';
 import { checkBlobStore } from '@odradek/storage/blobs/keys';
 import { createR2BlobStore } from '@odradek/storage/blobs/r2';
 import type { ObjectOptions } from './api.ts';
@@ -16,7 +17,7 @@ export function blobsOf(
   if (blobs !== undefined) {
     if (bucket !== undefined) throw new RangeError('pass either `bucket` or `blobs`');
     checkBlobStore(blobs);
-    return below(root, blobs);
+    return below(root, isolated(blobs));
   }
   if (typeof bucket?.head !== 'function')
     throw new RangeError(

@@ -4,9 +4,23 @@
  */
 import { access, open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { createNodeCompression } from '@odradek/compression/node';
 import type { Crc32c } from '@odradek/ports';
-import { LENGTH_OVERHEAD_BYTES, MalformedBatch, batchesIn, isCrcValid } from '@odradek/protocol';
-import { isOutdatedByRestore, isWorthCopying } from '@odradek/rooms/operator/files';
+import {
+  LENGTH_OVERHEAD_BYTES,
+  MalformedBatch,
+  batchesIn,
+  isCrcValid,
+  recordsIn,
+  type BatchView,
+} from '@odradek/protocol';
+import {
+  isOutdatedByRestore,
+  isWorthCopying,
+  labelKeyOf,
+  type StoreLabel,
+} from '@odradek/rooms/operator/files';
+import { FILES_FOLDER } from '@odradek/storage/blobs/folder';
 import {
   BackupError,
   DATA_FOLDER,
@@ -19,7 +33,6 @@ import type {
   RestoreOptions,
   RestoredBackup,
 } from '@odradek/storage/node-backup';
-import { readElsewhereNote } from './files/elsewhere-note.ts';
 import { createNodeCrc32c } from './host.ts';
 
 export { BackupError, verifyBackup } from '@odradek/storage/node-backup';
@@ -29,6 +42,8 @@ const WINDOW_BYTES = 4 * 1024 * 1024;
 const LENGTH_AT = 8;
 /** A log that was set aside because of damage has a folder with another ending (docs/internals/log.md). */
 const SEGMENT = /^[^/]+-\d+\/\d{20}\.log$/;
+const STATE_SEGMENT = /^odradek\.rooms\.([a-z\d-]+)\.state-\d+\/\d{20}\.log$/;
+const LABEL_ROW = Buffer.from('\u0000files|store');
 
 /** Rejects with `BackupError` if `directory` is not the data folder of one broker. */
 export async function backUpBroker(
@@ -41,8 +56,7 @@ export async function backUpBroker(
     throw new BackupError(
       `${directory} is not the data folder of a broker: name that folder with --data-dir`,
     );
-  const externalStore = await readElsewhereNote(directory);
-  return createBackup(directory, target, signal, { isWanted: isWorthCopying, externalStore });
+  return createBackup(directory, target, signal, { isWanted: isWorthCopying });
 }
 
 export async function restoreBroker(
@@ -95,12 +109,37 @@ export async function damagedLogs(
   return damaged;
 }
 
+/** The locations of the stores of files that the backup's apps use, and that it does not contain. Their state topics tell. */
+export async function lackingStores(
+  backup: string,
+  { files }: Manifest,
+): Promise<readonly string[]> {
+  const data = join(backup, DATA_FOLDER);
+  const crc32c = createNodeCrc32c();
+  const { decompress } = createNodeCompression();
+  const labels = new Map<string, StoreLabel>();
+  for (const { name, sizeBytes } of files.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+    const app = STATE_SEGMENT.exec(name)?.[1];
+    if (app === undefined) continue;
+    await intactEnd(join(data, name), sizeBytes, crc32c, undefined, (batch) => {
+      for (const { key, value } of recordsIn(batch, decompress))
+        if (key && value && LABEL_ROW.equals(key))
+          labels.set(app, JSON.parse(Buffer.from(value).toString()) as StoreLabel);
+    });
+  }
+  const locations = new Set<string>();
+  for (const [app, { id, location }] of labels)
+    if (!(await has(join(data, FILES_FOLDER), labelKeyOf(app, id)))) locations.add(location);
+  return [...locations];
+}
+
 /** Returns where the valid batches end, and whether the file ends within the next batch. */
 async function intactEnd(
   path: string,
   sizeBytes: number,
   crc32c: Crc32c,
   signal: AbortSignal | undefined,
+  visit?: (batch: BatchView) => void,
 ): Promise<{ readonly position: number; readonly isCut: boolean }> {
   const file = await open(path, 'r');
   let position = 0;
@@ -112,6 +151,7 @@ async function intactEnd(
       const start = position;
       for (const batch of batchesIn(window)) {
         if (!isCrcValid(batch, crc32c)) return { position, isCut: false };
+        visit?.(batch);
         position += batch.sizeBytes;
       }
       // A batch may be larger than the window.

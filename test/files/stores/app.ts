@@ -1,9 +1,12 @@
 import { defineApp, topic } from '../../../packages/rooms/src/entry.ts';
 
-export const appWith = (options: { name?: string; limits?: { unusedFileMs: number } } = {}) =>
+export const appWith = (
+  options: { name?: string; limits?: { unusedFileMs: number } } = {},
+  files = ['photo'],
+) =>
   defineApp({
     ...options,
-    topics: { photos: topic('photos', { keep: 'latest', partitions: 1, files: ['photo'] }) },
+    topics: { photos: topic('photos', { keep: 'latest', partitions: 1, files }) },
     authenticate: () => ({ id: 'ann' }),
     rooms: { 'album/:id': { read: () => true, write: { photos: () => true } } },
   });

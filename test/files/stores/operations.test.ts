@@ -1,15 +1,21 @@
 import { readFile, readdir, rm, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { defineApp, topic } from '@odradek/rooms';
+import type { BlobStore } from '@odradek/ports';
 import { objectsIn, openFolderBlobStore } from '@odradek/storage/blobs/folder';
 import { createMemoryBlobStore } from '@odradek/storage/blobs/memory';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { startBroker } from '../../../packages/node/src/entries/broker.ts';
 import { fileKeyOf } from '../../../packages/rooms/src/files/identity.ts';
+import { freePort } from '../../support/free-port.ts';
 import { smallDisk } from '../../support/small-disk.ts';
 import { appWith } from './app.ts';
 import { SOON, bareBroker, brokerWith, gatewayWith, keysOf, newPlace, odradek } from './servers.ts';
 import { ROOM, newPhoto, visitorOf, type Photo } from './visitor.ts';
 
 const STORE = 'odradek.files.store';
+const ONLY_GONE = [expect.stringMatching(/\/gone$/)];
 const said = async (...args: string[]) => (await odradek(args)).said;
 
 async function damagePart(store: string): Promise<void> {
@@ -29,6 +35,7 @@ it('a backup beside uploads has each file that was ready, and notices damage', a
   while (!(await Promise.race([backup, false])) && meanwhile.length < 30)
     meanwhile.push(await broker.add());
   expect(await backup).toMatch(/^exit 0.*of files in rooms/);
+  expect(await backup).not.toContain('lacks');
   expect(await said('restore', at('backup'), '-d', at('new'))).toMatch(/^exit 0/);
   const restored = await brokerWith({ dataDir: at('new') });
   for (const photo of ready) expect(await restored.download(photo)).toBe('same');
@@ -182,4 +189,86 @@ it('uploads leave space to the log, and a full disk leaves no draft', async () =
   await broker.room(ROOM).delete();
   await disk.freeSpace();
   expect(await broker.download(await broker.add(3e6))).toBe('same');
+});
+
+it('a store that keeps the buffers of its objects loses nothing', async () => {
+  const memory = createMemoryBlobStore(Date.now);
+  const kept = new Map<string, readonly Uint8Array[]>();
+  const answers = new Map<string, Uint8Array>();
+  const blobs: BlobStore = {
+    ...memory,
+    put: (key, chunks) => memory.put(key, chunks).then(() => void kept.set(key, chunks)),
+    async get(key, range) {
+      if (!memory.objects.has(key)) return undefined;
+      const name = JSON.stringify([key, range]);
+      const bytes = Buffer.concat(kept.get(key)!).subarray(range?.start, range?.end);
+      if (!answers.has(name)) answers.set(name, new Uint8Array(bytes));
+      return Readable.from([answers.get(name)]);
+    },
+  };
+  const broker = await brokerWith({ blobs });
+  const photo = await broker.add(9e6);
+  expect([await broker.download(photo), await broker.download(photo)]).toEqual(['same', 'same']);
+});
+
+it('a deletion in a version without files says that they stay, and the next version erases them', async () => {
+  const at = await newPlace();
+  const dataDir = at('data');
+  const before = await brokerWith({ dataDir });
+  await before.add();
+  await before.stop();
+  const without = await brokerWith({ dataDir, app: appWith({}, []) });
+  expect(await said('room', 'delete', ROOM, '--yes', '-b', without.brokers)).toContain(
+    'attached files stay until',
+  );
+  expect(without.log()).toContain('declare `files` on at least one topic');
+  await without.stop();
+  await brokerWith({ dataDir });
+  await expect
+    .poll(() => keysOf(objectsIn(at('data/~files'), 'app-app/')), SOON)
+    .toEqual(ONLY_GONE);
+});
+
+it("a backup names the gateways' store, and a second copy of that erases what was erased", async () => {
+  const at = await newPlace();
+  await using broker = await startBroker({ dataDir: at('data') });
+  await using gateway = await gatewayWith(broker.brokers, { [STORE]: at('shared') });
+  await gateway.add();
+  expect(await said('backup', at('backup'), '-d', at('data'))).toContain(
+    `which are in ${at('shared')}`,
+  );
+  expect(await said('files', 'copy', at('shared'), at('copy'))).toContain('copied 3 objects');
+  await gateway.room(ROOM).delete();
+  await said('files', 'copy', at('shared'), at('copy'));
+  expect(await keysOf(objectsIn(at('copy'), 'app-app/'))).toEqual(ONLY_GONE);
+});
+
+it('a move without the state topic says where the files stay', async () => {
+  const at = await newPlace();
+  const app = defineApp({
+    topics: ['photos', 'notes'].map((name) =>
+      topic(name, { keep: 'latest', partitions: 1, files: ['photo'] }),
+    ),
+    authenticate: () => undefined,
+    rooms: { [ROOM]: { read: () => true } },
+  });
+  const source = await brokerWith({ app, dataDir: at('data') });
+  await source.room(ROOM).attach(Buffer.of(1), { name: 'a', type: 'image/png' });
+  const target = await bareBroker();
+  const output = await said('move', 'photos', '--from', source.brokers, '--to', target, '--yes');
+  expect(output).toContain(`still in ${at('data/~files')}`);
+});
+
+it('a member of a cluster does not start without a shared store', async () => {
+  const at = await newPlace();
+  const ports = [await freePort(), await freePort(), await freePort()];
+  const voters = ports.map((port, id) => `${id + 1}@127.0.0.1:${port}`).join();
+  const member = (id: number) => ({
+    httpPort: ports[id - 1]!,
+    dataDir: at(`broker-${id}`),
+    config: { 'node.id': id, 'controller.quorum.voters': voters },
+  });
+  const others = Promise.all([2, 3].map((id) => startBroker(member(id))));
+  onTestFinished(async () => void (await Promise.all((await others).map((it) => it.stop()))));
+  await expect(brokerWith(member(1))).rejects.toThrow('all of them share');
 });

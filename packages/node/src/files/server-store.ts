@@ -6,10 +6,10 @@ import { messageOf } from '@odradek/ports/errors';
 import { prefixOfApp } from '@odradek/rooms/file-contents';
 import type { RoomServerOptions } from '@odradek/rooms/server';
 import { FILES_FOLDER, objectsIn } from '@odradek/storage/blobs/folder';
+import { isolated } from '@odradek/storage/blobs/isolated';
 import { checkBlobStore } from '@odradek/storage/blobs/keys';
 import { createMemoryBlobStore } from '@odradek/storage/blobs/memory';
 import { BrokerConfigError } from '../running-broker.ts';
-import { writeElsewhereNote } from './elsewhere-note.ts';
 import { isFolder, openStore, type OpenStore } from './open-store.ts';
 
 export interface ServerStoreOptions {
@@ -39,9 +39,6 @@ export async function openServerStore(
   const { blobs, location } = store;
   const isInDataFolder = dataDir !== undefined && location === resolve(dataDir, FILES_FOLDER);
   if (dataDir !== undefined) {
-    await writeElsewhereNote(dataDir, isInDataFolder ? undefined : location).catch(
-      (error: unknown) => logger.warn('backups will not say where the files are', { error }),
-    );
     const folder = resolve(dataDir, FILES_FOLDER);
     if (!isInDataFolder && (await hasFiles(folder, appName)))
       logger.warn(
@@ -64,7 +61,7 @@ async function chosenStore(options: ServerStoreOptions): Promise<OpenStore | und
   if (blobs !== undefined) {
     if (given) throw new RangeError(`pass either \`blobs\` or ${STORE}`);
     checkBlobStore(blobs);
-    return { blobs, location: "the app's own BlobStore" };
+    return { blobs: isolated(blobs), location: "the app's own BlobStore" };
   }
   if (!given && !isStandalone)
     throw new RangeError(

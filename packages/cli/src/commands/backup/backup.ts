@@ -1,6 +1,12 @@
 /** `odradek backup` and `odradek restore` (docs/operating/backup.md). */
 import { ClientClosed } from '@odradek/client';
-import { backUpBroker, damagedLogs, restoreBroker, verifyBackup } from '@odradek/node/backup';
+import {
+  backUpBroker,
+  damagedLogs,
+  lackingStores,
+  restoreBroker,
+  verifyBackup,
+} from '@odradek/node/backup';
 import type { Manifest } from '@odradek/node/backup';
 import { dataFolder } from '../up/cluster/layout.ts';
 import { interruptible } from '../../host/interruption.ts';
@@ -26,7 +32,7 @@ export const backup = (world: World, folder: string, options: BackupOptions): Pr
     const manifest = made?.manifest ?? (await verifyBackup(folder, signal));
     const damaged = await damagedLogs(folder, manifest, signal);
     if (made?.warning !== undefined) await printMessage(world, `warning: ${made.warning}`);
-    await warnOfExternalStore(world, manifest);
+    await warnOfLackingStores(world, folder, manifest);
     if (damaged.length > 0) {
       await printMessage(
         world,
@@ -49,7 +55,7 @@ export const restore = (world: World, folder: string, options: RestoreOptions): 
       signal,
     });
     await printMessage(world, `restored ${directory}: ${describe(manifest)}`);
-    await warnOfExternalStore(world, manifest);
+    await warnOfLackingStores(world, folder, manifest);
     if (replacedFolder !== undefined)
       await printMessage(
         world,
@@ -68,12 +74,16 @@ const untilSignal = (
     }),
   );
 
-async function warnOfExternalStore(world: World, { externalStore }: Manifest): Promise<void> {
-  if (externalStore === undefined) return;
-  await printMessage(
-    world,
-    `warning: the backup lacks the files of rooms, which are in ${externalStore} (docs/operating/files.md)`,
-  );
+async function warnOfLackingStores(
+  world: World,
+  folder: string,
+  manifest: Manifest,
+): Promise<void> {
+  for (const location of await lackingStores(folder, manifest))
+    await printMessage(
+      world,
+      `warning: the backup lacks the files of rooms, which are in ${location} (docs/operating/files.md)`,
+    );
 }
 
 function describe({ files, objects, createdAt }: Manifest): string {

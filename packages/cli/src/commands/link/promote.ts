@@ -18,7 +18,7 @@ export interface PromoteOptions extends ClientOptions {
 
 const POLL_INTERVAL_MS = 300;
 const FILES_NOTE =
-  'a link copies no files of rooms: if the app has some, give its servers their store or a copy (docs/operating/files.md)';
+  "a link copies no files of rooms: if these topics refer to some, give the app's servers their store or a copy (docs/operating/files.md)";
 
 export const promote = (
   world: World,
@@ -39,7 +39,8 @@ export const promote = (
         else
           await printMessage(world, `promoted ${plural(topics.length, 'topic')} of link ${name}`);
         if (!json && reason !== undefined) await printMessage(world, `warning: ${reason}`);
-        if (topics.some(({ topic }) => topic.startsWith('odradek.rooms.')))
+        // Only the source knows whether the topics belong to an app, unless its state topic is among them.
+        if (!json || topics.some(({ topic }) => topic.startsWith('odradek.rooms.')))
           await printMessage(world, FILES_NOTE);
         return EXIT_OK;
       }

@@ -1,4 +1,4 @@
-/** Copies what one store of files has and another lacks. It deletes nothing, and servers may use both stores meanwhile. */
+/** Copies what one store of files has and another lacks. It deletes only the bytes of erased files, in the target. Servers may use both stores meanwhile. */
 import { concatBytes } from '@noble/hashes/utils.js';
 import type { BlobInfo, BlobStore } from '@odradek/ports';
 import { LABELS_PREFIX } from '../../files/store-label.ts';
@@ -34,7 +34,15 @@ async function copyFolder(
   onCopied: (bytes: number) => void,
 ): Promise<void> {
   const present = await all(to.list(folderOf(objects[0]!)));
-  if (present.some(({ key }) => kindOf(key) === 'gone')) return;
+  const gone = [...present, ...objects].find(({ key }) => kindOf(key) === 'gone');
+  if (gone !== undefined) {
+    if (!present.includes(gone)) {
+      await to.put(gone.key, []);
+      onCopied(0);
+    }
+    const remains = present.filter((it) => it !== gone && isWorthCopying(it.key));
+    return to.delete(remains.map(({ key }) => key));
+  }
   const sizes = new Map(present.map(({ key, size }) => [key, size]));
   // Backwards, a manifest comes after its parts.
   for (const { key, size } of [...objects].reverse()) {

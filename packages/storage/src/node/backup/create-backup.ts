@@ -19,7 +19,6 @@ export interface CreatedBackup extends Pick<Source, 'pausedMs' | 'warning'> {
 export interface ObjectChoice {
   /** Which objects of the data folder's `BlobStore` are copied. By default all are. */
   readonly isWanted?: (key: string) => boolean;
-  readonly externalStore?: string | undefined;
 }
 
 /** The files get their place only when they are verified, so that nobody starts a broker on a part of them. */
@@ -30,7 +29,7 @@ export async function createBackup(
   directory: string,
   target: string,
   signal?: AbortSignal,
-  { isWanted = () => true, externalStore }: ObjectChoice = {},
+  { isWanted = () => true }: ObjectChoice = {},
 ): Promise<CreatedBackup> {
   const location = resolve(directory);
   const backup = resolve(target);
@@ -67,7 +66,6 @@ export async function createBackup(
       createdAt,
       files,
       ...(objects && { objects }),
-      ...(externalStore !== undefined && { externalStore }),
     };
     await writeManifest(backup, manifest);
     return { manifest, pausedMs: source.pausedMs, warning: source.warning };

@@ -29,8 +29,6 @@ export interface Manifest {
   readonly createdAt: string;
   readonly files: readonly BackedUpFile[];
   readonly objects?: BackedUpObjects;
-  /** The location of a `BlobStore` that the broker uses, and that the backup lacks. */
-  readonly externalStore?: string;
 }
 
 export const DATA_FOLDER = 'data';
