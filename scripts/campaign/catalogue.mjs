@@ -171,6 +171,12 @@ export const CAMPAIGNS = [
     rounds: 3,
   },
   {
+    name: 'file-races',
+    what: 'uploads of one file that race with wrong bytes, an erasure or the collector',
+    test: 'test/files/serving/contents.test.ts',
+    rounds: 500,
+  },
+  {
     name: 'slow-upload',
     what: "an upload that takes longer than other requests may on the broker's port",
     test: 'test/files/serving/slow-upload.campaign.ts',

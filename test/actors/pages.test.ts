@@ -1,6 +1,7 @@
 /** Tests the handles of pages on a broker in this process: rules, predictions, and what becomes of them. */
 import type { useSelector } from '@xstate/react';
-import { defineApp, refuse } from 'odradek/rooms';
+import { attach, discardFile } from 'odradek/files';
+import { defineApp, refuse, topic } from 'odradek/rooms';
 import { startTestBroker } from 'odradek/testing';
 import { addressOf, durable, host } from 'odradek/xstate';
 import { describe, expect, expectTypeOf, it, onTestFinished } from 'vitest';
@@ -85,6 +86,21 @@ describe('the handle of a page', () => {
     await run();
     expect(await Promise.all(fates)).toEqual(types);
     expect((await counter.load()).context.count).toBe(12);
+  });
+
+  it('cannot send a reference to a file', async () => {
+    const app = defineApp({
+      ...options,
+      topics: [topic('photos', { keep: 'latest', partitions: 1, files: ['photo'] })],
+      rooms: { 'counter/:id': { read: () => true, send: () => true } },
+    });
+    await using broker = await startTestBroker({ app });
+    await using ann = await broker.connectAs({ id: 'ann' });
+    const photo = await attach(ann.room('counter/ann'), new Blob(['a']));
+    await expect(counters.get(ann, 'ann').ask({ type: 'add', photo })).rejects.toThrow(
+      'actors cannot have files',
+    );
+    await expect.poll(() => discardFile(ann.room('counter/ann'), photo)).toBe(true);
   });
 
   it('rejects what is refused, late, not JSON or only for servers', async () => {

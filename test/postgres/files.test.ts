@@ -1,9 +1,10 @@
 /** Tests that rows which follow Postgres can refer to files. */
 import { postgres } from '@odradek/postgres';
 import { defineApp, isFileRef, mutation, topic, type FileRef } from '@odradek/rooms/strict';
+import { attach as attachBlob, readFile, uploads } from 'odradek/files';
+import { startTestBroker } from 'odradek/testing';
 import { expect, it } from 'vitest';
 import { z } from 'zod';
-import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { quietLogger } from '../support/broker-logs.ts';
 import { freePort } from '../support/free-port.ts';
 import { poolOf, startPostgres } from '../support/postgres-server.ts';
@@ -35,7 +36,7 @@ it('takes the rights of a file from a jsonb column, and judges the arguments of 
       },
     },
   });
-  await using broker = await startBroker({ app, port: 0, logger: quietLogger('files') });
+  await using broker = await startTestBroker({ app, logger: quietLogger('files') });
   const bridge = db.bridge(broker);
   await using _bridge = { [Symbol.asyncDispose]: () => bridge.stop() };
   await bridge.caughtUp();
@@ -66,4 +67,15 @@ it('takes the rights of a file from a jsonb column, and judges the arguments of 
   await call('bob', 'd');
   await change('update issues set photo = null');
   await expect(readAs('ann')).rejects.toMatchObject({ problem: 'Missing' });
+
+  await using ann = await broker.connectAs({ id: 'ann' });
+  await using bob = await broker.connectAs({ id: 'bob' });
+  const ofPage = await attachBlob(ann.room('team'), new Blob(['page'], { type: 'text/plain' }));
+  const callFrom = async (page: typeof ann, id: string) =>
+    (await page.room('team').mutate(create, { id, secret: true, photo: ofPage })).settled();
+  expect(await callFrom(ann, 'e')).toMatchObject({ state: 'sent' });
+  await uploads(ann).flush();
+  expect(await callFrom(bob, 'f')).toMatchObject({ errorName: 'NotAllowed' });
+  await change('update issues set secret = false');
+  expect(await (await readFile(bob.room('team'), ofPage)).text()).toBe('page');
 });

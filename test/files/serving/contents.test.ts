@@ -6,6 +6,7 @@ import { seededRandom } from '@odradek/ports/testing';
 import { FileError, createFileContents, type FileContents } from '@odradek/rooms/file-contents';
 import { createMemoryBlobStore } from '@odradek/storage/blobs/memory';
 import { expect, it } from 'vitest';
+import { campaign } from '../../support/campaign.ts';
 import { MIB, bodyOf, bytesIn, noise, referenceTo } from './samples.ts';
 
 const ROOM = 'team/1';
@@ -114,7 +115,10 @@ it('completes an upload whose server has died at any call of the store', async (
 it.each(['a rival', 'an erasure', 'a removal'] as const)('races with %s', async (other) => {
   const prepared = start();
   await prepared.contents.append(ROOM, file, 0, bodyOf(bytes.subarray(0, 4 * MIB + 1)));
-  for (let seed = 1; seed <= 150; seed++) {
+  const { seeds, rounds } = campaign('file-races', 30);
+  for (const seed of seeds.flatMap((first) =>
+    Array.from({ length: rounds }, (_, at) => first + at),
+  )) {
     const { store, contents, server, kinds } = start();
     for (const entry of prepared.store.objects) store.objects.set(...entry);
     const random = seededRandom(seed);

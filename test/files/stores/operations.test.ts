@@ -11,6 +11,7 @@ import { fileKeyOf } from '../../../packages/rooms/src/files/identity.ts';
 import { freePort } from '../../support/free-port.ts';
 import { smallDisk } from '../../support/small-disk.ts';
 import { appWith } from './app.ts';
+import { testS3 } from './s3-cases.ts';
 import { SOON, bareBroker, brokerWith, gatewayWith, keysOf, newPlace, odradek } from './servers.ts';
 import { ROOM, newPhoto, visitorOf, type Photo } from './visitor.ts';
 
@@ -272,3 +273,5 @@ it('a member of a cluster does not start without a shared store', async () => {
   onTestFinished(async () => void (await Promise.all((await others).map((it) => it.stop()))));
   await expect(brokerWith(member(1))).rejects.toThrow('all of them share');
 });
+
+testS3();

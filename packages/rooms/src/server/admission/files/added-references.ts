@@ -11,6 +11,7 @@ import {
 } from '../../../files/find-references.ts';
 import { isFileRef } from '../../../files/reference.ts';
 import { valuesAt } from '../../../queries/paths.ts';
+import { ACTOR_TOPICS } from '../../../records/actors.ts';
 import type { Refused } from '../../log/writes/write.ts';
 import { refused } from '../validate-form.ts';
 import { liftedValue } from './visible-files.ts';
@@ -45,6 +46,8 @@ export function addedReferences(
   const known = new Set(referencesIn(liftedValue(table, replaced)).map(placeOf));
   const added = present.filter((it) => !known.has(placeOf(it)));
   const undeclared = added.find(({ path }) => !table.files?.includes(path));
+  if (undeclared !== undefined && table.name.startsWith(ACTOR_TOPICS))
+    return refused('SchemaMismatch', 'actors cannot have files: keep the reference in a row');
   if (undeclared !== undefined)
     return refused(
       'SchemaMismatch',
