@@ -223,6 +223,18 @@ describe('writing', () => {
     expect(await verdict(bob.publish(cards, { key: 'a', value: { photo } }))).toMatch(expected);
   });
 
+  it('takes no right from an undeclared field of a record that the log has lost', async () => {
+    const { world, run, server, open, verdict, stored, put, restart } = await startAttachments();
+    const photo = await stored('a');
+    await put('a', { scan: photo });
+    const room = server().room(ROOM);
+    await run(room.erase(events, await run(room.publish(events, { value: { other: photo } }))));
+    await world.wait(3000);
+    await restart();
+    const bob = await open('bob');
+    expect(await verdict(bob.publish(events, { value: { photo } }))).toMatch(NOT_VISIBLE);
+  });
+
   it('accepts a write that is sent again after a restore', async () => {
     const { world, run, open, verdict, newFile, upload, status } = await startAttachments();
     const restore = await backUp(world);

@@ -2,7 +2,7 @@
  * The index from a file to the records that refer to it. It has the keys and sizes of files, but neither their names nor any
  * other text of a record. docs/internals/files.md explains its entries.
  */
-import { quotaBytesOf, referencesIn } from '../../files/find-references.ts';
+import { quotaBytesOf, referencesIn, type FoundReference } from '../../files/find-references.ts';
 import { idInFileKey, idPrefixOf, isOwnerOf } from '../../files/identity.ts';
 import { tableOfKey } from '../../queries/tables.ts';
 import type { RoomRecord } from '../../records/room-record.ts';
@@ -16,6 +16,7 @@ import type { Rows } from './rows.ts';
 
 const ENTRIES_PER_STEP = 64;
 const FORMER_MAX = 16;
+const FIELDS_MAX = 4;
 
 /** A version of a row or an event whose successor has dropped the file. */
 export interface FormerReference {
@@ -23,6 +24,8 @@ export interface FormerReference {
   readonly offset: number;
   readonly table: string;
   readonly endedMs: number;
+  /** Hashes of the paths of the first fields that had the file. */
+  readonly fields?: readonly string[] | undefined;
 }
 
 /** What a partition knows of a file in one room. It outlives the file's references, and the room. */
@@ -50,6 +53,8 @@ interface Referrer {
   readonly valueAt: number;
   readonly table: string;
   readonly keys: readonly string[];
+  /** For each of `keys`, as in `FormerReference`. */
+  readonly fields?: readonly (readonly string[])[];
 }
 
 export interface FileChange {
@@ -107,6 +112,7 @@ export class FileIndex {
       valueAt: record.offset,
       table: hasRows ? tableOfKey(record.key) : '',
       keys: [...files.keys()],
+      fields: this.#fieldsOf(found),
     };
     table.put(referrerKeyOf(referrer.offset), referrer, REFERRER);
     for (const [key, file] of files) {
@@ -145,6 +151,10 @@ export class FileIndex {
       if (rest === undefined) return;
       range = rest;
     }
+  }
+
+  wasInField({ fields = [] }: FormerReference, path: string): boolean {
+    return fields.includes(this.#hashOf(path));
   }
 
   /** With an id, only the entries of that file. */
@@ -230,7 +240,8 @@ export class FileIndex {
     const { table } = this.#shared;
     const ended: FormerReference = { offset: referrer.valueAt, table: referrer.table, endedMs };
     table.delete(referrerKeyOf(referrer.offset));
-    for (const key of referrer.keys) {
+    for (const [at, key] of referrer.keys.entries()) {
+      const fields = referrer.fields?.[at];
       const entry = this.entry(referrer.room, key)!;
       const isDropped = next !== undefined && !next.has(key);
       table.delete(referenceKeyOf(referrer, key));
@@ -238,7 +249,9 @@ export class FileIndex {
         ...entry,
         count: entry.count - 1,
         releasedMs: Math.max(entry.releasedMs, endedMs),
-        former: isDropped ? [ended, ...entry.former].slice(0, FORMER_MAX) : entry.former,
+        former: isDropped
+          ? [{ ...ended, fields }, ...entry.former].slice(0, FORMER_MAX)
+          : entry.former,
       });
     }
   }
@@ -248,6 +261,15 @@ export class FileIndex {
       for (const [, value] of entries) visit(value);
       yield;
     }
+  }
+
+  #fieldsOf(found: readonly FoundReference[]): string[][] {
+    const byKey = new Map<string, Set<string>>();
+    for (const { key, path } of found)
+      byKey.set(key, (byKey.get(key) ?? new Set<string>()).add(path));
+    return Array.from(byKey.values(), (paths) =>
+      [...paths].slice(0, FIELDS_MAX).map((path) => this.#hashOf(path)),
+    );
   }
 
   #referrerAt(offset: number): Referrer | undefined {
@@ -266,8 +288,8 @@ export class FileIndex {
     return SPACES.fileOwners + key + this.#hashOf(room);
   }
 
-  /** Unlike a room's id, it stays the same when the room is deleted. */
-  #hashOf(room: string): string {
-    return Array.from(this.#shared.hashes.room(room), numberKey).join('');
+  /** Unlike a room's id, the hash of its name stays the same when the room is deleted. */
+  #hashOf(name: string): string {
+    return Array.from(this.#shared.hashes.room(name), numberKey).join('');
   }
 }

@@ -77,13 +77,19 @@ export class FileSearch {
       const { partition } = logs.of(topic, room);
       const entry = partition.askNow(({ files }) => files!.entry(room, key));
       const { deletedAt } = partition.askNow(({ rooms }) => rooms.get(room));
-      for (const { offset, table: name, endedMs } of entry?.former ?? []) {
+      for (const former of entry?.former ?? []) {
+        const { offset, table: name, endedMs } = former;
         const table = tableOf(app, topic, name);
         if (endedMs <= sinceMs || offset < deletedAt || !table || !declaresFiles(table)) continue;
         const [record] =
           offset < partition.logStart ? [] : (await partition.read(room, [offset])).records;
-        // Once compaction has taken the record, no view can be asked about it.
-        if (record ? this.inRecord(topic, record) : this.#viewOf(table) === undefined) return true;
+        const wasIn = (path: string): boolean =>
+          partition.askNow(({ files }) => files!.wasInField(former, path));
+        // Once the log has lost the record, no view can be asked about it, and only the index knows its fields.
+        const isVisible = record
+          ? this.inRecord(topic, record)
+          : this.#viewOf(table) === undefined && table.files!.some(wasIn);
+        if (isVisible) return true;
       }
     }
     return false;
