@@ -54,6 +54,22 @@ async function send(room: Room, text: string): Promise<FileRef> {
 const textOf = async (ref: FileRef, room = ofBob): Promise<string> =>
   (await readFile(room, ref)).text();
 
+it('refuses an own reference of another room, or with another type, which nobody would upload', async () => {
+  const ann = await connect({ rooms: url, headers, onError() {} });
+  const room = ann.room('open');
+  const outcomeOf = async (photo: FileRef) =>
+    (await room.publish('messages', { value: { photo } })).settled();
+  const here = await attach(room, new Blob(['here']));
+  const elsewhere = await attach(ann.room('shut'), new Blob(['elsewhere']));
+  for (const photo of [elsewhere, { ...here, type: 'image/png' }])
+    expect(await outcomeOf(photo)).toMatchObject({
+      state: 'refused',
+      reason: expect.stringContaining('attach it in this room'),
+    });
+  expect(await outcomeOf({ ...here, name: 'renamed' })).toMatchObject({ state: 'sent' });
+  await ann.close();
+});
+
 it('uploads before a client without storage closes, and reports what is left', async () => {
   const errors: unknown[] = [];
   const ann = await connect({ rooms: url, headers, onError: (error) => errors.push(error) });

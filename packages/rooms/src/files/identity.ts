@@ -11,6 +11,10 @@ export const BLOCK_BYTES: number = 2 ** 20;
 const NONCE_BYTES = 12;
 const TAG_DIGITS = 32;
 const GROUP_DIGITS = 3;
+const CHECK_DIGITS = 5;
+/** The first digit of a nonce tells whether it ends with check digits. */
+const CHECKED = 'c';
+const UNCHECKED = '0';
 
 const tagOf = (...parts: readonly unknown[]): string =>
   bytesToHex(sha256(utf8Encode(JSON.stringify(parts)))).slice(0, TAG_DIGITS);
@@ -22,12 +26,39 @@ export const idPrefixOf = (owner: string | null): string =>
 const idOf = (nonce: string, owner: string | null): string =>
   idPrefixOf(owner) + nonce + tagOf('owner', nonce, owner);
 
-/** The *owner* is the user who attaches the file, or null for server code. Nobody can make an id that fits two owners. */
-export const newFileId = (random: Pick<Random, 'bytes'>, owner: string | null): string =>
-  idOf(bytesToHex(random.bytes(NONCE_BYTES)).slice(GROUP_DIGITS), owner);
+const nonceOf = (id: string): string => id.slice(FILE_ID_PREFIX.length + GROUP_DIGITS, -TAG_DIGITS);
+
+/** What a device has attached, and where. */
+export interface Attached extends Pick<FileRef, 'type' | 'size' | 'hash'> {
+  readonly room: string;
+}
+
+function withCheckDigits(nonce: string, { room, type, size, hash }: Attached): string {
+  const start = CHECKED + nonce.slice(1, -CHECK_DIGITS);
+  return start + tagOf('check', start, room, type, size, hash).slice(0, CHECK_DIGITS);
+}
+
+/**
+ * The *owner* is the user who attaches the file, or null for server code. Nobody can make an id that fits two owners.
+ * With `attached`, the id gets check digits for `isAsAttached`.
+ */
+export function newFileId(
+  random: Pick<Random, 'bytes'>,
+  owner: string | null,
+  attached?: Attached,
+): string {
+  const nonce = UNCHECKED + bytesToHex(random.bytes(NONCE_BYTES)).slice(GROUP_DIGITS + 1);
+  return idOf(attached ? withCheckDigits(nonce, attached) : nonce, owner);
+}
 
 export const isOwnerOf = (owner: string | null, id: string): boolean =>
-  id === idOf(id.slice(FILE_ID_PREFIX.length + GROUP_DIGITS, -TAG_DIGITS), owner);
+  id === idOf(nonceOf(id), owner);
+
+/** False if the reference was changed, or taken to another room. No device would ever upload such a file. */
+export function isAsAttached(room: string, file: FileRef): boolean {
+  const nonce = nonceOf(file.id);
+  return !nonce.startsWith(CHECKED) || nonce === withCheckDigits(nonce, { ...file, room });
+}
 
 /** Takes the SHA-256 of each block. An empty file has no block. */
 export function hashOfBlocks(digests: Iterable<Uint8Array>): string {

@@ -43,8 +43,8 @@ export async function storeDraft(
       await writer.add(block);
       size += block.length;
     }
-    const id = newFileId(random, owner);
-    const ref = { id, name, type: fileTypeOf(blob.type), size, hash: hashOfBlocks(digests) };
+    const content = { type: fileTypeOf(blob.type), size, hash: hashOfBlocks(digests) };
+    const ref = { id: newFileId(random, owner, { room, ...content }), name, ...content };
     await writer.commit(roomFileOf(room, ref), { state: 'draft', isKept: false });
     return ref;
   } catch (error) {

@@ -2,7 +2,7 @@
 import { describeExcess } from '@odradek/ports/errors';
 import type { User } from '../../../app/rules.ts';
 import { quotaBytesOf, type FoundReference } from '../../../files/find-references.ts';
-import { fileKeyOf, isOwnerOf } from '../../../files/identity.ts';
+import { fileKeyOf, isAsAttached, isOwnerOf } from '../../../files/identity.ts';
 import type { FileRef } from '../../../files/reference.ts';
 import type { FileEntry } from '../../../store/state/files.ts';
 import { wasUsedSince } from '../../log/file-records.ts';
@@ -19,6 +19,11 @@ import { FileSearch, topicsWithFiles } from './visible-files.ts';
 const NOT_VISIBLE: Refused = {
   errorName: 'NotAllowed',
   reason: 'you may refer only to files that you have attached, or that you can see in this room',
+};
+const MISPLACED: Refused = {
+  errorName: 'NotAllowed',
+  reason:
+    'the file was attached in another room, or its reference was changed: attach it in this room, and change only its name',
 };
 const EXPIRED: Refused = {
   errorName: 'NotAllowed',
@@ -82,7 +87,8 @@ async function whyOwnRefused(
 ): Promise<Refused | undefined> {
   const { app, clock } = caller.services;
   const entries = await entriesOf(caller.services, room, key);
-  if (entries.length === 0) return whyNotAttached(caller, user, room, file);
+  if (entries.length === 0)
+    return isAsAttached(room, file) ? whyNotAttached(caller, user, room, file) : MISPLACED;
   // The collector may be removing such a file at this moment.
   const sinceMs = clock.wallTimeMs() - app.limits.unusedFileMs;
   return entries.some((entry) => wasUsedSince(entry, sinceMs)) ? undefined : EXPIRED;
