@@ -1,4 +1,6 @@
 /** A server uses the index of files and the claim that their first version has stored. */
+import { createFileContents } from '@odradek/rooms/file-contents';
+import { createMemoryBlobStore } from '@odradek/storage/blobs/memory';
 import * as rooms from 'odradek/rooms';
 import { expect, it } from 'vitest';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
@@ -32,4 +34,29 @@ it('finds, releases and erases the files of a row and of an event', async () => 
   await room.publish('cards', { key: 'k', value: {} });
   expect(await broker.eraseAuthor('ann')).toMatchObject({ isErased: true });
   expect(await Promise.all(stored.photos.map(read))).toEqual(['Missing', 'Gone']);
+});
+
+interface Removals {
+  readonly retired: rooms.FileRef;
+  readonly erased: rooms.FileRef;
+  readonly objects: readonly [key: string, bytes: number[]][];
+  readonly server: StoredFiles;
+}
+
+it('reinstates a retired file of 9711f5ea, and erases the file of its erased event', async () => {
+  const { retired, erased, objects, server } = await storedData<Removals>('file-removals-9711f5ea');
+  await using folder = await temporaryFolder();
+  await unpack(server, folder.path);
+  const app = appOf(rooms);
+  const blobs = createMemoryBlobStore(Date.now);
+  for (const [key, bytes] of objects) await blobs.put(key, [Uint8Array.from(bytes)]);
+  const contents = createFileContents({ blobs, appName: app.name });
+  expect(await contents.statusOf('a', retired)).toBe('pending');
+  expect(await contents.statusOf('a', erased)).toBe('ready');
+  await contents.reinstate('a', retired.id);
+  const logger = quietLogger('file removals');
+  await using broker = await startBroker({ app, blobs, dataDir: folder.path, port: 0, logger });
+  const stream = await broker.room('a').readFile(retired, { user: { id: 'bob' } });
+  expect(String(Buffer.from(await stream.bytes()))).toBe('retired');
+  await expect.poll(() => contents.statusOf('a', erased), { timeout: 60_000 }).toBe('gone');
 });

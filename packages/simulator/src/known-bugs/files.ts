@@ -16,10 +16,18 @@ const BUGS: readonly RoomEdit[] = [
   {
     name: 'files.access.knownReference',
     what: 'a user may write any reference that they know',
-    seed: 1,
+    seed: 3,
     file: `${SERVER}/admission/files/authorize-files.ts`,
     find: 'return isVisible ?',
     replace: 'return PLANTED || isVisible ?',
+  },
+  {
+    name: 'files.access.lostRecord',
+    what: 'an undeclared field gives a right to its file once its record is erased',
+    seed: 20,
+    file: `${SERVER}/admission/files/visible-files.ts`,
+    find: 'table.files!.some(wasIn)',
+    replace: '(PLANTED || table.files!.some(wasIn))',
   },
   {
     name: 'files.keeping.ignoredEvents',
@@ -40,7 +48,7 @@ const BUGS: readonly RoomEdit[] = [
   {
     name: 'files.erasure.forgottenAfterOutage',
     what: 'the files of an erased event stay if their store has failed at the first attempt',
-    seed: 1,
+    seed: 9,
     file: `${SERVER}/erasure/event-files.ts`,
     find: 'const isErased =',
     replace:
@@ -49,7 +57,7 @@ const BUGS: readonly RoomEdit[] = [
   {
     name: 'files.erasure.runningUpload',
     what: 'an upload that ends after an erasure leaves its bytes',
-    seed: 1,
+    seed: 3,
     file: `${SERVER}/files/contents/upload.ts`,
     find: 'await folder.deleteBytes();',
     replace: 'if (!PLANTED) await folder.deleteBytes();',
