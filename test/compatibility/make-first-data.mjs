@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-index|file-removals|file-storage|folder-address|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|long-index|long-lists|made-at|mutations|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|previous|relations|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|totals|unfinished|unsent-defaults|users|versions|word-blocks|words CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-index|file-removals|file-storage|folder-address|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|long-index|long-lists|made-at|mutations|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|relations|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|totals|unfinished|unsent-defaults|users|versions|word-blocks|words CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -18,6 +18,7 @@ import { makeHighTime } from './high-time/make.mjs';
 import { makeIndexes } from './indexes/make.mjs';
 import { issueMakers } from './issues/make.mjs';
 import { makeLongLists, makePaths } from './paths/make.mjs';
+import { makePostponedFiles } from './postponed-files/make.mjs';
 import { makeRoomState } from './room-state/make.mjs';
 import { makePeerTalk } from './servers/make-talk.mjs';
 import { makeFileIndex } from './file-index/make.mjs';
@@ -193,6 +194,8 @@ async function writeEachKind(chat) {
 }
 
 const MAKERS = {
+  'postponed-files': () => makePostponedFiles(runProgram),
+
   /** The order 1 has a timer, a running promise, a child and tagged values, and is in a checkpoint. The order 2 is newer. */
   async actors() {
     const broker = await startBroker(checkout, 'transaction.state.log.num.partitions=1');

@@ -1,0 +1,34 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { takeFiles } from '../earlier-version.mjs';
+
+/** Each of four users has a room with a file. A version without files has erased a room, an event and an author. */
+export async function makePostponedFiles(runProgram) {
+  const dataDir = await mkdtemp(join(tmpdir(), 'postponed-'));
+  await runProgram(`
+    import { startBroker } from './packages/node/src/entries/broker.ts';
+    import { defineApp, topic } from './packages/rooms/src/entry.ts';
+    const start = (files) => startBroker({ port: 0, dataDir: '${dataDir}', app: defineApp({
+      topics: [topic('notes', { keep: 'forever', partitions: 1, files })],
+      authenticate() {},
+      rooms: { 'of/:user': { read: () => true } },
+    }) });
+    const first = await start(['file']);
+    const events = {};
+    for (const owner of ['ann', 'bob', 'cy', 'dan']) {
+      const room = first.room('of/' + owner);
+      const file = await room.attach(Buffer.from(owner), { name: 'a', type: 'text/plain', owner });
+      events[owner] = await room.publish('notes', { value: { file }, author: owner });
+    }
+    await first.stop();
+    const second = await start([]);
+    await second.room('of/ann').delete();
+    await second.room('of/bob').erase('notes', events.bob);
+    await second.eraseAuthor('cy');
+    await second.stop();
+  `);
+  const files = await takeFiles(dataDir);
+  await rm(dataDir, { recursive: true, force: true });
+  return files;
+}
