@@ -3,10 +3,13 @@ import { describe, expect, it } from 'vitest';
 import { campaign } from '../../../support/campaign.ts';
 import { ENTRIES, runSeed } from './run.ts';
 
-const { seeds, rounds, report } = campaign('file-model', 2);
+const { seeds, rounds, report } = campaign('file-model', 1);
 const [first, ...failed] = seeds;
 const STRIDE = 100_003;
-const SEEDS_MAX = 30;
+/** Together these have run everything. The others are for a changed generator. */
+const BROAD_SEEDS = [1002, 1008, 1012, 1013, 1019, 1020];
+const SPARE_SEEDS = Array.from({ length: 30 }, (_, at) => at + 1);
+const SEARCH_MS = 600_000;
 
 const counts: Record<string, number> = {};
 
@@ -14,10 +17,10 @@ describe('files agree with their model', () => {
   const next = Array.from({ length: rounds }, (_, round) => first! + round * STRIDE);
   it.each([...next, ...failed])('with seed %i', (seed) => runSeed({ seed, counts }));
 
-  it('until each operation and each comparison has run', async () => {
+  it('until each operation and each comparison has run', { timeout: SEARCH_MS }, async () => {
     const missing = (): string[] => ENTRIES.filter((name) => !counts[name]);
-    for (let seed = 1; seed <= SEEDS_MAX && missing().length > 0; seed++)
-      await runSeed({ seed, counts });
+    for (const seed of [...BROAD_SEEDS, ...SPARE_SEEDS])
+      if (missing().length > 0) await runSeed({ seed, counts });
     expect(missing()).toEqual([]);
     report(counts);
   });

@@ -9,8 +9,6 @@ const SEARCH_MS = 600_000;
 
 describe('the comparison with the model of files', () => {
   let runSeed: typeof run.runSeed;
-  /** The seeds that have passed without a bug. */
-  const sound = new Set<number>();
 
   beforeAll(async () => {
     const names = FILE_BUGS.map(({ name }) => name);
@@ -20,18 +18,21 @@ describe('the comparison with the model of files', () => {
 
   it.each(FILE_BUGS)('finds $name', { timeout: SEARCH_MS }, async ({ name, seed: first }) => {
     const promise = PROMISES[name.split('.')[1] as keyof typeof PROMISES];
-    const finds = (seed: number): Promise<boolean> =>
-      runSeed({ seed }).then(
+    let steps = 0;
+    const finds = (seed: number): Promise<boolean> => {
+      steps = 0;
+      return runSeed({ seed, goesOn: () => ++steps > 0 }).then(
         () => false,
         (error: Error) => error.message.includes(`Broken: ${promise}`),
       );
+    };
     vi.stubGlobal('plantedBug', name);
     let seed = first;
     while (seed < first + SEEDS_MAX && !(await finds(seed))) seed++;
     expect(seed).toBeLessThan(first + SEEDS_MAX);
     if (seed > first) process.stdout.write(`To save time, give ${name} the seed ${seed}.\n`);
     vi.unstubAllGlobals();
-    if (!sound.has(seed)) await runSeed({ seed });
-    sound.add(seed);
+    // The same steps must pass without the bug.
+    await runSeed({ seed, goesOn: () => steps-- > 0 });
   });
 });

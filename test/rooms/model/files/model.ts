@@ -155,7 +155,8 @@ export class Model {
     if (this.sees(user, file)) return true;
     if (fromMs < file.inDoubtUntilMs) return undefined;
     const isOwner = file.owner === user;
-    if (isOwner && (!file.wasReferenced || this.isReferenced(file))) return true;
+    const isNew = !file.wasReferenced && file.source !== 'forgery';
+    if (isOwner && (isNew || this.isReferenced(file))) return true;
     const formers = this.formers
       .filter((it) => it.room === file.room && it.dropped.some((ref) => isSame(ref, file.ref)))
       .filter((it) => isOwner || has(this.shown(user, it), file.ref));

@@ -29,10 +29,16 @@ export interface RunOptions {
   readonly seed: number;
   /** Gets how often each operation and each kind of comparison has run. */
   readonly counts?: Record<string, number>;
+  /** It is asked before each step. */
+  readonly goesOn?: () => boolean;
 }
 
 /** Rejects with the list of the operations if the two differ. */
-export async function runSeed({ seed, counts = {} }: RunOptions): Promise<void> {
+export async function runSeed({
+  seed,
+  counts = {},
+  goesOn = () => true,
+}: RunOptions): Promise<void> {
   const random = new SeededRandom(seed, 'files');
   const site = new Site(seed, counts);
   const { world } = site;
@@ -49,6 +55,7 @@ export async function runSeed({ seed, counts = {} }: RunOptions): Promise<void> 
     await world.start();
     await site.openDevices();
     for (const name of names) {
+      if (!goesOn()) return;
       const device = random.pick(site.devices);
       const room = ROOMS[random.happens(0.7) ? 0 : 1]!;
       lines.push(`${Math.round(site.nowMs / 1000)} s, ${device.user}: ${name}`);

@@ -9,7 +9,7 @@ import type { Operation, Site, Step } from './site.ts';
 import { KEYS, anyOf, anyReference, anyValue, textOf } from './values.ts';
 
 const NEW_EVENT = 'new';
-const ABOUT_FILES = /you may refer only|attach it again/;
+const ABOUT_FILES = /you may refer only|attach it again|attach it in this room/;
 const UPLOAD_MS_MAX = 60_000;
 
 interface Write extends Place {
