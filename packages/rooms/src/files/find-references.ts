@@ -51,14 +51,19 @@ function pathTo(parent: string, name: string): string {
   return parent === '' ? name : `${parent}.${name}`;
 }
 
-export function referencesIn(bytes: Uint8Array | null | undefined): readonly FoundReference[] {
+/** @param onlyId - leaves out other files. Each key costs a digest, and a gallery's row is searched once for each of its files. */
+export function referencesIn(
+  bytes: Uint8Array | null | undefined,
+  onlyId?: string,
+): readonly FoundReference[] {
   if (!mayHaveReferences(bytes)) return NONE;
   const found: FoundReference[] = [];
   // A Kafka program can nest its JSON more deeply than a recursion could follow.
   const waiting: [value: unknown, path: string][] = [[jsonIn(bytes), '']];
   for (const [value, path] of waiting) {
     if (typeof value !== 'object' || value === null) continue;
-    if (isFileRef(value)) {
+    const isWanted = onlyId === undefined || (value as Partial<FileRef>).id === onlyId;
+    if (isWanted && isFileRef(value)) {
       const { id, name, type, size, hash } = value;
       found.push({ file: { id, name, type, size, hash }, key: fileKeyOf(value), path });
     }

@@ -4,6 +4,7 @@ import { declaresFiles } from '../../../app/check-files.ts';
 import type { AnyTopic, App, User } from '../../../app/rules.ts';
 import { tableOf, tableOfRecord, tablesOf } from '../../../app/tables.ts';
 import { referencesIn } from '../../../files/find-references.ts';
+import { idInFileKey } from '../../../files/identity.ts';
 import type { FileRef } from '../../../files/reference.ts';
 import { splitName } from '../../../queries/tables.ts';
 import { firstReferrer } from '../../log/file-records.ts';
@@ -102,7 +103,7 @@ export class FileSearch {
     if (table === undefined) return undefined;
     const view = this.#viewOf(table);
     const shown = liftedValue(table, view ? view(record) : record);
-    for (const { file, key, path } of referencesIn(shown)) {
+    for (const { file, key, path } of referencesIn(shown, idInFileKey(this.#question.key))) {
       if (key !== this.#question.key) continue;
       if (table.files?.includes(path))
         return { file, topic, rowKey: table.keep === 'latest' ? record.key! : undefined };

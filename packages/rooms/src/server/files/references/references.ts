@@ -1,7 +1,7 @@
 /** Answers the questions about references on the server that has the room. */
 import type { User } from '../../../app/rules.ts';
 import { referencesIn } from '../../../files/find-references.ts';
-import { fileKeyOf } from '../../../files/identity.ts';
+import { fileKeyOf, idInFileKey } from '../../../files/identity.ts';
 import type { FileRef } from '../../../files/reference.ts';
 import { entriesOf, whyNotAttached } from '../../admission/files/authorize-files.ts';
 import {
@@ -102,7 +102,7 @@ class OwnReferences {
 
   async #findIn(topics: readonly string[], { room, key }: Named): Promise<FileRef | undefined> {
     const pick = ({ value }: LogRecord): FileRef | undefined =>
-      referencesIn(value).find((it) => it.key === key)?.file;
+      referencesIn(value, idInFileKey(key)).find((it) => it.key === key)?.file;
     for (const topic of topics) {
       const { partition } = this.#services.logs.of(topic, room);
       const file = await firstReferrer(partition, room, key, pick);
