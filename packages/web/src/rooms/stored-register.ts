@@ -8,6 +8,14 @@ import type { Decision, Register } from '../users/register.ts';
 
 const TABLE = 'register';
 
+function markAllErased(before: Register, storageName: string): Register {
+  const register = markErased(before, storageName);
+  const signedOut = register.signedOut.map((each) =>
+    each.storageName === storageName ? { ...each, areFilesErased: true as const } : each,
+  );
+  return { ...register, signedOut };
+}
+
 export class StoredRegister extends BusRegister {
   override readonly isElsewhere = true;
   override failure = new Error("the app does not use the browser's storage");
@@ -45,10 +53,10 @@ export class StoredRegister extends BusRegister {
   /** Erases the storages of users who have signed out, also if the program has ended halfway. */
   async finishSignOuts(): Promise<void> {
     const [{ signedOut }] = await this.decide((register) => [register, undefined]);
-    for (const { storageName } of signedOut.filter(({ isErased }) => !isErased)) {
+    for (const { storageName } of signedOut.filter(({ areFilesErased }) => !areFilesErased)) {
       await this.#adapter.erase(storageName);
       await this.#adapter.erase(fileStorageOf(storageName));
-      await this.decide((register) => [markErased(register, storageName), undefined]);
+      await this.decide((register) => [markAllErased(register, storageName), undefined]);
     }
   }
 

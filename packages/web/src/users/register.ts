@@ -14,7 +14,12 @@ export interface Store {
 export interface Register {
   readonly stores: readonly Store[];
   /** The stores of users who have signed out. A tab that was frozen at the time learns of it here. */
-  readonly signedOut: readonly { readonly storageName: string; readonly isErased: boolean }[];
+  readonly signedOut: readonly {
+    readonly storageName: string;
+    readonly isErased: boolean;
+    /** Only in a storage of the app. A release that knows no files sets `isErased`, and leaves them. */
+    readonly areFilesErased?: true;
+  }[];
   /** The user who came last. `isNamed` is true if the application named the user with the option `user`. */
   readonly latest?: { readonly user: string; readonly isNamed: boolean } | undefined;
   /** Increases when another user comes. */
