@@ -299,6 +299,7 @@ async function ofPages({ bus }) {
       openBus: [],
       openChannel: [bus, 'a'],
       openRooms: [],
+      playFile: [undefined, undefined, undefined],
       readFile: [undefined, undefined],
       setFileCache: [undefined],
       shareBroker: [],

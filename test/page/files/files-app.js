@@ -1,7 +1,8 @@
 // The page of files.test.ts. `files` is undefined in a page without the code of files.
 export function install(openRooms, files) {
   const errors = [];
-  let rooms, room;
+  const player = document.createElement('video');
+  let rooms, room, token;
   const watched = (store) => {
     store.subscribe(() => {});
     return store.getSnapshot();
@@ -9,7 +10,8 @@ export function install(openRooms, files) {
   globalThis.app = {
     async open(user, url, name) {
       const onError = (error) => errors.push(error.errorName ?? String(error));
-      rooms = await openRooms({ name: 'files', url, user, credentials: async () => user, onError });
+      const credentials = document.cookie ? undefined : async () => token ?? user;
+      rooms = await openRooms({ name: 'files', url, user, credentials, onError });
       room = rooms.room(name);
     },
     errors: () => errors,
@@ -23,6 +25,35 @@ export function install(openRooms, files) {
       const photo = await files.attach(room, new Blob(parts, { type }));
       await room.publish('messages', { value: { photo } });
       return photo;
+    },
+    write: async (bytes) =>
+      void (await room.publish('messages', {
+        value: { text: new Uint8Array(noise(bytes * 0.75).buffer).toBase64() },
+      })),
+    /** Takes all space that is left, as other code of the origin might. */
+    async fillUp() {
+      const opening = indexedDB.open('other');
+      opening.addEventListener('upgradeneeded', () =>
+        opening.result.createObjectStore('values', { autoIncrement: true }),
+      );
+      const database = await done(opening);
+      for (let bytes = 2 ** 20; bytes >= 4;) {
+        const transaction = database.transaction('values', 'readwrite');
+        transaction.objectStore('values').add(noise(bytes));
+        await Promise.race([done(transaction, 'complete'), done(transaction, 'abort')]);
+        if (transaction.error) bytes /= 2;
+      }
+    },
+    setToken: (next) => (token = next),
+    play(ref) {
+      files.playFile(room, ref, player);
+      player.addEventListener('loadedmetadata', () => player.play(), { once: true });
+    },
+    pause: () => player.pause(),
+    setPlayer: (fields) => void Object.assign(player, fields),
+    player() {
+      const { src, currentTime, playbackRate, paused, readyState } = player;
+      return { src, currentTime, playbackRate, paused, readyState };
     },
     show: (ref, options) => watched(files.file(room, ref, options)),
     keep: (ref) => files.keepFile(room, ref),
@@ -38,22 +69,22 @@ export function install(openRooms, files) {
       await image.decode();
       return image.naturalWidth;
     },
-    /** The number of values in the database of files, or -1 without one. */
+    /** The number of values in the database of files, apart from its reserve, or -1 without one. */
     async stored() {
       const found = (await indexedDB.databases()).find(({ name }) =>
         name.startsWith('odradek.files/'),
       );
       if (!found) return -1;
       const database = await done(indexedDB.open(found.name));
-      return done(database.transaction('tables').objectStore('tables').count()).finally(() =>
-        database.close(),
-      );
+      const keys = await done(database.transaction('tables').objectStore('tables').getAllKeys());
+      database.close();
+      return keys.filter(([table]) => table !== 'reserve').length;
     },
   };
 }
 
-const done = (request) =>
-  new Promise((resolve) => request.addEventListener('success', () => resolve(request.result)));
+const done = (request, event = 'success') =>
+  new Promise((resolve) => request.addEventListener(event, () => resolve(request.result)));
 
 function noise(bytes) {
   let state = 1;

@@ -3,6 +3,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { MIB, TestServer, openDevice } from './virtual-files.ts';
 import { HttpFailure } from '../../../packages/rooms/src/client/files/failures.ts';
 import type { RoomFile } from '../../../packages/rooms/src/client/files/format.ts';
+import { FileStore } from '../../../packages/rooms/src/client/files/stores.ts';
 
 let server: TestServer;
 let ann: ReturnType<typeof openDevice>;
@@ -107,6 +108,15 @@ describe('an upload', () => {
 });
 
 describe('a draft', () => {
+  it('is reported once if its reference is written after it was discarded', async () => {
+    const file = await ann.attach(10);
+    expect(await ann.files.discard(file)).toBe(true);
+    const write = { outcome: { state: 'sent' }, body: Buffer.from(JSON.stringify(file.ref)) };
+    for (let count = 0; count < 2; count++)
+      ann.files.hear({ type: 'writes', set: [write] } as never);
+    expect(ann.errors).toMatchObject([{ errorName: 'FileDiscarded' }]);
+  });
+
   it('goes after 30 days or when it is discarded, unless a write refers to it', async () => {
     const written = await ann.attach(1);
     await ann.attach(10);
@@ -240,4 +250,37 @@ describe('the cache', () => {
       expect(server.clock.pendingTimers).toBe(0);
     },
   );
+});
+
+describe('a copy goes before the next full review', () => {
+  function hearRow(value: Uint8Array | null): void {
+    bob.room.front.wants.rooms.set(99, 'a');
+    const update = { change: { records: [{ key: 'row', value, headers: [] }] } };
+    bob.files.hear({ type: 'update', id: 99, update } as never);
+  }
+
+  it('if its file is erased a moment after its record', async () => {
+    const file = await uploaded(10);
+    bob.show(file);
+    await server.pass(2);
+    hearRow(null);
+    await server.pass(5);
+    expect(bob.storage.bytes).toBe(10);
+    server.statuses.set(file.key, 'gone');
+    await server.pass(15);
+    expect(bob.storage.bytes).toBe(0);
+  });
+
+  it('if a change of its row takes it off the page', async () => {
+    const file = await uploaded(10);
+    const store = new FileStore(bob.room.presence.room, () => bob.files, file, 'show');
+    const hide = store.subscribe(() => {});
+    await server.pass(2);
+    expect(bob.storage.bytes).toBe(10);
+    server.statuses.delete(file.key);
+    hearRow(Buffer.from('{}'));
+    hide();
+    await server.pass(3);
+    expect(bob.storage.bytes).toBe(0);
+  });
 });

@@ -14,6 +14,7 @@ import { startTestBroker } from 'odradek/testing';
 import { createElement } from 'react';
 import { renderToString } from 'react-dom/server';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { markErased, signOut, type Register } from '../../../packages/web/src/users/register.ts';
 import { serveSite } from '../../../scripts/first-record/site.mjs';
 import { createAuthority } from '../../support/certificates.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
@@ -101,6 +102,25 @@ it('copies a file of the disk, uploads it after a restart for a reference of the
   expect(readdirSync(folder.path).toSorted()).toEqual(['app~users.odradek', 'note.txt']);
 });
 
+it('erases the files that the sign-out of a release without files has left', async () => {
+  await using folder = await temporaryFolder();
+  const storage = fileStorage(folder.path);
+  const first = await openRooms({ name: 'app', user: 'ann', url, headers, storage });
+  await attach(first.room('open'), new Blob(['private']));
+  await first.close();
+  // These are the steps of such a release.
+  await storage.erase('app');
+  const users = await storage.open('app~users');
+  await users.transact('strict', async (transaction) => {
+    const register = (await transaction.get('register', 0)) as Register;
+    transaction.put('register', 0, markErased(signOut(register, register.stores[0]!), 'app'));
+  });
+  await users.close();
+  expect(readdirSync(folder.path)).toContain('app~files.odradek');
+  await (await openRooms({ name: 'app', user: 'ann', url, headers, storage })).close();
+  expect(readdirSync(folder.path)).not.toContain('app~files.odradek');
+});
+
 it('keeps the file of a refused write until that is discarded', async () => {
   await using ann = await connect({ rooms: url, headers });
   const room = ann.room('shut');
@@ -141,9 +161,33 @@ it('renders on a server, and explains wrong arguments', async () => {
   expect(file(ofBob, { ...ref })).toBe(file(ofBob, ref));
   expect(() => file(ofBob, Promise.resolve(ref) as never)).toThrow('needs a reference');
   expect(() => uploads(undefined as never)).toThrow('needs a room');
+  await using folder = await temporaryFolder();
+  await using rooms = await openRooms({
+    name: 'app',
+    user: 'ann',
+    url,
+    headers,
+    storage: fileStorage(folder.path),
+  });
+  await expect(attach(rooms as never, new Blob([]))).rejects.toThrow('needs a room');
   await expect(attach(ofBob, 'text' as never)).rejects.toThrow('needs a Blob');
   await expect(attach(ofBob, new Blob([]), { name: 'x'.repeat(256) })).rejects.toThrow(
     'at most 255',
   );
   await expect(setFileCache({ room: () => ofBob }, { maxBytes: NaN })).rejects.toThrow('0 or more');
+});
+
+it('tells that an app does not declare files', async () => {
+  const plain = defineApp({
+    topics: [topic('messages', { keep: 'forever', partitions: 1 })],
+    authenticate: () => ({ id: 'ann' }),
+    rooms: { open: { read: () => true } },
+  });
+  await using ownSite = await serveSite(new Map());
+  await using server = await startTestBroker({ app: plain });
+  server.attach(ownSite.server);
+  await using ann = await connect({ rooms: `${ownSite.origin.replace('http', 'ws')}/bus` });
+  const store = file(ann.room('open'), await send(ofBob, 'text'));
+  store.subscribe(() => {});
+  await expect.poll(() => store.getSnapshot().error?.message).toContain('declare `files`');
 });

@@ -103,7 +103,7 @@ const adviceOn = (kind: string): string =>
       : kind === 'Set'
         ? ': use an array'
         : /Array|Buffer|View|Blob|File/.test(kind)
-          ? ": use `topic(name, { value: 'bytes' })`"
+          ? ": use `topic(name, { value: 'bytes' })`, or odradek/files"
           : '';
 
 /**

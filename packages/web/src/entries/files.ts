@@ -14,7 +14,9 @@ export {
   discardFile,
   file,
   keepFile,
+  playFile,
   readFile,
   setFileCache,
   uploads,
 } from '../files/functions.ts';
+export type { MediaElementLike } from '../files/playback.ts';

@@ -1,16 +1,29 @@
 /** The port `FileServer` over HTTP. */
 import type { AbortSignalLike } from '@odradek/ports';
+import { statusOf } from '@odradek/rooms/client/files';
 import type { FileServer, RoomFile, StatusReply } from '@odradek/rooms/client/files';
 import { Exchange, type Requests } from './requests.ts';
 import { upload } from './tus.ts';
+
+const NOT_SERVED =
+  'the server does not serve files: declare `files` in a topic, and let proxies pass on PATH/files/';
 
 export const fileServerOf = (requests: Requests): FileServer => ({
   needsTickets: !requests.isLoginImplied,
   async status(request, signal) {
     const headers = { 'content-type': 'application/json' };
     const body = JSON.stringify(request);
-    const { text } = await requests.ask({ method: 'POST', route: 'status', headers, body }, signal);
-    return JSON.parse(text) as StatusReply;
+    try {
+      const { text } = await requests.ask(
+        { method: 'POST', route: 'status', headers, body },
+        signal,
+      );
+      return JSON.parse(text) as StatusReply;
+    } catch (cause) {
+      const isOtherRoute =
+        cause instanceof SyntaxError || statusOf(cause) === 404 || statusOf(cause) === 405;
+      throw isOtherRoute ? new Error(NOT_SERVED, { cause }) : cause;
+    }
   },
   upload: (file, source, signal) => upload(requests, file, source, signal),
   download: (file, offset, signal) => download(requests, file, offset, signal),

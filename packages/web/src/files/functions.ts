@@ -8,6 +8,7 @@ import { FileStore, UploadsStore, WeakValues, roomFileOf } from '@odradek/rooms/
 import type { AttachOptions, FileCacheOptions, FileOptions } from '@odradek/rooms/client/files';
 import type { FileRef, FileSnapshot, Uploads } from '@odradek/rooms/client/files';
 import type { FrontContext } from '@odradek/rooms/client/files';
+import { bindMedia, type MediaElementLike } from './playback.ts';
 import { filesOf } from './start.ts';
 
 export { LOADING } from '@odradek/rooms/client/files';
@@ -20,9 +21,10 @@ const uploadStores = /*@__PURE__*/ new WeakMap<object, Uploads>();
 
 function frontOf(call: string, room: Room | undefined): FrontContext {
   const front = (room as FrontRoom | undefined)?.front;
-  if (front?.files) return front;
+  // A client has a `front` too, of another kind.
+  if (front?.mirror) return front;
   throw new RangeError(
-    `\`${call}\` needs a room of openRooms, openBus or connect: is an \`await\` missing?`,
+    `\`${call}\` needs a room, such as \`rooms.room(name)\`: is an \`await\` missing?`,
   );
 }
 
@@ -71,6 +73,23 @@ export function file(room: Room, ref: FileRef, options: FileOptions = {}): LiveS
   );
   stores.set(key, store);
   return store;
+}
+
+/**
+ * Makes a file the source of a `<video>` or an `<audio>`, which keeps its position when the file's URL changes. It does not start
+ * the playback. Returns a function that takes the file out of the element.
+ */
+export function playFile(
+  room: Room,
+  ref: FileRef,
+  element: MediaElementLike,
+  options: FileOptions = {},
+): () => void {
+  checkOptions('playFile', options, FILE_OPTIONS);
+  frontOf('playFile', room);
+  if (typeof element?.play !== 'function')
+    throw new TypeError('`playFile` needs a <video> or an <audio> element');
+  return bindMedia(element, file(room, checked('playFile', ref), options) as FileStore);
 }
 
 /**

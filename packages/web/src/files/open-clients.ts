@@ -4,6 +4,8 @@ import type { RoomFront } from '@odradek/rooms/client';
 export const openClients: {
   readonly fronts: Set<RoomFront>;
   onOpen?: (front: RoomFront) => void;
+  /** Runs the check of a storage that is being opened (full-device.ts). */
+  onCheck?: (check: () => Promise<unknown>, storageName: string) => Promise<unknown>;
 } = { fronts: /*@__PURE__*/ new Set() };
 
 /** Returns the function to call when the client closes. */

@@ -1,15 +1,17 @@
 /** Starts the files of a client: at their first use, or as soon as the client is open if its device has files. */
+import { listen } from '@odradek/ports';
 import type { FrontRoom, RoomFront } from '@odradek/rooms/client';
-import { DeviceFiles, closedError, evictAll } from '@odradek/rooms/client/files';
+import { DeviceFiles, closedError, isFull, readApp } from '@odradek/rooms/client/files';
 import type { FilePorts, FrontContext, TabListener } from '@odradek/rooms/client/files';
 import { eraseDatabase } from '@odradek/storage/erase-indexeddb';
 import { RoomDatabase } from '../rooms/room-database.ts';
 import { TabChannel } from '../tabs/tab-channel.ts';
-import { fileDatabaseOf } from '../users/page-storage.ts';
+import { fileDatabaseOf, roomDatabaseOf } from '../users/page-storage.ts';
 import { allRegisters, hasDatabase } from '../users/register-database.ts';
 import { BLOBS } from './blobs.ts';
 import { fileServerOf } from './file-server.ts';
 import { FileTabs, channelOf } from './file-tabs.ts';
+import { checkWithSpace, makeSpace } from './full-device.ts';
 import { openClients } from './open-clients.ts';
 import { Requests } from './requests.ts';
 
@@ -23,7 +25,9 @@ function start(front: FrontContext): DeviceFiles {
     server: fileServerOf(new Requests(home, front.clock, () => front.user()!.id)),
     storage: home.storage,
     joinTabs: undefined,
-    ...(home.storageName !== undefined && sharedPorts(front, home.storageName)),
+    ...(home.storageName !== undefined &&
+      home.lack === undefined &&
+      sharedPorts(front, home.storageName)),
   });
   front.files.part = files;
   return files;
@@ -32,11 +36,12 @@ function start(front: FrontContext): DeviceFiles {
 function sharedPorts(
   front: FrontContext,
   storageName: string,
-): Pick<FilePorts, 'storage' | 'joinTabs'> {
+): Pick<FilePorts, 'storage' | 'sharesQuota' | 'joinTabs'> {
   let listener: TabListener;
   const storage = new RoomDatabase(fileDatabaseOf(storageName), () => listener.onCleared());
   return {
     storage,
+    sharesQuota: true,
     joinTabs(given) {
       listener = given;
       return new FileTabs(front.clock, storageName, storage, listener);
@@ -46,8 +51,8 @@ function sharedPorts(
 
 /** It creates no storage on a device that has never had a file. */
 async function resume(front: FrontContext): Promise<void> {
-  const { storage, storageName, fullStorageName } = front.files.home!;
-  if (fullStorageName !== undefined) return makeSpace(fileDatabaseOf(fullStorageName));
+  const { storage, storageName, lack } = front.files.home!;
+  if (lack !== undefined) return isFull(lack) ? drain(front, storageName!) : undefined;
   const startIfOpen = (): void => void (front.isClosed() || start(front));
   if (storageName === undefined) return (await storage?.exists()) ? startIfOpen() : undefined;
   // Another tab may attach the device's first file, and be closed before the upload.
@@ -62,11 +67,27 @@ async function resume(front: FrontContext): Promise<void> {
   return eraseLeftovers();
 }
 
-/** Lets the next visit use the storage again. */
-async function makeSpace(name: string): Promise<void> {
-  if (!(await hasDatabase(name))) return;
-  const database = new RoomDatabase(name);
-  await evictAll(database).finally(() => database.close());
+/**
+ * A page on a full device has its own writes and files in memory. Beside those, it uploads the stored files that the server
+ * awaits, which frees their space for the next visit.
+ */
+async function drain(front: FrontContext, storageName: string): Promise<void> {
+  await makeSpace(storageName);
+  if (!(await hasDatabase(fileDatabaseOf(storageName))) || front.isClosed()) return;
+  const outbox = new RoomDatabase(roomDatabaseOf(storageName));
+  async function isOwnApp(): Promise<boolean> {
+    const stored = await outbox.transact('read', readApp);
+    const present = await front.files.outbox.transact('read', readApp);
+    return stored.id !== undefined && stored.id === present.id;
+  }
+  const home = { ...front.files.home!, lack: undefined, isOwnApp };
+  const files = start({ ...front, files: { home, outbox, random: front.files.random } });
+  const unlisten = listen(front.mirror.lanes.listeners, () => {
+    if (!front.isClosed()) return;
+    unlisten();
+    files.close();
+    outbox.close();
+  });
 }
 
 /** A sign-out in a release that knows no files leaves their database. */
@@ -78,6 +99,7 @@ async function eraseLeftovers(): Promise<void> {
 }
 
 function resumeAll(): typeof start {
+  openClients.onCheck = checkWithSpace;
   openClients.onOpen = (client: RoomFront): void => {
     // To name a room does not join it.
     const { front } = client.room('any') as FrontRoom;

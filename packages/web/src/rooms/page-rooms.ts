@@ -12,7 +12,7 @@ import {
 } from '@odradek/rooms/client';
 import type { Claim, FileHome, MadeAt, RoomStorage, SessionOptions } from '@odradek/rooms/client';
 import type { BusNetwork } from '../bus/bus-network.ts';
-import { announceClient } from '../files/open-clients.ts';
+import { announceClient, openClients } from '../files/open-clients.ts';
 import { createBrowserClock, createBrowserRandom } from '../host.ts';
 import { Composed, toConsole } from '../listeners.ts';
 import { watchPageCache } from '../tabs/page-cache.ts';
@@ -143,18 +143,18 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     const isShared = async (): Promise<boolean> =>
       (await navigator.locks.query()).held!.some((lock) => lock.name === lobbyOf(storageName));
     const claim = claimOf({ ...host, isShared });
+    const check = (): Promise<unknown> => problemWith(database, claim);
     const lack = globalThis.navigator?.locks
-      ? (register.failure ?? (await problemWith(database, claim)))
+      ? (register.failure ?? (await (openClients.onCheck?.(check, storageName) ?? check())))
       : 'tabs can share a storage only over https or on localhost';
     if (lack !== undefined) database.close();
-    const isFull = (lack as Error | undefined)?.name === 'QuotaExceededError';
     const rooms = new PageRooms(
       options,
       data,
       lack === undefined ? database : new MemoryStorage(),
       host,
       claim,
-      lack === undefined ? { storageName } : { fullStorageName: isFull ? storageName : undefined },
+      { storageName, lack },
     );
     if (lack === undefined) await soon(rooms.#share(database));
     else await rooms.#goAlone(lack);

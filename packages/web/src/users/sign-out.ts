@@ -39,7 +39,7 @@ export class UnsentRecords extends ClientError {
 
   constructor({ pending, refused }: { readonly pending: number; readonly refused: number }) {
     super(
-      `signing out would delete records that the server does not have (${pending} pending, ${refused} refused): wait for \`flush\`, or pass \`discardUnsent\``,
+      `signing out would delete records that the server does not have (${pending} pending, ${refused} refused): wait for \`flush\`, discard unused files, or pass \`discardUnsent\``,
     );
     this.pending = pending;
     this.refused = refused;

@@ -36,9 +36,10 @@ export class BodyWriter {
   }
 
   /** Gives the body its entry. If another tab has stored the file meanwhile, that copy stays. */
-  commit(file: RoomFile, fields: Pick<Entry, 'state' | 'isKept'>): Promise<void> {
+  async commit(file: RoomFile, fields: Pick<Entry, 'state' | 'isKept'>): Promise<void> {
     const { catalog, clock } = this.#context;
     const body = this.#body;
+    await this.#space.keepReserve(file.ref.size);
     const nowMs = clock.wallTimeMs();
     return this.#space.insist(() =>
       catalog.change(file.path, 'strict', async (existing, transaction) => {

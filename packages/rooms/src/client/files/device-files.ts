@@ -18,11 +18,12 @@ import { Drafts } from './drafts.ts';
 import type { EntryEvent } from './entry.machine.ts';
 import { closedError, fileError, statusOf, throwIfAborted } from './failures.ts';
 import type { Entry, RoomFile } from './format.ts';
-import { doubtedIn, referredIn } from './hints.ts';
+import { RecentChanges, doubtedIn, referredIn } from './hints.ts';
 import { countEntries, type FilesPart, type UnsentFiles } from './hook.ts';
 import { Job } from './job.ts';
 import type { BlobLike, FilePorts, News, TabListener, Tabs } from './ports.ts';
 import { Reading, type Purpose, type ReadingContext } from './reading.ts';
+import { Reserve } from './reserve.ts';
 import { Review } from './review.ts';
 import { Space } from './space.ts';
 import { StatusWatch } from './status-watch.ts';
@@ -53,6 +54,7 @@ export class DeviceFiles implements FilesPart {
   readonly #drafts: Drafts;
   readonly #uploader: Uploader;
   readonly #review: Review;
+  readonly #changes: RecentChanges;
   /** A storage fails for a moment while the browser clears it. */
   readonly #loading: Job;
   /** By path. */
@@ -66,9 +68,11 @@ export class DeviceFiles implements FilesPart {
 
   constructor(front: FrontContext, ports: FilePorts) {
     this.#front = front;
+    this.#changes = new RecentChanges(front);
     const context = this.#contextOf(ports);
     const watch = new StatusWatch(context);
-    this.space = new Space(context, ports.storage ? BUDGET_BYTES : BUDGET_BYTES_IN_MEMORY);
+    const reserve = ports.sharesQuota ? new Reserve(context) : undefined;
+    this.space = new Space(context, ports.storage ? BUDGET_BYTES : BUDGET_BYTES_IN_MEMORY, reserve);
     this.uploads = new UploadList(context);
     this.#drafts = new Drafts(context, watch);
     this.#uploader = new Uploader(context, this.space);
@@ -114,6 +118,12 @@ export class DeviceFiles implements FilesPart {
     reading.close();
     this.#readings.get(path)?.delete(reading);
     if (this.#readings.get(path)?.size === 0) this.#readings.delete(path);
+  }
+
+  /** The page has stopped showing a file. */
+  noteHidden({ room }: RoomFile): void {
+    if (this.#changes.has(room) && !this.#front.isClosed())
+      this.#context.tell({ type: 'doubt', room });
   }
 
   /** Waits while the file is pending or the device is offline. */
@@ -167,6 +177,7 @@ export class DeviceFiles implements FilesPart {
   hear(message: ToFront): void {
     const { watch, tell } = this.#context;
     if (this.#connection !== 'online') return;
+    this.#changes.hear(message);
     const room = doubtedIn(message, this.#front);
     if (room !== undefined) tell({ type: 'doubt', room });
     if (message.type !== 'writes' && this.#drafts.size + watch.size === 0) return;
@@ -278,6 +289,7 @@ export class DeviceFiles implements FilesPart {
     else if (news.type === 'referred') {
       const ids = new Set(news.ids);
       watch.askAgain(({ ref }, status = 'unknown') => status === 'unknown' && ids.has(ref.id));
+      this.#drafts.referred(ids);
       this.#review.referred(ids);
     } else if (news.type === 'progress') {
       this.uploads.update(news.path, news.progress);
@@ -291,6 +303,8 @@ export class DeviceFiles implements FilesPart {
     const entry = catalog.get(path);
     this.uploads.update(path);
     this.#drafts.entryChanged(path);
+    if (!entry && before?.state === 'draft' && event === 'file.unwanted')
+      this.#drafts.noteDiscarded(before);
     this.#uploader.entryChanged(path);
     this.#review.entryChanged(path, event === 'server.has');
     for (const reading of this.#readings.get(path) ?? []) reading.entryChanged(event);

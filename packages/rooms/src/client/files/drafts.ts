@@ -3,6 +3,7 @@ import type { AbortSignalLike } from '@odradek/ports';
 import type { FileStatus } from '../../files/protocol.ts';
 import type { FilesContext } from './context.ts';
 import type { EntryEvent } from './entry.machine.ts';
+import { fileError } from './failures.ts';
 import type { Entry } from './format.ts';
 import { idsInWrites } from './mentions.ts';
 import { askStatus, type Question, type StatusWatch } from './status-watch.ts';
@@ -16,12 +17,15 @@ export const EVENT_OF_STATUS: Readonly<Record<FileStatus, EntryEvent>> = {
 
 /** It matters only if the app's backend writes a reference that no tab gets. */
 const INTERVAL_MS_MAX = 5 * 60_000;
+const DISCARDED_MAX = 1_000;
 
 export class Drafts {
   readonly #context: FilesContext;
   readonly #watch: StatusWatch;
   /** By path. Only the leading tab asks. */
   readonly #drafts = new Map<string, Question>();
+  /** The latest drafts that were discarded while this tab was open, by id. */
+  readonly #discarded = new Map<string, Entry>();
 
   constructor(context: FilesContext, watch: StatusWatch) {
     this.#context = context;
@@ -52,6 +56,24 @@ export class Drafts {
     };
     this.#drafts.set(path, question);
     if (this.#context.isLeading()) this.#watch.ask(question);
+  }
+
+  noteDiscarded(draft: Entry): void {
+    this.#discarded.set(draft.ref.id, draft);
+    const [oldest] = this.#discarded.keys();
+    if (this.#discarded.size > DISCARDED_MAX) this.#discarded.delete(oldest!);
+  }
+
+  /** Records refer to these files. One that was discarded will be pending for ever. */
+  referred(ids: Iterable<string>): void {
+    for (const id of ids) {
+      const draft = this.#discarded.get(id);
+      if (draft === undefined) continue;
+      this.#discarded.delete(id);
+      const reason =
+        'a record refers to it, but it was discarded before its upload: attach it again';
+      this.#context.report(fileError(draft, 'FileDiscarded', reason));
+    }
   }
 
   /** Asks the server now. Those that are still drafts afterwards had no record. */

@@ -11,6 +11,8 @@ export const CACHED = 'cached';
 export const OPEN_BODIES = 'open bodies';
 /** Has one number: the budget of the cache, in bytes. */
 export const BUDGET = 'budget';
+/** Has values that only take space (reserve.ts). */
+export const RESERVE = 'reserve';
 /** A *body* is one copy of a file's bytes. Its table has the blocks as `Uint8Array`, by their numbers. */
 export const blocksTableOf = (body: string): string => `blocks|${body}`;
 

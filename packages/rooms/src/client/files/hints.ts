@@ -36,3 +36,30 @@ export function doubtedIn(message: ToFront, { wants }: FrontContext): string | u
     recordsOf(update).some((record) => record.value === null || targetOf(record) !== undefined);
   return isDoubted ? wants.rooms.get(message.id) : undefined;
 }
+
+/** A store ends a second after its last listener. */
+const RECENT_MS = 5_000;
+
+/** A changed row does not tell which files it has lost. But a page that stops showing a file just then has probably lost it. */
+export class RecentChanges {
+  readonly #front: FrontContext;
+  /** By room. */
+  readonly #untilMs = new Map<string, number>();
+
+  constructor(front: FrontContext) {
+    this.#front = front;
+  }
+
+  hear(message: ToFront): void {
+    if (message.type !== 'update' || recordsOf(message.update as AnyUpdate).length === 0) return;
+    const room = this.#front.wants.rooms.get(message.id);
+    if (room === undefined) return;
+    if (!this.#untilMs.has(room))
+      for (const other of this.#untilMs.keys()) if (!this.has(other)) this.#untilMs.delete(other);
+    this.#untilMs.set(room, this.#front.clock.monotonicMs() + RECENT_MS);
+  }
+
+  has(room: string): boolean {
+    return this.#front.clock.monotonicMs() < (this.#untilMs.get(room) ?? -Infinity);
+  }
+}

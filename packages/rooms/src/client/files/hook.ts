@@ -14,8 +14,8 @@ export interface FileHome {
   readonly isOwnApp?: () => Promise<boolean>;
   /** The name of the user's data in this browser, which the tabs share. */
   readonly storageName?: string | undefined;
-  /** In place of `storageName`, if the device is too full for this page to use that data. */
-  readonly fullStorageName?: string | undefined;
+  /** Why this page cannot use that data, if it cannot. */
+  readonly lack?: unknown;
   /** A storage of the app. Its first transaction creates it. */
   readonly storage?: RoomStorage & { exists(): Promise<boolean> };
 }

@@ -83,6 +83,8 @@ export interface FilePorts {
   readonly server: FileServer;
   /** Undefined keeps the files in memory. */
   readonly storage: RoomStorage | undefined;
+  /** Whether the outbox has the same quota, and gets the space that `storage` frees. */
+  readonly sharesQuota?: boolean;
   /** Undefined if nobody shares the storage. */
   readonly joinTabs: ((listener: TabListener) => Tabs) | undefined;
 }

@@ -97,6 +97,13 @@ export class Reading {
     if (entry && this.result) this.#tellEntry(entry);
   }
 
+  /** A ticket ends with its token. If only the app's `authenticate` knows when that is, it ends earlier than it was said to. */
+  renewTicket(): void {
+    if (!this.#answer?.ticket) return;
+    this.#answer = { ...this.#answer, renewAtMs: 0 };
+    this.restart();
+  }
+
   close(): void {
     this.#job.setRunning(false);
     this.#stopAsking();

@@ -20,6 +20,8 @@ const PAUSE_MS = 1_000;
 const PAUSE_MS_PER_FILE = 50;
 /** After a restore, the session needs a moment to send the lost writes again. Until then their files are unknown. */
 const RECOVERY_MS = 60_000;
+/** An erasure removes records first and their files afterwards. So a doubted room is reviewed a second time. */
+const SECOND_LOOK_MS = 15_000;
 const DRAFT_MS = 30 * 24 * 3_600_000;
 
 export class Review {
@@ -28,6 +30,8 @@ export class Review {
   readonly #space: Space;
   readonly #job: Job;
   readonly #doubtedRooms = new Set<string>();
+  /** By room, when its second review is due. */
+  readonly #secondLooks = new Map<string, number>();
   /** The files that the server has had during this connection. No restore can have come since. */
   readonly #confirmed = new Set<string>();
   /** When all rooms are due, when the pause ends, and when lost writes have had their time. */
@@ -56,6 +60,7 @@ export class Review {
 
   doubt(room: string): void {
     this.#doubtedRooms.add(room);
+    this.#secondLooks.set(room, this.#context.clock.monotonicMs() + SECOND_LOOK_MS);
     this.#job.wake();
   }
 
@@ -76,7 +81,13 @@ export class Review {
     const { clock } = this.#context;
     const nowMs = clock.monotonicMs();
     const isAllDue = nowMs >= this.#allDueMs;
-    if (!isAllDue && this.#doubtedRooms.size === 0) return this.#allDueMs - nowMs;
+    for (const [room, dueMs] of this.#secondLooks) {
+      if (dueMs > nowMs) continue;
+      this.#secondLooks.delete(room);
+      this.#doubtedRooms.add(room);
+    }
+    if (!isAllDue && this.#doubtedRooms.size === 0)
+      return Math.min(this.#allDueMs, ...this.#secondLooks.values()) - nowMs;
     if (!isAllDue && nowMs < this.#restedMs) return this.#restedMs - nowMs;
     const rooms = new Set(this.#doubtedRooms);
     this.#doubtedRooms.clear();

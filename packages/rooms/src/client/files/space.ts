@@ -2,33 +2,40 @@
 import type { RoomStorage } from '../storage/storage.ts';
 import type { FilesContext } from './context.ts';
 import { isFull } from './failures.ts';
-import { BUDGET, CACHED, OPEN_BODIES, blocksTableOf, type Entry, type OpenBody } from './format.ts';
+import { BUDGET, CACHED, OPEN_BODIES, RESERVE, blocksTableOf } from './format.ts';
+import type { Entry, OpenBody } from './format.ts';
+import type { Reserve } from './reserve.ts';
 
 /** Each cached file costs memory in all tabs, and a question to the server in each review. */
 const CACHED_FILES_MAX = 2_000;
 const FREED_BYTES_MIN = 8 * 2 ** 20;
 /** A browser takes a moment until it counts what was deleted. */
-const FULL_PAUSES_MS = [100, 200, 400, 800, 1600];
+export const FULL_PAUSES_MS: readonly number[] = [100, 200, 400, 800, 1600];
 /** A body that has got no block for so long has lost its writer. */
 const ABANDONED_BODY_MS = 10 * 60_000;
 
-/** For a device that is too full to open its rooms. */
-export const evictAll = (storage: RoomStorage): Promise<void> =>
+/** For a device that is too full to open its rooms. Resolves with whether anything was deleted. */
+export const evictAll = (storage: RoomStorage): Promise<boolean> =>
   storage.transact('strict', async (transaction) => {
-    for (const { path, body, isKept } of (await transaction.list(CACHED)) as Entry[]) {
-      if (isKept) continue;
-      transaction.clear(blocksTableOf(body));
-      transaction.delete(CACHED, path);
-    }
+    const cached = ((await transaction.list(CACHED)) as Entry[]).filter(({ isKept }) => !isKept);
+    const open = (await transaction.list(OPEN_BODIES)) as OpenBody[];
+    const hasBallast = (await transaction.get(RESERVE, 'has ballast')) === true;
+    for (const { body } of [...cached, ...open]) transaction.clear(blocksTableOf(body));
+    for (const { path } of cached) transaction.delete(CACHED, path);
+    transaction.clear(OPEN_BODIES);
+    transaction.clear(RESERVE);
+    return hasBallast || cached.length + open.length > 0;
   });
 
 export class Space {
   readonly #context: FilesContext;
   readonly #defaultBudget: number;
+  readonly #reserve: Reserve | undefined;
 
-  constructor(context: FilesContext, defaultBudget: number) {
+  constructor(context: FilesContext, defaultBudget: number, reserve: Reserve | undefined) {
     this.#context = context;
     this.#defaultBudget = defaultBudget;
+    this.#reserve = reserve;
   }
 
   async budget(): Promise<number> {
@@ -55,6 +62,11 @@ export class Space {
       if (!fits || bytes > budget || ++count > CACHED_FILES_MAX)
         await this.#context.catalog.send(entry, 'space.needed');
     }
+  }
+
+  /** Rejects if the blocks of a new file have left too little for the outbox, although the cache was evicted. */
+  keepReserve(fileBytes: number): Promise<void> {
+    return this.insist(async () => this.#reserve?.check(fileBytes));
   }
 
   /** Repeats a write that has met a full quota, until nothing is left to evict. */

@@ -27,6 +27,10 @@ export class FileStore extends LazyStore<FileSnapshot> {
     this.#purpose = purpose;
   }
 
+  renewTicket(): void {
+    this.#reading?.renewTicket();
+  }
+
   protected snapshot(): FileSnapshot {
     return this.#reading?.snapshot ?? LOADING;
   }
@@ -37,6 +41,7 @@ export class FileStore extends LazyStore<FileSnapshot> {
 
   protected deactivate(): void {
     this.#files().endReading(this.#file, this.#reading!);
+    this.#files().noteHidden(this.#file);
     this.#reading = undefined;
   }
 }

@@ -1,0 +1,43 @@
+import { openRooms } from 'odradek/app';
+import { attach, uploads, type FileRef } from 'odradek/files';
+import { fileStorage } from 'odradek/storage';
+import { expect, it } from 'vitest';
+import { brokerWith, newPlace, odradek } from '../../files/stores/servers.ts';
+import { startLink } from '../../page/files/link.ts';
+
+const ROOM = 'album/1';
+
+it('uploads again what the restore of a backup has lost', async () => {
+  const at = await newPlace();
+  const lost = await brokerWith({ dataDir: at('data') });
+  await using link = await startLink(Number(new URL(lost.url!).port));
+  await using rooms = await openRooms({
+    name: 'app',
+    user: 'ann',
+    url: link.url,
+    storage: fileStorage(at('device')),
+  });
+  async function send(key: string): Promise<FileRef> {
+    const photo = await attach(rooms.room(ROOM), new Blob([key.repeat(100_000)]));
+    await rooms.room(ROOM).publish('photos', { key, value: { photo } });
+    return photo;
+  }
+  // The backup has the record of the first file without its bytes, and nothing of the second.
+  const [first] = await Promise.all([send('first'), link.stallAt(1)]);
+  expect((await odradek(['backup', at('backup'), '-d', at('data')])).said).toMatch(/^exit 0/);
+  link.cut();
+  const second = await send('second');
+  await uploads(rooms).flush();
+  await lost.stop();
+
+  expect((await odradek(['restore', at('backup'), '-d', at('new')])).said).toMatch(/^exit 0/);
+  const restored = await brokerWith({ dataDir: at('new') });
+  const textOf = async (ref: FileRef): Promise<string> =>
+    Buffer.from(await (await restored.room(ROOM).readFile(ref)).bytes()).toString();
+  await expect(textOf(first)).rejects.toMatchObject({ problem: 'Pending' });
+  await expect(textOf(second)).rejects.toMatchObject({ name: 'FileError' });
+  link.serverPort = Number(new URL(restored.url!).port);
+  rooms.resume();
+  for (const [key, ref] of Object.entries({ first, second }))
+    await expect.poll(() => textOf(ref)).toBe(key.repeat(100_000));
+});
