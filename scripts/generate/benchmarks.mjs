@@ -296,6 +296,8 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
 - **Open queries with relations** (\`--only open-relations\`). The lists and the users are the same, but each query also has the owner and the
   two newest comments of its rows. A *new row* enters a window, a *new child* is a comment on the newest
   row, and a *changed parent* is the owner. Each write touches one query. A turn has 100 writes of one kind, and lasts until the pages have got them all.
+- **Files** (\`--only files\`). A client uploads 1 GB in one request, and downloads it again. \`both\` is the speed of the two together, and the memory is
+  the growth of the server's resident size. [The design](../internals/files-storage.md#memory-and-speed) describes the two bare servers.
 - **Many rooms** (\`--only million-rooms\`). Two brokers with default settings share all cores with the client. A Kafka
   producer writes ten records of 150 bytes into each of their rooms, spread over the whole log. A join is that of a
   connected client, and a round takes the median of many joins to different rooms. For \`from the disk\`, the files are
