@@ -25,12 +25,11 @@ export async function makeDeviceFiles(writeProgram) {
   const site = await serveSite(new Map());
   broker.attach(site.server);
   const url = `${site.origin.replace('http', 'ws')}/bus`;
-  const rooms = await product.openRooms({
-    name: 'shop',
-    user: 'ada',
-    url,
-    storage: product.fileStorage(folder),
-  });
+  const open = () =>
+    product.openRooms({ name: 'shop', user: 'ada', url, storage: product.fileStorage(folder) });
+  // This leaves a finished sign-out in the register.
+  await (await open()).signOut();
+  const rooms = await open();
   const room = rooms.room('shop');
   const kept = await product.attach(room, new Blob(['kept']));
   await room.publish('notes', { value: { file: kept } });
