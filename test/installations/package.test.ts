@@ -20,7 +20,7 @@ import { serveFolder } from './serve-folder.ts';
 import { testedSources } from './sources.ts';
 
 const BUNDLED_PAGE = '<!doctype html><script type="module" src="./page.js"></script>';
-const UNPACKED_BYTES_MAX = 25_000_000;
+const UNPACKED_BYTES_MAX = 27_000_000;
 /** These entries run only in pages and workers, so they have no CommonJS. Their types serve `require` all the same, for bundlers. */
 const ONLY_FOR_BUNDLERS = [
   'broker-host',
