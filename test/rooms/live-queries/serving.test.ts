@@ -115,7 +115,7 @@ describe('a live query', () => {
     const sequence = page.wire.write(ROOM, 'tickets', { n: 0, owner: 'bob' }, { key: 'given' });
     await desk.world.wait(500);
     expect(page.frames.filter(({ type }) => type === 'records')).toEqual([
-      { type: 'records', id: page.head.id, ownSequence: sequence },
+      { type: 'records', id: page.head.id, ownSequence: sequence, highMs: expect.any(Number) },
     ]);
   });
 
