@@ -199,9 +199,14 @@ test('assigning again and again fills no inbox', async () => {
 test('a user cannot fill the disk', async () => {
   const eve = await broker.connectAs({ id: 'eve' });
   eve.onRefused((write) => write.discard());
-  const value = { name: 'x'.repeat(250_000) };
-  for (let at = 0; at < 200; at++)
-    await broker.room('ballast').publish(people, { key: String(at), value, author: 'eve' });
+  const room = broker.room('ballast');
+  const image = await room.attach(new Uint8Array(1), {
+    name: 'a.png',
+    type: 'image/png',
+    owner: 'eve',
+  });
+  // A file counts with the size in its reference, even before it is uploaded.
+  await room.publish(comments, { value: { text: '', images: [{ ...image, size: 500_000_000 }] } });
   assert.match(await create(eve, 'too-much'), /a user may store/);
   assert.equal(await create(ann, 'enough'), 'sent');
 });
