@@ -74,6 +74,8 @@ it('a running broker does not reveal the passwords and keys of its configuration
     'odradek.schema.registry.token': 'registry-secret',
     'odradek.schema.registry.url': `http://127.0.0.1:${await freePort()}/address-secret`,
     'odradek.rooms.peers.secret': 'peers-secret'.repeat(3),
+    'odradek.files.s3.access.key.id': 'bucket-id-secret',
+    'odradek.files.s3.secret.access.key': 'bucket-secret',
   };
   // If you add a configuration key of the type `password`, add a value for it here.
   expect(Object.keys(values).sort()).toEqual([...passwordKeys].sort());
