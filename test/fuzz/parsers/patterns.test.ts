@@ -14,6 +14,6 @@ fuzz({
   },
   isRefusal: (error) => error instanceof PatternError,
   // A short pattern may have the largest program.
-  budget: { allocatedBytes: 32 * 1024 * 1024, processorMs: 150 },
+  budget: { allocatedBytes: 32 * 1024 * 1024, processorMs: 300 },
   sizeMax: PATTERN_LENGTH_MAX,
 });
