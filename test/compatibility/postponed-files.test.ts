@@ -1,4 +1,3 @@
-import { utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { objectsIn } from '@odradek/storage/blobs/folder';
 import { expect, it } from 'vitest';
@@ -11,8 +10,6 @@ it('erases the files that a version without files has left with 90b1206b', async
   const keys = () => keysOf(objectsIn(join(dataDir, '~files'), 'app-app/'));
   const parts = async () => (await keys()).filter((key) => key.includes('/part-'));
   expect(await parts()).toHaveLength(4);
-  // The stored data has no times, and an erasure spares newer files.
-  for (const key of await keys()) await utimes(join(dataDir, '~files', key), 1, 1);
   await brokerWith({ dataDir });
   await expect
     .poll(parts, SOON)

@@ -10,6 +10,14 @@ const isPath = (path: unknown): boolean => typeof path === 'string' && PATH.test
 
 export const declaresFiles = ({ files }: AnyTopic): boolean => (files?.length ?? 0) > 0;
 
+export function checkedRetiredFiles(isRetired: boolean, topics: readonly AnyTopic[]): boolean {
+  if (typeof isRetired !== 'boolean') throw new RangeError('`retiredFiles` must be true or false');
+  const declaring = topics.find(declaresFiles);
+  if (isRetired && declaring)
+    throw new RangeError(`${declaring.name} declares \`files\`: remove those, or \`retiredFiles\``);
+  return isRetired;
+}
+
 /** Throws RangeError. */
 export function checkFiles({ name, value, files }: AnyTopic): void {
   if (files === undefined) return;

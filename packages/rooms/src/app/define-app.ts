@@ -6,7 +6,7 @@ import { match } from '../records/patterns.ts';
 import { parentLinkOf } from './child-of.ts';
 import { checkedKinds, kindOf, writeRuleOf } from './actor-rules.ts';
 import { checkParents } from './ancestry.ts';
-import { checkFiles, declaresFiles } from './check-files.ts';
+import { checkFiles, checkedRetiredFiles, declaresFiles } from './check-files.ts';
 import { checkedHandlers, checkedRetired } from './check-handlers.ts';
 import { checkIndexes } from './check-indexes.ts';
 import { checkedMutations } from './check-mutations.ts';
@@ -99,6 +99,7 @@ export function defineApp(options: AppOptions<User, Topics, string>): App {
     backendKeys,
     hasStreams: patterns.some(({ rules }) => rules.streams !== undefined),
     hasFiles: [...stored, ...tables].some(declaresFiles),
+    retiredFiles: checkedRetiredFiles(options.retiredFiles ?? false, [...stored, ...tables]),
     patterns: Object.keys(options.rooms),
     rulesOf(room) {
       for (const { parts, rules } of patterns) {

@@ -13,6 +13,7 @@ export const APP_OPTIONS: OptionTable<AppOptions<User, Topics, string>> = {
   rooms: 'record',
   handlers: 'record',
   retiredHandlers: 'any',
+  retiredFiles: 'any',
   backendKeys: 'any',
   origins: 'any',
   environment: 'any',

@@ -413,6 +413,8 @@ export interface AppOptions<U extends User, T extends Topics, Patterns extends s
   readonly handlers?: Readonly<Record<string, HandlerOf<NoInfer<T>>>>;
   /** The names of handlers that the app has dropped. The servers forget their backlog and their failures. */
   readonly retiredHandlers?: readonly string[];
+  /** The app has dropped `files` for good, and you have deleted its stored files. Erasures no longer wait for them. */
+  readonly retiredFiles?: boolean;
   /** Secrets of at least 32 characters, with which backends in other languages write and call `recheck` over HTTP. */
   readonly backendKeys?: readonly string[];
   /** The origins of other sites whose pages may connect. Pages from the server's own origin always may. */
@@ -488,6 +490,7 @@ export interface App {
   readonly hasStreams?: boolean;
   /** Whether any topic or table has `files`. */
   readonly hasFiles?: boolean;
+  readonly retiredFiles?: boolean;
   readonly patterns?: readonly string[];
   /** Undefined if no pattern matches. */
   rulesOf(room: string): MatchedRules | undefined;

@@ -162,7 +162,7 @@ describe('an erasure', () => {
     });
 
     it('waits for a version with files', async () => {
-      const { world, run, upload, photo, erasures, stored, hasBytes } = await start(
+      const { world, run, upload, photo, erasures, stored, newFile, put, hasBytes } = await start(
         kind === 'room' ? LAYOUTS[2] : {},
       );
       const deploy = (app: App) =>
@@ -178,9 +178,11 @@ describe('an erasure', () => {
       await deploy(appOf({ unusedFileMs: 100 * UNUSED_MS }));
       await world.wait(5000);
       outage.mockRestore();
-      const later = await stored('later');
+      const later = newFile('ann');
+      await put('later', { photo: later });
       expect(hasBytes(photo)).toBe(true);
       await world.wait(65_000);
+      await run(upload('ann', later));
       expect([photo, other, later].map(hasBytes)).toEqual([false, true, true]);
     });
 

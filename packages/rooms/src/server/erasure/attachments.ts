@@ -4,6 +4,7 @@
  */
 import { idInFileKey, isOwnerOf } from '../../files/identity.ts';
 import { joinName, tableOfKey } from '../../queries/tables.ts';
+import { firstOffsetOf } from '../../store/state/files.ts';
 import { firstReferrer, isReferenced } from '../log/file-records.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import { atPartition, atRoom, type InPartition } from '../peers/calls/api.ts';
@@ -55,71 +56,90 @@ export async function eraseUnreferenced(
   return (await eraseAll(services, files, isNeeded)) === 0;
 }
 
-/**
- * Comes after the room's deletion marks, and spares the files to which later records have referred. A file that no record is known
- * to have referred to goes if it was stored up to `storedUpToMs`.
- */
+interface Noted {
+  /** Whether the erasure still has its note. Without that, the files just listed may be new (file-barrier.ts). */
+  isStillWanted(): Promise<boolean>;
+}
+
+/** Comes after the room's deletion marks. `sparesReferenced` leaves the files to which later records have referred. */
 export async function eraseFilesOfRoom(
   services: Services,
   topics: readonly string[],
   room: string,
-  storedUpToMs: number,
+  { sparesReferenced, isStillWanted }: Noted & { readonly sparesReferenced: boolean },
 ): Promise<boolean> {
   const ids = new Set<string>();
-  const newer = new Set<string>();
-  for await (const { id, modifiedMs } of services.files!.contents.list(room))
-    if (modifiedMs <= storedUpToMs) ids.add(id);
+  const referenced = new Set<string>();
+  for await (const { id } of services.files!.contents.list(room)) ids.add(id);
   for (const topic of topics) {
     const { partition } = services.logs.of(topic, room);
     await partition.whenSynced(() =>
       partition.ask(({ files, rooms }) =>
-        files!.ofRoom(room, (_, { key, lastOffset }) => {
-          (lastOffset > rooms.get(room).deletedAt ? newer : ids).add(idInFileKey(key));
+        files!.ofRoom(room, (_, entry) => {
+          const { deletedAt } = rooms.get(room);
+          if (firstOffsetOf(entry) <= deletedAt) ids.add(idInFileKey(entry.key));
+          if (entry.lastOffset > deletedAt) referenced.add(idInFileKey(entry.key));
         }),
       ),
     );
   }
-  for (const id of newer) ids.delete(id);
+  if (!(await isStillWanted())) return true;
+  if (!sparesReferenced) {
+    const files = Array.from(ids, (id) => ({ room, id }));
+    return (await eraseAll(services, files, async () => false)) === 0;
+  }
+  for (const id of referenced) ids.delete(id);
   return eraseUnreferenced(services, room, ids);
 }
 
-/** Resolves as `eraseAll` does. With `storedUpToMs`, it takes only the files that had their last bytes by then. */
+/** By the id of a topic, the offsets at which its partitions ended. */
+export type LogEnds = Readonly<Record<string, readonly number[]>>;
+
+/** Resolves as `eraseAll` does. Of the files without bytes, a postponed erasure takes those with a reference before `ends`. */
 export type EraseFilesOfOwner = (
   owner: string,
   kept: Kept,
-  storedUpToMs?: number,
+  postponed?: Noted & { readonly ends: LogEnds },
 ) => Promise<number>;
+
+interface OwnedIn extends InPartition {
+  readonly owner: string;
+  readonly ends: LogEnds | undefined;
+}
 
 export function ownedFileEraser(services: Services): EraseFilesOfOwner {
   const { logs, otherTopics } = services;
-  const ownedIn = atPartition(services, 'files of owner', (it: InPartition & { owner: string }) =>
-    indexedFilesOf(services, it, it.owner),
+  const ownedIn = atPartition(services, 'files of owner', (it: OwnedIn) =>
+    indexedFilesOf(services, it),
   );
   const isNeeded = atRoom(services, 'is file kept', (it: NamedFile & Kept) => isKept(services, it));
-  return async (owner, kept, storedUpToMs = Infinity) => {
+  return async (owner, kept, postponed) => {
     const files = new Map<string, NamedFile>();
     const add = ({ room, id }: NamedFile): void => void files.set(id + room, { room, id });
-    for (const topic of storedUpToMs === Infinity ? await otherTopics.followAll() : [])
+    for (const topic of await otherTopics.followAll())
       for (const place of logs.allPartitionsOf(topic))
-        (await ownedIn({ ...place, owner })).forEach(add);
+        (await ownedIn({ ...place, owner, ends: postponed?.ends })).forEach(add);
     for await (const file of services.files!.contents.list())
-      if (isOwnerOf(owner, file.id) && file.modifiedMs <= storedUpToMs) add(file);
+      if (isOwnerOf(owner, file.id)) add(file);
+    if (postponed && !(await postponed.isStillWanted())) return 0;
     return eraseAll(services, [...files.values()], (file) => isNeeded({ ...file, ...kept }));
   };
 }
 
 async function indexedFilesOf(
   { logs }: Services,
-  place: InPartition,
-  owner: string,
+  { owner, ends, ...place }: OwnedIn,
 ): Promise<NamedFile[]> {
   const { partition } = logs.logAt(place);
   const found: NamedFile[] = [];
-  await partition.whenSynced(() =>
-    partition.ask(({ files }) =>
-      files!.ofOwner(owner, (room, { key }) => found.push({ room, id: idInFileKey(key) })),
-    ),
-  );
+  await partition.whenSynced(() => {
+    const end = ends ? (ends[partition.topicId]?.[place.partition] ?? 0) : Infinity;
+    return partition.ask(({ files }) =>
+      files!.ofOwner(owner, (room, entry) => {
+        if (firstOffsetOf(entry) < end) found.push({ room, id: idInFileKey(entry.key) });
+      }),
+    );
+  });
   return found;
 }
 

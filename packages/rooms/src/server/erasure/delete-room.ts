@@ -1,13 +1,18 @@
 /** Deletes a room in every topic, and asks the cluster to erase its records. */
 import type { RoomLog } from '../log/writes/appender.ts';
 import { eraseFilesOfRoom } from './attachments.ts';
-import { hasHadFiles, lacksItsFiles, postpone } from './postponed-files.ts';
+import { lacksItsFiles, postpone } from './postponed-files.ts';
 import { removeActor } from './remove-actor.ts';
 import type { Services } from '../services.ts';
 import { erasesRows, requestErasure } from './files.ts';
 import { eraseGivenOfRoom } from './given-versions.ts';
 import { eraseErrors } from './stored-errors.ts';
-import { Overtaken, type RoomDeletion, type UnfinishedErasures } from './unfinished.ts';
+import {
+  Overtaken,
+  isBeingDeleted,
+  type RoomDeletion,
+  type UnfinishedErasures,
+} from './unfinished.ts';
 import type { Accepted } from '../log/writes/write.ts';
 import { rowsIn } from '../log/room-rows.ts';
 import { inSteps } from './steps.ts';
@@ -27,10 +32,7 @@ export async function deleteRoom(
       return { topic: partition.client.topic, topicId: partition.topicId, offset };
     }),
   );
-  const beganMs = (await hasHadFiles(services))
-    ? Math.ceil(services.clock.wallTimeMs())
-    : undefined;
-  const deletion: RoomDeletion = { type: 'room', room, ends, beganMs };
+  const deletion: RoomDeletion = { type: 'room', room, ends };
   return unfinished.during(deletion, () => finishDeletion(services, deletion, topics, false));
 }
 
@@ -42,7 +44,7 @@ export async function deleteRoom(
  */
 export async function finishDeletion(
   services: Services,
-  { room, ends, beganMs = 0 }: RoomDeletion,
+  { room, ends }: RoomDeletion,
   topics: readonly string[],
   isLate = true,
 ): Promise<{ readonly isErased: boolean }> {
@@ -58,9 +60,13 @@ export async function finishDeletion(
   if (isLate) await Promise.allSettled(deletions);
   const eraseFiles = async (): Promise<boolean> => {
     if (services.files)
-      return eraseFilesOfRoom(services, topics, room, isLate ? beganMs : Infinity);
+      return eraseFilesOfRoom(services, topics, room, {
+        sparesReferenced: true,
+        isStillWanted: async () => !isLate || isBeingDeleted(services, room),
+      });
     if (!(await lacksItsFiles(services))) return true;
-    await postpone(services, { type: 'room', room, storedUpToMs: beganMs });
+    // Nothing has held up uploads since an interrupted deletion began.
+    await postpone(services, { type: 'room', room, ...(isLate && { sparesReferenced: true }) });
     return false;
   };
   const erased = await Promise.all(deletions).catch(async (error: unknown) => {

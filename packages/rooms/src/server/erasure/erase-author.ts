@@ -18,7 +18,12 @@ import {
   type Findings,
   type PartitionErasure,
 } from './partition-erasure.ts';
-import { UNTIL_FILES_RUN, lacksItsFiles, postpone } from './postponed-files.ts';
+import {
+  UNTIL_FILES_RUN,
+  lacksItsFiles,
+  ownedFilePostponer,
+  type PostponeFilesOfOwner,
+} from './postponed-files.ts';
 import { judgeRow, type RowPolicy } from './row-judge.ts';
 import type { EraseStores } from './stores.ts';
 import { atPartition, type Call, type InPartition } from '../peers/calls/api.ts';
@@ -45,6 +50,7 @@ interface Parts {
   readonly eraseStores: EraseStores;
   /** Undefined in an app without files. */
   readonly eraseFiles: EraseFilesOfOwner | undefined;
+  readonly postponeFiles: PostponeFilesOfOwner;
   readonly erase: Call<PartitionErasure, ErasedPartition | undefined>;
   readonly whenErased: Call<InPartition, void>;
   readonly writeAt: Call<
@@ -83,6 +89,7 @@ export function authorEraser(
     services,
     eraseStores,
     eraseFiles,
+    postponeFiles: ownedFilePostponer(services),
     erase: atPartition(services, 'erase author', (it) => erasePartition(services, it)),
     whenErased: atPartition(services, 'erase store', (it) =>
       storeWaits.unlessDiskHangs(logs.logAt(it).partition.whenErased()),
@@ -175,8 +182,7 @@ async function eraseEverywhere(
   const tables = [...policies.keys()].filter((name) => policies.get(name) !== 'erase');
   const kept = { topics: spared, tables };
   if (await lacksItsFiles(services)) {
-    const storedUpToMs = Math.ceil(services.clock.wallTimeMs());
-    await postpone(services, { type: 'owner', owner: author, kept, storedUpToMs });
+    await parts.postponeFiles(author, kept);
     remaining.push({ topic: '(files)', records: 0, until: UNTIL_FILES_RUN });
   }
   const files = parts.eraseFiles && (await parts.eraseFiles(author, kept));

@@ -24,8 +24,6 @@ export interface RoomDeletion {
   readonly room: string;
   /** Where the room's partition of each topic ended when the deletion began. */
   readonly ends: readonly { topic: string; topicId: string; offset: number }[];
-  /** When it began. Only an app that has had files notes that. */
-  readonly beganMs?: number | undefined;
 }
 
 export interface EventErasure {
@@ -66,10 +64,20 @@ export type Finish<Note = Erasure> = (
   isStillWanted: () => Promise<boolean>,
 ) => Promise<string | undefined>;
 
+const keyOfRoom = (room: string): string => `room|${room}`;
+
+export async function hasNote({ logs }: Services, notes: string, key: string): Promise<boolean> {
+  const { partition } = logs.state;
+  return Boolean((await partition.whenSynced(() => partition.row(notes, key)))?.value);
+}
+
+export const isBeingDeleted = (services: Services, room: string): Promise<boolean> =>
+  hasNote(services, NOTES, keyOfRoom(room));
+
 /** A call that is repeated replaces the note of the earlier one. */
 function keyOf(erasure: Erasure): string {
   if (erasure.type === 'author') return `author|${erasure.author}`;
-  if (erasure.type === 'room') return `room|${erasure.room}`;
+  if (erasure.type === 'room') return keyOfRoom(erasure.room);
   return `event|${erasure.topic}|${erasure.room}|${erasure.offset}`;
 }
 

@@ -8,6 +8,7 @@ import {
   isFileRef,
   type FileRef,
 } from '../../files/reference.ts';
+import { waitForErasures } from '../erasure/file-barrier.ts';
 import type { Files } from '../files/api.ts';
 import { FileError, FilePending, fileIsGone, isFull } from '../files/contents/errors.ts';
 import type { Services } from '../services.ts';
@@ -42,6 +43,7 @@ export async function attachFile(
   if (typeof type !== 'string') throw new RangeError("a file needs a `type`, such as 'image/png'");
   if (owner !== null && (typeof owner !== 'string' || owner === ''))
     throw new RangeError('`owner` must be the id of a user');
+  await waitForErasures(services, room, owner);
   const file = { id: newFileId(services.random, owner), name, type: fileTypeOf(type) };
   try {
     return await contents.write(room, file, onlyBytes(chunksOf(body)));

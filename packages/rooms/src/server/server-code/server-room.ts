@@ -459,6 +459,7 @@ export class TrustedRoom implements ServerRoom {
 
   async attach(body: FileSource, options: AttachFileOptions): Promise<FileRef> {
     checkOptions('room.attach', options, ATTACH_FILE_OPTIONS, this.#services.warnings);
+    await this.#parts.ready;
     return attachFile(this.#services, this.name, body, options);
   }
 

@@ -34,6 +34,8 @@ export interface FileEntry {
   readonly quotaBytes: number;
   /** The number of its referrers. One that was erased, or that the log has lost, is subtracted somewhat later. */
   readonly count: number;
+  /** Read it with `firstOffsetOf`, because earlier entries lack it. */
+  readonly firstOffset?: number;
   /** Of the latest record that has referred to it. */
   readonly lastOffset: number;
   /** When a reference has last ended, or 0. */
@@ -43,6 +45,9 @@ export interface FileEntry {
   /** The latest come first. */
   readonly former: readonly FormerReference[];
 }
+
+/** The offset of the first record that is known to have referred to the file. */
+export const firstOffsetOf = (entry: FileEntry): number => entry.firstOffset ?? entry.lastOffset;
 
 /** A row or an event that refers to files. */
 interface Referrer {
@@ -123,6 +128,7 @@ export class FileIndex {
         key,
         quotaBytes: quotaBytesOf(file),
         count: (known?.count ?? 0) + 1,
+        firstOffset: known ? firstOffsetOf(known) : record.offset,
         lastOffset: record.offset,
         releasedMs: known?.releasedMs ?? 0,
         isAdmitted: known?.isAdmitted ?? (isOfPage && isOwnerOf(record.author, file.id)),

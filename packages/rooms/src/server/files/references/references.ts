@@ -10,6 +10,7 @@ import {
   type FileQuestion,
   type Sighting,
 } from '../../admission/files/visible-files.ts';
+import { rejectIfPostponed } from '../../erasure/file-barrier.ts';
 import { firstReferrer } from '../../log/file-records.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import type { Refused } from '../../log/writes/write.ts';
@@ -36,7 +37,10 @@ export function createFileReferences(services: Services): FileReferences {
   return {
     visibleTo: (user, room, key) => visibleTo({ user, room, key }),
     find: (room, key) => find({ room, key }),
-    whyNoUpload: (user, room, file) => whyNoUpload({ user, room, file }),
+    async whyNoUpload(user, room, file) {
+      await rejectIfPostponed(services, room, user.id);
+      return whyNoUpload({ user, room, file });
+    },
   };
 }
 
