@@ -4,14 +4,17 @@ import { expect, it } from 'vitest';
 import { SOON, brokerWith, keysOf, newPlace } from '../files/stores/servers.ts';
 import { storedData, unpack, type StoredFiles } from './stored-data.ts';
 
-it('erases the files that a version without files has left with 90b1206b', async () => {
-  const dataDir = (await newPlace())('data');
-  await unpack(await storedData<StoredFiles>('postponed-files-90b1206b'), dataDir);
-  const keys = () => keysOf(objectsIn(join(dataDir, '~files'), 'app-app/'));
-  const parts = async () => (await keys()).filter((key) => key.includes('/part-'));
-  expect(await parts()).toHaveLength(4);
-  await brokerWith({ dataDir });
-  await expect
-    .poll(parts, SOON)
-    .toEqual([expect.stringContaining(Buffer.from('of/dan').toString('hex'))]);
-});
+it.each(['90b1206b', '57413233'])(
+  'erases the files that a version without files has left with %s',
+  async (commit) => {
+    const dataDir = (await newPlace())('data');
+    await unpack(await storedData<StoredFiles>(`postponed-files-${commit}`), dataDir);
+    const keys = () => keysOf(objectsIn(join(dataDir, '~files'), 'app-app/'));
+    const parts = async () => (await keys()).filter((key) => key.includes('/part-'));
+    expect(await parts()).toHaveLength(4);
+    await brokerWith({ dataDir });
+    await expect
+      .poll(parts, SOON)
+      .toEqual([expect.stringContaining(Buffer.from('of/dan').toString('hex'))]);
+  },
+);
