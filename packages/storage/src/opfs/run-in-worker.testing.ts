@@ -26,7 +26,8 @@ interface Task {
   };
 }
 
-const TIMEOUT_MS = 20_000;
+/** As for the tests in a page. Hundreds of flushes take long while other tests use the disk. */
+const TIMEOUT_MS = 120_000;
 
 /** Runs in the worker: imports the tests with `load`, runs them, and sends the results. */
 export async function runTests(load: () => Promise<unknown>): Promise<void> {
