@@ -52,7 +52,7 @@ export type LimitOptions = { readonly [Name in keyof Limits]?: Partial<Limits[Na
 const DEFAULTS: Limits = {
   user: {
     connections: 50,
-    memoryBytes: 32 * 1024 * 1024,
+    memoryBytes: 40 * 1024 * 1024,
     storedBytes: Infinity,
     storedFileBytes: 10 * 1024 * 1024 * 1024,
     rooms: 5000,

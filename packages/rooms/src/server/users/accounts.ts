@@ -17,7 +17,10 @@ export const COSTS = {
   request: 4096,
   /** A count of unread events and a query need these on top of `request`. */
   count: 1024,
-  query: 4096,
+  /** A query is largest while it waits for its turn to scan. */
+  query: 6144,
+  /** For all rows of a topic without views and tables. */
+  plainQuery: 2048,
   range: 256,
   windowRow: 192,
   offeredRow: 80,

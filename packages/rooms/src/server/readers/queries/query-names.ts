@@ -74,7 +74,7 @@ export const plainQueryOf = (topic: string): Query => ({
   selection: OWN_ROWS,
   isViewed: false,
   isPlain: true,
-  bytes: COSTS.query / 2,
+  bytes: COSTS.plainQuery,
 });
 
 /** Undefined for a topic of events, and for a topic that the app lacks. */
