@@ -3,7 +3,9 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { MIB, TestServer, openDevice } from './virtual-files.ts';
 import { HttpFailure } from '../../../packages/rooms/src/client/files/failures.ts';
 import type { RoomFile } from '../../../packages/rooms/src/client/files/format.ts';
+import { countUnsentFiles } from '../../../packages/rooms/src/client/files/hook.ts';
 import { FileStore } from '../../../packages/rooms/src/client/files/stores.ts';
+import { KEPT } from '../../../packages/rooms/src/client/storage/format.ts';
 
 let server: TestServer;
 let ann: ReturnType<typeof openDevice>;
@@ -108,13 +110,33 @@ describe('an upload', () => {
 });
 
 describe('a draft', () => {
-  it('is reported once if its reference is written after it was discarded', async () => {
+  it.each(['the same', 'a later'])(
+    'is reported once if %s page writes it after a discard',
+    async (page) => {
+      const file = await ann.attach(10);
+      expect(await ann.files.discard(file)).toBe(true);
+      if (page === 'a later') ann = openDevice(server, 'ann', ann.storage);
+      const write = { outcome: { state: 'sent' }, body: Buffer.from(JSON.stringify(file.ref)) };
+      for (let count = 0; count < 2; count++)
+        ann.files.hear({ type: 'writes', set: [write] } as never);
+      await server.pass(1);
+      expect(ann.errors).toMatchObject([{ errorName: 'FileDiscarded' }]);
+    },
+  );
+
+  it('is reported when it is shown, if the backend has written it after a discard', async () => {
     const file = await ann.attach(10);
-    expect(await ann.files.discard(file)).toBe(true);
-    const write = { outcome: { state: 'sent' }, body: Buffer.from(JSON.stringify(file.ref)) };
-    for (let count = 0; count < 2; count++)
-      ann.files.hear({ type: 'writes', set: [write] } as never);
+    await ann.files.discard(file);
+    server.expect(file);
+    ann.show(file);
+    await server.pass(1);
     expect(ann.errors).toMatchObject([{ errorName: 'FileDiscarded' }]);
+  });
+
+  it('can be discarded on a full device', async () => {
+    const file = await ann.attach(10);
+    ann.storage.quota = 0;
+    expect([await ann.files.discard(file), ann.storage.bytes]).toEqual([true, 0]);
   });
 
   it('goes after 30 days or when it is discarded, unless a write refers to it', async () => {
@@ -149,6 +171,66 @@ describe('a draft', () => {
     openDevice(server, 'ann', ann.storage);
     await server.pass(21 * 60);
     expect(ann.storage.bytes).toBe(0);
+  });
+});
+
+describe('a file whose row is deleted before its upload ends', () => {
+  const unsent = async (): Promise<number> => (await countUnsentFiles(ann.storage)).pending;
+
+  async function orphan(meanwhile = (): void => {}): Promise<RoomFile> {
+    server.onChunk = ({ key }) => {
+      server.onChunk = () => {};
+      server.statuses.delete(key);
+      meanwhile();
+      throw new HttpFailure(404, 'no such upload');
+    };
+    const file = await uploaded(MIB);
+    await server.pass(2);
+    return file;
+  }
+
+  it('is not unsent, and is uploaded if the row returns', async () => {
+    const file = await orphan();
+    const shown = ann.show(file);
+    await server.pass(1);
+    expect([await unsent(), ann.files.uploads.list('a')]).toEqual([0, []]);
+    expect(shown.snapshot.state).toBe('missing');
+    server.expect(file);
+    await server.pass(5);
+    expect([server.counts.sent, shown.snapshot.state, ann.errors]).toEqual([MIB, 'ready', []]);
+  });
+
+  it('is unsent again as soon as a write refers to it', async () => {
+    const body = Buffer.from(JSON.stringify((await orphan()).ref));
+    ann.setOnline(false);
+    expect(await unsent()).toBe(0);
+    ann.files.hear({ type: 'writes', set: [{ body }] } as never);
+    await server.pass(1);
+    expect(await unsent()).toBe(1);
+  });
+
+  it('stays unsent while a restore may be the cause', async () => {
+    await orphan(ann.reconnect);
+    await server.pass(30);
+    expect(await unsent()).toBe(1);
+    await server.pass(30);
+    expect(await unsent()).toBe(0);
+  });
+
+  it('is told from a draft by its accepted write, if the server has never awaited it', async () => {
+    const body = Buffer.from(JSON.stringify((await ann.attach(1)).ref));
+    const draft = await ann.attach(2);
+    await ann.outbox.transact('strict', async (all) => all.put(KEPT, 0, { place: 0, body }));
+    ann.reconnect();
+    await server.pass(61);
+    expect(ann.files.uploads.list('a')).toMatchObject([{ file: draft.ref }]);
+  });
+
+  it('gives its space to a new file on a full device', async () => {
+    await orphan();
+    ann.storage.quota = MIB;
+    await Promise.all([ann.attach(10), server.pass(10)]);
+    expect(ann.storage.bytes).toBe(10);
   });
 });
 
@@ -206,6 +288,19 @@ describe('a download', () => {
     expect([server.counts.asked, open]).toEqual([2, 2]);
   });
 
+  it('of a stream gets a new URL if its token ends early, but not if the server is busy', async () => {
+    const shown = bob.show(await uploaded(10), 'stream');
+    await server.pass(1);
+    const { url } = shown.snapshot;
+    server.onTicket = () => Promise.reject(new HttpFailure(503, 'busy'));
+    await server.pass(60);
+    expect(shown.snapshot.url).toBe(url);
+    server.onTicket = () => Promise.reject(new HttpFailure(401, 'no'));
+    await server.pass(30);
+    expect(shown.snapshot.url).toMatch(/^stream/);
+    expect(shown.snapshot.url).not.toBe(url);
+  });
+
   it('of a stream keeps its URL until the ticket is about to expire', async () => {
     const shown = bob.show(await uploaded(10), 'stream');
     await server.pass(1);
@@ -258,6 +353,20 @@ describe('a copy goes before the next full review', () => {
     const update = { change: { records: [{ key: 'row', value, headers: [] }] } };
     bob.files.hear({ type: 'update', id: 99, update } as never);
   }
+
+  it.each(['gone', 'unknown'] as const)(
+    'if it or a file of its room is opened and %s',
+    async (status) => {
+      const files = [await uploaded(10), await uploaded(20)];
+      for (const file of files) await bob.files.obtain(file, 'keep');
+      await server.pass(2);
+      for (const { key } of files) server.statuses.set(key, status);
+      const shown = [ann, bob].map((device) => device.show(files[0]!));
+      await server.pass(0);
+      expect(shown.map(({ snapshot }) => snapshot.state)).toEqual(['missing', 'missing']);
+      expect([ann.storage.bytes, bob.storage.bytes, bob.urls.size]).toEqual([0, 0, 0]);
+    },
+  );
 
   it('if its file is erased a moment after its record', async () => {
     const file = await uploaded(10);

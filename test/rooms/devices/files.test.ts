@@ -4,6 +4,7 @@ import { openAsBlob, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { ManualClock } from '@odradek/ports/testing';
 import { connect } from 'odradek';
 import { openRooms } from 'odradek/app';
 import { attach, discardFile, file, readFile, setFileCache, uploads } from 'odradek/files';
@@ -14,15 +15,21 @@ import { startTestBroker } from 'odradek/testing';
 import { createElement } from 'react';
 import { renderToString } from 'react-dom/server';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { roomFileOf } from '../../../packages/rooms/src/client/files/format.ts';
+import { fileServerOf } from '../../../packages/web/src/files/file-server.ts';
+import { Requests } from '../../../packages/web/src/files/requests.ts';
 import { markErased, signOut, type Register } from '../../../packages/web/src/users/register.ts';
 import { serveSite } from '../../../scripts/first-record/site.mjs';
 import { createAuthority } from '../../support/certificates.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
+const endedTokens = new Set<string | undefined>();
 const app = defineApp({
   topics: [topic('messages', { keep: 'forever', partitions: 1, files: ['photo'] })],
-  authenticate: ({ headers }) =>
-    headers.has('cookie') ? { id: headers.get('cookie')! } : undefined,
+  authenticate({ headers }, { token }) {
+    const id = token?.split('.')[0] ?? headers.get('cookie');
+    return id && !endedTokens.has(token) ? { id } : undefined;
+  },
   rooms: {
     open: { read: () => true, write: { messages: () => true } },
     shut: { read: () => true },
@@ -131,6 +138,34 @@ it('keeps the file of a refused write until that is discarded', async () => {
   await write.discard();
   expect(await discardFile(room, ref)).toBe(true);
   await expect(readFile(room, ref)).rejects.toMatchObject({ errorName: 'FileUnknown' });
+});
+
+it('learns when a ticket ends whose token only `authenticate` checks', async () => {
+  const video = roomFileOf('open', await send(ofBob, 'video'));
+  await uploads(ofBob).flush();
+  const { signal } = new AbortController();
+  const serverFor = (token: string) =>
+    fileServerOf(
+      new Requests(
+        { address: url, credentials: async () => token },
+        new ManualClock(),
+        () => 'ann',
+      ),
+    );
+  const request = { files: [{ ...video, wantsTicket: true }] };
+  const ticketFor = async (token: string) =>
+    (await serverFor(token).status(request, signal)).files[0]!.ticket!;
+  const jwtOf = (exp: number): string =>
+    `ann.${Buffer.from(JSON.stringify({ exp })).toString('base64url')}.signature`;
+  expect((await ticketFor(jwtOf(Date.now() / 1000 + 600))).validMs).toBeLessThanOrEqual(600_000);
+  expect((await ticketFor(jwtOf(1))).validMs).toBe(1_800_000);
+
+  const ticket = await ticketFor('ann.old');
+  expect(ticket).toMatchObject({ validMs: 1_800_000, checkMs: 30_000 });
+  const tryTicket = (): Promise<void> => serverFor('ann.new').tryTicket(video, ticket.text, signal);
+  await tryTicket();
+  endedTokens.add('ann.old');
+  await expect(tryTicket()).rejects.toMatchObject({ status: 401 });
 });
 
 it("trusts the client's own authority", async () => {

@@ -57,10 +57,12 @@ export class TestServer implements FileServer {
   otherUser: string | undefined;
   /** It may throw. It gets each chunk in either direction. */
   onChunk = (_file: RoomFile, _offset: number, _length: number): unknown => undefined;
+  /** It may throw. */
+  onTicket = (_ticket: string): unknown => undefined;
 
   readonly status: FileServer['status'] = async ({ files }) => {
     this.counts.asked += 1;
-    const ticket = { text: String(this.counts.asked), validMs: 30 * 60_000 };
+    const ticket = { text: String(this.counts.asked), validMs: 30 * 60_000, checkMs: 30_000 };
     const answers = files.map(({ key, wantsTicket }) => ({
       status: this.statuses.get(key) ?? 'unknown',
       ticket: wantsTicket ? ticket : undefined,
@@ -81,6 +83,9 @@ export class TestServer implements FileServer {
     this.statuses.set(file.key, 'ready');
     return true;
   };
+
+  readonly tryTicket: FileServer['tryTicket'] = async (_, ticket) =>
+    void (await this.onTicket(ticket));
 
   readonly streamUrlOf: FileServer['streamUrlOf'] = (_, ticket) => `stream?${ticket}`;
 
@@ -144,10 +149,11 @@ export function openDevice(server: TestServer, user: string, storage = new Small
   const { clock, random } = server;
   const errors: unknown[] = [];
   const urls = new Map<string, TestBlob>();
+  const outbox = new MemoryStorage();
   const front = new RoomFront({
     clock,
     random,
-    storage: new MemoryStorage(),
+    storage: outbox,
     onError: (error) => errors.push(error),
   });
   const session = front.attach(() => {});
@@ -174,7 +180,7 @@ export function openDevice(server: TestServer, user: string, storage = new Small
   }
   setOnline(true);
   return {
-    ...{ front, room, files, storage, errors, urls, setOnline },
+    ...{ front, room, files, storage, outbox, errors, urls, setOnline },
     reconnect: () => [false, true].forEach(setOnline),
     show: (file: RoomFile, purpose: Purpose = 'show') =>
       files.beginReading(file, purpose, () => {}),

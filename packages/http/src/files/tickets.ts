@@ -4,6 +4,8 @@ import { FileError, type FilePlace } from '@odradek/rooms/server';
 import type { Call } from '../call.ts';
 
 export const TICKET_MS: number = 30 * 60_000;
+/** How often a page tries a ticket whose token may end at any time. */
+const CHECK_MS = 30_000;
 /** An app may have a parameter `ticket` of its own in the pages' address. */
 const PREFIX = 'odt1.';
 const HEADER = { alg: 'dir', enc: 'A256GCM' };
@@ -20,6 +22,20 @@ interface Sealed extends Login, FilePlace {
 export const ticketIn = ({ query }: Pick<Call, 'query'>): string | undefined =>
   query.getAll('ticket').find((text) => text.startsWith(PREFIX));
 
+/**
+ * The `exp` of a JWT that the app's own `authenticate` has accepted, or Infinity. It needs no verification, because it can only
+ * shorten a ticket. If it has passed, the app evidently does not go by it.
+ */
+async function claimedEndOf(token: string | undefined, nowMs: number): Promise<number> {
+  const { decodeJwt } = await import('jose');
+  try {
+    const endMs = Number(decodeJwt(token ?? '').exp) * 1000;
+    return endMs > nowMs ? endMs : Infinity;
+  } catch {
+    return Infinity;
+  }
+}
+
 export class Tickets {
   readonly #key: () => Uint8Array;
   readonly #clock: Clock;
@@ -32,15 +48,17 @@ export class Tickets {
   async issue(
     login: Login,
     { room, key }: FilePlace,
-    expiresAtMs = Infinity,
-  ): Promise<{ readonly text: string; readonly validMs: number }> {
+    verifiedEndMs?: number,
+  ): Promise<{ readonly text: string; readonly validMs: number; readonly checkMs?: number }> {
     const { CompactEncrypt } = await import('jose');
     const nowMs = this.#clock.wallTimeMs();
+    const expiresAtMs = verifiedEndMs ?? (await claimedEndOf(login.token, nowMs));
     const validMs = Math.max(0, Math.floor(Math.min(TICKET_MS, expiresAtMs - nowMs)));
     const sealed: Sealed = { ...login, room, key, untilMs: nowMs + validMs };
     const bytes = new TextEncoder().encode(JSON.stringify(sealed));
     const text = await new CompactEncrypt(bytes).setProtectedHeader(HEADER).encrypt(this.#key());
-    return { text: PREFIX + text, validMs };
+    const mayEndEarly = login.token !== undefined && verifiedEndMs === undefined;
+    return { text: PREFIX + text, validMs, ...(mayEndEarly && { checkMs: CHECK_MS }) };
   }
 
   async open(text: string, { room, key }: FilePlace): Promise<Login> {

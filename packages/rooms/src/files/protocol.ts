@@ -39,7 +39,14 @@ export interface StatusReply {
   readonly files: readonly {
     readonly status: FileStatus;
     /** As `?ticket=`, it stands in for the token of this request, for this file alone. A `<video>` cannot send a header. */
-    readonly ticket?: { readonly text: string; readonly validMs: number } | undefined;
+    readonly ticket?:
+      | {
+          readonly text: string;
+          readonly validMs: number;
+          /** Set if the ticket may end earlier. The page then tries it at this interval. */
+          readonly checkMs?: number;
+        }
+      | undefined;
   }[];
 }
 

@@ -8,6 +8,8 @@ import { upload } from './tus.ts';
 const NOT_SERVED =
   'the server does not serve files: declare `files` in a topic, and let proxies pass on PATH/files/';
 
+const queryOf = (ticket: string): string => `ticket=${encodeURIComponent(ticket)}`;
+
 export const fileServerOf = (requests: Requests): FileServer => ({
   needsTickets: !requests.isLoginImplied,
   async status(request, signal) {
@@ -27,12 +29,12 @@ export const fileServerOf = (requests: Requests): FileServer => ({
   },
   upload: (file, source, signal) => upload(requests, file, source, signal),
   download: (file, offset, signal) => download(requests, file, offset, signal),
+  async tryTicket({ path }, ticket, signal) {
+    const route = `content/${path}`;
+    await requests.ask({ method: 'HEAD', route, query: queryOf(ticket), headers: {} }, signal);
+  },
   streamUrlOf: ({ path }, ticket) =>
-    requests.urlOf(
-      `content/${path}`,
-      'no-store',
-      ticket ? `ticket=${encodeURIComponent(ticket)}` : '',
-    ),
+    requests.urlOf(`content/${path}`, 'no-store', ticket ? queryOf(ticket) : ''),
 });
 
 async function* download(

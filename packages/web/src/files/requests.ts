@@ -9,6 +9,7 @@ export interface Sent {
   readonly method: string;
   /** Below `PATH/files/`. */
   readonly route: string;
+  readonly query?: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: Uint8Array | string | undefined;
 }
@@ -83,14 +84,17 @@ export class Requests {
     }
   }
 
-  async send({ method, route, headers, body }: Sent, exchange: Exchange): Promise<Response> {
+  async send(
+    { method, route, query = '', headers, body }: Sent,
+    exchange: Exchange,
+  ): Promise<Response> {
     const late = (): Promise<never> => Promise.reject(new Error('it takes too long'));
     const login = await within(LOGIN_MS, this.#login(), late).catch((error: unknown) => {
       throw new HttpFailure(401, `the client cannot log in: ${messageOf(error)}`);
     });
     const send = (this.#home.fetch as typeof fetch | undefined) ?? fetch;
     const response = await exchange.expect(
-      send(this.urlOf(route), {
+      send(this.urlOf(route, query), {
         method,
         headers: { ...headers, ...login },
         body: (body as BodyInit | undefined) ?? null,

@@ -93,6 +93,7 @@ export class Device {
     };
     return {
       needsTickets: false,
+      tryTicket: () => Promise.reject(new Error('this server gives no tickets')),
       streamUrlOf: ({ key }) => key,
       status: async (request, signal) => {
         const statuses = await send(() =>

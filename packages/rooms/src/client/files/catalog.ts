@@ -2,9 +2,10 @@
 import type { Clock } from '@odradek/ports';
 import type { Failure } from '../errors.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
+import { noteDiscard } from './discards.ts';
 import { entryMachine, type EntryEvent } from './entry.machine.ts';
 import { isFull } from './failures.ts';
-import { CACHED, blocksTableOf, tableOf, type Entry } from './format.ts';
+import { CACHED, blocksTableOf, isUnsent, lacksRecord, tableOf, type Entry } from './format.ts';
 import { UNSENT } from './hook.ts';
 import type { News } from './ports.ts';
 
@@ -48,7 +49,7 @@ export class Catalog {
   }
 
   unsent(): Entry[] {
-    return this.list(({ state }) => state !== 'cached');
+    return this.list(isUnsent);
   }
 
   loaded(): Promise<void> {
@@ -82,12 +83,22 @@ export class Catalog {
   send(seen: Entry, event: EntryEvent, failure?: Failure): Promise<void> {
     const state = entryMachine.states[seen.state].on![event];
     if (state === 'ignored') return Promise.resolve();
-    const decide: Decide = (entry) => {
+    const isDiscard = state === 'removed' && lacksRecord(seen) && event !== 'file.erased';
+    const decide = (entry: Entry | undefined): Entry | undefined => {
       if (entry?.state !== seen.state || (event === 'space.needed' && entry.isKept)) return entry;
       if (state === 'removed') return undefined;
-      return { ...entry, state, failure, usedAtMs: this.#options.clock.wallTimeMs() };
+      const hadRecord = entry.hadRecord === true || entry.state !== 'draft';
+      return { ...entry, state, failure, hadRecord, usedAtMs: this.#options.clock.wallTimeMs() };
     };
-    return this.change(seen.path, 'strict', decide, event).catch((error: unknown) => {
+    const decideAndNote: Decide = async (before, transaction) => {
+      const after = decide(before);
+      if (isDiscard && before && !after) await noteDiscard(transaction, before);
+      return after;
+    };
+    return this.change(seen.path, 'strict', decideAndNote, event).catch((error: unknown) => {
+      // The lack of space for a note must not keep the user from freeing space.
+      if (isFull(error) && isDiscard) return this.change(seen.path, 'strict', decide, event);
+      if (isFull(error) && event === 'record.removed') return undefined;
       // A device that is full of unsent files gets space only by uploading them.
       if (isFull(error) && event === 'server.has' && !seen.isKept)
         return this.change(seen.path, 'strict', () => undefined, 'space.needed');
@@ -125,7 +136,7 @@ export class Catalog {
   }
 
   #asKnown(stored: Entry | undefined): Entry | undefined {
-    const isQueued = stored?.state === 'draft' && this.#queuedDrafts.has(stored.path);
+    const isQueued = stored && lacksRecord(stored) && this.#queuedDrafts.has(stored.path);
     return isQueued ? { ...stored, state: 'uploading' } : stored;
   }
 

@@ -16,9 +16,9 @@ import { Catalog } from './catalog.ts';
 import type { FilesContext } from './context.ts';
 import { Drafts } from './drafts.ts';
 import type { EntryEvent } from './entry.machine.ts';
-import { closedError, fileError, statusOf, throwIfAborted } from './failures.ts';
-import type { Entry, RoomFile } from './format.ts';
-import { RecentChanges, doubtedIn, referredIn } from './hints.ts';
+import { closedError, discardError, fileError, statusOf, throwIfAborted } from './failures.ts';
+import { isUnsent, type Entry, type RoomFile } from './format.ts';
+import { RecentChanges, doubtedIn, referredIn, writtenIn } from './hints.ts';
 import { countEntries, type FilesPart, type UnsentFiles } from './hook.ts';
 import { Job } from './job.ts';
 import type { BlobLike, FilePorts, News, TabListener, Tabs } from './ports.ts';
@@ -83,6 +83,7 @@ export class DeviceFiles implements FilesPart {
       space: this.space,
       turns: new Turns(),
       isConnecting: () => this.#connection === 'connecting',
+      onPending: ({ ref }) => this.#drafts.findDiscarded([ref.id]),
       uploadOf: ({ path }) => this.uploads.get(path)!,
     };
     this.#loading = new Job(context, {
@@ -164,7 +165,8 @@ export class DeviceFiles implements FilesPart {
       onFailure,
       step: async (signal) => {
         await this.#until(() => isOnline() || entriesIn('draft').length === 0, { signal });
-        await this.#drafts.check(entriesIn('draft'), signal);
+        const orphans = isOnline() ? entriesIn('orphaned') : [];
+        await this.#drafts.check([...entriesIn('draft'), ...orphans], signal);
         isChecked = true;
         this.#waiting.check();
       },
@@ -176,13 +178,16 @@ export class DeviceFiles implements FilesPart {
 
   hear(message: ToFront): void {
     const { watch, tell } = this.#context;
+    if (this.#drafts.size > 0) this.#drafts.written(writtenIn(message));
     if (this.#connection !== 'online') return;
     this.#changes.hear(message);
     const room = doubtedIn(message, this.#front);
     if (room !== undefined) tell({ type: 'doubt', room });
     if (message.type !== 'writes' && this.#drafts.size + watch.size === 0) return;
     const ids = referredIn(message, this.#front);
-    if (ids.length > 0) tell({ type: 'referred', ids });
+    if (ids.length === 0) return;
+    tell({ type: 'referred', ids });
+    if (message.type === 'writes') this.#drafts.findDiscarded(ids);
   }
 
   makeSpace(): void {
@@ -286,10 +291,11 @@ export class DeviceFiles implements FilesPart {
     if (news.type === 'entry')
       catalog.refresh(news.path, news.event).catch(() => this.#loading.wake());
     else if (news.type === 'doubt') this.#review.doubt(news.room);
+    else if (news.type === 'opened') this.#review.opened(news.path);
+    else if (news.type === 'discarded') this.#context.report(discardError(news));
     else if (news.type === 'referred') {
       const ids = new Set(news.ids);
       watch.askAgain(({ ref }, status = 'unknown') => status === 'unknown' && ids.has(ref.id));
-      this.#drafts.referred(ids);
       this.#review.referred(ids);
     } else if (news.type === 'progress') {
       this.uploads.update(news.path, news.progress);
@@ -303,17 +309,15 @@ export class DeviceFiles implements FilesPart {
     const entry = catalog.get(path);
     this.uploads.update(path);
     this.#drafts.entryChanged(path);
-    if (!entry && before?.state === 'draft' && event === 'file.unwanted')
-      this.#drafts.noteDiscarded(before);
     this.#uploader.entryChanged(path);
-    this.#review.entryChanged(path, event === 'server.has');
+    this.#review.entryChanged(path, event);
     for (const reading of this.#readings.get(path) ?? []) reading.entryChanged(event);
     this.#waiting.check();
     if (entry?.state === 'failed') report(this.uploads.get(path)!.error);
     // A browser does not always announce that it has cleared the storage. The next step of the upload then finds no entry.
     const isLoss =
       event === 'storage.cleared' || event === 'server.awaits' || event === 'upload.refused';
-    if (!entry && before?.state !== 'cached' && isLoss)
+    if (!entry && isUnsent(before!) && isLoss)
       report(fileError(before!, 'StorageCleared', 'the storage was cleared before its upload'));
   }
 }

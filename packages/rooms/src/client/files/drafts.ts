@@ -1,10 +1,10 @@
-/** Decides what becomes of drafts: they are queued when a record refers to them, or the app discards them. */
+/** Decides what becomes of drafts and orphans: they are queued when a record refers to them, or the app discards them. */
 import type { AbortSignalLike } from '@odradek/ports';
 import type { FileStatus } from '../../files/protocol.ts';
 import type { FilesContext } from './context.ts';
+import { takeDiscards } from './discards.ts';
 import type { EntryEvent } from './entry.machine.ts';
-import { fileError } from './failures.ts';
-import type { Entry } from './format.ts';
+import { lacksRecord, type Entry } from './format.ts';
 import { idsInWrites } from './mentions.ts';
 import { askStatus, type Question, type StatusWatch } from './status-watch.ts';
 
@@ -17,15 +17,12 @@ export const EVENT_OF_STATUS: Readonly<Record<FileStatus, EntryEvent>> = {
 
 /** It matters only if the app's backend writes a reference that no tab gets. */
 const INTERVAL_MS_MAX = 5 * 60_000;
-const DISCARDED_MAX = 1_000;
 
 export class Drafts {
   readonly #context: FilesContext;
   readonly #watch: StatusWatch;
   /** By path. Only the leading tab asks. */
   readonly #drafts = new Map<string, Question>();
-  /** The latest drafts that were discarded while this tab was open, by id. */
-  readonly #discarded = new Map<string, Entry>();
 
   constructor(context: FilesContext, watch: StatusWatch) {
     this.#context = context;
@@ -48,7 +45,7 @@ export class Drafts {
     if (earlier) this.#watch.forget(earlier);
     this.#drafts.delete(path);
     const entry = catalog.get(path);
-    if (entry?.state !== 'draft') return;
+    if (!entry || !lacksRecord(entry)) return;
     const question: Question = {
       file: entry,
       intervalMsMax: INTERVAL_MS_MAX,
@@ -58,22 +55,20 @@ export class Drafts {
     if (this.#context.isLeading()) this.#watch.ask(question);
   }
 
-  noteDiscarded(draft: Entry): void {
-    this.#discarded.set(draft.ref.id, draft);
-    const [oldest] = this.#discarded.keys();
-    if (this.#discarded.size > DISCARDED_MAX) this.#discarded.delete(oldest!);
+  /** Records refer to these files. All tabs report those that were discarded. */
+  findDiscarded(ids: readonly string[]): void {
+    const { storage, tell, report } = this.#context;
+    takeDiscards(storage, new Set(ids))
+      .then((discards) => discards.forEach((discard) => tell({ type: 'discarded', ...discard })))
+      .catch(report);
   }
 
-  /** Records refer to these files. One that was discarded will be pending for ever. */
-  referred(ids: Iterable<string>): void {
-    for (const id of ids) {
-      const draft = this.#discarded.get(id);
-      if (draft === undefined) continue;
-      this.#discarded.delete(id);
-      const reason =
-        'a record refers to it, but it was discarded before its upload: attach it again';
-      this.#context.report(fileError(draft, 'FileDiscarded', reason));
-    }
+  /** Pending writes refer to these files, so an orphan among them is unsent again. */
+  written(ids: readonly string[]): void {
+    if (ids.length === 0) return;
+    const { catalog, report } = this.#context;
+    for (const orphan of catalog.list((it) => it.state === 'orphaned' && ids.includes(it.ref.id)))
+      catalog.send(orphan, 'reference.written').catch(report);
   }
 
   /** Asks the server now. Those that are still drafts afterwards had no record. */
@@ -89,7 +84,7 @@ export class Drafts {
     await catalog.refresh(path);
     const entry = catalog.get(path);
     if (entry === undefined) return true;
-    if (entry.state === 'draft' && (await this.#mayBeNeeded(entry, signal))) return false;
+    if (lacksRecord(entry) && (await this.#mayBeNeeded(entry, signal))) return false;
     await catalog.send(entry, 'file.unwanted');
     return catalog.get(path) === undefined;
   }

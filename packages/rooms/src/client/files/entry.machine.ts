@@ -5,6 +5,8 @@ const always = {
   'server.awaits': 'ignored',
   'server.has': 'cached',
   'reference.lost': 'ignored',
+  'reference.written': 'ignored',
+  'record.removed': 'orphaned',
   'upload.refused': 'ignored',
   'retry.requested': 'ignored',
   'file.erased': 'removed',
@@ -13,7 +15,7 @@ const always = {
   'storage.cleared': 'removed',
 } as const;
 
-export type EntryState = 'draft' | 'uploading' | 'failed' | 'cached' | 'removed';
+export type EntryState = 'draft' | 'uploading' | 'failed' | 'orphaned' | 'cached' | 'removed';
 export type EntryEvent = keyof typeof always;
 
 export const entryMachine: Machine<EntryState, EntryEvent> = {
@@ -33,6 +35,16 @@ export const entryMachine: Machine<EntryState, EntryEvent> = {
     },
     /** The server has refused the bytes. They stay until the app retries or discards the file. */
     failed: { on: { ...always, 'retry.requested': 'uploading' } },
+    /** Its record was removed before the upload ended. It is not unsent, but its bytes stay in case the record returns. */
+    orphaned: {
+      on: {
+        ...always,
+        'server.awaits': 'uploading',
+        'reference.written': 'draft',
+        'record.removed': 'ignored',
+        'space.needed': 'removed',
+      },
+    },
     /** The server has the file. A download begins here. If a restore loses the file, its owner uploads it again. */
     cached: {
       on: {
@@ -40,6 +52,7 @@ export const entryMachine: Machine<EntryState, EntryEvent> = {
         'server.awaits': 'uploading',
         'server.has': 'ignored',
         'reference.lost': 'removed',
+        'record.removed': 'removed',
         'space.needed': 'removed',
       },
     },

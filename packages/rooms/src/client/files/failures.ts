@@ -1,7 +1,7 @@
 import { ClientClosed } from '@odradek/client/client-errors';
 import type { AbortSignalLike } from '@odradek/ports';
 import { RoomError } from '../errors.ts';
-import type { RoomFile } from './format.ts';
+import type { Discard, RoomFile } from './format.ts';
 
 /** A client that cannot log in also has the status 401, although it has sent nothing. */
 export class HttpFailure extends Error {
@@ -24,6 +24,11 @@ export const hasName = (error: unknown, errorName: string): error is RoomError =
 
 export const fileError = ({ room, ref }: RoomFile, errorName: string, reason: string): RoomError =>
   new RoomError({ errorName, reason: `${JSON.stringify(ref.name)}: ${reason}` }, room);
+
+export function discardError({ room, id }: Discard): RoomError {
+  const reason = `a record refers to the file ${id}, which was discarded before its upload: attach it again`;
+  return new RoomError({ errorName: 'FileDiscarded', reason }, room);
+}
 
 export const closedError = (): ClientClosed => new ClientClosed('the client is closed');
 

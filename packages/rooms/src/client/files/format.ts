@@ -5,7 +5,7 @@ import type { Failure } from '../errors.ts';
 import type { EntryState } from './entry.machine.ts';
 import { UNSENT } from './hook.ts';
 
-/** `Entry` by its path. The entries in other states than 'cached' are in `UNSENT`. */
+/** `Entry` by its path. The entries that count at a sign-out are in `UNSENT`. */
 export const CACHED = 'cached';
 /** `OpenBody` by its name. */
 export const OPEN_BODIES = 'open bodies';
@@ -13,6 +13,8 @@ export const OPEN_BODIES = 'open bodies';
 export const BUDGET = 'budget';
 /** Has values that only take space (reserve.ts). */
 export const RESERVE = 'reserve';
+/** Has one value: an array of the latest `Discard`s, oldest first. */
+export const DISCARDED = 'discarded';
 /** A *body* is one copy of a file's bytes. Its table has the blocks as `Uint8Array`, by their numbers. */
 export const blocksTableOf = (body: string): string => `blocks|${body}`;
 
@@ -35,6 +37,14 @@ export interface Entry extends RoomFile {
   /** Whether the cache must not evict it. */
   readonly isKept: boolean;
   readonly failure?: Failure | undefined;
+  /** Whether a draft has been in another state, so that a record has referred to it. */
+  readonly hadRecord?: boolean;
+}
+
+/** A file that was removed before its upload. Its name and its hash are left out, because no erasure reaches this note. */
+export interface Discard {
+  readonly room: string;
+  readonly id: string;
 }
 
 /** A body that is being written, or whose writer has crashed. */
@@ -43,7 +53,12 @@ export interface OpenBody {
   readonly writtenAtMs: number;
 }
 
-export const tableOf = ({ state }: Entry): string => (state === 'cached' ? CACHED : UNSENT);
+export const isUnsent = ({ state }: Entry): boolean => state !== 'cached' && state !== 'orphaned';
+
+/** Whether the device has the only copy, and knows of no record that refers to it. */
+export const lacksRecord = ({ state }: Entry): boolean => state === 'draft' || state === 'orphaned';
+
+export const tableOf = (entry: Entry): string => (isUnsent(entry) ? UNSENT : CACHED);
 
 /** It copies the reference, which may be a framework's proxy that no storage can clone. */
 export function roomFileOf(room: string, { id, name, type, size, hash }: FileRef): RoomFile {

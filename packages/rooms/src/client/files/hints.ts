@@ -25,6 +25,10 @@ export function referredIn(message: ToFront, { mirror }: FrontContext): string[]
   );
 }
 
+/** The files that the pending writes in the message refer to. */
+export const writtenIn = (message: ToFront): string[] =>
+  message.type === 'writes' ? message.set.flatMap((it) => (it.outcome ? [] : idsIn(it.body))) : [];
+
 /** The room that the message shows to be denied, or that may have lost records. */
 export function doubtedIn(message: ToFront, { wants }: FrontContext): string | undefined {
   if (message.type !== 'update') return undefined;

@@ -3,7 +3,7 @@ import type { AbortSignalLike } from '@odradek/ports';
 import type { StatusReply, StatusRequest } from '../../files/protocol.ts';
 import type { RoomStorage } from '../storage/storage.ts';
 import type { EntryEvent } from './entry.machine.ts';
-import type { RoomFile } from './format.ts';
+import type { Discard, RoomFile } from './format.ts';
 
 export interface BlobLike {
   readonly size: number;
@@ -35,6 +35,8 @@ export interface FileServer {
   /** Goes on at the server's offset. Resolves with whether the server has the whole file. */
   upload(file: RoomFile, source: UploadSource, signal: AbortSignalLike): Promise<boolean>;
   download(file: RoomFile, offset: number, signal: AbortSignalLike): AsyncIterable<Uint8Array>;
+  /** Rejects if the server would not serve the file for this ticket. */
+  tryTicket(file: RoomFile, ticket: string, signal: AbortSignalLike): Promise<void>;
   streamUrlOf(file: RoomFile, ticket: string | undefined): string;
 }
 
@@ -51,6 +53,10 @@ export type News =
   | { readonly type: 'progress'; readonly path: string; readonly progress: UploadProgress }
   /** Records that refer to these files have reached the server. */
   | { readonly type: 'referred'; readonly ids: readonly string[] }
+  /** A record refers to a file whose only copy was removed. */
+  | ({ readonly type: 'discarded' } & Discard)
+  /** A tab uses a cached copy without having asked the server. */
+  | { readonly type: 'opened'; readonly path: string }
   /** The room may have lost records. */
   | { readonly type: 'doubt'; readonly room: string };
 

@@ -11,7 +11,7 @@ import type { FilesContext } from './context.ts';
 import { Download } from './download.ts';
 import type { EntryEvent } from './entry.machine.ts';
 import { fileError, hasName, statusOf, storageError, throwIfAborted } from './failures.ts';
-import type { Entry, RoomFile } from './format.ts';
+import { isUnsent, type Entry, type RoomFile } from './format.ts';
 import { Job } from './job.ts';
 import type { BlobLike } from './ports.ts';
 import type { Space } from './space.ts';
@@ -33,6 +33,8 @@ export interface ReadingContext extends FilesContext {
   /** Whether the first attempt to connect is under way. */
   isConnecting(): boolean;
   uploadOf(entry: Entry): Upload;
+  /** The server awaits a file that the device does not have. */
+  onPending(file: RoomFile): void;
 }
 
 export const LOADING: FileSnapshot = {
@@ -47,6 +49,7 @@ const INTERVAL_MS_MAX = 30_000;
 /** A ticket is replaced after this part of its life. */
 const TICKET_SHARE = 0.9;
 const TICKET_MS_MIN = 1_000;
+const REFUSALS = new Set<number | undefined>([401, 403, 404, 410]);
 /** For failures that are not the network's, such as bytes that do not fit the hash. */
 const ATTEMPTS_MAX = 3;
 
@@ -67,6 +70,8 @@ export class Reading {
   #question: Question | undefined;
   #answer: (Answer & { readonly renewAtMs: number }) | undefined;
   #download: Download | undefined;
+  /** When the ticket was last known to work. */
+  #triedAtMs = 0;
 
   constructor(context: ReadingContext, file: RoomFile, purpose: Purpose, onChange: () => void) {
     this.#context = context;
@@ -94,7 +99,7 @@ export class Reading {
 
   progressChanged(): void {
     const entry = this.#context.catalog.get(this.#file.path);
-    if (entry && this.result) this.#tellEntry(entry);
+    if (entry && isUnsent(entry) && this.result) this.#tellEntry(entry);
   }
 
   /** A ticket ends with its token. If only the app's `authenticate` knows when that is, it ends earlier than it was said to. */
@@ -116,6 +121,7 @@ export class Reading {
     await this.#stored(catalog.loaded());
     throwIfAborted(signal);
     const entry = catalog.get(this.#file.path);
+    if (entry?.state === 'orphaned') return this.#miss('FileUnknown', 'its record was removed');
     if (entry) return this.#stored(this.#open(entry, signal));
     if (this.#question === undefined) this.#ask();
     const status = this.#answer?.status;
@@ -123,7 +129,7 @@ export class Reading {
     if (status === 'unknown') return this.#miss('FileUnknown', 'no visible record refers to it');
     if (this.result) return this.#tell('ready');
     // A video keeps its URL while the connection is away, or it would begin again.
-    if (status === 'ready' && this.#purpose === 'stream') return this.#stream();
+    if (status === 'ready' && this.#purpose === 'stream') return this.#stream(signal);
     if (!isOnline()) return this.#tell(this.#context.isConnecting() ? 'loading' : 'offline');
     if (status !== 'ready') return this.#tell(status ?? 'loading');
     if (this.snapshot.state !== 'loading') this.#tell('loading');
@@ -133,7 +139,9 @@ export class Reading {
   }
 
   async #open(entry: Entry, signal: AbortSignalLike): Promise<void> {
-    const { catalog, clock, turns } = this.#context;
+    const { catalog, clock, turns, tell } = this.#context;
+    if (entry.state === 'cached' && !this.result && !this.#answer)
+      tell({ type: 'opened', path: entry.path });
     this.#stopAsking();
     this.#dropDownload();
     if (this.result) return this.#tellEntry(entry);
@@ -191,13 +199,24 @@ export class Reading {
     this.result = { blob, url };
   }
 
-  #stream(): number | void {
-    const { server, clock, watch } = this.#context;
+  async #stream(signal: AbortSignalLike): Promise<number | void> {
+    const { server, clock, watch, isOnline } = this.#context;
     const { ticket, renewAtMs } = this.#answer!;
     const leftMs = renewAtMs - clock.wallTimeMs();
     if (leftMs <= 0) return watch.ask(this.#question!);
     this.#tell('ready', { url: server.streamUrlOf(this.#file, ticket?.text) });
-    return leftMs;
+    if (ticket?.checkMs === undefined || !isOnline()) return leftMs;
+    const dueInMs = this.#triedAtMs + Math.max(TICKET_MS_MIN, ticket.checkMs) - clock.wallTimeMs();
+    if (dueInMs > 0) return Math.min(leftMs, dueInMs);
+    // Any other failure says nothing about the ticket, and a new URL would make a video begin again.
+    const isRefused = await server.tryTicket(this.#file, ticket.text, signal).then(
+      () => false,
+      (error: unknown) => REFUSALS.has(statusOf(error)),
+    );
+    throwIfAborted(signal);
+    this.#triedAtMs = clock.wallTimeMs();
+    if (isRefused) this.renewTicket();
+    return 0;
   }
 
   #ask(): void {
@@ -210,6 +229,8 @@ export class Reading {
         if (answer.status === this.#answer?.status && nowMs < this.#answer.renewAtMs) return;
         const validMs = Math.max(TICKET_MS_MIN, answer.ticket?.validMs ?? Infinity);
         this.#answer = { ...answer, renewAtMs: nowMs + validMs * TICKET_SHARE };
+        this.#triedAtMs = nowMs;
+        if (answer.status === 'pending') this.#context.onPending(this.#file);
         this.restart();
       },
       onProblem: (error) => (this.#answer || this.result ? undefined : this.#tellProblem(error)),

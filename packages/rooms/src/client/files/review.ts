@@ -1,14 +1,16 @@
 /**
  * A *review* asks the server about the files on the device, whether or not they are shown. It removes the copies that the user
  * may no longer have, and queues the user's own files that a restore has lost. It follows each connect, and each hint at a removal.
+ * A cached file is also reviewed whenever it is opened.
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { isOwnerOf } from '../../files/identity.ts';
 import type { FilesContext } from './context.ts';
 import { EVENT_OF_STATUS } from './drafts.ts';
+import type { EntryEvent } from './entry.machine.ts';
 import { throwIfAborted } from './failures.ts';
-import type { Entry } from './format.ts';
-import { Job } from './job.ts';
+import { isUnsent, type Entry } from './format.ts';
+import { Job, pause } from './job.ts';
 import { idsInWrites } from './mentions.ts';
 import type { Space } from './space.ts';
 import { askStatus, type StatusWatch } from './status-watch.ts';
@@ -18,21 +20,29 @@ const INTERVAL_MS = 10 * 60_000;
 /** The pause after a review grows with its size, which bounds what a busy room costs the server. */
 const PAUSE_MS = 1_000;
 const PAUSE_MS_PER_FILE = 50;
+/** Files that are opened in quick succession share a request. */
+const OPENED_PAUSE_MS = 250;
+const OPENED_PAUSE_MS_PER_FILE = 10;
 /** After a restore, the session needs a moment to send the lost writes again. Until then their files are unknown. */
 const RECOVERY_MS = 60_000;
 /** An erasure removes records first and their files afterwards. So a doubted room is reviewed a second time. */
 const SECOND_LOOK_MS = 15_000;
 const DRAFT_MS = 30 * 24 * 3_600_000;
 
+const hadRecord = (entry: Entry): boolean => entry.state !== 'draft' || entry.hadRecord === true;
+
 export class Review {
   readonly #context: FilesContext;
   readonly #watch: StatusWatch;
   readonly #space: Space;
   readonly #job: Job;
+  /** Opened files have a job of their own, so that they wait neither for a large review nor for its pause. */
+  readonly #openedJob: Job;
+  readonly #openedPaths = new Set<string>();
   readonly #doubtedRooms = new Set<string>();
   /** By room, when its second review is due. */
   readonly #secondLooks = new Map<string, number>();
-  /** The files that the server has had during this connection. No restore can have come since. */
+  /** The files that the server has had or awaited during this connection. No restore can have come since. */
   readonly #confirmed = new Set<string>();
   /** When all rooms are due, when the pause ends, and when lost writes have had their time. */
   #allDueMs = Infinity;
@@ -47,6 +57,10 @@ export class Review {
       step: (signal) => this.#step(signal),
       onFailure: context.onFailure,
     });
+    this.#openedJob = new Job(context, {
+      step: (signal) => this.#reviewOpened(signal),
+      onFailure: context.onFailure,
+    });
   }
 
   /** The connection or the leading tab has changed. */
@@ -55,7 +69,16 @@ export class Review {
     this.#confirmed.clear();
     this.#allDueMs = nowMs;
     this.#recoveredMs = nowMs + RECOVERY_MS;
+    this.#openedPaths.clear();
+    this.#openedJob.setRunning(this.#context.isOnline());
     this.#job.setRunning(this.#context.isOnline());
+  }
+
+  /** Without a leading tab nothing is noted, because the next one begins with a review of all files. */
+  opened(path: string): void {
+    if (!this.#context.isLeading()) return;
+    this.#openedPaths.add(path);
+    this.#openedJob.wake();
   }
 
   doubt(room: string): void {
@@ -71,10 +94,25 @@ export class Review {
     this.#job.wake();
   }
 
-  entryChanged(path: string, isUploaded: boolean): void {
-    if (isUploaded) this.#confirmed.add(path);
+  entryChanged(path: string, event: EntryEvent | undefined): void {
+    const entry = this.#context.catalog.get(path);
+    if (entry && (event === 'server.has' || event === 'server.awaits')) this.#confirmed.add(path);
+    else if (entry && event === 'reference.lost') this.doubt(entry.room);
     else this.#confirmed.delete(path);
-    if (this.#context.catalog.get(path)) this.schedule();
+    if (entry) this.schedule();
+  }
+
+  async #reviewOpened(signal: AbortSignalLike): Promise<void> {
+    const { catalog, clock, tell } = this.#context;
+    const paths = [...this.#openedPaths];
+    if (paths.length === 0) return;
+    const entries = paths.flatMap((path) => catalog.get(path) ?? []);
+    await this.#judge(entries, false, signal);
+    for (const path of paths) this.#openedPaths.delete(path);
+    // An erasure seldom takes only one file.
+    const removed = entries.filter(({ path }) => !catalog.get(path));
+    for (const room of new Set(removed.map((it) => it.room))) tell({ type: 'doubt', room });
+    await pause(clock, OPENED_PAUSE_MS + entries.length * OPENED_PAUSE_MS_PER_FILE, signal);
   }
 
   async #step(signal: AbortSignalLike): Promise<number> {
@@ -94,7 +132,7 @@ export class Review {
     if (isAllDue) this.#allDueMs = Infinity;
     try {
       if (isAllDue) await this.#tidy();
-      const count = await this.#review((room) => isAllDue || rooms.has(room), signal);
+      const count = await this.#review(isAllDue ? 'all' : rooms, signal);
       if (count > 0) this.schedule();
       this.#restedMs = clock.monotonicMs() + (count && PAUSE_MS + count * PAUSE_MS_PER_FILE);
       return 0;
@@ -112,32 +150,45 @@ export class Review {
   }
 
   /** Each tab asks about what it shows without an entry, and the leading one about the entries. Resolves with their number. */
-  async #review(isDue: (room: string) => boolean, signal: AbortSignalLike): Promise<number> {
+  async #review(rooms: ReadonlySet<string> | 'all', signal: AbortSignalLike): Promise<number> {
+    const isDue = (room: string): boolean => rooms === 'all' || rooms.has(room);
     const { catalog, isLeading } = this.#context;
     this.#watch.askAgain(({ room }, status) => isDue(room) && status === 'ready');
     const entries = isLeading() ? catalog.list(({ room }) => isDue(room)) : [];
+    await this.#judge(entries, rooms === 'all', signal);
+    return entries.length + this.#watch.size;
+  }
+
+  /** Only a full review searches the outbox for the drafts that the server has never awaited. */
+  async #judge(entries: readonly Entry[], isFull: boolean, signal: AbortSignalLike): Promise<void> {
+    const { catalog } = this.#context;
     const answers = await askStatus(this.#context, entries, signal);
     const ownUnknown: Entry[] = [];
     for (const [at, entry] of entries.entries()) {
       const { status } = answers[at]!;
       throwIfAborted(signal);
-      if (status === 'ready') this.#confirmed.add(entry.path);
+      if (status === 'ready' || (status === 'pending' && isUnsent(entry)))
+        this.#confirmed.add(entry.path);
       const isOwn = isOwnerOf(this.#context.user()!, entry.ref.id);
       if (isOwn && status === 'unknown') ownUnknown.push(entry);
       else if (isOwn || status !== 'pending') await catalog.send(entry, EVENT_OF_STATUS[status]);
     }
-    await this.#removeUnused(
-      ownUnknown.filter((entry) => this.#hasExpired(entry)),
-      signal,
-    );
-    return entries.length + this.#watch.size;
+    const mayChange = (entry: Entry): boolean =>
+      this.#hasExpired(entry) || (isUnsent(entry) && (isFull || hadRecord(entry)));
+    const unused = ownUnknown.filter((entry) => mayChange(entry) && this.#isRecovered(entry));
+    await this.#removeUnused(unused, signal);
   }
 
-  #hasExpired({ state, path, usedAtMs }: Entry): boolean {
+  #hasExpired({ state, usedAtMs }: Entry): boolean {
+    return state === 'cached' || this.#context.clock.wallTimeMs() - usedAtMs >= DRAFT_MS;
+  }
+
+  /** Whether no write that a restore has lost can still bring the file's record back. If one can, a review is planned. */
+  #isRecovered({ path }: Entry): boolean {
     const { clock } = this.#context;
-    if (state !== 'cached' && clock.wallTimeMs() - usedAtMs < DRAFT_MS) return false;
     if (this.#confirmed.has(path) || clock.monotonicMs() >= this.#recoveredMs) return true;
     this.#allDueMs = Math.min(this.#allDueMs, this.#recoveredMs);
+    this.#job.wake();
     return false;
   }
 
@@ -145,12 +196,16 @@ export class Review {
   async #removeUnused(entries: readonly Entry[], signal: AbortSignalLike): Promise<void> {
     if (entries.length === 0) return;
     const { catalog, outbox } = this.#context;
+    const everWritten = entries.every(hadRecord) ? undefined : await idsInWrites(outbox, 'all');
     const written = await idsInWrites(outbox, 'unsent');
     const answers = await askStatus(this.#context, entries, signal);
     for (const [at, entry] of entries.entries()) {
       const { status } = answers[at]!;
       if (status !== 'unknown') await catalog.send(entry, EVENT_OF_STATUS[status]);
-      else if (!written.has(entry.ref.id)) await catalog.send(entry, 'file.unwanted');
+      else if (written.has(entry.ref.id)) continue;
+      else if (this.#hasExpired(entry)) await catalog.send(entry, 'file.unwanted');
+      else if (hadRecord(entry) || everWritten?.has(entry.ref.id))
+        await catalog.send(entry, 'record.removed');
     }
   }
 

@@ -8,6 +8,8 @@ import type { Reserve } from './reserve.ts';
 
 /** Each cached file costs memory in all tabs, and a question to the server in each review. */
 const CACHED_FILES_MAX = 2_000;
+/** The leading tab keeps asking the server about each orphan. */
+const ORPHANS_MAX = 200;
 const FREED_BYTES_MIN = 8 * 2 ** 20;
 /** A browser takes a moment until it counts what was deleted. */
 export const FULL_PAUSES_MS: readonly number[] = [100, 200, 400, 800, 1600];
@@ -17,7 +19,9 @@ const ABANDONED_BODY_MS = 10 * 60_000;
 /** For a device that is too full to open its rooms. Resolves with whether anything was deleted. */
 export const evictAll = (storage: RoomStorage): Promise<boolean> =>
   storage.transact('strict', async (transaction) => {
-    const cached = ((await transaction.list(CACHED)) as Entry[]).filter(({ isKept }) => !isKept);
+    const cached = ((await transaction.list(CACHED)) as Entry[]).filter(
+      ({ state, isKept }) => state === 'cached' && !isKept,
+    );
     const open = (await transaction.list(OPEN_BODIES)) as OpenBody[];
     const hasBallast = (await transaction.get(RESERVE, 'has ballast')) === true;
     for (const { body } of [...cached, ...open]) transaction.clear(blocksTableOf(body));
@@ -53,9 +57,11 @@ export class Space {
 
   async trim(): Promise<void> {
     const budget = await this.budget();
+    for (const orphan of this.#evictable('orphaned').slice(0, -ORPHANS_MAX))
+      await this.#context.catalog.send(orphan, 'space.needed');
     let bytes = 0;
     let count = 0;
-    for (const entry of this.#evictable().toReversed()) {
+    for (const entry of this.#evictable('cached').toReversed()) {
       // A file that can never fit must not push out the others.
       const fits = entry.ref.size <= budget;
       if (fits) bytes += entry.ref.size;
@@ -83,10 +89,11 @@ export class Space {
       }
   }
 
-  /** Resolves with false if the cache was empty. */
+  /** Resolves with false if nothing was left to evict. */
   async free(bytes = FREED_BYTES_MIN): Promise<boolean> {
     await this.removeAbandonedBodies();
-    const entries = this.#evictable();
+    const cached = this.#evictable('cached');
+    const entries = cached.length > 0 ? cached : this.#evictable('orphaned');
     let freed = 0;
     for (const entry of entries) {
       if (freed >= bytes) break;
@@ -113,9 +120,9 @@ export class Space {
   }
 
   /** The least recently used comes first. */
-  #evictable(): Entry[] {
+  #evictable(kind: 'cached' | 'orphaned'): Entry[] {
     return this.#context.catalog
-      .list(({ state, isKept }) => state === 'cached' && !isKept)
+      .list(({ state, isKept }) => state === kind && !isKept)
       .toSorted((a, b) => a.usedAtMs - b.usedAtMs);
   }
 }

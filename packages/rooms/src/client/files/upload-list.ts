@@ -3,7 +3,7 @@ import { notify } from '@odradek/ports';
 import type { Upload } from './api.ts';
 import type { FilesContext } from './context.ts';
 import { fileError } from './failures.ts';
-import type { Entry } from './format.ts';
+import { isUnsent, type Entry } from './format.ts';
 import type { UploadProgress } from './ports.ts';
 
 export class UploadList {
@@ -28,7 +28,7 @@ export class UploadList {
 
   update(path: string, progress: UploadProgress = { offset: 0 }): void {
     const entry = this.#context.catalog.get(path);
-    if (entry && entry.state !== 'cached') this.#uploads.set(path, this.#describe(entry, progress));
+    if (entry && isUnsent(entry)) this.#uploads.set(path, this.#describe(entry, progress));
     else if (!this.#uploads.delete(path)) return;
     // The catalog announces all its entries in one turn when it loads.
     if (!this.#isTellingDue) void Promise.resolve().then(() => this.#tell());
