@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-index|file-removals|file-storage|folder-address|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|long-index|long-lists|made-at|mutations|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|relations|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|totals|unfinished|unsent-defaults|users|versions|word-blocks|words CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-index|file-orphans|file-removals|file-reserve|file-storage|folder-address|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|long-index|long-lists|made-at|mutations|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|relations|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|totals|unfinished|unsent-defaults|users|versions|word-blocks|words CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -12,6 +12,7 @@ import { dirname, join, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
 import { clientDataMakers } from './client-data/make.mjs';
+import { makeFileOrphans, makeFileReserve } from './device-files/make-tables.mjs';
 import { makeDeviceFiles } from './device-files/make.mjs';
 import { bundled, commandOf, fillBrowser, startBroker, takeFiles } from './earlier-version.mjs';
 import { makeHighTime } from './high-time/make.mjs';
@@ -533,6 +534,8 @@ const MAKERS = {
   },
 
   'device-files': () => makeDeviceFiles(writeProgram),
+  'file-orphans': () => makeFileOrphans(writeProgram),
+  'file-reserve': () => makeFileReserve(writeProgram),
   'room-state': () => makeRoomState(writeProgram),
   'high-time': () => makeHighTime(writeProgram),
   paths: () => makePaths(writeProgram),

@@ -1,0 +1,52 @@
+// The changes that a device makes to the tables of its files, as calls of a transaction. file-tables.test.ts repeats them.
+const packed = (value) =>
+  value instanceof Uint8Array ? { $bytes: Buffer.from(value).toString('base64') } : value;
+
+function recorded(storage, calls) {
+  const recorderOf =
+    (transaction, method) =>
+    (...values) => {
+      calls.push([method, ...values.map(packed)]);
+      transaction[method](...values);
+    };
+  const recording = (transaction) => ({
+    ...transaction,
+    put: recorderOf(transaction, 'put'),
+    delete: recorderOf(transaction, 'delete'),
+    clear: recorderOf(transaction, 'clear'),
+  });
+  return { transact: (mode, work) => storage.transact(mode, (it) => work(recording(it))) };
+}
+
+export async function makeFileReserve(writeProgram) {
+  const { MemoryStorage, Reserve } = await import(
+    await writeProgram(`
+      export { MemoryStorage } from './packages/rooms/src/client/storage/memory-storage.ts';
+      export { Reserve } from './packages/rooms/src/client/files/reserve.ts';
+    `)
+  );
+  const calls = [];
+  // Zeros keep the stored file small.
+  const random = { bytes: (length) => new Uint8Array(length) };
+  await new Reserve({ storage: recorded(new MemoryStorage(), calls), random }).check(1);
+  return { calls };
+}
+
+export async function makeFileOrphans(writeProgram) {
+  const { SmallStorage, TestServer, openDevice } = await import(
+    await writeProgram("export * from './test/rooms/devices/virtual-files.ts';")
+  );
+  const calls = [];
+  const server = new TestServer();
+  const ann = openDevice(server, 'ann', recorded(new SmallStorage(), calls));
+  const discarded = await ann.attach(1);
+  await ann.files.discard(discarded);
+  const orphan = await ann.attach(10);
+  server.onChunk = () => {
+    server.statuses.delete(orphan.key);
+    throw new Error('cut');
+  };
+  server.expect(orphan);
+  await server.pass(30);
+  return { calls, discarded, orphan };
+}

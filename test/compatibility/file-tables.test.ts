@@ -1,0 +1,38 @@
+import { expect, it } from 'vitest';
+import type { RoomFile } from '../../packages/rooms/src/client/files/format.ts';
+import { evictAll } from '../../packages/rooms/src/client/files/space.ts';
+import { SmallStorage, TestServer, openDevice } from '../rooms/devices/virtual-files.ts';
+import { storedData } from './stored-data.ts';
+
+interface Tables {
+  readonly calls: ['put' | 'delete' | 'clear', string, string, { $bytes?: string }?][];
+}
+
+async function storageOf({ calls }: Tables): Promise<SmallStorage> {
+  const storage = new SmallStorage();
+  await storage.transact('strict', async (transaction) => {
+    for (const [method, table, key, value] of calls)
+      transaction[method](table, key, value?.$bytes ? Buffer.from(value.$bytes, 'base64') : value);
+  });
+  return storage;
+}
+
+it('frees the reserve of 86dbc0c3', async () => {
+  const storage = await storageOf(await storedData<Tables>('file-reserve-86dbc0c3'));
+  expect(storage.bytes).toBeGreaterThan(0);
+  expect([await evictAll(storage), storage.bytes]).toEqual([true, 0]);
+});
+
+it('uploads an orphan and reports a discarded file of a76587c2', async () => {
+  type Data = Tables & Record<'orphan' | 'discarded', RoomFile>;
+  const data = await storedData<Data>('file-orphans-a76587c2');
+  const server = new TestServer();
+  const ann = openDevice(server, 'ann', await storageOf(data));
+  await server.pass(1);
+  expect(ann.files.uploads.list('a')).toEqual([]);
+  server.expect(data.orphan, data.discarded);
+  ann.show(data.discarded);
+  await server.pass(5);
+  expect(server.statuses.get(data.orphan.key)).toBe('ready');
+  expect(ann.errors).toMatchObject([{ errorName: 'FileDiscarded' }]);
+});
