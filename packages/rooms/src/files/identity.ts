@@ -12,9 +12,10 @@ const NONCE_BYTES = 12;
 const TAG_DIGITS = 32;
 const GROUP_DIGITS = 3;
 const CHECK_DIGITS = 5;
-/** The first digit of a nonce tells whether it ends with check digits. */
+/** The first digit of a nonce tells whether it ends with check digits, or is of a file that server code has attached. */
 const CHECKED = 'c';
 const UNCHECKED = '0';
+const FROM_SERVER_CODE = '5';
 
 const tagOf = (...parts: readonly unknown[]): string =>
   bytesToHex(sha256(utf8Encode(JSON.stringify(parts)))).slice(0, TAG_DIGITS);
@@ -50,6 +51,13 @@ export function newFileId(
   const nonce = UNCHECKED + bytesToHex(random.bytes(NONCE_BYTES)).slice(GROUP_DIGITS + 1);
   return idOf(attached ? withCheckDigits(nonce, attached) : nonce, owner);
 }
+
+export const newServerFileId = (random: Pick<Random, 'bytes'>, owner: string | null): string =>
+  idOf(FROM_SERVER_CODE + nonceOf(newFileId(random, owner)).slice(1), owner);
+
+/** Such a file was complete before it had a reference, so no upload is to be expected. */
+export const isFromServerCode = (id: string): boolean =>
+  nonceOf(id).startsWith(FROM_SERVER_CODE) || isOwnerOf(null, id);
 
 export const isOwnerOf = (owner: string | null, id: string): boolean =>
   id === idOf(nonceOf(id), owner);

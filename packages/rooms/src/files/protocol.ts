@@ -6,16 +6,17 @@
  * - `HEAD` and `PATCH uploads/ROOM/KEY` are the core of tus 1.0.0. The upload exists, for the file's owner, as soon as a record
  *   refers to the file. Until then the status is 404. Bytes that do not fit the hash get 460, and the upload begins again.
  * - `GET` and `HEAD content/ROOM/KEY` serve the bytes, also in ranges. The status is 404 without a visible reference, 409 while
- *   the file is pending, and 410 if it is gone. `?download` asks for an attachment.
+ *   the file is pending, 404 while it is lost, and 410 if it is gone. `?download` asks for an attachment.
  */
 
 /**
  * - ready: the server has all bytes, and has verified them.
  * - pending: its owner has yet to upload it.
+ * - lost: the server lacks its bytes, and expects none. Its owner can still upload it.
  * - gone: it was erased, although a record still refers to it. It cannot be uploaded again.
  * - unknown: the user sees no record that refers to it.
  */
-export type FileStatus = 'ready' | 'pending' | 'gone' | 'unknown';
+export type FileStatus = 'ready' | 'pending' | 'lost' | 'gone' | 'unknown';
 
 export const STATUS_FILES_MAX = 200;
 export const STATUS_WAIT_MS_MAX = 20_000;

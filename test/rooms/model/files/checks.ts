@@ -43,8 +43,10 @@ export function checkBucket(site: Site): void {
     );
 }
 
-function checkStatus({ model }: Site, user: string, file: File, status: string): void {
-  const finding = `${user} hears '${status}' of ${labelOf(file)}`;
+function checkStatus({ model }: Site, user: string, file: File, heard: string): void {
+  const finding = `${user} hears '${heard}' of ${labelOf(file)}`;
+  // The model knows whether the bytes are there, but not for how long they are expected.
+  const status = heard === 'lost' ? 'pending' : heard;
   if (!model.sees(user, file)) {
     // An owner's device must learn what to upload, and what to erase.
     const own = model.isReferenced(file) ? ['pending', 'gone'] : ['gone'];
@@ -81,8 +83,9 @@ async function checkUser(site: Site, user: string, files: readonly File[]): Prom
       check('access', got === 'Missing', finding);
       if (isSurely(file, 'ready') && model.isReferenced(file)) site.count('hidden file');
     } else if (typeof got === 'string') {
-      checkStatus(site, user, file, got.toLowerCase());
-      site.count(`${got.toLowerCase()} file`);
+      const status = got === 'Missing' ? 'lost' : got.toLowerCase();
+      checkStatus(site, user, file, status);
+      site.count(`${status} file`);
     } else {
       checkStatus(site, user, file, 'ready');
       check('service', got.equals(file.bytes), `${finding}, but other ones`);

@@ -24,7 +24,7 @@ export interface FileOptions {
  * - pending: another device has yet to upload it.
  * - offline: this device has no copy, and the server cannot be reached.
  * - ready: it has a `url`.
- * - missing: it was erased, or the user sees no record that refers to it.
+ * - missing: it was erased, its bytes are lost, or the user sees no record that refers to it.
  * - failed: the upload or the download was given up. After a failed upload, the file still has a `url`.
  */
 export type FileState =

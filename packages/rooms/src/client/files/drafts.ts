@@ -11,6 +11,7 @@ import { askStatus, type Question, type StatusWatch } from './status-watch.ts';
 export const EVENT_OF_STATUS: Readonly<Record<FileStatus, EntryEvent>> = {
   ready: 'server.has',
   pending: 'server.awaits',
+  lost: 'server.awaits',
   gone: 'file.erased',
   unknown: 'reference.lost',
 };

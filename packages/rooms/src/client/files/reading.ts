@@ -128,6 +128,7 @@ export class Reading {
     if (status === 'gone') return this.#miss('FileGone', 'it was erased');
     if (status === 'unknown') return this.#miss('FileUnknown', 'no visible record refers to it');
     if (this.result) return this.#tell('ready');
+    if (status === 'lost') return this.#miss('FileLost', 'it was removed, or not uploaded in time');
     // A video keeps its URL while the connection is away, or it would begin again.
     if (status === 'ready' && this.#purpose === 'stream') return this.#stream(signal);
     if (!isOnline()) return this.#tell(this.#context.isConnecting() ? 'loading' : 'offline');

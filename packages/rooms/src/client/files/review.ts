@@ -171,7 +171,8 @@ export class Review {
         this.#confirmed.add(entry.path);
       const isOwn = isOwnerOf(this.#context.user()!, entry.ref.id);
       if (isOwn && status === 'unknown') ownUnknown.push(entry);
-      else if (isOwn || status !== 'pending') await catalog.send(entry, EVENT_OF_STATUS[status]);
+      else if (isOwn || EVENT_OF_STATUS[status] !== 'server.awaits')
+        await catalog.send(entry, EVENT_OF_STATUS[status]);
     }
     const mayChange = (entry: Entry): boolean =>
       this.#hasExpired(entry) || (isUnsent(entry) && (isFull || hadRecord(entry)));

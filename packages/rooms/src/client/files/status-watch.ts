@@ -12,7 +12,7 @@ export type Answer = StatusReply['files'][number];
 export interface Question {
   readonly file: RoomFile;
   readonly wantsTicket?: boolean;
-  /** The longest time between two requests, while the file is pending or unknown. */
+  /** The longest time between two requests, while the file is pending, lost or unknown. */
   readonly intervalMsMax: number;
   /** Gets the first answer after `ask`, and each later one that has another status. */
   onAnswer(answer: Answer): void;

@@ -10,6 +10,8 @@ export interface FileReferences {
   visibleTo(user: User, room: string, key: string): Promise<FileRef | undefined>;
   /** A reference in any present record of the room. It has seen all writes that were acknowledged before the call. */
   find(room: string, key: string): Promise<FileRef | undefined>;
+  /** When a record has first referred to the file, as far as the index remembers. It does not wait for recent writes. */
+  firstUseMs(room: string, key: string): Promise<number | undefined>;
   /**
    * Asks the limits, the rule `attach` and the quotas before a user's bytes are taken. `file` is a result of `find`, which server
    * code or a database may have written without these checks.
@@ -57,7 +59,7 @@ export interface StoredFile {
 
 /** A removal that has made a file pending, but has deleted none of its bytes. */
 export interface Retirement {
-  /** Whether the file was ready until now, and the store has what a later `reinstate` needs. */
+  /** Whether the file was ready until now. Otherwise this is the second step, and the mark 'unused' has been taken away. */
   readonly canWait: boolean;
   undo(): Promise<void>;
   /** Deletes the objects that the file had at its retirement. */
@@ -98,6 +100,7 @@ export interface FileContents {
   ): Promise<AsyncIterable<Uint8Array> | undefined>;
   /** Those of one room, or of all. */
   list(room?: string): AsyncIterable<StoredFile>;
+  find(room: string, id: string): Promise<StoredFile | undefined>;
   /** Undefined takes the mark away. */
   markUnused(room: string, id: string, sinceMs: number | undefined): Promise<void>;
   /** Removes the bytes, also those of an upload that is under way, and leaves a mark by which the file is 'gone'. */
@@ -106,6 +109,8 @@ export interface FileContents {
   retire(room: string, id: string): Promise<Retirement>;
   /** Makes a retired file ready again, if its bytes are still there. */
   reinstate(room: string, id: string): Promise<void>;
+  /** Like `reinstate`, but also for a file whose retired manifest a full store could not take. */
+  recover(room: string, file: FileRef): Promise<void>;
   /** Removes the bytes and all marks. */
   remove(room: string, id: string): Promise<void>;
 }

@@ -5,6 +5,7 @@
 import { backoffMs } from '@odradek/ports';
 import { utf8Decode } from '@odradek/protocol/core';
 import { isOutage } from '../failure-policy.ts';
+import { availabilityOf } from '../files/availability.ts';
 import { awaitedBy, type FilePending } from '../files/contents/errors.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { DEFERRED_ROOM } from '../log/handler-rows.ts';
@@ -20,7 +21,7 @@ import { BACKOFF, OUTAGE_MS_MAX, type HandlerCalls } from './handler-calls.ts';
 
 const WRITES_MAX = 20_000;
 const WRITES_OF_ROOM_MAX = 1000;
-/** A sweep finds the files whose arrival a crash has hidden, and those to which nothing refers any more. */
+/** A sweep finds the files whose arrival a crash has hidden, those that are lost, and those to which nothing refers any more. */
 const SWEEP_MS = 60_000;
 const SWEPT_WRITES_MAX = 100;
 
@@ -196,15 +197,15 @@ export class DeferredWrites {
     }
   }
 
-  /** The write, unless it is done, or its file can still arrive. */
+  /** The write, unless it is done, or its file is still expected. */
   async #ifDue(id: string): Promise<DeferredWrite | undefined> {
-    const { references, contents } = this.#parts.services.files!;
+    const { services } = this.#parts;
     const row = await this.#state.row(this.#room, id);
     if (row === undefined) return void this.#writes.delete(id);
     const write = parse(row.value!);
     const { room, key } = write.awaited;
-    const file = await references.find(room, key);
-    return file && (await contents.statusOf(room, file)) === 'pending' ? undefined : write;
+    const file = await services.files!.references.find(room, key);
+    return file && (await availabilityOf(services, room, file)) === 'pending' ? undefined : write;
   }
 
   async #callHere({ attempt, finalResults, ...write }: Resumption): Promise<Result> {

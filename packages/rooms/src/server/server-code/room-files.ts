@@ -1,7 +1,7 @@
 /** `attach` and `readFile` of the app's server code. */
 import { asyncIterator } from '@odradek/ports';
 import type { User } from '../../app/user.ts';
-import { fileKeyOf, newFileId } from '../../files/identity.ts';
+import { fileKeyOf, newServerFileId } from '../../files/identity.ts';
 import {
   FILE_NAME_LENGTH_MAX,
   fileTypeOf,
@@ -10,7 +10,14 @@ import {
 } from '../../files/reference.ts';
 import { waitForErasures } from '../erasure/file-barrier.ts';
 import type { Files } from '../files/api.ts';
-import { FileError, FilePending, fileIsGone, isFull } from '../files/contents/errors.ts';
+import { availabilityOf } from '../files/availability.ts';
+import {
+  FileError,
+  FilePending,
+  fileIsGone,
+  fileIsLost,
+  isFull,
+} from '../files/contents/errors.ts';
 import type { Services } from '../services.ts';
 import type {
   AttachFileOptions,
@@ -44,7 +51,7 @@ export async function attachFile(
   if (owner !== null && (typeof owner !== 'string' || owner === ''))
     throw new RangeError('`owner` must be the id of a user');
   await waitForErasures(services, room, owner);
-  const file = { id: newFileId(services.random, owner), name, type: fileTypeOf(type) };
+  const file = { id: newServerFileId(services.random, owner), name, type: fileTypeOf(type) };
   try {
     return await contents.write(room, file, onlyBytes(chunksOf(body)));
   } catch (error) {
@@ -116,6 +123,9 @@ export async function readFile(
       if (await contents.isGone(room, file.id)) throw fileIsGone();
       if ((await references.find(room, key)) === undefined)
         throw new FileError('Missing', 'the room has no such file, and no record refers to it');
+      const status = await availabilityOf(services, room, file);
+      if (status === 'lost') throw fileIsLost();
+      if (status !== 'pending') continue;
       const leftMs = Math.floor(untilMs - services.clock.monotonicMs());
       if (leftMs <= 0) throw new FilePending({ room, key });
       await changes.until(() => hasArrived, Math.min(POLL_MS, leftMs));

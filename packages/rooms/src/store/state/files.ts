@@ -38,6 +38,8 @@ export interface FileEntry {
   readonly firstOffset?: number;
   /** Of the latest record that has referred to it. */
   readonly lastOffset: number;
+  /** When a record has first referred to it. The first format of the index lacks this. */
+  readonly firstUseMs?: number;
   /** When a reference has last ended, or 0. */
   readonly releasedMs: number;
   /** Whether a page of its owner has written the first reference, which has then passed the quotas. */
@@ -130,6 +132,7 @@ export class FileIndex {
         count: (known?.count ?? 0) + 1,
         firstOffset: known ? firstOffsetOf(known) : record.offset,
         lastOffset: record.offset,
+        firstUseMs: known?.firstUseMs ?? Math.min(record.timestampMs, clock.wallTimeMs()),
         releasedMs: known?.releasedMs ?? 0,
         isAdmitted: known?.isAdmitted ?? (isOfPage && isOwnerOf(record.author, file.id)),
         former: known?.former ?? [],

@@ -1,15 +1,17 @@
 /** Gives a user the bytes of a file, for as long as a record that they see refers to it. */
-import { FileError, fileIsGone } from '../contents/errors.ts';
+import { availabilityOf } from '../availability.ts';
+import { FileError, fileIsGone, fileIsLost } from '../contents/errors.ts';
 import type { FilePlace, ReadyFile } from './api.ts';
 import { reported } from './failures.ts';
 import { noSuchFile, required, visibleFile } from './lookups.ts';
 import type { Visitor } from './visitor.ts';
 
 export async function openFile(visitor: Visitor, place: FilePlace): Promise<ReadyFile> {
-  const { contents } = visitor.parts;
+  const { contents, services } = visitor.parts;
   const file = await visitor.ask(() => required(visibleFile(visitor, place)));
-  const status = await contents.statusOf(place.room, file);
+  const status = await availabilityOf(services, place.room, file);
   if (status === 'gone') throw fileIsGone();
+  if (status === 'lost') throw fileIsLost();
   if (status === 'pending') throw new FileError('Pending', 'the file has not been uploaded yet');
   return {
     file,

@@ -7,6 +7,7 @@ import {
   type StatusRequest,
 } from '../../../files/protocol.ts';
 import type { FileRef } from '../../../files/reference.ts';
+import { availabilityOf } from '../availability.ts';
 import { FileError } from '../contents/errors.ts';
 import type { FilePlace } from './api.ts';
 import { isOwn, ownFile, visibleFile } from './lookups.ts';
@@ -47,7 +48,9 @@ export async function statusesOf(
       // The time of the answer must not tell of a file that the user cannot see.
       const open = found.filter(
         ({ status, place, file }) =>
-          status === 'pending' || (status === 'unknown' && !file && isOwn(visitor, place)),
+          status === 'pending' ||
+          status === 'lost' ||
+          (status === 'unknown' && !file && isOwn(visitor, place)),
       );
       const hasArrived = (): boolean => open.some(({ place }) => arrived.has(textOf(place)));
       await waitForChange(visitor, open, hasArrived, Math.min(waitMs, STATUS_WAIT_MS_MAX));
@@ -60,11 +63,11 @@ export async function statusesOf(
 }
 
 async function lookUp(visitor: Visitor, place: FilePlace): Promise<Found> {
-  const { contents } = visitor.parts;
+  const { contents, services } = visitor.parts;
   const isOwner = isOwn(visitor, place);
   const file = await (isOwner ? ownFile : visibleFile)(visitor, place);
   if (file !== undefined) {
-    const status = await contents.statusOf(place.room, file);
+    const status = await availabilityOf(services, place.room, file);
     // Once the upload is complete, the owner has no more rights than others.
     const isHidden = isOwner && status === 'ready' && !(await visibleFile(visitor, place));
     return { place, file, status: isHidden ? 'unknown' : status };

@@ -3,6 +3,7 @@ import { isReferenced } from '../../log/file-records.ts';
 import { atRoom, type Call } from '../../peers/calls/api.ts';
 import type { Services } from '../../services.ts';
 import type { FileContents, StoredFile } from '../api.ts';
+import { isFull } from '../contents/errors.ts';
 
 const FILES_PER_STEP = 200;
 const SWEEPS_PER_WAIT = 8;
@@ -17,6 +18,8 @@ interface SomeFiles {
   readonly ids: readonly string[];
 }
 
+type OneFile = Pick<StoredFile, 'room' | 'id'>;
+
 /** When a record has last referred to a file. It is 0 if no store remembers one. */
 type LastUse = number | 'now';
 
@@ -24,37 +27,56 @@ export class Sweeper {
   readonly #services: Services;
   readonly #contents: FileContents;
   readonly #lastUses: Call<SomeFiles, LastUse[]>;
+  readonly #keys: Call<OneFile, string[]>;
 
   constructor(services: Services, contents: FileContents) {
     this.#services = services;
     this.#contents = contents;
     this.#lastUses = atRoom(services, 'uses of files', (it) => lastUses(services, it));
+    this.#keys = atRoom(services, 'keys of file', (it) => keysOf(services, it));
   }
 
   /** A room that fails does not hold up the others. The sweep then rejects at its end. */
   async sweep(): Promise<void> {
     let failure: { readonly error: unknown } | undefined;
+    const note = (error: unknown): void => void (failure ??= { error });
     for await (const files of inRooms(this.#contents.list())) {
       if (this.#services.logs.state.partition.changes.isClosed) return;
-      await this.#judge(files).catch((error: unknown) => (failure ??= { error }));
+      await this.#judgeAll(files, note).catch(note);
     }
     if (failure !== undefined) throw failure.error;
   }
 
-  async #judge(files: readonly StoredFile[]): Promise<void> {
+  async #judgeAll(files: readonly StoredFile[], onFull: (error: unknown) => void): Promise<void> {
+    const uses = await this.#lastUses({ room: files[0]!.room, ids: files.map(({ id }) => id) });
+    for (const [at, file] of files.entries())
+      await this.#judge(file, uses[at]!).catch((error: unknown) => {
+        if (!isFull(error)) throw error;
+        // The removal of a later file may make space.
+        onFull(error);
+      });
+  }
+
+  async #judge(file: StoredFile, use: LastUse): Promise<void> {
     const contents = this.#contents;
-    const { room } = files[0]!;
-    const uses = await this.#lastUses({ room, ids: files.map(({ id }) => id) });
-    for (const [at, file] of files.entries()) {
-      const isUnused = uses[at] !== 'now';
-      const isMarked = file.unusedMs !== undefined;
-      if (file.hasRemains) await contents.erase(room, file.id);
-      const isOver = this.#isOver(file, uses[at]!);
-      if (file.isRetired && !isOver) await contents.reinstate(room, file.id);
-      if (isUnused !== isMarked) {
-        const sinceMs = isUnused ? this.#services.clock.wallTimeMs() : undefined;
-        await contents.markUnused(room, file.id, sinceMs);
-      } else if (isOver) await this.#remove(file);
+    const { room, id } = file;
+    const isUnused = use !== 'now';
+    const isMarked = file.unusedMs !== undefined;
+    if (file.hasRemains) await contents.erase(room, id);
+    const isOver = this.#isOver(file, use);
+    if (file.isRetired && !isOver) await contents.reinstate(room, id);
+    else if (file.status === 'pending' && !isUnused) await this.#recover(file);
+    if (isUnused !== isMarked) {
+      const sinceMs = isUnused ? this.#services.clock.wallTimeMs() : undefined;
+      await contents.markUnused(room, id, sinceMs);
+    } else if (isOver) await this.#remove(file);
+  }
+
+  /** A file that was retired in a full store looks like an unfinished upload. Only its reference tells them apart. */
+  async #recover({ room, id }: StoredFile): Promise<void> {
+    for (const key of await this.#keys({ room, id })) {
+      const file = await this.#services.files!.references.find(room, key);
+      if (file !== undefined) await this.#contents.recover(room, file);
     }
   }
 
@@ -78,9 +100,13 @@ export class Sweeper {
       await retirement.undo();
       throw error;
     });
-    if (!this.#isOver(file, use)) await retirement.undo();
+    if (!this.#isOver(file, use)) {
+      await retirement.undo();
+      await this.#recover(file);
+      return;
+    }
     // The next sweep also sees the write of one who has found the file ready a moment ago.
-    else if (!retirement.canWait) await retirement.finish();
+    if (!retirement.canWait) await retirement.finish();
   }
 }
 
@@ -93,6 +119,17 @@ async function* inRooms(all: AsyncIterable<StoredFile>): AsyncIterable<StoredFil
     files.push(file);
   }
   if (files.length > 0) yield files;
+}
+
+async function keysOf({ logs, otherTopics }: Services, { room, id }: OneFile): Promise<string[]> {
+  const keys = new Set<string>();
+  for (const topic of await otherTopics.followAll()) {
+    const { partition } = logs.of(topic, room);
+    await partition.whenSynced(() =>
+      partition.ask(({ files }) => files!.ofRoom(room, (_, { key }) => keys.add(key), id)),
+    );
+  }
+  return [...keys];
 }
 
 /** It asks the topics of all versions of the app, and waits for stores that are being built. */

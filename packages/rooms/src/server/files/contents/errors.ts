@@ -4,7 +4,7 @@
  * - Invalid: the request makes no sense.
  * - Unauthenticated: nobody is signed in, or another user.
  * - NotAllowed: the rule `attach` refuses the file.
- * - Missing: there is no such file, or the user may not know of it.
+ * - Missing: there is no such file, its bytes are lost, or the user may not know of it.
  * - Pending: the bytes have yet to arrive.
  * - Gone: the bytes were erased.
  * - Conflict: the upload is at another offset.
@@ -51,6 +51,9 @@ export const isFull = (error: unknown): boolean =>
   (error as { code?: unknown } | null | undefined)?.code === 'ENOSPC';
 
 export const fileIsGone = (): FileError => new FileError('Gone', 'the file has been erased');
+
+export const fileIsLost = (): FileError =>
+  new FileError('Missing', 'the bytes of the file were removed, or have not been uploaded in time');
 
 /** A handler that throws this is called again when the file has arrived. */
 export class FilePending extends FileError {

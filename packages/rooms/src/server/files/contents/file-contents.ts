@@ -7,10 +7,18 @@ import { Turns } from '../../users/turns.ts';
 import type { FileContents } from '../api.ts';
 import { FileError, fileIsGone, isFull } from './errors.ts';
 import { FileFolder, isMark, type Standing } from './file-folder.ts';
-import { GONE, prefixOfApp, prefixOfFile, prefixOfRoom, tagOf, type Part } from './layout.ts';
+import {
+  GONE,
+  WRITTEN,
+  prefixOfApp,
+  prefixOfFile,
+  prefixOfRoom,
+  tagOf,
+  type Part,
+} from './layout.ts';
 import { PartCutter, type Cut, type Sha256 } from './part-cutter.ts';
 import { hasAll, progressOf, type Progress } from './progress.ts';
-import { reinstate, retire } from './retirement.ts';
+import { recover, reinstate, retire } from './retirement.ts';
 import { storedFiles } from './stored-files.ts';
 import { Upload, putPart } from './upload.ts';
 
@@ -23,8 +31,6 @@ export interface FileContentsOptions {
 
 /** Node copies each block that waits for one of its four threads, and the log's flushes would wait behind them all. */
 const HASHES_AT_ONCE = 2;
-/** The parts of `write` are stored before their tag is known. */
-const WRITTEN = { tag: 'written', attempt: 0 };
 
 export function createFileContents(options: FileContentsOptions): FileContents {
   const { blobs, appName, subtleCrypto } = options;
@@ -74,6 +80,11 @@ export function createFileContents(options: FileContentsOptions): FileContents {
       const prefix = room === undefined ? prefixOfApp(appName) : prefixOfRoom(appName, room);
       return storedFiles(appName, blobs.list(prefix));
     },
+    async find(room, id) {
+      for await (const file of storedFiles(appName, blobs.list(prefixOfFile(appName, room, id))))
+        return file;
+      return undefined;
+    },
     async markUnused(room, id, sinceMs) {
       const folder = folderOf(room, id);
       await folder.delete((await folder.entries()).filter(({ kind }) => kind === 'unused'));
@@ -91,6 +102,7 @@ export function createFileContents(options: FileContentsOptions): FileContents {
     },
     retire: async (room, id) => retire(folderOf(room, id)),
     reinstate: async (room, id) => reinstate(folderOf(room, id)),
+    recover: async (room, file) => recover(folderOf(room, file.id), file),
     async remove(room, id) {
       const folder = folderOf(room, id);
       await folder.deleteBytes();

@@ -27,6 +27,9 @@ export type Entry =
   | { readonly kind: 'retired'; readonly tag: string }
   | { readonly kind: 'unused'; readonly sinceMs: number };
 
+/** The parts that server code writes are stored before their tag is known. */
+export const WRITTEN: Pick<Part, 'tag' | 'attempt'> = { tag: 'written', attempt: 0 };
+
 export const GONE: Entry = { kind: 'gone' };
 
 export const tagOf = (file: FileRef): string => fileKeyOf(file).slice(file.id.length + 1);

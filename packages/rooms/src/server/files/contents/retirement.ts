@@ -2,11 +2,13 @@
  * Removes a file in two steps. To *retire* it makes it pending and keeps its bytes, so that can be undone. Later uploads belong to
  * another attempt, so the second step deletes nothing of theirs.
  */
+import type { FileRef } from '../../../files/reference.ts';
 import type { Retirement } from '../api.ts';
 import { isFull } from './errors.ts';
 import { partsIn, type FileFolder } from './file-folder.ts';
-import type { Entry } from './layout.ts';
+import { tagOf, type Entry } from './layout.ts';
 import { attemptOf, hasAll } from './progress.ts';
+import { verifiedParts } from './verified-parts.ts';
 
 /** Their stored bytes, by tag. */
 type Manifests = ReadonlyMap<string, Uint8Array>;
@@ -16,12 +18,13 @@ export async function retire(folder: FileFolder): Promise<Retirement> {
   const manifests = await load(folder, entries, 'manifest');
   const added = attemptEndsOf(entries);
   for (const mark of added) await putIfSpace(folder, mark);
-  let canWait = manifests.size > 0;
+  const canWait = manifests.size > 0;
   for (const [tag, bytes] of manifests) {
     added.push({ kind: 'retired', tag });
-    if (!(await putIfSpace(folder, { kind: 'retired', tag }, [bytes]))) canWait = false;
+    await putIfSpace(folder, { kind: 'retired', tag }, [bytes]);
   }
-  await folder.delete(entries.filter(({ kind }) => kind === 'manifest'));
+  // Without the mark 'unused', no reader brings back a file whose bytes are about to go.
+  await folder.delete(entries.filter(({ kind }) => kind === (canWait ? 'manifest' : 'unused')));
   if (added.length > 0 && (await folder.isGone())) await folder.deleteBytes();
   return {
     canWait,
@@ -36,6 +39,22 @@ export async function reinstate(folder: FileFolder, known: Manifests = new Map()
   for (const [tag, bytes] of new Map([...(await load(folder, entries, 'retired')), ...known]))
     if (!isHollow(bytes, entries)) await folder.put({ kind: 'manifest', tag }, [bytes]);
   await folder.delete(entries.filter(({ kind }) => kind === 'retired'));
+  await checkManifests(folder);
+}
+
+export async function recover(folder: FileFolder, file: FileRef): Promise<void> {
+  const entries = await folder.entries();
+  const tag = tagOf(file);
+  if (entries.some((it) => it.kind === 'manifest' && it.tag === tag)) return;
+  if (entries.some((it) => it.kind === 'retired' && it.tag === tag)) return reinstate(folder);
+  const parts = await verifiedParts(folder, file, entries);
+  if (parts === undefined) return;
+  await folder.putManifest(tag, parts);
+  await checkManifests(folder);
+}
+
+/** An erasure or a removal may have passed while a manifest was being written. */
+async function checkManifests(folder: FileFolder): Promise<void> {
   if (await folder.isGone()) await folder.deleteBytes();
   else await dropHollowManifests(folder);
 }
@@ -88,8 +107,7 @@ async function load(
 }
 
 /** A full store must still get rid of its unused files. */
-const putIfSpace = (folder: FileFolder, entry: Entry, chunks?: Uint8Array[]): Promise<boolean> =>
-  folder.put(entry, chunks).then(
-    () => true,
-    (error: unknown) => (isFull(error) ? false : Promise.reject(error)),
-  );
+const putIfSpace = (folder: FileFolder, entry: Entry, chunks?: Uint8Array[]): Promise<void> =>
+  folder
+    .put(entry, chunks)
+    .catch((error: unknown) => (isFull(error) ? undefined : Promise.reject(error)));

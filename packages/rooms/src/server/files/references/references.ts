@@ -33,10 +33,12 @@ export function createFileReferences(services: Services): FileReferences {
   const own = new OwnReferences(services);
   const visibleTo = atRoom(services, 'visible file', (it: FileQuestion) => own.visibleTo(it));
   const find = atRoom(services, 'find file', (it: Named) => own.find(it));
+  const firstUseMs = atRoom(services, 'first use of file', (it: Named) => own.firstUseMs(it));
   const whyNoUpload = atRoom(services, 'check upload', (it: Upload) => own.whyNoUpload(it));
   return {
     visibleTo: (user, room, key) => visibleTo({ user, room, key }),
     find: (room, key) => find({ room, key }),
+    firstUseMs: (room, key) => firstUseMs({ room, key }),
     async whyNoUpload(user, room, file) {
       await rejectIfPostponed(services, room, user.id);
       return whyNoUpload({ user, room, file });
@@ -83,6 +85,14 @@ class OwnReferences {
     return this.#findIn(others, named);
   }
 
+  async firstUseMs(named: Named): Promise<number | undefined> {
+    const { app, otherTopics } = this.#services;
+    return (
+      (await this.#firstUseIn(topicsWithFiles(app), named)) ??
+      this.#firstUseIn(await otherTopics.followAll(), named)
+    );
+  }
+
   async whyNoUpload({ user, room, file }: Upload): Promise<Refused | undefined> {
     const services = this.#services;
     const key = fileKeyOf(file);
@@ -102,6 +112,18 @@ class OwnReferences {
     const { partition } = this.#services.logs.of(topic, room);
     const row = await partition.whenSynced(() => partition.row(room, rowKey));
     return row && search.inRecord(topic, row);
+  }
+
+  async #firstUseIn(topics: readonly string[], { room, key }: Named): Promise<number | undefined> {
+    let firstMs: number | undefined;
+    for (const topic of topics) {
+      const { partition } = this.#services.logs.of(topic, room);
+      // A store that is being built must not hold up the status of a file that another one has.
+      if (!partition.hasCaughtUp) continue;
+      const entry = await partition.ask(async ({ files }) => files!.entry(room, key));
+      if (entry) firstMs = Math.min(firstMs ?? Infinity, entry.firstUseMs ?? 0);
+    }
+    return firstMs;
   }
 
   async #findIn(topics: readonly string[], { room, key }: Named): Promise<FileRef | undefined> {
