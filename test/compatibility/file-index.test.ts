@@ -60,3 +60,16 @@ it('reinstates a retired file of 9711f5ea, and erases the file of its erased eve
   expect(String(Buffer.from(await stream.bytes()))).toBe('retired');
   await expect.poll(() => contents.statusOf('a', erased), { timeout: 60_000 }).toBe('gone');
 });
+
+it('tells a lost file of 53e35474 from one that is still expected', async () => {
+  const { photos, server } = await storedData<typeof stored>('lost-files-53e35474');
+  await using folder = await temporaryFolder();
+  await unpack(server, folder.path);
+  // Only a file whose first reference has no stored time is older than this.
+  const app = appOf(rooms, { unusedFileMs: 40 * 365 * 86_400_000 });
+  const logger = quietLogger('lost files');
+  await using broker = await startBroker({ app, dataDir: folder.path, port: 0, logger });
+  const room = broker.room('a');
+  const problems = photos.map((photo) => room.readFile(photo).catch(({ problem }) => problem));
+  expect(await Promise.all(problems)).toEqual(['Missing', 'Pending']);
+});

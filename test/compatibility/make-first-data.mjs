@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-index|file-orphans|file-removals|file-reserve|file-storage|folder-address|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|long-index|long-lists|made-at|mutations|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|relations|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|totals|unfinished|unsent-defaults|users|versions|word-blocks|words CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-index|file-orphans|file-removals|file-reserve|file-storage|folder-address|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|long-index|long-lists|lost-files|made-at|mutations|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|relations|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|totals|unfinished|unsent-defaults|users|versions|word-blocks|words CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -23,6 +23,7 @@ import { makePostponedFiles } from './postponed-files/make.mjs';
 import { makeRoomState } from './room-state/make.mjs';
 import { makePeerTalk } from './servers/make-talk.mjs';
 import { makeFileIndex } from './file-index/make.mjs';
+import { makeLostFiles } from './file-index/make-lost.mjs';
 import { makeFileRemovals } from './file-index/make-removals.mjs';
 import { makeServers } from './servers/make.mjs';
 import { makeSqliteBlocks } from './sqlite-blocks/make.mjs';
@@ -548,6 +549,7 @@ const MAKERS = {
   servers: () => makeServers(writeProgram),
   'stored-answers': () => makeStoredAnswers(writeProgram),
   'file-index': () => makeFileIndex(writeProgram),
+  'lost-files': () => makeLostFiles(writeProgram),
   'file-removals': () => makeFileRemovals(writeProgram),
   unfinished: () => makeUnfinished(writeProgram),
   'sqlite-blocks': () => makeSqliteBlocks(writeProgram),

@@ -10,14 +10,14 @@ const bytes = noise(100);
 const posts = topic<string, { files: FileRef[] }>('posts', { keep: 'latest', files: ['files[]'] });
 const placeOf = (file: FileRef) => ({ room: 'a', key: fileKeyOf(file) });
 
-async function start(sharesPartitions = false) {
+async function start(sharesPartitions = false, unusedFileMs = 86_400_000) {
   const handled: string[] = [];
   const appOf = (name: string, formerly?: string): App =>
     defineApp({
       topics: { posts },
       authenticate: () => undefined,
       rooms: { ':name': { read: () => true } },
-      limits: { user: { requestsPerSecond: 10 } },
+      limits: { unusedFileMs, user: { requestsPerSecond: 10 } },
       handlers: {
         [name]: {
           topic: 'posts',
@@ -102,6 +102,16 @@ describe.each([false, true])('a handler, with peers: %s', (hasPeers) => {
     await world.until(() => handled.length > 0);
     expect(handled).toEqual(['photo']);
   });
+});
+
+it('turns the deferred write of a lost file into a failure', async () => {
+  const { world, write, deferred, failures } = await start(false, 30_000);
+  await write('photo', [referenceTo(bytes)]);
+  await world.wait(5000);
+  expect(deferred()).toMatchObject({ value: 1 });
+  await world.wait(70_000);
+  expect(deferred()).toMatchObject({ value: 0 });
+  expect(await failures()).toMatchObject([{ error: expect.stringContaining('in time') }]);
 });
 
 it('tells of an upload at once on its server, and within a second on another', async () => {

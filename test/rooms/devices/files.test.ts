@@ -168,6 +168,14 @@ it('learns when a ticket ends whose token only `authenticate` checks', async () 
   await expect(tryTicket()).rejects.toMatchObject({ status: 401 });
 });
 
+it('reports a lost file', async () => {
+  const photo = await broker
+    .room('shut')
+    .attach(new Blob(['a']), { name: 'a', type: 'text/plain' });
+  await broker.room('open').publish('messages', { value: { photo } });
+  await expect(textOf(photo)).rejects.toMatchObject({ errorName: 'FileLost' });
+});
+
 it("trusts the client's own authority", async () => {
   await using authority = await createAuthority();
   const issued = await authority.issue('server', '/CN=localhost');

@@ -45,20 +45,23 @@ describe('a file that the collector is removing', () => {
   });
 
   it('returns with the next sweep if a reference comes later, also after a kill', async () => {
-    const { world, photo, put, status, restart, resume, expectIntact } =
-      await startRemoval('manifest');
+    const { world, photo, put, restart, resume, expectIntact } = await startRemoval('manifest');
     await resume();
     await put('a', { photo });
-    expect(await status('bob', photo)).toBe('pending');
+    // A question for its status would bring the file back.
+    const hasManifest = (): boolean =>
+      [...world.blobs.objects.keys()].some((key) => key.includes('/manifest-'));
+    expect(hasManifest()).toBe(false);
     await restart(appOf(), 'kill');
     await world.wait(SWEEP_MS);
+    expect(hasManifest()).toBe(true);
     await expectIntact();
   });
 
   it('can be uploaded again while its old bytes are being deleted', async () => {
     const { run, photo, put, upload, status, resume, expectIntact } = await startRemoval('part');
     await put('a', { photo });
-    expect(await status('ann', photo)).toBe('pending');
+    expect(await status('ann', photo)).toBe('lost');
     await run(upload('ann', photo));
     await resume();
     await expectIntact();
@@ -72,9 +75,10 @@ describe('a file that the collector is removing', () => {
     expect([...world.blobs.objects.values()].filter(({ bytes }) => bytes.length > 0)).toEqual([]);
   });
 
-  it('goes at once from a full store', async () => {
-    const { photo, resume, hasBytes } = await startRemoval('manifest', true);
+  it('goes from a full store with the next sweep', async () => {
+    const { world, photo, resume, hasBytes } = await startRemoval('manifest', true);
     await resume();
+    await world.wait(SWEEP_MS);
     expect(hasBytes(photo)).toBe(false);
   });
 });
