@@ -105,11 +105,11 @@ describe.each([false, true])('a handler, with peers: %s', (hasPeers) => {
 });
 
 it('turns the deferred write of a lost file into a failure', async () => {
-  const { world, write, deferred, failures } = await start(false, 30_000);
+  const { world, write, deferred, failures } = await start(false, 80_000);
   await write('photo', [referenceTo(bytes)]);
   await world.wait(5000);
   expect(deferred()).toMatchObject({ value: 1 });
-  await world.wait(70_000);
+  await world.wait(130_000);
   expect(deferred()).toMatchObject({ value: 0 });
   expect(await failures()).toMatchObject([{ error: expect.stringContaining('in time') }]);
 });

@@ -5,6 +5,9 @@ import type { FileRef } from '../../files/reference.ts';
 import type { Services } from '../services.ts';
 import { isFull } from './contents/errors.ts';
 
+/** An upload needs time to store its first part, however short `unusedFileMs` is. */
+const PATIENCE_MS_MIN = 60_000;
+
 /** The caller must have found a present reference to the file, because this makes a retired file ready again. */
 export async function availabilityOf(
   { files, app, clock, warnings }: Services,
@@ -22,7 +25,8 @@ export async function availabilityOf(
       if (!isFull(error)) throw error;
       warnings.warn('the store of files is full', { error });
     });
-  const isLongAgo = (ms = Infinity): boolean => clock.wallTimeMs() >= ms + app.limits.unusedFileMs;
+  const patienceMs = Math.max(PATIENCE_MS_MIN, app.limits.unusedFileMs);
+  const isLongAgo = (ms = Infinity): boolean => clock.wallTimeMs() >= ms + patienceMs;
   const isLost =
     isFromServerCode(file.id) ||
     (isLongAgo(stored?.modifiedMs ?? -Infinity) &&
