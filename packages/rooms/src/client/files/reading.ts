@@ -231,7 +231,8 @@ export class Reading {
         const validMs = Math.max(TICKET_MS_MIN, answer.ticket?.validMs ?? Infinity);
         this.#answer = { ...answer, renewAtMs: nowMs + validMs * TICKET_SHARE };
         this.#triedAtMs = nowMs;
-        if (answer.status === 'pending') this.#context.onPending(this.#file);
+        if (answer.status === 'pending' || answer.status === 'lost')
+          this.#context.onPending(this.#file);
         this.restart();
       },
       onProblem: (error) => (this.#answer || this.result ? undefined : this.#tellProblem(error)),

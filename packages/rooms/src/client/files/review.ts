@@ -167,7 +167,7 @@ export class Review {
     for (const [at, entry] of entries.entries()) {
       const { status } = answers[at]!;
       throwIfAborted(signal);
-      if (status === 'ready' || (status === 'pending' && isUnsent(entry)))
+      if (status === 'ready' || (EVENT_OF_STATUS[status] === 'server.awaits' && isUnsent(entry)))
         this.#confirmed.add(entry.path);
       const isOwn = isOwnerOf(this.#context.user()!, entry.ref.id);
       if (isOwn && status === 'unknown') ownUnknown.push(entry);
