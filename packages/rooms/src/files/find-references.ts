@@ -11,7 +11,7 @@ export interface FoundReference {
   readonly path: string;
 }
 
-const NONE: readonly FoundReference[] = [];
+const NONE: readonly never[] = [];
 /** A file system gives even an empty file a block. */
 const QUOTA_BYTES_MIN = 4096;
 
@@ -51,22 +51,48 @@ function pathTo(parent: string, name: string): string {
   return parent === '' ? name : `${parent}.${name}`;
 }
 
-/** @param onlyId - leaves out other files. Each key costs a digest, and a gallery's row is searched once for each of its files. */
+/** An object with an id, which may be a reference. */
+type Candidate = readonly [value: { readonly id: unknown }, path: string];
+
+const candidatesById = /*@__PURE__*/ new WeakMap<Uint8Array, Map<unknown, Candidate[]>>();
+
+/** @param onlyId - leaves out other files. Further calls with an id and the same `bytes` object parse nothing. */
 export function referencesIn(
   bytes: Uint8Array | null | undefined,
   onlyId?: string,
 ): readonly FoundReference[] {
+  if (!bytes) return NONE;
+  const candidates = onlyId === undefined ? candidatesIn(bytes) : candidatesWith(onlyId, bytes);
+  if (candidates.length === 0) return NONE;
+  return candidates.flatMap(([value, path]) => {
+    if (!isFileRef(value)) return NONE;
+    const { id, name, type, size, hash } = value;
+    return { file: { id, name, type, size, hash }, key: fileKeyOf(value), path };
+  });
+}
+
+function candidatesWith(id: string, bytes: Uint8Array): readonly Candidate[] {
+  let byId = candidatesById.get(bytes);
+  if (byId === undefined) {
+    byId = new Map();
+    for (const candidate of candidatesIn(bytes)) {
+      const same = byId.get(candidate[0].id) ?? [];
+      same.push(candidate);
+      byId.set(candidate[0].id, same);
+    }
+    candidatesById.set(bytes, byId);
+  }
+  return byId.get(id) ?? NONE;
+}
+
+function candidatesIn(bytes: Uint8Array): readonly Candidate[] {
   if (!mayHaveReferences(bytes)) return NONE;
-  const found: FoundReference[] = [];
+  const found: Candidate[] = [];
   // A Kafka program can nest its JSON more deeply than a recursion could follow.
   const waiting: [value: unknown, path: string][] = [[jsonIn(bytes), '']];
   for (const [value, path] of waiting) {
     if (typeof value !== 'object' || value === null) continue;
-    const isWanted = onlyId === undefined || (value as Partial<FileRef>).id === onlyId;
-    if (isWanted && isFileRef(value)) {
-      const { id, name, type, size, hash } = value;
-      found.push({ file: { id, name, type, size, hash }, key: fileKeyOf(value), path });
-    }
+    if ('id' in value) found.push([value, path]);
     for (const [name, inner] of Object.entries(value))
       if (typeof inner === 'object')
         waiting.push([inner, Array.isArray(value) ? `${path}[]` : pathTo(path, name)]);

@@ -109,6 +109,10 @@ export async function startAttachments(app = appOf(), options: Partial<RoomsWorl
       const request = { files: [{ room, key: fileKeyOf(file) }] };
       return (await run(visit(user, (it) => it.status(request))))[0];
     },
+    statuses(user: string, all: readonly FileRef[]) {
+      const request = { files: all.map((file) => ({ room: ROOM, key: fileKeyOf(file) })) };
+      return run(visit(user, (it) => it.status(request)));
+    },
     hasBytes: ({ id }: FileRef): boolean =>
       [...world.blobs.objects.keys()].some((key) => key.includes(`${id}/part-`)),
     async open(user: string, room = ROOM) {

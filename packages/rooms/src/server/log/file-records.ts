@@ -3,6 +3,37 @@ import type { FileEntry } from '../../store/state/files.ts';
 import { readCurrent } from './current-events.ts';
 import type { FollowedPartition } from './followed-partition.ts';
 import { LogRecord } from './log-record.ts';
+import { referrerCacheOf } from './referrer-cache.ts';
+
+/** After a restore, the same offset can have another record. */
+const nameOf = ({ restarts }: FollowedPartition, room: string, valueAt: number): string =>
+  `${restarts} ${valueAt} ${room}`;
+
+/** The index must have named the offset just now. */
+function rowAt(partition: FollowedPartition, room: string, offset: number): LogRecord | undefined {
+  const cache = referrerCacheOf(partition);
+  const name = nameOf(partition, room, offset);
+  return partition.askNow(({ rows }) => {
+    const known = cache.get(name);
+    if (known !== undefined) return known;
+    const row = rows.at(room, offset);
+    return row && cache.add(name, new LogRecord({ room, row }));
+  });
+}
+
+async function eventAt(
+  partition: FollowedPartition,
+  room: string,
+  offset: number,
+): Promise<LogRecord | undefined> {
+  const valueAt = partition.askNow(({ events }) => events.valueAt(room, offset));
+  if (valueAt === undefined || offset < partition.logStart) return undefined;
+  const cache = referrerCacheOf(partition);
+  const name = nameOf(partition, room, valueAt);
+  const known = cache.get(name);
+  if (known !== undefined) return known;
+  return cache.add(name, (await readCurrent(partition, room, [offset])).records[0]);
+}
 
 /**
  * The first result of `pick` for the present rows or events that refer to a file. `name` is the file's key or its id. It has
@@ -16,7 +47,7 @@ export function firstReferrer<T>(
 ): Promise<T | undefined> {
   const amongEvents = async (offsets: readonly number[]): Promise<T | undefined> => {
     for (const offset of offsets) {
-      const [event] = (await readCurrent(partition, room, [offset])).records;
+      const event = await eventAt(partition, room, offset);
       const picked = event && pick(event);
       if (picked !== undefined) return picked;
     }
@@ -25,8 +56,8 @@ export function firstReferrer<T>(
   // It does not wait, because a row may move to another offset at any time.
   const amongRows = (offsets: readonly number[]): T | undefined => {
     for (const offset of offsets) {
-      const row = partition.askNow(({ rows }) => rows.at(room, offset));
-      const picked = row && pick(new LogRecord({ room, row }));
+      const row = rowAt(partition, room, offset);
+      const picked = row && pick(row);
       if (picked !== undefined) return picked;
     }
     return undefined;

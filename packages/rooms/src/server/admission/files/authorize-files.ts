@@ -6,6 +6,7 @@ import { fileKeyOf, isAsAttached, isOwnerOf } from '../../../files/identity.ts';
 import type { FileRef } from '../../../files/reference.ts';
 import type { FileEntry } from '../../../store/state/files.ts';
 import { wasUsedSince } from '../../log/file-records.ts';
+import { ReferrerCache } from '../../log/referrer-cache.ts';
 import type { Refused } from '../../log/writes/write.ts';
 import type { Services } from '../../services.ts';
 import type { Allowance } from '../../users/allowance.ts';
@@ -52,11 +53,13 @@ export async function authorizeFiles(
   const { user, room, topic } = write;
   const { partition } = logs.of(topic, room);
   const growth = { roomBytes: 0, ownBytes: 0 };
+  // No index tells when the log loses one of these, so other writes do not share them.
+  const formerRecords = new ReferrerCache();
   for (const [key, file] of new Map(added.map((it) => [it.key, it.file]))) {
     const isOwn = isOwnerOf(user.id, file.id);
     const refusal = await (isOwn
       ? whyOwnRefused(caller, write, key, file)
-      : whyNotVisible(caller, write, key));
+      : whyNotVisible(caller, write, key, formerRecords));
     if (refusal !== undefined) return refusal;
     const entry = partition.askNow(({ files }) => files!.entry(room, key));
     if (entry !== undefined && isCounted(app, partition, room, entry)) continue;
@@ -126,11 +129,13 @@ async function whyNotVisible(
   caller: FileCaller,
   { user, room, allowance }: FileWrite,
   key: string,
+  formerRecords: ReferrerCache,
 ): Promise<Refused | undefined> {
   if (!allowance && (await whyUnreadable(caller, { user: () => user }, room)) !== undefined)
     return NOT_VISIBLE;
   const search = new FileSearch(caller.services, { user, room, key });
-  const isVisible = (await search.inPresentRecords()) ?? (await search.isInFormerRecord());
+  const isVisible =
+    (await search.inPresentRecords()) ?? (await search.isInFormerRecord(formerRecords));
   allowance?.take('work', search.cost);
   return isVisible ? undefined : NOT_VISIBLE;
 }

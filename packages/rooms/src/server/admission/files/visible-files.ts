@@ -9,6 +9,7 @@ import type { FileRef } from '../../../files/reference.ts';
 import { splitName } from '../../../queries/tables.ts';
 import { firstReferrer } from '../../log/file-records.ts';
 import type { LogRecord } from '../../log/log-record.ts';
+import type { ReferrerCache } from '../../log/referrer-cache.ts';
 import type { Services } from '../../services.ts';
 import { viewOf, type View } from '../views.ts';
 
@@ -43,6 +44,8 @@ export function liftedValue(table: AnyTopic, record: Valued | undefined): Uint8A
   }
 }
 
+const liftedValues = /*@__PURE__*/ new WeakMap<LogRecord, Uint8Array | null>();
+
 export class FileSearch {
   /** Its work so far, in small writes or requests. */
   cost = 0;
@@ -70,7 +73,7 @@ export class FileSearch {
   }
 
   /** Whether the user may see a record that has dropped the file within `unusedFileMs`. It comes after `inPresentRecords`. */
-  async isInFormerRecord(): Promise<boolean> {
+  async isInFormerRecord(cache: ReferrerCache): Promise<boolean> {
     const { app, logs, clock } = this.#services;
     const { room, key } = this.#question;
     const sinceMs = clock.wallTimeMs() - app.limits.unusedFileMs;
@@ -82,8 +85,12 @@ export class FileSearch {
         const { offset, table: name, endedMs } = former;
         const table = tableOf(app, topic, name);
         if (endedMs <= sinceMs || offset < deletedAt || !table || !declaresFiles(table)) continue;
-        const [record] =
-          offset < partition.logStart ? [] : (await partition.read(room, [offset])).records;
+        const place = `${partition.restarts} ${offset} ${topic}`;
+        const record =
+          offset < partition.logStart
+            ? undefined
+            : (cache.get(place) ??
+              cache.add(place, (await partition.read(room, [offset])).records[0]));
         const wasIn = (path: string): boolean =>
           partition.askNow(({ files }) => files!.wasInField(former, path));
         // Once the log has lost the record, no view can be asked about it, and only the index knows its fields.
@@ -102,8 +109,11 @@ export class FileSearch {
     const table = tableOfRecord(app, topic, record.key);
     if (table === undefined) return undefined;
     const view = this.#viewOf(table);
-    const shown = liftedValue(table, view ? view(record) : record);
-    for (const { file, key, path } of referencesIn(shown, idInFileKey(this.#question.key))) {
+    const shown = view ? view(record) : record;
+    if (shown === undefined) return undefined;
+    if (!liftedValues.has(shown)) liftedValues.set(shown, liftedValue(table, shown));
+    const value = liftedValues.get(shown);
+    for (const { file, key, path } of referencesIn(value, idInFileKey(this.#question.key))) {
       if (key !== this.#question.key) continue;
       if (table.files?.includes(path))
         return { file, topic, rowKey: table.keep === 'latest' ? record.key! : undefined };
