@@ -48,7 +48,10 @@ async function send({ site, device }: Step, write: Write): Promise<RoomWrite> {
 
 /** Whether the user may write these references. Undefined if the server may decide either way. */
 function verdictOn({ model }: Site, user: string, write: Write, span: Span): boolean | undefined {
-  const replaced = model.at(write)?.value;
+  const item = model.at(write);
+  // A hidden row counts as missing, so that a refusal reveals nothing about it. Only a mutation sees all rows.
+  const replaced =
+    item && (write.kind === 'move' || model.shown(user, item)) ? item.value : undefined;
   const verdicts = FIELDS.flatMap((field) =>
     referencesIn({ [field]: write.value?.[field] })
       .filter((ref) => !has({ [field]: replaced?.[field] }, ref))
