@@ -22,3 +22,4 @@ export {
   type ImportedRecord,
 } from './import-writer.ts';
 export { WholeRooms } from './whole-rooms.ts';
+export * from './data/api.ts';
