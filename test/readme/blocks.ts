@@ -3,6 +3,7 @@
  * block can change how the block runs:
  *
  *     <!-- continues -->             Run an earlier block and this block together, as one program.
+ *     <!-- step -->                  Append this block to the program above it, which runs only once (steps.ts).
  *     <!-- runs until: TEXT -->      Stop the program when it has printed this text.
  *     <!-- in a page -->             Bundle the block and run it in a browser.
  *     <!-- not run: REASON -->       Do not run the block. REASON is one of the `REASONS` below.
@@ -20,6 +21,7 @@ export interface Block {
   readonly code: string;
   readonly firstLine: string;
   readonly runsUntil: string | undefined;
+  readonly isStep: boolean;
   readonly isInPage: boolean;
   readonly notRun: string | undefined;
   readonly testedBy: string | undefined;
@@ -62,6 +64,7 @@ export function blocksOf(page: string): readonly Block[] {
       code: markers.has('continues') ? `${first}\n${code}` : code,
       firstLine: code.trim().split('\n')[0]!,
       runsUntil: markers.get('runs until'),
+      isStep: markers.has('step'),
       isInPage: markers.has('in a page'),
       notRun,
       testedBy: markers.get('tested by'),
@@ -70,7 +73,7 @@ export function blocksOf(page: string): readonly Block[] {
   return blocks;
 }
 
-const MARKERS = ['continues', 'runs until', 'in a page', 'not run', 'tested by'];
+const MARKERS = ['continues', 'step', 'runs until', 'in a page', 'not run', 'tested by'];
 
 function markersOf(line: string, at: number): ReadonlyMap<string, string> {
   const comment = /^<!-- (.*) -->$/.exec(line)?.[1];

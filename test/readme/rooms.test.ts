@@ -28,7 +28,10 @@ const examplesOf = (name: string): string =>
 /** Starts the app of the guide with the built package. Every request is Ann's. */
 async function startApp(): Promise<EmbeddedBroker> {
   const page = guide('rooms.md');
-  const [app] = blocksOf(page)[0]!.code.split('const broker =');
+  const [app] = blocksOf(page)
+    .map(({ code }) => code)
+    .join('\n')
+    .split('const broker =');
   const folder = mkdtempSync(join(READER, 'rooms-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const file = join(folder, 'app.cjs');
@@ -83,6 +86,9 @@ it('a page reads, writes, is refused, shows its presence, signals and signs out'
   await shown(/(?=.*"author":"ann")(?=.*"hello").*"isPending":false/);
   await shown(/(?=.*"milk")(?=.*"isDone":true).*"isPending":false/);
   await shown(/"state":"sent"/);
+  await shown(/edit: sent/);
+  await shown(/removal: sent/);
+  await shown(/deletion: sent/);
   await shown(/Not saved: too long/);
   await shown(/"isTyping":true/);
   await shown(/online, 0 unsent/);

@@ -13,6 +13,7 @@ import { until } from '../support/until.ts';
 import { startSite } from '../page/page.ts';
 import { blocksOf, givenBy, type Block } from './blocks.ts';
 import { READER, asJavaScript, runBlock, withAddresses, type BlockContext } from './run-block.ts';
+import { joinSteps } from './steps.ts';
 import { needsUnix } from '../support/systems.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
@@ -81,9 +82,9 @@ describe.each(pages)('%s', (path) => {
     ...block,
     title: `runs the code at line ${block.line}: ${block.firstLine}`,
   });
-  const toRun = blocks
-    .filter(({ notRun, testedBy }) => (notRun ?? testedBy) === undefined)
-    .map(titled);
+  const toRun = joinSteps(
+    blocks.filter(({ notRun, testedBy }) => (notRun ?? testedBy) === undefined),
+  ).map(titled);
   const inProcess = toRun.filter(({ isInPage }) => !isInPage);
   const inPage = toRun.filter(({ isInPage }) => isInPage);
 
