@@ -20,6 +20,7 @@ const FIRST = {
     'files',
     'files-page',
     'files-http',
+    'recipes',
     'postgres',
     'postgres-mutations',
     'react',
