@@ -1,5 +1,5 @@
 /** The page of one user of an app: what the servers have refused, what waits, and the connections with their rooms. */
-import { css, html, nothing } from 'lit';
+import { html, nothing } from 'lit';
 import type { TemplateResult } from 'lit';
 import type { UserReport } from '@odradek/rooms/operator';
 import { figureList, figureListStyles } from '../elements/figure-list.ts';
@@ -8,6 +8,7 @@ import { base } from '../look/base.ts';
 import { formatCount } from '../look/figures.ts';
 import { formatRoute } from '../routing/route.ts';
 import { Loaded } from '../shell/loaded.ts';
+import { reportStyles, silenceNotice } from './report-parts.ts';
 import { RoomsView, roomStyles } from './rooms-view.ts';
 import { connectionTable, refusalTable, roomTable, totalOf, waitingTable } from './user-tables.ts';
 
@@ -15,59 +16,7 @@ const REFRESH_MS = 2000;
 
 export class UserPageElement extends RoomsView {
   static readonly tag = 'odradek-room-user';
-  static override styles = [
-    base,
-    noticeStyles,
-    figureListStyles,
-    roomStyles,
-    css`
-      h1 {
-        overflow-wrap: anywhere;
-      }
-      table {
-        table-layout: fixed;
-      }
-      th:nth-child(-n + 2),
-      th:last-child {
-        width: 19%;
-      }
-      .incomplete {
-        padding: 8px 12px;
-        border-radius: 6px;
-        background: var(--warn-soft);
-        color: var(--warn);
-      }
-      @media (max-width: 900px) {
-        thead {
-          display: none;
-        }
-        tr {
-          display: flex;
-          flex-wrap: wrap;
-          gap: 2px 14px;
-          padding: 7px 8px;
-        }
-        tr + tr {
-          border-top: 1px solid var(--line);
-        }
-        td {
-          padding: 0;
-          border: 0;
-        }
-        td .hint {
-          display: inline;
-        }
-        td[data-label]::before {
-          content: attr(data-label) ' ';
-          color: var(--text-quiet);
-        }
-        .reason {
-          order: 1;
-          width: 100%;
-        }
-      }
-    `,
-  ];
+  static override styles = [base, noticeStyles, figureListStyles, roomStyles, reportStyles];
 
   readonly #report = new Loaded(this, () => this.#ask(), { everyMs: REFRESH_MS });
   #shown: string | undefined;
@@ -91,7 +40,12 @@ export class UserPageElement extends RoomsView {
   override render(): TemplateResult {
     const { value, error } = this.#report;
     return html`<div class="page">
-      <h1>User ${this.#id}</h1>
+      <div class="bar">
+        <h1 class="grow">User ${this.#id}</h1>
+        <a href=${this.link(['activity'], { app: this.route.query['app'], user: this.#id })}
+          >Open queries</a
+        >
+      </div>
       ${problem(error, () => void this.#report.refresh())} ${value && this.#page(value)}
       ${(value ?? error) ? nothing : waiting('Asking the room servers…')}
     </div>`;
@@ -109,14 +63,7 @@ export class UserPageElement extends RoomsView {
           ['Servers', `${servers.length} of ${servers.length + silentServers.length}`],
         ])}
       </div>
-      ${
-        silentServers.length === 0
-          ? nothing
-          : html`<p class="incomplete" role="status">
-              This may be incomplete, because these servers have not answered:
-              ${silentServers.join(', ')}
-            </p>`
-      }
+      ${silenceNotice(silentServers)}
       ${
         connectionCount + refusals.length > 0
           ? nothing

@@ -92,6 +92,12 @@ export const views: readonly ViewEntry[] = [
     load: async () => (await import('../rooms/user-page.ts')).UserPageElement,
   },
   {
+    path: 'activity',
+    title: 'Activity',
+    isOffered: async ({ cluster }) => (await listApps(cluster)).length > 0,
+    load: async () => (await import('../activity/activity-page.ts')).ActivityPageElement,
+  },
+  {
     path: 'durable',
     title: 'Durable actors',
     isOffered: async ({ cluster }) => (await listKinds(cluster)).length > 0,

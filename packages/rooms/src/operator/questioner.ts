@@ -24,6 +24,7 @@ import {
   type Answer,
   type Exchanges,
   type Present,
+  type TypeForAllServers,
 } from './questions.ts';
 
 const CALL_MS_MAX = 10_000;
@@ -113,20 +114,20 @@ export class Questioner {
   }
 
   /** Asks all servers, and waits until those have answered that any of them knows of. */
-  askAll(
-    type: 'user',
-    fields: Exchanges['user']['question'],
+  askAll<Type extends TypeForAllServers>(
+    type: Type,
+    fields: Exchanges[Type]['question'],
   ): Promise<{
-    readonly answers: ReadonlyMap<string, Exchanges['user']['answer']>;
+    readonly answers: ReadonlyMap<string, Exchanges[Type]['answer']>;
     readonly silent: readonly string[];
   }> {
     return this.#inTurn(async () => {
       const first = await this.#call(undefined, false);
       const silent = new Set([first.server, ...(first.peers ?? [])]);
-      const answers = new Map<string, Exchanges['user']['answer']>();
+      const answers = new Map<string, Exchanges[Type]['answer']>();
       for await (const { result, error } of this.#exchange({ ...fields, type }, ALL_ANSWERS_MS)) {
         if (error !== undefined) throw new RoomServerError(error);
-        const answer = result as Exchanges['user']['answer'] & Pick<Present, 'server' | 'peers'>;
+        const answer = result as Exchanges[Type]['answer'] & Pick<Present, 'server' | 'peers'>;
         answers.set(answer.server, answer);
         silent.delete(answer.server);
         for (const peer of answer.peers ?? []) if (!answers.has(peer)) silent.add(peer);

@@ -5,12 +5,13 @@
  * program then puts its question to one of them, with that ticket. So only one server acts, a server that starts later
  * ignores the question, and one that was frozen sees that it is too late, without any clocks being compared.
  *
- * The question about a user changes nothing and needs no ticket. All servers answer it, and name the others they know.
+ * The questions about a user and about activity change nothing and need no ticket. All servers answer them, and name the others they know.
  */
 import type { StoreLabel } from '../files/store-label.ts';
 import type { Adoption } from '../server/log/adopted-rows.ts';
 import type { FollowedSources } from '../server/log/followed-rows.ts';
 import type { PublicUser } from '../wire/messages.ts';
+import type { Activity, ActivityScope } from './activity-report.ts';
 import type { UserOnServer } from './user-report.ts';
 
 export const QUESTION_KEY = 'question';
@@ -110,12 +111,18 @@ export interface Exchanges {
     };
   };
   user: { question: { readonly user: string }; answer: UserOnServer };
+  activity: { question: ActivityScope; answer: Activity };
   delete: { question: { readonly room: string }; answer: DeletedRoom };
   recheck: {
     question: { readonly user?: string | undefined; readonly room?: string | undefined };
     answer: object;
   };
 }
+
+export type TypeForAllServers = 'user' | 'activity';
+
+export const isForAllServers = (type: unknown): type is TypeForAllServers =>
+  type === 'user' || type === 'activity';
 
 export type Question = {
   [Type in keyof Exchanges]: { readonly type: Type } & Exchanges[Type]['question'];

@@ -4,6 +4,7 @@ import type { AbortSignalLike } from '@odradek/ports';
 import type { StoreLabel } from '../files/store-label.ts';
 import { splitName } from '../queries/tables.ts';
 import { problemOfRoom } from '../records/keys.ts';
+import { mergeActivities, type ActivityReport, type ActivityScope } from './activity-report.ts';
 import { Questioner } from './questioner.ts';
 import {
   type DeletedRoom,
@@ -80,8 +81,7 @@ export class RoomOperator {
 
   /** A user's connections and last refusals, on all servers. Rejects with RangeError for an invalid id. */
   async user(user: string): Promise<UserReport> {
-    if (user === '' || user.length > USER_ID_LENGTH_MAX)
-      throw new RangeError(`the id of a user has 1 to ${USER_ID_LENGTH_MAX} characters`);
+    checkUserId(user);
     const { answers, silent } = await this.#questioner.askAll('user', { user });
     const all = [...answers.values()];
     const relayed = all.flatMap((it) => it.relayed ?? []);
@@ -95,6 +95,18 @@ export class RoomOperator {
       refusals: [...answers]
         .flatMap(([server, { refusals }]) => refusals.map((it) => ({ ...it, server })))
         .sort((a, b) => b.atMs - a.atMs),
+      servers: [...answers.keys()].sort(),
+      silentServers: silent,
+    };
+  }
+
+  /** The open queries, the waiting writes and the last refusals of all servers. */
+  async activity({ room, user }: ActivityScope = {}): Promise<ActivityReport> {
+    if (room !== undefined) named(room);
+    if (user !== undefined) checkUserId(user);
+    const { answers, silent } = await this.#questioner.askAll('activity', { room, user });
+    return {
+      ...mergeActivities([...answers.values()]),
       servers: [...answers.keys()].sort(),
       silentServers: silent,
     };
@@ -154,6 +166,11 @@ export class RoomOperator {
   close(): Promise<void> {
     return this.#questioner.close();
   }
+}
+
+function checkUserId(user: string): void {
+  if (user === '' || user.length > USER_ID_LENGTH_MAX)
+    throw new RangeError(`the id of a user has 1 to ${USER_ID_LENGTH_MAX} characters`);
 }
 
 function named(room: string): { readonly room: string } {

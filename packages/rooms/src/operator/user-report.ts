@@ -18,6 +18,8 @@ export interface Refusal {
   readonly action: RefusedAction;
   readonly room?: string | undefined;
   readonly topic?: string | undefined;
+  /** For a write, the mutation or the table within the topic, as in "mutation create". */
+  readonly subject?: string | undefined;
   readonly errorName: string;
   readonly reason: string;
   /** Of the last of `count` equal refusals. */
@@ -36,6 +38,8 @@ export interface JoinedRoom {
 export interface WaitingWrite {
   readonly room: string;
   readonly topic: string;
+  /** As in `Refusal`. */
+  readonly subject?: string | undefined;
   readonly waitedMs: number;
   readonly reason: string;
 }
@@ -75,6 +79,14 @@ export interface UserReport extends Omit<UserOnServer, 'relayed'> {
   readonly servers: readonly string[];
   /** These have just stopped, are cut off, or have an older version. What they know is missing. */
   readonly silentServers: readonly string[];
+}
+
+/** Names each topic and table once, however many queries read it. */
+export function followedTopicsOf({ subscriptions }: JoinedRoom): string {
+  const isBehind = (topic: string): boolean =>
+    subscriptions.some((it) => it.topic === topic && !it.isLive);
+  const topics = new Set(subscriptions.map(({ topic }) => topic));
+  return Array.from(topics, (it) => (isBehind(it) ? `${it} (catching up)` : it)).join(', ');
 }
 
 /** Adds to a connection what the owners of its rooms know. */

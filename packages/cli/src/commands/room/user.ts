@@ -1,5 +1,5 @@
 /** Implements `odradek room user`. */
-import type { JoinedRoom, UserReport } from '@odradek/rooms/operator';
+import { followedTopicsOf, type UserReport } from '@odradek/rooms/operator';
 import { EXIT_OK } from '../../host/world.ts';
 import type { World } from '../../host/world.ts';
 import { plural, printMessage } from '../../output/messages.ts';
@@ -10,9 +10,6 @@ import { formatTime, withOperator, type AppOptions } from './operator.ts';
 type Row = readonly (string | number)[];
 
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
-
-const subscriptionsOf = ({ subscriptions }: JoinedRoom): string =>
-  subscriptions.map(({ topic, isLive }) => (isLive ? topic : `${topic} (catching up)`)).join(', ');
 
 export const user = (world: World, id: string, options: AppOptions): Promise<number> =>
   withOperator(world, options, async (operator) => {
@@ -60,7 +57,7 @@ async function writeReport(world: World, report: UserReport): Promise<void> {
       'Rooms',
       ['ROOM', 'ACCESS', 'CONNECTION', 'FOLLOWS'],
       connections.flatMap(({ id, rooms }) =>
-        rooms.map((it) => [it.room, it.access, id, subscriptionsOf(it) || '-']),
+        rooms.map((it) => [it.room, it.access, id, followedTopicsOf(it) || '-']),
       ),
       total('roomCount'),
     ),

@@ -29,6 +29,7 @@ type Always =
   | 'recheck'
   | 'doubtViews'
   | 'describe'
+  | 'localMemberships'
   | 'close';
 
 /** What a connection needs of its rooms. Those that other servers serve cannot be saved. */
@@ -133,6 +134,11 @@ export class PageRooms implements MembershipOwner {
     if (room === undefined) for (const each of this.#memberships.values()) each.doubtViews();
     else this.#memberships.get(room)?.doubtViews();
     this.#reads.hiddenNotice.onDoubt(room);
+  }
+
+  /** The page's rooms that this server serves. */
+  localMemberships(): readonly Membership[] {
+    return this.#memberships.values();
   }
 
   /** The rooms that were joined last. */

@@ -19,6 +19,13 @@ import { CANCELLED, PageWrite, type WriteOwner } from './page-write.ts';
 import type { Page } from './page.ts';
 
 const DESCRIBED_WRITES_MAX = 10;
+const SUBJECT_LENGTH_MAX = 200;
+
+function subjectOf({ call, key }: PageWrite): string | undefined {
+  const table = tableOfKey(key);
+  if (call === undefined && table === '') return undefined;
+  return (call ? `mutation ${call.name}` : `table ${table}`).slice(0, SUBJECT_LENGTH_MAX);
+}
 
 export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
   readonly writer: Writer;
@@ -44,14 +51,21 @@ export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
     return this.values().some(({ room }) => isMeant(room));
   }
 
+  /** Without a room, in all rooms. */
+  waitingIn(room: string | undefined): readonly PageWrite[] {
+    return this.values().filter((write) => room === undefined || write.room === room);
+  }
+
   /** The oldest writes that wait. */
-  describe(): WaitingWrite[] {
-    const oldest = this.values().slice(0, DESCRIBED_WRITES_MAX);
-    return oldest.map(({ room, topic, arrival, isAdmitted, toldDelay }) => {
+  describe(onlyRoom?: string): WaitingWrite[] {
+    const oldest = this.waitingIn(onlyRoom).slice(0, DESCRIBED_WRITES_MAX);
+    return oldest.map((write) => {
+      const { room, topic, arrival, isAdmitted, toldDelay } = write;
       const delay = toldDelay ?? (isAdmitted ? undefined : 'RateLimited');
       return {
         room,
         topic,
+        subject: subjectOf(write),
         waitedMs: this.page.services.counters.ageMs(arrival),
         reason: delay
           ? REASONS[delay]
@@ -123,7 +137,13 @@ export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
     } else {
       counters.countWrite(topic, outcome.errorName);
       if (outcome !== CANCELLED)
-        refusals.note(account.id, { action: 'write', room, topic, ...outcome });
+        refusals.note(account.id, {
+          action: 'write',
+          room,
+          topic,
+          subject: subjectOf(write),
+          ...outcome,
+        });
       output.send({ type: 'refused', sequence, ...outcome });
     }
     changes.notify();

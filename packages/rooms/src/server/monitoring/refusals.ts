@@ -1,5 +1,6 @@
 /** Remembers the last refusals of each user for operators, and counts and logs them. */
 import type { Clock, Logger } from '@odradek/ports';
+import type { Activity } from '../../operator/activity-report.ts';
 import type { Refusal } from '../../operator/user-report.ts';
 import type { Counters } from './counters.ts';
 
@@ -20,6 +21,7 @@ const isSame = (one: NewRefusal, other: NewRefusal): boolean =>
   one.action === other.action &&
   one.room === other.room &&
   one.topic === other.topic &&
+  one.subject === other.subject &&
   one.errorName === other.errorName &&
   one.reason === other.reason;
 
@@ -34,6 +36,10 @@ class History {
 
   of(user: string): readonly Refusal[] {
     return this.#byUser.get(user) ?? [];
+  }
+
+  all(): Activity['refusals'] {
+    return [...this.#byUser].flatMap(([user, list]) => list.map((it) => ({ ...it, user })));
   }
 
   add(user: string, refusal: NewRefusal, atMs: number): void {
@@ -66,12 +72,16 @@ export class Refusals {
   }
 
   /** @param userId - for a sign-in, whom the page has expected, if anybody */
-  note(userId: string | undefined, { action, room, topic, errorName, reason }: NewRefusal): void {
+  note(
+    userId: string | undefined,
+    { action, room, topic, subject, errorName, reason }: NewRefusal,
+  ): void {
     const user = userId && shortened(userId);
     const refusal: NewRefusal = {
       action,
       ...(room !== undefined && { room: shortened(room) }),
       ...(topic !== undefined && { topic: shortened(topic) }),
+      ...(subject !== undefined && { subject: shortened(subject) }),
       errorName,
       reason: shortened(reason),
     };
@@ -79,6 +89,11 @@ export class Refusals {
     this.#logger.debug('a user was refused', { user, ...refusal });
     const history = action === 'sign-in' ? this.#ofSignIns : this.#ofUsers;
     if (user !== undefined) history.add(user, refusal, this.#clock.wallTimeMs());
+  }
+
+  /** Leaves out the sign-ins, with which strangers could fill an operator's list. */
+  ofKnownUsers(): Activity['refusals'] {
+    return this.#ofUsers.all();
   }
 
   of(user: string): readonly Refusal[] {

@@ -9,6 +9,7 @@ import type { RoomServer } from '../api.ts';
 import type { Pages } from '../connections/pages.ts';
 import { lacksItsFiles } from '../erasure/postponed-files.ts';
 import { topicOf } from '../server-code/server-room.ts';
+import { describeActivity } from './activity-answer.ts';
 import type { Fields } from './question-desk.ts';
 import { listOnline, listStored, summariesOf } from './summaries.ts';
 import { describeUser, fittingItems } from './user-answer.ts';
@@ -56,6 +57,8 @@ export async function answer(
     }
     case 'user':
       return describeUser(pages, text('user') ?? '');
+    case 'activity':
+      return describeActivity(pages, { room: text('room'), user: text('user') });
     case 'delete':
       return {
         ...(await room().delete()),

@@ -6,6 +6,7 @@ import {
   ANSWER_KEY,
   QUESTION_KEY,
   TICKET_MS,
+  isForAllServers,
   type Answer,
   type Present,
 } from '../../operator/questions.ts';
@@ -61,7 +62,7 @@ export class QuestionDesk {
     const question = JSON.parse(utf8Decode(value)) as Fields | null;
     const { id, type, server } = question ?? {};
     if (typeof id !== 'string' || id.length > ID_LENGTH_MAX) throw new RangeError('it has no id');
-    const isForAll = (type === 'call' || type === 'user') && server === undefined;
+    const isForAll = (type === 'call' || isForAllServers(type)) && server === undefined;
     if ((!isForAll && server !== this.#channel.serverId) || this.#changes.has(id)) return;
     if (this.#open >= OPEN_MAX) throw new RangeError('too many questions are open');
     this.#open++;
@@ -76,7 +77,7 @@ export class QuestionDesk {
 
   async #resultOf(id: string, question: Fields): Promise<object> {
     if (question['type'] === 'call') return this.#present();
-    if (question['type'] !== 'user') return this.#work(id, question);
+    if (!isForAllServers(question['type'])) return this.#work(id, question);
     const { server, peers } = this.#present();
     return { ...(await this.#answer(question)), server, peers };
   }

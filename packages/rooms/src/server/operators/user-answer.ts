@@ -6,9 +6,12 @@ import type { Pages } from '../connections/pages.ts';
 const CHARACTERS_MAX = 128 * 1024;
 
 /** The first items, as many as fit into an answer. */
-export function fittingItems<Item>(items: readonly Item[]): Item[] {
+export function fittingItems<Item>(
+  items: readonly Item[],
+  charactersMax: number = CHARACTERS_MAX,
+): Item[] {
   let characters = 0;
-  const end = items.findIndex((it) => (characters += JSON.stringify(it).length) > CHARACTERS_MAX);
+  const end = items.findIndex((it) => (characters += JSON.stringify(it).length) > charactersMax);
   return items.slice(0, end < 0 ? undefined : end);
 }
 

@@ -35,17 +35,22 @@ export function betterIndexFor({
   return [...fields.slice(0, equalCount), ...possible, ...fields.slice(equalCount)];
 }
 
-/** For a selection whose cursor `isWasteful`. */
-export function adviseIndex({ logger }: Services, table: AnyTopic, selection: Selection): void {
-  // No index would help a mere search.
-  if (testsIn(selection.filter!).length === 0) return;
-  const given = givenByTable.get(table) ?? new Set<string>();
-  givenByTable.set(table, given);
+/** For a selection whose cursor `isWasteful`. Undefined for a mere search, which no index would help. */
+export function indexAdviceFor(selection: Selection): string | undefined {
+  const tests = testsIn(selection.filter!);
+  if (tests.length === 0) return undefined;
   const better = betterIndexFor(selection);
-  const filtered = [...new Set(testsIn(selection.filter!).map(([, field]) => field))].join(', ');
-  const advice = better
+  const filtered = [...new Set(tests.map(([, field]) => field))].join(', ');
+  return better
     ? `add the index ${JSON.stringify(better)}, and move its fields from \`filter\` to \`where\``
     : `store the result of the filter on ${filtered} in a field, and index that`;
+}
+
+export function adviseIndex({ logger }: Services, table: AnyTopic, selection: Selection): void {
+  const advice = indexAdviceFor(selection);
+  if (advice === undefined) return;
+  const given = givenByTable.get(table) ?? new Set<string>();
+  givenByTable.set(table, given);
   if (given.has(advice) || given.size >= ADVICE_MAX) return;
   given.add(advice);
   logger.warn('a query reads far more rows than its filter lets through', {

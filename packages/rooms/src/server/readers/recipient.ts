@@ -1,5 +1,7 @@
 /** What readers need of the page to which they send. */
+import type { OpenQuery } from '../../operator/activity-report.ts';
 import type { JoinedRoom } from '../../operator/user-report.ts';
+import type { Selection } from '../../queries/selection.ts';
 import type { FromServer, PublicUser } from '../../wire/messages.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
@@ -18,11 +20,24 @@ export interface Request {
   save(): SavedRequest | undefined;
   /** Only a subscription has it. */
   describe?(): JoinedRoom['subscriptions'][number];
+  /** Undefined unless it is a query that the app has opened. */
+  usage?(): QueryUsage | undefined;
   takeDigests?(digests: readonly number[]): void;
   /** The user or the rules may have changed. */
   doubtView?(): void;
   /** Undefined unless it is for a whole table, and its `follow` names `references`. */
   asTableLender?(): TableLender | undefined;
+}
+
+/** What an open query reads, and what that has cost so far. */
+export interface QueryUsage extends Pick<
+  OpenQuery,
+  'rowsScanned' | 'rowsReturned' | 'isViewed' | 'isLive'
+> {
+  readonly topic: string;
+  readonly selection: Selection;
+  /** As in `IndexCursor`. */
+  readonly isWasteful: boolean;
 }
 
 /** A request for a whole table, to whose rows the page's other requests can refer (queries/shared-rows.ts). */

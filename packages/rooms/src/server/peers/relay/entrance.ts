@@ -65,6 +65,10 @@ export class Entrance implements ServedRooms, Routing, RouteUser {
     return this.routes.localRooms?.describe() ?? { roomCount: 0, rooms: [] };
   }
 
+  localMemberships(): ReturnType<ServedRooms['localMemberships']> {
+    return this.routes.localRooms?.localMemberships() ?? [];
+  }
+
   handle(message: RoomMessage, body: Uint8Array): void {
     const room = 'room' in message ? this.routes.get(message.room) : undefined;
     switch (message.type) {

@@ -23,6 +23,8 @@ export interface ToolsOwner extends Member {
 }
 
 export class AnswerTools {
+  /** The sum of the prices of all steps. */
+  rowsScanned = 0;
   readonly #parts: ReadParts;
   readonly #sender: QuerySender;
   readonly #persistence: Persistence;
@@ -62,7 +64,12 @@ export class AnswerTools {
     const run = (store: RoomStore): boolean => {
       this.#holdings.page?.settle();
       attempt.check();
-      if (!this.#sender.maySend || !pace.tryStep(store, scan)) return false;
+      const counted: Scan = (_, count) => {
+        const rows = scan(store, count);
+        this.rowsScanned += rows;
+        return rows;
+      };
+      if (!this.#sender.maySend || !pace.tryStep(store, counted)) return false;
       this.#owner.keepUp();
       if (this.#sender.isTooSlow()) this.#holdings.page?.touch(this.#owner);
       return true;

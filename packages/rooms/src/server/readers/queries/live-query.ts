@@ -10,7 +10,7 @@ import type { View } from '../../admission/views.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import { COSTS } from '../../users/accounts.ts';
 import { isShownAlike } from '../ancestor-effect.ts';
-import type { TableLender } from '../recipient.ts';
+import type { QueryUsage, TableLender } from '../recipient.ts';
 import { RoomRead, type Attempt, type ReadParts } from '../room-read.ts';
 import type { ReadFailure } from '../room-read.ts';
 import type { QueryWishes, SavedAnswer, SavedRequest } from '../saved-request.ts';
@@ -135,6 +135,20 @@ export class LiveQuery
   describe(): JoinedRoom['subscriptions'][number] {
     const topic = joinName(this.parts.partition.client.topic, this.#query.selection?.table ?? '');
     return { topic, isLive: this.#sender.isLive };
+  }
+
+  usage(): QueryUsage | undefined {
+    const { selection, isViewed } = this.#query;
+    if (selection === undefined) return undefined;
+    return {
+      topic: this.parts.partition.client.topic,
+      selection,
+      rowsScanned: this.#tools.rowsScanned,
+      rowsReturned: this.#sender.rowsSent,
+      isViewed,
+      isLive: this.#sender.isLive,
+      isWasteful: this.#answer.isWasteful ?? false,
+    };
   }
 
   override save(): SavedRequest | undefined {

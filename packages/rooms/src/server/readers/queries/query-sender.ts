@@ -1,5 +1,5 @@
 /** Says to a page what concerns one of its queries, and knows what the page has been told. */
-import type { Summary } from '../../../queries/virtual-topic.ts';
+import { SUMMARY_KEY, type Summary } from '../../../queries/virtual-topic.ts';
 import { hashOfText } from '../../../records/digest.ts';
 import type { Position } from '../../../records/room-record.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
@@ -69,6 +69,8 @@ export class QuerySender implements Outlet {
   isSuspect = false;
   /** How many rechecks have come since the view of a pass was last replaced (persistence.ts). */
   unheededRechecks = 0;
+  /** The number of rows and deletions that the page has been sent. */
+  rowsSent = 0;
   /** Whether its rows have parents. */
   hasParents = false;
   /** Of the user whose view is applied. */
@@ -262,6 +264,7 @@ export class QuerySender implements Outlet {
     if (records.length === 0) return;
     const { output } = this.#membership.page;
     this.news = 'rows';
+    if (records[0]!.key !== SUMMARY_KEY) this.rowsSent += records.length;
     if (this.isViewed && this.wishes.views && this.wishes.changes)
       records = this.#withStamp(records);
     const isPartial = !this.#hasLooseRows || records.at(-1)!.group?.hasMore || undefined;

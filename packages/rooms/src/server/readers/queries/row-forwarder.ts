@@ -5,6 +5,7 @@
  */
 import type { ActorKind } from '../../../app/rules.ts';
 import type { JoinedRoom } from '../../../operator/user-report.ts';
+import { wholeTable } from '../../../queries/selection.ts';
 import { tableOfKey } from '../../../queries/tables.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import { hasNoRowBehind } from '../../../store/state/rooms.ts';
@@ -15,7 +16,7 @@ import { asSent, changeIn } from '../../log/change-marks.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import type { RoomListener } from '../../log/record-router.ts';
 import { shownToPage } from '../actor-records.ts';
-import type { Request, TableLender } from '../recipient.ts';
+import type { QueryUsage, Request, TableLender } from '../recipient.ts';
 import type { ReadOwner, ReadParts } from '../room-read.ts';
 import type { SavedRequest } from '../saved-request.ts';
 import { mayLackTombstones } from './expired-tombstones.ts';
@@ -48,6 +49,9 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
   #ownSequence: number | undefined;
   /** The last mark of an erasure that has come while the page was behind. It makes the page review its kept writes. */
   #missedErasure: LogRecord | undefined;
+  /** These two leave out the work of the present query. */
+  #rowsScanned = 0;
+  #rowsReturned = 0;
 
   /** With 'live', the page has everything so far. */
   constructor(parts: ReadParts, after: number | 'live' | undefined, wishes: Wishes) {
@@ -76,6 +80,18 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
 
   describe(): JoinedRoom['subscriptions'][number] {
     return { topic: this.#parts.partition.client.topic, isLive: this.#query === undefined };
+  }
+
+  usage(): QueryUsage {
+    const present = this.#query instanceof LiveQuery ? this.#query.usage() : undefined;
+    return {
+      ...this.describe(),
+      selection: wholeTable(''),
+      rowsScanned: this.#rowsScanned + (present?.rowsScanned ?? 0),
+      rowsReturned: this.#rowsReturned + (present?.rowsReturned ?? 0),
+      isViewed: false,
+      isWasteful: false,
+    };
   }
 
   end(): void {
@@ -135,6 +151,7 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
       this.#isPartial || undefined,
     );
     this.#after = record.offset;
+    this.#rowsReturned++;
     if (this.#isPartial && !hasMore) this.#complete();
   }
 
@@ -268,6 +285,9 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
 
   #dropQuery(): void {
     const query = this.#query;
+    const { rowsScanned, rowsReturned } = this.usage();
+    this.#rowsScanned = Math.ceil(rowsScanned);
+    this.#rowsReturned = rowsReturned;
     this.#query = undefined;
     if (query instanceof LiveQuery) query.end();
   }

@@ -20,6 +20,11 @@ export class Watch extends LiveQuery {
     if (news.hidden.size > 0 && this.hasView) this.tellLoss();
   }
 
+  /** The client has opened it by itself, and it reads nothing. */
+  override usage(): undefined {
+    return undefined;
+  }
+
   /** The page has no rows of it, so it is not treated as a whole table. */
   protected override kindOf(): Member['kind'] {
     return 'range';
