@@ -68,5 +68,6 @@ export async function serve(title, broker, { routes, beforeStop } = {}) {
     if (server.listening) process.exit(1);
   });
   const { port } = /** @type {import('node:net').AddressInfo} */ (server.address());
+  if ('devConsoleUrl' in broker) process.stdout.write(`Console: ${broker.devConsoleUrl}\n`);
   process.stdout.write(`${title}: http://${host.includes(':') ? `[${host}]` : host}:${port}\n`);
 }

@@ -116,6 +116,7 @@ describe.each(Object.keys(TEMPLATES).filter((name) => name !== 'edge'))('%s', (t
       expect((await fetch(server.url + path)).status).toBe(200);
     expect(readFileSync(join(app, '.dockerignore'), 'utf8').split('\n')).toContain('.env');
     expect(await server.text('/')).toBe('the built page');
+    expect(server.output).not.toContain('Console');
     expect(await leaksOf(server, app)).toEqual([]);
     expect(await importNothing(app, template)).toContain('imported: 0 added');
     rmSync(join(app, 'dist'), { recursive: true });
@@ -130,6 +131,8 @@ describe.each(Object.keys(TEMPLATES).filter((name) => name !== 'edge'))('%s', (t
     const app = writeApp(template);
     await using server = await runScript(app, 'dev');
     expect(await server.text('/')).toContain('/@vite/client');
+    const [, consoleUrl] = /^Console: (http:\/\/127\.0\.0\.1:.*)$/m.exec(server.output)!;
+    expect(await (await fetch(consoleUrl!)).text()).toContain('<title>Odradek');
     const worker = join(READER, 'node_modules/odradek/dist/lib/page/tab-worker.js');
     const response = await fetch(`${server.url}/@fs/${worker}`);
     // A long body that nobody reads would keep its socket open.

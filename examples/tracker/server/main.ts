@@ -44,7 +44,7 @@ const app: App = appOf({
   origins: ORIGIN ? [ORIGIN] : [],
 });
 const broker = await orRefuse(() =>
-  startBroker({ app, dataDir: roomsFolderIn(dataDir), logger: log }),
+  startBroker({ app, dataDir: roomsFolderIn(dataDir), logger: log, devConsole: isDevelopment }),
 );
 await copyFormerPeople(broker.room(BOARD));
 const feed = await database.feed?.(broker);
@@ -59,6 +59,7 @@ await orRefuse(() => once(server.listen(PORT, HOST), 'listening'), 'HOST and POR
 
 // The listeners stay, because npm passes on a signal that the terminal has sent already.
 const signal = new Promise((resolve) => process.on('SIGINT', resolve).on('SIGTERM', resolve));
+if (broker.devConsoleUrl) process.stdout.write(`Console: ${broker.devConsoleUrl}\n`);
 process.stdout.write(`Tracker: ${ORIGIN ?? `http://127.0.0.1:${PORT}`}\n`);
 // If the broker fails, so does the process, and its supervisor starts it again.
 await Promise.race([signal, broker.stopped]);

@@ -17,6 +17,7 @@ import {
   ROOMS_ONLY,
   describeOpenings,
   exposuresOf,
+  isDevConsole,
   openingsOf,
   restrictionsOf,
   ruleOf,
@@ -187,8 +188,9 @@ export const addressesOf = (
   entrances: readonly Entrance[],
 ): RunningBroker['addresses'] => {
   const firstWith = (name: Entrance['name']): OpenListener | undefined =>
-    listeners.find(({ config }) =>
-      entrances.some((it) => it.name === name && it.listener === config),
+    listeners.find(
+      ({ config }) =>
+        !isDevConsole(config) && entrances.some((it) => it.name === name && it.listener === config),
     );
   const urlOf = (name: 'kafkaOverWebSocket' | 'rooms'): string | undefined => {
     const found = firstWith(name);
@@ -198,10 +200,12 @@ export const addressesOf = (
   };
   const rooms = urlOf('rooms');
   const http = firstWith('console') ?? firstWith('rooms') ?? firstWith('health');
+  const devConsole = listeners.find(({ config }) => isDevConsole(config))?.listener.address;
   return {
     kafka: firstWith('kafka')?.listener.address,
     http: http?.listener.address,
     websocket: urlOf('kafkaOverWebSocket'),
     ...(rooms !== undefined && { rooms }),
+    ...(devConsole && { devConsole }),
   };
 };

@@ -35,6 +35,11 @@ export interface BrokerOptions {
    * health checks by default.
    */
   readonly httpPort?: number;
+  /**
+   * Serves the console without a login at `devConsoleUrl`, which only this machine can reach. It is for development, and is
+   * ignored with a warning if NODE_ENV is production, or if the broker has TLS, SASL, ACLs or a cluster.
+   */
+  readonly devConsole?: boolean;
   /** Other configuration with Kafka's keys, for example `{ 'num.partitions': 3 }`. */
   readonly config?: Readonly<Record<string, string | number | boolean>>;
   /**
@@ -51,6 +56,7 @@ export const BROKER_OPTIONS: OptionTable<BrokerOptions> = {
   host: 'string',
   port: 'numeric',
   httpPort: ['numeric', 'boolean'],
+  devConsole: 'boolean',
   config: 'record',
   logger: ['object', 'function'],
 };

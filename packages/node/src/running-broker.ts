@@ -45,6 +45,8 @@ export interface RunningBroker {
     readonly websocket: string | undefined;
     /** For example "ws://127.0.0.1:9094/bus". Undefined without an app. */
     readonly rooms?: string | undefined;
+    /** The address of the console for development, if it is served. */
+    readonly devConsole?: Endpoint | undefined;
     /** The address for AMQP. Undefined unless `amqp.port` is set. */
     readonly amqp?: Endpoint | undefined;
     /** The address for ZooKeeper's clients. Undefined unless `zookeeper.port` is set. */

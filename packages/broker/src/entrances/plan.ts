@@ -19,6 +19,12 @@ export interface ServerConfig extends ParsedBrokerConfig {
 
 export const ROOMS_ONLY = 'odradek.websocket.rooms.only';
 
+/** The listener that the option `devConsole` of `startBroker` adds. */
+export const DEV_CONSOLE = { name: 'DEV_CONSOLE', host: '127.0.0.1' } as const;
+
+export const isDevConsole = ({ name, host }: ListenerConfig): boolean =>
+  name === DEV_CONSOLE.name && host === DEV_CONSOLE.host;
+
 export function entrancesOf(parsed: ServerConfig, server: ServerKind): readonly Entrance[] {
   const { config, listeners, hasApp = false } = parsed;
   const [tcp, webSockets] = [listeners.filter(isTcp), listeners.filter((it) => !isTcp(it))];
@@ -30,7 +36,7 @@ export function entrancesOf(parsed: ServerConfig, server: ServerKind): readonly 
   );
   // Pages stay away from the listener for brokers, if another one is meant for them.
   const hasOwn = webSockets.some((it) => it !== peer && !forAll.includes(it));
-  const forPages = webSockets.filter((it) => it !== peer || !hasOwn);
+  const forPages = webSockets.filter((it) => (it !== peer || !hasOwn) && !isDevConsole(it));
   const at = (found: readonly (ListenerConfig | undefined)[], ownPort?: number | null) =>
     found.flatMap((listener) =>
       listener === undefined || ownPort === null

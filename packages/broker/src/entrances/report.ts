@@ -3,7 +3,14 @@ import { LISTENER_PROTOCOLS, configOfListener, formatListener } from '../config/
 import type { ParsedBrokerConfig } from '../config/index.ts';
 import { isLoopbackHost } from '../security/host.ts';
 import { ANONYMOUS, formatPrincipal, parseSuperUsers } from '../security/principal.ts';
-import { ROOMS_ONLY, admitsAnonymous, entrancesOf, ruleOf, type Entrance } from './plan.ts';
+import {
+  ROOMS_ONLY,
+  admitsAnonymous,
+  entrancesOf,
+  isDevConsole,
+  ruleOf,
+  type Entrance,
+} from './plan.ts';
 import type { EntranceName, ServerKind } from './table.ts';
 
 /** An address that shows data without a login. */
@@ -78,7 +85,7 @@ export function waysAroundRules(parsed: ParsedBrokerConfig, server: ServerKind):
     if (name === 'peer' && isOpen && sharesPort)
       return `${address} also accepts brokers without a login: let your proxy pass on only /bus, or use WSS`;
     if (hasAcls || (name !== 'kafka' && name !== 'kafkaOverWebSocket')) return [];
-    if (name === 'kafkaOverWebSocket' && isOpen)
+    if (name === 'kafkaOverWebSocket' && isOpen && !isDevConsole(listener))
       return `whoever reaches ${address} can read and write all rooms at /kafka: keep it away from the app's users, or remove ${ROOMS_ONLY}=false`;
     const own = configOfListener(parsed.config, parsed.listenerEntries, listener.name);
     const takesTokens =
@@ -122,7 +129,7 @@ export function restrictionsOf(parsed: ParsedBrokerConfig, server: ServerKind): 
   return lines;
 }
 
-const isSecured = ({ config, listeners }: ParsedBrokerConfig): boolean =>
+export const isSecured = ({ config, listeners }: ParsedBrokerConfig): boolean =>
   config['authorizer.class.name'] !== null ||
   listeners.some(({ protocol }) => protocol !== 'PLAINTEXT' && protocol !== 'WS');
 

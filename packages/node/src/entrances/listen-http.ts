@@ -1,6 +1,12 @@
 /** Starts the HTTP server behind a WebSocket listener. It serves the paths of the listener's entrances, and no others. */
 import type { TLSSocket } from 'node:tls';
-import { ENTRANCES, ruleOf, type Entrance, type EntranceOver } from '@odradek/broker/entrances';
+import {
+  ENTRANCES,
+  isDevConsole,
+  ruleOf,
+  type Entrance,
+  type EntranceOver,
+} from '@odradek/broker/entrances';
 import type { Listener } from '@odradek/ports';
 import { isLoopback } from '@odradek/transport/websocket';
 import { createHttpServer, refuseUpgrade, send, text, type HttpHandler } from '../http.ts';
@@ -32,28 +38,32 @@ export const listenHttp = async (
   const requests = entrances.some((it) => ruleOf(it).transport === 'handler')
     ? requestsOf(listener)
     : undefined;
-  const server = await createHttpServer({
-    host,
-    port: config.port,
-    isShared: listener.isShared,
-    allowedHosts: allowedHostsOf(listener),
-    // Load balancers and other brokers use names that the broker does not know.
-    pathsForAllHosts: isLoopback(host)
-      ? []
-      : [...ENTRANCES.health.paths, ...ENTRANCES.peerTicket.paths],
-    logger,
-    tls,
-    maxConnections: connectionsMaxOf(listener),
-    routes: routesOf(entrances, listener),
-    mounted: requests,
-    onUpgrade: (request, socket, head) => {
-      const [path = ''] = request.url?.split('?', 1) ?? [];
-      // The first acceptor refuses an unknown path with an explanation.
-      const acceptor = acceptors.get(path) ?? acceptors.values().next().value;
-      if (acceptor === undefined) refuseUpgrade(socket);
-      else acceptor.handleUpgrade(request, socket, head);
-    },
-  });
+  const listenAt = (port: number): ReturnType<typeof createHttpServer> =>
+    createHttpServer({
+      host,
+      port,
+      isShared: listener.isShared,
+      allowedHosts: allowedHostsOf(listener),
+      // Load balancers and other brokers use names that the broker does not know.
+      pathsForAllHosts: isLoopback(host)
+        ? []
+        : [...ENTRANCES.health.paths, ...ENTRANCES.peerTicket.paths],
+      logger,
+      tls,
+      maxConnections: connectionsMaxOf(listener),
+      routes: routesOf(entrances, listener),
+      mounted: requests,
+      onUpgrade: (request, socket, head) => {
+        const [path = ''] = request.url?.split('?', 1) ?? [];
+        // The first acceptor refuses an unknown path with an explanation.
+        const acceptor = acceptors.get(path) ?? acceptors.values().next().value;
+        if (acceptor === undefined) refuseUpgrade(socket);
+        else acceptor.handleUpgrade(request, socket, head);
+      },
+    });
+  const server = await listenAt(config.port).catch((error: unknown) =>
+    isDevConsole(config) ? listenAt(0) : Promise.reject(error),
+  );
   return {
     address: server.address,
     close() {

@@ -3,6 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { hostname } from 'node:os';
 import type { ListenerConfig } from '@odradek/broker';
+import { isDevConsole } from '@odradek/broker/entrances';
 import type { Clock, Connection, Logger, PeerCertificate } from '@odradek/ports';
 import type { ServerTls } from '@odradek/transport/tls';
 import { isLoopback, type WebSocketAcceptorOptions } from '@odradek/transport/websocket';
@@ -54,7 +55,8 @@ export interface WebListener extends OtherServers {
 }
 
 /** The names that the header Host may have. With TLS, a browser already refuses a name that the certificate lacks. */
-export function allowedHostsOf({ broker, host, tls }: WebListener): readonly string[] {
+export function allowedHostsOf({ broker, config: own, host, tls }: WebListener): readonly string[] {
+  if (isDevConsole(own)) return [];
   if (tls !== undefined && !isLoopback(host)) return ['*'];
   const { listeners, broker: config } = broker.settings;
   return [

@@ -1,6 +1,6 @@
 /** Accepts the WebSockets of each entrance, and finds out who the client is. */
 import type { TLSSocket } from 'node:tls';
-import { ENTRANCES, type EntranceOver } from '@odradek/broker/entrances';
+import { ENTRANCES, isDevConsole, type EntranceOver } from '@odradek/broker/entrances';
 import {
   createWebSocketAcceptor,
   type WebSocketAcceptor,
@@ -67,10 +67,10 @@ const OPTIONS: Readonly<Record<EntranceOver<'webSocket'>, (listener: WebListener
   }),
 };
 
-function forClients({ broker, tls, logger }: WebListener): Omit<Options, 'onConnection'> {
+function forClients({ broker, config, tls, logger }: WebListener): Omit<Options, 'onConnection'> {
   const settings = broker.settings.broker;
   return {
-    allowedOrigins: settings['odradek.websocket.allowed.origins'],
+    allowedOrigins: isDevConsole(config) ? [] : settings['odradek.websocket.allowed.origins'],
     maxPayloadBytes: Math.min(
       settings['socket.request.max.bytes'] + FRAME_LENGTH_BYTES,
       MESSAGE_BYTES_MAX,

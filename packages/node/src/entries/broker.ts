@@ -13,6 +13,7 @@ import { DERIVED_FOLDER } from '@odradek/storage/node';
 import { BROKER_OPTIONS, type BrokerOptions } from '../broker-options.ts';
 import { checkConfiguration } from '../check-configuration.ts';
 import { createClientHost, type ClientTls } from '../client-host.ts';
+import { withDevConsole } from '../dev-console.ts';
 import { applyListenerFlags, type ListenerFlags } from '../listener-flags.ts';
 import { createNodeLogger } from '../logger.ts';
 import type { Monitored } from '../monitor.ts';
@@ -35,6 +36,8 @@ export interface EmbeddedBroker extends HostedRooms, Monitored {
   readonly brokers: string;
   /** The address for HTTP, for example "http://127.0.0.1:9094". Undefined without `httpPort`. */
   readonly url: string | undefined;
+  /** The address to open in a browser, if the option `devConsole` has taken effect. */
+  readonly devConsoleUrl?: string;
   /** The address for AMQP clients, for example "127.0.0.1:5672". It exists only if `config` sets `amqp.port`. */
   readonly amqp?: string;
   /** The address for ZooKeeper's clients. It exists only if `config` sets `zookeeper.port`. */
@@ -86,14 +89,15 @@ export const startBroker = async (options: BrokerOptions = {}): Promise<Embedded
   }));
   if (dataDir !== undefined) entries.push({ key: 'log.dirs', value: dataDir, origin });
   const all = applyListenerFlags(entries, { host, ...portsOf(entries, port, httpPort) });
+  const warn = (message: string): void => (logger ?? warningsLogger()).warn(message);
   const running = await startConfigured({
-    entries: all,
+    entries: options.devConsole === true ? withDevConsole(all, warn) : all,
     memory: dataDir === undefined,
     logger: logger ?? silentLogger,
     app,
     blobs,
     roomsLogger: app && (logger ?? warningsLogger()),
-    warnAboutFolder: (message) => (logger ?? warningsLogger()).warn(message),
+    warnAboutFolder: warn,
   });
   // If `config` has only secured WebSocket listeners, the added port is secured too. The program itself needs no login.
   const isPortSecured =
@@ -102,7 +106,7 @@ export const startBroker = async (options: BrokerOptions = {}): Promise<Embedded
     isPortSecured && options?.sasl === undefined
       ? { ...createClientHost(), dial: running.dialInProcess! }
       : createClientHost();
-  const { kafka, http, websocket, rooms, amqp, zookeeper } = running.addresses;
+  const { kafka, http, websocket, rooms, amqp, zookeeper, devConsole } = running.addresses;
   const { attach, fetch, connectAs, room, bridgePort, recheck, listRooms, eraseAuthor, failures } =
     running.rooms ?? WITHOUT_APP;
   const brokers = addressOf(kafka!);
@@ -118,6 +122,7 @@ export const startBroker = async (options: BrokerOptions = {}): Promise<Embedded
     brokers,
     url:
       http && `${(websocket ?? rooms)?.startsWith('wss:') ? 'https' : 'http'}://${addressOf(http)}`,
+    ...(devConsole && { devConsoleUrl: `http://${addressOf(devConsole)}/${app ? '#/data' : ''}` }),
     ...(amqp && { amqp: addressOf(amqp) }),
     ...(zookeeper && { zookeeper: addressOf(zookeeper) }),
     async connect(options) {

@@ -41,10 +41,14 @@ export function odradek(options: VitePluginOptions = {}): VitePlugin {
   const dataDir = resolve(options.dataDir ?? '.odradek');
   const store = String(options.config?.['odradek.files.store'] ?? '');
   const folders = store === '' || store.startsWith('s3:') ? [dataDir] : [dataDir, resolve(store)];
-  const serve = async (server: ViteServer): Promise<void> => {
+  const serve = async (server: ViteServer, isPreview: boolean): Promise<void> => {
+    const { mode, isProduction } = server.config;
+    const isDevelopment = !isPreview && !isProduction && mode !== 'production';
+    const devConsole = isDevelopment && (options.devConsole ?? true);
     // Vitest reads the same configuration, often while the development server has the folder.
     const isTest = server.config.plugins.some(({ name }) => name === 'vitest');
-    if (options.app !== undefined && !isTest) await serveRooms(server, { ...options, dataDir });
+    if (options.app !== undefined && !isTest)
+      await serveRooms(server, { ...options, dataDir, devConsole });
   };
   const plugin = {
     name: 'odradek',
@@ -52,8 +56,8 @@ export function odradek(options: VitePluginOptions = {}): VitePlugin {
       server?.watch === null ? {} : { server: { watch: { ignored: folders.map(isWithin) } } },
     configResolved: (config: ResolvedViteConfig) =>
       folders.forEach((folder) => hideFromFileServer(config, folder)),
-    configureServer: serve,
-    configurePreviewServer: serve,
+    configureServer: (server: ViteServer) => serve(server, false),
+    configurePreviewServer: (server: ViteServer) => serve(server, true),
   };
   return plugin;
 }

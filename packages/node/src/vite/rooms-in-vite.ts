@@ -21,6 +21,12 @@ export interface VitePluginOptions extends Omit<BrokerOptions, 'dataDir'> {
    * @defaultValue '/bus'
    */
   readonly path?: string;
+  /**
+   * Whether `vite dev` serves the console on this machine, and prints its address. `vite preview` never does.
+   *
+   * @defaultValue true
+   */
+  readonly devConsole?: boolean;
   /** Gets the broker after each start. When Vite restarts, a new broker replaces it. */
   readonly onStart?: (broker: EmbeddedBroker) => unknown;
 }
@@ -33,8 +39,11 @@ export interface ViteServer {
   readonly config: {
     readonly plugins: readonly { readonly name: string }[];
     readonly server: { readonly ws?: SocketOptions; readonly hmr?: SocketOptions };
-    readonly logger: { warn(message: string): void; error(message: string): void };
+    readonly mode: string;
+    readonly isProduction: boolean;
+    readonly logger: Record<'info' | 'warn' | 'error', (message: string) => void>;
   };
+  printUrls(): void;
   close(): Promise<void>;
 }
 
@@ -54,6 +63,7 @@ export async function serveRooms(
   const { startBroker } = await import('../entries/broker.ts');
   const global = globalThis as { [BROKERS]?: Map<string, EmbeddedBroker> };
   const brokers = (global[BROKERS] ??= new Map<string, EmbeddedBroker>());
+  const isRestart = brokers.has(options.dataDir);
   // Its own server has reported a failure.
   await brokers
     .get(options.dataDir)
@@ -71,8 +81,20 @@ export async function serveRooms(
     await broker.stop();
     throw error;
   }
+  if (broker.devConsoleUrl !== undefined) announce(vite, broker.devConsoleUrl, isRestart);
   const close = vite.close.bind(vite);
   vite.close = () => broker.stop().then(close, close);
+}
+
+/** Vite clears the screen before it prints its own addresses. It prints none as a middleware, or after a restart. */
+function announce(vite: ViteServer, url: string, isRestart: boolean): void {
+  const print = (): void => vite.config.logger.info(`  ➜  Odradek's console: ${url}`);
+  const printUrls = vite.printUrls.bind(vite);
+  vite.printUrls = () => {
+    printUrls();
+    print();
+  };
+  if (vite.httpServer === null || isRestart) print();
 }
 
 const serverIn = (options: SocketOptions): AttachableServer | undefined =>
