@@ -66,7 +66,7 @@ it('explains the queries and writes of all servers', async () => {
   await until(() => stores.every((store) => store.getSnapshot().isReady));
   await room.publish(labels, { key: 'idea', value: 2 });
   ann.onRefused(() => {});
-  await (await ann.mutate(close, null)).settled();
+  await (await ann.mutate(close, undefined)).settled();
   await bobsRooms.room('team/2').publish(comments, { key: 'd', value: { issue: 'i0' } });
 
   await using browser = new ConsoleBrowser();
@@ -76,7 +76,7 @@ it('explains the queries and writes of all servers', async () => {
   const row = (name: string | RegExp) => page.getByRole('row', { name });
   await console.goTo('/activity');
   await row(/issues\/comments\s*, first 3 rows for each issue index byIssue/).waitFor();
-  await row('filter hasChild(issues/comments)').waitFor();
+  await row('filter hasChild(issues/comments)').first().waitFor();
   await row(/labels\s*, all rows \d 2 team\/1 bob/).waitFor();
   const scan = row(`index byStatus where status = "open" filter owner = "${MARKUP}"`);
   await scan.getByText('add the index ["status","owner","rank"]').waitFor();

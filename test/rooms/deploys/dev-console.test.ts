@@ -54,7 +54,11 @@ it('takes another port beside a second app', async () => {
 
 it.each([
   ['production', {}, 'NODE_ENV is production'],
-  ['development', { listeners: 'SASL_PLAINTEXT://127.0.0.1:0' }, 'it has no login'],
+  [
+    'development',
+    { listeners: 'SASL_PLAINTEXT://127.0.0.1:0', 'sasl.enabled.mechanisms': 'SCRAM-SHA-256' },
+    'it has no login',
+  ],
 ])('is left out in %s with %j', async (environment, config, reason) => {
   vi.stubEnv('NODE_ENV', environment);
   await using broker = await start({ config });
