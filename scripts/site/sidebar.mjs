@@ -28,6 +28,7 @@ const FIRST = {
     'state',
     'rooms-servers',
     'changing-an-app',
+    'debugging',
     'troubleshooting',
     'browser',
     'browser-brokers',

@@ -266,3 +266,32 @@ describe('whether a write could be stored', () => {
     expect(checks[0]!.ofPartitions()).toContain('the cluster has no controller');
   });
 });
+
+describe("an app's activity", () => {
+  it.each([true, false])(
+    'counts each query and write once, and lists the first 100 (with peers: %s)',
+    async (sharesPartitions) => {
+      const { world, rules, bus } = await startTestWorld({ servers: 2, sharesPartitions });
+      const operator = new RoomOperator(bus.cluster, 'app');
+      rules.write = (_, { value }) => (value === 'hangs' ? new Promise(() => {}) : refuse('spam'));
+      const row = { key: 'a', value: 1 };
+      await world.result(world.servers[0]!.server!.room('team/59').publish('tasks', row));
+      for (const [server, user] of ['ann', 'bob'].entries()) {
+        const page = await WirePage.open(world, user, { server });
+        for (const number of numbers(60)) await page.follow(`team/${number}`, 'tasks');
+        await page.answer(page.write(room, 'messages', 1));
+        page.write(room, 'messages', 'hangs');
+      }
+      await world.wait(1000);
+      const all = await world.result(operator.activity());
+      expect(all).toMatchObject({ queryCount: 120, waitingCount: 2, refusalCount: 2 });
+      expect(all.queries).toHaveLength(100);
+      expect(all.queries.slice(0, 2).map((it) => it.room)).toEqual(['team/59', 'team/59']);
+      expect(await world.result(operator.activity({ room, user: 'bob' }))).toMatchObject({
+        queries: [{ room, user: 'bob', reads: [{ table: 'tasks', result: 'all rows' }] }],
+        waitingWrites: [{ user: 'bob' }],
+        refusals: [{ user: 'bob', reason: 'spam' }],
+      });
+    },
+  );
+});
