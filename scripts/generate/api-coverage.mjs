@@ -72,10 +72,11 @@ ${table(['for', 'APIs with at least these versions', 'Apache Kafka'], NEEDS)}
 
 ## Additional APIs of Odradek
 
-Odradek adds APIs for three features that Kafka does not have:
+Odradek adds APIs for four features that Kafka does not have:
 
 - The [coordination tree](../guides/coordination.md) is a tree of nodes like ZooKeeper's.
 - DescribeActors lets a client inspect a running broker.
+- InspectRooms lets the [console](../internals/console.md) read and edit the data of an app.
 - [Links](../operating/links.md) copy topics between clusters.
 
 These APIs use Kafka's framing, and their keys are far above Kafka's. A client that does not know these keys

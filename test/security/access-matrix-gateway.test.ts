@@ -33,7 +33,7 @@ const NOT_OFFERED: readonly string[] =
   AlterClientQuotas DescribeUserScramCredentials AlterUserScramCredentials DescribeQuorum UnregisterBroker
   DescribeTopicPartitions AddRaftVoter RemoveRaftVoter InitializeShareGroupState ReadShareGroupState
   WriteShareGroupState DeleteShareGroupState ReadShareGroupStateSummary OpenTreeSession RenewTreeSession
-  CloseTreeSession ReadTree WriteTree WatchTree DescribeActors AlterLink DescribeLinks UpdateFeatures`.split(
+  CloseTreeSession ReadTree WriteTree WatchTree DescribeActors AlterLink DescribeLinks InspectRooms UpdateFeatures`.split(
     /\s+/,
   );
 

@@ -14,6 +14,7 @@ import type {
   Logger,
   Probe,
   Random,
+  RoomInspector,
   Volume,
 } from '@odradek/ports';
 import type { QuorumMemberOptions } from '@odradek/quorum';
@@ -63,6 +64,8 @@ export interface BrokerOptions {
   readonly heapBytes?: number;
   /** While this returns a reason, clients' records for the topic are refused, and it stays readable. Without a topic, it answers for most of them. */
   readonly whyReadOnly?: (topic?: string) => string | undefined;
+  /** Answers InspectRooms. Set if the host runs the rooms of an app. */
+  readonly inspectRooms?: RoomInspector | undefined;
   /** For a host with little memory, or one that starts its broker very often. */
   readonly budgets?: BrokerBudgets;
   /** For hosts in virtual time, which cannot wait for an import. By default, re2js is imported on demand. */

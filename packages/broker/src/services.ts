@@ -5,6 +5,7 @@ import type {
   Cryptography,
   Logger,
   Random,
+  RoomInspector,
   VolumeSpace,
 } from '@odradek/ports';
 import type { NodeId } from '@odradek/protocol';
@@ -43,6 +44,8 @@ export interface BrokerServices {
   readonly transactionalProducers?: TransactionalProducers;
   /** As in the broker's options. */
   readonly whyReadOnly?: ((topic?: string) => string | undefined) | undefined;
+  /** Answers InspectRooms. Set if the host runs the rooms of an app. */
+  readonly inspectRooms?: RoomInspector | undefined;
   /** A standalone broker has none. */
   readonly cluster: ClusterMember | undefined;
   /** Undefined for a standalone broker. */

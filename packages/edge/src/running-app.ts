@@ -136,6 +136,7 @@ export class RunningApp implements Wakeful {
         through: (stored) => (waking = new LightWaking(stored, () => this.#alarm.beforeWrite())),
         mayGrowAfterStop: true,
       }),
+      (request) => this.rooms.inspect(request),
     );
     waking.isStarting = false;
     this.broker = broker;

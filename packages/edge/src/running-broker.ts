@@ -1,6 +1,6 @@
 /** The broker from one waking to the next sleep. */
 import { Broker } from '@odradek/broker';
-import type { Connection, Volume } from '@odradek/ports';
+import type { Connection, RoomInspector, Volume } from '@odradek/ports';
 import { createWebCryptography } from '@odradek/ports/cryptography';
 import { connectedEnds } from '@odradek/transport/local';
 import { EDGE_BUDGETS } from './budgets.ts';
@@ -15,6 +15,7 @@ export interface RunningBroker {
 export async function runBroker(
   { entries, host, listener, logger }: Settings,
   volume: Volume,
+  inspectRooms?: RoomInspector,
 ): Promise<RunningBroker> {
   const { clock, random, crc32c, compression } = host;
   const broker = new Broker({
@@ -25,6 +26,7 @@ export async function runBroker(
     crc32c,
     compression,
     logger,
+    inspectRooms,
     cryptography: createWebCryptography(() => crypto.subtle),
     budgets: EDGE_BUDGETS.broker,
     loadsPartsOnDemand: true,

@@ -76,6 +76,7 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
       bootId: readBootId(),
       heapBytes: getHeapStatistics().heap_size_limit,
       whyReadOnly: reserve?.refusalFor,
+      inspectRooms: options.app && (async (request) => servers.rooms?.inspect(request)),
       dialPeer: dialPeer(),
       loadsPartsOnDemand: true,
       linkRunners: linkRunners(parsed.config['odradek.link.allowed.token.urls']),

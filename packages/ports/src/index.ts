@@ -23,6 +23,7 @@ export * from './long-timers.ts';
 export * from './pooled-numbers.ts';
 export * from './probe.ts';
 export * from './random.ts';
+export type * from './room-inspector.ts';
 export * from './full-volume-retry.ts';
 export * from './shared-states.ts';
 export * from './token-verifier.ts';

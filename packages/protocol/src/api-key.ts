@@ -93,7 +93,7 @@ export const ApiKey = {
   DescribeShareGroupOffsets: 90,
   AlterShareGroupOffsets: 91,
   DeleteShareGroupOffsets: 92,
-  // Odradek's own APIs, for the coordination tree, the actors of a broker, and links. Their keys are far above Kafka's.
+  // Odradek's own APIs, for the coordination tree, the actors of a broker, links and rooms. Their keys are far above Kafka's.
   OpenTreeSession: 20100,
   RenewTreeSession: 20101,
   CloseTreeSession: 20102,
@@ -103,6 +103,7 @@ export const ApiKey = {
   DescribeActors: 20106,
   AlterLink: 20107,
   DescribeLinks: 20108,
+  InspectRooms: 20109,
 } as const;
 
 export type ApiKey = (typeof ApiKey)[keyof typeof ApiKey];

@@ -433,4 +433,7 @@ export const requests: Readonly<Record<string, RequestOfApi>> = {
     body: () => ({ name: 'none', action: 2, addresses: [], topics: [], groups: [], settings: [] }),
   },
   DescribeLinks: { body: () => ({ names: null }) },
+  InspectRooms: {
+    body: () => ({ controlTopic: 'words', call: 'tables', body: new Uint8Array(0) }),
+  },
 };

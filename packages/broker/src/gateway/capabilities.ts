@@ -31,6 +31,7 @@ const OWN: ReadonlySet<number> = new Set([
   ApiKey.ApiVersions,
   ApiKey.DescribeCluster,
   ApiKey.FindCoordinator,
+  ApiKey.InspectRooms,
   ApiKey.SaslAuthenticate,
   ApiKey.SaslHandshake,
 ]);

@@ -12,6 +12,7 @@ import {
   type Cryptography,
   type Logger,
   type Random,
+  type RoomInspector,
 } from '@odradek/ports';
 import { messageOf } from '@odradek/ports/errors';
 import { nodeId, type NodeId } from '@odradek/protocol';
@@ -62,6 +63,8 @@ export interface GatewayOptions {
   readonly logger: Logger;
   /** Access rules for clients, in the format of acls.ts. */
   readonly acls?: string | undefined;
+  /** Answers InspectRooms. Set if the host runs the rooms of an app. */
+  readonly inspectRooms?: RoomInspector | undefined;
 }
 
 /** The node id that clients see. It is higher than the ids of the cluster's brokers. */
@@ -109,12 +112,16 @@ export class Gateway {
     });
     this.#services = this.#createServices(cluster);
     const paused = this.settings.broker['odradek.gateway.paused.topics'];
+    const offered = servedApis.filter(
+      ({ name }) => name !== 'InspectRooms' || options.inspectRooms,
+    );
     this.#common = {
       clock,
       services: this.#services,
       cache: new RecordCache(CACHE_BYTES_MAX),
-      capabilities: new Capabilities(servedApis, upstream),
+      capabilities: new Capabilities(offered, upstream),
       cluster,
+      inspectRooms: options.inspectRooms,
       pausedTopics: paused.length > 0 ? new PausedTopics(cluster, paused) : undefined,
     };
     this.#own = createUserParts(this.#common, upstream);

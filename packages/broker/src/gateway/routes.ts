@@ -2,6 +2,7 @@
  * A gateway forwards its clients' requests to a Kafka cluster. This file defines a route for each API that clients can
  * use: a function that sends the request to one or more brokers, or answers it in the gateway itself.
  */
+import type { RoomInspector } from '@odradek/ports';
 import {
   ErrorCode,
   type ApiVersionsRequest,
@@ -22,6 +23,7 @@ import type { Capabilities } from './capabilities.ts';
 import { CoordinatorKind } from './coordinators.ts';
 import { isForwarded, type Call, type Forwarder } from './forwarder.ts';
 import { withoutHiddenTopics } from './hidden-topics.ts';
+import { inspectOwnRooms } from './inspect-rooms.ts';
 import { keyOf, type KnownCluster } from './known-cluster.ts';
 import type { Leaders } from './leaders.ts';
 import { configsOfResources, describeCluster, findCoordinator } from './own-answers.ts';
@@ -43,6 +45,8 @@ export interface RouteParts {
   readonly services: FetchServices;
   /** Undefined if no topics are paused. */
   readonly pausedTopics: PausedTopics | undefined;
+  /** Answers InspectRooms. Set if the host runs the rooms of an app. */
+  readonly inspectRooms?: RoomInspector | undefined;
 }
 
 export type Route = (parts: RouteParts, call: Call) => unknown;
@@ -200,6 +204,8 @@ export const ROUTES: Partial<Record<ServedApiName, Route>> = {
   Produce: hidingTopics(produce),
   Fetch: hidingTopics(fetch),
   ListOffsets: toLeaders,
+  InspectRooms: ({ inspectRooms, services, forwarder }, call) =>
+    inspectOwnRooms({ inspectRooms, access: services.access }, forwarder, call),
   Metadata: metadata,
   OffsetCommit: toGroup,
   OffsetFetch: offsetsOfGroups,

@@ -4,7 +4,7 @@
  * share one `UserParts` object. If the gateway uses the clients' credentials instead, there is one object for each set
  * of credentials.
  */
-import type { Clock } from '@odradek/ports';
+import type { Clock, RoomInspector } from '@odradek/ports';
 import type { FetchServices } from '../services.ts';
 import type { Capabilities } from './capabilities.ts';
 import { Coordinators } from './coordinators.ts';
@@ -29,6 +29,7 @@ export interface CommonParts {
   readonly services: Omit<FetchServices, 'relay'>;
   readonly pausedTopics: PausedTopics | undefined;
   readonly clock: Clock;
+  readonly inspectRooms?: RoomInspector | undefined;
 }
 
 export interface UserParts extends RouteParts {
@@ -60,6 +61,7 @@ export function createUserParts(common: CommonParts, upstream: Upstream): UserPa
     cluster,
     capabilities,
     pausedTopics,
+    inspectRooms: common.inspectRooms,
     services: {
       ...services,
       relay: {

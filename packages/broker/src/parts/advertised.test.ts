@@ -644,6 +644,9 @@ const questions: Readonly<Record<string, Question>> = {
     codes: () => [ErrorCode.INVALID_REQUEST],
   },
   DescribeLinks: { body: () => ({ names: null }) },
+  InspectRooms: {
+    body: () => ({ controlTopic: 'words', call: 'tables', body: new Uint8Array(0) }),
+  },
 };
 
 const codesIn = (answer: unknown, found = new Set<number>()): Set<number> => {

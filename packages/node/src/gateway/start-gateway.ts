@@ -68,6 +68,7 @@ export async function startGateway(options: StartGatewayOptions): Promise<Runnin
     upstream: createUpstream(connect()),
     connectAs: (login) => createUpstream(connect(saslOf(login))),
     acls,
+    inspectRooms: rooms?.inspect,
     clock,
     random: createNodeRandom(),
     cryptography: createNodeCryptography(),

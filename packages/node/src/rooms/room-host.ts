@@ -12,7 +12,7 @@ import {
 import { localBrokerOf } from '@odradek/broker/local-broker';
 import type { Cluster } from '@odradek/client';
 import type { HttpHandler } from '@odradek/http';
-import type { BlobStore, LocalBroker, Logger } from '@odradek/ports';
+import type { BlobStore, LocalBroker, Logger, RoomInspector } from '@odradek/ports';
 import { messageOf } from '@odradek/ports/errors';
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import { checkOptions } from '@odradek/ports/options';
@@ -211,6 +211,9 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
   readonly failures: HostedRooms['failures'] = (handler) => this.#server.failures(handler);
   readonly listRooms: HostedRooms['listRooms'] = (topic, options) =>
     this.#server.listRooms(topic, options);
+
+  readonly inspect: RoomInspector = async (request) =>
+    this.#closing === undefined ? this.#server?.inspect(request) : undefined;
 
   metrics(): readonly MetricFamily[] {
     return this.#server?.metrics() ?? [];

@@ -97,6 +97,7 @@ export * from './20105-watch-tree.ts';
 export * from './20106-describe-actors.ts';
 export * from './20107-alter-link.ts';
 export * from './20108-describe-links.ts';
+export * from './20109-inspect-rooms.ts';
 export {
   TreeChangeKind,
   TreeOpKind,

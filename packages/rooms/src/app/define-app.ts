@@ -101,8 +101,9 @@ export function defineApp(options: AppOptions<User, Topics, string>): App {
     hasFiles: [...stored, ...tables].some(declaresFiles),
     retiredFiles: checkedRetiredFiles(options.retiredFiles ?? false, [...stored, ...tables]),
     patterns: Object.keys(options.rooms),
+    ruleNames: new Map(Array.from(topics, ([ruleName, topic]) => [topic.name, ruleName])),
     rulesOf(room) {
-      for (const { parts, rules } of patterns) {
+      for (const { pattern, parts, rules } of patterns) {
         const params = match(parts, room);
         if (params === undefined) continue;
         const { read, view, write, edit, remove, mutations, presence, signals, streams } = rules;
@@ -118,6 +119,7 @@ export function defineApp(options: AppOptions<User, Topics, string>): App {
           signals,
           streams,
           params,
+          pattern,
         };
       }
       return undefined;

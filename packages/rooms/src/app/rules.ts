@@ -448,6 +448,8 @@ export type FirstPass<U> = keyof U extends keyof UninferredUser
 
 /** The rules of one room, with those for a topic by its name, and for a table by `TOPIC/TABLE`. */
 export interface MatchedRules {
+  /** The key in `rooms` that has matched. */
+  readonly pattern?: string;
   readonly params: Params<string>;
   readonly read: Rule<User, Params<string>>;
   readonly write: ReadonlyMap<string, Rule<User, Write<unknown, Params<string>>>>;
@@ -492,6 +494,8 @@ export interface App {
   readonly hasFiles?: boolean;
   readonly retiredFiles?: boolean;
   readonly patterns?: readonly string[];
+  /** By the name of a topic or table: its name in `topics`, which the rules use. */
+  readonly ruleNames?: ReadonlyMap<string, string>;
   /** Undefined if no pattern matches. */
   rulesOf(room: string): MatchedRules | undefined;
 }

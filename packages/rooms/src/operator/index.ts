@@ -25,3 +25,4 @@ export {
 } from './import-writer.ts';
 export { WholeRooms } from './whole-rooms.ts';
 export * from './data/api.ts';
+export { openRoomData } from './data/client.ts';

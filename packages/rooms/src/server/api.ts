@@ -1,6 +1,13 @@
 /** What a host needs to run a room server, and what the app's own server code can do with it. */
 import type { Cluster } from '@odradek/client';
-import type { AsyncContext, BlobStore, Connection, LocalBroker, Logger } from '@odradek/ports';
+import type {
+  AsyncContext,
+  BlobStore,
+  Connection,
+  LocalBroker,
+  Logger,
+  RoomInspector,
+} from '@odradek/ports';
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { App } from '../app/rules.ts';
 import type { Stores } from '../store/open-stores.ts';
@@ -136,6 +143,8 @@ export interface RoomServer {
   failures(handler: string): HandlerFailures;
   /** For the bridge from a database. */
   bridgePort(): BridgePort;
+  /** Answers the console's data browser. */
+  readonly inspect: RoomInspector;
   metrics(): readonly MetricFamily[];
   /** Why a write could not be stored now. Empty if it could. Answers within two seconds, and never rejects. */
   writeProblems(): Promise<readonly string[]>;

@@ -22,6 +22,7 @@ import {
 import { Readiness } from './operators/readiness.ts';
 import { roomMetrics } from './operators/room-metrics.ts';
 import { answer } from './operators/answers.ts';
+import { inspectorOf } from './operators/data/inspector.ts';
 import { QuestionDesk } from './operators/question-desk.ts';
 import { Pages } from './connections/pages.ts';
 import type { ControlChannel } from './log/control-channel.ts';
@@ -132,6 +133,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     suspension: suspensionOf(pages, handlers, channel.changes),
     ...serverCodeOf(services, { serving, listRooms, recheck, handlers }),
     nextFileSweepMs: () => services.files?.collector.nextSweepMs,
+    inspect: inspectorOf(pages, serving),
     bridgePort: () => bridges.port,
     metrics: () => roomMetrics(pages).concat(measured.flatMap((it) => it?.metrics() ?? [])),
     async writeProblems() {

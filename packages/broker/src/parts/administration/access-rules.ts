@@ -9,11 +9,11 @@ import {
   type AccessRule,
   type ResourceOf,
 } from '../security/access/rule.ts';
-import { onCluster } from '../security/access/rules.ts';
+import { onCluster, onNamed } from '../security/access/rules.ts';
 import { deletedTopicOf, pagesOfTopics } from '../security/access/topic-rules.ts';
 import { Operation, ResourceType } from '../../security/acl.ts';
 
-const { READ, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS } = Operation;
+const { READ, WRITE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS } = Operation;
 const { TOPIC, GROUP } = ResourceType;
 
 /** Kafka's codes for the resources of configurations. Brokers, loggers and metrics belong to the cluster. */
@@ -64,4 +64,9 @@ export const administrationRules = {
   ListConfigResources: onCluster(DESCRIBE_CONFIGS),
   DescribeTopicPartitions: inOrder(pagesOfTopics, operationsOnTopics),
   DescribeActors: onCluster(DESCRIBE),
+  // The room server also asks for the rights on the topic of each table.
+  InspectRooms: inOrder(
+    onNamed(READ, TOPIC, 'controlTopic'),
+    onNamed(WRITE, TOPIC, 'controlTopic'),
+  ),
 } as const;

@@ -17,6 +17,7 @@ export const administration: PartDeclaration = {
     [74, 0, 1], // ListConfigResources
     [75, 0, 0], // DescribeTopicPartitions
     [20106, 0, 0], // DescribeActors
+    [20109, 0, 0], // InspectRooms
   ],
   // Delegation tokens and telemetry.
   refusedApis: [38, 39, 40, 41, 71, 72],

@@ -10,4 +10,5 @@ export const administrationPart: Part<BrokerServices> = {
 
 // A gateway uses these, too.
 export { describeResource } from './handlers/32-describe-configs.ts';
+export { askRoomServer } from './handlers/20109-inspect-rooms.ts';
 export { unservedHandlers } from './handlers/unserved.ts';

@@ -64,6 +64,8 @@ export interface BrowsedRecord {
   readonly offset: number;
   readonly timestampMs: number;
   readonly editedMs?: number | undefined;
+  /** For an edited event: the offset of the edit that has given it this value. */
+  readonly editOffset?: number | undefined;
   readonly author: string | null;
   /** The stored JSON, migrated to the server's version. Null in a history where the row was deleted. */
   readonly value: unknown;
@@ -72,7 +74,12 @@ export interface BrowsedRecord {
   /** Why the record does not fit the schema, or is not JSON. */
   readonly problem?: string | undefined;
   /** Only with `user`, and only if that user does not see the record as it is. Without `fields`, all of it is hidden. */
-  readonly hidden?: { readonly verdict: RuleVerdict; readonly fields?: readonly string[] };
+  readonly hidden?: {
+    readonly verdict: RuleVerdict;
+    readonly fields?: readonly string[];
+    /** With `fields`: what the user gets in place of `value`, which is always the whole record. */
+    readonly seen?: unknown;
+  };
 }
 
 /** A row has a key, and an event of a topic has an offset. */
@@ -103,6 +110,8 @@ export interface RowsPage {
   readonly records: readonly BrowsedRecord[];
   readonly next: string | undefined;
   readonly scanned: number;
+  /** A sentence for the operator, if the chosen index lacks rows. */
+  readonly notice?: string | undefined;
   readonly revision: string;
 }
 
@@ -111,7 +120,7 @@ export interface Edit extends InTable {
   /** Undefined adds an event. */
   readonly id: RecordId | undefined;
   readonly value: unknown;
-  /** The offset of the row as the operator saw it, or null for a new one. If the row has changed since, the edit is refused. */
+  /** `editOffset ?? offset` of the record as the operator saw it, or null for a new one. If the record has changed since, the edit is refused. */
   readonly expectedOffset: number | null;
 }
 
@@ -148,7 +157,7 @@ export class BrowseError extends Error {
 export interface RoomData {
   /** The tables that the operator may read. */
   tables(): Promise<readonly TableDescription[]>;
-  /** The number of records in each of them, where the server knows it without a scan. */
+  /** The number of records in each of them, except where the server would have to count more than 10,000. */
   counts(request: { readonly room: string }): Promise<Readonly<Record<string, number>>>;
   /** By the table of the children, for all tables of this table's topic. Apps declare few relations, so most are inferred from rows. */
   relations(request: InTable): Promise<Readonly<Record<string, readonly RelationDescription[]>>>;

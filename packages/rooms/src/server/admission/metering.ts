@@ -49,7 +49,6 @@ export function takeRate(allowance: Allowance, values: readonly Uint8Array[]): n
   return waitMs;
 }
 
-/** For an app with quotas. */
 export async function reserveSpace(
   payer: Payer,
   room: string,
@@ -59,6 +58,7 @@ export async function reserveSpace(
   files?: FileGrowth,
 ): Promise<Refused | undefined> {
   const { services, allowance } = payer;
+  if (services.quotas === undefined) return undefined;
   const fileBytes = files?.ownBytes ?? 0;
   let roomBytes = resultBytes + (files?.roomBytes ?? 0);
   let userBytes = resultBytes + fileBytes;
@@ -71,7 +71,7 @@ export async function reserveSpace(
   // A user above the quota can still delete another's row, with a small result.
   if (roomBytes <= 0 && replacements.every(({ content }) => content === undefined))
     return undefined;
-  const reservation = await services.quotas!.reserve({
+  const reservation = await services.quotas.reserve({
     room,
     userId,
     roomBytes,

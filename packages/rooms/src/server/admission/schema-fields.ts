@@ -89,6 +89,15 @@ function membersOf(root: JsonSchema, schema: JsonSchema): JsonSchema[] {
 /** The top-level fields that the topic's JSON Schema names. A `default` in it is that of the server's start. */
 export const listedFields = (topic: AnyTopic): Known['listed'] => knownOf(topic).listed;
 
+/** The alternatives for a top-level field, in all members of a union. */
+export function schemasOfField(topic: AnyTopic, name: string): JsonSchema[] {
+  const { root } = knownOf(topic);
+  if (root === undefined) return [];
+  return membersOf(root, root).flatMap(({ properties = {} }) =>
+    Object.hasOwn(properties, name) ? membersOf(root, properties[name]!) : [],
+  );
+}
+
 /** The fields of a row that the topic's JSON Schema rules out. */
 export function undeclaredFields(topic: AnyTopic, row: object): string[] {
   const { declared, listed } = knownOf(topic);

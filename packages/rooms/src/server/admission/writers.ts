@@ -18,4 +18,6 @@ export const WRITERS = {
   mutation: { hasRule: false, unknownFields: 'dropAndWarn', limited: 'all', newer: 'store' },
   /** Server code, backends and bridges. */
   app: { hasRule: false, unknownFields: 'drop', limited: 'sharedRows', newer: 'store' },
+  /** Edits in the console. They are checked as if for a rule, so that no field is dropped without notice. */
+  operator: { hasRule: true, unknownFields: 'refuse', limited: 'sharedRows', newer: 'wait' },
 } as const satisfies Record<string, WriterPolicy>;

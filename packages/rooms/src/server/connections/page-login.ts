@@ -127,6 +127,11 @@ export class PageLogin {
     return this.#caller !== undefined || this.#renewal === 'requested';
   }
 
+  /** The last result of `authenticate`. Unlike `user`, it never makes the server ask again. */
+  get knownUser(): User | undefined {
+    return this.#user;
+  }
+
   async #userLater(): Promise<User> {
     await this.#host.changes.until(() => !this.#isBusy);
     return this.#user!;

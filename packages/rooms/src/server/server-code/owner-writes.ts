@@ -102,10 +102,10 @@ function unlessFollowed({ followedRows }: Services, topic: string, decision: Dec
   };
 }
 
-function decisionOf(
+export function decisionOf(
   services: Services,
   partition: FollowedPartition,
-  { room, topic, key: rowKey, author, change }: RoomWrite,
+  { room, topic, key: rowKey, author, change }: Omit<RoomWrite, 'bytes'>,
 ): Decision {
   switch (change.type) {
     case 'record': {

@@ -93,6 +93,24 @@ export class Events {
     return isBackward ? offsets.toReversed() : offsets;
   }
 
+  /** Passes at most `count` entries, also if their events are gone. `reached` is the last one, unless the range has ended. */
+  scan(
+    name: string,
+    range: Between,
+    count: number,
+    isBackward: boolean,
+  ): {
+    readonly offsets: number[];
+    readonly scanned: number;
+    readonly reached: number | undefined;
+  } {
+    const room = this.#rooms.get(name);
+    const isErased = this.#erasedIn(room);
+    const items = this.#events.read(room.key, inLog(this.#shared.header, range), count, isBackward);
+    const offsets = items.filter((it) => it[4] !== REMOVED && !isErased(it)).map((it) => it[0]);
+    return { offsets, scanned: items.length, reached: items[count - 1]?.[0] };
+  }
+
   /** The number of events behind `after` that are not by `exceptAuthor`, but at most `countMax`. */
   async count(
     room: string,

@@ -70,6 +70,13 @@ export class History {
     return this.#versions.walkAll(start, ([offset]) => visit(offset));
   }
 
+  /** The newest `count` of them below an offset, in descending order. */
+  versionsBefore(roomKey: string, key: string, before: number, count: number): number[] {
+    return this.#versions
+      .read(this.#nameOf(roomKey, key), { after: -1, before }, count, true)
+      .map(([offset]) => offset);
+  }
+
   *expire(isCompacted: (offset: number) => boolean): Steps {
     const { header } = this.#shared;
     const isNeeded = (offset: number): boolean => {

@@ -11,6 +11,7 @@ import { describeProducers } from './61-describe-producers.ts';
 import { listConfigResources } from './74-list-config-resources.ts';
 import { describeTopicPartitions } from './75-describe-topic-partitions.ts';
 import { describeActors } from './20106-describe-actors.ts';
+import { inspectRooms } from './20109-inspect-rooms.ts';
 
 export const administrationHandlers = [
   deleteTopics,
@@ -26,4 +27,5 @@ export const administrationHandlers = [
   listConfigResources,
   describeTopicPartitions,
   describeActors,
+  inspectRooms,
 ] as const;

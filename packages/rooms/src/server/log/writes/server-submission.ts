@@ -24,6 +24,7 @@ export type Identity = Pick<Write, 'writer' | 'sequence'>;
 
 export interface DecidedWrite extends ServerWrite, Pick<Write, 'needsPrevious' | 'dependsOn'> {
   readonly scope?: Write['scope'];
+  readonly claim?: Write['claim'];
   /** For a bridge, which numbers its writes itself. */
   readonly as?: Identity;
   /** The tables whose rows its decision reads. It waits for the earlier writes of its lane to these. */
@@ -71,6 +72,7 @@ export class ServerSubmission extends Write implements UnansweredWrite {
     });
     this.needsPrevious = write.needsPrevious;
     this.scope = write.scope;
+    this.claim = write.claim;
     this.dependsOn = write.dependsOn;
     // A frozen owner may get the first attempt after the second has landed.
     this.needsOwnId = as.writer.id.startsWith(CALLER_WRITER);
