@@ -152,6 +152,54 @@ describe('the demo', () => {
     expect(visitor.errors).toEqual([]);
   });
 
+  it("shows each replica's log in IndexedDB, and a follower that catches up", async () => {
+    await using visitor = await site.visitor();
+    const page = await visitor.open();
+    const figures = (name: string) => page.locator(`.replica .${name}`).allTextContents();
+    const allReach = (end: number) =>
+      until(async () => {
+        const all = [...(await figures('end')), ...(await figures('watermark'))];
+        return all.length === 6 && all.every((figure) => Number(figure) === end);
+      });
+    // Each card has a record for its text, and one for its place.
+    await allReach(10);
+    await until(async () => (await linksInSync(page)) === 2);
+    await page.getByRole('heading', { name: 'logs, in IndexedDB' }).waitFor();
+    expect(await figures('location')).toEqual(
+      [1, 2, 3].map((id) => `indexeddb:odradek/board-${id}`),
+    );
+    await page.click('#cut');
+    const behind = page.locator('.replica.cutOff');
+    await behind.waitFor();
+    await addCard(page, 'doing', '<b>news</b>');
+    await behind.getByText('2 behind').waitFor();
+    expect(await behind.getByText('not copied yet').count()).toBe(2);
+    await screenshot(page, 'logs');
+    await page.click('#cut');
+    await allReach(12);
+    expect(await page.locator('.replica .committed', { hasText: '<b>news</b>' }).count()).toBe(3);
+
+    await page.getByRole('link', { name: 'OPFS' }).click();
+    await page.getByText('opfs:opfs-board-1').waitFor();
+    await page.getByRole('link', { name: 'IndexedDB' }).click();
+    await page.locator('.card', { hasText: '<b>news</b>' }).waitFor();
+    expect(visitor.errors).toEqual([]);
+  });
+
+  it('stays in OPFS if an earlier version has put its board there', async () => {
+    await using visitor = await site.visitor();
+    const blank = await visitor.context.newPage();
+    await blank.goto(`${site.url}icon.svg`);
+    await blank.evaluate(async () => {
+      await (
+        await navigator.storage.getDirectory()
+      ).getDirectoryHandle('board-1', { create: true });
+    });
+    const page = await visitor.open();
+    await page.getByRole('heading', { name: 'logs, in OPFS' }).waitFor();
+    await page.getByText('opfs:board-1').waitFor();
+  });
+
   it('can be used with the keyboard alone, shows names, and opens further tabs', async () => {
     await using visitor = await site.visitor();
     const page = await visitor.open();

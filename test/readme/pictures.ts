@@ -73,7 +73,7 @@ async function pictureTracker(): Promise<void> {
 
 async function pictureDemo(): Promise<void> {
   await using site = await startDemo();
-  await using visitor = await site.visitor({ ...SCREEN, viewport: { width: 1280, height: 820 } });
+  await using visitor = await site.visitor({ ...SCREEN, viewport: { width: 1280, height: 1040 } });
   const [first, second, third] = [await visitor.open(), await visitor.open(), await visitor.open()];
   await first.locator('.node', { hasText: 'in sync' }).nth(1).waitFor();
   await first.click('#kill');

@@ -22,22 +22,26 @@ interface FormerChange {
   readonly atMs: number;
 }
 
-const PREFIX = 'odradek-demo/waiting/tabs/';
 /** A page holds this lock as long as it exists. */
 const lockOf = (key: string): string => `${key}/alive`;
 
 export class TabOutbox {
   readonly #bus: Bus;
+  readonly #prefix: string;
   readonly #key: string;
   readonly #waiting = new Map<number, Change>();
   readonly #listeners = new Set<BacklogListener>();
   #last = 0;
   #isSending = false;
 
-  /** @param page - the id of this page */
-  constructor(bus: Bus, page: string) {
+  /**
+   * @param page - the id of this page
+   * @param group - is equal for the pages of one board
+   */
+  constructor(bus: Bus, page: string, group: string) {
     this.#bus = bus;
-    this.#key = PREFIX + page;
+    this.#prefix = `odradek-demo/waiting/${group}/`;
+    this.#key = this.#prefix + page;
     void navigator.locks.request(lockOf(this.#key), () => new Promise(() => {}));
     void this.#inherit();
   }
@@ -96,7 +100,7 @@ export class TabOutbox {
    */
   async #inherit(): Promise<void> {
     const keys = Object.keys(localStorage).filter(
-      (key) => key.startsWith(PREFIX) && key !== this.#key,
+      (key) => key.startsWith(this.#prefix) && key !== this.#key,
     );
     for (const key of keys)
       await navigator.locks.request(lockOf(key), { ifAvailable: true }, (lock) => {

@@ -6,6 +6,7 @@ import type { Bus } from '@odradek/client';
 import type { StateBus } from '@odradek/state';
 import type { TabBus } from '@odradek/web/bus';
 import { TabOutbox } from '../bus/tab-outbox.ts';
+import { LOCAL_BOARD } from './board-place.ts';
 
 export interface BoardBus extends StateBus {
   /**
@@ -17,7 +18,8 @@ export interface BoardBus extends StateBus {
 
 /** @param page - the id of this page */
 export function boardInTabs(bus: TabBus, page: string, created: () => void): BoardBus {
-  const outbox = new TabOutbox(bus, page);
+  // Earlier versions of the page have left their changes in the group 'tabs'.
+  const outbox = new TabOutbox(bus, page, bus.name === LOCAL_BOARD ? 'tabs' : bus.name);
   return {
     ...reading(bus, created),
     name: bus.name,

@@ -18,6 +18,7 @@ import type { Person, PointerPosition } from '../bus/pointers.ts';
 import { retryUntilDone } from '../bus/retry.ts';
 import { boardInTabs, boardOnServer } from './board-bus.ts';
 import type { BoardBus } from './board-bus.ts';
+import { placeOfBoard, type StorageKind } from './board-place.ts';
 import { ClusterEvents } from './cluster-events.ts';
 import type { ClusterEvent } from './cluster-events.ts';
 import { watchCluster } from './cluster-watch.ts';
@@ -26,11 +27,14 @@ import { HostTab } from './host-tab.ts';
 import type { Host } from './host-tab.ts';
 import { OfflineSwitch } from './offline-switch.ts';
 import { ownName } from './own-name.ts';
+import { ReplicaLogs } from './replica-logs.ts';
 
 export interface SessionSnapshot {
   readonly phase: 'starting' | 'open' | 'failed';
   readonly failure: string | undefined;
   readonly name: string;
+  /** Where the brokers keep their logs. Undefined until that is decided. */
+  readonly storage: StorageKind | undefined;
   readonly isOffline: boolean;
   readonly people: readonly Person[];
   /** The brokers in this browser. */
@@ -71,6 +75,7 @@ export class Session {
   readonly id = crypto.randomUUID();
   readonly board: Board;
   readonly activities: ActivityLog;
+  readonly logs: ReplicaLogs = new ReplicaLogs();
   /**
    * For example "127.0.0.1:9094", or several addresses separated by commas. Undefined for a board that only exists in
    * this browser.
@@ -80,6 +85,7 @@ export class Session {
   readonly #offline: OfflineSwitch;
   readonly #listeners = new Set<() => void>();
   readonly #events = new ClusterEvents();
+  #storage: StorageKind | undefined;
   #cluster: SharedCluster | undefined;
   #hostTab: HostTab | undefined;
   #pointers: Pointers | undefined;
@@ -93,7 +99,7 @@ export class Session {
   #failure: string | undefined;
   #snapshot: SessionSnapshot | undefined;
 
-  constructor(server: string | undefined) {
+  constructor(server: string | undefined, chosenStorage: string | undefined) {
     this.server = server;
     // Without a server, a page can leave the other tabs. With a server, the whole browser leaves the server.
     this.#offline = new OfflineSwitch({
@@ -107,7 +113,7 @@ export class Session {
         this.#changed();
       },
     });
-    const bus = this.#open();
+    const bus = this.#open(chosenStorage);
     bus.then(
       (opened) => (this.#boardBus = opened),
       (error: unknown) => {
@@ -133,6 +139,7 @@ export class Session {
       phase: this.#failure !== undefined ? 'failed' : this.#bus === undefined ? 'starting' : 'open',
       failure: this.#failure,
       name: ownName.get(),
+      storage: this.#storage,
       isOffline: this.#offline.isOffline,
       people: this.#pointers?.getSnapshot() ?? [],
       brokers: this.#cluster?.getSnapshot() ?? [],
@@ -199,9 +206,10 @@ export class Session {
     this.#pointers?.moveTo(spot);
   }
 
-  async #open(): Promise<BoardBus> {
+  async #open(chosenStorage: string | undefined): Promise<BoardBus> {
     const { server } = this;
-    const name = server === undefined ? 'board' : `board-${server.replaceAll(/[^\w.-]+/g, '-')}`;
+    const { name, storage } = await placeOfBoard(server, chosenStorage);
+    this.#storage = storage;
     const cluster = new SharedCluster(name);
     this.#cluster = cluster;
     cluster.subscribe(() => {
@@ -214,6 +222,7 @@ export class Session {
     });
     const bus = await openBus({
       name,
+      storage,
       worker: clusterWorker,
       config: BROKERS,
       network: this.#network,
@@ -223,6 +232,7 @@ export class Session {
     bus.subscribe(() => this.#changed());
     this.#changed();
     await createPointersTopic(bus);
+    this.logs.watch(cluster, this.topic);
     const seeFacts = (facts: ClusterFacts | undefined): void => {
       this.#events.seeFacts(facts);
       // A disconnected page keeps showing the last known state.

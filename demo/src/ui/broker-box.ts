@@ -72,7 +72,10 @@ export function brokerBox(
     </g>`;
 }
 
-function roleOf({ nodeId, state, isLeader }: BrokerNode, facts: ClusterFacts | undefined): string {
+export function roleOf(
+  { nodeId, state, isLeader }: Omit<BrokerNode, 'at'>,
+  facts: ClusterFacts | undefined,
+): string {
   if (state === 'down') return 'down';
   if (state === 'cutOff') return 'cut off';
   if (state === 'starting' || facts === undefined || facts.replicas.length === 0) return 'waiting';

@@ -58,6 +58,7 @@ export class DemoPage extends LightElement {
             <board-view .session=${session}></board-view>
             <pointer-layer .session=${session} aria-hidden="true"></pointer-layer>
           </div>
+          <log-panel .session=${session}></log-panel>
           ${this.#chosen === undefined ? nothing : actorPanel(session, this.#chosen, this.#choose)}
         </div>
         <aside aria-label="Brokers and recent changes">

@@ -6,6 +6,10 @@
 import { html } from 'lit';
 import type { TemplateResult } from 'lit';
 
+/** Joining or leaving a server keeps the storage that the visitor has chosen. */
+const storage = new URLSearchParams(location.search).get('storage');
+const localBoard = storage === null ? './' : `./?${new URLSearchParams({ storage })}`;
+
 export const serverField = (server: string | undefined): TemplateResult =>
   server === undefined
     ? html`
@@ -14,13 +18,14 @@ export const serverField = (server: string | undefined): TemplateResult =>
             <span class="unseen">Address of a server</span>
             <input name="server" required size="15" placeholder="127.0.0.1:9094" />
           </label>
+          ${storage && html`<input type="hidden" name="storage" value=${storage} />`}
           <button>Join a server</button>
         </form>
       `
     : html`
         <div class="server">
           <a id="console" href=${consoleOf(server)} target="_blank" rel="noopener">Console</a>
-          <a id="leave" href="./">Leave the server</a>
+          <a id="leave" href=${localBoard}>Leave the server</a>
         </div>
       `;
 

@@ -21,6 +21,7 @@ import type { Authentication } from './connection/connections.ts';
 import { BrokerState, type BrokerCore, type BrokerPlugin } from './lifecycle/broker-state.ts';
 import { abandon, giveUp, shutDown } from './lifecycle/shutdown.ts';
 import { joinQuorum, recoverLogs, register, serve } from './lifecycle/start.ts';
+import { readLogTail, type LogTail } from './log-tail.ts';
 import type { MetadataImage } from './metadata/image.ts';
 import type { ListenerAddress } from './metadata/nodes.ts';
 import { brokerMetrics } from './metrics/broker-metrics.ts';
@@ -212,6 +213,12 @@ export class Broker {
       problems.push(`partition ${topic}-${partition} is offline: ${reason}`);
     }
     return problems;
+  }
+
+  /** Undefined if this broker has no open replica of the partition. */
+  async readTail(topic: string, partition: number): Promise<LogTail | undefined> {
+    const log = this.#state.core?.replicas.get(topic, partition)?.log;
+    return log && readLogTail(log);
   }
 
   metrics(): readonly MetricFamily[] {

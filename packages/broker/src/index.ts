@@ -21,3 +21,4 @@ export type { AccessService } from './service-interfaces.ts';
 export type { SaslStep } from './security/exchange.ts';
 export type { SaslListener } from './security/logins.ts';
 export type { Compare, Comparison, LoadPatternEngine } from '@odradek/coordinator';
+export type { LogTail } from './log-tail.ts';

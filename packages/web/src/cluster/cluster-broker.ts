@@ -3,7 +3,7 @@
  * broker can start again in a new worker, with the same storage and the same address.
  */
 import { TransportError, type Clock, type Dial, type Endpoint } from '@odradek/ports';
-import type { StartOptions, WorkerStatus } from '../worker/control.ts';
+import type { StartOptions, StoredTail, WorkerStatus } from '../worker/control.ts';
 import { launchBroker, type LaunchedBroker } from '../worker/launch-broker.ts';
 
 /** The other brokers of the cluster. */
@@ -86,6 +86,11 @@ export class ClusterBroker {
     if (!this.#isStarted) return { state: 'starting' };
     // The worker may end while it is asked.
     return launched.status().catch(() => ({ state: 'down' }));
+  }
+
+  /** The end of this broker's own log of a partition, also while it is cut off. Undefined if it is down, or has no such replica. */
+  async readTail(topic: string, partition: number): Promise<StoredTail | undefined> {
+    return this.#launched?.readTail(topic, partition);
   }
 
   /** Opens a connection for a client. */

@@ -29,9 +29,27 @@ async function lead(options: StartOptions, epochSeen: number): Promise<LedHost> 
     // Another worker may lead by now, and sending on a closed channel throws.
     if (cluster === started) send({ type: 'tell', brokers });
   };
+  const reading = new Set<string>();
+  const reportTail = async (
+    broker: ClusterBroker,
+    topic: string,
+    partition: number,
+  ): Promise<void> => {
+    const { nodeId } = broker;
+    const replica = `${nodeId} ${partition} ${topic}`;
+    if (reading.has(replica)) return;
+    reading.add(replica);
+    // A log can close while it is read. The broker then gives no answer, as when it is down.
+    const tail = await broker.readTail(topic, partition).catch(() => undefined);
+    reading.delete(replica);
+    if (tail && cluster === started)
+      send({ type: 'tail', tail: { ...tail, nodeId, topic, partition } });
+  };
   channel.addEventListener('message', ({ data }) => {
     const message = data as ClusterMessage;
     if (message.type === 'ask') void report();
+    if (message.type === 'askTails')
+      for (const each of started.brokers) void reportTail(each, message.topic, message.partition);
     if (message.type !== 'order') return;
     const broker = started.brokers.find(({ nodeId }) => nodeId === message.nodeId);
     if (broker === undefined) return;

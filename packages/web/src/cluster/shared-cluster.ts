@@ -1,9 +1,19 @@
 /** A cluster of brokers that all tabs of an origin share, for demos. */
 import { Listeners } from '../listeners.ts';
 import { clusterChannel } from './shared-control.ts';
-import type { ClusterOrder, ClusterMessage, SharedBrokerState } from './shared-control.ts';
+import type {
+  ClusterOrder,
+  ClusterMessage,
+  ReplicaTail,
+  SharedBrokerState,
+} from './shared-control.ts';
 
-export type { BrokerState, ClusterOrder, SharedBrokerState } from './shared-control.ts';
+export type {
+  BrokerState,
+  ClusterOrder,
+  ReplicaTail,
+  SharedBrokerState,
+} from './shared-control.ts';
 
 /** Creates the worker for a bus on a cluster. Pass this function to `openBus` or `shareBroker` as `worker`. */
 export const clusterWorker = (): Worker =>
@@ -51,6 +61,20 @@ export class SharedCluster {
   /** Sends a command to a broker. The effect appears in the snapshot. */
   order(order: ClusterOrder, nodeId: number): void {
     this.#send({ type: 'order', order, nodeId });
+  }
+
+  /** Asks each broker for the end of its own log of a partition. Those that run and have a replica answer through `onTail`. */
+  askForTails(topic: string, partition: number): void {
+    this.#send({ type: 'askTails', topic, partition });
+  }
+
+  /** Calls `listener` with each answer, whichever tab has asked. Returns a function that removes the listener. */
+  onTail(listener: (tail: ReplicaTail) => void): () => void {
+    const receive = ({ data }: MessageEvent<ClusterMessage>): void => {
+      if (data.type === 'tail') listener(data.tail);
+    };
+    this.#channel.addEventListener('message', receive);
+    return () => this.#channel.removeEventListener('message', receive);
   }
 
   /** Ends the updates. The cluster continues to run. */

@@ -7,7 +7,12 @@ import type { StartClusterOptions, StartedCluster } from '../cluster/start-clust
 import { startClusterOptions } from '../option-tables.ts';
 
 export { SharedCluster } from '../cluster/shared-cluster.ts';
-export type { BrokerState, ClusterOrder, SharedBrokerState } from '../cluster/shared-cluster.ts';
+export type {
+  BrokerState,
+  ClusterOrder,
+  ReplicaTail,
+  SharedBrokerState,
+} from '../cluster/shared-cluster.ts';
 export type {
   ClusterBroker,
   ClusterBrokerStatus,

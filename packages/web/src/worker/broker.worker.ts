@@ -47,6 +47,10 @@ const control: BrokerControl = {
   },
   peerEnded: (address) => peers?.ended(address),
   status: async () => host && statusOf(host),
+  async readTail(topic, partition) {
+    const tail = await host?.readTail(topic, partition);
+    return tail && { ...tail, location: host!.status.location };
+  },
   preload: preloadWorker,
   ended: () => ended,
   stop: () => outcomeOf((host ?? entryPoints)?.stop() ?? Promise.resolve()),

@@ -3,6 +3,7 @@
  * the RPC library Comlink. Kafka requests and responses bypass Comlink: they use separate MessagePorts, and their
  * buffers are transferred instead of copied.
  */
+import type { LogTail } from '@odradek/broker';
 import type { Endpoint } from '@odradek/ports';
 import type { Credentials } from '../credentials/token-source.ts';
 import type { DeliverPort } from '../cluster/peer-ports.ts';
@@ -66,6 +67,7 @@ export interface BrokerControl {
   /** Reports that the member at this address has ended, because its ports do not. */
   peerEnded(address: string): void;
   status(): Promise<WorkerStatus | undefined>;
+  readTail(topic: string, partition: number): Promise<StoredTail | undefined>;
   /** Loads the code that a broker with these options may need later. */
   preload(options: StartOptions): Promise<void>;
   /** Resolves when the broker has stopped, with the failure if there was one. */
@@ -87,6 +89,9 @@ export interface TabControl {
   preload(options: StartOptions): Promise<void>;
   close(): Promise<void>;
 }
+
+/** The end of a replica's log, and where it is stored. */
+export interface StoredTail extends LogTail, Pick<HostStatus, 'location'> {}
 
 export interface TabStatus {
   /** The state of the worker: "leading", "waiting" or another state of docs/internals/machines/election.md. */

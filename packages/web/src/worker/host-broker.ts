@@ -3,7 +3,7 @@
  * caller passes each connection to `accept`. The broker stores its data in the browser, either in the origin private
  * file system (OPFS) or in IndexedDB.
  */
-import { Broker } from '@odradek/broker';
+import { Broker, type LogTail } from '@odradek/broker';
 import type { MirrorSnapshot } from '@odradek/broker/mirror';
 import {
   silentLogger,
@@ -132,6 +132,8 @@ export interface HostedBroker extends BrokerEntryPoints {
   /** Increases each time that a worker starts a broker on this data. */
   readonly epoch: number;
   readonly status: HostStatus;
+  /** The end of this broker's own log of a partition. Undefined if it has no open replica of it. */
+  readTail(topic: string, partition: number): Promise<LogTail | undefined>;
   /** Resolves when the broker has stopped. Rejects if it had to stop because of an error. */
   readonly stopped: Promise<void>;
 }
@@ -276,6 +278,7 @@ function hosted(
   return {
     ...entryPoints,
     epoch,
+    readTail: (topic, partition) => broker.readTail(topic, partition),
     get status() {
       const problems = [...broker.problems()];
       if (isLost) problems.push(LOST);

@@ -35,6 +35,7 @@ export interface LaunchedBroker {
   /** Reports that the cluster member at this address has ended. */
   peerEnded(address: string): void;
   status(): Promise<WorkerStatus>;
+  readonly readTail: BrokerControl['readTail'];
   stop(): Promise<void>;
   terminate(): void;
   readonly ended: Promise<void>;
@@ -49,6 +50,7 @@ export function launchBroker(options: LaunchOptions): LaunchedBroker {
   let preload: IdlePreload | undefined;
   let resolveOver!: () => void;
   const over = new Promise<void>((resolve) => (resolveOver = resolve));
+  const openReads = new Set<() => void>();
   const terminate = (): void => {
     if (isOver) return;
     isOver = true;
@@ -57,6 +59,7 @@ export function launchBroker(options: LaunchOptions): LaunchedBroker {
     // Some browsers would leave the connections to a terminated worker open.
     clients.end(() => true);
     options.onOver?.();
+    for (const giveUp of openReads) giveUp();
     resolveOver();
   };
   const broken = new Promise<Failure>((resolve) =>
@@ -113,6 +116,17 @@ export function launchBroker(options: LaunchOptions): LaunchedBroker {
       if (status === undefined) throw new HostedBrokerError('the broker’s worker has ended');
       return status;
     },
+    readTail: (topic, partition) =>
+      new Promise((resolve, reject) => {
+        // A race with `over` would keep every result in memory until the worker ends.
+        const giveUp = (): void => resolve(undefined);
+        if (isOver) return giveUp();
+        openReads.add(giveUp);
+        void control
+          .readTail(topic, partition)
+          .then(resolve, reject)
+          .finally(() => openReads.delete(giveUp));
+      }),
     async stop() {
       if (isOver) return;
       const failure = await Promise.race([control.stop(), over]);
