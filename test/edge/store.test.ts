@@ -1,6 +1,7 @@
 /** Tests in virtual time what the store of rooms costs and keeps in an object that sleeps. */
 import { topic } from '@odradek/client';
 import { defineApp } from '@odradek/rooms/app';
+import { openRoomData } from '@odradek/rooms/operator';
 import { expect, it } from 'vitest';
 import { VirtualObject } from './virtual-object.ts';
 
@@ -24,6 +25,15 @@ function isInStore({ storage: { sql } }: VirtualObject, text: string): boolean {
     `SELECT 1 FROM "odradek_store/tasks-0/${table}" WHERE instr(bytes, CAST(? AS BLOB))`;
   return ['entries', 'pieces'].some((it) => sql.exec(query(it), text).toArray().length > 0);
 }
+
+it('wakes up to answer the data browser', async () => {
+  const object = await VirtualObject.start({ app, sleepAfterMs: 100 });
+  await visit(object, put(object, 'a', 'first', 'stored'));
+  const bus = await object.result(object.server.rooms.connect());
+  const page = openRoomData(bus.cluster, app.name).rows({ room: 'a', table: 'tasks', count: 10 });
+  expect((await object.result(page)).records).toMatchObject([{ value: { text: 'stored' } }]);
+  await visit(object, bus.close());
+});
 
 it('has no row of a deleted room when the deletion resolves', async () => {
   const object = await VirtualObject.start({ app, sleepAfterMs: 100 });

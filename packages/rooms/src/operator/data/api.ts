@@ -110,7 +110,7 @@ export interface RowsPage {
   readonly records: readonly BrowsedRecord[];
   readonly next: string | undefined;
   readonly scanned: number;
-  /** A sentence for the operator, if the chosen index lacks rows. */
+  /** A sentence for the operator, if the chosen index may lack rows. */
   readonly notice?: string | undefined;
   readonly revision: string;
 }

@@ -1,5 +1,6 @@
 /** Logs what operators do in the data browser, without any value. The lines are warnings, which every default logger prints. */
 import type { Clock, Inspection, LogFields, Logger } from '@odradek/ports';
+import { KEY_BYTES_MAX } from '../../../records/keys.ts';
 import type { DataRequest } from './requests.ts';
 
 /** A live grid repeats its request after each change of the room. */
@@ -27,7 +28,7 @@ export class AuditLog {
         action,
         room,
         table,
-        ...id,
+        ...(id && 'key' in id ? { key: id.key.slice(0, KEY_BYTES_MAX) } : id),
         expectedOffset,
       });
     } else if (request.call === 'user')

@@ -19,7 +19,7 @@ import { Counters } from '../../monitoring/counters.ts';
 import { RareWarnings } from '../../rare-warnings.ts';
 import { viewFor } from '../../readers/select-once.ts';
 import type { Services } from '../../services.ts';
-import { RuleCalls } from '../../users/rule-calls.ts';
+import { RuleCalls, type Caller, type Invocation } from '../../users/rule-calls.ts';
 import { whyUnreadable } from '../../users/rule-evaluator.ts';
 
 export const REASON_LENGTH_MAX = 1000;
@@ -52,6 +52,19 @@ class CaughtWarnings extends RareWarnings {
   }
 }
 
+class WatchedCalls extends RuleCalls {
+  last: Invocation | undefined;
+
+  override call<Who extends Caller, What extends Invocation, T>(
+    caller: Who,
+    invocation: What,
+    invoke: (caller: Who, invocation: What) => T | PromiseLike<T>,
+  ): T | Promise<T> {
+    this.last = invocation;
+    return super.call(caller, invocation, invoke);
+  }
+}
+
 /** `whyRefused` returns undefined if the rule allows. */
 export async function verdictOf(
   rule: string,
@@ -71,7 +84,7 @@ export async function verdictOf(
 }
 
 export class RuleTrial {
-  readonly services: Services;
+  readonly services: Services & { readonly ruleCalls: WatchedCalls };
   readonly user: User;
   readonly rules: MatchedRules | undefined;
   readonly #room: string;
@@ -80,7 +93,7 @@ export class RuleTrial {
   constructor(real: Services, user: User, room: string) {
     const { app, clock, logger } = real;
     const counters = new Counters([], clock);
-    const ruleCalls = new RuleCalls(app.limits, clock, counters);
+    const ruleCalls = new WatchedCalls(app.limits, clock, counters);
     this.#warnings = new CaughtWarnings(logger, clock);
     this.services = { ...real, counters, ruleCalls, warnings: this.#warnings, quotas: undefined };
     this.user = user;

@@ -2,6 +2,7 @@
 import { messageOf } from '@odradek/ports/errors';
 import { BrowseError, type RowsRequest } from '../../../operator/data/api.ts';
 import type { QueryOptions } from '../../../queries/api.ts';
+import { IndexedField } from '../../../queries/indexed-field.ts';
 import { selectionOf, type Selection } from '../../../queries/selection.ts';
 import { EVERYTHING } from '../../../store/table/keys.ts';
 import { eventsAt } from '../../log/current-events.ts';
@@ -50,6 +51,20 @@ function selectionIn(
   }
 }
 
+function noticeOfMissing(
+  { table }: RoomTable,
+  { where = {} }: RowsRequest,
+  { fields: [first] }: Selection,
+): string | undefined {
+  if (
+    first === undefined ||
+    Object.keys(where).length > 0 ||
+    IndexedField.of(table.value, first).isRequired
+  )
+    return undefined;
+  return `This index leaves out any rows without ${first}. Sort by key to see them.`;
+}
+
 export async function scanOfRows(
   place: RoomTable,
   request: RowsRequest,
@@ -73,7 +88,7 @@ export async function scanOfRows(
   const viewer = userView && !request.withHidden ? { table, view } : undefined;
   const lacksRows = await partition.ask(({ indexes }) => indexes.lacksNewerRows(room, selection));
   return {
-    notice: lacksRows ? LACKS_NEWER : undefined,
+    notice: lacksRows ? LACKS_NEWER : noticeOfMissing(place, request, selection),
     step: (after, count) =>
       partition.ask((store) => {
         if (after !== undefined) cursor.moveTo(after);

@@ -17,6 +17,14 @@ import { findRecord, type RoomTable } from './room-table.ts';
 import { verdictOf, type RuleTrial } from './rule-trial.ts';
 import { storedValueOf } from './values.ts';
 
+type Kind = 'write' | 'edit' | 'remove';
+
+const UNFIT: ReadonlySet<Refused['errorName']> = new Set([
+  'SchemaMismatch',
+  'InvalidRecord',
+  'RecordTooLarge',
+]);
+
 export async function tryWrite(
   place: RoomTable,
   trial: RuleTrial,
@@ -58,8 +66,6 @@ export async function tryWrite(
     return { rule: `the schema of ${table.name}`, outcome: 'refused', reason: error.message };
   }
 }
-
-type Kind = 'write' | 'edit' | 'remove';
 
 async function writeOf(
   place: RoomTable,
@@ -137,10 +143,15 @@ async function askRules(
         (await services.whyClosed(topic, room)) ??
         (await authorize(kind));
       if (!('reason' in result)) return undefined;
-      if (result.errorName === 'SchemaMismatch') throw new SchemaMismatch(result.reason);
+      if (UNFIT.has(result.errorName)) throw new SchemaMismatch(result.reason);
       return result.reason;
     });
-    if (verdict.outcome !== 'allowed') break;
+    if (verdict.outcome === 'allowed') continue;
+    const { kind: lastKind, rule: lastRule } = services.ruleCalls.last!;
+    if (lastRule === trial.rules!.attach) return { ...verdict, rule: trial.nameOf('attach') };
+    // A hidden field or a hidden parent refuses a write before its rule is asked.
+    const isOfView = plan.hasView && lastKind === 'read' && verdict.outcome === 'refused';
+    return isOfView ? { ...verdict, rule: trial.nameOf('view', table) } : verdict;
   }
   return verdict;
 }
