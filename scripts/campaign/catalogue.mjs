@@ -510,7 +510,7 @@ export const CAMPAIGNS = [
       ...['kills', 'moves', 'reads', 'scale', 'voters'].map(inFolder('test/cluster')),
       ...['bad-clients', 'connections', 'greedy-clients'].map(inFolder('test/faults')),
       ...['bus', 'demo', 'frozen-tab', 'mirror'].map(inFolder('test/page')),
-      'test/console/million.test.ts',
+      ...['million', 'data-million'].map(inFolder('test/console')),
       'test/fuzz/batches.test.ts',
       'test/speed',
     ],

@@ -9,7 +9,7 @@ import type { Bus } from '@odradek/client';
 import { createClientHost } from '@odradek/node';
 import { expectWithin, isMeasured, samples } from '../support/timing.ts';
 import { ConsoleBrowser } from './console-page.ts';
-import type { ConsolePage } from './console-page.ts';
+import { memoryOf } from './memory.ts';
 import { sharedBroker, type SharedBroker } from './shared-broker.ts';
 
 const RECORDS = isMeasured ? 1_000_000 : 100_000;
@@ -111,11 +111,3 @@ const longestFrame = (page: Page): Promise<number> =>
     scroller.scrollTop = 0;
     return longestMs;
   });
-
-const memoryOf = async ({ page }: ConsolePage): Promise<number> => {
-  const session = await page.context().newCDPSession(page);
-  await session.send('HeapProfiler.collectGarbage');
-  const usage = (await session.send('Runtime.getHeapUsage')) as unknown as Record<string, number>;
-  const { usedSize = 0, embedderHeapUsedSize = 0, backingStorageSize = 0 } = usage;
-  return (usedSize + embedderHeapUsedSize + backingStorageSize) / 1e6;
-};

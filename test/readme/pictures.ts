@@ -1,9 +1,10 @@
 /**
- * `npm run pictures` uses the tracker and the demo in Chromium, and saves the README's pictures of them.
+ * `npm run pictures` uses the tracker, the demo and the console in Chromium, and saves the README's pictures of them.
  * `npm run pictures -- demo` takes only that one.
  */
 import { join } from 'node:path';
 import { chromium } from 'playwright-core';
+import { ROOM, fillProject, startProject } from '../console/data-app.ts';
 import { addCard, moveCard, startDemo } from '../page/demo-site.ts';
 import { buildExample } from '../rooms/team-chat/chat-server.ts';
 import { chromiumFlags, findChromium } from '../support/chromium.ts';
@@ -91,14 +92,30 @@ async function pictureDemo(): Promise<void> {
   await first.screenshot({ path: fileOf('demo'), animations: 'disabled' });
 }
 
+async function pictureData(): Promise<void> {
+  await using broker = await startProject();
+  await fillProject(broker);
+  await using browser = await chromium.launch({
+    executablePath: findChromium(),
+    args: [...chromiumFlags],
+  });
+  const page = await browser.newPage({ ...SCREEN, viewport: { width: 1440, height: 780 } });
+  await page.goto(`${broker.url}/#/data?room=${ROOM}&table=issues&row=key.WEB-104`);
+  await page.getByRole('img', { name: 'errors.png' }).waitFor();
+  await page.getByText('The log has no older version').waitFor();
+  await page.getByText('Related rows').waitFor();
+  await page.screenshot({ path: fileOf('data') });
+}
+
 const PICTURES = new Map([
   ['tracker', pictureTracker],
   ['demo', pictureDemo],
+  ['data', pictureData],
 ]);
 const named = process.argv.slice(2);
 for (const name of named.length > 0 ? named : PICTURES.keys()) {
   const take = PICTURES.get(name);
   if (take === undefined)
-    throw new Error(`The pictures are ${[...PICTURES.keys()].join(' and ')}, not ${name}.`);
+    throw new Error(`The pictures are ${[...PICTURES.keys()].join(', ')}, not ${name}.`);
   await take();
 }

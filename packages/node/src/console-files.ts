@@ -32,13 +32,13 @@ const IMMUTABLE = /-[A-Z0-9]{8}\.\w+$/;
 /**
  * Only allows scripts and styles from this server, and HTML only from lit's templates. WebAssembly is needed to
  * decompress zstd. Connections to any WebSocket are allowed, because the other brokers of a cluster have addresses that
- * only the protocol reveals.
+ * only the protocol reveals. The data browser shows the pictures of rows through blob URLs.
  */
 const POLICY = [
   "default-src 'none'",
   "script-src 'self' 'wasm-unsafe-eval'",
   "style-src 'self'",
-  "img-src 'self'",
+  "img-src 'self' blob:",
   "connect-src 'self' ws: wss:",
   "base-uri 'none'",
   "form-action 'none'",

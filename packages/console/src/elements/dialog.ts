@@ -38,6 +38,8 @@ export class DialogElement extends LitElement {
     `,
   ];
   declare heading: string;
+  /** If true, a stray click beside the dialog does not close it. */
+  hasInput = false;
 
   constructor() {
     super();
@@ -61,7 +63,7 @@ export class DialogElement extends LitElement {
       <dialog
         aria-labelledby="heading"
         @close=${() => this.dispatchEvent(new Event('closed'))}
-        @click=${(event: Event) => event.target === event.currentTarget && this.close()}
+        @click=${(event: Event) => event.target === event.currentTarget && !this.hasInput && this.close()}
       >
         <header>
           <h2 id="heading">${this.heading}</h2>

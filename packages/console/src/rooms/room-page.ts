@@ -9,7 +9,7 @@ import { base } from '../look/base.ts';
 import { formatCount } from '../look/figures.ts';
 import { formatRoute } from '../routing/route.ts';
 import { Loaded } from '../shell/loaded.ts';
-import { memberTable, recordTable, shownRecord, type ShownRecord } from './room-tables.ts';
+import { memberTable, recordTables, shownRecord, type ShownRecord } from './room-tables.ts';
 import { RoomsView, formatSeconds, roomStyles } from './rooms-view.ts';
 
 const REFRESH_MS = 2000;
@@ -29,6 +29,10 @@ export class RoomPageElement extends RoomsView {
     figureListStyles,
     roomStyles,
     css`
+      h3 {
+        font-size: inherit;
+        overflow-wrap: anywhere;
+      }
       .members {
         max-height: 300px;
       }
@@ -146,6 +150,7 @@ export class RoomPageElement extends RoomsView {
           ['Online', formatCount(online)],
           ['Last record', formatSeconds(lastMs)],
         ])}
+        <a class="button" href=${this.#dataLink()}>Browse data</a>
         <button @click=${() => this.#showDialog(true)}>Delete room</button>
       </div>
       ${online === 0 ? nothing : memberTable(room, linkOfUser)}
@@ -164,7 +169,7 @@ export class RoomPageElement extends RoomsView {
         record: `${partition}:${edit?.offset ?? offset}`,
       });
     return html`<section>
-      <h2>Records</h2>
+      <h2>Latest records</h2>
       <div class="bar topics" role="group" aria-label="Topic">
         ${topics.map(
           ({ topic, count }) =>
@@ -176,9 +181,13 @@ export class RoomPageElement extends RoomsView {
         ${this.#pager(value?.older)}
       </div>
       ${problem(error, () => void this.#records.refresh())}
-      ${value && recordTable(value.records, linkOf)}
+      ${value && recordTables(value.records, linkOf, (table) => this.#dataLink(table))}
       ${(value ?? error) ? nothing : waiting('Loading the records…')}
     </section>`;
+  }
+
+  #dataLink(table?: string): string {
+    return this.link(['data'], { app: this.route.query['app'], room: this.#name, table });
   }
 
   #pager(older: number | undefined): TemplateResult | typeof nothing {

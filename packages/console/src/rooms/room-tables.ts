@@ -62,22 +62,36 @@ export function memberTable(
 const noteOf = ({ edit, version }: ShownRecord): string =>
   [edit && 'edited', version > 1 && `version ${version}`].filter(Boolean).join(', ');
 
+/** The records of a topic, with a list for each of its tables. */
+export function recordTables(
+  records: readonly ShownRecord[],
+  linkOf: (record: ShownRecord) => string,
+  linkOfTable: (name: string) => string,
+): TemplateResult[] {
+  const nameOf = ({ topic, table }: ShownRecord): string => (table ? `${topic}/${table}` : topic);
+  return [...new Set(records.map(nameOf))].sort().map((name) => {
+    const own = records.filter((it) => nameOf(it) === name);
+    return html`<h3><a href=${linkOfTable(name)}>${name}</a></h3>
+      ${recordTable(name, own, linkOf)}`;
+  });
+}
+
 /** Newest first. Each offset links to the whole record that has the value. */
-export function recordTable(
+function recordTable(
+  name: string,
   records: readonly ShownRecord[],
   linkOf: (record: ShownRecord) => string,
 ): TemplateResult {
   const hasKeys = records.some(({ key }) => key !== null);
-  const hasTables = records.some(({ table }) => table);
   const hasNotes = records.some(noteOf);
-  return html`<div class="panel records" tabindex="0" role="region" aria-label="Records">
+  return html`<div class="panel records" tabindex="0" role="region" aria-label="Records of ${name}">
     <table>
       <thead>
         <tr>
           <th class="number">Offset</th>
           <th>Time</th>
           <th>Author</th>
-          ${hasTables ? html`<th>Table</th>` : nothing} ${hasKeys ? html`<th>Key</th>` : nothing}
+          ${hasKeys ? html`<th>Key</th>` : nothing}
           <th>Value</th>
           ${hasNotes ? html`<th>Note</th>` : nothing}
         </tr>
@@ -89,7 +103,6 @@ export function recordTable(
               <td class="number"><a href=${linkOf(record)}>${record.offset}</a></td>
               <td class="time">${formatSeconds(record.timestampMs)}</td>
               <td class="name">${record.author ?? '—'}</td>
-              ${hasTables ? html`<td class="name">${record.table ?? '—'}</td>` : nothing}
               ${hasKeys ? html`<td class="name mono">${record.key ?? '—'}</td>` : nothing}
               <td class="value mono">${record.text}</td>
               ${hasNotes ? html`<td class="time">${noteOf(record)}</td>` : nothing}

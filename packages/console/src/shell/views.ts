@@ -28,6 +28,12 @@ export interface ViewEntry {
 
 export const views: readonly ViewEntry[] = [
   {
+    path: 'data',
+    title: 'Data',
+    isOffered: async ({ cluster }) => (await listApps(cluster)).length > 0,
+    load: async () => (await import('../data/data-view.ts')).DataViewElement,
+  },
+  {
     path: 'topics',
     title: 'Topics',
     load: async () => (await import('../topics/topic-list.ts')).TopicListElement,
@@ -117,7 +123,7 @@ export const views: readonly ViewEntry[] = [
   },
 ];
 
-/** Returns the view of a path. The first view is the default for an empty or unknown path. */
+/** Returns the view of a path. An empty or unknown path gets the first view that every cluster has. */
 export const viewAt = (path: readonly string[]): ViewEntry =>
   views.find((view) => {
     const parts = view.path.split('/');
@@ -125,4 +131,4 @@ export const viewAt = (path: readonly string[]): ViewEntry =>
       parts.length === path.length &&
       parts.every((part, index) => part.startsWith(':') || part === path[index])
     );
-  }) ?? views[0]!;
+  }) ?? views.find(({ isOffered }) => !isOffered)!;

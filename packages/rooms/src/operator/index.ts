@@ -1,3 +1,6 @@
+export { isFileRef, type FileRef } from '../files/reference.ts';
+export { nameInWhere, rootOf, valueAt, valuesAt } from '../queries/paths.ts';
+export { isWords } from '../queries/search/hook.ts';
 export { shapeOf } from '../records/json.ts';
 export { problemOfRoom } from '../records/keys.ts';
 export type { ActivityReport, ActivityScope, OpenQuery, TableRead } from './activity-report.ts';
