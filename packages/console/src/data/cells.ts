@@ -76,6 +76,7 @@ export function fieldValue(
   size: Size,
 ): TemplateResult {
   const { table } = scope;
+  if (scope.place.hidden && (hidesRow(record) || hidesField(record, name))) return html`<span class="absent">hidden</span>`;
   const value = cellOf(record.value, name);
   const paths = table.files.filter((path) => rootOf(path) === name);
   const files = paths.flatMap((path) => valuesAt(record.value, path)).filter(isFileRef);

@@ -149,7 +149,7 @@ export class DataViewElement extends RoomsView {
     if (!this.isConnected) return;
     if (value?.is === 'no room' && value.largest) this.#go({ ...place, room: value.largest });
     if (value?.is !== 'room' || place.table) return;
-    const table = value.tables.find(({ name }) => own(value.counts, name)) ?? value.tables[0];
+    const table = value.tables.find(({ name }) => own(value.counts, name) !== 0) ?? value.tables[0];
     if (table) this.#go({ ...place, table: table.name });
   }
 
@@ -223,7 +223,7 @@ export class DataViewElement extends RoomsView {
       aria-current=${name === place.table ? 'page' : nothing}
     >
       <span class="name">${name.slice(name.indexOf('/') + 1)}</span>
-      <span class="hint">${count === undefined ? '' : formatCount(count)}</span>
+      <span class="hint">${count === undefined ? 'many' : formatCount(count)}</span>
     </a>`;
   }
 

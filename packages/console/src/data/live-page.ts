@@ -139,5 +139,6 @@ const joined = (page: RowsPage, part: RowsPage): RowsPage => ({
   records: [...page.records, ...part.records],
   next: part.next,
   scanned: page.scanned + part.scanned,
+  notice: page.notice ?? part.notice,
   revision: page.revision,
 });

@@ -13,6 +13,7 @@ function summary({ page, isPartial }: LivePage, plan: QueryPlan, noun: string): 
   return [
     `${counted(page.records.length)}${index === undefined ? '' : ` from the index ${index}`}.`,
     (plan.scans || isPartial) && `Scanned ${counted(page.scanned)}${isPartial ? ' so far' : ''}.`,
+    page.notice,
     plan.needsField && `Rows without ${plan.needsField} are not in this index.`,
   ]
     .filter(Boolean)

@@ -172,7 +172,7 @@ export class RowEditorElement extends LitElement {
       ...inTable(scope),
       id: task.record ? idOf(scope.table, task.record) : newId,
       value: task.kind === 'delete' ? null : valueOf(this.draft),
-      expectedOffset: this.#original?.offset ?? null,
+      expectedOffset: this.#original?.editOffset ?? this.#original?.offset ?? null,
     };
   }
 

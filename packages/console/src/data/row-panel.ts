@@ -121,7 +121,7 @@ export class RowPanelElement extends LitElement {
               <odradek-data-history
                 .scope=${scope}
                 .recordId=${recordId}
-                .version=${`${record?.offset} ${record?.editedMs}`}
+                .version=${`${record?.offset} ${record?.editOffset}`}
               ></odradek-data-history>`
       }
     </aside>`;

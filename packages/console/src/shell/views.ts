@@ -34,6 +34,26 @@ export const views: readonly ViewEntry[] = [
     load: async () => (await import('../data/data-view.ts')).DataViewElement,
   },
   {
+    path: 'activity',
+    title: 'Activity',
+    isOffered: async ({ cluster }) => (await listApps(cluster)).length > 0,
+    load: async () => (await import('../activity/activity-page.ts')).ActivityPageElement,
+  },
+  {
+    path: 'rooms',
+    title: 'Rooms',
+    isOffered: async ({ cluster }) => (await listApps(cluster)).length > 0,
+    load: async () => (await import('../rooms/room-list.ts')).RoomListElement,
+  },
+  {
+    path: 'rooms/:room',
+    load: async () => (await import('../rooms/room-page.ts')).RoomPageElement,
+  },
+  {
+    path: 'rooms/users/:user',
+    load: async () => (await import('../rooms/user-page.ts')).UserPageElement,
+  },
+  {
     path: 'topics',
     title: 'Topics',
     load: async () => (await import('../topics/topic-list.ts')).TopicListElement,
@@ -82,26 +102,6 @@ export const views: readonly ViewEntry[] = [
   {
     path: 'actors/:broker/:kind/:name',
     load: async () => (await import('../actors/actor-page.ts')).ActorPageElement,
-  },
-  {
-    path: 'rooms',
-    title: 'Rooms',
-    isOffered: async ({ cluster }) => (await listApps(cluster)).length > 0,
-    load: async () => (await import('../rooms/room-list.ts')).RoomListElement,
-  },
-  {
-    path: 'rooms/:room',
-    load: async () => (await import('../rooms/room-page.ts')).RoomPageElement,
-  },
-  {
-    path: 'rooms/users/:user',
-    load: async () => (await import('../rooms/user-page.ts')).UserPageElement,
-  },
-  {
-    path: 'activity',
-    title: 'Activity',
-    isOffered: async ({ cluster }) => (await listApps(cluster)).length > 0,
-    load: async () => (await import('../activity/activity-page.ts')).ActivityPageElement,
   },
   {
     path: 'durable',
