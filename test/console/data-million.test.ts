@@ -67,7 +67,7 @@ it(
     await timed(
       'a scan',
       () => open('&search=nowhere'),
-      isMeasured ? 'Scan further' : 'Scanned 500 rows',
+      isMeasured ? 'Scan further' : 'No row matches',
       20_000,
     );
     expect(await memoryOf(console)).toBeLessThan(MEMORY_MB_MAX);

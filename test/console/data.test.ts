@@ -75,7 +75,7 @@ describe('the data browser', () => {
     await shows('4 rows from the index byStatus.');
     await filter('assignee', '≠', 'eve');
     await keysAre(/^WEB-108,WEB-113$/);
-    await shows('Scanned 4 rows');
+    await shows('Scanned about');
     await click('Remove the filter status = "done"');
     await filter('labels', 'has', 'security');
     await keysAre(/^WEB-114$/);
@@ -85,7 +85,7 @@ describe('the data browser', () => {
     await page.getByLabel('Search').fill('sign in');
     await shows('2 rows from the index byText');
     await page.getByLabel('Scan all fields').check();
-    await shows('2 rows. Scanned 18 rows');
+    await shows('2 rows. Scanned');
     await open('issues', '&filter=[1]');
     await shows('The filter in this address is not valid');
   });

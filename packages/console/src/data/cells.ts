@@ -76,7 +76,8 @@ export function fieldValue(
   size: Size,
 ): TemplateResult {
   const { table } = scope;
-  if (scope.place.hidden && (hidesRow(record) || hidesField(record, name))) return html`<span class="absent">hidden</span>`;
+  if (scope.place.hidden && (hidesRow(record) || hidesField(record, name)))
+    return html`<span class="absent">hidden</span>`;
   const value = cellOf(record.value, name);
   const paths = table.files.filter((path) => rootOf(path) === name);
   const files = paths.flatMap((path) => valuesAt(record.value, path)).filter(isFileRef);
@@ -99,11 +100,12 @@ export function fieldValue(
   }
   const shown = plainValue(value, size);
   const parent = own(relations, table.name)?.find(({ field }) => field === name)?.parentTable;
-  if (parent === undefined || typeof value !== 'string' || value === '') return shown;
+  const key = typeof value === 'string' || Number.isInteger(value) ? String(value) : '';
+  if (parent === undefined || key === '') return shown;
   const href = scope.hrefOf({
     ...tablePlace(scope.place, parent),
-    filter: filterParameter([[null, 'eq', value]]),
-    row: rowParameter({ key: value }),
+    filter: filterParameter([[null, 'eq', key]]),
+    row: rowParameter({ key }),
   });
   return html`<a href=${href} title="Open in ${parent}">${shown} →</a>`;
 }

@@ -27,6 +27,8 @@ import { UserDialogElement } from './user-dialog.ts';
 import { own } from './values.ts';
 
 const CONTENTS_MS = 2000;
+/** The server counts up to this many rows of a table. For each such number, the console skips one refresh of the counts. */
+const COUNTED_ROWS = 10_000;
 const ACCESS_MS = 5000;
 const ROOMS_LISTED = 200;
 
@@ -36,6 +38,7 @@ interface OpenRoom {
   readonly room: string;
   readonly tables: readonly TableDescription[];
   readonly counts: Readonly<Record<string, number>>;
+  readonly refreshesToSkip: number;
 }
 
 type Contents =
@@ -119,6 +122,8 @@ export class DataViewElement extends RoomsView {
         largest: rooms.toSorted((a, b) => recordsIn(b) - recordsIn(a))[0]?.room,
       };
     }
+    const shown = this.#room;
+    if (shown?.refreshesToSkip) return { ...shown, refreshesToSkip: shown.refreshesToSkip - 1 };
     const app = this.app!;
     if (this.#connection?.app !== app) {
       void this.#connection?.data.close();
@@ -126,7 +131,18 @@ export class DataViewElement extends RoomsView {
     }
     const { data } = this.#connection;
     const [tables, counts] = await Promise.all([data.tables(), data.counts({ room })]);
-    return { is: 'room', data, room, tables, counts };
+    const counted = tables.reduce(
+      (sum, { name }) => sum + Math.min(COUNTED_ROWS, own(counts, name) ?? Infinity),
+      0,
+    );
+    return {
+      is: 'room',
+      data,
+      room,
+      tables,
+      counts,
+      refreshesToSkip: Math.floor(counted / COUNTED_ROWS),
+    };
   }
 
   async #readUser(): Promise<Viewed | undefined> {
@@ -238,10 +254,12 @@ export class DataViewElement extends RoomsView {
         heading: `No table ${place.table}`,
         text: 'The app has no such table, or you may not read it.',
       });
+    const access = this.#access.value;
     const scope: TableScope = {
       data,
       room,
       table,
+      tables,
       user,
       place,
       go: this.#go,
@@ -250,7 +268,10 @@ export class DataViewElement extends RoomsView {
     };
     return keyed(
       JSON.stringify([room, table.name, user]),
-      html`<odradek-data-table .scope=${scope}></odradek-data-table>`,
+      html`<odradek-data-table
+        .scope=${scope}
+        .mayRead=${access && access.read.outcome === 'allowed'}
+      ></odradek-data-table>`,
     );
   }
 

@@ -17,7 +17,8 @@ export type Operator = keyof typeof OPERATORS;
 /** The name of a field, or null for the key. */
 export type Subject = string | null;
 type Scalar = string | number | boolean | null;
-export type Filter = readonly [subject: Subject, operator: Operator, value: Scalar];
+/** A list stands for any of its values. */
+export type Filter = readonly [subject: Subject, operator: Operator, value: Scalar | Scalar[]];
 
 const isScalar = (value: unknown): value is Scalar =>
   value === null || ['string', 'number', 'boolean'].includes(typeof value);
@@ -29,7 +30,9 @@ export const operatorsFor = (subject: Subject): Operator[] =>
 
 const isFilter = (it: unknown): it is Filter =>
   Array.isArray(it) &&
-  (it[0] === null ? typeof it[2] === 'string' : typeof it[0] === 'string' && isScalar(it[2])) &&
+  (it[0] === null
+    ? typeof it[2] === 'string'
+    : typeof it[0] === 'string' && (it[1] === 'eq' ? [it[2]].flat() : [it[2]]).every(isScalar)) &&
   operatorsFor(it[0]).includes(it[1]);
 
 export function parseFilters(text: string): readonly Filter[] {
@@ -51,4 +54,15 @@ export function typedValue(text: string, kind: FieldKind): Scalar {
 }
 
 export const describeFilter = ([subject, operator, value]: Filter): string =>
-  `${subject ?? 'Key'} ${OPERATORS[operator]} ${JSON.stringify(value)}`;
+  `${subject ?? 'Key'} ${OPERATORS[operator]} ${[value]
+    .flat()
+    .map((it) => JSON.stringify(it))
+    .join(' or ')}`;
+
+/** Finds the rows whose field refers to a key. A field may hold a key such as "7" as a number. */
+export function referringTo(key: string, field: string, kind: FieldKind | undefined): Filter {
+  const number = Number(key);
+  if (kind === 'string' || !Number.isInteger(number) || String(number) !== key)
+    return [field, 'eq', key];
+  return [field, 'eq', kind === 'number' ? number : [key, number]];
+}

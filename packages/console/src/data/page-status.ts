@@ -12,9 +12,9 @@ function summary({ page, isPartial }: LivePage, plan: QueryPlan, noun: string): 
   const { index } = plan.selection;
   return [
     `${counted(page.records.length)}${index === undefined ? '' : ` from the index ${index}`}.`,
-    (plan.scans || isPartial) && `Scanned ${counted(page.scanned)}${isPartial ? ' so far' : ''}.`,
+    (plan.scans || isPartial) &&
+      `Scanned about ${counted(page.scanned)}${isPartial ? ' so far' : ''}.`,
     page.notice,
-    plan.needsField && `Rows without ${plan.needsField} are not in this index.`,
   ]
     .filter(Boolean)
     .join(' ');
@@ -50,12 +50,6 @@ export function pageStatus(
   const hasNext = live.page?.next !== undefined && !live.isPartial;
   // A button with `disabled` would lose the focus while its page loads.
   return html`<div class="bar status">
-    <span class="badge ${look}">${state}</span>
-    <span class="hint summary" role="status" aria-busy=${live.state.is === 'reading'}
-      >${summary(live, plan, noun)}</span
-    >
-    ${live.state.is === 'outdated' ? html`<button @click=${() => live.reload()}>Refresh</button>` : nothing}
-    ${action(live)}
     <span class="bar">
       <button
         aria-label="Previous page"
@@ -73,5 +67,11 @@ export function pageStatus(
         ›
       </button>
     </span>
+    <span class="badge ${look}">${state}</span>
+    <span class="hint summary" role="status" aria-busy=${live.state.is === 'reading'}
+      >${summary(live, plan, noun)}</span
+    >
+    ${live.state.is === 'outdated' ? html`<button @click=${() => live.reload()}>Refresh</button>` : nothing}
+    ${action(live)}
   </div>`;
 }

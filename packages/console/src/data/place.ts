@@ -33,6 +33,7 @@ export interface TableScope {
   readonly data: RoomData;
   readonly room: string;
   readonly table: TableDescription;
+  readonly tables: readonly TableDescription[];
   /** Set during "View as user". */
   readonly user: ViewedUser | undefined;
   readonly place: Place;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Filter } from './filters.ts';
+import { referringTo, type Filter } from './filters.ts';
 import { wantedOf } from './place.ts';
 import { planOf } from './query-plan.ts';
 
@@ -17,7 +17,6 @@ const plan = (...filters: Filter[]) => planOf(TABLE, { ...wantedOf({}), filters 
 it('offers only the orders that an index can give', () => {
   expect([...plan().sortable]).toEqual([null, 'state']);
   expect(plan(['labels', 'has', 'bug'])).toMatchObject({ orderedBy: 'due', scans: false });
-  expect(planOf(TABLE, wantedOf({ sort: 'value.state' })).needsField).toBe('state');
 });
 
 it('leaves to a scan what the index cannot answer', () => {
@@ -26,6 +25,13 @@ it('leaves to a scan what the index cannot answer', () => {
     where: { state: 'open', due: { gt: 1 } },
     filter: { AND: [{ due: { gt: 5 } }] },
     order: 'asc',
+  });
+});
+
+it('finds the children of a numeric key, whether they store it as a number or as a text', () => {
+  expect(plan(referringTo('7', 'state', 'number')).selection.where).toEqual({ state: 7 });
+  expect(plan(referringTo('7', 'state', undefined)).selection.where).toEqual({
+    state: { in: ['7', 7] },
   });
 });
 

@@ -12,8 +12,6 @@ export interface QueryPlan {
   readonly sortable: ReadonlySet<Subject>;
   /** Whether the server reads rows only to test them. */
   readonly scans: boolean;
-  /** The rows that lack this field are not in the chosen index. */
-  readonly needsField: string | undefined;
 }
 
 /** A way to read the table, with the filters that it answers without a scan. */
@@ -34,6 +32,8 @@ const boundsOn = (subject: Subject, filters: readonly Filter[]): Filter[] =>
 
 const rangeOf = (bounds: readonly Filter[]): unknown =>
   Object.fromEntries(bounds.map(([, operator, value]) => [operator, value]));
+
+const equalTo = (value: unknown): unknown => (Array.isArray(value) ? { in: value } : value);
 
 function byKey(filters: readonly Filter[]): Access {
   const used = filters.filter(([subject]) => subject === null);
@@ -67,7 +67,7 @@ function byIndex(
     );
     if (equal === undefined) break;
     used.push(equal);
-    where.push([nameInWhere(field), equal[2]]);
+    where.push([nameInWhere(field), equalTo(equal[2])]);
   }
   const rest = fields.slice(where.length);
   if (rest.some((it) => it.includes('[]'))) return undefined;
@@ -83,7 +83,7 @@ function byIndex(
 
 function conditionOf([subject, operator, value]: Filter): object {
   if (operator === 'ne') return { NOT: { [subject!]: value } };
-  return { [subject!]: operator === 'eq' ? value : { [operator]: value } };
+  return { [subject!]: operator === 'eq' ? equalTo(value) : { [operator]: value } };
 }
 
 export function planOf(table: TableDescription, wanted: Wanted): QueryPlan {
@@ -103,8 +103,6 @@ export function planOf(table: TableDescription, wanted: Wanted): QueryPlan {
   const { selection, used, orderedBy } = ways.find((it) => it.orderedBy === sort) ?? ways[0]!;
   const tested = filters.filter((it) => !used.includes(it));
   const contains = searches.length > 0 || search === '' ? undefined : search;
-  const isRequired = table.fields.some((it) => it.name === orderedBy && !it.isOptional);
-  const readsWholeIndex = orderedBy !== null && used.length === 0 && searches.length === 0;
   return {
     selection: {
       ...selection,
@@ -115,6 +113,5 @@ export function planOf(table: TableDescription, wanted: Wanted): QueryPlan {
     orderedBy,
     sortable: new Set(ways.map((it) => it.orderedBy)),
     scans: tested.length > 0 || contains !== undefined,
-    needsField: readsWholeIndex && !isRequired ? orderedBy : undefined,
   };
 }

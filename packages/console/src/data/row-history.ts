@@ -57,7 +57,7 @@ export class RowHistoryElement extends LitElement {
   readonly #history = new Loaded(this, () => this.#load());
   /** What was shown when the operator asked for older versions. */
   #newer: History | undefined;
-  /** Reading a history scans the log, so a record that changes all the time must not start a scan each time. */
+  /** One read runs at a time, also for a record that changes all the time. */
   #state: 'idle' | 'reading' = 'idle';
   #readVersion: string | undefined;
 
@@ -96,7 +96,7 @@ export class RowHistoryElement extends LitElement {
         ${versions.map((version, at) => entry(version, versions[at + 1]))}
       </ul>
       ${problem(error, () => this.#continue(this.#newer))}
-      ${older === undefined ? nothing : html`<button @click=${() => this.#continue(value)}>Look for older versions</button>`}
+      ${older === undefined ? nothing : html`<button @click=${() => this.#continue(value)}>Show older versions</button>`}
       <p class="hint">
         ${this.#state === 'reading' ? 'Reading the log…' : value && older === undefined ? 'The log has no older version.' : ''}
       </p>`;

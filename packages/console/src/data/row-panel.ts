@@ -10,6 +10,7 @@ import { Loaded } from '../shell/loaded.ts';
 import { cellStyles, fieldValue, hidesField, plainValue } from './cells.ts';
 import type { Relations } from './cells.ts';
 import { FIELDS_MAX, fieldsOf } from './columns.ts';
+import { referringTo } from './filters.ts';
 import { filterParameter, inTable, tablePlace } from './place.ts';
 import type { TableScope } from './place.ts';
 import { mayEdit } from './row-editor.ts';
@@ -113,7 +114,7 @@ export class RowPanelElement extends LitElement {
       ${record === null ? html`<p class="note">This ${noun} does not exist, or has been deleted.</p>` : nothing}
       ${record && this.#record(record)} ${this.#children()}
       ${
-        record === undefined
+        record === undefined || (scope.user && scope.place.hidden)
           ? nothing
           : html`<h3>
                 History${scope.user && html` <span class="hint">as an operator sees it</span>`}
@@ -158,10 +159,8 @@ export class RowPanelElement extends LitElement {
     return html`<dl>
         ${fields.map(
           ({ name }) =>
-            html`<dt>${cut(name, 100)}</dt>
-              <dd class=${hidesField(record, name) ? 'withheld' : ''}>
-                ${fieldValue({ scope, relations, record }, name, 'panel')}
-              </dd>`,
+            html`<dt class=${hidesField(record, name) ? 'withheld' : ''}>${cut(name, 100)}</dt>
+              <dd>${fieldValue({ scope, relations, record }, name, 'panel')}</dd>`,
         )}
       </dl>
       ${fields.length < FIELDS_MAX ? nothing : html`<p class="hint">These are the first ${FIELDS_MAX} fields. The JSON has all.</p>`}`;
@@ -174,7 +173,9 @@ export class RowPanelElement extends LitElement {
       relations
         .filter(({ parentTable }) => parentTable === scope.table.name)
         .map(({ field }) => {
-          const filter = filterParameter([[field, 'eq', recordId.key]]);
+          const fields = scope.tables.find(({ name }) => name === table)?.fields;
+          const kind = fields?.find(({ name }) => name === field)?.kind;
+          const filter = filterParameter([referringTo(recordId.key, field, kind)]);
           return html`<a href=${scope.hrefOf({ ...tablePlace(scope.place, table), filter })}
             >${table} by ${field} →</a
           >`;

@@ -1,6 +1,6 @@
 /** One table of one room: its tools, its grid, and the open row. Another table or user gets a new element. */
 import { LitElement, css, html, nothing } from 'lit';
-import type { TemplateResult } from 'lit';
+import type { PropertyValues, TemplateResult } from 'lit';
 import { keyed } from 'lit/directives/keyed.js';
 import { asError, messageOf } from '@odradek/client/errors';
 import type { RecordId } from '@odradek/rooms/operator';
@@ -10,6 +10,7 @@ import { base } from '../look/base.ts';
 import { Loaded } from '../shell/loaded.ts';
 import { cellStyles } from './cells.ts';
 import { FIELDS_MAX, columnsOf, fieldsOf } from './columns.ts';
+import { Dependent } from './dependent.ts';
 import { FilePreviewElement } from './file-preview.ts';
 import { gridStyles, gridTable } from './grid.ts';
 import { LivePage } from './live-page.ts';
@@ -30,7 +31,11 @@ const RELATIONS_MS = 10_000;
 export class TableBrowserElement extends LitElement {
   static readonly tag = 'odradek-data-table';
   static readonly uses = [FilePreviewElement, RowEditorElement, RowPanelElement, TableToolsElement];
-  static override properties = { scope: { attribute: false }, task: { state: true } };
+  static override properties = {
+    scope: { attribute: false },
+    mayRead: { attribute: false },
+    task: { state: true },
+  };
   static override styles = [
     base,
     noticeStyles,
@@ -86,12 +91,19 @@ export class TableBrowserElement extends LitElement {
     `,
   ];
   declare scope: TableScope;
+  /** Whether the `read` rule admits the viewed user. That can change without a write. */
+  declare mayRead: boolean | undefined;
   declare protected task: EditorTask | undefined;
   readonly #live = new LivePage(this, (request) => this.scope.data.rows(request));
   readonly #revision = new Loaded(this, () => this.#poll(), { everyMs: REVISION_MS });
-  readonly #relations = new Loaded(this, () => this.scope.data.relations(inTable(this.scope)), {
-    everyMs: RELATIONS_MS,
-  });
+  readonly #relations = new Dependent(
+    this,
+    () => this.#values.length > 0,
+    () => this.scope.data.relations(inTable(this.scope)),
+    {
+      everyMs: RELATIONS_MS,
+    },
+  );
   #query!: { readonly wanted: Wanted; readonly plan: QueryPlan } | Error;
   /** Of the last page that had rows. They keep the columns in place while another page loads. */
   #values: readonly unknown[] = [];
@@ -103,7 +115,8 @@ export class TableBrowserElement extends LitElement {
     return revision;
   }
 
-  override willUpdate(): void {
+  override willUpdate(changed: PropertyValues): void {
+    if (changed.get('mayRead') !== undefined) void this.#live.reload();
     const { table, place, user } = this.scope;
     const records = this.#live.page?.records;
     if (records?.length) this.#values = records.map(({ value }) => value);
