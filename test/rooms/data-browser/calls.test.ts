@@ -305,8 +305,11 @@ describe('editing', () => {
     await edit('work', id, { title: 'b' }, (await put('work', 'a', { title: 'a' }, 'ann')).offset);
     expect(await row('work', 'a')).toMatchObject({
       author: 'ann',
+      isOfOperator: true,
       value: { title: 'b', state: 'open' },
     });
+    const { versions } = await data.history({ room, table: 'work', id });
+    expect(versions.map((it) => it.isOfOperator)).toEqual([true, undefined]);
   });
 
   it('refuses a wrong type, an unknown field and the key of another table', async () => {

@@ -107,7 +107,7 @@ const entry = (version: BrowsedRecord, before: BrowsedRecord | undefined): Templ
   html`<li>
     <details>
       <summary class="hint">
-        <b>${version.author ?? 'No author'}</b> at
+        <b>${version.isOfOperator ? 'Edit in the console' : (version.author ?? 'No author')}</b> at
         ${formatSeconds(version.editedMs ?? version.timestampMs)}
       </summary>
       ${plainValue(version.value, 'panel')}

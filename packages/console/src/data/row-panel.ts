@@ -132,8 +132,9 @@ export class RowPanelElement extends LitElement {
     const { scope } = this;
     const { author, timestampMs, editedMs, hidden, value } = record;
     return html`<p class="hint">
-        Written ${author === null ? 'without an author' : html`by <b>${author}</b>`} at
-        ${formatSeconds(timestampMs)}${editedMs && `, edited at ${formatSeconds(editedMs)}`}
+        ${record.isOfOperator ? 'Written in the console' : 'Written'}
+        ${author === null ? 'without an author' : html`${record.isOfOperator ? 'in the name of' : 'by'} <b>${author}</b>`}
+        at ${formatSeconds(timestampMs)}${editedMs && `, edited at ${formatSeconds(editedMs)}`}
       </p>
       <div class="bar">
         ${

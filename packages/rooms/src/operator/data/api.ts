@@ -67,6 +67,8 @@ export interface BrowsedRecord {
   /** For an edited event: the offset of the edit that has given it this value. */
   readonly editOffset?: number | undefined;
   readonly author: string | null;
+  /** Whether this version was written in the console, which keeps a row's author. */
+  readonly isOfOperator?: boolean;
   /** The stored JSON, migrated to the server's version. Null in a history where the row was deleted. */
   readonly value: unknown;
   /** Whether long texts and lists in `value` were cut. Such a value must not be written back. */

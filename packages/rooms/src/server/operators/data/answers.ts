@@ -30,7 +30,7 @@ export interface RoomWork {
   readonly readable: readonly string[];
   /** As in `InTopic`. */
   readonly shape?: string;
-  /** Set for an edit with peers, because a call is repeated when its room moves. */
+  /** Set for an edit (edit-key.ts). */
   readonly idempotencyKey?: string | undefined;
 }
 

@@ -11,6 +11,7 @@ import { fieldsOf } from '../../../records/patch.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import { inTime } from '../../waiting.ts';
 import { VALUE_BYTES_MAX, VALUE_DEPTH_MAX, isObject } from './requests.ts';
+import { isOfOperator } from './edit-key.ts';
 import type { RoomTable } from './room-table.ts';
 import { REASON_LENGTH_MAX, type Seen } from './rule-trial.ts';
 import { shortened, storedValueOf, type StoredValue } from './values.ts';
@@ -43,6 +44,7 @@ export async function browsedRecord(
     offset,
     timestampMs,
     author,
+    ...(isOfOperator(record) && { isOfOperator: true }),
     ...lastEditOf(record),
     ...fitted(stored, extent),
     problem: problem?.slice(0, REASON_LENGTH_MAX),

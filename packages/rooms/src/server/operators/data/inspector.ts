@@ -11,6 +11,7 @@ import { inTime } from '../../waiting.ts';
 import { answerInRoom, answerOf, failureOf, type RoomWork } from './answers.ts';
 import { AuditLog } from './audit-log.ts';
 import { connectedUser } from './connected-users.ts';
+import { newEditKey } from './edit-key.ts';
 import { invalid, parseRequest, type DataRequest } from './requests.ts';
 import { describeTable, tablesIn } from './tables.ts';
 
@@ -25,14 +26,13 @@ const BUSY: InspectionAnswer = {
 
 export function inspectorOf(pages: Pages, serving: Promise<void>): RoomInspector {
   const { services } = pages;
-  const { app, clock, logger, serverId, calls } = services;
+  const { app, clock, logger, random } = services;
   const audit = new AuditLog(logger, clock);
   const askOwner = atRoom(services, 'inspect room', (work: RoomWork) => answerInRoom(pages, work));
   const findUser = atAll(services, 'inspect user', async ({ id }: { readonly id: string }) =>
     connectedUser(pages, id),
   );
   let running = 0;
-  let edits = 0;
 
   async function route(
     request: DataRequest,
@@ -47,8 +47,7 @@ export function inspectorOf(pages: Pages, serving: Promise<void>): RoomInspector
     if (!('table' in request)) return askOwner(work);
     const table = topicOrTable(app, request.table);
     if (table === undefined) throw invalid(`The app has no table ${request.table}.`);
-    const idempotencyKey =
-      calls && request.call === 'edit' ? `console ${serverId} ${edits++}` : undefined;
+    const idempotencyKey = request.call === 'edit' ? newEditKey(random) : undefined;
     return askOwner({ ...work, shape: shapeOf(table), idempotencyKey });
   }
 
