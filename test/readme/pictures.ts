@@ -85,8 +85,8 @@ async function pictureDemo(): Promise<void> {
   await moveCard(second, 'Kill the leader', 'ArrowRight', 'ArrowRight');
   await first.locator('[data-column=done] .card', { hasText: 'Kill the leader' }).waitFor();
   await first.waitForSelector('.card.pending, .card.sent', { state: 'detached' });
-  await second.mouse.move(720, 690, { steps: 3 });
-  await third.mouse.move(440, 690, { steps: 3 });
+  await second.mouse.move(720, 600, { steps: 3 });
+  await third.mouse.move(440, 600, { steps: 3 });
   await first.locator('.pointer').nth(1).waitFor();
   await first.evaluate(() => scrollTo(0, 0));
   await first.screenshot({ path: fileOf('demo'), animations: 'disabled' });
@@ -119,3 +119,5 @@ for (const name of named.length > 0 ? named : PICTURES.keys()) {
     throw new Error(`The pictures are ${[...PICTURES.keys()].join(', ')}, not ${name}.`);
   await take();
 }
+// The shared Chromium would keep this process alive.
+process.exit();
