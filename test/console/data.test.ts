@@ -9,6 +9,10 @@ import { ConsoleBrowser, type ConsolePage } from './console-page.ts';
 import { CHART, ROOM, chat, fillProject, issues, settings, startProject } from './data-app.ts';
 
 const MARKUP = '<img src=x onerror=alert(1)>';
+const WITH_ACLS = {
+  'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'allow.everyone.if.no.acl.found': 'true',
+};
 
 describe('the data browser', () => {
   const browser = new ConsoleBrowser();
@@ -16,7 +20,7 @@ describe('the data browser', () => {
   let console: ConsolePage;
   let page: Page;
   beforeAll(async () => {
-    broker = await startProject({ logger: quietLogger('the broker') });
+    broker = await startProject({ logger: quietLogger('the broker'), config: WITH_ACLS });
     console = await browser.open({ host: '127.0.0.1', port: Number(new URL(broker.url!).port) });
     ({ page } = console);
   });
@@ -222,6 +226,24 @@ describe('the data browser', () => {
     await open('issues', '&row=key.WEB-101');
     await shows(svg);
     expect(await page.getByRole('complementary').locator('img, svg').count()).toBe(0);
+  });
+
+  it('offers no edits to an operator who may only read', async () => {
+    await using bus = await broker.connect();
+    const allow = { patternType: 'LITERAL', host: '*', permission: 'ALLOW' } as const;
+    await bus.admin.createAcls([
+      {
+        ...allow,
+        principal: 'User:ANONYMOUS',
+        operation: 'READ',
+        resourceType: 'TOPIC',
+        resourceName: 'settings',
+      },
+    ]);
+    await open('settings', '&row=key.__proto__');
+    await shows('You need the right WRITE');
+    await shows('Copy JSON');
+    expect(await page.getByRole('button', { name: /Add row|Edit|Delete/ }).count()).toBe(0);
   });
 
   it('fits a narrow, dark screen', async () => {

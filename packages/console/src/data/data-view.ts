@@ -57,6 +57,7 @@ export class DataViewElement extends RoomsView {
   /** It is not part of the address, because a user's fields may be secret. */
   declare protected editedUser: ViewedUser | undefined;
   #connection: { readonly app: string; readonly data: ReturnType<typeof openRoomData> } | undefined;
+  #currentLink: Element | null = null;
   readonly #contents = new Dependent(
     this,
     () => [this.#place.app, this.#place.room],
@@ -158,8 +159,15 @@ export class DataViewElement extends RoomsView {
     return user && this.#room?.data.access({ room: this.#room.room, user });
   }
 
-  /** Writes a room and a table into an address that lacks them, so that later writes do not change the choice. */
   override updated(): void {
+    this.#completeAddress();
+    const link = this.renderRoot.querySelector('nav [aria-current]');
+    if (link !== this.#currentLink) link?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+    this.#currentLink = link;
+  }
+
+  /** Writes a room and a table into an address that lacks them, so that later writes do not change the choice. */
+  #completeAddress(): void {
     const { value } = this.#contents;
     const place = this.#place;
     if (!this.isConnected) return;
@@ -254,7 +262,6 @@ export class DataViewElement extends RoomsView {
         heading: `No table ${place.table}`,
         text: 'The app has no such table, or you may not read it.',
       });
-    const access = this.#access.value;
     const scope: TableScope = {
       data,
       room,
@@ -270,7 +277,8 @@ export class DataViewElement extends RoomsView {
       JSON.stringify([room, table.name, user]),
       html`<odradek-data-table
         .scope=${scope}
-        .mayRead=${access && access.read.outcome === 'allowed'}
+        .access=${this.#access.value}
+        .shownProblem=${this.#contents.error?.message}
       ></odradek-data-table>`,
     );
   }

@@ -26,6 +26,7 @@ it('pauses a long scan, continues it on request, and does not repeat it after a 
   await live.show(QUERY);
   expect([live.state.is, live.page?.scanned]).toEqual(['paused', SCAN_ROWS_MAX]);
   await live.scanFurther();
+  await live.recheck();
   await live.notice('2');
   expect([live.state.is, live.page?.next, server.requests]).toEqual(['outdated', '200000', 40]);
 });
@@ -37,7 +38,7 @@ it('stops a scan where it is', async () => {
   expect([live.state.is, live.page?.scanned, server.requests]).toEqual(['paused', 2 * STEP, 3]);
 });
 
-it('reads a cheap page again only after a write, also if that fails once', async () => {
+it('reads a cheap page again only after a write or a recheck, also if that fails once', async () => {
   const { live, server } = scanOf(STEP);
   await live.show(QUERY);
   await live.notice('1');
@@ -50,4 +51,6 @@ it('reads a cheap page again only after a write, also if that fails once', async
   expect(live.state.is).toBe('failed');
   await live.notice('2');
   expect([live.state.is, live.page?.revision]).toEqual(['live', '2']);
+  await live.recheck();
+  expect(server.requests).toBe(4);
 });

@@ -87,6 +87,12 @@ export class LivePage implements ReactiveController {
       await this.#read('refreshing');
   }
 
+  /** Reads the page again without a write, unless it took a long scan. */
+  async recheck(): Promise<void> {
+    if (this.state.is === 'live') await this.#read('refreshing');
+    else if (this.state.is === 'failed') await this.reload();
+  }
+
   get #isCheap(): boolean {
     return !this.isPartial && this.page!.scanned <= LIVE_SCAN_ROWS_MAX;
   }

@@ -3,7 +3,7 @@ import { LitElement, css, html, nothing } from 'lit';
 import type { PropertyValues, TemplateResult } from 'lit';
 import { keyed } from 'lit/directives/keyed.js';
 import { asError, messageOf } from '@odradek/client/errors';
-import type { RecordId } from '@odradek/rooms/operator';
+import type { RecordId, RoomAccess } from '@odradek/rooms/operator';
 import { emptyState, noticeStyles, problem, waiting } from '../elements/notices.ts';
 import { sortingStyles } from '../elements/sorting.ts';
 import { base } from '../look/base.ts';
@@ -33,7 +33,8 @@ export class TableBrowserElement extends LitElement {
   static readonly uses = [FilePreviewElement, RowEditorElement, RowPanelElement, TableToolsElement];
   static override properties = {
     scope: { attribute: false },
-    mayRead: { attribute: false },
+    access: { attribute: false },
+    shownProblem: { attribute: false },
     task: { state: true },
   };
   static override styles = [
@@ -91,8 +92,10 @@ export class TableBrowserElement extends LitElement {
     `,
   ];
   declare scope: TableScope;
-  /** Whether the `read` rule admits the viewed user. That can change without a write. */
-  declare mayRead: boolean | undefined;
+  /** Renewed every few seconds during "View as user". The rows are then read again, because rules can change without a write. */
+  declare access: RoomAccess | undefined;
+  /** The error that is already shown above this element. */
+  declare shownProblem: string | undefined;
   declare protected task: EditorTask | undefined;
   readonly #live = new LivePage(this, (request) => this.scope.data.rows(request));
   readonly #revision = new Loaded(this, () => this.#poll(), { everyMs: REVISION_MS });
@@ -107,16 +110,23 @@ export class TableBrowserElement extends LitElement {
   #query!: { readonly wanted: Wanted; readonly plan: QueryPlan } | Error;
   /** Of the last page that had rows. They keep the columns in place while another page loads. */
   #values: readonly unknown[] = [];
+  #rechecks = 0;
 
   async #poll(): Promise<string> {
     const revision = await this.scope.data.revision(inTable(this.scope));
-    const hasRecovered = this.#revision.error !== undefined && this.#live.state.is === 'failed';
-    await (hasRecovered ? this.#live.reload() : this.#live.notice(revision));
+    // The server may have restarted with another version of the app.
+    if (this.#revision.error) this.#recheck();
+    await this.#live.notice(revision);
     return revision;
   }
 
+  #recheck(): void {
+    this.#rechecks += 1;
+    void this.#live.recheck();
+  }
+
   override willUpdate(changed: PropertyValues): void {
-    if (changed.get('mayRead') !== undefined) void this.#live.reload();
+    if (changed.get('access') !== undefined) this.#recheck();
     const { table, place, user } = this.scope;
     const records = this.#live.page?.records;
     if (records?.length) this.#values = records.map(({ value }) => value);
@@ -170,7 +180,7 @@ export class TableBrowserElement extends LitElement {
         html`<odradek-data-row
           .scope=${scope}
           .recordId=${id}
-          .revision=${this.#revision.value}
+          .revision=${`${this.#revision.value} ${this.#rechecks}`}
           .relations=${this.#relations.value}
           @edit=${() => this.#begin('edit', id)}
           @delete=${() => this.#begin('delete', id)}
@@ -208,7 +218,7 @@ export class TableBrowserElement extends LitElement {
       <odradek-data-tools .scope=${scope} .wanted=${wanted} .columns=${columns}>
         ${mayEdit(scope) ? html`<button class="primary" @click=${() => (this.task = { kind: 'add' })}>${user ? 'Try a new' : 'Add'} ${nounOf(table)}</button>` : html`<span class="hint"><span class="badge">Read-only</span> ${table.whyReadOnly}</span>`}
       </odradek-data-tools>
-      ${problem(error, () => void Promise.all([this.#live.reload(), this.#relations.refresh()]))}
+      ${problem(error?.message === this.shownProblem ? undefined : error, () => void Promise.all([this.#live.reload(), this.#relations.refresh()]))}
       <div class="panel sheet" tabindex="0" role="region" aria-label="Rows" @keydown=${this.#onKey}>
         ${gridTable({ scope, plan, columns, records, relations: this.#relations.value, edit })}
         ${records.length > 0 || state.is === 'failed' ? nothing : this.#noRows(wanted)}
