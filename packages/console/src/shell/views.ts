@@ -123,7 +123,7 @@ export const views: readonly ViewEntry[] = [
   },
 ];
 
-/** Returns the view of a path. An empty or unknown path gets the first view that every cluster has. */
+/** Returns the view of a path. An empty or unknown path gets the topics, which every cluster has. */
 export const viewAt = (path: readonly string[]): ViewEntry =>
   views.find((view) => {
     const parts = view.path.split('/');
@@ -131,4 +131,4 @@ export const viewAt = (path: readonly string[]): ViewEntry =>
       parts.length === path.length &&
       parts.every((part, index) => part.startsWith(':') || part === path[index])
     );
-  }) ?? views.find(({ isOffered }) => !isOffered)!;
+  }) ?? viewAt(['topics']);
