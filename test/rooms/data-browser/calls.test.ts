@@ -312,6 +312,15 @@ describe('editing', () => {
     expect(versions.map((it) => it.isOfOperator)).toEqual([true, undefined]);
   });
 
+  it('refuses a value that was read before a migration', async () => {
+    await put('prices', 'a', { cents: 1, name: 'a' });
+    const { value, offset, version } = await row('prices', 'a');
+    const save = (expectedVersion: number) =>
+      data.edit({ room, table: 'prices', id, value, expectedOffset: offset, expectedVersion });
+    expect(await problemOf(save(1))).toMatch(/^Conflict: .*version 2/);
+    expect((await save(version)).offset).toBeGreaterThan(offset);
+  });
+
   it('refuses a wrong type, an unknown field and the key of another table', async () => {
     expect(await problemOf(edit('work', id, { title: 1 }, null))).toMatch(
       /^SchemaMismatch: .*title/,
@@ -474,4 +483,13 @@ describe('viewing as a user', () => {
       { message: 'an operator views a room as a user', fields: { user: 'typed' } },
     ]);
   });
+});
+
+it('counts a row that does not fit the schema as hidden from a user', async () => {
+  await produce('prices', 'unfit', '{"cents":"many"}', { 'odradek.version': '2' });
+  await put('prices', 'fit', { cents: 1, name: 'a' });
+  const user = { id: 'ann' };
+  expect(await keys('prices', { user })).toBe('fit');
+  const [, unfit] = await all('prices', { user, withHidden: true });
+  expect(unfit!.hidden?.verdict.rule).toBe('the schema of prices');
 });

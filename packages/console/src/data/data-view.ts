@@ -6,6 +6,7 @@ import { openRoomData } from '@odradek/rooms/operator';
 import type {
   RoomAccess,
   RoomData,
+  RoomMember,
   RoomsPage,
   TableDescription,
   ViewedUser,
@@ -154,6 +155,15 @@ export class DataViewElement extends RoomsView {
     return user ? { user, source: 'server' } : { user: { id }, source: 'unknown' };
   }
 
+  /** Many apps show no presence, so the users with open queries count too. */
+  async #usersIn(room: string): Promise<readonly RoomMember['user'][]> {
+    const operator = await this.operator();
+    if (operator === undefined) return [];
+    const { queries } = await operator.activity({ room });
+    const { members } = await operator.describe(room);
+    return [...queries.map(({ user }) => ({ id: user })), ...members.map(({ user }) => user)];
+  }
+
   async #readAccess(): Promise<RoomAccess | undefined> {
     const user = this.#viewed.value?.user;
     return user && this.#room?.data.access({ room: this.#room.room, user });
@@ -240,6 +250,8 @@ export class DataViewElement extends RoomsView {
 
   #tableLink(name: string, count: number | undefined): TemplateResult {
     const place = this.#place;
+    // The count includes the rows that are hidden from the user.
+    const countsTooMany = place.user && place.hidden;
     return html`<a
       class=${name.includes('/') ? 'nested' : ''}
       title=${name}
@@ -247,7 +259,9 @@ export class DataViewElement extends RoomsView {
       aria-current=${name === place.table ? 'page' : nothing}
     >
       <span class="name">${name.slice(name.indexOf('/') + 1)}</span>
-      <span class="hint">${count === undefined ? 'many' : formatCount(count)}</span>
+      <span class="hint"
+        >${countsTooMany ? nothing : count === undefined ? 'many' : formatCount(count)}</span
+      >
     </a>`;
   }
 
@@ -304,7 +318,7 @@ export class DataViewElement extends RoomsView {
     };
     return html`<odradek-data-user
       .user=${dialog.user}
-      .members=${async () => (await (await this.operator())?.describe(place.room!))?.members ?? []}
+      .members=${() => this.#usersIn(place.room!)}
       .choose=${choose}
       @closed=${closed}
     ></odradek-data-user>`;

@@ -173,6 +173,7 @@ export class RowEditorElement extends LitElement {
       id: task.record ? idOf(scope.table, task.record) : newId,
       value: task.kind === 'delete' ? null : valueOf(this.draft),
       expectedOffset: this.#original?.editOffset ?? this.#original?.offset ?? null,
+      expectedVersion: this.#original?.version,
     };
   }
 
@@ -207,6 +208,7 @@ export class RowEditorElement extends LitElement {
       const current = await scope.data.record({ ...inTable(scope), id: this.#edit().id! });
       if (current?.isShortened) throw new Error('This value is now too large to edit here.');
       const original = this.#original?.value;
+      const versionBefore = this.#original?.version;
       const theirs = changedFields(original, current?.value).join(', ') || 'no field';
       this.draft = draftOf(
         merged(original, valueOf(this.draft), current?.value),
@@ -215,7 +217,7 @@ export class RowEditorElement extends LitElement {
       );
       this.#original = current ?? undefined;
       const note = current
-        ? `The other write changed ${theirs}. Your changes now lie on top of it. Check the result and send it again.`
+        ? `${current.version === versionBefore ? 'The other write' : 'The migration'} changed ${theirs}. Your changes now lie on top of it. Check the result and send it again.`
         : 'The record has been deleted. Saving creates it again.';
       this.state = { is: 'merged', note };
       this.renderRoot.querySelector<HTMLElement>('.primary')?.focus();

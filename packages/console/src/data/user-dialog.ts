@@ -19,7 +19,7 @@ export class UserDialogElement extends LitElement {
   static override styles = [base, noticeStyles, formStyles];
   /** If this is set, the dialog edits this object instead of asking for an id. */
   declare user: ViewedUser | undefined;
-  declare members: () => Promise<readonly RoomMember[]>;
+  declare members: () => Promise<readonly RoomMember['user'][]>;
   declare choose: (id: string, edited?: ViewedUser) => void;
   declare protected error: Error | undefined;
   readonly #online = new Loaded(this, async () => (this.user ? [] : this.members()));
@@ -44,7 +44,7 @@ export class UserDialogElement extends LitElement {
   }
 
   #choice(): TemplateResult {
-    const names = new Map(this.#online.value?.map(({ user }) => [user.id, user.name ?? user.id]));
+    const names = new Map(this.#online.value?.map((user) => [user.id, user.name ?? user.id]));
     return html`<label
         >Id of a user<input
           name="user"

@@ -57,4 +57,8 @@ export const nounOf = ({ holds }: TableDescription): string => (holds === 'rows'
 export const idOf = (table: TableDescription, { key, offset }: BrowsedRecord): RecordId =>
   hasKeys(table) ? { key: key ?? '' } : { offset };
 
-export const labelOf = (id: RecordId): string => ('key' in id ? id.key || '""' : String(id.offset));
+/** A key is quoted if it would otherwise look like another one, as it does with a space at its end. */
+export function labelOf(id: RecordId): string {
+  if ('offset' in id) return String(id.offset);
+  return /^$|^["\s]|\s$|\s\s|\p{Cc}/u.test(id.key) ? JSON.stringify(id.key) : id.key;
+}

@@ -38,7 +38,7 @@ export class DialogElement extends LitElement {
     `,
   ];
   declare heading: string;
-  /** If true, a stray click beside the dialog does not close it. */
+  /** If true, neither a stray click beside the dialog nor a single Escape closes it. */
   hasInput = false;
 
   constructor() {
@@ -63,6 +63,7 @@ export class DialogElement extends LitElement {
       <dialog
         aria-labelledby="heading"
         @close=${() => this.dispatchEvent(new Event('closed'))}
+        @cancel=${(event: Event) => this.hasInput && event.preventDefault()}
         @click=${(event: Event) => event.target === event.currentTarget && !this.hasInput && this.close()}
       >
         <header>

@@ -71,6 +71,8 @@ export interface BrowsedRecord {
   readonly isOfOperator?: boolean;
   /** The stored JSON, migrated to the server's version. Null in a history where the row was deleted. */
   readonly value: unknown;
+  /** The server's version of the table. */
+  readonly version: number;
   /** Whether long texts and lists in `value` were cut. Such a value must not be written back. */
   readonly isShortened?: boolean;
   /** Why the record does not fit the schema, or is not JSON. */
@@ -124,6 +126,8 @@ export interface Edit extends InTable {
   readonly value: unknown;
   /** `editOffset ?? offset` of the record as the operator saw it, or null for a new one. If the record has changed since, the edit is refused. */
   readonly expectedOffset: number | null;
+  /** The `version` of that record. After a deploy with a migration, its fields may mean something else, so the edit is refused. */
+  readonly expectedVersion?: number | undefined;
 }
 
 export interface RoomAccess {

@@ -90,6 +90,10 @@ export function groupText(
   return isNested && members.length > 1 ? `(${text})` : text;
 }
 
+/** The order of a search's words is lost. So a star marks the last one, which also matches the beginning of a longer word. */
+const needleText = (needle: string): string =>
+  JSON.stringify(needle.trim()) + (needle.endsWith(' ') ? '' : '*');
+
 export function predicateText(predicate: Predicate, isNested = false): string {
   switch (predicate[0]) {
     case 'in':
@@ -97,10 +101,10 @@ export function predicateText(predicate: Predicate, isNested = false): string {
     case 'range':
       return rangesText([predicate[1]], [[predicate[2], predicate[3]]]) || `${predicate[1]} is set`;
     case 'words': {
-      const words = predicate.slice(2).map((needle) => needle.trim());
+      const words = predicate.slice(2).map(needleText);
       // Behind its parenthesis, the field names the version of the index.
       const field = predicate[1].replace(/[^)]*$/, '');
-      return `${field} match ${JSON.stringify(words.join(' '))}`;
+      return `${field} has ${words.join(', ')}`;
     }
     default: {
       const [operator, ...members] = predicate;

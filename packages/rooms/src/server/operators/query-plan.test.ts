@@ -56,11 +56,14 @@ it.each([
 });
 
 it('names the index, the result and the words of a search', () => {
-  expect(readOf({ index: 'search', where: { words: 'Crash' }, order: 'desc' })).toEqual({
+  expect(
+    readOf({ index: 'search', where: { words: 'Crash br' }, filter: { a: 1 }, order: 'desc' }),
+  ).toEqual({
     table: 'issues',
     index: 'search',
     result: 'last 50 rows',
-    filter: 'words(title) match "crash"',
+    where: 'words(title) has "br"*, "crash"',
+    filter: 'a = 1',
   });
   expect(readOf({}, 0).result).toBe('count');
 });

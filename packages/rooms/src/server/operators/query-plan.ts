@@ -2,8 +2,10 @@
 import type { App } from '../../app/rules.ts';
 import { tableOf } from '../../app/tables.ts';
 import type { TableRead } from '../../operator/activity-report.ts';
+import type { Predicate } from '../../queries/predicate.ts';
 import { withPrefixes } from '../../queries/ranges.ts';
 import type { Root, Rule, Sieve, Step } from '../../queries/relations/steps.ts';
+import { wordsTestIn } from '../../queries/search/words.ts';
 import type { Selection } from '../../queries/selection.ts';
 import { joinName } from '../../queries/tables.ts';
 import { chainIn } from '../../queries/virtual-topic.ts';
@@ -48,13 +50,24 @@ const resultOfStep = (step: Step): string =>
     ? `${resultOf(step)} for each ${step.fields[0]}`
     : `parent by ${step.field}`;
 
-const whereOf = ({ prefixes, ranges }: Selection, fields: readonly string[]): string =>
-  rangesText([...fields, 'key'], withPrefixes(prefixes, ranges));
+/** The words of a search travel in the filter, but the app names them in `where`, and the index finds them. */
+function whereOf({ prefixes, ranges, filter }: Selection, fields: readonly string[]): string {
+  const words = wordsTestIn(filter);
+  const range = rangesText([...fields, 'key'], withPrefixes(prefixes, ranges));
+  return [words && predicateText(words), range].filter(Boolean).join(' and ');
+}
+
+function withoutWords(filter: Predicate | undefined): Predicate | undefined {
+  if (wordsTestIn(filter) === undefined) return filter;
+  return filter![0] === 'and' ? ['and', ...(filter!.slice(2) as Predicate[])] : undefined;
+}
 
 /** The ranges of a step begin behind the field that leads to it. */
 const whereOfStep = (step: Step): string => whereOf(step, step.fields.slice(1));
 
-function filterOf(topic: string, { filter, sieve }: Root, isNested = false): string {
+function filterOf(topic: string, root: Root, isNested = false): string {
+  const { sieve } = root;
+  const filter = withoutWords(root.filter);
   const needsParentheses = isNested || (filter !== undefined && sieve !== undefined);
   const own = filter && predicateText(filter, needsParentheses);
   const related = sieve && ruleText(topic, sieve, sieve.rule, needsParentheses);

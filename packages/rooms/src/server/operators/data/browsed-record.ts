@@ -38,7 +38,10 @@ export async function browsedRecord(
   const { offset, timestampMs, author } = record;
   const stored = storedValueOf(place.table, record);
   const problem = stored.problem ?? (await problemWithSchema(place, stored.bytes));
-  const hidden = seen && seen.shown !== record && hiddenPartOf(place.table, stored, seen, extent);
+  const hidden =
+    seen?.shown && problem !== undefined
+      ? hiddenBySchema(place.table)
+      : seen && seen.shown !== record && hiddenPartOf(place.table, stored, seen, extent);
   return {
     key: shownKeyOf(place, record),
     offset,
@@ -47,10 +50,19 @@ export async function browsedRecord(
     ...(isOfOperator(record) && { isOfOperator: true }),
     ...lastEditOf(record),
     ...fitted(stored, extent),
+    version: place.table.version ?? 1,
     problem: problem?.slice(0, REASON_LENGTH_MAX),
     ...(hidden && { hidden }),
   };
 }
+
+const hiddenBySchema = ({ name }: AnyTopic): BrowsedRecord['hidden'] => ({
+  verdict: {
+    rule: `the schema of ${name}`,
+    outcome: 'refused',
+    reason: 'the server sends this record, but a page with this schema leaves it out',
+  },
+});
 
 function fitted(
   { value, bytes }: StoredValue,

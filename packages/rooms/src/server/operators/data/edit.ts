@@ -37,6 +37,12 @@ export async function applyEdit(
     throw invalid(
       'A new event has neither `id` nor `expectedOffset`, and a change of an event needs both.',
     );
+  const version = table.version ?? 1;
+  if (edit.value !== null && (edit.expectedVersion ?? version) !== version)
+    throw new BrowseError(
+      'Conflict',
+      `The table has changed to version ${version} since you opened this record, so nothing was saved.`,
+    );
   const replaced = id && (await partition.whenSynced(() => findRecord(place, id)));
   if (replaced && isNewer(table, replaced))
     throw new BrowseError(
@@ -151,6 +157,6 @@ function refusalOf({ reason }: RoomError, { expectedOffset }: Edit): BrowseError
     'Conflict',
     expectedOffset === null
       ? 'A row with this key exists already.'
-      : 'The record was changed or deleted after you opened it. Load it again, and repeat your edit.',
+      : 'The record was changed or deleted after you opened it, so nothing was saved.',
   );
 }

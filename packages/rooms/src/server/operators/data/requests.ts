@@ -54,6 +54,7 @@ const EDIT = {
   id: optional(ID),
   value: VALUE,
   expectedOffset: ['an offset or null', (it) => it === null || isOffset(it)] as Check,
+  expectedVersion: optional(OFFSET),
 };
 
 const CHECKS: { readonly [Name in CallName]: Record<keyof ArgumentsOf<Name>, Check> } = {

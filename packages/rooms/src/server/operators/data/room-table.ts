@@ -55,9 +55,10 @@ export async function findRecord(place: RoomTable, id: RecordId): Promise<LogRec
   return id.offset < partition.nextOffset ? currentEvent(partition, room, id.offset) : undefined;
 }
 
-export const revisionOf = ({ partition, room }: RoomTable): Promise<string> =>
+/** It also changes with a restart of the server, which may bring other migrations and rules. */
+export const revisionOf = ({ services, table, partition, room }: RoomTable): Promise<string> =>
   partition.ask(({ rooms, events }) => {
     const { deletedAt, changedAt, lastRowAt, digest } = rooms.get(room);
     const last = partition.hasRows ? lastRowAt : events.scan(room, EVERYTHING, 1, true).reached;
-    return [deletedAt, changedAt, last, digest].join(':');
+    return [services.serverId, table.version, deletedAt, changedAt, last, digest].join(':');
   });

@@ -69,7 +69,8 @@ export async function readPage(
     const shown = await Promise.all(
       taken.map(({ record, seen }) => browsedRecord(place, record, 'listed', seen)),
     );
-    records.push(...shown);
+    const mayBeUnfit = view === undefined || request.withHidden;
+    records.push(...shown.filter(({ problem }) => mayBeUnfit || problem === undefined));
     position = matching.length > wanted ? taken.at(-1)!.position : step.reached;
     work.rows += step.scanned;
     work.answerCharacters += JSON.stringify(shown).length;
