@@ -16,9 +16,12 @@ const filesIn = (folder) =>
     .filter(({ name }) => ![...LEFT_BEHIND, DATA].includes(name))
     .flatMap((it) => (it.isDirectory() ? filesIn(join(folder, it.name)) : join(folder, it.name)));
 
+/** A template's scripts build these files. Their sources must exist instead. */
+const SOURCE_OF = { '../dist/console.txt': './dev-console.js' };
+
 const namedBy = (file) =>
   [...readFileSync(file, 'utf8').matchAll(RELATIVE)].map(([, path, link]) =>
-    join(dirname(file), path ?? link),
+    join(dirname(file), SOURCE_OF[path] ?? path ?? link),
   );
 
 it('no file stands twice, and all that a template names is in the checkout', () => {

@@ -3,6 +3,13 @@ import { defineApp } from 'odradek/app';
 import { messages, polls } from './shared.js';
 
 /**
+ * A host name that begins with no team's name gets the first team, so that unknown names create no objects.
+ * @type {(hostname: string, teams: string[]) => string}
+ */
+export const teamOf = (hostname, teams) =>
+  teams.find((name) => hostname.startsWith(`${name}.`)) ?? teams[0];
+
+/**
  * The users are part of the key, so that no token outlives its user or their password.
  * @type {(secret?: string, users?: string) => Uint8Array}
  */

@@ -1,7 +1,7 @@
 import { defineObject, route } from 'odradek/edge';
 import { Attempts } from '../../common/attempts.js';
 import { usersOf } from '../../common/users.js';
-import { appOf, keyOf, tokenOf } from './app.js';
+import { appOf, keyOf, teamOf, tokenOf } from './app.js';
 
 /**
  * @param {Record<string, string>} env
@@ -34,8 +34,7 @@ export default {
   async fetch(request, env) {
     const { hostname, pathname } = new URL(request.url);
     if (pathname === '/healthz') return new Response('ok');
-    // Any other host name gets the first team, so that unknown names create no objects.
-    const team = env.TEAMS.find((name) => hostname.startsWith(`${name}.`)) ?? env.TEAMS[0];
+    const team = teamOf(hostname, env.TEAMS);
     let access;
     try {
       access = accessOf(env, team);
