@@ -258,7 +258,7 @@ export class DataViewElement extends RoomsView {
       href=${this.#hrefOf(tablePlace(place, name))}
       aria-current=${name === place.table ? 'page' : nothing}
     >
-      <span class="name">${name.slice(name.indexOf('/') + 1)}</span>
+      <span class="name">${name.replace(/^[^/]*\/|^odradek\./, '')}</span>
       <span class="hint"
         >${countsTooMany ? nothing : count === undefined ? 'many' : formatCount(count)}</span
       >
