@@ -12,7 +12,7 @@ import {
   startAttachments,
   zeros,
 } from '../testing/attachment-world.ts';
-import { whileStopped } from '../testing/backups.ts';
+import { backUp, whileStopped } from '../testing/backups.ts';
 import { numbers } from '../testing/test-app.ts';
 
 const LAYOUTS = [{}, { servers: 2 }, { servers: 3, sharesPartitions: true }];
@@ -101,6 +101,20 @@ describe('the collector', () => {
     resume!();
     await world.wait(LONG_MS);
     expect(files.map(hasBytes)).toEqual([false, true]);
+  });
+
+  it('leaves the files of production alone in a copy of the log with the same identity, as long as production sweeps', async () => {
+    const { world, stored, hasBytes } = await startAttachments();
+    const runCopy = await backUp(world, { isLogOnly: true });
+    const photo = await stored('a');
+    const runProduction = await backUp(world, { isLogOnly: true });
+    for (const run of [runCopy, runProduction, runCopy, runProduction, runCopy]) {
+      await run();
+      await world.wait(run === runCopy ? 0.75 * UNUSED_MS : 0.2 * UNUSED_MS);
+    }
+    expect(hasBytes(photo)).toBe(true);
+    await world.wait(UNUSED_MS);
+    expect(hasBytes(photo)).toBe(false);
   });
 
   it.each(['staging', 'an empty log'])(

@@ -14,14 +14,20 @@ export async function whileStopped(world: RoomsWorld, work: () => Promise<void>)
 
 const folderOf = (key: string): string => key.slice(0, key.lastIndexOf('/'));
 
-/** Returns the function that restores the backup. As the command does, that deletes the store of rooms, and keeps newer files. */
-export async function backUp(world: RoomsWorld): Promise<() => Promise<void>> {
+/**
+ * Returns the function that restores the backup. As the command does, that deletes the store of rooms, and keeps newer files.
+ * With `isLogOnly`, it leaves the store of files as it is.
+ */
+export async function backUp(
+  world: RoomsWorld,
+  { isLogOnly = false }: { readonly isLogOnly?: boolean } = {},
+): Promise<() => Promise<void>> {
   const { disk } = world.brokers[0]!;
   const files = new Map<string, Uint8Array>();
   const blobs: typeof world.blobs.objects = new Map();
   await whileStopped(world, async () => {
     for (const [key, object] of world.blobs.objects)
-      if (isWorthCopying(key)) blobs.set(key, object);
+      if (!isLogOnly && isWorthCopying(key)) blobs.set(key, object);
     const volume = disk.memory.mount();
     for (const { name } of await volume.list('')) files.set(name, (await volume.readSmall(name))!);
     await volume.close();
@@ -31,7 +37,7 @@ export async function backUp(world: RoomsWorld): Promise<() => Promise<void>> {
       for (const node of world.brokers) node.disk.replace();
       for (const { store } of world.servers) store.lose();
       const restored = new Set(Array.from(blobs.keys(), folderOf));
-      for (const key of world.blobs.objects.keys())
+      for (const key of isLogOnly ? [] : world.blobs.objects.keys())
         if (isOutdatedByRestore(key, restored.has(folderOf(key)))) world.blobs.objects.delete(key);
       for (const [key, object] of blobs) world.blobs.objects.set(key, object);
       const volume = disk.memory.mount();
