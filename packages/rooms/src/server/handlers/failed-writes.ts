@@ -16,7 +16,7 @@ import { idOf } from '../log/identity.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
 import type { Failure, HandlerCalls } from './handler-calls.ts';
-import { isWithdrawn } from './present-state.ts';
+import { isErased } from './present-state.ts';
 import { PreviousRows } from './previous-rows.ts';
 import { countRows, readRows } from '../log/room-rows.ts';
 import { atRoom, type Call } from '../peers/calls/api.ts';
@@ -82,7 +82,7 @@ export class FailedWrites implements HandlerFailures {
     await logs.changeState(this.#room, id, () => JSON.stringify(stored));
     // An erasure during the call has not found this error.
     await partition.sync();
-    if (!(await isWithdrawn(partition, shown)) && !(await isWithdrawn(partition, previous))) return;
+    if (!(await isErased(partition, shown)) && !(await isErased(partition, previous))) return;
     await eraseErrorsOf(this.#services, this.#room, [id]);
     await requestErasure(cluster, logs.state.partition.client.topic);
   }

@@ -22,7 +22,7 @@ import { idOf } from '../log/identity.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
 import type { Changes } from '../waiting.ts';
-import { eventOffsetOf, isErasure, isWithdrawn, latestOf, survivorsOf } from './present-state.ts';
+import { eventOffsetOf, isErased, isErasure, latestOf, survivorsOf } from './present-state.ts';
 import { PreviousRows, type Previous } from './previous-rows.ts';
 import { timelyRooms } from './timely-rooms.ts';
 
@@ -115,7 +115,7 @@ export class HandlerCalls {
   ): Promise<Failure | undefined> {
     const { partition } = attempt;
     if (isErasure(record)) return this.#deliverErasure(id, record, attempt);
-    if (this.#isOfOtherTable(partition, record) || (await isWithdrawn(partition, record)))
+    if (this.#isOfOtherTable(partition, record) || (await isErased(partition, record)))
       return undefined;
     if (!attempt.isPresent || !this.#isIndexed(partition, record))
       return this.#handle(id, record, record, attempt);
@@ -206,7 +206,9 @@ export class HandlerCalls {
       const value = (await decodeOwnValue(topic.value, bytes)) as object;
       return { ...common, type: event ? 'edited' : 'written', value };
     };
-    if (!this.handler.previous) return this.#call(shown, attempt, decode, handle);
+    const unlessErased = async <T>(write: T): Promise<T | undefined> =>
+      (await isErased(partition, shown)) ? undefined : write;
+    if (!this.handler.previous) return this.#call(shown, attempt, decode, handle, unlessErased);
 
     // A value that does not fit its topic never reaches the handler, and so must not become a `previous`.
     const unfit = await decode().then(
@@ -216,15 +218,25 @@ export class HandlerCalls {
     if (unfit) return this.#call(shown, attempt, () => Promise.reject(unfit.error), handle);
     const rows = await PreviousRows.of(this.#services, this.handler.name, partition);
     await attempt.whenAllowed?.();
+    const { nextOffset } = partition;
     return rows.replace(shown, async (previous) => {
       const version = previous === null || previous === 'lost' ? undefined : previous;
       const prepare = async (): Promise<HandledChange<unknown>> => ({
         ...(await decode()),
         ...(await this.#decodePrevious(previous)),
       });
+      const recheck = async (
+        change: HandledChange<unknown>,
+      ): Promise<typeof change | undefined> => {
+        // `rows` has taken account of all earlier erasures.
+        const { erasedAt, deletedAt } = await partition.ask(({ rooms }) => rooms.get(room));
+        const hasNewErasure = Math.max(erasedAt, deletedAt) >= nextOffset;
+        const isLost = version && hasNewErasure && (await isErased(partition, version));
+        return unlessErased(isLost ? { ...change, ...LOST } : change);
+      };
       const failure =
         (version && this.#failureIfTooNew(version)) ??
-        (await this.#call(shown, attempt, prepare, handle));
+        (await this.#call(shown, attempt, prepare, handle, recheck));
       return failure && { ...failure, shown, previous: version };
     });
   }
@@ -255,23 +267,29 @@ export class HandlerCalls {
     }
   }
 
+  /** An erasure can end while the call waits for its claim or a schema. So `recheck` may change the argument, or cancel the call. */
   async #call<T>(
     shown: LogRecord,
     attempt: Attempt,
     prepare: () => T | Promise<T>,
     callback: (argument: T, context: HandlerContext) => unknown,
+    recheck?: (argument: T) => Promise<T | undefined>,
   ): Promise<Failure | undefined> {
     const { timeoutMs, previous } = this.handler;
     await attempt.whenAllowed?.();
     let argument: T | undefined;
     let failure: Failure | undefined;
+    let rechecked: Promise<T | undefined> | undefined;
     let hasEnded = false;
     let isLate = false;
     const room = previous ? timelyRooms(this.#room, () => isLate) : this.#room;
     void (async () => {
       try {
         argument = await prepare();
-        await callback.call(this.handler, argument, { attempt: attempt.number, room });
+        rechecked = recheck?.(argument);
+        const given = rechecked ? await rechecked : argument;
+        if (given !== undefined)
+          await callback.call(this.handler, given, { attempt: attempt.number, room });
       } catch (error) {
         failure = { error, isFinal: argument === undefined && !isOutage(error), shown };
       }
@@ -280,6 +298,8 @@ export class HandlerCalls {
       if (isLate && previous && !isErasure(shown)) this.onLateEnd(attempt.partition, shown);
     })();
     if (await this.#changes.until(() => hasEnded, timeoutMs)) {
+      // This rejects if the log could not be read, which is no failure of the handler.
+      if (rechecked && (await rechecked) === undefined) return undefined;
       if (failure === undefined) this.outcomes.add('Returned');
       else this.outcomes.add(awaitedBy(failure.error) ? 'Deferred' : 'Error');
       return failure;

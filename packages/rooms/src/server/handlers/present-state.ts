@@ -1,11 +1,12 @@
 /** What has become of a record since it was written. */
-import { changeIn, erasedBefore, ownerOf } from '../log/change-marks.ts';
+import { changeIn, erasedBefore, erasedRows, ownerOf } from '../log/change-marks.ts';
 import { purgedAt } from '../log/erased-events.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import { rowsIn } from '../log/room-rows.ts';
 
 const OFFSETS_PER_STEP = 500;
+const MARKS_PER_STEP = 32;
 
 /** The deletion of a room, or the erasure of an author. */
 export const isErasure = (record: LogRecord): boolean =>
@@ -33,6 +34,25 @@ export async function isWithdrawn(
   if (offset > erasedAt) return false;
   // A row that was written during the erasure stays.
   return !partition.hasRows || (await partition.row(room, record.key!))?.offset !== offset;
+}
+
+/** As `isWithdrawn`, but also true for another author's version of a row that an erasure has taken. It may read the log. */
+export const isErased = async (partition: FollowedPartition, record: LogRecord): Promise<boolean> =>
+  (await isListedByErasure(partition, record)) || isWithdrawn(partition, record);
+
+async function isListedByErasure(
+  partition: FollowedPartition,
+  { room, key, offset, value }: LogRecord,
+): Promise<boolean> {
+  if (!partition.hasRows || value === null) return false;
+  for (let after = offset; ;) {
+    const range = { after, before: Infinity };
+    const marks = await partition.ask(({ events }) => events.changes(room, range, MARKS_PER_STEP));
+    if (marks.length === 0 || (await partition.row(room, key!))?.offset === offset) return false;
+    const listed = (await partition.readAll(marks)).flatMap(erasedRows);
+    if (listed.some(([row, before]) => row === key && offset < before)) return true;
+    after = marks.at(-1)!;
+  }
 }
 
 /** The record that has the present value of this one's row or event. Undefined if that is gone. */
