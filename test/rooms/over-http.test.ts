@@ -91,25 +91,32 @@ it('serves a request that offers HTTP/2, as Java does', async () => {
   }
 });
 
-it('serves HTTP/2', async () => {
-  await using authority = await createAuthority();
-  const pem = readFileSync((await authority.issue('site', '/CN=site')).store);
-  const server = createSecureServer({ cert: pem, key: pem, allowHTTP1: true }, (_, response) =>
-    response.end(),
-  );
-  broker.attach(server);
-  const ca = readFileSync(authority.certificate);
-  const session = connectHttp2(`https://${await listening(server)}`, { ca });
-  const post = (action: string, headers: object = {}, body = ''): Promise<string> =>
-    text(
-      session.request({ ':method': 'POST', ':path': `/bus/pages/${action}`, ...headers }).end(body),
-    );
-  const headers = { [SECRET_HEADER]: await post('open'), [POSITION_HEADER]: '0' };
-  expect(await post('send', headers, 'no frame')).toBe('8');
-  expect(await post('receive', headers)).toContain('InvalidMessage');
-  session.close();
-  await new Promise((resolve) => server.close(resolve));
-});
+it.each(['request', 'stream', 'nothing'])(
+  'serves HTTP/2 if the app listens for %s',
+  async (event) => {
+    await using authority = await createAuthority();
+    const pem = readFileSync((await authority.issue('site', '/CN=site')).store);
+    const server = createSecureServer({ cert: pem, key: pem, allowHTTP1: true });
+    if (event === 'request') server.on('request', (_, response) => response.end('of the app'));
+    if (event === 'stream') server.on('stream', (stream) => stream.end('of the app'));
+    broker.attach(server);
+    const ca = readFileSync(authority.certificate);
+    const session = connectHttp2(`https://${await listening(server)}`, { ca });
+    const post = (action: string, headers: object = {}, body = ''): Promise<string> =>
+      text(
+        session
+          .request({ ':method': 'POST', ':path': `/bus/pages/${action}`, ...headers })
+          .end(body),
+      );
+    const headers = { [SECRET_HEADER]: await post('open'), [POSITION_HEADER]: '0' };
+    expect(await post('send', headers, 'no frame')).toBe('8');
+    expect(await post('receive', headers)).toContain('InvalidMessage');
+    if (event !== 'nothing')
+      expect(await text(session.request({ ':path': '/' }))).toBe('of the app');
+    session.close();
+    await new Promise((resolve) => server.close(resolve));
+  },
+);
 
 it("ends the waiting requests when the app's server closes", async () => {
   const site = await siteOf(broker);

@@ -6,6 +6,8 @@
  * also wraps `close`, which waits for all WebSockets and has no event for its beginning.
  */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import type * as Http2 from 'node:http2';
+import { createRequire } from 'node:module';
 import { Server as NetServer, type Socket } from 'node:net';
 import type { Clock, Connection } from '@odradek/ports';
 import { createWebSocketAcceptor } from '@odradek/transport/websocket';
@@ -63,6 +65,13 @@ export function attachTo(
   server.on('listening', reopen);
   const restoreEmit = wrap(server, 'emit', (event, request, ...rest) => {
     if (phase === 'detached') return undefined;
+    // An HTTP/2 server turns its streams into requests only if somebody listens for those.
+    if (event === 'stream' && server.listenerCount('request') === 0) {
+      const [headers, , rawHeaders] = rest as [Http2.IncomingHttpHeaders, number, string[]];
+      if (!requests.takes(headers[':path'] ?? '')) return undefined;
+      emitRequest(server, request as Http2.ServerHttp2Stream, headers, rawHeaders);
+      return true;
+    }
     const message = request as IncomingMessage;
     if (event === 'request' || event === 'checkContinue') {
       if (!requests.takes(message.url ?? '')) return undefined;
@@ -94,6 +103,21 @@ export function attachTo(
     if (paths.size === 0) server.off('upgrade', onForeignUpgrade);
     disconnect();
   };
+}
+
+function emitRequest(
+  server: NetServer,
+  stream: Http2.ServerHttp2Stream,
+  headers: Http2.IncomingHttpHeaders,
+  rawHeaders: readonly string[],
+): void {
+  // An import would make every other server load this module, too.
+  const http2 = createRequire(import.meta.url)('node:http2') as typeof Http2;
+  server.emit(
+    headers.expect === '100-continue' ? 'checkContinue' : 'request',
+    new http2.Http2ServerRequest(stream, headers, {}, rawHeaders),
+    new http2.Http2ServerResponse(stream),
+  );
 }
 
 /** The method runs unless `before` returns a result. Restoring does nothing if somebody has wrapped it again. */
